@@ -3,10 +3,10 @@
  * the memory of its process with many scripts that wait. Writes its section of `bench/RESULTS.md`.
  */
 import { readFileSync } from 'node:fs';
-import { RemoteEngine } from '../src/engine/remote/remoteEngine.js';
-import type { Execution, Recorded } from '../src/engine/types.js';
+import { RemoteEngine } from '../src/jobs/engine/remote/remoteEngine.js';
+import type { Execution, Recorded } from '../src/jobs/engine/types.js';
 import { nodeClock } from '../src/node/clock.js';
-import { startEngineProcess, type EngineProcess } from '../src/node/engine/engineProcess.js';
+import { startEngineProcess, type EngineProcess } from '../src/jobs/node/engineProcess.js';
 import { median, type Row } from './measure.js';
 import { writeSection } from './results.js';
 

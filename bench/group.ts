@@ -5,7 +5,7 @@ import { openAt, type Repository } from '../src/app/workspace/repository.js';
 import type { Context } from '../src/app/workspace/context.js';
 import { repositoryAt } from '../src/app/workspace/location.js';
 import { endsOf } from '../src/app/group/contacts.js';
-import { Group } from '../src/app/group/group.js';
+import { ConsensusClient } from '../src/app/group/group.js';
 import { newNonce, signedRequest } from '../src/app/group/requests/requests.js';
 import type { GroupEnd } from '../src/consensus/driver/end.js';
 import type { Ledger } from '../src/consensus/ledger/ledger.js';
@@ -70,7 +70,7 @@ export class StrongGroup {
     const location = repositoryAt(desk.root);
     assert(location !== null, 'a workspace that was just made');
     const here = await openAt(context, location);
-    const group = new Group(context, here);
+    const group = new ConsensusClient(context, here);
     await group.refresh(TIMEOUT_MS);
     const ledger = await group.ledger();
     const signer = await here.signer();
@@ -93,7 +93,7 @@ export class StrongGroup {
       here,
       hops: 1,
       askers: [],
-      groupOf: () => new Group(context, here),
+      groupOf: () => new ConsensusClient(context, here),
       timeoutMs: TIMEOUT_MS,
     };
     const { voters } = ledger.state.configuration;
@@ -106,7 +106,7 @@ export class StrongGroup {
   }
 
   private async leader(): Promise<string> {
-    const group = new Group(this.context, this.here);
+    const group = new ConsensusClient(this.context, this.here);
     for (;;) {
       const { leader } = await group.status(TIMEOUT_MS);
       if (leader !== null) return leader;
@@ -138,7 +138,7 @@ export class StrongGroup {
    * Throws unless the group's ledger has all last values, which proves that no write was refused.
    */
   private async check(): Promise<void> {
-    const group = new Group(this.context, this.here);
+    const group = new ConsensusClient(this.context, this.here);
     await group.refresh(TIMEOUT_MS);
     const { nodes } = (await group.ledger()).state;
     const [write] = this.template.actions;

@@ -4,7 +4,7 @@ import { mkdirSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import type { OpenWorkspace } from '../src/app/library/api.js';
+import type { OpenWorkspace } from '../src/library/api.js';
 import { startWn } from '../test/cli/program.js';
 import { Device } from '../test/product/device.js';
 import { familyOf } from '../test/support/usage.js';

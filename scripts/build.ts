@@ -179,7 +179,7 @@ async function bundleProgram(outdir: string): Promise<void> {
  * of one source file.
  */
 async function bundleLibrary(outdir: string): Promise<void> {
-  const folder = join(ROOT, 'src/app/library');
+  const folder = join(ROOT, 'src/library');
   await bundle(outdir, 'library', join(folder, 'openWorkspace.ts'));
   const { outputText } = ts.transpileDeclaration(readFileSync(join(folder, 'api.ts'), 'utf8'), {});
   const types = `${outputText}export declare const openWorkspace: OpenWorkspace;\n`;

@@ -17,45 +17,42 @@ const FOLDER_SHARE_MAX = 0.12;
 
 type Layer = keyof typeof LAYERS;
 
-/** What a layer may import besides itself. Arrows point down only. */
+const BELOW_APP = ['core', 'crdt', 'caps', 'repo', 'tree', 'sync', 'consensus', 'node'] as const;
+const JOBS = ['jobs', 'jobs/model', 'jobs/engine'] as const;
+
+/**
+ * What a layer may import besides itself. A file belongs to the deepest folder that is named here.
+ * Jobs and the board are built on `app`, which knows neither.
+ */
 const LAYERS = {
   core: [],
   crdt: ['core'],
   caps: ['core'],
   repo: ['core', 'crdt', 'caps'],
   tree: ['core', 'crdt', 'repo'],
-  jobs: ['core', 'repo'],
   sync: ['core', 'caps', 'repo'],
   consensus: ['core', 'caps'],
-  engine: ['core'],
   node: ['core'],
-  app: ['core', 'crdt', 'caps', 'repo', 'tree', 'jobs', 'sync', 'consensus', 'engine', 'node'],
-  cli: ['core', 'crdt', 'caps', 'repo', 'tree', 'sync', 'consensus', 'node', 'app'],
-  board: ['core', 'node', 'app'],
+  app: BELOW_APP,
+  'jobs/model': ['core', 'repo'],
+  'jobs/engine': ['core'],
+  'jobs/node': ['core', 'node'],
+  jobs: [...BELOW_APP, 'app', ...JOBS, 'jobs/node'],
+  library: [...BELOW_APP, 'app', ...JOBS],
+  'board/cards': [...BELOW_APP, 'app', ...JOBS],
+  board: ['core', 'node', 'app', 'jobs', 'board/cards'],
   /** Runs in a browser. */
-  page: [],
-  commands: [
-    'core',
-    'crdt',
-    'caps',
-    'repo',
-    'tree',
-    'jobs',
-    'sync',
-    'consensus',
-    'engine',
-    'node',
-    'app',
-    'board',
-    'cli',
-  ],
+  'board/page': [],
+  cli: [...BELOW_APP, 'app', 'jobs'],
+  commands: [...BELOW_APP, 'app', ...JOBS, 'board', 'cli'],
   main: ['node', 'cli', 'commands'],
 } as const satisfies Record<string, readonly string[]>;
 
 /** Layers of which another may use the types, but no code. */
 const TYPES_ONLY: Partial<Record<Layer, readonly Layer[]>> = {
-  node: ['crdt', 'caps', 'repo', 'tree', 'jobs', 'sync', 'consensus', 'engine'],
-  page: ['board'],
+  node: ['crdt', 'caps', 'repo', 'tree', 'sync', 'consensus'],
+  'jobs/node': ['jobs/engine'],
+  'board/page': ['board'],
 };
 
 /** Which packages a layer, or one file of it, may import. */
@@ -66,8 +63,8 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
   'crdt/merge/readJson.ts': ['jsonc-parser'],
   'crdt/merge/readToml.ts': ['toml-eslint-parser'],
   'crdt/merge/readYaml.ts': ['yaml'],
-  'engine/script/': ['quickjs-wasi'],
-  'engine/module/': ['@bjorn3/browser_wasi_shim'],
+  'jobs/engine/script/': ['quickjs-wasi'],
+  'jobs/engine/module/': ['@bjorn3/browser_wasi_shim'],
   'tree/': ['yaml', 'ignore'],
   'node/net/metrics.ts': ['prom-client'],
   'node/net/mdns.ts': ['bonjour-service'],
@@ -75,26 +72,54 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
   'node/readGit.ts': ['isomorphic-git'],
   'node/': ['lmdb', 'fs-native-extensions', 'ssh2'],
   'board/qrCode.ts': ['uqr'],
-  'app/jobs/program.ts': ['es-module-lexer'],
+  'jobs/client/program.ts': ['es-module-lexer'],
   'app/': ['yaml', 'ignore', 'diamond-types-node'],
   'board/page/': ['preact', 'marked'],
   'cli/': ['@oclif/core', 'chalk'],
   'commands/': ['@oclif/core', 'chalk'],
 };
 
-/** Folders and files that may touch the machine. */
-const IMPURE = ['node/', 'app/', 'board/', 'cli/', 'commands/', 'main/', 'core/model/crypto.ts'];
+/** Layers that reach time, chance and the network only through their context. */
+const SIMULATED: readonly Layer[] = ['app', 'jobs', 'board/cards', 'commands'];
 
-const BANS: readonly (readonly [what: string, pattern: RegExp])[] = [
+/** Layers that may touch the machine. */
+const IMPURE: readonly Layer[] = [
+  ...SIMULATED,
+  'node',
+  'jobs/node',
+  'library',
+  'board',
+  'cli',
+  'main',
+];
+
+type Ban = readonly [what: string, pattern: RegExp];
+
+const TIME_AND_CHANCE: readonly Ban[] = [
   ['Date.now', /\bDate\.now\b/],
-  ['new Date()', /\bnew Date\(\s*\)/],
+  ['new Date()', /\bnew Date\b(?!\([^)])/],
   ['performance', /\bperformance\./],
+  ['process.hrtime', /\bprocess\.(hrtime|uptime)\b/],
   ['Math.random', /\bMath\.random\b/],
-  ['timers', /\b(setTimeout|setInterval|setImmediate|queueMicrotask)\b/],
+  ['random bytes', /\b(randomBytes|randomFill\w*|randomInt|randomUUID|getRandomValues)\b/],
+  ['timers', /\b(setTimeout|setInterval|setImmediate|AbortSignal\.timeout)\b/],
+];
+
+const BANS: readonly Ban[] = [
+  ...TIME_AND_CHANCE,
+  ['queueMicrotask', /\bqueueMicrotask\b/],
   ['process', /\bprocess\./],
   ['console', /\bconsole\./],
   ['import.meta', /\bimport\.meta\b/],
 ];
+
+/** What `World` wraps. Simulated layers may import only the types. */
+const REAL_WORLD = new RegExp(
+  '^node:(net|tls|https?|http2|dgram|dns|timers)\\b|/node/(' +
+    'world/\\w+|clock|rng|workDir/folderWatch|storage/openFileStorage|' +
+    'net/(tcp|proxy|mdns|localSocket|statusServer|webClient)|relay/relay(Line|Server)|ssh/ssh2Client' +
+    ')\\.js$',
+);
 
 const MARKS = /(\/\/|\*|#).*\b(TODO|FIXME|HACK|XXX)\b/;
 const EXIT = /\bprocess\.(exit|reallyExit|abort)\s*\(/;
@@ -129,7 +154,8 @@ function sources(): Source[] {
 }
 
 function layerOf(path: string): string {
-  return path.startsWith('board/page/') ? 'page' : path.split('/')[0]!;
+  const [top = '', below = ''] = path.split('/');
+  return `${top}/${below}` in LAYERS ? `${top}/${below}` : top;
 }
 
 function read(path: string): string[] {
@@ -168,7 +194,7 @@ function resolved(path: string, from: string): string {
 }
 
 function isPure(path: string): boolean {
-  return !IMPURE.some((place) => path.startsWith(place));
+  return !IMPURE.includes(layerOf(path) as Layer) && path !== 'core/model/crypto.ts';
 }
 
 function packageOf(from: string): string {
@@ -197,11 +223,17 @@ function fault(source: Source, { from, typesOnly }: Import): string | undefined 
   }
   if (builtinModules.includes(from)) return `write node:${from}`;
   if (from.startsWith('node:')) {
-    const hasNode = !isPure(source.path) && source.layer !== 'page';
+    const hasNode = !isPure(source.path) && source.layer !== 'board/page';
     return hasNode ? undefined : `${source.layer} may not import ${from} here`;
   }
   const name = packageOf(from);
   return mayUse(source.path, name) ? undefined : `${name} does not belong in ${source.path}`;
+}
+
+function bannedIn({ path, lines }: Source, bans: readonly Ban[]): string[] {
+  return codeOf(lines).flatMap((line, index) =>
+    bans.filter(([, ban]) => ban.test(line)).map(([what]) => `src/${path}:${index + 1}: ${what}`),
+  );
 }
 
 describe('tidy', () => {
@@ -274,14 +306,20 @@ describe('tidy', () => {
 
   it('pure code knows no clock, chance, timer or process', () => {
     const faults = all
-      .filter(({ path }) => isPure(path))
-      .flatMap(({ path, lines }) =>
-        codeOf(lines).flatMap((line, index) =>
-          BANS.filter(([, pattern]) => pattern.test(line)).map(
-            ([what]) => `src/${path}:${index + 1}: ${what}`,
-          ),
-        ),
-      );
+      .filter(({ path, layer }) => isPure(path) && layer !== 'board/page')
+      .flatMap((source) => bannedIn(source, BANS));
+    assert.deepEqual(faults, []);
+  });
+
+  it('the application reaches time, chance and the network only through its context', () => {
+    const faults = all
+      .filter(({ layer }) => SIMULATED.includes(layer))
+      .flatMap((source) => [
+        ...bannedIn(source, [...TIME_AND_CHANCE, ['fetch', /(?<![.\w]|async )fetch\(/]]),
+        ...importsOf(source)
+          .filter(({ from, typesOnly }) => !typesOnly && REAL_WORLD.test(from))
+          .map(({ from, line }) => `src/${source.path}:${line}: ${from}`),
+      ]);
     assert.deepEqual(faults, []);
   });
 

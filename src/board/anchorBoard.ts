@@ -3,8 +3,8 @@
  * becomes a device of its own with the ticket's rights.
  */
 import { setMaxListeners } from 'node:events';
-import { LiveWorkspace, type Desk } from '../app/cards/live.js';
-import { Guests } from '../app/cards/guests.js';
+import { LiveWorkspace, type BoardSession } from './cards/live.js';
+import { Guests } from './cards/guests.js';
 import type { GuestHost } from '../app/group/hostAccess.js';
 import { readBrowserTicket } from '../app/rights/tickets.js';
 import { placeOfWorkspace, type Hosted, type Hosts } from '../app/servers/hosts.js';
@@ -100,7 +100,7 @@ class Sites {
     const guests = new Guests(live, NO_GROUP);
     const path = `/${showId(workspace)}/`;
     const used = new Set<string>();
-    const signIn = new SignIn<Desk>(context.clock, path, async (key, session) => {
+    const signIn = new SignIn<BoardSession>(context.clock, path, async (key, session) => {
       const ticket = readBrowserTicket(key, context.clock.wallMs());
       if (ticket === null || used.has(key) || guests.isUsed(ticket)) return null;
       used.add(key);

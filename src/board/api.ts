@@ -26,7 +26,7 @@
  * browser isn't signed in, or no longer: `wn board` prints a new address.
  */
 
-export type * from '../app/cards/types.js';
+export type * from './cards/types.js';
 
 export interface Problem {
   readonly error: {

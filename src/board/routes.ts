@@ -1,24 +1,17 @@
 /** Answers the page's requests with the functions that commands use, too. `api.ts` has the types. */
 import { WnError } from '../core/errors.js';
-import { strongIn } from '../app/answers/strongCommit.js';
-import { wordsOf } from '../app/answers/finding.js';
-import { schemaForReading } from '../app/answers/worknode.js';
-import { boardOf } from '../app/cards/boardOf.js';
-import { author } from '../app/cards/cardLine.js';
-import { cardOf } from '../app/cards/cardOf.js';
-import { createCard, editCard, resolveConflict, undoChange } from '../app/cards/editCard.js';
-import { columnFields, declaredFields } from '../app/cards/fieldInfo.js';
-import { peopleOf, revokeRight } from '../app/cards/peopleOf.js';
-import {
-  cancelJob,
-  claimCard,
-  jobLog,
-  releaseCard,
-  retryJob,
-  workOf,
-} from '../app/cards/workOf.js';
-import { answerJob } from '../app/jobs/answering.js';
-import type { Desk } from '../app/cards/live.js';
+import { strongIn } from '../app/results/strongCommit.js';
+import { wordsOf } from '../app/results/finding.js';
+import { schemaForReading } from '../app/results/worknode.js';
+import { boardOf } from './cards/boardOf.js';
+import { author } from './cards/cardLine.js';
+import { cardOf } from './cards/cardOf.js';
+import { createCard, editCard, resolveConflict, undoChange } from './cards/editCard.js';
+import { columnFields, declaredFields } from './cards/fieldInfo.js';
+import { peopleOf, revokeRight } from './cards/peopleOf.js';
+import { cancelJob, claimCard, jobLog, releaseCard, retryJob, workOf } from './cards/workOf.js';
+import { answerJob } from '../jobs/client/answer.js';
+import type { BoardSession } from './cards/live.js';
 import type * as api from './api.js';
 
 export interface Asked {
@@ -28,7 +21,7 @@ export interface Asked {
   readonly body: unknown;
 }
 
-type Route = (desk: Desk, asked: Asked) => Promise<unknown>;
+type Route = (desk: BoardSession, asked: Asked) => Promise<unknown>;
 
 const ROUTES: Readonly<Record<string, Route>> = {
   'GET workspace': workspace,
@@ -61,8 +54,8 @@ const ROUTES: Readonly<Record<string, Route>> = {
 
 /** A route whose change the consensus group decides. The answer is what `show` gives then. */
 function decided(
-  change: (group: Desk['place']['group'], name: string) => Promise<void>,
-  show: (desk: Desk, name: string) => Promise<unknown>,
+  change: (group: BoardSession['place']['group'], name: string) => Promise<void>,
+  show: (desk: BoardSession, name: string) => Promise<unknown>,
 ): Route {
   return async (desk, { parts: [name = ''] }) => {
     await change(desk.place.group, name);
@@ -72,7 +65,7 @@ function decided(
 
 /** `path` is the part after `api/`. Throws `not_found` for an unknown route. */
 export function answer(
-  desk: Desk,
+  desk: BoardSession,
   method: string,
   path: string,
   asked: Omit<Asked, 'parts'>,
@@ -90,7 +83,7 @@ export function answer(
   });
 }
 
-async function workspace({ place, repository }: Desk): Promise<api.WorkspaceInfo> {
+async function workspace({ place, repository }: BoardSession): Promise<api.WorkspaceInfo> {
   const { replica, work } = repository;
   return place.shared.read(() => {
     const fields = declaredFields(schemaForReading(work));
@@ -111,7 +104,7 @@ async function workspace({ place, repository }: Desk): Promise<api.WorkspaceInfo
 }
 
 async function board(
-  { place, repository, context, lines }: Desk,
+  { place, repository, context, lines }: BoardSession,
   { query }: Asked,
 ): Promise<api.Board> {
   const words = wordsOf(query.get('query') ?? '');
@@ -119,22 +112,22 @@ async function board(
   return place.shared.read(() => boardOf(repository, by, words, context.clock.wallMs(), lines));
 }
 
-async function card({ place, repository }: Desk, id: string): Promise<api.Card> {
+async function card({ place, repository }: BoardSession, id: string): Promise<api.Card> {
   const strong = await strongIn(repository.replica);
   return place.shared.read(() => cardOf(repository, id, strong));
 }
 
-function work({ place, repository, context }: Desk): Promise<api.Work> {
+function work({ place, repository, context }: BoardSession): Promise<api.Work> {
   return place.shared.read(() => workOf(repository, context.clock.wallMs()));
 }
 
-function people({ place, repository }: Desk): Promise<api.People> {
+function people({ place, repository }: BoardSession): Promise<api.People> {
   return place.shared.read(() => peopleOf(repository.replica));
 }
 
-async function newCard(desk: Desk, { body }: Asked): Promise<api.Card> {
+async function newCard(desk: BoardSession, { body }: Asked): Promise<api.Card> {
   const { title, folder, set, once } = fieldsOf(body);
-  const wish: api.NewCard = {
+  const options: api.NewCard = {
     title: textOf(title, 'title'),
     ...(folder !== undefined && { folder: textOf(folder, 'folder') }),
     ...(set !== undefined && { set: valuesOf(set) }),
@@ -142,7 +135,7 @@ async function newCard(desk: Desk, { body }: Asked): Promise<api.Card> {
   const { place, repository, context, made, lines } = desk;
   const nowMs = context.clock.wallMs();
   const make = (): Promise<string> =>
-    place.commit(() => createCard(repository, wish, nowMs, lines));
+    place.commit(() => createCard(repository, options, nowMs, lines));
   if (once === undefined) return card(desk, await make());
   const name = textOf(once, 'once');
   const making = made.get(name) ?? make();
@@ -156,16 +149,16 @@ async function newCard(desk: Desk, { body }: Asked): Promise<api.Card> {
   );
 }
 
-async function edit(desk: Desk, { parts: [id = ''], body }: Asked): Promise<api.Card> {
+async function edit(desk: BoardSession, { parts: [id = ''], body }: Asked): Promise<api.Card> {
   const { version, set, body: text } = fieldsOf(body);
   const base = { version: textOf(version, 'version') };
-  const wish: api.Edit =
+  const options: api.Edit =
     set === undefined ? { ...base, body: textOf(text, 'body') } : { ...base, set: valuesOf(set) };
-  await editCard(desk.place, id, wish);
+  await editCard(desk.place, id, options);
   return card(desk, id);
 }
 
-async function undo(desk: Desk, { parts: [id = ''], body }: Asked): Promise<api.Undone> {
+async function undo(desk: BoardSession, { parts: [id = ''], body }: Asked): Promise<api.Undone> {
   const commit = textOf(fieldsOf(body)['commit'], 'commit');
   const { place, repository, context } = desk;
   const nowMs = context.clock.wallMs();
@@ -178,12 +171,12 @@ async function undo(desk: Desk, { parts: [id = ''], body }: Asked): Promise<api.
   return { card: shown, notUndone };
 }
 
-async function resolve(desk: Desk, { parts: [id = ''], body }: Asked): Promise<api.Card> {
+async function resolve(desk: BoardSession, { parts: [id = ''], body }: Asked): Promise<api.Card> {
   const { key, keep } = fieldsOf(body);
   if (keep !== 'mine' && keep !== 'theirs') throw malformed('keep');
-  const wish = { key: textOf(key, 'key'), keep } as const;
+  const options = { key: textOf(key, 'key'), keep } as const;
   const { place, repository } = desk;
-  await place.commit(() => resolveConflict(repository, id, wish));
+  await place.commit(() => resolveConflict(repository, id, options));
   return card(desk, id);
 }
 

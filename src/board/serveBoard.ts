@@ -1,7 +1,7 @@
 /** `wn board`: shows a workspace in browsers of this machine, and on phones, until it is interrupted. */
 import { createHmac } from 'node:crypto';
-import { Guests } from '../app/cards/guests.js';
-import { LiveWorkspace, type Desk } from '../app/cards/live.js';
+import { Guests } from './cards/guests.js';
+import { LiveWorkspace, type BoardSession } from './cards/live.js';
 import { delegable, type RightOptions } from '../app/rights/delegating.js';
 import { revokeUnlessPrinted } from '../app/rights/lostTicket.js';
 import { capOf, encodeTicket, grantTicket, makeTicket } from '../app/rights/tickets.js';
@@ -44,7 +44,7 @@ export async function serveBoard(
   const live = new LiveWorkspace(context, repository, note);
   const guests = new Guests(live, live.place.group);
   const { path, port: usual } = await placeOf(context, repository);
-  const signIn = new SignIn<Desk>(context.clock, path);
+  const signIn = new SignIn<BoardSession>(context.clock, path);
   const siteAt = (asked: string): Promise<Site | null> =>
     Promise.resolve(asked.startsWith(path) ? { path, signIn } : null);
   const board = new BoardServer({ clock: context.clock, siteAt });
@@ -54,8 +54,8 @@ export async function serveBoard(
     const address = `${here}${path}?key=${signIn.makeKey(() => Promise.resolve(live))}`;
     if (phone === null) await ready({ address });
     else {
-      const wish = { ...phone, path: phone.path === null ? null : repository.path(phone.path) };
-      delegable(repository.replica, wish);
+      const options = { ...phone, path: phone.path === null ? null : repository.path(phone.path) };
+      delegable(repository.replica, options);
       for (const [session, desk] of await guests.enterAll()) signIn.admit(session, desk);
       const there = await board.listen(
         {
@@ -66,7 +66,7 @@ export async function serveBoard(
         phone.tls,
       );
       const key = signIn.makeKey(async (session) => {
-        const ticket = await live.place.commit(() => ticketFor(repository, wish));
+        const ticket = await live.place.commit(() => ticketFor(repository, options));
         return guests.add(ticket, 'phone', session);
       });
       await ready({ address, phone: `${there}${path}?key=${key}` });
@@ -83,7 +83,7 @@ export async function addressAt(
   context: Context,
   repository: Repository,
   at: string,
-  wish: RightOptions,
+  options: RightOptions,
 ): Promise<string> {
   const url = URL.canParse(at) ? new URL(at) : null;
   if (url === null || !/^https?:$/.test(url.protocol)) {
@@ -91,8 +91,8 @@ export async function addressAt(
       hint: 'give the one that wn anchor --board prints, as https://anchor.example:8443',
     });
   }
-  const path = wish.path === null ? null : repository.path(wish.path);
-  const ticket = await ticketFor(repository, { ...wish, path });
+  const path = options.path === null ? null : repository.path(options.path);
+  const ticket = await ticketFor(repository, { ...options, path });
   revokeUnlessPrinted(context, repository.location, capOf(ticket));
   url.pathname = `/${showId(repository.replica.ws)}/`;
   url.search = `?key=${encodeURIComponent(encodeTicket(ticket))}`;
@@ -101,9 +101,9 @@ export async function addressAt(
 
 async function ticketFor(
   repository: Repository,
-  wish: RightOptions,
+  options: RightOptions,
 ): ReturnType<typeof makeTicket> {
-  const ticket = await makeTicket(repository, { ...wish, via: [], name: null });
+  const ticket = await makeTicket(repository, { ...options, via: [], name: null });
   await grantTicket(repository, ticket);
   return ticket;
 }

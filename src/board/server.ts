@@ -18,7 +18,7 @@ import { TLSSocket } from 'node:tls';
 import { gzipSync } from 'node:zlib';
 import { documentOf, encodeJson } from '../app/workspace/outcome.js';
 import { toFailure } from '../app/workspace/failure.js';
-import type { Desk } from '../app/cards/live.js';
+import type { BoardSession } from './cards/live.js';
 import { WnError, type ErrorCode } from '../core/errors.js';
 import { every } from '../core/every.js';
 import {
@@ -40,7 +40,7 @@ import type { SignIn } from './signIn.js';
 export interface Site {
   /** Where its page is, as `/b7k…/`. */
   readonly path: string;
-  readonly signIn: SignIn<Desk>;
+  readonly signIn: SignIn<BoardSession>;
 }
 
 export interface BoardOptions {
@@ -170,7 +170,7 @@ export class BoardServer {
     response.end(method === 'HEAD' ? undefined : isPacked ? file.packed : file.bytes);
   }
 
-  private follow(desk: Desk, request: IncomingMessage, response: ServerResponse): void {
+  private follow(desk: BoardSession, request: IncomingMessage, response: ServerResponse): void {
     const { clock } = this.options;
     response.writeHead(200, { 'content-type': 'text/event-stream', 'cache-control': 'no-store' });
     response.write(': hello\n\n');
@@ -215,7 +215,7 @@ async function welcome(
 }
 
 /** Reads the newest commits first, so that a revocation counts at once. */
-async function isStillAdmitted(desk: Desk): Promise<boolean> {
+async function isStillAdmitted(desk: BoardSession): Promise<boolean> {
   await desk.place.shared.look();
   return desk.isAdmitted;
 }

@@ -15,7 +15,7 @@
  */
 import { logId, NO_WORKSPACE, nodeId, rootNode } from '../core/model/ids.js';
 import type { CapId, CommitId, DeviceId, NodeId, WorkspaceId } from '../core/model/ids.js';
-import type { Group, Header } from '../core/model/commit.js';
+import type { OpGroup, Header } from '../core/model/commit.js';
 import { WnError } from '../core/errors.js';
 import { hlcMs } from '../core/model/hlc.js';
 import {
@@ -43,7 +43,7 @@ import { revokingFault } from './revocation.js';
 export interface CommitFacts {
   readonly id: CommitId;
   readonly header: Header;
-  readonly groups: readonly (Group | null)[];
+  readonly groups: readonly (OpGroup | null)[];
 }
 
 /** Information needed to admit a peer to a session. */

@@ -1,7 +1,7 @@
 /** The context of a command started from a shell, with the process's own streams and signals. */
 import { resolve } from 'node:path';
 import { LOCK_TIMEOUT_MS } from '../core/limits.js';
-import { nodeClock } from '../node/clock.js';
+import { realWorld } from '../node/world/world.js';
 import type { EarlyLogin } from '../node/ssh/sshProcess.js';
 
 import type { CommandContext } from './context.js';
@@ -40,7 +40,7 @@ export async function processContext(
     style: coloured ? await colourStyle() : PLAIN_STYLE,
     interactive: isInteractive(argv, env),
     asking: { secret: askSecret, confirm },
-    clock: nodeClock,
+    ...realWorld,
     interruption,
     earlyLogin,
     shared: { session: undefined },

@@ -82,8 +82,8 @@ export default class Anchor extends ServerCommand<typeof Anchor> {
   private boardAt(place: string): NonNullable<AnchorOptions['beside']> {
     const { 'tls-cert': cert, 'tls-key': key } = this.flags;
     const read = (): Tls | null => readTls(this.context.cwd, cert, key);
-    const wish = { ...placeOf(place), tls: read(), readTls: read };
+    const options = { ...placeOf(place), tls: read(), readTls: read };
     return (context, root, hosts) =>
-      serveAnchorBoard(context, root, hosts, wish, (text) => this.notice(text));
+      serveAnchorBoard(context, root, hosts, options, (text) => this.notice(text));
   }
 }

@@ -2,12 +2,12 @@
 import { WnCommand, type TextOutput } from '../cli/command.js';
 import type { Styled } from '../cli/output.js';
 import { audit, type AuditItem } from '../app/rights/audit.js';
-import { rightText } from '../app/answers/capabilities.js';
+import { rightText } from '../app/results/capabilities.js';
 import { holderText } from '../app/rights/holders.js';
-import { authorName, shortTime } from '../app/answers/authorship.js';
-import { counted } from '../app/answers/counted.js';
-import { type Page } from '../app/answers/paging.js';
-import { pageFlags, renderMore } from '../cli/shown/pages.js';
+import { authorName, shortTime } from '../app/results/authorship.js';
+import { counted } from '../app/results/counted.js';
+import { type Page } from '../app/results/paging.js';
+import { pageFlags, renderMore } from '../cli/render/pages.js';
 
 export default class Audit extends WnCommand<typeof Audit, Page<AuditItem>> {
   static override readonly summary = 'Show granted rights and voided work';

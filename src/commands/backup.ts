@@ -1,7 +1,7 @@
 /** Writes everything in this copy to one file. */
 import { backUp, type BackedUp } from '../app/copies/backups.js';
 import { Args, WnCommand, type TextOutput } from '../cli/command.js';
-import { counted } from '../app/answers/counted.js';
+import { counted } from '../app/results/counted.js';
 
 export default class Backup extends WnCommand<typeof Backup, BackedUp> {
   static override readonly summary = 'Back up the workspace to one file';

@@ -1,7 +1,7 @@
 /** Writes a bundle: one file with commits for another copy. */
 import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
 import { bundleTo, type Bundled } from '../app/copies/bundles.js';
-import { counted } from '../app/answers/counted.js';
+import { counted } from '../app/results/counted.js';
 
 export default class Bundle extends WnCommand<typeof Bundle, Bundled> {
   static override readonly summary = 'Write commits to one file';

@@ -1,13 +1,13 @@
 /** Claims a task for one owner at a time. */
 import { Args, Flags, WnCommand, WnError, type Outcome, type TextOutput } from '../cli/command.js';
-import { isTaskDone } from '../app/answers/finding.js';
-import { claimNext, claimPath, type ClaimShown } from '../app/claims/claims.js';
+import { isTaskDone } from '../app/results/finding.js';
+import { claimNext, claimPath, type ClaimResult } from '../app/claims/claims.js';
 import { leaseFlag, timeoutFlag } from '../cli/options/groupFlags.js';
-import { Group } from '../app/group/group.js';
+import { ConsensusClient } from '../app/group/group.js';
 import { whileRunning } from '../app/claims/keeper.js';
 import { pathWord } from '../core/text/shellWord.js';
 
-export default class Claim extends WnCommand<typeof Claim, ClaimShown> {
+export default class Claim extends WnCommand<typeof Claim, ClaimResult> {
   static override readonly summary = 'Claim a task, so that nobody else takes it';
   static override readonly purpose = 'tasks';
   static override readonly description =
@@ -50,7 +50,7 @@ export default class Claim extends WnCommand<typeof Claim, ClaimShown> {
   ];
   static override readonly result = '{path, owner, ownerName, token, until}';
 
-  protected async execute(): Promise<ClaimShown | Outcome<ClaimShown>> {
+  protected async execute(): Promise<ClaimResult | Outcome<ClaimResult>> {
     const { next, for: leaseMs, timeout: timeoutMs } = this.flags;
     const words = this.args.path ?? [];
     if (next === undefined ? words.length !== 1 : next === '') {
@@ -59,7 +59,7 @@ export default class Claim extends WnCommand<typeof Claim, ClaimShown> {
       });
     }
     const repository = await this.repository();
-    const group = new Group(this.context, repository);
+    const group = new ConsensusClient(this.context, repository);
     const terms = { leaseMs, timeoutMs };
     const sinceMs = this.context.clock.monotonicMs();
     const claimed =
@@ -79,7 +79,7 @@ export default class Claim extends WnCommand<typeof Claim, ClaimShown> {
     return whileRunning(this.context, group, { ...terms, claimed, sinceMs }, this.trailing);
   }
 
-  protected render({ path, token }: ClaimShown, out: TextOutput): void {
+  protected render({ path, token }: ClaimResult, out: TextOutput): void {
     if (this.trailing.length > 0) return; // the user only wants the command's own output
     out.line`${out.style.bold(path)} token ${token}`;
   }

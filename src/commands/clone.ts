@@ -1,11 +1,11 @@
 /** Makes another copy of a workspace for one of its devices. */
 import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
 import { closeSession } from '../app/workspace/context.js';
-import { counted } from '../app/answers/counted.js';
+import { counted } from '../app/results/counted.js';
 import { cloneWorkspace, type Joined } from '../app/copies/adopt.js';
 import { cloneAs } from '../app/copies/agent.js';
-import { renderUnwritten } from '../cli/shown/committedShown.js';
-import { renderTakenIn } from '../cli/shown/takenInShown.js';
+import { renderUnwritten } from '../cli/render/committed.js';
+import { renderTakenIn } from '../cli/render/takenIn.js';
 
 export default class Clone extends WnCommand<typeof Clone, Joined> {
   static override readonly summary = 'Make another copy of a workspace';

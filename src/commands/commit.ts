@@ -1,19 +1,19 @@
 /** Commits changes in the working directory. */
 import { Args, Flags, WnCommand, type Outcome, type TextOutput } from '../cli/command.js';
-import { committedResult, type CommittedResult } from '../app/answers/committed.js';
-import { tellOverridden } from '../app/answers/overridden.js';
+import { committedResult, type CommittedResult } from '../app/results/committed.js';
+import { tellOverridden } from '../app/results/overridden.js';
 import { commitOnBranch } from '../app/remotes/gitBranch.js';
-import type { ClaimShown } from '../app/claims/claims.js';
+import type { ClaimResult } from '../app/claims/claims.js';
 import { committerOf } from '../app/strong/commitLevel.js';
-import { Group } from '../app/group/group.js';
+import { ConsensusClient } from '../app/group/group.js';
 import { resume, type Resumed } from '../app/strong/resuming.js';
-import { leaveFuture } from '../tree/commit/clockAhead.js';
+import { restampFutureCommits } from '../tree/commit/clockAhead.js';
 import { clashingIn } from '../tree/conflicts/textClashes.js';
 import { commitFlags } from '../cli/options/commitCommand.js';
 import { expectFlag } from '../cli/options/groupFlags.js';
-import { renderCommitted } from '../cli/shown/committedShown.js';
+import { renderCommitted } from '../cli/render/committed.js';
 
-type CommitResult = CommittedResult | ClaimShown | Resumed;
+type CommitResult = CommittedResult | ClaimResult | Resumed;
 
 export default class Commit extends WnCommand<typeof Commit, CommitResult> {
   static override readonly summary = 'Record your changes';
@@ -62,10 +62,10 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
   protected async execute(): Promise<CommitResult | Outcome<CommittedResult>> {
     const repository = await this.repository();
     if (this.flags.resume) {
-      return resume(new Group(this.context, repository), this.flags.timeout);
+      return resume(new ConsensusClient(this.context, repository), this.flags.timeout);
     }
     const under = repository.existing(this.args.path ?? []);
-    const remade = this.flags['trust-clock'] ? await leaveFuture(repository.own, true) : 0;
+    const remade = this.flags['trust-clock'] ? await restampFutureCommits(repository.own, true) : 0;
     const committer = await committerOf(this.context, repository, this.flags);
     const { message = null, force } = this.flags;
     const wish = { message, ...(under && { under }), force, unattended: !this.context.interactive };

@@ -1,25 +1,25 @@
 /** Shows conflicts with both sides, and resolves them. */
 import { isDeepStrictEqual } from 'node:util';
 import { Args, EXIT, Flags, Outcome, WnCommand, WnError, type TextOutput } from '../cli/command.js';
-import { authorName, shortTime } from '../app/answers/authorship.js';
-import { committedResult, type CommittedResult } from '../app/answers/committed.js';
+import { authorName, shortTime } from '../app/results/authorship.js';
+import { committedResult, type CommittedResult } from '../app/results/committed.js';
 import {
   conflictFieldName,
   conflictShown,
-  type ConflictShown,
+  type ConflictResult,
   type Lost,
-  type PlaceShown,
-} from '../app/answers/conflictShown.js';
-import { counted } from '../app/answers/counted.js';
-import { pageOf, type Page } from '../app/answers/paging.js';
+  type PlaceResult,
+} from '../app/results/conflict.js';
+import { counted } from '../app/results/counted.js';
+import { pageOf, type Page } from '../app/results/paging.js';
 import type { Repository } from '../app/workspace/repository.js';
 import { committerOf } from '../app/strong/commitLevel.js';
 import { compareKeys, isSortKey, type SortKey } from '../app/rights/sorting.js';
 import { listConflicts, type Conflict } from '../tree/conflicts/conflicts.js';
 import { resolveConflicts, type Choice, type Resolution } from '../tree/conflicts/resolve.js';
 import { levelFlags } from '../cli/options/groupFlags.js';
-import { renderCommitted } from '../cli/shown/committedShown.js';
-import { pageFlags, renderMore } from '../cli/shown/pages.js';
+import { renderCommitted } from '../cli/render/committed.js';
+import { pageFlags, renderMore } from '../cli/render/pages.js';
 import { pathWord } from '../core/text/shellWord.js';
 
 interface ResolvedResult extends CommittedResult {
@@ -27,7 +27,7 @@ interface ResolvedResult extends CommittedResult {
   readonly remaining: number;
 }
 
-type ConflictsResult = Page<ConflictShown> | ResolvedResult;
+type ConflictsResult = Page<ConflictResult> | ResolvedResult;
 
 export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResult> {
   static override readonly summary = 'Show and resolve conflicts';
@@ -115,7 +115,7 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
   }
 }
 
-function keyOf({ path, kind, field, place }: ConflictShown): SortKey {
+function keyOf({ path, kind, field, place }: ConflictResult): SortKey {
   return [path, kind, field ?? place?.line.toString().padStart(10, '0') ?? ''];
 }
 
@@ -124,13 +124,13 @@ function renderResolved(result: ResolvedResult, out: TextOutput): void {
   out.line`${result.resolved} resolved, ${result.remaining} left`;
 }
 
-type InText = ConflictShown & { readonly place: PlaceShown };
+type InText = ConflictResult & { readonly place: PlaceResult };
 
-function isInText(conflict: ConflictShown): conflict is InText {
+function isInText(conflict: ConflictResult): conflict is InText {
   return conflict.place !== undefined;
 }
 
-function renderList({ items, total, next }: Page<ConflictShown>, out: TextOutput): void {
+function renderList({ items, total, next }: Page<ConflictResult>, out: TextOutput): void {
   const { style } = out;
   for (const item of items) {
     if (isInText(item)) {

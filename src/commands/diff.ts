@@ -1,17 +1,17 @@
 /** Shows changes as a unified diff. */
 import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
-import { fileDiffShown, type FileDiffShown } from '../app/answers/fileDiff.js';
+import { fileDiffShown, type FileDiffResult } from '../app/results/fileDiff.js';
 import type { Repository } from '../app/workspace/repository.js';
-import { resolveRevision } from '../app/answers/revision.js';
-import { schemaForReading } from '../app/answers/worknode.js';
+import { resolveRevision } from '../app/results/revision.js';
+import { schemaForReading } from '../app/results/worknode.js';
 import { differing, pastAt, present, type Past } from '../repo/past.js';
 import type { Replica } from '../repo/replica.js';
 import { compareViews, compareWorking } from '../tree/history/changes.js';
 import type { FileDiff } from '../tree/history/compare.js';
-import { renderFileDiff } from '../cli/shown/fileDiffShown.js';
+import { renderFileDiff } from '../cli/render/fileDiff.js';
 
 interface DiffResult {
-  readonly files: readonly FileDiffShown[];
+  readonly files: readonly FileDiffResult[];
 }
 
 export default class Diff extends WnCommand<typeof Diff, DiffResult> {

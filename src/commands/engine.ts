@@ -1,7 +1,7 @@
 /** Runs the scripts of jobs for workers. */
 import { Flags, ServerCommand, WnError } from '../cli/command.js';
-import { runModuleThread } from '../app/engine/runModuleThread.js';
-import { serveScripts } from '../app/engine/serveScripts.js';
+import { runModuleThread } from '../jobs/engineServer/runModuleThread.js';
+import { serveScripts } from '../jobs/engineServer/serveScripts.js';
 import { showPlace } from '../app/remotes/connect/address.js';
 
 export default class Engine extends ServerCommand<typeof Engine> {
@@ -43,7 +43,7 @@ export default class Engine extends ServerCommand<typeof Engine> {
     } else if (stdio) {
       await serveScripts(this.context);
     } else if (listen !== undefined) {
-      const { serveWorkers } = await import('../app/engine/listen.js');
+      const { serveWorkers } = await import('../jobs/engineServer/listen.js');
       await serveWorkers(this.context, { listen, http }, async (address, status) => {
         const at = status === null ? {} : { http: showPlace(status) };
         if (status !== null) await this.notice(`status at http://${showPlace(status)}/metrics`);

@@ -1,8 +1,8 @@
 /** Checks the repository, and repairs it from a remote. */
 import { EXIT, Flags, Outcome, WnCommand, type TextOutput } from '../cli/command.js';
-import { checkRepository, type Checked } from '../app/copies/care.js';
-import { counted } from '../app/answers/counted.js';
-import { renderTakenIn } from '../cli/shown/takenInShown.js';
+import { checkRepository, type Checked } from '../app/copies/maintenance.js';
+import { counted } from '../app/results/counted.js';
+import { renderTakenIn } from '../cli/render/takenIn.js';
 
 export default class Fsck extends WnCommand<typeof Fsck, Checked> {
   static override readonly summary = 'Check the repository for damage';

@@ -1,7 +1,7 @@
 /** Packs the repository. */
 import { WnCommand, type TextOutput } from '../cli/command.js';
-import { packRepository } from '../app/copies/care.js';
-import { counted } from '../app/answers/counted.js';
+import { packRepository } from '../app/copies/maintenance.js';
+import { counted } from '../app/results/counted.js';
 import type { Packed } from '../repo/upkeep/checkAndRepair.js';
 
 export default class Gc extends WnCommand<typeof Gc, Packed> {

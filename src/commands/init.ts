@@ -1,7 +1,7 @@
 /** Turns a folder of ordinary files into a workspace. */
 import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
-import { makeWorkspace, type Made } from '../app/copies/birth.js';
-import { counted } from '../app/answers/counted.js';
+import { makeWorkspace, type Made } from '../app/copies/create.js';
+import { counted } from '../app/results/counted.js';
 import { workingIn, type Repository } from '../app/workspace/repository.js';
 import { showDevice, showId } from '../core/model/ids.js';
 import type { Refused } from '../tree/paths/names.js';
@@ -58,8 +58,8 @@ export default class Init extends WnCommand<typeof Init, InitResult> {
       'recovery-key': recoveryKey,
       'no-recovery-key': noRecoveryKey,
     } = this.flags;
-    const wish = { folder, name, recoveryKey, noRecoveryKey, here };
-    const made = await makeWorkspace(this.context, wish);
+    const options = { folder, name, recoveryKey, noRecoveryKey, here };
+    const made = await makeWorkspace(this.context, options);
     // Opens exactly the new repository, not one from a batch or WN_DIR.
     return workingIn(this.context, made.location, (repository) => this.resultOf(repository, made));
   }

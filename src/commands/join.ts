@@ -1,12 +1,12 @@
 /** Joins a workspace with a ticket. */
 import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
 import { closeSession } from '../app/workspace/context.js';
-import { counted } from '../app/answers/counted.js';
+import { counted } from '../app/results/counted.js';
 import { joinWorkspace, type Joined } from '../app/copies/adopt.js';
 import { readTicketArgument } from '../app/rights/tickets.js';
 import type { Renewed, Right } from '../app/copies/renewal.js';
-import { renderUnwritten } from '../cli/shown/committedShown.js';
-import { renderTakenIn } from '../cli/shown/takenInShown.js';
+import { renderUnwritten } from '../cli/render/committed.js';
+import { renderTakenIn } from '../cli/render/takenIn.js';
 
 export default class Join extends WnCommand<typeof Join, Joined | Renewed> {
   static override readonly summary = 'Join a workspace with a ticket';

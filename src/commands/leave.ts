@@ -2,7 +2,7 @@
 import { Flags, WnCommand, type Outcome, type TextOutput } from '../cli/command.js';
 import { type SyncResult } from '../app/sync/synchronise.js';
 import { leave } from '../app/rights/leaving.js';
-import { renderSync } from '../cli/shown/syncShown.js';
+import { renderSync } from '../cli/render/sync.js';
 
 export default class Leave extends WnCommand<typeof Leave, SyncResult> {
   static override readonly summary = 'Leave the workspace';

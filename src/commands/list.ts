@@ -1,12 +1,12 @@
 /** Lists all files, or those that match a query. */
 import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
-import { unreadFiles, unreadTimes } from '../app/answers/finding.js';
+import { unreadFiles, unreadTimes } from '../app/results/finding.js';
 import { findCurrentItems } from '../app/claims/findCurrent.js';
-import { type ListedItem, type ListItem, listItem } from '../app/answers/listing.js';
-import { pageOf, type Page } from '../app/answers/paging.js';
+import { type ListedItem, type ListItem, listItem } from '../app/results/listing.js';
+import { pageOf, type Page } from '../app/results/paging.js';
 import type { Repository } from '../app/workspace/repository.js';
 import { compareValues, isList, type FieldValue } from '../tree/fields/field.js';
-import { pageFlags, renderMore } from '../cli/shown/pages.js';
+import { pageFlags, renderMore } from '../cli/render/pages.js';
 
 type ListResult = Page<ListItem>;
 

@@ -1,25 +1,25 @@
 /** Lists commits, newest first. */
 import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
-import { authorName, shortTime } from '../app/answers/authorship.js';
-import { commitLine, depsOf, type CommitLine } from '../app/answers/commitShown.js';
-import { counted } from '../app/answers/counted.js';
-import { graphColumns, type GraphRow } from '../cli/shown/graph.js';
+import { authorName, shortTime } from '../app/results/authorship.js';
+import { commitLine, depsOf, type CommitLine } from '../app/results/commit.js';
+import { counted } from '../app/results/counted.js';
+import { graphColumns, type GraphRow } from '../cli/render/graph.js';
 import type { Cell } from '../cli/output.js';
-import { opText } from '../app/answers/operations.js';
-import { type Page } from '../app/answers/paging.js';
-import { resolveRevision } from '../app/answers/revision.js';
+import { opText } from '../app/results/operations.js';
+import { type Page } from '../app/results/paging.js';
+import { resolveRevision } from '../app/results/revision.js';
 import {
   strongIn,
   strongLine,
   StrongMessages,
   type StrongLine,
-} from '../app/answers/strongCommit.js';
-import { timeline, type Listed } from '../app/answers/timeline.js';
-import type { StrongCommit } from '../app/answers/strongCommits.js';
+} from '../app/results/strongCommit.js';
+import { timeline, type Listed } from '../app/results/timeline.js';
+import type { StrongCommit } from '../app/results/strongCommits.js';
 import { showId } from '../core/model/ids.js';
 import { STRONG_LOG } from '../repo/fold/strong.js';
 import type { Replica } from '../repo/replica.js';
-import { pageFlags, renderMore } from '../cli/shown/pages.js';
+import { pageFlags, renderMore } from '../cli/render/pages.js';
 
 /**
  * With `--graph`, `deps` are heads of other logs that the author had received since the previous

@@ -1,6 +1,6 @@
 /** Moves or renames a file or folder. */
 import { Args, Flags, type Outcome } from '../cli/command.js';
-import { committedResult, type CommittedResult } from '../app/answers/committed.js';
+import { committedResult, type CommittedResult } from '../app/results/committed.js';
 import { committerOf } from '../app/strong/commitLevel.js';
 import { moveWorknode } from '../tree/commit/edit.js';
 import { CommitCommand, commitFlags } from '../cli/options/commitCommand.js';

@@ -1,6 +1,6 @@
 /** Creates a file with fields and a body. */
 import { Args, Flags, type Outcome } from '../cli/command.js';
-import { committedResult, type CommittedResult } from '../app/answers/committed.js';
+import { committedResult, type CommittedResult } from '../app/results/committed.js';
 import { committerOf } from '../app/strong/commitLevel.js';
 import { readStdin } from '../app/workspace/stdin.js';
 import { createWorknode } from '../tree/commit/edit.js';

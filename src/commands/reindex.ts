@@ -1,7 +1,7 @@
 /** Rebuilds the index. */
 import { WnCommand, type TextOutput } from '../cli/command.js';
-import { rebuildIndex, type Reindexed } from '../app/copies/care.js';
-import { counted } from '../app/answers/counted.js';
+import { rebuildIndex, type Reindexed } from '../app/copies/maintenance.js';
+import { counted } from '../app/results/counted.js';
 
 export default class Reindex extends WnCommand<typeof Reindex, Reindexed> {
   static override readonly summary = 'Rebuild the index from the logs';

@@ -2,7 +2,7 @@
 import { Args, WnCommand, type TextOutput } from '../cli/command.js';
 import { handOver, tokenNamed } from '../app/claims/claims.js';
 import { timeoutFlag, tokenFlag } from '../cli/options/groupFlags.js';
-import { Group } from '../app/group/group.js';
+import { ConsensusClient } from '../app/group/group.js';
 
 interface Released {
   readonly path: string;
@@ -29,7 +29,7 @@ export default class Release extends WnCommand<typeof Release, Released> {
   protected async execute(): Promise<Released> {
     const repository = await this.repository();
     const token = tokenNamed(this.context, repository, this.args.path, this.flags.token);
-    const group = new Group(this.context, repository);
+    const group = new ConsensusClient(this.context, repository);
     const { path, isSent } = await handOver(this.context, group, token, this.flags.timeout);
     if (!isSent) {
       await this.notice(

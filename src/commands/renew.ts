@@ -1,10 +1,10 @@
 /** Renews a claim. */
 import { Args, WnCommand, type TextOutput } from '../cli/command.js';
-import { renew, tokenNamed, type ClaimShown } from '../app/claims/claims.js';
+import { renew, tokenNamed, type ClaimResult } from '../app/claims/claims.js';
 import { leaseFlag, timeoutFlag, tokenFlag } from '../cli/options/groupFlags.js';
-import { Group } from '../app/group/group.js';
+import { ConsensusClient } from '../app/group/group.js';
 
-export default class Renew extends WnCommand<typeof Renew, ClaimShown> {
+export default class Renew extends WnCommand<typeof Renew, ClaimResult> {
   static override readonly summary = 'Extend a claim';
   static override readonly purpose = 'tasks';
   static override readonly description =
@@ -23,14 +23,14 @@ export default class Renew extends WnCommand<typeof Renew, ClaimShown> {
   static override readonly reports = true;
   static override readonly result = '{path, owner, token, until}';
 
-  protected async execute(): Promise<ClaimShown> {
+  protected async execute(): Promise<ClaimResult> {
     const repository = await this.repository();
     const { timeout: timeoutMs, for: leaseMs } = this.flags;
     const token = tokenNamed(this.context, repository, this.args.path, this.flags.token);
-    return renew(new Group(this.context, repository), token, { leaseMs, timeoutMs });
+    return renew(new ConsensusClient(this.context, repository), token, { leaseMs, timeoutMs });
   }
 
-  protected render({ path, token, until }: ClaimShown, out: TextOutput): void {
+  protected render({ path, token, until }: ClaimResult, out: TextOutput): void {
     out.line`${path} token ${token}, until ${until}`;
   }
 }

@@ -1,8 +1,8 @@
 /** Restores a workspace from a backup. */
 import { restoreBackup, type Restored } from '../app/copies/backups.js';
 import { Args, WnCommand, type TextOutput } from '../cli/command.js';
-import { renderUnwritten } from '../cli/shown/committedShown.js';
-import { counted } from '../app/answers/counted.js';
+import { renderUnwritten } from '../cli/render/committed.js';
+import { counted } from '../app/results/counted.js';
 
 export default class RestoreBackup extends WnCommand<typeof RestoreBackup, Restored> {
   static override readonly summary = 'Restore a workspace from a backup';

@@ -1,7 +1,7 @@
 /** Restores an earlier version of a path. */
 import { Args, Flags, WnError, type Outcome } from '../cli/command.js';
-import { committedResult, type CommittedResult } from '../app/answers/committed.js';
-import { resolveRevision } from '../app/answers/revision.js';
+import { committedResult, type CommittedResult } from '../app/results/committed.js';
+import { resolveRevision } from '../app/results/revision.js';
 import { committerOf, ownCommits } from '../app/strong/commitLevel.js';
 import { restoreAt, restoreSaved } from '../tree/history/restore.js';
 import { CommitCommand, commitFlags } from '../cli/options/commitCommand.js';

@@ -1,6 +1,6 @@
 /** Deletes a file or folder. Its history stays. */
 import { Args, Flags, type Outcome } from '../cli/command.js';
-import { committedResult, type CommittedResult } from '../app/answers/committed.js';
+import { committedResult, type CommittedResult } from '../app/results/committed.js';
 import { committerOf, ownCommits } from '../app/strong/commitLevel.js';
 import { removeWorknode } from '../tree/commit/edit.js';
 import { CommitCommand, commitFlags } from '../cli/options/commitCommand.js';

@@ -6,7 +6,7 @@ import {
   scheduleSync,
   type Scheduler,
   type Schedules,
-} from '../app/sync/schedule.js';
+} from '../app/schedule/schedule.js';
 import { SCHEDULE_EVERY_MS, SCHEDULE_TOLERATE_MS } from '../core/limits.js';
 
 const ONLY = ['every', 'jitter', 'tolerate', 'using', 'commit'];

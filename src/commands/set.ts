@@ -1,11 +1,11 @@
 /** Changes fields of a file. */
 import { Args, type Outcome } from '../cli/command.js';
-import { committedResult, type CommittedResult } from '../app/answers/committed.js';
+import { committedResult, type CommittedResult } from '../app/results/committed.js';
 import type { Repository } from '../app/workspace/repository.js';
 import { pathWord, quotedIfNeeded } from '../core/text/shellWord.js';
 import { readFields } from '../tree/text/unclaimed.js';
 import { committerOf } from '../app/strong/commitLevel.js';
-import { schemaForReading } from '../app/answers/worknode.js';
+import { schemaForReading } from '../app/results/worknode.js';
 import { setFields } from '../tree/commit/setFields.js';
 import { formOf } from '../tree/text/renderFile.js';
 import { whyUnshown } from '../tree/text/invalid.js';

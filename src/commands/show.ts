@@ -1,16 +1,16 @@
 /** Shows a file, a folder or a commit. */
 import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command.js';
-import { authorName, shortTime } from '../app/answers/authorship.js';
-import { commitShown, type CommitShown } from '../app/answers/commitShown.js';
-import { counted } from '../app/answers/counted.js';
-import { opText } from '../app/answers/operations.js';
+import { authorName, shortTime } from '../app/results/authorship.js';
+import { commitShown, type CommitJson } from '../app/results/commit.js';
+import { counted } from '../app/results/counted.js';
+import { opText } from '../app/results/operations.js';
 import type { Repository } from '../app/workspace/repository.js';
 import { lostIn, type Lost } from '../app/rights/quarantine.js';
-import { resolveRevision, strongNamed } from '../app/answers/revision.js';
-import { StrongMessages, strongShown, type StrongShown } from '../app/answers/strongCommit.js';
-import { schemaForReading, worknodeShown, type WorknodeShown } from '../app/answers/worknode.js';
+import { resolveRevision, strongNamed } from '../app/results/revision.js';
+import { StrongMessages, strongShown, type StrongResult } from '../app/results/strongCommit.js';
+import { schemaForReading, worknodeShown, type WorknodeResult } from '../app/results/worknode.js';
 import { timeoutFlag } from '../cli/options/groupFlags.js';
-import { Group } from '../app/group/group.js';
+import { ConsensusClient } from '../app/group/group.js';
 import { receiptOf } from '../app/strong/makeReceipt.js';
 import type { NodeId } from '../core/model/ids.js';
 import type { CommitRef } from '../repo/history/history.js';
@@ -18,11 +18,11 @@ import { pastAt, type Folded } from '../repo/past.js';
 import { commitByPrefix, isIdPrefix, nodeByPrefix } from '../repo/prefix.js';
 import { shownAs } from '../tree/text/renderFile.js';
 import type { Schema } from '../tree/fields/schema.js';
-import { renderFileDiff } from '../cli/shown/fileDiffShown.js';
+import { renderFileDiff } from '../cli/render/fileDiff.js';
 
 /** A commit in quarantine also shows what it changed in files. */
-type LostShown = CommitShown & Partial<Lost>;
-type ShowResult = WorknodeShown | LostShown | StrongShown;
+type LostShown = CommitJson & Partial<Lost>;
+type ShowResult = WorknodeResult | LostShown | StrongResult;
 
 export default class Show extends WnCommand<typeof Show, ShowResult> {
   static override readonly summary = 'Show a file, a folder or a commit';
@@ -38,7 +38,7 @@ export default class Show extends WnCommand<typeof Show, ShowResult> {
     }),
   };
   static override readonly flags = {
-    at: Flags.string({ helpValue: 'REV', description: 'Show it as it was at this revision.' }),
+    at: Flags.string({ helpValue: 'REV', description: 'Show it was at this revision.' }),
     raw: Flags.boolean({
       description: 'Print the exact bytes of the file and nothing else.',
     }),
@@ -73,7 +73,7 @@ export default class Show extends WnCommand<typeof Show, ShowResult> {
     const repository = await this.repository();
     const { replica, work } = repository;
     if (this.flags.strong) {
-      await new Group(this.context, repository).refresh(this.flags.timeout);
+      await new ConsensusClient(this.context, repository).refresh(this.flags.timeout);
     }
     const folded = await this.foldedAt(repository);
     const schema = schemaForReading(work);
@@ -127,10 +127,10 @@ export default class Show extends WnCommand<typeof Show, ShowResult> {
     repository: Repository,
     node: NodeId,
     schema: Schema,
-  ): Promise<WorknodeShown> {
+  ): Promise<WorknodeResult> {
     const { strong, nonce, timeout: timeoutMs } = this.flags;
     const fresh = strong ? { nonce, timeoutMs } : null;
-    const receipt = await receiptOf(new Group(this.context, repository), node, { fresh });
+    const receipt = await receiptOf(new ConsensusClient(this.context, repository), node, { fresh });
     const { replica } = repository;
     return { ...worknodeShown(replica, replica, node, schema), receipt };
   }
@@ -167,7 +167,7 @@ async function hiddenNode(repository: Repository, word: string): Promise<NodeId 
   return nodeByPrefix(repository.replica.tables, word);
 }
 
-function renderWorknode(shown: WorknodeShown, out: TextOutput): void {
+function renderWorknode(shown: WorknodeResult, out: TextOutput): void {
   const { style } = out;
   if (shown.receipt !== undefined) {
     out.block(shown.receipt);
@@ -210,7 +210,7 @@ function renderWorknode(shown: WorknodeShown, out: TextOutput): void {
   }
 }
 
-function renderCommit(shown: LostShown | StrongShown, out: TextOutput): void {
+function renderCommit(shown: LostShown | StrongResult, out: TextOutput): void {
   const { style } = out;
   out.line`${style.yellow(shown.commit)}${shown.valid ? '' : style.red('  void')}`;
   out.line`${authorName(shown.device, shown.deviceName)}, ${shown.time}`;

@@ -1,7 +1,7 @@
 /** Shows statistics of this copy. */
 import { Flags, WnCommand, type TextOutput } from '../cli/command.js';
-import { counted } from '../app/answers/counted.js';
-import { collectStats, type Stats as StatsResult } from '../app/answers/statistics.js';
+import { counted } from '../app/results/counted.js';
+import { collectStats, type Stats as StatsResult } from '../app/results/statistics.js';
 
 export default class Stats extends WnCommand<typeof Stats, StatsResult> {
   static override readonly summary = 'Show how much this copy holds';

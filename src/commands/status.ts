@@ -1,12 +1,12 @@
 /** Shows changes since the last commit, and the state of this copy. */
 import { Args, EXIT, Flags, Outcome, WnCommand, type TextOutput } from '../cli/command.js';
-import { counted } from '../app/answers/counted.js';
+import { counted } from '../app/results/counted.js';
 import { complaint, showRemote } from '../app/remotes/lag.js';
 import { remoteStatuses, type RemoteStatus } from '../app/remotes/remotes.js';
-import { listOverridden, type OverriddenShown } from '../app/answers/overridden.js';
-import { showMs } from '../app/answers/capabilities.js';
-import { shortTime } from '../app/answers/authorship.js';
-import { tellEarly, waitingForTime } from '../app/answers/clocks.js';
+import { listOverridden, type OverriddenResult } from '../app/results/overridden.js';
+import { showMs } from '../app/results/capabilities.js';
+import { shortTime } from '../app/results/authorship.js';
+import { tellEarly, waitingForTime } from '../app/results/clocks.js';
 import { countUnsettled, groupBrief, type GroupBrief } from '../app/group/summary.js';
 import type { SignedCap } from '../caps/cap.js';
 import { showId } from '../core/model/ids.js';
@@ -17,8 +17,8 @@ import { baseName, isWithin, joinPath, parentPath, isUnder } from '../tree/paths
 import { isIncomplete, unwrittenPaths } from '../tree/write/inStep.js';
 import { dropping } from '../tree/commit/reach.js';
 import type { Change, TreeStatus } from '../tree/scan/uncommitted.js';
-import { renderInvalid } from '../cli/shown/committedShown.js';
-import { renderOverridden } from '../cli/shown/overriddenShown.js';
+import { renderInvalid } from '../cli/render/committed.js';
+import { renderOverridden } from '../cli/render/overridden.js';
 
 interface StatusResult extends Omit<TreeStatus, 'files' | 'bytes'> {
   readonly clean: boolean;
@@ -44,7 +44,7 @@ interface StatusResult extends Omit<TreeStatus, 'files' | 'bytes'> {
   /**
    * This copy's deletes and renames that other people's work undid, until the user resolves them.
    */
-  readonly overridden: readonly OverriddenShown[];
+  readonly overridden: readonly OverriddenResult[];
   /** The consensus group, according to local data. Null until any history has arrived. */
   readonly group: GroupBrief | null;
   /** The number of strong requests without an answer. They may still be accepted. */

@@ -3,7 +3,7 @@ import { Flags, WnCommand, type Outcome, type TextOutput } from '../cli/command.
 import { exchangeArgs, exchangeFlags, optionsOf } from '../cli/options/exchangeCommand.js';
 import type { Followed } from '../app/remotes/follower.js';
 import { stayInSync, synchronise, type SyncResult } from '../app/sync/synchronise.js';
-import { renderFollowed, renderSync } from '../cli/shown/syncShown.js';
+import { renderFollowed, renderSync } from '../cli/render/sync.js';
 
 export default class Sync extends WnCommand<typeof Sync, SyncResult | Followed> {
   static override readonly summary = 'Send your commits to remotes and fetch theirs';

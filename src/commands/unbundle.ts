@@ -1,8 +1,8 @@
 /** Reads a bundle from another copy. */
 import { Args, WnCommand, type TextOutput } from '../cli/command.js';
 import { unbundleFrom, type UnbundleResult } from '../app/copies/bundles.js';
-import { counted } from '../app/answers/counted.js';
-import { quarantineText } from '../app/answers/quarantined.js';
+import { counted } from '../app/results/counted.js';
+import { quarantineText } from '../app/results/quarantined.js';
 
 export default class Unbundle extends WnCommand<typeof Unbundle, UnbundleResult> {
   static override readonly summary = 'Read the commits of a bundle';

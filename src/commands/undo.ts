@@ -1,14 +1,14 @@
 /** Undoes a commit. */
 import { Args, WnCommand, WnError, type Outcome, type TextOutput } from '../cli/command.js';
 import type { Repository } from '../app/workspace/repository.js';
-import { resolveRevision } from '../app/answers/revision.js';
-import { undoneResult, type UndoneResult } from '../app/answers/undone.js';
+import { resolveRevision } from '../app/results/revision.js';
+import { undoneResult, type UndoneResult } from '../app/results/undone.js';
 import { tokenFlag } from '../cli/options/groupFlags.js';
 import { ownCommits } from '../app/strong/commitLevel.js';
 import { refuseNewestStrong, refuseStrong } from '../app/strong/undoHint.js';
 import type { CommitRef } from '../repo/history/history.js';
 import { undo } from '../tree/history/undo.js';
-import { renderUndone } from '../cli/shown/undoneShown.js';
+import { renderUndone } from '../cli/render/undone.js';
 
 export default class Undo extends WnCommand<typeof Undo, UndoneResult> {
   static override readonly summary = 'Take back a commit';

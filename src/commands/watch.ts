@@ -1,9 +1,9 @@
 /** Waits for changes and prints them. */
 import { spawn } from 'node:child_process';
 import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command.js';
-import { authorName } from '../app/answers/authorship.js';
-import { resolveRevision } from '../app/answers/revision.js';
-import { watch, type Seen } from '../app/watching.js';
+import { authorName } from '../app/results/authorship.js';
+import { resolveRevision } from '../app/results/revision.js';
+import { watch, type Seen } from '../app/live/watch.js';
 
 export default class Watch extends WnCommand<typeof Watch, Seen> {
   static override readonly summary = 'Wait for changes and print each';
@@ -48,9 +48,14 @@ export default class Watch extends WnCommand<typeof Watch, Seen> {
     const nowMs = this.context.clock.wallMs();
     const from =
       since === undefined ? undefined : await resolveRevision(repository.replica, since, nowMs);
-    const wish = { words: this.args.what ?? [], free, since: from?.frontier, timeoutMs: timeout };
+    const options = {
+      words: this.args.what ?? [],
+      free,
+      since: from?.frontier,
+      timeoutMs: timeout,
+    };
     const warn = (text: string): Promise<void> => this.notice(text);
-    await watch(this.context, repository, { ...wish, warn }, async (seen) => {
+    await watch(this.context, repository, { ...options, warn }, async (seen) => {
       await this.print(seen);
       const failure = exec === undefined ? null : await this.runFor(exec, seen);
       if (failure !== null && once) throw failure;

@@ -1,14 +1,14 @@
 /** Runs jobs. */
 import { Flags, WnCommand, type TextOutput } from '../cli/command.js';
-import { checkMayRun } from '../app/jobs/submitting.js';
-import { DEFAULT_QUEUE } from '../app/jobs/reading.js';
-import { nothingDue, Worker as JobWorker, type Worked } from '../app/worker/worker.js';
-import { sandboxFor } from '../app/worker/sandbox.js';
+import { checkMayRun } from '../jobs/client/submit.js';
+import { DEFAULT_QUEUE } from '../jobs/client/load.js';
+import { nothingDue, Worker as JobWorker, type Worked } from '../jobs/worker/worker.js';
+import { sandboxFor } from '../jobs/worker/sandbox.js';
 import { showPlace } from '../app/remotes/connect/address.js';
 import { placeOf } from '../app/servers/serve.js';
 import { deviceKey } from '../app/workspace/repository.js';
 import { leaseOf, timeoutFlag } from '../cli/options/groupFlags.js';
-import { JOB_DRAIN_MS_MAX, JOB_LEASE_MS } from '../jobs/limits.js';
+import { JOB_DRAIN_MS_MAX, JOB_LEASE_MS } from '../jobs/model/limits.js';
 import { introduce } from '../repo/introduction.js';
 
 export default class Worker extends WnCommand<typeof Worker, Worked> {

@@ -4,7 +4,7 @@
  * Runs `work` on all items, `limit` at a time. Returns the results in order. After an error, waits
  * for running work before it throws, so that the caller can close shared resources.
  */
-export async function atOnce<T, R>(
+export async function mapConcurrent<T, R>(
   limit: number,
   all: readonly T[],
   work: (each: T) => Promise<R>,
@@ -22,7 +22,7 @@ export async function atOnce<T, R>(
 }
 
 /** Returns a function that runs work, `limit` at a time. The rest waits in order. */
-export function atMost(limit: number): <T>(work: () => Promise<T>) => Promise<T> {
+export function semaphore(limit: number): <T>(work: () => Promise<T>) => Promise<T> {
   let free = limit;
   const waiting: (() => void)[] = [];
   return async (work) => {

@@ -12,6 +12,7 @@ import { createFile, ensureFolder } from './disk/durable.js';
 import { errnoOf, worldFault } from './disk/faults.js';
 import { formatKey, parseKey, secretFromSeed } from './opensshKey.js';
 import type { DeviceSecret } from './opensshKey.js';
+import type { Rng } from '../core/ports.js';
 import { nodeRng } from './rng.js';
 import { checkMode, refuseOpenDisk } from './disk/trustedRoot.js';
 
@@ -55,6 +56,12 @@ export function hasDeviceKey(home: string): boolean {
   }
 }
 
+interface DeviceKeyOptions {
+  readonly passphraseFile?: string;
+  readonly name?: string;
+  readonly rng?: Rng;
+}
+
 /**
  * Returns the device's key and name, and makes them at first use. Two processes that race there end
  * up with one key. `name` is for a new device. `passphraseFile` is read only for an encrypted key.
@@ -63,12 +70,12 @@ export function hasDeviceKey(home: string): boolean {
  */
 export async function loadOrCreateDeviceKey(
   home: string,
-  options: { readonly passphraseFile?: string; readonly name?: string } = {},
+  options: DeviceKeyOptions = {},
 ): Promise<DeviceKey> {
   try {
     ensureFolder(home);
     const name = await loadOrCreateName(join(home, SETTINGS_FILE), options.name ?? hostname());
-    const secret = await loadOrCreateKey(join(home, KEY_FILE), name, options.passphraseFile);
+    const secret = await loadOrCreateKey(join(home, KEY_FILE), name, options);
     return { ...secret, name };
   } catch (error) {
     throw worldFault(error, home);
@@ -78,13 +85,13 @@ export async function loadOrCreateDeviceKey(
 async function loadOrCreateKey(
   file: string,
   name: string,
-  passphraseFile: string | undefined,
+  { passphraseFile, rng = nodeRng }: DeviceKeyOptions,
 ): Promise<DeviceSecret> {
   let text = readSecret(file);
   if (text === null) {
     refuseOpenDisk(file);
-    const secret = secretFromSeed(nodeRng.bytes(32));
-    const check = Buffer.from(nodeRng.bytes(4)).readUInt32BE();
+    const secret = secretFromSeed(rng.bytes(32));
+    const check = Buffer.from(rng.bytes(4)).readUInt32BE();
     if (await createFile(file, utf8(formatKey(secret, name, check)))) return secret;
     text = readSecret(file) ?? '';
   }

@@ -22,8 +22,8 @@ import type { CommitRef } from './history/history.js';
 import type { Intake } from './intake.js';
 import type { ReplicaState } from './replicaState.js';
 import { takeSeat } from './seat.js';
-import { refuseUnborn } from './unborn.js';
-import { readJoining, writePlace, type Joining, type Place } from './config/settings.js';
+import { refuseUnborn } from './futureGenesis.js';
+import { readJoining, writePlace, type Joining, type CopyIdentity } from './config/settings.js';
 
 /** The rights that a commit of files needs. */
 export const CHANGING: readonly Act[] = ['create', 'write', 'delete'];
@@ -42,7 +42,7 @@ export class Author {
   constructor(
     private readonly replica: ReplicaState,
     private readonly intake: Intake,
-    private place: Place | null,
+    private place: CopyIdentity | null,
     /** The capabilities that this device received when it joined, or later. */
     public joining: Joining | null,
   ) {}
@@ -317,7 +317,7 @@ export class Author {
   }
 
   /** True if this copy has written more to its log than is left: a backup was restored over it. */
-  private wasSetBack({ epoch }: Place): boolean {
+  private wasSetBack({ epoch }: CopyIdentity): boolean {
     const { ports, history } = this.replica;
     const left = history.log(this.writingLog())?.stored.seq ?? -1;
     return (ports.written?.last(epoch) ?? -1) > left;

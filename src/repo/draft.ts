@@ -5,7 +5,7 @@
  */
 import type { Canonical } from '../core/encoding/canonical.js';
 import { utf8 } from '../core/bytes.js';
-import { encodeGroup, type Group, type GroupForm } from '../core/model/commit.js';
+import { encodeGroup, type OpGroup, type GroupForm } from '../core/model/commit.js';
 import { nodeId, type DeviceId, type NodeId } from '../core/model/ids.js';
 import { GROUP_BYTES_TARGET, GROUP_OPS_TARGET } from '../core/limits.js';
 import { isControl, type NodeType, type Op } from '../core/model/op.js';
@@ -13,7 +13,7 @@ import type { Rng } from '../core/ports.js';
 import type { DraftRights } from './rights/draftRights.js';
 
 export interface EncodedGroup {
-  readonly group: Group;
+  readonly group: OpGroup;
   readonly bytes: Uint8Array;
   readonly ops: number;
   readonly form: GroupForm;
@@ -110,7 +110,7 @@ export class Draft implements Edits {
     form: GroupForm,
     msg: string | null,
   ): EncodedGroup {
-    const group: Group = { salt, scope: null, msg, ops };
+    const group: OpGroup = { salt, scope: null, msg, ops };
     return { group, bytes: encodeGroup(group), ops: ops.length, form };
   }
 

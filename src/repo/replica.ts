@@ -15,7 +15,7 @@ import {
   writeConfig,
   type Config,
   type Joining,
-  type Place,
+  type CopyIdentity,
 } from './config/settings.js';
 import type { Chunk } from './history/travel.js';
 import { isOfThisBoot, noteBoot } from './index/boot.js';
@@ -62,7 +62,7 @@ export class Replica extends ReplicaState {
     override readonly ports: ReplicaPorts,
     settings: Config,
     tables: Tables,
-    place: Place | null,
+    place: CopyIdentity | null,
     joining: Joining | null,
   ) {
     super(ports, settings, tables);

@@ -17,7 +17,7 @@
 import { utf8 } from '../core/bytes.js';
 import type { Epoch } from '../core/model/ids.js';
 import type { Storage } from '../core/ports.js';
-import { readPlace, writePlace, type Place } from './config/settings.js';
+import { readPlace, writePlace, type CopyIdentity } from './config/settings.js';
 import type { WrittenLogs } from './writtenLogs.js';
 
 /** 8 bytes, hex. */
@@ -129,7 +129,10 @@ export async function takeSeat(ports: Ports, genesis: Epoch): Promise<Seat | nul
 }
 
 /** The place of the directory where the workspace was created, until it takes its seat. */
-async function untakenPlace({ storage, placeMark }: Ports, genesis: Epoch): Promise<Place | null> {
+async function untakenPlace(
+  { storage, placeMark }: Ports,
+  genesis: Epoch,
+): Promise<CopyIdentity | null> {
   const place = await readPlace(storage);
   const isFounder = place?.epoch === genesis && place.mark === placeMark;
   return isFounder && place.seated !== true ? place : null;

@@ -4,7 +4,7 @@
  */
 import { signCommit, type Commit } from '../core/model/commit.js';
 import type { Signer } from '../core/model/crypto.js';
-import { encodePayload, type Place } from '../core/model/frame.js';
+import { encodePayload, type FramePosition } from '../core/model/frame.js';
 import { logId } from '../core/model/ids.js';
 import { SYNC_RUN_BYTES_TARGET } from '../core/limits.js';
 import { checkOwn } from './rights/denied.js';
@@ -48,7 +48,10 @@ export async function encodeOwn(replica: ReplicaState, signer: Signer | null): P
 }
 
 /** Prepares the log of `place` for appending after its last acknowledged record. */
-export function beginAppending({ history, store }: ReplicaState, place: Place): Promise<Appending> {
+export function beginAppending(
+  { history, store }: ReplicaState,
+  place: FramePosition,
+): Promise<Appending> {
   const end = history.log(logId(place.dev, place.epoch))?.end;
   return store.begin(place, end === undefined || end.offset === 0 ? null : end);
 }

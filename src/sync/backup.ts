@@ -9,7 +9,7 @@ import { hashHex } from '../core/model/crypto.js';
 import { WnError } from '../core/errors.js';
 import { encodeRecord, RECORD_HEAD_BYTES, readRecord } from '../core/model/frame.js';
 import { PENDING_COMMITS_MAX, SYNC_FRAME_BYTES_MAX } from '../core/limits.js';
-import { waiting } from '../repo/exchange.js';
+import { waiting } from '../repo/runs.js';
 import type { Replica } from '../repo/replica.js';
 import {
   parseConfig,

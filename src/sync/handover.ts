@@ -12,7 +12,7 @@ import {
   encodeMessage,
   NONCE_BYTES,
   SYNC_VERSIONS,
-  type Purpose,
+  type CallKind,
 } from './session/frames.js';
 import { continued, refuse, type Greeting } from './session/readHello.js';
 import { admitted, makeHello, type GreetingConfig } from './session/hello.js';
@@ -32,7 +32,7 @@ export interface Met {
  * `denied`, `unreachable`, or `invalid` for a malformed answer.
  */
 export async function callFor(
-  purpose: Purpose,
+  purpose: CallKind,
   store: SyncReads,
   channel: SecureChannel,
   { clock, rng }: SyncPorts,
@@ -60,7 +60,7 @@ export async function callFor(
 }
 
 /** Returns the member that answered for the same purpose. Throws for anything else. */
-function answererOf(frame: Uint8Array, config: GreetingConfig, purpose: Purpose): DeviceId {
+function answererOf(frame: Uint8Array, config: GreetingConfig, purpose: CallKind): DeviceId {
   const message = decodeMessage(frame, SYNC_UNPROVEN_FRAME_BYTES);
   if (message?.type === 'error') {
     // Older versions answer this if they don't know the purpose.

@@ -10,7 +10,7 @@ import { admit } from '../caps/verdict.js';
 import { orNull } from '../core/errors.js';
 import { logId, type DeviceId, type Epoch } from '../core/model/ids.js';
 import { CAP_DEPTH_MAX, SYNC_CREDENTIAL_BYTES_MAX } from '../core/limits.js';
-import { blobsSince, have, ingest, since } from '../repo/exchange.js';
+import { blobsSince, have, ingest, since } from '../repo/runs.js';
 import { holdsAt } from '../repo/rights/authority.js';
 import type { Replica } from '../repo/replica.js';
 import type { KeptCheckpoints } from './checkpointStore.js';

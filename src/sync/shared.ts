@@ -7,25 +7,25 @@ import type { CapView } from '../caps/attenuate.js';
 import { viewUnderRootOf } from '../caps/ticket.js';
 import { FORWARD_MS } from '../core/limits.js';
 import type { Clock, SecureChannel } from '../core/ports.js';
-import { settleDue } from '../repo/exchange.js';
+import { settleDue } from '../repo/runs.js';
 import type { Replica } from '../repo/replica.js';
 import type { KeptCheckpoints } from './checkpointStore.js';
 import { ReplicaStore } from './replicaStore.js';
 import type { Chunk, Ingested, Run } from './session/store.js';
-import { Turns } from './turns.js';
+import { ReadWriteLock } from './readWriteLock.js';
 import { wrapped } from '../core/channels.js';
 import { commitsIn } from './session/pack.js';
 
 /** Rate limits for one session, awaited before the work is done. */
-export interface Toll {
+export interface RateLimiter {
   readonly bytes: (count: number) => Promise<void>;
   readonly signatures: (count: number) => Promise<void>;
 }
 
-const FREE: Toll = { bytes: () => Promise.resolve(), signatures: () => Promise.resolve() };
+const FREE: RateLimiter = { bytes: () => Promise.resolve(), signatures: () => Promise.resolve() };
 
 export class SharedReplica {
-  private readonly turns: Turns;
+  private readonly turns: ReadWriteLock;
   private readonly listeners = new Set<() => void>();
   /** `untold` while a notification is due, `told` for a short time after one. */
   private news: 'none' | 'untold' | 'told' = 'none';
@@ -36,7 +36,7 @@ export class SharedReplica {
     readonly replica: Replica,
     private readonly clock: Pick<Clock, 'after'>,
   ) {
-    this.turns = new Turns(clock);
+    this.turns = new ReadWriteLock(clock);
   }
 
   /**
@@ -99,12 +99,12 @@ export class SharedReplica {
   }
 
   /** Returns the store for a session. Omit `kept` if there is no peer, as with mail. */
-  store(kept?: KeptCheckpoints, toll: Toll = FREE): ReplicaStore {
+  store(kept?: KeptCheckpoints, toll: RateLimiter = FREE): ReplicaStore {
     return new SharedStore(this.replica, kept, this.turns, toll);
   }
 
   /** Passes frames on between turns, because the session reads the replica to answer them. */
-  channel(channel: SecureChannel, toll: Toll = FREE): SecureChannel {
+  channel(channel: SecureChannel, toll: RateLimiter = FREE): SecureChannel {
     const { turns } = this;
     const frames = async function* (): AsyncGenerator<Uint8Array> {
       for await (const frame of channel.frames()) {
@@ -121,8 +121,8 @@ class SharedStore extends ReplicaStore {
   constructor(
     replica: Replica,
     kept: KeptCheckpoints | undefined,
-    private readonly turns: Turns,
-    private readonly toll: Toll,
+    private readonly turns: ReadWriteLock,
+    private readonly toll: RateLimiter,
   ) {
     super(replica, kept);
   }

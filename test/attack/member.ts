@@ -8,13 +8,14 @@ import ssh2 from 'ssh2';
 import { signerFromSeed, type Signer } from '../../src/core/model/crypto.js';
 import { hlcFromMs } from '../../src/core/model/hlc.js';
 import { portsOf } from '../../src/app/workspace/repository.js';
+import { realWorld } from '../../src/node/world/world.js';
 import { loadOrCreateDeviceKey } from '../../src/node/home.js';
 import { formatKey, secretFromSeed } from '../../src/node/opensshKey.js';
 import { dialSecure } from '../../src/node/ssh/secureSsh.js';
 import { dialTcp } from '../../src/node/net/tcp.js';
 import { Replica } from '../../src/repo/replica.js';
 import { ReplicaStore } from '../../src/sync/replicaStore.js';
-import type { Place } from '../../src/core/model/frame.js';
+import type { FramePosition } from '../../src/core/model/frame.js';
 import { parseDevice } from '../../src/core/model/ids.js';
 import type { SecureChannel } from '../../src/core/ports.js';
 import { continued } from '../../src/sync/session/readHello.js';
@@ -42,7 +43,7 @@ export class Member {
   private constructor(
     readonly identity: Identity,
     /** The place of the next commit in its log. */
-    readonly next: Place,
+    readonly next: FramePosition,
     readonly signer: Signer,
     private readonly seed: Uint8Array,
   ) {}
@@ -50,7 +51,7 @@ export class Member {
   /** Reads keys and capabilities from a device's disk. The device must have committed before. */
   static async of({ root, home }: Device): Promise<Member> {
     const { seed } = await loadOrCreateDeviceKey(home);
-    const replica = await Replica.open(portsOf({ root, data: join(root, '.wn') }));
+    const replica = await Replica.open(portsOf(realWorld, { root, data: join(root, '.wn') }));
     try {
       const { ws, device, history } = replica;
       const credential = new ReplicaStore(replica).credential();

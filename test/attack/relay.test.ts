@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { greetRelay } from '../../src/app/remotes/connect/dialRelay.js';
+import { realWorld } from '../../src/node/world/world.js';
 import { signerFromSeed } from '../../src/core/model/crypto.js';
 import {
   MAILBOX_BYTES_MAX,
@@ -46,7 +47,12 @@ describe('wn relay, filled up', function () {
   });
 
   const call = (): ReturnType<typeof greetRelay> =>
-    greetRelay({ host: '127.0.0.1', port: portOf(relay.address), tls: false, webSocket: false });
+    greetRelay(realWorld.network, {
+      host: '127.0.0.1',
+      port: portOf(relay.address),
+      tls: false,
+      webSocket: false,
+    });
   const told = (why: RegExp): Promise<boolean> =>
     eventually(`a line that says ${String(why)}`, () => why.test(relay.log()));
 

@@ -4,7 +4,7 @@ import {
   makeCommit,
   encodeGroup,
   type Commit,
-  type Group,
+  type OpGroup,
   type Header,
 } from '../../src/core/model/commit.js';
 import { hash, signerFromSeed, type Signer } from '../../src/core/model/crypto.js';
@@ -157,7 +157,9 @@ export function commitOf(
 ): CommitFacts {
   const control = ops.filter(isControl);
   const ordinary = ops.filter((op) => !isControl(op));
-  const groups: Group[] = [{ salt: SALT, scope: options.scope ?? null, msg: null, ops: ordinary }];
+  const groups: OpGroup[] = [
+    { salt: SALT, scope: options.scope ?? null, msg: null, ops: ordinary },
+  ];
   if (control.length > 0) groups.unshift({ salt: SALT, scope: null, msg: null, ops: control });
   const commit = makeCommit(
     {
@@ -176,7 +178,7 @@ export function commitOf(
   return { id: commit.id, header: commit.header, groups };
 }
 
-function encodeGroups(groups: readonly Group[]): Parameters<typeof makeCommit>[1] {
+function encodeGroups(groups: readonly OpGroup[]): Parameters<typeof makeCommit>[1] {
   return groups.map((group) => ({
     bytes: encodeGroup(group),
     ops: group.ops.length,

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Group } from '../../src/core/model/commit.js';
+import type { OpGroup } from '../../src/core/model/commit.js';
 import { HOME_IDS_MAX } from '../../src/core/limits.js';
 import { nodeId, type NodeId } from '../../src/core/model/ids.js';
 import type { Op } from '../../src/core/model/op.js';
@@ -242,7 +242,7 @@ describe('caps/verdict', () => {
 
     it('groups that are withheld are judged when they come', () => {
       const commit = commitOf(alice, cap, [ops.text('b')]);
-      const without = { ...commit, groups: commit.groups.map((): Group | null => null) };
+      const without = { ...commit, groups: commit.groups.map((): OpGroup | null => null) };
       assert.equal(outcome(authorize(without, authorityOf([cap]))), 'ok');
       assert.equal(outcome(authorize(commit, authorityOf([cap]))), 'outside_home');
     });

@@ -4,6 +4,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { allowWorkspace } from '../../src/app/servers/allow.js';
+import { realWorld } from '../../src/node/world/world.js';
 import { Hosts } from '../../src/app/servers/hosts.js';
 import { parseId } from '../../src/core/model/ids.js';
 import { nodeClock } from '../../src/node/clock.js';
@@ -39,7 +40,7 @@ describe('a workspace that an anchor hosts', function () {
 
   it('has its renewed right at once, also while somebody is connected', async () => {
     const ws = parseId((await allow('1w')).workspace);
-    const hosts = new Hosts(root, 10_000);
+    const hosts = new Hosts(memoryContext({ ...realWorld, lockTimeoutMs: 10_000 }), root);
     const right = async (): Promise<string> => {
       const hosted = await hosts.enter(ws);
       assert(hosted !== null);
@@ -98,7 +99,7 @@ describe('a workspace that an anchor hosts', function () {
     const data = join(path, '.wn');
     fs.rmSync(data, { recursive: true });
     fs.symlinkSync(data, data);
-    const hosts = new Hosts(root, 10_000);
+    const hosts = new Hosts(memoryContext({ ...realWorld, lockTimeoutMs: 10_000 }), root);
     assert.deepEqual(hosts.all(), [parseId(workspace)]);
     await assert.rejects(hosts.enter(parseId(workspace)), { code: 'unsafe_mode' });
   });

@@ -2,6 +2,7 @@
 import type { CommandContext } from '../../src/cli/context.js';
 import { ProcessInterruption } from '../../src/cli/interrupt.js';
 import { TABLE } from '../../src/main/bundle.js';
+import { realWorld } from '../../src/node/world/world.js';
 import { PLAIN_STYLE } from '../../src/cli/output.js';
 import type { Sink } from '../../src/app/workspace/sink.js';
 
@@ -32,6 +33,7 @@ export interface MemoryContext extends CommandContext {
 /** The clock stands still. */
 export function memoryContext(overrides: Partial<MemoryContext> = {}): MemoryContext {
   return {
+    ...realWorld,
     cwd: process.cwd(),
     env: {},
     table: TABLE,

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { openRepository } from '../../src/app/workspace/repository.js';
-import { Group } from '../../src/app/group/group.js';
+import { ConsensusClient } from '../../src/app/group/group.js';
 import { addAnchor, type Grown } from '../../src/app/anchors/addAndRemove.js';
 import { nodeClock } from '../../src/node/clock.js';
 import { tryLock } from '../../src/node/disk/lock.js';
@@ -41,7 +41,7 @@ describe('an anchor that has moved, and votes beside the founder', function () {
     const context = memoryContext({ ...patient, cwd, env: { WN_HOME: home } });
     const repository = await openRepository(context);
     const wish = { url, keepFounder: false, timeoutMs: TIMEOUT_MS };
-    return addAnchor(context, new Group(context, repository), wish).finally(() =>
+    return addAnchor(context, new ConsensusClient(context, repository), wish).finally(() =>
       repository.close(),
     );
   }

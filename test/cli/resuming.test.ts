@@ -1,7 +1,7 @@
 /** `wn commit --resume` with several requests. Some are answered before time runs out. */
 import assert from 'node:assert/strict';
-import type { Group } from '../../src/app/group/group.js';
-import { keptRequests, settleKept } from '../../src/app/group/keptRequests.js';
+import type { ConsensusClient } from '../../src/app/group/group.js';
+import { pendingRequests, settleKept } from '../../src/app/group/pendingRequests.js';
 import { resume } from '../../src/app/strong/resuming.js';
 import { encodeCanonical } from '../../src/core/encoding/canonical.js';
 import { WnError } from '../../src/core/errors.js';
@@ -23,7 +23,7 @@ function groupWith(
   kept: number,
   settle: (timeoutMs: number) => Promise<never>,
   answered: () => Promise<Settled | null> = () => Promise.resolve(null),
-): Group {
+): ConsensusClient {
   const files = new Map<string, Uint8Array>();
   for (let at = 0; at < kept; at++) {
     const [signed] = signRequests([encodeRequest(request(ALICE, [set(A, at)]))], ALICE.key);
@@ -44,7 +44,7 @@ function groupWith(
     ledger: () => Promise.resolve({ state: { group: GROUP } }),
     settle: (_: unknown, timeoutMs: number) => settle(timeoutMs),
     answered,
-  } as unknown as Group;
+  } as unknown as ConsensusClient;
 }
 
 let clock: SimClock;
@@ -89,14 +89,14 @@ describe('settling what has no answer yet', () => {
       const stale = (): Promise<never> => Promise.reject(new WnError('clock', 'too old by now'));
       const group = groupWith(1, stale, answered);
       const { storage } = group.repository.replica.ports;
-      const [kept] = await keptRequests(storage);
+      const [kept] = await pendingRequests(storage);
       assert.ok(kept !== undefined);
       const came = settleKept(group, kept, 5_000).then(
         ({ index }) => index,
         ({ code }: WnError) => code,
       );
       assert.equal(await came, outcome);
-      assert.equal((await keptRequests(storage)).length, left);
+      assert.equal((await pendingRequests(storage)).length, left);
     }
   });
 });

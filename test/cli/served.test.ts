@@ -3,9 +3,10 @@ import assert from 'node:assert/strict';
 import { mkdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { Hosts, placeOfWorkspace } from '../../src/app/servers/hosts.js';
+import { realWorld } from '../../src/node/world/world.js';
 import { repositoryAt, type Location } from '../../src/app/workspace/location.js';
 import { openAt, workingIn } from '../../src/app/workspace/repository.js';
-import { Served } from '../../src/app/servers/served.js';
+import { WorkspaceServer } from '../../src/app/servers/workspaceServer.js';
 import { nodeClock } from '../../src/node/clock.js';
 import { joinedChannels } from '../../src/sync/path.js';
 import { Device, discard, PRODUCT_TEST_MS, scratch } from '../product/device.js';
@@ -34,7 +35,7 @@ describe('a workspace that closes when the last has left', function () {
   const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
   it('is not opened again before that, whenever somebody calls', async () => {
-    const served = new Served(context, location, assert.ifError);
+    const served = new WorkspaceServer(context, location, assert.ifError);
     const answers: Promise<unknown>[] = [];
     await openingNoneTwice(async () => {
       for (let caller = 0; caller < CALLERS; caller++) {
@@ -67,7 +68,10 @@ describe('a workspace that closes when the last has left', function () {
     const place = placeOfWorkspace(join(folder, 'anchor'), ws);
     mkdirSync(place.root, { recursive: true });
     renameSync(location.data, place.data);
-    const hosts = new Hosts(join(folder, 'anchor'), 10_000);
+    const hosts = new Hosts(
+      memoryContext({ ...realWorld, lockTimeoutMs: 10_000 }),
+      join(folder, 'anchor'),
+    );
     await openingNoneTwice(async () => {
       for (let caller = 0; caller < CALLERS; caller++) {
         const hosted = await hosts.enter(ws);

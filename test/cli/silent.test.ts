@@ -6,9 +6,10 @@ import { createServer, type AddressInfo, type Server, type Socket } from 'node:n
 import { join } from 'node:path';
 import ssh2 from 'ssh2';
 import { greetRelay } from '../../src/app/remotes/connect/dialRelay.js';
+import { realWorld } from '../../src/node/world/world.js';
 import { sshCall } from '../../src/app/remotes/connect/sshCall.js';
 import { CONNECT_MS } from '../../src/core/limits.js';
-import type { Line } from '../../src/node/net/line.js';
+import type { Connection } from '../../src/node/net/connection.js';
 import { openSsh2 } from '../../src/node/ssh/ssh2Client.js';
 import { rejects } from '../conform/expect.js';
 import { removeFolder, tempFolder } from '../conform/tempdir.js';
@@ -37,7 +38,10 @@ describe('a port that takes connections and says nothing', () => {
     ['TLS', { tls: true, webSocket: false }],
   ] as const) {
     it(`is given up as a relay by ${what}`, () =>
-      rejects(greetRelay({ host: HOST, port, ...place }, PATIENCE), 'unreachable'));
+      rejects(
+        greetRelay(realWorld.network, { host: HOST, port, ...place }, PATIENCE),
+        'unreachable',
+      ));
   }
 
   it('is given up by the ssh of our own; a host that answers may take long to let us in', async () => {
@@ -51,7 +55,7 @@ describe('a port that takes connections and says nothing', () => {
       client.on('error', () => undefined);
     });
     const options = { env: { HOME }, asking: null, patience: PATIENCE };
-    const call = (at: number): Promise<Line> =>
+    const call = (at: number): Promise<Connection> =>
       openSsh2({ user: 'me', host: HOST, port: at }, { words: ['wn'], path: '/notes' }, options);
     try {
       await once(sshd.listen(0, HOST), 'listening');

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { strongByPrefix, type StrongCommit } from '../../src/app/answers/strongCommits.js';
+import { strongByPrefix, type StrongCommit } from '../../src/app/results/strongCommits.js';
 import { hlcFromMs, stamp } from '../../src/core/model/hlc.js';
 import { showId } from '../../src/core/model/ids.js';
 

@@ -10,7 +10,7 @@ import { signerFromSeed } from '../../src/core/model/crypto.js';
 import { showDevice } from '../../src/core/model/ids.js';
 import type { Op } from '../../src/core/model/op.js';
 import { nodeClock } from '../../src/node/clock.js';
-import { ingest } from '../../src/repo/exchange.js';
+import { ingest } from '../../src/repo/runs.js';
 import type { Replica } from '../../src/repo/replica.js';
 import { Member } from '../attack/member.js';
 import { memoryContext } from '../cli/memory.js';

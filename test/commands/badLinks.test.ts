@@ -6,7 +6,7 @@ import { repositoryAt } from '../../src/app/workspace/location.js';
 import { openAt } from '../../src/app/workspace/repository.js';
 import { ATTRIBUTE } from '../../src/core/model/op.js';
 import { nodeClock } from '../../src/node/clock.js';
-import { ingest } from '../../src/repo/exchange.js';
+import { ingest } from '../../src/repo/runs.js';
 import { Member } from '../attack/member.js';
 import { memoryContext } from '../cli/memory.js';
 import { Device } from '../product/device.js';

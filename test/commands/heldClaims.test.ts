@@ -1,6 +1,6 @@
 /** Claims of worker processes that share a copy. */
 import assert from 'node:assert/strict';
-import { HeldClaims } from '../../src/app/worker/heldClaims.js';
+import { HeldClaims } from '../../src/jobs/worker/heldClaims.js';
 import { openRepository } from '../../src/app/workspace/repository.js';
 import { nodeClock } from '../../src/node/clock.js';
 import { memoryContext } from '../cli/memory.js';

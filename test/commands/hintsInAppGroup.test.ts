@@ -41,9 +41,9 @@ describe('a hint on the group', function () {
 
   /** Calls `before` and `after` around each request that this process sends to the group. */
   async function aroundRequests(before: () => void, after: () => void): Promise<void> {
-    const { Group } = await import('../../src/app/group/group.js');
-    const { settle } = Group.prototype;
-    Group.prototype.settle = async function (...asked) {
+    const { ConsensusClient } = await import('../../src/app/group/group.js');
+    const { settle } = ConsensusClient.prototype;
+    ConsensusClient.prototype.settle = async function (...asked) {
       before();
       try {
         return await settle.apply(this, asked);
@@ -52,7 +52,7 @@ describe('a hint on the group', function () {
       }
     };
     end = () => {
-      Group.prototype.settle = settle;
+      ConsensusClient.prototype.settle = settle;
     };
   }
 

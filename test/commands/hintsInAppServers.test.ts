@@ -41,13 +41,13 @@ async function cuttingProxy(port: number, bytesMax: number) {
 
 /** The group refuses all requests, as it does while other members change it. */
 async function refusing(reason: 'joint' | 'member'): Promise<() => void> {
-  const { Group } = await import('../../src/app/group/group.js');
-  const { settle } = Group.prototype;
+  const { ConsensusClient } = await import('../../src/app/group/group.js');
+  const { settle } = ConsensusClient.prototype;
   const outcome = { outcome: 'rejected', reason, winner: null } as const;
-  Group.prototype.settle = (requests) =>
+  ConsensusClient.prototype.settle = (requests) =>
     Promise.resolve(requests.map(() => ({ index: 1, hlc: 0n, outcome }) as unknown as Settled));
   return () => {
-    Group.prototype.settle = settle;
+    ConsensusClient.prototype.settle = settle;
   };
 }
 

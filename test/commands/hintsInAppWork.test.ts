@@ -11,7 +11,7 @@ import { SCHEDULE_RUN_MS } from '../../src/core/limits.js';
 import { splitWords } from '../../src/core/text/shellWords.js';
 import { nodeClock } from '../../src/node/clock.js';
 import { openStorage } from '../../src/node/disk/storage.js';
-import { JOB_MODULE_BYTES_MAX, JOB_PROGRAM_BYTES_MAX } from '../../src/jobs/limits.js';
+import { JOB_MODULE_BYTES_MAX, JOB_PROGRAM_BYTES_MAX } from '../../src/jobs/model/limits.js';
 import { Browser } from '../board/browser.js';
 import { memoryContext } from '../cli/memory.js';
 import { onlyDocument, type Document } from '../cli/program.js';

@@ -90,10 +90,10 @@ describe('a hint in rare circumstances', function () {
 
   it('leads to a fresh receipt once the voters sign', async () => {
     await lap.ok('set', TASK, 'by=lap', '--strong');
-    const { Group } = await import('../../src/app/group/group.js');
-    const { attest } = Group.prototype;
-    unpatch = () => void (Group.prototype.attest = attest);
-    Group.prototype.attest = function (...asked) {
+    const { ConsensusClient } = await import('../../src/app/group/group.js');
+    const { attest } = ConsensusClient.prototype;
+    unpatch = () => void (ConsensusClient.prototype.attest = attest);
+    ConsensusClient.prototype.attest = function (...asked) {
       const isVoter = this.repository.location.root === desk.folder;
       return isVoter ? Promise.resolve([]) : attest.apply(this, asked);
     };

@@ -1,6 +1,6 @@
 /** What a worker keeps in memory of the workspace's jobs. */
 import assert from 'node:assert/strict';
-import { JobList } from '../../src/app/jobs/jobList.js';
+import { JobList } from '../../src/jobs/client/jobList.js';
 import { openRepository } from '../../src/app/workspace/repository.js';
 import { nodeClock } from '../../src/node/clock.js';
 import { memoryContext } from '../cli/memory.js';

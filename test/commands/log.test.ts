@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { graphColumns } from '../../src/cli/shown/graph.js';
+import { graphColumns } from '../../src/cli/render/graph.js';
 import { workspaceOfOne, workspaceOfTwo, type Json, type Machine } from './machine.js';
 
 const messages = ({ items }: Json): readonly (string | null)[] =>

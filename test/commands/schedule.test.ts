@@ -5,9 +5,9 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 
-import { cronLine } from '../../src/app/sync/crontab.js';
-import { spanOf, type Plan } from '../../src/app/sync/plan.js';
-import { serviceUnit, timerUnit } from '../../src/app/sync/timer.js';
+import { cronLine } from '../../src/app/schedule/crontab.js';
+import { spanOf, type Plan } from '../../src/app/schedule/plan.js';
+import { serviceUnit, timerUnit } from '../../src/app/schedule/timer.js';
 import {
   CRON_LINE_BYTES_MAX,
   SCHEDULE_EVERY_MS_MAX,

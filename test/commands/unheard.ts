@@ -8,15 +8,15 @@ import type { Machine } from './machine.js';
  */
 export async function deafen({ isAsked = true } = {}): Promise<() => void> {
   // The same module instances that commands use.
-  const { Group } = await import('../../src/app/group/group.js');
+  const { ConsensusClient } = await import('../../src/app/group/group.js');
   const { unknownOutcome } = await import('../../src/consensus/driver/waiters.js');
-  const { settle } = Group.prototype;
-  Group.prototype.settle = async function (...asked) {
+  const { settle } = ConsensusClient.prototype;
+  ConsensusClient.prototype.settle = async function (...asked) {
     if (isAsked) await settle.apply(this, asked);
     throw unknownOutcome();
   };
   return () => {
-    Group.prototype.settle = settle;
+    ConsensusClient.prototype.settle = settle;
   };
 }
 

@@ -2,16 +2,16 @@
 import assert from 'node:assert/strict';
 import { renameSync } from 'node:fs';
 import { join } from 'node:path';
-import { take } from '../../src/app/jobs/deciding.js';
-import { jobNamed } from '../../src/app/jobs/reading.js';
-import { firstLink, Recorder, recordOn } from '../../src/app/jobs/recording.js';
-import { Workplace } from '../../src/app/jobs/workplace.js';
-import { eventsSince, positionNow } from '../../src/app/watching.js';
+import { take } from '../../src/jobs/client/transitions.js';
+import { jobNamed } from '../../src/jobs/client/load.js';
+import { firstLink, Recorder, recordOn } from '../../src/jobs/client/recorder.js';
+import { SharedWorkspace } from '../../src/app/live/sharedWorkspace.js';
+import { eventsSince, positionNow } from '../../src/app/live/watch.js';
 import { closeSession } from '../../src/app/workspace/context.js';
 import { openRepository } from '../../src/app/workspace/repository.js';
 import type { WnError } from '../../src/core/errors.js';
-import { taken } from '../../src/jobs/job.js';
-import type { Line } from '../../src/jobs/record.js';
+import { taken } from '../../src/jobs/model/job.js';
+import type { Line } from '../../src/jobs/model/record.js';
 import { nodeClock } from '../../src/node/clock.js';
 import { memoryContext } from '../cli/memory.js';
 import { wn } from '../cli/program.js';
@@ -31,7 +31,7 @@ async function working(count: number) {
   const env = { WN_HOME: desk.home, CI: 'true' };
   const context = memoryContext({ cwd: desk.folder, env, clock: nodeClock });
   const repository = await openRepository(context);
-  const { group } = new Workplace(context, repository);
+  const { group } = new SharedWorkspace(context, repository);
   const jobs = await Promise.all(
     names.map(async (name) => {
       const found = jobNamed(repository.replica, name);

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { WnError } from '../../src/core/errors.js';
 import { CLOCK_DRIFT_MAX_MS } from '../../src/core/limits.js';
 import { nodeClock } from '../../src/node/clock.js';
-import { have, ingest, since } from '../../src/repo/exchange.js';
+import { have, ingest, since } from '../../src/repo/runs.js';
 import { SharedReplica } from '../../src/sync/shared.js';
 import { World } from '../simulation/world.js';
 import { eventually } from '../support/anchor.js';

@@ -6,12 +6,13 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { portsOf } from '../../src/app/workspace/repository.js';
+import { realWorld } from '../../src/node/world/world.js';
 import { signerFromSeed, type Signer } from '../../src/core/model/crypto.js';
 import type { NodeId } from '../../src/core/model/ids.js';
 import type { Run } from '../../src/core/model/op.js';
 import { loadOrCreateDeviceKey } from '../../src/node/home.js';
 import { openWorkDir } from '../../src/node/workDir/workDir.js';
-import { have } from '../../src/repo/exchange.js';
+import { have } from '../../src/repo/runs.js';
 import { Replica } from '../../src/repo/replica.js';
 import { readBundle, writeBundle } from '../../src/sync/bundle.js';
 import { syncStores } from '../../src/sync/path.js';
@@ -85,7 +86,7 @@ class Site {
   }
 
   static ports({ folder }: Machine) {
-    return portsOf({ root: folder, data: join(folder, '.wn') });
+    return portsOf(realWorld, { root: folder, data: join(folder, '.wn') });
   }
 
   async commit(node: NodeId, runs: readonly Run[]): Promise<void> {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { atMost, atOnce } from '../../src/core/pool.js';
+import { semaphore, mapConcurrent } from '../../src/core/pool.js';
 
 const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
@@ -16,7 +16,7 @@ function heldWork() {
 describe('work on many at a time', () => {
   it('begins no more than the limit, and the next when any is through', async () => {
     const { work, ends, begun } = heldWork();
-    const all = atOnce(3, [0, 1, 2, 3, 4], work);
+    const all = mapConcurrent(3, [0, 1, 2, 3, 4], work);
     assert.deepEqual(begun(), [0, 1, 2]);
     ends.get(1)?.();
     await settle();
@@ -28,13 +28,13 @@ describe('work on many at a time', () => {
   });
 
   it('does nothing for nothing', async () => {
-    assert.deepEqual(await atOnce(3, [], heldWork().work), []);
+    assert.deepEqual(await mapConcurrent(3, [], heldWork().work), []);
   });
 
   it('throws what one throws only when nobody works any more', async () => {
     const { work, ends } = heldWork();
     let thrown: unknown = null;
-    const all = atOnce(2, [0, 1], work).catch((error: unknown) => (thrown = error));
+    const all = mapConcurrent(2, [0, 1], work).catch((error: unknown) => (thrown = error));
     ends.get(0)?.(new Error('bad'));
     await settle();
     assert.equal(thrown, null);
@@ -47,7 +47,7 @@ describe('work on many at a time', () => {
 describe('work that comes bit by bit', () => {
   it('is done so many at a time, in order, whatever becomes of each', async () => {
     const { work, ends, begun } = heldWork();
-    const run = atMost(2);
+    const run = semaphore(2);
     const all = [0, 1, 2, 3].map((each) => run(() => work(each)));
     await settle();
     assert.deepEqual(begun(), [0, 1]);

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 
-import { scriptEngine } from '../../src/app/engine/serveScripts.js';
-import type { Engine, Recorded, Step, Turn } from '../../src/engine/types.js';
+import { scriptEngine } from '../../src/jobs/engineServer/serveScripts.js';
+import type { Engine, Recorded, Step, Turn } from '../../src/jobs/engine/types.js';
 import { startOf } from './scripts.js';
 
 /** Statements that ask for steps in every way. `log` prints, so that all values count. */

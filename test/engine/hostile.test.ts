@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 
-import { scriptEngine } from '../../src/app/engine/serveScripts.js';
-import type { Engine } from '../../src/engine/types.js';
+import { scriptEngine } from '../../src/jobs/engineServer/serveScripts.js';
+import type { Engine } from '../../src/jobs/engine/types.js';
 import { answer, endOf, startOf, stepsOf } from './scripts.js';
 
 describe('a hostile script', function () {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 
-import { embeddedEngine } from '../../src/app/engine/embedded.js';
-import type { Engine, Program, Turn } from '../../src/engine/types.js';
+import { embeddedEngine } from '../../src/jobs/engineServer/embedded.js';
+import type { Engine, Program, Turn } from '../../src/jobs/engine/types.js';
 import { nodeClock } from '../../src/node/clock.js';
 import { moduleOf } from './modules.js';
 import { answer, fault, play, stepsOf } from './scripts.js';

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 
-import { scriptEngine } from '../../src/app/engine/serveScripts.js';
-import { RemoteEngine } from '../../src/engine/remote/remoteEngine.js';
-import { serveEngine } from '../../src/engine/remote/serveEngine.js';
+import { scriptEngine } from '../../src/jobs/engineServer/serveScripts.js';
+import { RemoteEngine } from '../../src/jobs/engine/remote/remoteEngine.js';
+import { serveEngine } from '../../src/jobs/engine/remote/serveEngine.js';
 import { nodeClock } from '../../src/node/clock.js';
-import { startEngineProcess, type EngineProcess } from '../../src/node/engine/engineProcess.js';
+import { startEngineProcess, type EngineProcess } from '../../src/jobs/node/engineProcess.js';
 import { FramedChannel } from '../../src/node/net/framing.js';
 import { skip } from '../support/skip.js';
 import { answer, play, startOf, stepsOf } from './scripts.js';

@@ -8,7 +8,7 @@ import type {
   Start,
   Step,
   Turn,
-} from '../../src/engine/types.js';
+} from '../../src/jobs/engine/types.js';
 
 export type Files = Readonly<Record<string, string>>;
 

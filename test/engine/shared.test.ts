@@ -5,9 +5,9 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 
-import { chooseEngine } from '../../src/app/engine/chooseEngine.js';
+import { chooseEngine } from '../../src/jobs/engineServer/chooseEngine.js';
 import type { Context } from '../../src/app/workspace/context.js';
-import type { Engine } from '../../src/engine/types.js';
+import type { Engine } from '../../src/jobs/engine/types.js';
 import { nodeClock } from '../../src/node/clock.js';
 import { startWn } from '../cli/program.js';
 import { Device, discard, PRODUCT_TEST_MS, scratch } from '../product/device.js';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 
-import { embeddedEngine } from '../../src/app/engine/embedded.js';
-import { scriptEngine } from '../../src/app/engine/serveScripts.js';
-import type { Engine, Recorded, Turn } from '../../src/engine/types.js';
+import { embeddedEngine } from '../../src/jobs/engineServer/embedded.js';
+import { scriptEngine } from '../../src/jobs/engineServer/serveScripts.js';
+import type { Engine, Recorded, Turn } from '../../src/jobs/engine/types.js';
 import { nodeClock } from '../../src/node/clock.js';
 import { answer, play, startOf, stepsOf } from './scripts.js';
 

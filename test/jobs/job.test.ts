@@ -8,10 +8,10 @@ import {
   JOB_OUTPUT_HEAD_MAX,
   JOB_OUTPUT_TAIL_MAX,
   JOB_RETRY_MS_MAX,
-} from '../../src/jobs/limits.js';
-import { again, cancelling, ended, retryMs, taken, type Job } from '../../src/jobs/job.js';
-import { mixed, takeable, waitOf } from '../../src/jobs/next.js';
-import { Output } from '../../src/jobs/output.js';
+} from '../../src/jobs/model/limits.js';
+import { again, cancelling, ended, retryMs, taken, type Job } from '../../src/jobs/model/job.js';
+import { mixed, takeable, waitOf } from '../../src/jobs/model/next.js';
+import { Output } from '../../src/jobs/model/output.js';
 import { Seeded } from '../sim/random.js';
 
 const NOW_MS = Date.UTC(2026, 10, 20);

@@ -1,7 +1,13 @@
 /** The record of a script's steps: what is written is read back, and nothing else is taken for one. */
 import assert from 'node:assert/strict';
-import { decodeLink, encodeLink, partsOf, readRecord, type Line } from '../../src/jobs/record.js';
-import { JOB_LINK_CHARS_MAX } from '../../src/jobs/limits.js';
+import {
+  decodeLink,
+  encodeLink,
+  partsOf,
+  readRecord,
+  type Line,
+} from '../../src/jobs/model/record.js';
+import { JOB_LINK_CHARS_MAX } from '../../src/jobs/model/limits.js';
 
 const asked = (step: number) => ({ step, call: 'run', args: ['make'], fromMs: 5 });
 

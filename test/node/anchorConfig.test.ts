@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readAnchorConfig } from '../../src/app/servers/anchorConfig.js';
+import { realWorld } from '../../src/node/world/world.js';
 import { removeFolder, tempFolder } from '../conform/tempdir.js';
 
 describe('anchor.json', () => {
@@ -14,7 +15,7 @@ describe('anchor.json', () => {
     it(`is read with ${what}`, () => {
       const root = tempFolder();
       writeFileSync(join(root, 'anchor.json'), bytes);
-      assert.equal(readAnchorConfig(root).address, 'anchor.example:5000');
+      assert.equal(readAnchorConfig(root, realWorld.clock).address, 'anchor.example:5000');
       removeFolder(root);
     });
   }

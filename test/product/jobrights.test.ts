@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { nodeClock } from '../../src/node/clock.js';
-import type { Worked } from '../../src/app/worker/worker.js';
+import type { Worked } from '../../src/jobs/worker/worker.js';
 import { memoryContext } from '../cli/memory.js';
 import { finished, startWn } from '../cli/program.js';
 import { eventually } from '../support/anchor.js';
@@ -224,7 +224,7 @@ describe('a device that may write, but not execute', function () {
   });
 
   it('is what one becomes whose right ends while his job waits', async () => {
-    const { Worker } = await import('../../src/app/worker/worker.js');
+    const { Worker } = await import('../../src/jobs/worker/worker.js');
     const agent = desk.in(join(folder, 'guest'));
     const rights = ['--act', 'write,execute', '--for', '1h'];
     await desk.json(['clone', '.', agent.root, '--as', 'guest', ...rights]);

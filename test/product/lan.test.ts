@@ -6,6 +6,7 @@ import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { hostname, userInfo } from 'node:os';
 import { createInterface } from 'node:readline';
 import { portsOf } from '../../src/app/workspace/repository.js';
+import { realWorld } from '../../src/node/world/world.js';
 import { PEERS_MAX } from '../../src/core/limits.js';
 import type { Announcement } from '../../src/core/ports.js';
 import { nodeRng } from '../../src/node/rng.js';
@@ -64,7 +65,9 @@ describe('devices in one local network', function () {
 
   /** A packet for each announcement that a member could make for `desk`. */
   async function forged(count: number): Promise<readonly Announcement[]> {
-    const replica = await Replica.open(portsOf({ root: lap.root, data: join(lap.root, '.wn') }));
+    const replica = await Replica.open(
+      portsOf(realWorld, { root: lap.root, data: join(lap.root, '.wn') }),
+    );
     const key = lanKeyOf(replica);
     const [device = ''] = replica.history
       .allLogs()

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pipeline, Transform } from 'node:stream';
-import { openWorkspace } from '../../src/app/library/openWorkspace.js';
+import { openWorkspace } from '../../src/library/openWorkspace.js';
 import { openLedger, takeRecords, STRONG_LOCK } from '../../src/app/workspace/ledger.js';
 import { closeSession } from '../../src/app/workspace/context.js';
 import { openRepository } from '../../src/app/workspace/repository.js';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { hlcFromMs } from '../../src/core/model/hlc.js';
 import { logId } from '../../src/core/model/ids.js';
-import { ingest } from '../../src/repo/exchange.js';
+import { ingest } from '../../src/repo/runs.js';
 import { Hostile } from '../simulation/hostile.js';
 import { World } from '../simulation/world.js';
 

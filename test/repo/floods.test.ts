@@ -7,7 +7,7 @@ import {
   SYNC_HEADS_MAX,
 } from '../../src/core/limits.js';
 import type { Op } from '../../src/core/model/op.js';
-import { ingest } from '../../src/repo/exchange.js';
+import { ingest } from '../../src/repo/runs.js';
 import { checkLogCount } from '../../src/repo/rights/quota.js';
 import type { Ingested, Run } from '../../src/repo/history/travel.js';
 import { Hostile, worksOn } from '../simulation/hostile.js';

@@ -3,7 +3,7 @@ import type { Canonical } from '../../src/core/encoding/canonical.js';
 import { HLC_MAX } from '../../src/core/model/hlc.js';
 import { nodeId, type NodeId } from '../../src/core/model/ids.js';
 import { ATTRIBUTE, isControl, NODE_TYPES, type Op } from '../../src/core/model/op.js';
-import { ingest } from '../../src/repo/exchange.js';
+import { ingest } from '../../src/repo/runs.js';
 import { Seeded } from '../sim/random.js';
 import { Hostile, worksOn } from '../simulation/hostile.js';
 import { World } from '../simulation/world.js';

@@ -10,7 +10,7 @@ import { hlcFromMs } from '../../src/core/model/hlc.js';
 import type { CapId, CommitId } from '../../src/core/model/ids.js';
 import { WnError } from '../../src/core/errors.js';
 import type { Op } from '../../src/core/model/op.js';
-import { have, ingest, since } from '../../src/repo/exchange.js';
+import { have, ingest, since } from '../../src/repo/runs.js';
 import { ReplicaStore } from '../../src/sync/replicaStore.js';
 import type { Admission, Run } from '../../src/sync/session/store.js';
 import type { Device } from '../simulation/device.js';

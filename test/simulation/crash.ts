@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import type { CommitId } from '../../src/core/model/ids.js';
 import { fsck, gc } from '../../src/repo/upkeep/checkAndRepair.js';
-import { have } from '../../src/repo/exchange.js';
+import { have } from '../../src/repo/runs.js';
 import { runSync } from '../../src/sync/driver.js';
 import { ReplicaStore } from '../../src/sync/replicaStore.js';
 import { SimLine } from '../sim/channel.js';

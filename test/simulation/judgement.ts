@@ -2,7 +2,7 @@
  * Lets tests decide which commits are valid. The product asks `Authority.judge`; here a test can
  * mark commits as void for each simulated replica, as a revocation would.
  */
-import type { Commit, Group } from '../../src/core/model/commit.js';
+import type { Commit, OpGroup } from '../../src/core/model/commit.js';
 import type { CommitId } from '../../src/core/model/ids.js';
 import { Authority, type Judgement } from '../../src/repo/rights/authority.js';
 import type { Replica } from '../../src/repo/replica.js';
@@ -19,7 +19,7 @@ const { judge } = Authority.prototype;
 Authority.prototype.judge = function (
   this: Authority,
   commit: Commit,
-  groups: readonly (Group | null)[],
+  groups: readonly (OpGroup | null)[],
 ): Judgement {
   const voided = voidedBy.get(this) ?? voidedByNew;
   return voided.has(commit.id) ? VOID : judge.call(this, commit, groups);

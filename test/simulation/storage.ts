@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { WnError } from '../../src/core/errors.js';
 import { introduce } from '../../src/repo/introduction.js';
 import { ReplicaStore } from '../../src/sync/replicaStore.js';
-import { exchangeFiles, type StorageOutcome } from '../../src/sync/storage/exchange.js';
+import { exchangeFiles, type StorageOutcome } from '../../src/sync/storage/exchangeFiles.js';
 import { readersOf } from '../../src/sync/storage/members.js';
 import { cacheFile, recallStorage, rememberStorage } from '../../src/sync/storage/memory.js';
 import { SimBucket } from '../sim/filestorage.js';

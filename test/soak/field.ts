@@ -6,6 +6,7 @@ import { createHash, randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { repositoryAt } from '../../src/app/workspace/location.js';
+import { realWorld } from '../../src/node/world/world.js';
 import { portsOf } from '../../src/app/workspace/repository.js';
 import type { CommitId } from '../../src/core/model/ids.js';
 import { fsck } from '../../src/repo/upkeep/checkAndRepair.js';
@@ -153,7 +154,7 @@ async function withReplica<T>(
 ): Promise<T> {
   const location = repositoryAt(root);
   if (location === null) throw new Error(`no repository in ${root}`);
-  const replica = await Replica.open(portsOf(location));
+  const replica = await Replica.open(portsOf(realWorld, location));
   try {
     return await work(replica);
   } finally {

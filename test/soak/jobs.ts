@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { openWorkspace } from '../../src/app/library/openWorkspace.js';
+import { openWorkspace } from '../../src/library/openWorkspace.js';
 import { finished, startWn } from '../cli/program.js';
 import { Device, discard, scratch } from '../product/device.js';
 import { Seeded } from '../sim/random.js';

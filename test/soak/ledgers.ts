@@ -1,6 +1,7 @@
 /** Reads the ledgers of running anchors from their disks. */
 import { join } from 'node:path';
 import { placeOfWorkspace } from '../../src/app/servers/hosts.js';
+import { realWorld } from '../../src/node/world/world.js';
 import { portsOf } from '../../src/app/workspace/repository.js';
 import { genesisOf } from '../../src/consensus/strong/group.js';
 import { Ledger } from '../../src/consensus/ledger/ledger.js';
@@ -18,7 +19,7 @@ export class Ledgers {
 
   /** Reads the workspace's genesis from a device's repository. */
   static async of({ root }: Device): Promise<Ledgers> {
-    const replica = await Replica.open(portsOf({ root, data: join(root, '.wn') }));
+    const replica = await Replica.open(portsOf(realWorld, { root, data: join(root, '.wn') }));
     const { ws, genesis } = replica;
     await replica.close();
     if (genesis === null) throw new Error(`no history in ${root}`);

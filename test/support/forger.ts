@@ -10,7 +10,7 @@ import {
   type Header,
 } from '../../src/core/model/commit.js';
 import type { Signer } from '../../src/core/model/crypto.js';
-import { encodePayload, type Place } from '../../src/core/model/frame.js';
+import { encodePayload, type FramePosition } from '../../src/core/model/frame.js';
 import type { Hlc } from '../../src/core/model/hlc.js';
 import type { CapId, CommitId } from '../../src/core/model/ids.js';
 import type { Op } from '../../src/core/model/op.js';
@@ -27,7 +27,7 @@ export interface Wish {
 export class Forger {
   constructor(
     /** The place of the next commit. */
-    public at: Place,
+    public at: FramePosition,
     /** The capability that commits cite by default. */
     private readonly cap: CapId | null,
     private readonly signer: Signer,

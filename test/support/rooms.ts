@@ -7,40 +7,37 @@
 export const EVERY_FILE = '*';
 
 export const INTERFACES: Readonly<Record<string, string>> = {
-  app: 'watching',
   'app/anchors': 'addAndRemove groupStatus recover',
-  'app/answers':
-    'ago authorship capabilities clocks commitShown committed conflictShown counted ' +
-    'fileDiff finding listing operations overridden paging quarantined revision statistics ' +
-    'strongCommit strongCommits strongFacts takenIn timeline undone worknode',
-  'app/cards': 'boardOf cardLine cardOf editCard fieldInfo guests live peopleOf types workOf',
   'app/claims': 'claims findCurrent guardedCommand keeper token',
-  'app/copies': 'adopt agent backups birth bundles care exportGit importGit recovery renewal',
-  'app/engine': 'chooseEngine embedded listen runModuleThread serveScripts',
+  'app/copies':
+    'adopt agent backups bundles create exportGit importGit maintenance recovery renewal',
   'app/group':
-    'alone callMember events group host hostAccess keptLine keptRequests ledgerCopy ' +
-    'membership send setBack summary voter',
+    'alone callMember events group host hostAccess ledgerCopy membership pendingRequests ' +
+    'pooledConnection rollback send summary voter workerGroup',
   'app/group/requests': 'claimsHere refusals requests rights',
-  'app/jobs':
-    'answering deciding details jobList logs program reading recording replay steering ' +
-    'submitting syncing waiting workerGroup workplace',
+  'app/live': 'backgroundSync sharedWorkspace watch',
   'app/remotes':
-    'adviceFor arrivals catchUp exchange exchanges follow follower gitBranch hosting lag ' +
-    'lan mailbox remoteEnd remotes retry shareKeys',
+    'adviceFor arrivals catchUp exchange exchanges follow follower gitBranch hosting lag lan ' +
+    'mailbox remoteEnd remotes retry shareKeys',
   'app/remotes/connect':
     'address dial dialRelay earlyLogin lanMembers loginQueue openStorage prepareStorage ' +
     'refusedLogins storageAddress',
+  'app/results':
+    'ago authorship capabilities clocks commit committed conflict counted fileDiff finding ' +
+    'listing operations overridden paging quarantined revision statistics strongCommit ' +
+    'strongCommits strongFacts takenIn timeline undone worknode',
   'app/rights':
-    'audit chains delegating devices ending granting holders leaving lostTicket quarantine revoking ' +
-    'sorting tickets',
+    'audit chains delegating devices ending granting holders leaving lostTicket quarantine ' +
+    'revoking sorting tickets',
+  'app/schedule': 'schedule unattended',
   'app/servers': 'allow anchor hosts relay serve serveLan serveRelay',
   'app/strong': 'commitLevel committing makeReceipt resuming undoHint verifyReceipt',
-  'app/sync': 'schedule synchronise unattended',
-  'app/worker': 'sandbox worker',
+  'app/sync': 'synchronise',
   'app/workspace':
-    'context failure given guest interruption ledger location outcome recoveryKey ' +
-    'repository secretFile sink stdin voting worktree',
+    'context failure given guest interruption ledger location outcome recoveryKey repository ' +
+    'secretFile sink stdin voting worktree',
   board: 'anchorBoard api qrCode serveBoard server',
+  'board/cards': 'boardOf cardLine cardOf editCard fieldInfo guests live peopleOf types workOf',
   'board/page/board': 'boardView',
   'board/page/card': 'cardPanel',
   'board/page/data':
@@ -52,7 +49,7 @@ export const INTERFACES: Readonly<Record<string, string>> = {
   cli: 'batch command flags habit main output purposes suggest table unprinted',
   'cli/help': EVERY_FILE,
   'cli/options': EVERY_FILE,
-  'cli/shown': EVERY_FILE,
+  'cli/render': EVERY_FILE,
   commands: EVERY_FILE,
   'commands/anchor': EVERY_FILE,
   'commands/anchors': EVERY_FILE,
@@ -81,26 +78,31 @@ export const INTERFACES: Readonly<Record<string, string>> = {
   'crdt/diff': 'codepoints diff lines myers',
   'crdt/merge': 'mergeFile merged',
   'crdt/text': 'buffer clashes diamond document merged op',
-  engine: 'divergence evicted limits programs types',
-  'engine/module': 'moduleEngine moduleRun wasiHost',
-  'engine/remote': 'remoteEngine serveEngine',
-  'engine/script': 'machine prelude scriptEngine',
-  jobs: 'job limits next output record',
+  'jobs/client':
+    'answer control details jobList load logs program recorder replay submit transitions wait',
+  'jobs/engine': 'divergence evicted limits programs types',
+  'jobs/engine/module': 'moduleEngine moduleRun wasiHost',
+  'jobs/engine/remote': 'remoteEngine serveEngine',
+  'jobs/engine/script': 'machine prelude scriptEngine',
+  'jobs/engineServer': 'chooseEngine embedded listen runModuleThread serveScripts',
+  'jobs/model': 'job limits next output record',
+  'jobs/node': 'engineProcess moduleThread',
+  'jobs/worker': 'sandbox worker',
   node: 'clock deflate home openBrowser opensshKey readGit rng sshFields tty v8',
   'node/disk':
-    'copyIdentity diskClock durable entries faults fileModes keyValue lock namedCounters paths readFile ' +
-    'spool storage traits trustedRoot writtenLogs',
-  'node/engine': 'engineProcess localSocket moduleThread',
+    'copyIdentity diskClock durable entries faults fileModes keyValue lock namedCounters ' +
+    'paths readFile spool storage traits trustedRoot writtenLogs',
   'node/net':
-    'engineMetrics framing line listen mdns metrics proxy statusServer tcp tlsLine ' +
-    'webClient workerMetrics',
+    'connection engineMetrics framing listen localSocket mdns metrics proxy statusServer tcp ' +
+    'tlsLine webClient workerMetrics',
   'node/relay': 'relayLine relayServer tlsPsk',
   'node/ssh': 'remoteCommand secureSsh sftp ssh2Client sshProcess sshProgram sshSharing systemSsh',
   'node/storage': 'awsConfig openFileStorage',
   'node/workDir': 'folderWatch gitCheckout gitRules workDir',
+  'node/world': 'network world',
   repo:
-    'arrivals author birth draft exchange fencingTokens introduction lock nodeOps past ' +
-    'prefix replica replicaState seat strongLog strongPast trustedCommands unborn view writer ' +
+    'arrivals author birth draft fencingTokens futureGenesis introduction lock nodeOps past ' +
+    'prefix replica replicaState runs seat strongLog strongPast trustedCommands view writer ' +
     'writtenLogs',
   'repo/blobs': 'blobs packs wanted',
   'repo/config': 'setting settings',
@@ -117,22 +119,21 @@ export const INTERFACES: Readonly<Record<string, string>> = {
   'sync/relay': 'boxes client collect connection deposit hub mailClient proof seal',
   'sync/session':
     'digest effects frames have havePages hello pack readHello refusal session store strong',
-  'sync/storage': 'exchange keys members memory names',
+  'sync/storage': 'exchangeFiles keys members memory names',
   'tree/commit':
     'clockAhead edit editBody filelessCopy reach revival setFields strongDraft takeIn ' +
     'workCopy',
   'tree/conflicts': 'chooseSide conflicts contentSides overridden resolve textClashes',
   'tree/fields':
     'assignments committedSchema contested dates field fieldOps fieldSpec frontMatter ' +
-    'latestDate listText owned parseSchema patterns schema unreadValue yaml ' +
-    'yamlText',
+    'latestDate listText owned parseSchema patterns schema unreadValue yaml yamlText',
   'tree/history': 'adopt adoptions changes compare formerPath inverse restore undo',
   'tree/paths': 'lastPath names',
   'tree/query': 'query readiness',
   'tree/scan': 'doubtful listedFolders moves readContent scan secrets uncommitted',
   'tree/snapshot': 'entries entry state',
   'tree/text':
-    'chunker content editedBase invalid parseFile quotedDate readFile renderFields renderFile sent ' +
-    'staleSave textOps unclaimed',
+    'chunker content editedBase invalid parseFile quotedDate readFile renderFields renderFile ' +
+    'sent staleSave textOps unclaimed',
   'tree/write': 'crossed inStep materialise mergeEdits onDisk plan recover rivals',
 };

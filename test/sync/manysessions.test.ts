@@ -1,6 +1,6 @@
 /** Tests several sessions of one process on one replica, with slow frames and writes. */
 import assert from 'node:assert/strict';
-import { have } from '../../src/repo/exchange.js';
+import { have } from '../../src/repo/runs.js';
 import { commitOf } from '../../src/repo/history/frontier.js';
 import { Replica } from '../../src/repo/replica.js';
 import { runSync, type SyncReport } from '../../src/sync/driver.js';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { Bucket } from '../../src/sync/tokenBucket.js';
-import { Turns } from '../../src/sync/turns.js';
+import { ReadWriteLock } from '../../src/sync/readWriteLock.js';
 import { settle, TestClock } from './channels.js';
 
 /** Returns a promise and the function that resolves it. */
@@ -13,7 +13,7 @@ function gate(): { readonly closed: Promise<void>; readonly open: () => void } {
 describe('turns', () => {
   it('lets one write at a time, and readers in before the next one', async () => {
     const clock = new TestClock();
-    const turns = new Turns(clock);
+    const turns = new ReadWriteLock(clock);
     const seen: string[] = [];
     const [one, two] = [gate(), gate()];
     const write = (name: string, until: Promise<void>): Promise<void> =>
@@ -41,7 +41,7 @@ describe('turns', () => {
 
   it('goes on after a write that failed', async () => {
     const clock = new TestClock();
-    const turns = new Turns(clock);
+    const turns = new ReadWriteLock(clock);
     const failed = turns.write(() => Promise.reject(new Error('full')));
     const next = turns.write(() => Promise.resolve('written'));
     const rejected = assert.rejects(failed, /full/);

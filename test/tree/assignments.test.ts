@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { WnError } from '../../src/core/errors.js';
-import type { Field, FieldShown, FieldValue } from '../../src/tree/fields/field.js';
+import type { Field, FieldResult, FieldValue } from '../../src/tree/fields/field.js';
 import { render } from '../../src/tree/text/renderFields.js';
 import { parseSchema } from '../../src/tree/fields/parseSchema.js';
 import {
@@ -27,7 +27,7 @@ const SCHEMA = parseSchema(`types:
       size: { type: number }
 `);
 
-function assign(before: Record<string, FieldShown>, ...assignments: string[]): unknown {
+function assign(before: Record<string, FieldResult>, ...assignments: string[]): unknown {
   const fields = new Map(Object.entries(before));
   const edits = applyAssignments(
     assignments.map(parseAssignment),
@@ -41,7 +41,7 @@ function assign(before: Record<string, FieldShown>, ...assignments: string[]): u
   return changed;
 }
 
-function failure(before: Record<string, FieldShown>, ...assignments: string[]): WnError {
+function failure(before: Record<string, FieldResult>, ...assignments: string[]): WnError {
   try {
     assign(before, ...assignments);
   } catch (error) {
@@ -170,9 +170,9 @@ describe('tree/values: what a value is', () => {
 describe('tree/values: what assignments do', () => {
   const cases: readonly (readonly [
     what: string,
-    before: Record<string, FieldShown>,
+    before: Record<string, FieldResult>,
     assignments: readonly string[],
-    after: Record<string, FieldShown>,
+    after: Record<string, FieldResult>,
   ])[] = [
     ['set a register', {}, ['owner=ops'], { owner: register('ops') }],
     ['take a field away', { owner: register('ops') }, ['owner='], { owner: 'unset' }],
@@ -216,7 +216,7 @@ describe('tree/values: what assignments do', () => {
   }
 
   const refused: readonly (readonly [
-    before: Record<string, FieldShown>,
+    before: Record<string, FieldResult>,
     assignment: string,
     code: string,
   ])[] = [
@@ -240,7 +240,7 @@ describe('tree/values: what assignments do', () => {
 });
 
 describe('tree/assignments: many in a row', () => {
-  const applied = (words: readonly string[], before: ReadonlyMap<string, FieldShown>) =>
+  const applied = (words: readonly string[], before: ReadonlyMap<string, FieldResult>) =>
     applyAssignments(words.map(parseAssignment), before, SCHEMA, 'tasks/a.md', null).set;
 
   it('give the same fields as one after the other', () => {

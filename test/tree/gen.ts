@@ -1,6 +1,6 @@
 /** Generators of front matter as people write it, of fields, and of edits. */
 import fc from 'fast-check';
-import type { Field, FieldShown, FieldValue } from '../../src/tree/fields/field.js';
+import type { Field, FieldResult, FieldValue } from '../../src/tree/fields/field.js';
 import { readBack } from '../../src/tree/text/parseFile.js';
 
 export const NO_SCHEMA = { crdtOf: () => null };
@@ -8,7 +8,7 @@ export const NO_SCHEMA = { crdtOf: () => null };
 /** The fields of a file, for a device that sees it for the first time. */
 export function fieldsOf(
   text: string,
-  known: ReadonlyMap<string, FieldShown> = new Map(),
+  known: ReadonlyMap<string, FieldResult> = new Map(),
 ): ReadonlyMap<string, Field> {
   const nothing = { text: '', segments: [], fields: known };
   return readBack('a.md', nothing, '', text, NO_SCHEMA).fields.set;
@@ -97,7 +97,7 @@ const field: fc.Arbitrary<Field> = fc.oneof(
 
 export const keys = fc.constantFrom(...KEYS);
 
-export const fieldMaps: fc.Arbitrary<ReadonlyMap<string, FieldShown>> = fc
+export const fieldMaps: fc.Arbitrary<ReadonlyMap<string, FieldResult>> = fc
   .array(fc.tuple(keys, fc.oneof({ weight: 4, arbitrary: field }, fc.constant('unset' as const))), {
     maxLength: 5,
   })

@@ -1,6 +1,6 @@
 /** Dates of the last change, which editors stamp at each save on several devices at once. */
 import assert from 'node:assert/strict';
-import { conflictFieldName } from '../../src/app/answers/conflictShown.js';
+import { conflictFieldName } from '../../src/app/results/conflict.js';
 import { isConflicted, listConflicts } from '../../src/tree/conflicts/conflicts.js';
 import { tellsLastChange } from '../../src/tree/fields/latestDate.js';
 import { undo } from '../../src/tree/history/undo.js';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import type { Crdt, Field, FieldShown, FieldValue } from '../../src/tree/fields/field.js';
+import type { Crdt, Field, FieldResult, FieldValue } from '../../src/tree/fields/field.js';
 import { parseFrontMatter } from '../../src/tree/fields/frontMatter.js';
 import { render } from '../../src/tree/text/renderFields.js';
 import { readBack, type ReadBack } from '../../src/tree/text/parseFile.js';
@@ -10,7 +10,7 @@ const register = (value: FieldValue): Field => ({ crdt: 'register', value });
 
 function save(
   doc: string,
-  fields: Record<string, FieldShown>,
+  fields: Record<string, FieldResult>,
   edit: (file: string) => string,
   declared: Record<string, Crdt> = {},
 ): ReadBack & { file: string } {
@@ -115,7 +115,7 @@ describe('tree/readback: laws', () => {
         const projection = render(doc, fields);
         const file = edit(projection.text);
         const { fields: edits, shown } = readBack('a.md', projection, doc, file, NO_SCHEMA);
-        const made = new Map<string, FieldShown>([...fields, ...edits.set]);
+        const made = new Map<string, FieldResult>([...fields, ...edits.set]);
         for (const key of edits.unset) made.set(key, 'unset');
         assert.deepEqual(shown, made);
         if (!parseFrontMatter(doc).ok || !parseFrontMatter(file).ok) return;
@@ -249,7 +249,7 @@ describe('tree/readback: one save', () => {
   });
 
   it('a counter that is no number becomes a register', () => {
-    const votes: Record<string, FieldShown> = { votes: { crdt: 'counter', value: 3 } };
+    const votes: Record<string, FieldResult> = { votes: { crdt: 'counter', value: 3 } };
     const read = save('---\nvotes: 3\n---\n', votes, replace('3', '4'));
     assert.deepEqual([...read.fields.set], [['votes', { crdt: 'counter', value: 4 }]]);
     const word = save('---\nvotes: 3\n---\n', votes, replace('3', 'many'));

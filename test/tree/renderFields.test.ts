@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import type { Field, FieldShown, FieldValue } from '../../src/tree/fields/field.js';
+import type { Field, FieldResult, FieldValue } from '../../src/tree/fields/field.js';
 import { equalFields } from '../../src/tree/fields/field.js';
 import { parseFrontMatter } from '../../src/tree/fields/frontMatter.js';
 import { render, supportsFields } from '../../src/tree/text/renderFields.js';
@@ -9,7 +9,7 @@ import { documents, fieldMaps, fieldsOf } from './gen.js';
 const register = (value: FieldValue): Field => ({ crdt: 'register', value });
 const set = (...value: FieldValue[]): Field => ({ crdt: 'set', value });
 
-function shown(text: string, fields: Record<string, FieldShown>): string {
+function shown(text: string, fields: Record<string, FieldResult>): string {
   return render(text, new Map(Object.entries(fields))).text;
 }
 
@@ -17,7 +17,7 @@ describe('tree/overlay: how a field shows', () => {
   const cases: readonly [
     what: string,
     doc: string,
-    fields: Record<string, FieldShown>,
+    fields: Record<string, FieldResult>,
     file: string,
   ][] = [
     [

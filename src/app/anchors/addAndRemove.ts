@@ -23,16 +23,16 @@ import {
   showWnAddress,
   type WnAddress,
 } from '../remotes/connect/address.js';
-import { deviceShown } from '../answers/authorship.js';
+import { deviceShown } from '../results/authorship.js';
 import type { Context } from '../workspace/context.js';
-import { asFault } from '../workspace/failure.js';
+import { rethrowIfBug } from '../workspace/failure.js';
 import { dial } from '../remotes/connect/dial.js';
 import { exchange } from '../remotes/exchanges.js';
 import { putRemote } from '../remotes/remotes.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Repository } from '../workspace/repository.js';
 import { askMember } from '../group/callMember.js';
-import type { Group } from '../group/group.js';
+import type { ConsensusClient } from '../group/group.js';
 import { everywhere } from '../group/requests/rights.js';
 import { send } from '../group/send.js';
 
@@ -60,7 +60,7 @@ export interface GrowthOptions {
  */
 export async function addAnchor(
   context: Context,
-  group: Group,
+  group: ConsensusClient,
   { url, keepFounder, timeoutMs }: GrowthOptions,
 ): Promise<Grown> {
   const { repository } = group;
@@ -178,7 +178,10 @@ type Anchor = Pick<Member, 'device' | 'seat' | 'address'>;
  * True if the group has another address for this anchor. Throws `conflict` if the group couldn't
  * change it.
  */
-async function hasMoved(group: Group, { device, seat, address }: Anchor): Promise<boolean> {
+async function hasMoved(
+  group: ConsensusClient,
+  { device, seat, address }: Anchor,
+): Promise<boolean> {
   const { configuration } = (await group.ledger()).state;
   const known = membersOf(configuration).find((one) => one.device === device && one.seat === seat);
   if (known === undefined || known.address === address) return false;
@@ -207,7 +210,7 @@ interface Joining {
 /** Adds an anchor as a learner, and promotes it once it has caught up. */
 async function join(
   context: Context,
-  group: Group,
+  group: ConsensusClient,
   { anchor, chain, keepFounder, timeoutMs }: Joining,
 ): Promise<Configuration> {
   const { device, seat } = anchor;
@@ -247,7 +250,7 @@ function replaced(device: DeviceId): WnError {
 
 /** Resolves once the change is complete, including the end of the joint configuration. */
 async function configure(
-  group: Group,
+  group: ConsensusClient,
   changes: readonly Change[],
   timeoutMs: number,
 ): Promise<Configuration> {
@@ -267,7 +270,7 @@ async function configure(
 /** Resolves once a majority of these anchors has the entry `index`. */
 async function untilThere(
   context: Context,
-  group: Group,
+  group: ConsensusClient,
   anchors: readonly Pick<Member, 'device' | 'address'>[],
   index: number,
   timeoutMs: number,
@@ -282,7 +285,7 @@ async function untilThere(
     if (clock.monotonicMs() > untilMs) throw unfinished();
     await new Promise<void>((resolve) => void clock.after(STRONG_TICK_MS, resolve));
     // A founder elsewhere votes, and so tells the anchors, only while somebody asks it.
-    await group.follow(timeoutMs).catch(asFault);
+    await group.follow(timeoutMs).catch(rethrowIfBug);
   }
 }
 
@@ -301,7 +304,7 @@ export interface Removed {
 /** `who` is a device's id or name, an address, or a remote's name. Throws `not_found` or `conflict`. */
 export async function removeAnchor(
   context: Context,
-  group: Group,
+  group: ConsensusClient,
   who: string,
   timeoutMs: number,
 ): Promise<Removed> {
@@ -349,7 +352,7 @@ function removable(replica: Replica, configuration: Configuration, who: string):
  */
 async function checkLeft(
   context: Context,
-  { repository: { replica } }: Group,
+  { repository: { replica } }: ConsensusClient,
   { voters }: Configuration,
   leaving: Member,
   timeoutMs: number,

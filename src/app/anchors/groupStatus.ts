@@ -5,14 +5,14 @@ import { membersOf } from '../../consensus/strong/configuration.js';
 import { lostEntries, type LostEntries } from '../../consensus/ledger/succession.js';
 import type { Configuration, Member } from '../../consensus/strong/types.js';
 import type { Replica } from '../../repo/replica.js';
-import { deviceShown } from '../answers/authorship.js';
+import { deviceShown } from '../results/authorship.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import { hearMember } from '../group/callMember.js';
 import { openLedger } from '../workspace/ledger.js';
 import { memberHere, needsRecovery, rightlessMembers, roleOf } from '../group/membership.js';
 
-export interface MemberShown {
+export interface MemberResult {
   /** `did:key:…` */
   readonly device: string;
   readonly name: string | null;
@@ -28,14 +28,14 @@ export interface MemberShown {
   readonly rightless?: true;
 }
 
-export interface GroupShown {
+export interface GroupResult {
   readonly group: string;
   readonly term: number;
   /** The leader's device. Null if none is known. */
   readonly leader: string | null;
   /** The last committed entry. */
   readonly commit: number;
-  readonly members: readonly MemberShown[];
+  readonly members: readonly MemberResult[];
   /** Entries that this copy had as committed, and that the recovered group lacks. */
   readonly lost: readonly LostEntries[];
   /** Present if the voters with a right are no majority. */
@@ -46,7 +46,7 @@ export async function groupShown(
   context: Context,
   { replica }: Repository,
   timeoutMs: number,
-): Promise<GroupShown> {
+): Promise<GroupResult> {
   const { state } = await openLedger(replica);
   const { configuration, group, term, index } = state;
   const here = await memberHere(replica, configuration);
@@ -102,12 +102,12 @@ function unheard(configuration: Configuration, { id, device, address }: Member):
   return { device, address, role: roleOf(configuration, id), state: 'unknown' };
 }
 
-function namedAs(replica: Replica, device: DeviceId): Pick<MemberShown, 'device' | 'name'> {
+function namedAs(replica: Replica, device: DeviceId): Pick<MemberResult, 'device' | 'name'> {
   const shown = deviceShown(replica, device);
   return { device: shown.device, name: shown.deviceName };
 }
 
 /** The leader may reach a member that this repository can't. */
-function stateOf(answered: boolean, seen: MemberStatus['state']): MemberShown['state'] {
+function stateOf(answered: boolean, seen: MemberStatus['state']): MemberResult['state'] {
   return answered || seen === 'follows' || seen === 'behind' ? 'follower' : 'unreachable';
 }

@@ -10,18 +10,18 @@ import { showId } from '../../core/model/ids.js';
 import type { RecoveryOptions } from '../../consensus/ledger/succession.js';
 import type { Context } from '../workspace/context.js';
 import { loneVoter } from '../group/alone.js';
-import type { Group } from '../group/group.js';
+import type { ConsensusClient } from '../group/group.js';
 import { nothingHere } from '../group/ledgerCopy.js';
 import { needsRecovery, rightlessMembers } from '../group/membership.js';
 import { wasRevoked } from '../remotes/exchange.js';
-import { asFault } from '../workspace/failure.js';
+import { rethrowIfBug } from '../workspace/failure.js';
 import { growLedger } from '../workspace/ledger.js';
 import { hasRight } from '../group/requests/rights.js';
-import { beginAnew } from '../group/setBack.js';
+import { beginAnew } from '../group/rollback.js';
 import { readSeat, SEAT_BYTES, writeSeat } from '../../repo/seat.js';
 import { readRecoveryKey } from '../workspace/recoveryKey.js';
 
-export interface RecoveredShown {
+export interface RecoveredResult {
   readonly group: string;
   /** The lost group. */
   readonly predecessor: string;
@@ -40,9 +40,9 @@ export interface RecoverOptions {
 /** Throws `conflict` if the group still decides, `denied` or `invalid`. */
 export async function recover(
   context: Context,
-  group: Group,
+  group: ConsensusClient,
   { key, timeoutMs }: RecoverOptions,
-): Promise<RecoveredShown> {
+): Promise<RecoveredResult> {
   const { replica, signer } = group.repository;
   const by = await whoMay(context, group, key);
   await checkLost(group, timeoutMs);
@@ -65,11 +65,11 @@ export async function recover(
 }
 
 /** Throws `conflict` if a majority answers or this repository decides alone. */
-async function checkLost(group: Group, timeoutMs: number): Promise<void> {
+async function checkLost(group: ConsensusClient, timeoutMs: number): Promise<void> {
   const { replica } = group.repository;
   if ((await loneVoter(replica, await group.ledger())) === null) {
     // Asks in any case, because the group may have other voters by now.
-    const fault = await group.refresh(timeoutMs).then(() => null, asFault);
+    const fault = await group.refresh(timeoutMs).then(() => null, rethrowIfBug);
     if (await isRevokedAway(group)) return;
     if (fault !== null && SILENT.has(fault.code)) return;
     if (fault !== null) throw fault;
@@ -85,7 +85,7 @@ const SILENT: ReadonlySet<string> = new Set(['no_quorum', 'unknown_outcome', 'un
  * True if no majority is left without revoked voters. Their answers don't count: a stolen anchor
  * must not prevent its own replacement.
  */
-async function isRevokedAway(group: Group): Promise<boolean> {
+async function isRevokedAway(group: ConsensusClient): Promise<boolean> {
   const { replica } = group.repository;
   const { configuration } = (await group.ledger()).state;
   const rightless = rightlessMembers(replica, configuration);
@@ -96,7 +96,7 @@ async function isRevokedAway(group: Group): Promise<boolean> {
 /** Throws `denied`, `invalid` or `not_found`. */
 async function whoMay(
   context: Context,
-  { repository }: Group,
+  { repository }: ConsensusClient,
   file: string | undefined,
 ): Promise<RecoveryOptions['by']> {
   const { replica, signer } = repository;

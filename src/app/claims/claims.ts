@@ -13,8 +13,8 @@ import { lastPath } from '../../tree/paths/lastPath.js';
 import { nodeAt } from '../../tree/commit/workCopy.js';
 import type { Context } from '../workspace/context.js';
 import { catchUpWithRemotes, sendChangesTo } from '../remotes/catchUp.js';
-import { deviceShown } from '../answers/authorship.js';
-import { findItems } from '../answers/finding.js';
+import { deviceShown } from '../results/authorship.js';
+import { findItems } from '../results/finding.js';
 import type { Repository } from '../workspace/repository.js';
 import {
   claimMadeBy,
@@ -23,14 +23,14 @@ import {
   nodeOfToken,
   type ClaimHere,
 } from '../group/requests/claimsHere.js';
-import type { Group } from '../group/group.js';
+import type { ConsensusClient } from '../group/group.js';
 import { claimable } from '../group/requests/rights.js';
 import { send } from '../group/send.js';
 import { warnOfMissingTasks, type Warn } from './findCurrent.js';
 import { tokenOf } from './token.js';
 import { quotedIfNeeded } from '../../core/text/shellWord.js';
 
-export interface ClaimShown {
+export interface ClaimResult {
   readonly path: string;
   /** `did:key:…` */
   readonly owner: string;
@@ -41,13 +41,17 @@ export interface ClaimShown {
 }
 
 /** The lease's length, and the time to wait for the group. Both in milliseconds. */
-export interface Terms {
+export interface LeaseOptions {
   readonly leaseMs: number;
   readonly timeoutMs: number;
 }
 
 /** Throws `conflict`, with the owner, if somebody else holds it. */
-export function claimPath(group: Group, path: string, terms: Terms): Promise<ClaimShown> {
+export function claimPath(
+  group: ConsensusClient,
+  path: string,
+  terms: LeaseOptions,
+): Promise<ClaimResult> {
   return claim(group, [nodeAt(group.repository.replica, path)], path, terms);
 }
 
@@ -59,11 +63,11 @@ const TRIES_MAX = 8;
  */
 export async function claimNext(
   context: Context,
-  group: Group,
+  group: ConsensusClient,
   words: readonly string[],
-  terms: Terms,
+  terms: LeaseOptions,
   warn: Warn,
-): Promise<ClaimShown> {
+): Promise<ClaimResult> {
   const { replica } = group.repository;
   // This copy may be out of date: tasks may be done, or new ones missing.
   const failures = await catchUpWithRemotes(context, group.repository, terms.timeoutMs / 2);
@@ -94,7 +98,7 @@ export async function claimNext(
  * True if the task was changed between the search and the claim. Its last owner may have finished
  * it.
  */
-async function hasChanged(group: Group, seen: number, token: number): Promise<boolean> {
+async function hasChanged(group: ConsensusClient, seen: number, token: number): Promise<boolean> {
   const { replica } = group.repository;
   const node = nodeOfToken(replica, token);
   const made = entryOfToken(replica, token) ?? Infinity;
@@ -107,11 +111,11 @@ async function hasChanged(group: Group, seen: number, token: number): Promise<bo
 }
 
 async function claim(
-  group: Group,
+  group: ConsensusClient,
   nodes: readonly NodeId[],
   what: string,
-  { leaseMs, timeoutMs }: Terms,
-): Promise<ClaimShown> {
+  { leaseMs, timeoutMs }: LeaseOptions,
+): Promise<ClaimResult> {
   const { replica } = group.repository;
   const sinceMs = replica.ports.clock.wallMs();
   const actions = [{ action: 'claim', nodes, leaseMs } as const];
@@ -122,10 +126,10 @@ async function claim(
 
 /** Extends the lease to `leaseMs` from now. Throws `fenced` if the claim has ended. */
 export async function renew(
-  group: Group,
+  group: ConsensusClient,
   token: number,
-  { leaseMs, timeoutMs }: Terms,
-): Promise<ClaimShown> {
+  { leaseMs, timeoutMs }: LeaseOptions,
+): Promise<ClaimResult> {
   const { replica } = group.repository;
   const sinceMs = replica.ports.clock.wallMs();
   const node = await heldNode(group, token, timeoutMs);
@@ -142,7 +146,7 @@ export async function renew(
  */
 export async function handOver(
   context: Context,
-  group: Group,
+  group: ConsensusClient,
   token: number,
   timeoutMs: number,
 ): Promise<{ readonly path: string; readonly token: number; readonly isSent: boolean }> {
@@ -157,7 +161,7 @@ export async function handOver(
  * Releases the claim, so that others can claim the task at once. Throws `fenced` if it has ended.
  */
 export async function release(
-  group: Group,
+  group: ConsensusClient,
   token: number,
   timeoutMs: number,
 ): Promise<{ readonly path: string; readonly token: number }> {
@@ -209,7 +213,11 @@ function unclaimed(path: string, held: Claim | null): WnError {
 }
 
 /** The worknode of a claim that is in force, as far as the group knows. Throws `fenced`. */
-export async function heldNode(group: Group, token: number, timeoutMs: number): Promise<NodeId> {
+export async function heldNode(
+  group: ConsensusClient,
+  token: number,
+  timeoutMs: number,
+): Promise<NodeId> {
   const { replica } = group.repository;
   const known = nodeOfToken(replica, token);
   if (known !== null) return known;
@@ -226,7 +234,11 @@ export async function heldNode(group: Group, token: number, timeoutMs: number): 
  * Like `heldNode`, but only for this device's claims: another device can't write with an overheard
  * token.
  */
-export async function ownNode(group: Group, token: number, timeoutMs: number): Promise<NodeId> {
+export async function ownNode(
+  group: ConsensusClient,
+  token: number,
+  timeoutMs: number,
+): Promise<NodeId> {
   const node = await heldNode(group, token, timeoutMs);
   const { replica } = group.repository;
   const held = claimOn(replica, node);
@@ -238,7 +250,7 @@ export function claimShown(
   replica: Replica,
   { node, claim }: ClaimHere,
   sinceMs: number,
-): ClaimShown {
+): ClaimResult {
   const { device, deviceName } = deviceShown(replica, claim.owner);
   return {
     path: lastPath(replica.view, node),

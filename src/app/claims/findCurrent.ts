@@ -10,10 +10,10 @@ import type { Replica } from '../../repo/replica.js';
 import { asksForReady, parseQuery } from '../../tree/query/query.js';
 import { isAnyClaimOver } from '../../tree/query/readiness.js';
 import type { Context } from '../workspace/context.js';
-import { asFault } from '../workspace/failure.js';
+import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
-import { findItems, questionOf, topAt } from '../answers/finding.js';
-import type { ListedItem } from '../answers/listing.js';
+import { findItems, questionOf, topAt } from '../results/finding.js';
+import type { ListedItem } from '../results/listing.js';
 
 export type Warn = (text: string) => Promise<void>;
 
@@ -54,8 +54,8 @@ function isAnyClaimAhead({ tables, view }: Replica, nowMs: number): boolean {
 }
 
 async function askGroup(context: Context, repository: Repository): Promise<void> {
-  const { Group } = await import('../group/group.js');
-  await new Group(context, repository).refresh(READY_ASK_MS_MAX).catch(asFault);
+  const { ConsensusClient } = await import('../group/group.js');
+  await new ConsensusClient(context, repository).refresh(READY_ASK_MS_MAX).catch(rethrowIfBug);
 }
 
 /**

@@ -10,9 +10,9 @@ import type { Context } from '../workspace/context.js';
 import { interrupted, toFailure } from '../workspace/failure.js';
 import { Outcome } from '../workspace/outcome.js';
 import { escapeTerminal } from '../../core/text/escapeTerminal.js';
-import { handOver, renew, type ClaimShown, type Terms } from './claims.js';
+import { handOver, renew, type ClaimResult, type LeaseOptions } from './claims.js';
 import { entryOfToken } from '../group/requests/claimsHere.js';
-import type { Group } from '../group/group.js';
+import type { ConsensusClient } from '../group/group.js';
 import { endedByThisDevice } from '../group/events.js';
 import { Running } from './guardedCommand.js';
 
@@ -31,8 +31,8 @@ const STOP_SHARE = 1 / 4;
 const GRACE_MS = STRONG_STOP_MS + 2 * STRONG_TIMEOUT_MS;
 
 /** A claim with its terms. */
-export interface Held extends Terms {
-  readonly claimed: ClaimShown;
+export interface Held extends LeaseOptions {
+  readonly claimed: ClaimResult;
   /**
    * The monotonic time just before the claim was requested. Counting from there ends the lease here
    * before it ends elsewhere.
@@ -47,10 +47,10 @@ export interface Held extends Terms {
 /** Returns the command's own exit code. Throws `fenced` if the claim was lost. */
 export async function whileRunning(
   context: Context,
-  group: Group,
+  group: ConsensusClient,
   held: Held,
   command: readonly string[],
-): Promise<Outcome<ClaimShown>> {
+): Promise<Outcome<ClaimResult>> {
   const { interruption } = context;
   const { signal } = interruption;
   const keeper = new Keeper(context, group, held, (inMs) => running.stop('SIGTERM', inMs));
@@ -104,7 +104,7 @@ export class Keeper {
    */
   constructor(
     private readonly context: Context,
-    private readonly group: Group,
+    private readonly group: ConsensusClient,
     private readonly held: Held,
     private readonly stop: (withinMs: number) => void,
   ) {

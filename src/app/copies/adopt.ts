@@ -10,9 +10,7 @@ import { assert, WnError } from '../../core/errors.js';
 import { showId, type WorkspaceId } from '../../core/model/ids.js';
 import { SSH_LOGIN_MS } from '../../core/limits.js';
 import type { Storage } from '../../core/ports.js';
-import { nodeClock } from '../../node/clock.js';
 import { keepsRights } from '../../node/disk/fileModes.js';
-import { nodeRng } from '../../node/rng.js';
 import { adoptWorkspace } from '../../repo/birth.js';
 import { changedHere } from '../../repo/trustedCommands.js';
 import { isUnintroduced } from '../../repo/introduction.js';
@@ -27,14 +25,14 @@ import { beginTakingIn } from '../../tree/commit/takeIn.js';
 import { askWorkspace } from '../../sync/ask.js';
 import { rememberStorage, type StorageMemory } from '../../sync/storage/memory.js';
 import { folderNameOf, parseAddress, showAddress } from '../remotes/connect/address.js';
-import { checkEmpty, holdsFiles, placeFor } from './birth.js';
+import { checkEmpty, holdsFiles, placeFor } from './create.js';
 import type { Context } from '../workspace/context.js';
 import { checkServeCommand, dial, type StreamAddress } from '../remotes/connect/dial.js';
 import type { OpenedLine } from '../remotes/exchange.js';
 import { exchange } from '../remotes/exchanges.js';
 import { repositoryAt, type Location } from '../workspace/location.js';
-import { tellEarly, waitingForTime } from '../answers/clocks.js';
-import { showTakenIn, type TakenInShown } from '../answers/takenIn.js';
+import { tellEarly, waitingForTime } from '../results/clocks.js';
+import { showTakenIn, type TakenInResult } from '../results/takenIn.js';
 import type { Stored } from './stored.js';
 import { quotedIfNeeded } from '../../core/text/shellWord.js';
 import type { Refused } from '../../tree/paths/names.js';
@@ -48,7 +46,7 @@ export interface Joined {
   readonly commits: number;
   readonly device: string;
   /** Present if the folder had files before. */
-  readonly folder?: TakenInShown;
+  readonly folder?: TakenInResult;
   /** Present if the disk can't hold some paths. */
   readonly unwritten?: readonly Refused[];
   /** Warnings about the disk and about clocks. */
@@ -72,7 +70,7 @@ export async function joinWorkspace(
   ticketText: string,
   { dir, serveCommand, via }: AdoptOptions,
 ): Promise<Joined | Renewed> {
-  const ticket = decodeTicket(ticketText, nodeClock.wallMs());
+  const ticket = decodeTicket(ticketText, context.clock.wallMs());
   const { ws, name } = ticket;
   const folder = safeFolderName(name);
   const copy = await copyFor(context, ticket, dir, folder);
@@ -87,7 +85,7 @@ export async function joinWorkspace(
   const root = folderFor(context, dir, folder);
   const stored = await storedAt(context, origin, ticket.seed, ws);
   const key = await deviceKey(context, null);
-  const caps = redeem(ticket, toHex(key.publicKey), nodeClock.wallMs(), nodeRng);
+  const caps = redeem(ticket, toHex(key.publicKey), context.clock.wallMs(), context.rng);
   const config = { workspace: ws, name, device: toHex(key.publicKey), remotes: [], settings: {} };
   const joining = { deviceName: key.name, caps };
   return adoptFrom(context, root, { config, joining, ...stored }, origin);
@@ -190,7 +188,7 @@ async function standingAt(
     return { workspace, name: folderNameOf(address), opened: line };
   }
   const from = repositoryAt(address.folder);
-  if (from !== null) return standingIn(portsOf(from).storage, device);
+  if (from !== null) return standingIn(portsOf(context, from).storage, device);
   throw new WnError('unreachable', `no wn repository at ${address.folder}`, {
     hint: 'nothing was changed',
   });
@@ -210,7 +208,7 @@ async function askOver(
 ): Promise<{ readonly workspace: WorkspaceId; readonly line: OpenedLine }> {
   const line = await dial(context, null, origin, address);
   try {
-    const ports = { clock: nodeClock, rng: nodeRng };
+    const ports = { clock: context.clock, rng: context.rng };
     const asked = await askWorkspace(line.channel, device, ports, SSH_LOGIN_MS);
     const { workspace, hello, channel } = asked;
     const [fault, gone] = [() => line.fault(), () => line.gone()];
@@ -241,7 +239,7 @@ export async function adoptFrom(
   opened: OpenedLine | null = null,
 ): Promise<Joined> {
   const hasFiles = holdsFiles(root);
-  const location = await placeFor(root, hasFiles);
+  const location = await placeFor(context, root, hasFiles);
   let arrived = false;
   try {
     const ports = location.openPorts();

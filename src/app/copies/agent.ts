@@ -3,11 +3,9 @@ import { relative, resolve } from 'node:path';
 import { redeem } from '../../caps/ticket.js';
 import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
-import { nodeClock } from '../../node/clock.js';
-import { nodeRng } from '../../node/rng.js';
 import { parseAddress } from '../remotes/connect/address.js';
 import { adoptFrom, originAt, type Joined } from './adopt.js';
-import { checkEmpty } from './birth.js';
+import { checkEmpty } from './create.js';
 import type { Context } from '../workspace/context.js';
 import { repositoryAt } from '../workspace/location.js';
 import { grantTicket, makeTicket } from '../rights/tickets.js';
@@ -62,7 +60,7 @@ export async function cloneAs(
     async (location) => {
       const key = await deviceKeyIn(context, ownDeviceFolder(location), as);
       const device = toHex(key.publicKey);
-      const caps = redeem(ticket, device, nodeClock.wallMs(), nodeRng);
+      const caps = redeem(ticket, device, context.clock.wallMs(), context.rng);
       const config = { workspace: ticket.ws, name: ticket.name, device, remotes: [], settings: {} };
       const confirm = (): Promise<void> =>
         workingIn(there, from, (repository) => grantTicket(repository, ticket));

@@ -21,7 +21,7 @@ import {
 import { ReplicaStore } from '../../sync/replicaStore.js';
 import type { Refused } from '../../tree/paths/names.js';
 import { safeFolderName } from './adopt.js';
-import { checkEmpty, placeFor } from './birth.js';
+import { checkEmpty, placeFor } from './create.js';
 import { writeWhole } from './bundles.js';
 import type { Context } from '../workspace/context.js';
 import {
@@ -109,7 +109,7 @@ async function restoreAt(
   file: string,
   { config, joining }: BackupHead,
 ): Promise<Restored> {
-  const location = await placeFor(root, false);
+  const location = await placeFor(context, root, false);
   try {
     const { publicKey, name: deviceName } = await deviceKey(context, null);
     const device = toHex(publicKey);

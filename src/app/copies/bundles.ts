@@ -10,8 +10,8 @@ import { countConflicts } from '../../tree/conflicts/conflicts.js';
 import type { Context } from '../workspace/context.js';
 import { recallRemote } from '../remotes/remotes.js';
 import { openRepository } from '../workspace/repository.js';
-import { tellEarly, waitingForTime } from '../answers/clocks.js';
-import { quarantinedSince } from '../answers/quarantined.js';
+import { tellEarly, waitingForTime } from '../results/clocks.js';
+import { quarantinedSince } from '../results/quarantined.js';
 
 export interface Bundled {
   readonly file: string;

@@ -8,14 +8,14 @@ import { differing, pastAt, touches, type Past } from '../../repo/past.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Entry } from '../../repo/view.js';
 import { shownAs } from '../../tree/text/renderFile.js';
-import { authorName, authorOf, deviceShown } from '../answers/authorship.js';
-import { messageOf } from '../answers/commitShown.js';
-import { strongIn, StrongMessages } from '../answers/strongCommit.js';
-import type { StrongCommit } from '../answers/strongCommits.js';
-import { timeline } from '../answers/timeline.js';
+import { authorName, authorOf, deviceShown } from '../results/authorship.js';
+import { messageOf } from '../results/commit.js';
+import { strongIn, StrongMessages } from '../results/strongCommit.js';
+import type { StrongCommit } from '../results/strongCommits.js';
+import { timeline } from '../results/timeline.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
-import { checkEmpty } from './birth.js';
+import { checkEmpty } from './create.js';
 import { runGit } from './runGit.js';
 
 export interface ExportedToGit {

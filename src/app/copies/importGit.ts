@@ -7,9 +7,9 @@ import { MESSAGE_BYTES_MAX } from '../../core/limits.js';
 import { GitReader, type GitCommit } from '../../node/readGit.js';
 import type { Refused } from '../../tree/paths/names.js';
 import type { Context } from '../workspace/context.js';
-import { asFault } from '../workspace/failure.js';
+import { rethrowIfBug } from '../workspace/failure.js';
 import { workingIn } from '../workspace/repository.js';
-import { checkEmpty, makeWorkspace } from './birth.js';
+import { checkEmpty, makeWorkspace } from './create.js';
 import { runGit } from './runGit.js';
 
 export interface ImportedFromGit {
@@ -50,8 +50,8 @@ export async function importGit(
   const git = await openHistory(resolve(cwd, from), env);
   let recoveryKey: string | null = null;
   try {
-    const wish = { folder: root, noRecoveryKey: !context.interactive, here: false };
-    const made = await makeWorkspace(context, wish);
+    const options = { folder: root, noRecoveryKey: !context.interactive, here: false };
+    const made = await makeWorkspace(context, options);
     ({ recoveryKey } = made);
     let refused: readonly Refused[] = [];
     await workingIn(context, made.location, async ({ own }) => {
@@ -77,7 +77,7 @@ async function openHistory(folder: string, env: Context['env']): Promise<GitHist
   try {
     return await openByProgram(folder, env);
   } catch (error) {
-    if (asFault(error).code !== 'not_found') throw error;
+    if (rethrowIfBug(error).code !== 'not_found') throw error;
   }
   const reader = await GitReader.open(folder);
   const checkOut = (id: string, root: string): Promise<void> => reader.checkOut(id, root);

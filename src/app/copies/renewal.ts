@@ -12,8 +12,6 @@ import { assert, WnError } from '../../core/errors.js';
 import { hlcFromMs, showTime } from '../../core/model/hlc.js';
 import { showId } from '../../core/model/ids.js';
 import { quotedIfNeeded } from '../../core/text/shellWord.js';
-import { nodeClock } from '../../node/clock.js';
-import { nodeRng } from '../../node/rng.js';
 import type { Replica } from '../../repo/replica.js';
 import { readConfig, writeJoining, type Joining } from '../../repo/config/settings.js';
 import type { Context } from '../workspace/context.js';
@@ -50,16 +48,16 @@ export async function copyFor(
   name: string,
 ): Promise<Location | null> {
   const around = dir === undefined ? lookForRepository(context.cwd, context.env) : null;
-  if (around !== null && (await workspaceAt(around)) === ws) return around;
+  if (around !== null && (await workspaceAt(context, around)) === ws) return around;
   const there = repositoryAt(resolve(context.cwd, dir ?? name));
-  if (there === null || (await workspaceAt(there)) === ws) return there;
+  if (there === null || (await workspaceAt(context, there)) === ws) return there;
   throw new WnError('exists', `${there.root} is a copy of another workspace`, {
     hint: 'nothing was changed; to make a copy of your own, name a new folder: wn join TICKET DIR',
   });
 }
 
-async function workspaceAt(location: Location): Promise<string> {
-  return (await readConfig(portsOf(location).storage)).workspace;
+async function workspaceAt(context: Context, location: Location): Promise<string> {
+  return (await readConfig(portsOf(context, location).storage)).workspace;
 }
 
 /**
@@ -85,11 +83,11 @@ export async function renewMembership(
   return workingIn(context, location, async (repository) => {
     const { replica } = repository;
     if (replica.device !== device) throw copiedWithData(location);
-    const caps = redeem(ticket, device, nodeClock.wallMs(), nodeRng);
+    const caps = redeem(ticket, device, context.clock.wallMs(), context.rng);
     await takeOn(repository, { deviceName: key.name, caps }, context.lockTimeoutMs);
     const given = caps.at(-1);
     assert(given !== undefined, 'a ticket that gives nothing');
-    const acting = [...replica.authority.actingCaps(device, nodeClock.wallMs())];
+    const acting = [...replica.authority.actingCaps(device, context.clock.wallMs())];
     const own = acting.find(({ cap }) => covers(cap, given.cap)) ?? given;
     const besides = acting.filter((one) => one !== own && one.id !== given.id);
     return {

@@ -8,8 +8,8 @@ import { STRONG_REDIAL_MS_MAX, STRONG_REDIAL_MS_MIN } from '../../consensus/limi
 import type { Clock } from '../../core/ports.js';
 import type { GroupEnd } from '../../consensus/driver/end.js';
 import { IF_FORKED, isRefusedRecords } from '../../consensus/ledger/step.js';
-import type { KeptLine } from './keptLine.js';
-import { reachAll, type Reach, type Reached } from './connectMembers.js';
+import type { PooledConnection } from './pooledConnection.js';
+import { reachAll, type Dialer, type Reached } from './connectMembers.js';
 
 export interface Questioning<T> {
   readonly clock: Clock;
@@ -17,12 +17,12 @@ export interface Questioning<T> {
   /**
    * The members that are known now, in groups. A group's turn comes once all before it have failed.
    */
-  readonly ends: () => Promise<readonly (readonly Reach[])[]>;
+  readonly ends: () => Promise<readonly (readonly Dialer[])[]>;
   /** Names of remotes that only keep files, for the message if there is nobody to ask. */
   readonly storages?: readonly string[];
   readonly ask: (end: GroupEnd, leftMs: number) => Promise<T>;
   /** Its line is tried first, and it gets the one that has answered. */
-  readonly kept?: KeptLine | undefined;
+  readonly kept?: PooledConnection | undefined;
 }
 
 /**
@@ -60,7 +60,7 @@ async function answerOf<T>(
   untilMs: number,
   failures: Failures,
 ): Promise<{ readonly answer: T } | null> {
-  let keeper: KeptLine | undefined;
+  let keeper: PooledConnection | undefined;
   try {
     if ('error' in one) throw one.error;
     const leftMs = untilMs - clock.monotonicMs();

@@ -5,9 +5,9 @@ import type { SecureChannel } from '../../core/ports.js';
 import { AskLine } from '../../consensus/driver/askLine.js';
 import type { GroupStatus } from '../../consensus/driver/end.js';
 import type { Member } from '../../consensus/strong/types.js';
-import type { Patience } from '../../node/net/tcp.js';
+import type { DialOptions } from '../../node/net/tcp.js';
 import type { Replica } from '../../repo/replica.js';
-import type { Purpose } from '../../sync/session/frames.js';
+import type { CallKind } from '../../sync/session/frames.js';
 import { callFor } from '../../sync/handover.js';
 import { ReplicaStore } from '../../sync/replicaStore.js';
 import { parseAddress } from '../remotes/connect/address.js';
@@ -19,8 +19,8 @@ export async function callMember(
   context: Context,
   replica: Replica,
   { address: url, device }: Pick<Member, 'address' | 'device'>,
-  purpose: Purpose,
-  patience?: Patience,
+  purpose: CallKind,
+  patience?: DialOptions,
 ): Promise<SecureChannel> {
   const address = parseAddress(url, context.cwd);
   // Only these addresses prove the callee's device. Behind another one could be an impostor.
@@ -72,7 +72,7 @@ export async function hearMember(
   replica: Replica,
   member: Pick<Member, 'address' | 'device'>,
   timeoutMs: number,
-  patience?: Patience,
+  patience?: DialOptions,
 ): Promise<GroupStatus | 'voteless' | null> {
   if (member.address === '') return null;
   try {

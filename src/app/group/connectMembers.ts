@@ -10,7 +10,7 @@ import type { GroupEnd } from '../../consensus/driver/end.js';
  * Connects to a member. The signal cancels an unfinished attempt and closes its connection.
  * Finished connections stay open, since their use may take longer. Throws `WnError`.
  */
-export type Reach = (signal: AbortSignal) => Promise<GroupEnd>;
+export type Dialer = (signal: AbortSignal) => Promise<GroupEnd>;
 
 /** A connection, or the error that prevented it. */
 export type Reached =
@@ -30,11 +30,11 @@ type Arrived = { readonly end: GroupEnd } | { readonly error: unknown };
  */
 export async function* reachAll(
   clock: Clock,
-  groups: readonly (readonly Reach[])[],
+  groups: readonly (readonly Dialer[])[],
   timeoutMs: number,
 ): AsyncGenerator<Reached> {
   const later = groups.filter(({ length }) => length > 0);
-  let left: readonly Reach[] = [];
+  let left: readonly Dialer[] = [];
   const arrived: Arrived[] = [];
   const underWay = new Set<AbortController>();
   let isOver = false;
@@ -44,7 +44,7 @@ export async function* reachAll(
     for (const attempt of underWay) attempt.abort();
     wake();
   };
-  const begin = (reach: Reach): void => {
+  const begin = (reach: Dialer): void => {
     const attempt = new AbortController();
     underWay.add(attempt);
     const settle = (one: Arrived): void => {

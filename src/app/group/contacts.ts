@@ -20,10 +20,10 @@ import { dial, type StreamAddress } from '../remotes/connect/dial.js';
 import { openRemote, receiveIn } from '../remotes/exchange.js';
 import { repositoryAt } from '../workspace/location.js';
 import type { Repository } from '../workspace/repository.js';
-import type { Group } from './group.js';
+import type { ConsensusClient } from './group.js';
 import { recordsAfter } from '../workspace/ledger.js';
-import type { Reach } from './connectMembers.js';
-import { asUnable, checkUnrevoked } from './requests/rights.js';
+import type { Dialer } from './connectMembers.js';
+import { deniedToNoQuorum, checkUnrevoked } from './requests/rights.js';
 
 export interface Asking {
   readonly context: Context;
@@ -32,7 +32,7 @@ export interface Asking {
   readonly hops: number;
   /** Data folders on this machine that already take part in this question. */
   readonly askers: readonly string[];
-  readonly groupOf: (there: Repository, hops: number) => Group;
+  readonly groupOf: (there: Repository, hops: number) => ConsensusClient;
   readonly timeoutMs: number;
 }
 
@@ -41,15 +41,15 @@ export function endsOf(
   asking: Asking,
   ledger: Ledger,
   forRecords = false,
-): readonly (readonly Reach[])[] {
+): readonly (readonly Dialer[])[] {
   const { replica, location } = asking.here;
   const { configuration } = ledger.state;
   const { voters, outgoing, learners } = configuration;
   // A learner can't decide, and would keep the question until its time is over.
   const known = new Set(forRecords ? [] : learners.map((learner) => learner.address));
-  const called: Reach[] = [];
-  const remotes: Reach[] = [];
-  const folders: Reach[] = [];
+  const called: Dialer[] = [];
+  const remotes: Dialer[] = [];
+  const folders: Dialer[] = [];
   for (const { device, address: url } of [...voters, ...outgoing]) {
     const address = orNull(() => parseAddress(url, location.root));
     if (device === replica.device || address === null || known.has(url)) continue;
@@ -118,7 +118,7 @@ async function inFolder(
 
 /** Another repository on this machine, opened by this process. */
 class FolderEnd implements GroupEnd {
-  constructor(private readonly group: Group) {}
+  constructor(private readonly group: ConsensusClient) {}
 
   async submit(requests: readonly SignedRequest[], timeoutMs: number): Promise<number> {
     checkUnrevoked(this.group.repository.replica, await this.group.ledger(), requests);
@@ -128,7 +128,7 @@ class FolderEnd implements GroupEnd {
   }
 
   async refresh(timeoutMs: number): Promise<number> {
-    await this.group.refresh(timeoutMs).catch(asUnable);
+    await this.group.refresh(timeoutMs).catch(deniedToNoQuorum);
     return this.reached();
   }
 
@@ -137,11 +137,11 @@ class FolderEnd implements GroupEnd {
   }
 
   status(timeoutMs: number): Promise<GroupStatus> {
-    return this.group.status(timeoutMs).catch(asUnable);
+    return this.group.status(timeoutMs).catch(deniedToNoQuorum);
   }
 
   attest(inquiry: Inquiry, timeoutMs: number): Promise<readonly Attestation[]> {
-    return this.group.attest(inquiry, timeoutMs).catch(asUnable);
+    return this.group.attest(inquiry, timeoutMs).catch(deniedToNoQuorum);
   }
 
   close(): Promise<void> {

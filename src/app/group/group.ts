@@ -13,11 +13,11 @@ import { asThere, type Repository } from '../workspace/repository.js';
 import type { GroupAccess } from './access.js';
 import { AloneAccess } from './alone.js';
 import { guestHosts, HostAccess } from './hostAccess.js';
-import type { KeptLine } from './keptLine.js';
+import type { PooledConnection } from './pooledConnection.js';
 import { LedgerCopy, type Write } from './ledgerCopy.js';
 import { MemberAccess } from './member.js';
 import { RemoteAccess } from './remote.js';
-import { goOn, noteDecided, wasSetBack } from './setBack.js';
+import { recoverFromRollback, noteDecided, wasSetBack } from './rollback.js';
 
 export interface GroupOptions {
   /** The number of further hops that a question may take to reach a voter. */
@@ -29,13 +29,13 @@ export interface GroupOptions {
   /** Set if others in this process share the replica. */
   readonly write?: Write;
   /** Set to keep the connection to a voter open between questions. */
-  readonly kept?: KeptLine | undefined;
+  readonly kept?: PooledConnection | undefined;
 }
 
 /** Enough for a client of an anchor's client. */
 export const HOPS_MAX = 3;
 
-export class Group {
+export class ConsensusClient {
   private readonly copy: LedgerCopy;
   private readonly alone: AloneAccess;
   private readonly member: MemberAccess;
@@ -53,8 +53,8 @@ export class Group {
     // Calls others as this repository's device, even if the user works in another folder.
     const own = { ...context, env: { ...context.env, WN_DIR: data } };
     const askers = [...others, data];
-    const groupOf = (there: Repository, left: number): Group =>
-      new Group(asThere(own, there.location), there, { hops: left, askers });
+    const groupOf = (there: Repository, left: number): ConsensusClient =>
+      new ConsensusClient(asThere(own, there.location), there, { hops: left, askers });
     this.copy = new LedgerCopy(repository, context.lockTimeoutMs, write ?? null);
     this.remote = new RemoteAccess(own, this.copy, { hops, askers, groupOf, kept });
     this.member = new MemberAccess(own, repository, this.remote);
@@ -126,7 +126,7 @@ export class Group {
     const ledger = await this.copy.open();
     if (this.hasGoneOn || !wasSetBack(replica, ledger)) return ledger;
     this.hasGoneOn = true;
-    await goOn(this.copy, () => this.collect(STRONG_TIMEOUT_MS));
+    await recoverFromRollback(this.copy, () => this.collect(STRONG_TIMEOUT_MS));
     return this.copy.open();
   }
 

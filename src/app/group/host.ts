@@ -4,10 +4,10 @@ import type { GroupHost, Terms } from '../../consensus/driver/end.js';
 import type { Attestation, Inquiry, SignedRequest } from '../../consensus/strong/types.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
-import { Group, HOPS_MAX } from './group.js';
+import { ConsensusClient, HOPS_MAX } from './group.js';
 import type { Write } from './ledgerCopy.js';
 import { recordsAfter } from '../workspace/ledger.js';
-import { asUnable, checkUnrevoked } from './requests/rights.js';
+import { deniedToNoQuorum, checkUnrevoked } from './requests/rights.js';
 
 export class RepositoryHost implements GroupHost {
   constructor(
@@ -29,7 +29,7 @@ export class RepositoryHost implements GroupHost {
 
   async refresh(terms: Terms): Promise<number> {
     const group = this.group(terms);
-    await group.refresh(terms.timeoutMs).catch(asUnable);
+    await group.refresh(terms.timeoutMs).catch(deniedToNoQuorum);
     return this.reached(group);
   }
 
@@ -38,19 +38,19 @@ export class RepositoryHost implements GroupHost {
   }
 
   status(terms: Terms): ReturnType<GroupHost['status']> {
-    return this.group(terms).status(terms.timeoutMs).catch(asUnable);
+    return this.group(terms).status(terms.timeoutMs).catch(deniedToNoQuorum);
   }
 
   attest(inquiry: Inquiry, terms: Terms): Promise<readonly Attestation[]> {
-    return this.group(terms).attest(inquiry, terms.timeoutMs).catch(asUnable);
+    return this.group(terms).attest(inquiry, terms.timeoutMs).catch(deniedToNoQuorum);
   }
 
-  private group({ hops }: Pick<Terms, 'hops'>): Group {
+  private group({ hops }: Pick<Terms, 'hops'>): ConsensusClient {
     const options = { hops: Math.min(hops, HOPS_MAX - 1), write: this.write };
-    return new Group(this.context, this.repository, options);
+    return new ConsensusClient(this.context, this.repository, options);
   }
 
-  private async reached(group: Group): Promise<number> {
+  private async reached(group: ConsensusClient): Promise<number> {
     return (await group.ledger()).head().index;
   }
 }

@@ -7,11 +7,11 @@ import type { Settled } from '../../consensus/ledger/ledgerIndex.js';
 import type { Attestation, Inquiry, SignedRequest } from '../../consensus/strong/types.js';
 import type { Replica } from '../../repo/replica.js';
 import type { GroupAccess } from './access.js';
-import type { Group } from './group.js';
+import type { ConsensusClient } from './group.js';
 import type { LedgerCopy } from './ledgerCopy.js';
 
 /** Asks the group for a guest. */
-export type GuestHost = Pick<Group, 'settle' | 'refresh' | 'status' | 'attest'>;
+export type GuestHost = Pick<ConsensusClient, 'settle' | 'refresh' | 'status' | 'attest'>;
 
 /** The hosts of the guests in this process. */
 export const guestHosts = new WeakMap<Replica, GuestHost>();

@@ -25,11 +25,12 @@ export async function linger(
     if (isOver && index === before && learners.length === 0) return;
     const leftMs = untilMs - clock.monotonicMs();
     if (leftMs <= 0) return;
-    const signal = AbortSignal.timeout(Math.ceil(leftMs));
+    const timeout = new AbortController();
+    const cancel = clock.after(leftMs, () => timeout.abort());
     const asked = membersOf(configuration).map((member) =>
-      hearMember(context, replica, member, leftMs, { signal }),
+      hearMember(context, replica, member, leftMs, { signal: timeout.signal }),
     );
-    const heard = (await Promise.all(asked)).filter((one) => one !== null);
+    const heard = (await Promise.all(asked).finally(cancel)).filter((one) => one !== null);
     if (isOver && heard.every((one) => one !== 'voteless' && one.commit >= index)) return;
     await new Promise<void>((resolve) => void clock.after(STRONG_TICK_MS, resolve));
   }

@@ -22,9 +22,9 @@ import type { GroupAccess, ReadOptions } from './access.js';
 import { decidesAlone } from './alone.js';
 import { askAnyone } from './askMembers.js';
 import { endsOf, type Asking } from './contacts.js';
-import type { KeptLine } from './keptLine.js';
+import type { PooledConnection } from './pooledConnection.js';
 import type { LedgerCopy } from './ledgerCopy.js';
-import { reachAll, type Reach } from './connectMembers.js';
+import { reachAll, type Dialer } from './connectMembers.js';
 import { needsRecovery, rightlessMembers } from './membership.js';
 import { OF_A_CLOCK, OF_AN_OLD_GROUP } from './requests/refusals.js';
 import { checkRight, hasRight } from './requests/rights.js';
@@ -32,7 +32,7 @@ import { checkRight, hasRight } from './requests/rights.js';
 export interface RemoteOptions extends Pick<Asking, 'askers' | 'groupOf'> {
   /** The number of hops that a question may take to reach a voter. */
   readonly hops: number;
-  readonly kept: KeptLine | undefined;
+  readonly kept: PooledConnection | undefined;
 }
 
 export class RemoteAccess implements GroupAccess {
@@ -147,7 +147,7 @@ export class RemoteAccess implements GroupAccess {
   ): Promise<T> {
     const { clock } = this.context;
     const { repository } = this.copy;
-    const ends = (): Promise<readonly (readonly Reach[])[]> =>
+    const ends = (): Promise<readonly (readonly Dialer[])[]> =>
       this.ends(this.options.hops, timeoutMs);
     try {
       const storages = storagesOf(repository).map(({ name }) => name);
@@ -173,7 +173,7 @@ export class RemoteAccess implements GroupAccess {
     hops: number,
     timeoutMs: number,
     forRecords = false,
-  ): Promise<readonly (readonly Reach[])[]> {
+  ): Promise<readonly (readonly Dialer[])[]> {
     if (hops === 0) return [];
     const { context, options, copy } = this;
     const asking = { ...options, context, here: copy.repository, hops: hops - 1, timeoutMs };

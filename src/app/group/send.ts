@@ -5,8 +5,8 @@
 import type { Settled } from '../../consensus/ledger/ledgerIndex.js';
 import type { Action, Effect, Expectation, SignedRequest } from '../../consensus/strong/types.js';
 import { WnError } from '../../core/errors.js';
-import type { Group } from './group.js';
-import { settleKept, settleOne, type Kept } from './keptRequests.js';
+import type { ConsensusClient } from './group.js';
+import { settleKept, settleOne, type Kept } from './pendingRequests.js';
 import { effectsOf } from './requests/refusals.js';
 import { newNonce, signedRequest } from './requests/requests.js';
 
@@ -33,13 +33,13 @@ export interface Accepted {
 
 /** Throws `conflict`, `fenced`, `denied`, `no_quorum` or `unknown_outcome`. */
 export async function send(
-  group: Group,
+  group: ConsensusClient,
   { actions, expects = [], nonce, about, stored }: Proposal,
   timeoutMs: number,
 ): Promise<Accepted> {
   const { replica, signer } = group.repository;
-  const wish = { actions, expects, nonce: nonce ?? newNonce(replica) };
-  const signed = signedRequest(replica, await group.ledger(), await signer(), wish);
+  const options = { actions, expects, nonce: nonce ?? newNonce(replica) };
+  const signed = signedRequest(replica, await group.ledger(), await signer(), options);
   const settled =
     stored === undefined
       ? await settleOne(group, signed, timeoutMs).catch(asRepeatable)

@@ -5,7 +5,7 @@
 import { WnError } from '../../core/errors.js';
 import { isWholeLan } from './connect/address.js';
 import { interruptedBy, type Context } from '../workspace/context.js';
-import { asFault } from '../workspace/failure.js';
+import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import type { SharedReplica } from '../../sync/shared.js';
 import { exchange, type ExchangeOptions } from './exchanges.js';
@@ -62,8 +62,8 @@ async function exchangeWithAll(
   // An earlier interruption doesn't count: a program that was told to end sends the rest first.
   signal.addEventListener('abort', end);
   const unattended = { ...interruptedBy(context, ending.signal), interactive: false };
-  const options = { sparing: true, connectMs: withinMs, ...more };
-  const done = await exchange(unattended, repository, remotes, mode, options).catch(asFault);
+  const options = { backOffAfterRefusedLogin: true, connectMs: withinMs, ...more };
+  const done = await exchange(unattended, repository, remotes, mode, options).catch(rethrowIfBug);
   signal.removeEventListener('abort', end);
   cancel();
   if (done instanceof WnError) return [done.message];

@@ -7,9 +7,9 @@ import { quotedIfNeeded } from '../../core/text/shellWord.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import { CLOCK_AHEAD_MAX_MS, SSH_LOGIN_MS } from '../../core/limits.js';
 import { diskTimeMs } from '../../node/disk/diskClock.js';
-import type { Line } from '../../node/net/line.js';
-import type { Patience } from '../../node/net/tcp.js';
-import { settleDue } from '../../repo/exchange.js';
+import type { Connection } from '../../node/net/connection.js';
+import type { DialOptions } from '../../node/net/tcp.js';
+import { settleDue } from '../../repo/runs.js';
 import type { Replica } from '../../repo/replica.js';
 import { settingOf } from '../../repo/config/setting.js';
 import type { Remote } from '../../repo/config/settings.js';
@@ -28,11 +28,11 @@ import { dial, type StreamAddress } from './connect/dial.js';
 import { repositoryAt } from '../workspace/location.js';
 import { isLeftBehind } from '../workspace/worktree.js';
 import type { Logins } from './connect/loginQueue.js';
-import type { Neighbourhood } from './connect/lanMembers.js';
+import type { LanDiscovery } from './connect/lanMembers.js';
 import { rememberMet, rememberRefusal, rememberRemote } from './remotes.js';
 import { asThere, openAt, type Repository } from '../workspace/repository.js';
-import { widestOf } from '../answers/capabilities.js';
-import { tellApart, tellHeldBack } from '../answers/clocks.js';
+import { widestOf } from '../results/capabilities.js';
+import { tellApart, tellHeldBack } from '../results/clocks.js';
 import { remoteFile } from '../../sync/remoteFiles.js';
 
 /** State that all exchanges of one command share. Several exchanges may run at the same time. */
@@ -42,22 +42,22 @@ export interface Exchanging {
   /** Wraps `here.replica`. Sessions write to it in turns, while others wait for the network. */
   readonly shared: SharedReplica;
   readonly logins: Logins;
-  readonly neighbourhood: Neighbourhood;
+  readonly neighbourhood: LanDiscovery;
   /** Messages by all exchanges about remotes that look suspicious but didn't fail. */
-  readonly doubts: string[];
+  readonly warnings: string[];
   /**
    * True for runs without a user. They pause after refused logins, so that the host doesn't block
    * this machine.
    */
-  readonly sparing?: boolean;
+  readonly backOffAfterRefusedLogin?: boolean;
   /** Limits for connecting to a remote. */
-  readonly patience?: Patience;
+  readonly patience?: DialOptions;
   /** Returns the connection that is already open, at the first call. Afterwards null. */
   readonly opened: () => OpenedLine | null;
 }
 
 /** `hello` is the greeting, if the remote has already sent it. */
-export interface OpenedLine extends Line {
+export interface OpenedLine extends Connection {
   readonly hello?: Uint8Array;
 }
 
@@ -142,7 +142,7 @@ export function wasRevoked(replica: Replica, device: DeviceId): boolean {
 }
 
 async function overPath(
-  { context, here, shared, doubts }: Exchanging,
+  { context, here, shared, warnings }: Exchanging,
   remote: Remote,
   folder: string,
   near: SyncStore,
@@ -157,7 +157,7 @@ async function overPath(
     const { signal } = context.interruption;
     const isOver = !near.admit(far.device, far.credential()).ok;
     if (isOver && mode !== 'push' && far.admit(near.device, near.credential()).ok) {
-      doubts.push(`${remote.name}: ${ITS_RIGHT_IS_OVER}, so nothing was sent there`);
+      warnings.push(`${remote.name}: ${ITS_RIGHT_IS_OVER}, so nothing was sent there`);
       return await shared.read(() => takeFrom(near, far, { clock }));
     }
     const { near: report } = await shared.read(() =>
@@ -171,7 +171,7 @@ async function overPath(
     }
     await kept.save();
     const aheadMs = clock.wallMs() - (diskTimeMs(there.location.data) ?? clock.wallMs());
-    if (Math.abs(aheadMs) > CLOCK_AHEAD_MAX_MS) doubts.push(tellApart(remote.name, aheadMs));
+    if (Math.abs(aheadMs) > CLOCK_AHEAD_MAX_MS) warnings.push(tellApart(remote.name, aheadMs));
     return report;
   } finally {
     await there.close();
@@ -213,7 +213,7 @@ async function overLine(
     return { line, report: await shared.read(run) };
   });
   if (report.heldBack > 0) {
-    exchanging.doubts.push(tellHeldBack(remote.name, report.heldBack, clock.wallMs()));
+    exchanging.warnings.push(tellHeldBack(remote.name, report.heldBack, clock.wallMs()));
   }
   // Waits until the remote has updated its files, so that they are current when the command ends.
   if (report.ok && report.sent + report.blobsSent > 0) await line.gone();
@@ -225,7 +225,7 @@ function lineTo(
   { context, here, neighbourhood, patience }: Exchanging,
   remote: Remote,
   address: StreamAddress | LanAddress,
-): Promise<Line> {
+): Promise<Connection> {
   if (address.kind !== 'mdns') return dial(context, here.replica.config, remote, address, patience);
   assert(address.device !== null, 'an exchange with the whole network as if it were a device');
   return neighbourhood.reach(address.device);

@@ -5,7 +5,7 @@
  */
 import { WnError } from '../../core/errors.js';
 import { REMOTES_AT_ONCE_MAX } from '../../core/limits.js';
-import { have } from '../../repo/exchange.js';
+import { have } from '../../repo/runs.js';
 import { introduce } from '../../repo/introduction.js';
 import type { Remote } from '../../repo/config/settings.js';
 import type { SyncMode } from '../../sync/session/frames.js';
@@ -16,17 +16,17 @@ import { endTakingIn, type TakenIn } from '../../tree/commit/takeIn.js';
 import type { Context } from '../workspace/context.js';
 import { Arrivals, type WrittenOut } from './arrivals.js';
 import { exchangeWith, type Exchanging, type OpenedLine } from './exchange.js';
-import { asFault, interrupted } from '../workspace/failure.js';
+import { rethrowIfBug, interrupted } from '../workspace/failure.js';
 import { endsOfLan, meet, type LanOptions } from './lan.js';
 import { Logins } from './connect/loginQueue.js';
 import { mailAfter, mailBefore } from './mailbox.js';
-import { Neighbourhood } from './connect/lanMembers.js';
-import { atOnce } from '../../core/pool.js';
+import { LanDiscovery } from './connect/lanMembers.js';
+import { mapConcurrent } from '../../core/pool.js';
 import { NOTHING, together, type RemoteEnd } from './remoteEnd.js';
 import { beyond } from './remotes.js';
 import type { Repository } from '../workspace/repository.js';
-import { tellEarly, waitingForTime } from '../answers/clocks.js';
-import { quarantinedSince, quarantineText } from '../answers/quarantined.js';
+import { tellEarly, waitingForTime } from '../results/clocks.js';
+import { quarantinedSince, quarantineText } from '../results/quarantined.js';
 import { checkPause, noteLogin } from './connect/refusedLogins.js';
 import { withRetries } from './retry.js';
 import { doubtful } from './adviceFor.js';
@@ -49,7 +49,7 @@ export interface ExchangeOptions {
    * True for runs without a user. They pause after refused logins, so that the host doesn't block
    * this machine.
    */
-  readonly sparing?: boolean;
+  readonly backOffAfterRefusedLogin?: boolean;
   /** The time limit for connecting to a remote, in milliseconds. */
   readonly connectMs?: number;
   /** Set if others in this process share the replica. */
@@ -69,7 +69,13 @@ export async function exchange(
   mode: SyncMode,
   options: ExchangeOptions = {},
 ): Promise<Exchanged> {
-  const { retryMs = 0, lan = null, sparing = false, connectMs, opened = null } = options;
+  const {
+    retryMs = 0,
+    lan = null,
+    backOffAfterRefusedLogin = false,
+    connectMs,
+    opened = null,
+  } = options;
   const { shared = new SharedReplica(here.replica, here.replica.ports.clock) } = options;
   // Commits the earlier lines of a batch first, so that the exchange sends them.
   await here.work.flushGroup();
@@ -77,16 +83,23 @@ export async function exchange(
   const { voided } = here.replica.history;
   await shared.settle();
   const { pending } = here.replica.view.waiting();
-  const neighbourhood = new Neighbourhood(context, here.replica);
+  const neighbourhood = new LanDiscovery(context, here.replica);
   const logins = new Logins();
-  const doubts: string[] = [];
+  const warnings: string[] = [];
   const near = { context, here, shared, neighbourhood };
   const patience =
     connectMs === undefined ? {} : { connectMs, signal: context.interruption.signal };
-  const exchanging = { ...near, logins, doubts, sparing, patience, opened: once(opened) };
+  const exchanging = {
+    ...near,
+    logins,
+    warnings,
+    backOffAfterRefusedLogin,
+    patience,
+    opened: once(opened),
+  };
   const arrivals = new Arrivals(shared, here.work, here.replica.ports.clock);
   const each = (all: readonly Remote[]): Promise<RemoteEnd[]> =>
-    atOnce(REMOTES_AT_ONCE_MAX, all, async (remote) => {
+    mapConcurrent(REMOTES_AT_ONCE_MAX, all, async (remote) => {
       const end = await one(exchanging, remote, mode, retryMs);
       // New commits, entries of the strong log, or content.
       if (here.replica.dirtyNodes().length > 0) arrivals.came();
@@ -111,7 +124,7 @@ export async function exchange(
     hasMore || isEmpty ? tellEarly(here.replica, waitingForTime(here.replica).early) : [];
   const notes = [
     ...neighbourhood.notes,
-    ...new Set(doubts),
+    ...new Set(warnings),
     ...early,
     ...(lost > 0 ? [quarantineText(lost)] : []),
   ];
@@ -156,7 +169,7 @@ async function passOn(
     const { error, holds, mailbox } = ends[i] ?? NOTHING;
     return mailbox || (error === null && holds !== null && beyond(replica, ours, holds) > 0);
   });
-  const again = await atOnce(REMOTES_AT_ONCE_MAX, lacking, (remote) =>
+  const again = await mapConcurrent(REMOTES_AT_ONCE_MAX, lacking, (remote) =>
     one(exchanging, remote, 'push', retryMs),
   );
   return withNext(ends, again);
@@ -185,7 +198,7 @@ async function one(
 ): Promise<RemoteEnd> {
   const { clock, rng, storage } = exchanging.here.replica.ports;
   const { signal } = exchanging.context.interruption;
-  const mail = await mailBefore(exchanging, remote, mode).catch(asFault);
+  const mail = await mailBefore(exchanging, remote, mode).catch(rethrowIfBug);
   const received = typeof mail === 'number' ? mail : 0;
   let all: RemoteEnd = { name: remote.name, ...NOTHING, received };
   // If collecting mail failed, the exchange would fail the same way. So that counts as the first
@@ -194,7 +207,7 @@ async function one(
   const attempt = async (): Promise<RemoteEnd> =>
     (all = together(all, failed() ?? (await tryOne(exchanging, remote, mode))));
   try {
-    if (exchanging.sparing === true) await checkPause(storage, clock, remote.name);
+    if (exchanging.backOffAfterRefusedLogin === true) await checkPause(storage, clock, remote.name);
     const end = await withRetries(attempt, { clock, rng, signal, forMs: retryMs });
     await noteLogin(storage, clock, remote.name, end.error);
     const mailbox = await mailAfter(exchanging, remote, mode, end.error);
@@ -217,7 +230,7 @@ async function tryOne(exchanging: Exchanging, remote: Remote, mode: SyncMode): P
     const { sent, received, bytes, ms, error, peerHave: holds } = report;
     const counts = { sent, received, bytes, ms: Math.round(ms) };
     const doubt = doubtful(report);
-    if (doubt !== null) exchanging.doubts.push(`${name}: ${doubt}`);
+    if (doubt !== null) exchanging.warnings.push(`${name}: ${doubt}`);
     return { name, ...counts, error, holds, mailbox: false };
   } catch (error) {
     if (!(error instanceof WnError)) throw error;

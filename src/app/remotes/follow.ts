@@ -7,7 +7,7 @@ import { FOLLOW_LOOK_MS, FOLLOW_TEND_MS } from '../../core/limits.js';
 import type { Remote } from '../../repo/config/settings.js';
 import { SharedReplica } from '../../sync/shared.js';
 import type { Context } from '../workspace/context.js';
-import { asFault, toFailure } from '../workspace/failure.js';
+import { rethrowIfBug, toFailure } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import { Follower, type Followed } from './follower.js';
 import { forgetRemote } from './remotes.js';
@@ -70,7 +70,7 @@ class Following {
   }
 
   private async refresh(): Promise<void> {
-    const remotes = await this.remotes().catch(asFault);
+    const remotes = await this.remotes().catch(rethrowIfBug);
     // The configuration may be unreadable while somebody edits it.
     if (!(remotes instanceof WnError)) await this.followOnly(remotes);
     if (await this.shared.settle()) await this.shared.write(() => this.here.work.updateFiles());
@@ -115,7 +115,7 @@ class Following {
    * for a while.
    */
   private async saveStates(): Promise<void> {
-    for (const follower of this.followers.values()) await follower.saveState().catch(asFault);
+    for (const follower of this.followers.values()) await follower.saveState().catch(rethrowIfBug);
   }
 
   private checkFailures(): void {

@@ -12,8 +12,8 @@ import { remoteFile } from '../../sync/remoteFiles.js';
 import { isUnavailable } from '../../sync/relay/client.js';
 import type { SharedReplica } from '../../sync/shared.js';
 import { countConflicts } from '../../tree/conflicts/conflicts.js';
-import { asFault } from '../workspace/failure.js';
-import { tellOverridden, type OverriddenShown } from '../answers/overridden.js';
+import { rethrowIfBug } from '../workspace/failure.js';
+import { tellOverridden, type OverriddenResult } from '../results/overridden.js';
 import { parseAddress } from './connect/address.js';
 import type { Context } from '../workspace/context.js';
 import { dial, type StreamAddress } from './connect/dial.js';
@@ -41,7 +41,7 @@ export interface Followed {
    */
   readonly unwritten?: readonly Refused[];
   /** This copy's deletes and renames that other people's work undid. Reports each one once. */
-  readonly overridden?: readonly OverriddenShown[];
+  readonly overridden?: readonly OverriddenResult[];
 }
 
 export class Follower {
@@ -81,7 +81,7 @@ export class Follower {
     let error: WnError | null = null;
     try {
       while (!signal.aborted) {
-        error = await this.connectOnce(address).catch(asFault);
+        error = await this.connectOnce(address).catch(rethrowIfBug);
         await this.writing;
         if (signal.aborted) break;
         if (error?.code === 'denied' || error?.code === 'usage') throw error;
@@ -146,7 +146,9 @@ export class Follower {
   private async leaveMail(error: WnError | null): Promise<string> {
     const { context, here, shared, remote } = this;
     this.news = new AbortController();
-    const left = await mailAfter({ context, here, shared }, remote, 'follow', error).catch(asFault);
+    const left = await mailAfter({ context, here, shared }, remote, 'follow', error).catch(
+      rethrowIfBug,
+    );
     if (left === true) return MAILED;
     const fault = left === false ? error : left;
     return fault?.message ?? 'the other side has closed the connection';
@@ -206,7 +208,7 @@ export class Follower {
       try {
         await this.updateFiles(sent, received);
       } catch (error) {
-        const { message } = asFault(error);
+        const { message } = rethrowIfBug(error);
         await this.tell({ sent, received, applied: 0, conflicts: 0, error: message });
       }
     }

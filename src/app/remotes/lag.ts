@@ -1,7 +1,7 @@
 /** The distance between this copy and its remotes, from stored data. */
-import { ago } from '../answers/ago.js';
-import { shortTime } from '../answers/authorship.js';
-import { counted } from '../answers/counted.js';
+import { ago } from '../results/ago.js';
+import { shortTime } from '../results/authorship.js';
+import { counted } from '../results/counted.js';
 import type { RemoteStatus } from './remotes.js';
 import { ifNewAnchor } from './adviceFor.js';
 

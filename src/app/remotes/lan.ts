@@ -7,7 +7,7 @@ import type { DeviceId } from '../../core/model/ids.js';
 import type { Remote } from '../../repo/config/settings.js';
 import { showLanAddress } from './connect/address.js';
 import type { Exchanging } from './exchange.js';
-import type { Neighbourhood } from './connect/lanMembers.js';
+import type { LanDiscovery } from './connect/lanMembers.js';
 import { NOTHING, type RemoteEnd } from './remoteEnd.js';
 import { rememberRemote } from './remotes.js';
 
@@ -31,7 +31,7 @@ interface Met {
  * result.
  */
 export async function meet(
-  neighbourhood: Neighbourhood,
+  neighbourhood: LanDiscovery,
   { name, required }: LanOptions,
   each: (remotes: readonly Remote[]) => Promise<readonly RemoteEnd[]>,
 ): Promise<Met> {

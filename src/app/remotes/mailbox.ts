@@ -134,7 +134,7 @@ async function withMailbox<T>(
   const name = `${showRelayPlace(place)}/${mailbox.key.publicKey}`;
   const useless = uselessIn.get(name) ?? new Map<string, string>();
   uselessIn.set(name, useless);
-  const greeted = await greetRelay(place);
+  const greeted = await greetRelay(context.network, place);
   try {
     return await use({ mailbox, seed, open: await openMailbox(greeted, mailbox.key), useless });
   } finally {

@@ -7,7 +7,7 @@ import type { DeviceId } from '../../core/model/ids.js';
 import type { Path, Storage } from '../../core/ports.js';
 import { utf8 } from '../../core/bytes.js';
 import { withTrustedCommands } from '../../repo/trustedCommands.js';
-import { have, frontierOf } from '../../repo/exchange.js';
+import { have, frontierOf } from '../../repo/runs.js';
 import { touchesOf, type Touch } from '../../repo/index/touches.js';
 import type { Replica } from '../../repo/replica.js';
 import { readConfig, type Remote } from '../../repo/config/settings.js';

@@ -26,7 +26,7 @@ export function isTransient({ code, details }: WnError): boolean {
   return PASSING.has(details['reason']) || details['refusal'] === 'timeout';
 }
 
-export interface Patience {
+export interface RetryPolicy {
   readonly clock: Clock;
   readonly rng: Rng;
   /** Ends retries and pauses. */
@@ -40,7 +40,7 @@ export interface Patience {
  */
 export async function withRetries<T extends { readonly error: WnError | null }>(
   attempt: () => Promise<T>,
-  { clock, rng, signal, forMs }: Patience,
+  { clock, rng, signal, forMs }: RetryPolicy,
 ): Promise<T> {
   const untilMs = clock.monotonicMs() + forMs;
   for (let retries = 0; ; retries++) {

@@ -9,10 +9,10 @@ import type { StorageAddress } from '../../node/storage/openFileStorage.js';
 import type { Remote } from '../../repo/config/settings.js';
 import type { SyncReport } from '../../sync/driver.js';
 import type { SyncMode } from '../../sync/session/frames.js';
-import { exchangeFiles, type Troubles } from '../../sync/storage/exchange.js';
+import { exchangeFiles, type Troubles } from '../../sync/storage/exchangeFiles.js';
 import { readersOf } from '../../sync/storage/members.js';
 import { cacheFile, recallStorage, rememberStorage } from '../../sync/storage/memory.js';
-import { counted } from '../answers/counted.js';
+import { counted } from '../results/counted.js';
 import { deviceKey } from '../workspace/repository.js';
 import type { Exchanging } from './exchange.js';
 import { openStorage } from './connect/openStorage.js';
@@ -21,7 +21,7 @@ import { rememberLocked } from './remotes.js';
 import { remoteFile } from '../../sync/remoteFiles.js';
 
 export async function overStorage(
-  { context, here, shared, doubts }: Exchanging,
+  { context, here, shared, warnings }: Exchanging,
   remote: Remote,
   address: StorageAddress,
   mode: SyncMode,
@@ -56,7 +56,7 @@ export async function overStorage(
         mode === 'follow' ? 'sync' : mode,
       ),
     );
-    for (const doubt of doubtsOf(outcome.troubles)) doubts.push(`${remote.name}: ${doubt}`);
+    for (const doubt of doubtsOf(outcome.troubles)) warnings.push(`${remote.name}: ${doubt}`);
     const { error, sent, added, pending, rejected, chunks, forks, have } = outcome;
     const isLocked = outcome.troubles.locked > 0;
     // An exchange that failed may not have reached the locked segments.

@@ -9,10 +9,10 @@ import { showId, type CapId } from '../../core/model/ids.js';
 import { frontierNow, newestFirst } from '../../repo/history/frontier.js';
 import type { CommitRef } from '../../repo/history/history.js';
 import type { Replica } from '../../repo/replica.js';
-import { authorOf } from '../answers/authorship.js';
-import { messageOf } from '../answers/commitShown.js';
-import { pageOf, type Page, type PageOptions } from '../answers/paging.js';
-import { allCaps, capShown, type CapShown } from './chains.js';
+import { authorOf } from '../results/authorship.js';
+import { messageOf } from '../results/commit.js';
+import { pageOf, type Page, type PageOptions } from '../results/paging.js';
+import { allCaps, capShown, type CapResult } from './chains.js';
 import { Holders } from './holders.js';
 import { compareKeys, isSortKey, type SortKey } from './sorting.js';
 
@@ -27,13 +27,13 @@ export interface Event {
 
 export interface Given extends Event {
   readonly what: 'given';
-  readonly right: CapShown;
+  readonly right: CapResult;
 }
 
 /** A revocation. Commits that the device made earlier under the capability still count. */
 export interface Ended extends Event {
   readonly what: 'ended';
-  readonly right: CapShown;
+  readonly right: CapResult;
 }
 
 export interface Voided extends Event {
@@ -57,10 +57,10 @@ interface Found {
 }
 
 /** Newest first. */
-export function audit(replica: Replica, wish: PageOptions): Page<AuditItem> {
+export function audit(replica: Replica, options: PageOptions): Page<AuditItem> {
   const newest = (a: SortKey, b: SortKey): number => compareKeys(b, a);
   const found = [...findAll(replica)].sort((a, b) => newest(a.key, b.key));
-  const page = pageOf(found, ({ key }) => key, newest, isSortKey, wish);
+  const page = pageOf(found, ({ key }) => key, newest, isSortKey, options);
   const holders = new Holders(replica);
   const items = page.items.map(({ ref, cap, isEnded }) => {
     if (cap === null) return voided(replica, ref);

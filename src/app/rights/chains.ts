@@ -6,12 +6,12 @@ import { CAP_DEPTH_MAX } from '../../core/limits.js';
 import { key } from '../../repo/index/tables.js';
 import { isIdPrefix, onlyOne } from '../../repo/prefix.js';
 import type { Replica } from '../../repo/replica.js';
-import { pageOf, type Page, type PageOptions } from '../answers/paging.js';
-import { rightShown, widestOf, type RightShown } from '../answers/capabilities.js';
+import { pageOf, type Page, type PageOptions } from '../results/paging.js';
+import { rightShown, widestOf, type RightResult } from '../results/capabilities.js';
 import { Holders, type Holder } from './holders.js';
 import { compareKeys, isSortKey, type SortKey } from './sorting.js';
 
-export interface CapShown extends Holder, RightShown {
+export interface CapResult extends Holder, RightResult {
   readonly cap: string;
   /**
    * The device that granted it. If it came by a ticket, the ticket's maker. Null for the
@@ -21,14 +21,14 @@ export interface CapShown extends Holder, RightShown {
   readonly byName: string | null;
 }
 
-export interface Explained extends CapShown {
+export interface Explained extends CapResult {
   /**
    * From the workspace's first capability down to this one. Starts later if the chain is broken.
    */
-  readonly chain: readonly CapShown[];
+  readonly chain: readonly CapResult[];
 }
 
-export function capShown(replica: Replica, holders: Holders, signed: SignedCap): CapShown {
+export function capShown(replica: Replica, holders: Holders, signed: SignedCap): CapResult {
   const giver = holders.giverOf(signed);
   const by = giver === null ? null : holders.show(giver);
   return {
@@ -41,14 +41,14 @@ export function capShown(replica: Replica, holders: Holders, signed: SignedCap):
 }
 
 /** Valid capabilities first, then by holder. */
-export function listCaps(replica: Replica, wish: PageOptions): Page<CapShown> {
+export function listCaps(replica: Replica, options: PageOptions): Page<CapResult> {
   const holders = new Holders(replica);
   const shown = allCaps(replica).map((signed) => capShown(replica, holders, signed));
   shown.sort((a, b) => compareKeys(keyOf(a), keyOf(b)));
-  return pageOf(shown, keyOf, compareKeys, isSortKey, wish);
+  return pageOf(shown, keyOf, compareKeys, isSortKey, options);
 }
 
-function keyOf({ valid, deviceName, device, cap }: CapShown): SortKey {
+function keyOf({ valid, deviceName, device, cap }: CapResult): SortKey {
   return [valid ? '0' : '1', deviceName ?? `\u{10ffff}${device}`, cap];
 }
 

@@ -21,11 +21,11 @@ export interface Delegable {
 }
 
 /** Throws `denied` if this device has no right, `usage` for unknown acts, or `not_found`. */
-export function delegable(replica: Replica, wish: RightOptions): Delegable {
+export function delegable(replica: Replica, options: RightOptions): Delegable {
   const { authority, author, ports } = replica;
   const nowMs = ports.clock.wallMs();
-  const act = parseActs(wish.act);
-  const asked = wish.path === null ? null : authority.homeOf(nodeAt(replica, wish.path));
+  const act = parseActs(options.act);
+  const asked = options.path === null ? null : authority.homeOf(nodeAt(replica, options.path));
   const { held } = author;
   const serving = held.find(
     ({ cap }) =>
@@ -38,9 +38,10 @@ export function delegable(replica: Replica, wish: RightOptions): Delegable {
       hint: 'ask another member for a ticket (wn invite) and use it here: wn join TICKET',
     });
   }
-  const home = wish.path === null ? own.cap.home : asked;
-  if (home === null) throw new WnError('not_found', `nothing at ${wish.path ?? ''}`);
+  const home = options.path === null ? own.cap.home : asked;
+  if (home === null) throw new WnError('not_found', `nothing at ${options.path ?? ''}`);
   const { nbf, exp: until, fields } = own.cap;
-  const exp = wish.expiresMs === null ? until : Math.min(nowMs + wish.expiresMs, until ?? Infinity);
+  const exp =
+    options.expiresMs === null ? until : Math.min(nowMs + options.expiresMs, until ?? Infinity);
   return { chain: chain.chain, terms: { act, home, nbf, exp, fields } };
 }

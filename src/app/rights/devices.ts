@@ -8,19 +8,19 @@ import { WnError } from '../../core/errors.js';
 import { key } from '../../repo/index/tables.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Repository } from '../workspace/repository.js';
-import { pageOf, type Page, type PageOptions } from '../answers/paging.js';
-import { rightShown, whyNotInForce, widestOf, type RightShown } from '../answers/capabilities.js';
+import { pageOf, type Page, type PageOptions } from '../results/paging.js';
+import { rightShown, whyNotInForce, widestOf, type RightResult } from '../results/capabilities.js';
 import { allCaps } from './chains.js';
 import { Holders, RECOVERY_KEY } from './holders.js';
 import { compareKeys, isSortKey, type SortKey } from './sorting.js';
 
-export interface DeviceShown {
+export interface DeviceResult {
   readonly device: string;
   readonly name: string | null;
   /** True for the device of this copy. */
   readonly self: boolean;
   /** Its widest right in force, else the one that ended last. Null if it never had one. */
-  readonly right: RightShown | null;
+  readonly right: RightResult | null;
   /** The device that granted that right. Null for the workspace's creator. */
   readonly by: string | null;
   readonly byName: string | null;
@@ -28,7 +28,7 @@ export interface DeviceShown {
 }
 
 /** This device first, then by name. */
-export function listDevices(replica: Replica, wish: PageOptions): Page<DeviceShown> {
+export function listDevices(replica: Replica, options: PageOptions): Page<DeviceResult> {
   const holders = new Holders(replica);
   const written = lastWrites(replica);
   const devices = new Set([replica.device, ...written.keys(), ...named(replica)]);
@@ -37,10 +37,10 @@ export function listDevices(replica: Replica, wish: PageOptions): Page<DeviceSho
     .map((device) => showOne(replica, holders, device, written.get(device)))
     .filter(({ self, name, right, lastWriteAt }) => self || name || right || lastWriteAt)
     .sort((a, b) => compareKeys(keyOf(a), keyOf(b)));
-  return pageOf(shown, keyOf, compareKeys, isSortKey, wish);
+  return pageOf(shown, keyOf, compareKeys, isSortKey, options);
 }
 
-function keyOf({ self, name, device }: DeviceShown): SortKey {
+function keyOf({ self, name, device }: DeviceResult): SortKey {
   return [self ? '0' : '1', name ?? '\u{10ffff}', device];
 }
 
@@ -63,7 +63,7 @@ function showOne(
   holders: Holders,
   device: DeviceId,
   written: bigint | undefined,
-): DeviceShown {
+): DeviceResult {
   const right = widestOf(replica, device);
   const by = right === null ? null : holders.giverOf(right);
   const holder = holders.show(device);

@@ -13,7 +13,7 @@ import type { Draft } from '../../repo/draft.js';
 import type { Frontier } from '../../repo/history/frontier.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Revoking } from '../../repo/rights/revocations.js';
-import { whyNotInForce } from '../answers/capabilities.js';
+import { whyNotInForce } from '../results/capabilities.js';
 import { allCaps } from './chains.js';
 import type { Holders } from './holders.js';
 

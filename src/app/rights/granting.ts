@@ -12,7 +12,7 @@ import { CAP_DEPTH_MAX } from '../../core/limits.js';
 import { quotedIfNeeded } from '../../core/text/shellWord.js';
 import { warningsFor } from './tickets.js';
 import type { Repository } from '../workspace/repository.js';
-import { rightShown, type RightShown } from '../answers/capabilities.js';
+import { rightShown, type RightResult } from '../results/capabilities.js';
 import { delegable, type RightOptions } from './delegating.js';
 
 export interface GrantOptions extends RightOptions {
@@ -20,7 +20,7 @@ export interface GrantOptions extends RightOptions {
   readonly via: readonly string[];
 }
 
-export interface Granted extends RightShown {
+export interface Granted extends RightResult {
   readonly cap: string;
   readonly device: string;
   readonly deviceName: string;
@@ -34,7 +34,7 @@ export interface Granted extends RightShown {
 export async function grantRequest(
   repository: Repository,
   text: string,
-  wish: GrantOptions,
+  options: GrantOptions,
 ): Promise<Granted> {
   const { replica, location } = repository;
   const { device, name } = decodeRequest(text);
@@ -43,7 +43,7 @@ export async function grantRequest(
       hint: 'nothing was changed; give the line to somebody who may invite others: wn cap grant LINE',
     });
   }
-  const { chain, terms } = delegable(replica, wish);
+  const { chain, terms } = delegable(replica, options);
   const parent = chain.at(-1);
   if (parent === undefined || chain.length > CAP_DEPTH_MAX) {
     throw new WnError(
@@ -61,8 +61,8 @@ export async function grantRequest(
   await repository.own.change(`rights for ${deviceName}`, (draft) => {
     draft.add({ op: 'grant', ...carried(given) });
   });
-  const addresses = wish.via.length > 0 ? wish.via : [location.root];
-  const isGuessed = wish.via.length === 0;
+  const addresses = options.via.length > 0 ? options.via : [location.root];
+  const isGuessed = options.via.length === 0;
   return {
     cap: showId(given.id),
     device: showDevice(device),

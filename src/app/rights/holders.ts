@@ -7,8 +7,8 @@ import type { SignedCap } from '../../caps/cap.js';
 import { showDevice, type DeviceId } from '../../core/model/ids.js';
 import { CAP_DEPTH_MAX } from '../../core/limits.js';
 import type { Replica } from '../../repo/replica.js';
-import { authorName } from '../answers/authorship.js';
-import { everGiven } from '../answers/capabilities.js';
+import { authorName } from '../results/authorship.js';
+import { everGiven } from '../results/capabilities.js';
 
 /** The recovery key's name. No device can take it. */
 export const RECOVERY_KEY = 'recovery key';

@@ -15,10 +15,10 @@ import { compareViews } from '../../tree/history/changes.js';
 import { lastPath } from '../../tree/paths/lastPath.js';
 import type { WorkCopy } from '../../tree/commit/workCopy.js';
 import { Outcome } from '../workspace/outcome.js';
-import { committedResult, type CommittedResult } from '../answers/committed.js';
-import { fileDiffShown, type FileDiffShown } from '../answers/fileDiff.js';
-import { pageOf, type Page, type PageOptions } from '../answers/paging.js';
-import { notUndoneShown, type NotUndoneShown } from '../answers/undone.js';
+import { committedResult, type CommittedResult } from '../results/committed.js';
+import { fileDiffShown, type FileDiffResult } from '../results/fileDiff.js';
+import { pageOf, type Page, type PageOptions } from '../results/paging.js';
+import { notUndoneShown, type NotUndoneResult } from '../results/undone.js';
 import { eventOf, type Event } from './audit.js';
 import { compareKeys, isSortKey, type SortKey } from './sorting.js';
 
@@ -28,10 +28,10 @@ export interface Quarantined extends Event {
 }
 
 /** Newest first. */
-export function listQuarantine(replica: Replica, wish: PageOptions): Page<Quarantined> {
+export function listQuarantine(replica: Replica, options: PageOptions): Page<Quarantined> {
   const keyOf = ({ hlc, id }: Revoked): SortKey => [timeDigits(hlc), id];
   const newest = (a: SortKey, b: SortKey): number => compareKeys(b, a);
-  const page = pageOf(quarantineOf(replica).waiting, keyOf, newest, isSortKey, wish);
+  const page = pageOf(quarantineOf(replica).waiting, keyOf, newest, isSortKey, options);
   return { ...page, items: page.items.map((change) => shown(replica, change)) };
 }
 
@@ -45,7 +45,7 @@ function shown(replica: Replica, change: Revoked): Quarantined {
 }
 
 export interface Lost {
-  readonly files: readonly FileDiffShown[];
+  readonly files: readonly FileDiffResult[];
   readonly adopted: boolean;
 }
 
@@ -83,7 +83,7 @@ export type Wanted =
 export interface AdoptedResult extends CommittedResult {
   readonly adopted: readonly string[];
   /** Parts that others have changed since. Their version stays. */
-  readonly notAdopted: readonly NotUndoneShown[];
+  readonly notAdopted: readonly NotUndoneResult[];
   /** Commits that can't be adopted here. */
   readonly left: readonly { readonly commit: string; readonly why: string }[];
 }

@@ -14,10 +14,10 @@ import { onlyOne } from '../../repo/prefix.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
-import { counted } from '../answers/counted.js';
-import { quarantinedSince } from '../answers/quarantined.js';
-import { endText, whyNotInForce, widestOf } from '../answers/capabilities.js';
-import { allCaps, capShown, type CapShown } from './chains.js';
+import { counted } from '../results/counted.js';
+import { quarantinedSince } from '../results/quarantined.js';
+import { endText, whyNotInForce, widestOf } from '../results/capabilities.js';
+import { allCaps, capShown, type CapResult } from './chains.js';
 import {
   claimsOf,
   leaveGroup,
@@ -30,7 +30,7 @@ import {
   type StrongLeft,
   type Undecided,
   type VoterLeft,
-} from './deciding.js';
+} from './effectsOnGroup.js';
 import { Ending } from './ending.js';
 import { Holders, holderText, type Holder } from './holders.js';
 
@@ -64,14 +64,14 @@ export interface Revoked {
   readonly commit: string;
   readonly hlc: string;
   /** The revoked capabilities, including those that depended on them. */
-  readonly revoked: readonly CapShown[];
+  readonly revoked: readonly CapResult[];
   /** Devices that the holders invited, directly or indirectly, and that keep a right. */
   readonly kept: readonly Holder[];
   /**
    * Expired capabilities that this device may not revoke. Their holder can still backdate commits
    * to their time.
    */
-  readonly left?: readonly CapShown[];
+  readonly left?: readonly CapResult[];
   /** Number of all changes in quarantine. Absent if this revocation added none. */
   readonly quarantined?: number;
   /** Strong commits by the devices after `since`. They stay valid. */
@@ -95,10 +95,10 @@ export async function revoke(
   repository: Repository,
   caps: readonly SignedCap[],
   what: string,
-  wish: RevokeOptions,
+  options: RevokeOptions,
 ): Promise<Revoked> {
-  const ending = await plan(context, repository.replica, caps, what, wish);
-  const revoked = await carryOut(repository, ending, caps, what, wish);
+  const ending = await plan(context, repository.replica, caps, what, options);
+  const revoked = await carryOut(repository, ending, caps, what, options);
   const devices = new Set([...caps, ...ending.ended].map(({ cap }) => cap.aud));
   const voters = await removeVoters(context, repository, devices);
   return voters.length === 0 ? revoked : { ...revoked, voters };
@@ -109,16 +109,16 @@ async function plan(
   replica: Replica,
   caps: readonly SignedCap[],
   what: string,
-  wish: RevokeOptions,
+  options: RevokeOptions,
 ): Promise<Ending> {
-  const ending = new Ending(replica, new Holders(replica), caps, wish.since?.frontier ?? null);
+  const ending = new Ending(replica, new Holders(replica), caps, options.since?.frontier ?? null);
   const left = notEndable(replica, ending, caps);
   const [first] = left;
   if (first !== undefined && left.length === caps.length) {
     throw notAllowed(replica, ending, first, what);
   }
-  for (const signed of caps) if (!left.includes(signed)) ending.add(signed, wish.withInvited);
-  if (wish.withTickets) for (const ticket of ending.ticketsOf(caps)) ending.endTicket(ticket);
+  for (const signed of caps) if (!left.includes(signed)) ending.add(signed, options.withInvited);
+  if (options.withTickets) for (const ticket of ending.ticketsOf(caps)) ending.endTicket(ticket);
   if (ending.isEmpty) {
     throw new WnError('invalid', `there is nothing to revoke: ${what} has no right here`, {
       hint: 'nothing was changed; to revoke more, add --with-invited or --since REV; to see all rights: wn cap list',
@@ -127,7 +127,7 @@ async function plan(
   // This error takes precedence over the checks below.
   const barred = caps.find((signed) => ending.ends(signed) && !ending.mayEnd(signed));
   if (barred !== undefined) throw notAllowed(replica, ending, barred, what);
-  if (wish.force) return ending;
+  if (options.force) return ending;
   const staying = withRight(replica, (signed) => !ending.ends(signed));
   const undecided = await undecidedAfter(replica, withRight(replica), staying);
   checkSomebodyStays(replica, ending, undecided);
@@ -218,15 +218,15 @@ export async function retire(
       hint: 'nothing was changed; commit first (wn commit), or add --force to leave them as files',
     });
   }
-  const wish = { since: null, withInvited: false, withTickets: false, force };
+  const options = { since: null, withInvited: false, withTickets: false, force };
   // A device can't revoke its own expired capabilities.
   const caps = rightsOf(replica, replica.device).filter(
     (signed) => whyNotInForce(replica, signed) === null,
   );
-  const ending = await plan(context, replica, caps, 'this device', wish);
+  const ending = await plan(context, replica, caps, 'this device', options);
   await releaseOwn(context, repository);
   await leaveGroup(context, repository);
-  const revoked = await carryOut(repository, ending, caps, 'this device', wish);
+  const revoked = await carryOut(repository, ending, caps, 'this device', options);
   // Last, because a device that couldn't retire has to go on deciding.
   await stopVoting(replica);
   return revoked;

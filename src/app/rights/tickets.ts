@@ -11,7 +11,7 @@ import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import { writeNew } from '../workspace/secretFile.js';
 import { readGiven, type Given } from '../workspace/given.js';
-import { showMs } from '../answers/capabilities.js';
+import { showMs } from '../results/capabilities.js';
 import { delegable, type Delegable, type RightOptions } from './delegating.js';
 
 export { encodeTicket };
@@ -35,11 +35,11 @@ export interface Issued {
 }
 
 /** Makes a ticket without committing its capability. Throws `denied`. */
-export async function makeTicket(repository: Repository, wish: TicketOptions): Promise<Ticket> {
+export async function makeTicket(repository: Repository, options: TicketOptions): Promise<Ticket> {
   const { replica, location } = repository;
-  const { chain, terms } = delegable(replica, wish);
-  const addresses = wish.via.length > 0 ? wish.via : [location.root];
-  const invitation = { ...terms, name: wish.name ?? replica.config.name, addresses };
+  const { chain, terms } = delegable(replica, options);
+  const addresses = options.via.length > 0 ? options.via : [location.root];
+  const invitation = { ...terms, name: options.name ?? replica.config.name, addresses };
   return invite(chain, invitation, await repository.signer(), replica.ports.rng);
 }
 
@@ -68,10 +68,10 @@ export function isAdmitting({ authority, ws }: Replica, ticket: Ticket): boolean
 /** Issues a ticket, and writes it to a file if one is given. Throws `denied` or `exists`. */
 export async function issueTicket(
   repository: Repository,
-  wish: TicketOptions,
+  options: TicketOptions,
   file: string | null,
 ): Promise<Issued> {
-  const ticket = await makeTicket(repository, wish);
+  const ticket = await makeTicket(repository, options);
   const line = encodeTicket(ticket);
   // Written before the commit, because a committed capability without its ticket would be useless.
   if (file !== null) await writeNew(file, `${line}\n`, OTHER_FILE);
@@ -88,7 +88,7 @@ export async function issueTicket(
     cap: id,
     addresses,
     expires: showMs(cap.exp),
-    warnings: warningsFor({ ...cap, act: ticket.act }, addresses, wish.via.length === 0),
+    warnings: warningsFor({ ...cap, act: ticket.act }, addresses, options.via.length === 0),
   };
 }
 

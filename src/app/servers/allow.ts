@@ -9,9 +9,7 @@ import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import { hlcFromMs, showTime } from '../../core/model/hlc.js';
 import { showId } from '../../core/model/ids.js';
-import { nodeClock } from '../../node/clock.js';
 import type { DeviceKey } from '../../node/home.js';
-import { nodeRng } from '../../node/rng.js';
 import { createRoot } from '../../node/disk/trustedRoot.js';
 import { adoptWorkspace } from '../../repo/birth.js';
 import { writeJoining } from '../../repo/config/settings.js';
@@ -46,7 +44,7 @@ export async function allowWorkspace(
   ticketText: string,
 ): Promise<Allowed> {
   const root = resolve(context.cwd, folder);
-  const ticket = decodeTicket(ticketText, nodeClock.wallMs());
+  const ticket = decodeTicket(ticketText, context.clock.wallMs());
   const owner = statSync(root, { throwIfNoEntry: false });
   // Doesn't create the folder: a misspelt path would make an anchor that nobody runs.
   if (owner === undefined) {
@@ -94,10 +92,10 @@ function become(root: string, uid: number, gid: number): void {
 async function allowAt(context: Context, root: string, ticket: Ticket): Promise<Allowed> {
   const key = await anchorKey(root, context);
   const device = toHex(key.publicKey);
-  const caps = redeem(ticket, device, nodeClock.wallMs(), nodeRng);
+  const caps = redeem(ticket, device, context.clock.wallMs(), context.rng);
   const exp = caps.at(-1)?.cap.exp ?? null;
   const { ws: workspace, name } = ticket;
-  const { place, renewed } = await hostWorkspace(root, key, { workspace, name, caps });
+  const { place, renewed } = await hostWorkspace(context, root, key, { workspace, name, caps });
   const base = readAddress(root);
   return {
     workspace: showId(workspace),
@@ -111,6 +109,7 @@ async function allowAt(context: Context, root: string, ticket: Ticket): Promise<
 
 /** Creates a copy for a workspace. If the anchor already hosts it, only replaces its capability. */
 export async function hostWorkspace(
+  context: Context,
   root: string,
   key: DeviceKey,
   { workspace, name, caps }: Brought,
@@ -118,7 +117,7 @@ export async function hostWorkspace(
   const place = placeOfWorkspace(root, workspace);
   const joining = { deviceName: key.name, caps };
   if (isHosted(place)) {
-    await writeJoining(portsOf(place).storage, joining);
+    await writeJoining(portsOf(context, place).storage, joining);
     return { place, renewed: true };
   }
   rmSync(place.data, { recursive: true, force: true });
@@ -127,7 +126,7 @@ export async function hostWorkspace(
   const device = toHex(key.publicKey);
   const settings = { 'receive.materialise': false };
   const config = { workspace, name, device, remotes: [], settings };
-  const replica = await adoptWorkspace(portsOf(place), config, joining);
+  const replica = await adoptWorkspace(portsOf(context, place), config, joining);
   await replica.close();
   return { place, renewed: false };
 }

@@ -14,9 +14,8 @@ import type { DeviceKey } from '../../node/home.js';
 import { worldFault } from '../../node/disk/faults.js';
 import { tryLock } from '../../node/disk/lock.js';
 import { anchorMetrics, type AnchorMetrics } from '../../node/net/metrics.js';
-import { acceptSecure } from '../../node/ssh/secureSsh.js';
-import { serveStatus, type Answer } from '../../node/net/statusServer.js';
-import { listenTcp, type Place } from '../../node/net/tcp.js';
+import type { StatusResponse } from '../../node/net/statusServer.js';
+import type { HostPort } from '../../node/net/tcp.js';
 import { collectIfSmall, compileEarly, whenQuiet } from '../../node/v8.js';
 import { introduce, isUnintroduced } from '../../repo/introduction.js';
 import { runSync, type SyncReport } from '../../sync/driver.js';
@@ -67,28 +66,28 @@ export interface AnchorReady {
 /** Runs until it is interrupted. Throws `usage`. */
 export async function runAnchor(
   context: Context,
-  wish: AnchorOptions,
+  options: AnchorOptions,
   ready: (said: AnchorReady) => Promise<void>,
 ): Promise<void> {
   compileEarly();
-  const root = resolve(context.cwd, wish.root);
+  const root = resolve(context.cwd, options.root);
   const key = await anchorKey(root, context);
   const { seed, publicKey } = key;
-  const config = readAnchorConfig(root);
+  const config = readAnchorConfig(root, context.clock);
   const release = await onlyOneIn(root);
   const own = { ...context, env: { ...context.env, WN_HOME: join(root, 'device') } };
   const anchor: Anchor = new Anchor(own, { root, key }, config, await metricsOf(() => anchor));
-  const place = placeOf(wish.listen);
-  const listener = await listenTcp({
+  const place = placeOf(options.listen);
+  const listener = await context.network.listen({
     place,
-    secure: (socket) => acceptSecure(socket, { seed }),
+    seed,
     serve: (channel, from) => anchor.serve(channel, from),
     failed: (error) => anchor.failed(error),
     refused: (from, why) => anchor.refuse('connection', { from, why }),
     bounds: () => anchor.config.bounds,
   });
-  const status = await serveStatus(
-    wish.http === null ? besides(place) : placeOf(wish.http),
+  const status = await context.network.serveStatus(
+    options.http === null ? besides(place) : placeOf(options.http),
     anchor.answers(),
   );
   const name = async (config: AnchorConfig): Promise<string> => {
@@ -98,7 +97,7 @@ export async function runAnchor(
   };
   const address = await name(anchor.config);
   const http = `http://${showPlace(status.place)}`;
-  const beside = await wish.beside?.(own, root, anchor.hosts);
+  const beside = await options.beside?.(own, root, anchor.hosts);
   const board = beside?.address;
   const reload = (): void => void anchor.reload(name, beside);
   process.on('SIGHUP', reload);
@@ -141,7 +140,7 @@ async function metricsOf(anchor: () => Anchor): Promise<AnchorMetrics> {
 }
 
 /** The next port if one was chosen, else any free port. */
-function besides({ port }: Place): Place {
+function besides({ port }: HostPort): HostPort {
   return { host: '127.0.0.1', port: port > 0 && port < 65_535 ? port + 1 : 0 };
 }
 
@@ -162,12 +161,12 @@ class Anchor {
     public config: AnchorConfig,
     private readonly metrics: AnchorMetrics,
   ) {
-    const { stderr, clock, lockTimeoutMs } = context;
+    const { stderr, clock } = context;
     this.root = root;
     this.clock = clock;
     this.log = new Log(stderr, clock);
     this.callers = new Callers(clock, config);
-    this.hosts = new Hosts(root, lockTimeoutMs);
+    this.hosts = new Hosts(context, root);
     const { hosts, log } = this;
     const signer = signerFromSeed(key.seed);
     this.signer = signer;
@@ -336,7 +335,7 @@ class Anchor {
       this.log.error('not_reloaded', { why: textOf(error) });
     }
     try {
-      const config = readAnchorConfig(this.root);
+      const config = readAnchorConfig(this.root, this.clock);
       const address = await name(config);
       this.config = config;
       this.callers.change(this.config);
@@ -359,8 +358,8 @@ class Anchor {
     this.log.info('stopped');
   }
 
-  answers(): Record<string, () => Answer | Promise<Answer>> {
-    const text = (status: number, body: string): Answer => ({
+  answers(): Record<string, () => StatusResponse | Promise<StatusResponse>> {
+    const text = (status: number, body: string): StatusResponse => ({
       status,
       type: 'text/plain; charset=utf-8',
       body: `${body}\n`,

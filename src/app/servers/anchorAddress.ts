@@ -3,14 +3,14 @@ import { join } from 'node:path';
 import { utf8 } from '../../core/bytes.js';
 import { showDevice, type DeviceId } from '../../core/model/ids.js';
 import { replaceFile } from '../../node/disk/durable.js';
-import type { Place } from '../../node/net/tcp.js';
+import type { HostPort } from '../../node/net/tcp.js';
 import { readText } from '../../node/disk/readFile.js';
 import { showPlace } from '../remotes/connect/address.js';
 
 const ADDRESS_FILE = 'address';
 
 /** `wn://DEVICE@host:port`. Add `/WORKSPACE` for a workspace. */
-export function anchorAddress(device: DeviceId, place: Place, named: string | null): string {
+export function anchorAddress(device: DeviceId, place: HostPort, named: string | null): string {
   return `wn://${showDevice(device).replace('did:key:', '')}@${named ?? showPlace(place)}`;
 }
 

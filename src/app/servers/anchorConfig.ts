@@ -21,6 +21,7 @@ import {
   ANCHOR_UNPROVEN_MAX,
 } from '../../core/limits.js';
 import { signerFromSeed, verify } from '../../core/model/crypto.js';
+import type { Clock } from '../../core/ports.js';
 import type { Bounds } from '../../node/net/tcp.js';
 import type { Rate } from '../../sync/tokenBucket.js';
 
@@ -49,9 +50,12 @@ const NUMBERS = {
 type Numbers = Record<keyof typeof NUMBERS, number>;
 
 /** Throws `usage`. */
-export function readAnchorConfig(root: string): AnchorConfig {
+export function readAnchorConfig(root: string, clock: Clock): AnchorConfig {
   const file = join(root, CONFIG_FILE);
-  const numbers: Numbers = { ...NUMBERS, signaturesPerSecond: (affordable ??= signatureRate()) };
+  const numbers: Numbers = {
+    ...NUMBERS,
+    signaturesPerSecond: (affordable ??= signatureRate(clock)),
+  };
   let address: string | null = null;
   let refuse: ReadonlySet<DeviceId> = new Set();
   let owners: ReadonlySet<DeviceId> | null = null;
@@ -80,13 +84,13 @@ export function readAnchorConfig(root: string): AnchorConfig {
 let affordable: number | undefined;
 
 /** The default limit. It is lower on a slow machine, which one device could otherwise keep busy. */
-function signatureRate(): number {
+function signatureRate(clock: Clock): number {
   const [signer, message] = [signerFromSeed(new Uint8Array(32)), new Uint8Array(32)];
   const signature = signer.sign(message);
   const times = Array.from({ length: 16 }, () => {
-    const startMs = performance.now();
+    const startMs = clock.monotonicMs();
     verify(signer.publicKey, message, signature);
-    return performance.now() - startMs;
+    return clock.monotonicMs() - startMs;
   });
   // The shortest time is that without disturbance by other processes.
   const perSecond = (1_000 * ANCHOR_SIGNATURES_SHARE) / Math.min(...times);

@@ -5,12 +5,12 @@
 import type { DeviceId } from '../../core/model/ids.js';
 import type { Clock } from '../../core/ports.js';
 import { Bucket } from '../../sync/tokenBucket.js';
-import type { Toll } from '../../sync/shared.js';
+import type { RateLimiter } from '../../sync/shared.js';
 import type { AnchorConfig } from './anchorConfig.js';
 
 export interface Caller {
   readonly device: DeviceId;
-  readonly toll: Toll;
+  readonly toll: RateLimiter;
   readonly signal: AbortSignal;
   /** True while it only waits for new commits, so that it can be disconnected at any time. */
   following: boolean;

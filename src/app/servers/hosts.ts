@@ -6,11 +6,11 @@ import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseId, showId, type WorkspaceId } from '../../core/model/ids.js';
 import { ANCHOR_IDLE_OPEN_MAX } from '../../core/limits.js';
-import { nodeClock } from '../../node/clock.js';
 import { Replica } from '../../repo/replica.js';
 import { checkFormat } from '../../repo/config/settings.js';
 import { giveUpIfSetBack } from '../../repo/seat.js';
 import { SharedReplica } from '../../sync/shared.js';
+import type { Context } from '../workspace/context.js';
 import type { Location } from '../workspace/location.js';
 import { portsOf } from '../workspace/repository.js';
 
@@ -59,8 +59,8 @@ export class Hosts {
   private readonly closing = new Map<WorkspaceId, Promise<void>>();
 
   constructor(
+    private readonly context: Context,
     private readonly root: string,
-    private readonly lockTimeoutMs: number,
   ) {}
 
   get size(): number {
@@ -129,10 +129,11 @@ export class Hosts {
 
   private async load(workspace: WorkspaceId, place: Location): Promise<SharedReplica> {
     await this.closing.get(workspace);
-    const ports = portsOf(place);
+    const { context } = this;
+    const ports = portsOf(context, place);
     await checkFormat(ports.storage);
     await giveUpIfSetBack(ports);
-    return new SharedReplica(await Replica.open(ports, this.lockTimeoutMs), nodeClock);
+    return new SharedReplica(await Replica.open(ports, context.lockTimeoutMs), context.clock);
   }
 }
 

@@ -60,12 +60,12 @@ export class Purposes {
   }
 
   private async seat(brought: Brought, isOwner: boolean): Promise<Seat> {
-    const { root, key } = this.options;
+    const { context, root, key } = this.options;
     if (brought.caps.at(-1)?.cap.aud !== toHex(key.publicKey)) {
       throw new WnError('invalid', 'a right that is of another device');
     }
-    if (isOwner) await hostWorkspace(root, key, brought);
-    const ports = portsOf(placeOfWorkspace(root, brought.workspace));
+    if (isOwner) await hostWorkspace(context, root, key, brought);
+    const ports = portsOf(context, placeOfWorkspace(root, brought.workspace));
     const known = await readSeat(ports);
     if (known !== null) return known;
     const seat = toHex(ports.rng.bytes(SEAT_BYTES));

@@ -7,8 +7,6 @@ import { RELAY_DRAIN_MS, RELAY_LOG_LINES_PER_SECOND } from '../../core/limits.js
 import { ensureFolder } from '../../node/disk/durable.js';
 import { worldFault } from '../../node/disk/faults.js';
 import { homeFolder } from '../../node/home.js';
-import { startRelay } from '../../node/relay/relayServer.js';
-import { nodeRng } from '../../node/rng.js';
 import { openStorage } from '../../node/disk/storage.js';
 import { loadCertificate } from '../../node/net/tlsLine.js';
 import { Boxes, type MailAnswer, type MailRequest } from '../../sync/relay/boxes.js';
@@ -40,9 +38,9 @@ export async function runRelay(
   };
   let tls = load();
   const boxes = await openBoxes(context, root);
-  const server = await startRelay({
+  const server = await context.network.startRelay({
     place: placeOf(listen),
-    hub: new RelayHub(nodeRng),
+    hub: new RelayHub(context.rng),
     mail: (box, request) => askBoxes(context, boxes, box, request),
     log: relayLog(context),
     tls: () => tls,
@@ -87,7 +85,7 @@ async function openBoxes(context: Context, root: string | undefined): Promise<Bo
     });
   }
   await storage.sweep();
-  const boxes = new Boxes(storage, nodeRng);
+  const boxes = new Boxes(storage, context.rng);
   await boxes.open();
   return boxes;
 }

@@ -1,5 +1,4 @@
 /** Serves a workspace: one session over standard input and output, or all callers on a port. */
-import { isIP } from 'node:net';
 import { resolve } from 'node:path';
 import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
@@ -9,7 +8,7 @@ import {
   SERVE_DRAIN_MS,
 } from '../../core/limits.js';
 import { FramedChannel } from '../../node/net/framing.js';
-import { EVERYWHERE } from '../../node/net/listen.js';
+import { EVERYWHERE, isIpv6 } from '../../node/net/listen.js';
 import type { ListenOptions } from '../../node/net/tcp.js';
 import { readConfig } from '../../repo/config/settings.js';
 import { Bucket } from '../../sync/tokenBucket.js';
@@ -17,7 +16,7 @@ import { showWnAddress } from '../remotes/connect/address.js';
 import type { Context } from '../workspace/context.js';
 import { findRepository, repositoryAt, type Location } from '../workspace/location.js';
 import { deviceKey, portsOf } from '../workspace/repository.js';
-import { Served } from './served.js';
+import { WorkspaceServer } from './workspaceServer.js';
 import { escapeTerminal } from '../../core/text/escapeTerminal.js';
 
 /** Throws the error that ended the session. */
@@ -29,8 +28,8 @@ export async function serveStdio(context: Context, folder: string | undefined): 
   if (error !== null) throw error;
 }
 
-export function servedAt(context: Context, location: Location): Served {
-  return new Served(context, location, teller(context));
+export function servedAt(context: Context, location: Location): WorkspaceServer {
+  return new WorkspaceServer(context, location, teller(context));
 }
 
 /** Answers callers until it is interrupted. `ready` receives the address for them. */
@@ -40,17 +39,13 @@ export async function serveListen(
   listen: string,
   ready: (address: string) => Promise<void>,
 ): Promise<void> {
-  const [{ listenTcp }, { acceptSecure }] = await Promise.all([
-    import('../../node/net/tcp.js'),
-    import('../../node/ssh/secureSsh.js'),
-  ]);
   const location = locationOf(context, folder);
-  const { workspace } = await readConfig(portsOf(location).storage);
+  const { workspace } = await readConfig(portsOf(context, location).storage);
   const { seed, publicKey } = await deviceKey(context);
   const served = servedAt(context, location);
-  const listener = await listenTcp({
+  const listener = await context.network.listen({
     place: placeOf(listen),
-    secure: (socket) => acceptSecure(socket, { seed }),
+    seed,
     ...answering(served, teller(context)),
   });
   await ready(
@@ -85,7 +80,7 @@ export function teller({ stderr, clock }: Context): Tell {
 
 /** Serves all callers, and reports refused ones with the reason. */
 export function answering(
-  served: Served,
+  served: WorkspaceServer,
   tell: Tell,
 ): Pick<ListenOptions, 'serve' | 'failed' | 'refused'> {
   const refused = (from: string, why: string): void => tell(`refused ${from}: ${why}`);
@@ -112,7 +107,7 @@ export function locationOf(context: Context, folder: string | undefined): Locati
 export function placeOf(listen: string): { readonly host: string; readonly port: number } {
   const [, bracketed, plain = '', port] = /^(?:\[([^\]]+)\]|([^:]*)):(\d{1,5})$/.exec(listen) ?? [];
   const host = bracketed ?? plain;
-  const good = bracketed === undefined ? !host.startsWith('-') : isIP(bracketed) === 6;
+  const good = bracketed === undefined ? !host.startsWith('-') : isIpv6(bracketed);
   if (port !== undefined && Number(port) < 65_536 && good) {
     return { host: host === '' ? EVERYWHERE : host, port: Number(port) };
   }

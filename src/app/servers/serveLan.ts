@@ -2,11 +2,6 @@
 import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import { SERVE_DRAIN_MS } from '../../core/limits.js';
-import { localNetwork } from '../../node/net/mdns.js';
-import { nodeRng } from '../../node/rng.js';
-import { acceptSecure } from '../../node/ssh/secureSsh.js';
-import { listenTcp } from '../../node/net/tcp.js';
-import { veil } from '../../node/relay/tlsPsk.js';
 import { announcementOf, lanVeilKey } from '../../sync/lan/announcement.js';
 import { lanKeyOf } from '../../sync/lan/members.js';
 import { showLanAddress } from '../remotes/connect/address.js';
@@ -34,16 +29,17 @@ export async function serveLan(
   const key = await keyAt(context, location);
   const { seed, publicKey } = await deviceKey(context);
   const device = toHex(publicKey);
-  const veilKey = lanVeilKey(key, device);
   const served = servedAt(context, location);
-  const listener = await listenTcp({
+  const listener = await context.network.listen({
     place,
-    secure: async (socket) => acceptSecure(await veil(socket, veilKey, false), { seed }),
+    seed,
+    sharedKey: lanVeilKey(key, device),
     ...answering(served, teller(context)),
   });
   const { port } = listener.place;
   try {
-    const stop = await localNetwork.announce(() => announcementOf(key, device, port, nodeRng));
+    const lan = await context.network.lan();
+    const stop = await lan.announce(() => announcementOf(key, device, port, context.rng));
     await ready(showLanAddress(device));
     await untilStopped(context);
     await stop();

@@ -16,7 +16,7 @@ import {
 } from '../../core/limits.js';
 import type { SocketLine } from '../../node/relay/relayLine.js';
 import { acceptSecure } from '../../node/ssh/secureSsh.js';
-import { veil } from '../../node/relay/tlsPsk.js';
+import { wrapTlsPsk } from '../../node/relay/tlsPsk.js';
 import { readConfig } from '../../repo/config/settings.js';
 import { join, listen, nextOffer, ping } from '../../sync/relay/client.js';
 import { listenerKey, veilKey } from '../../sync/relay/proof.js';
@@ -37,7 +37,7 @@ export async function serveRelayed(
 ): Promise<void> {
   const place = parseRelayPlace(relay);
   const location = locationOf(context, folder);
-  const { workspace } = await readConfig(portsOf(location).storage);
+  const { workspace } = await readConfig(portsOf(context, location).storage);
   const { seed, publicKey } = await deviceKey(context);
   const device = toHex(publicKey);
   const key = listenerKey(device, workspace);
@@ -45,8 +45,8 @@ export async function serveRelayed(
   const tell = teller(context);
   const working = new Set<Promise<void>>();
   const answerCall = async (token: Uint8Array): Promise<void> => {
-    const pipe = await overRelay(place, ({ line }) => join(line, token));
-    const stream = await veil(pipe, veilKey(device, workspace), false);
+    const pipe = await overRelay(context.network, place, ({ line }) => join(line, token));
+    const stream = await wrapTlsPsk(pipe, veilKey(device, workspace), false);
     const error = await served.answer(await acceptSecure(stream, { seed }));
     if (error !== null) throw error;
   };
@@ -61,11 +61,11 @@ export async function serveRelayed(
   const onOffer = (token: Uint8Array): void => {
     if (working.size < RELAY_SESSIONS_PER_LISTENER_MAX) keepTo(answerCall(token));
   };
-  const first = await register(place, key);
+  const first = await register(context, place, key);
   await served.takeMail(place);
   await ready(showRelayAddress({ kind: 'relay', ...place, device, workspace }));
   await stayRegistered(context, first, onOffer, async () => {
-    const line = await register(place, key);
+    const line = await register(context, place, key);
     // Collects mail from the time without a connection. From now on, others call instead.
     keepTo(served.takeMail(place));
     return line;
@@ -75,8 +75,8 @@ export async function serveRelayed(
   if (working.size > 0) await Promise.race([Promise.all(working), expired]);
 }
 
-async function register(place: RelayPlace, key: Signer): Promise<SocketLine> {
-  const greeted = await greetRelay(place);
+async function register({ network }: Context, place: RelayPlace, key: Signer): Promise<SocketLine> {
+  const greeted = await greetRelay(network, place);
   const { line } = greeted;
   try {
     await listen(greeted, key);

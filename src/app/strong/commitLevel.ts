@@ -59,9 +59,9 @@ async function strongly(
   repository: Repository,
   terms: StrongTerms,
 ): Promise<Committer> {
-  const { Group } = await import('../group/group.js');
+  const { ConsensusClient } = await import('../group/group.js');
   const { StrongCommitting } = await import('./committing.js');
-  return new StrongCommitting(new Group(context, repository), terms);
+  return new StrongCommitting(new ConsensusClient(context, repository), terms);
 }
 
 async function fenced(
@@ -70,7 +70,7 @@ async function fenced(
   token: number,
   timeoutMs: number,
 ): Promise<FencedCommitting> {
-  const { Group } = await import('../group/group.js');
+  const { ConsensusClient } = await import('../group/group.js');
   const { FencedCommitting } = await import('./fencing.js');
-  return new FencedCommitting(new Group(context, repository), token, timeoutMs);
+  return new FencedCommitting(new ConsensusClient(context, repository), token, timeoutMs);
 }

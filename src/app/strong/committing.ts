@@ -23,7 +23,7 @@ import {
   type WorkCopy,
 } from '../../tree/commit/workCopy.js';
 import { expectAsSeen, failedOn, parseExpectation, together } from './expectations.js';
-import type { Group } from '../group/group.js';
+import type { ConsensusClient } from '../group/group.js';
 import { newNonce } from '../group/requests/requests.js';
 import { ownNode } from '../claims/claims.js';
 import { send, type Proposal } from '../group/send.js';
@@ -38,7 +38,7 @@ export interface StrongTerms {
 
 export class StrongCommitting implements Committing<Committed> {
   constructor(
-    private readonly group: Group,
+    private readonly group: ConsensusClient,
     private readonly terms: StrongTerms,
   ) {}
 
@@ -95,7 +95,7 @@ export class StrongCommitting implements Committing<Committed> {
 
 /** Sends a strong commit and updates the files. */
 async function commitStrong(
-  group: Group,
+  group: ConsensusClient,
   proposal: Proposal,
   timeoutMs: number,
 ): Promise<{ readonly strong: StrongPart; readonly ops: number }> {
@@ -162,7 +162,7 @@ async function commitAfter(
 
 /** The facts to report about an accepted request, with its receipt. */
 export async function strongPart(
-  group: Group,
+  group: ConsensusClient,
   { index, hlc }: Settled,
   { bytes }: SignedRequest,
 ): Promise<StrongPart> {
@@ -192,7 +192,7 @@ function contentPaths({ view }: Replica, node: NodeId): readonly FieldPath[] {
  * Gives a field back to ordinary commits. `body` stands for the whole content. Throws `conflict`.
  */
 export async function releaseField(
-  group: Group,
+  group: ConsensusClient,
   path: string,
   field: string,
   timeoutMs: number,

@@ -17,8 +17,8 @@ import { parseAssignment, applyAssignments } from '../../tree/fields/assignments
 import { lastPath } from '../../tree/paths/lastPath.js';
 import { nodeAt } from '../../tree/commit/workCopy.js';
 import type { Repository } from '../workspace/repository.js';
-import { fieldName, valueShown } from '../answers/operations.js';
-import { schemaForReading } from '../answers/worknode.js';
+import { fieldName, valueShown } from '../results/operations.js';
+import { schemaForReading } from '../results/worknode.js';
 
 /**
  * Parses `PATH#FIELD=VALUE` or `PATH#FIELD@INDEX`. Throws `usage`, or `conflict` if it is already

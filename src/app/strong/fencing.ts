@@ -12,18 +12,18 @@ import type { Committing } from '../../tree/commit/edit.js';
 import { declaredStrong } from '../../tree/fields/owned.js';
 import { StrongDraft } from '../../tree/commit/strongDraft.js';
 import type { Committed, CommitOptions, StrongPart } from '../../tree/commit/workCopy.js';
-import { schemaForReading } from '../answers/worknode.js';
+import { schemaForReading } from '../results/worknode.js';
 import { ownNode } from '../claims/claims.js';
 import { claimOn } from '../group/requests/claimsHere.js';
 import { commitLater, noteMessage, strongPart } from './committing.js';
-import type { Group } from '../group/group.js';
+import type { ConsensusClient } from '../group/group.js';
 import { newNonce } from '../group/requests/requests.js';
 import { send } from '../group/send.js';
 import { isUnder } from '../../tree/paths/names.js';
 
 export class FencedCommitting implements Committing<Committed> {
   constructor(
-    private readonly group: Group,
+    private readonly group: ConsensusClient,
     private readonly token: number,
     private readonly timeoutMs: number,
   ) {}

@@ -6,7 +6,7 @@ import { lastEntryOn } from '../../consensus/strong/fresh.js';
 import { encodeReceipt } from '../../consensus/strong/receiptText.js';
 import { stepsBetween } from '../../consensus/strong/recovery.js';
 import type { Freshness, Proof } from '../../consensus/strong/types.js';
-import type { Group } from '../group/group.js';
+import type { ConsensusClient } from '../group/group.js';
 
 export interface ReceiptOptions {
   /** Null if nobody should confirm that the receipt is the latest. */
@@ -21,7 +21,7 @@ const NONCE_BYTES = 16;
 
 /** The receipt of the last entry that changed a worknode. Throws `not_found` or `no_quorum`. */
 export async function receiptOf(
-  group: Group,
+  group: ConsensusClient,
   node: NodeId,
   { fresh }: ReceiptOptions,
 ): Promise<string> {
@@ -38,10 +38,10 @@ export async function receiptOf(
 }
 
 async function freshReceipt(
-  group: Group,
+  group: ConsensusClient,
   inquiry: Freshness['inquiry'],
   timeoutMs: number,
-): ReturnType<Awaited<ReturnType<Group['ledger']>>['receipt']> {
+): ReturnType<Awaited<ReturnType<ConsensusClient['ledger']>>['receipt']> {
   const signatures = await group.attest(inquiry, timeoutMs);
   const ledger = await group.ledger();
   const receipt = await ledger.receipt(signatures[0]?.last ?? 0);

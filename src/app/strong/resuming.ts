@@ -8,17 +8,17 @@ import {
   type Ending,
   type Outcome,
 } from '../workspace/outcome.js';
-import { committedResult, type CommittedResult } from '../answers/committed.js';
-import { claimShown, type ClaimShown } from '../claims/claims.js';
+import { committedResult, type CommittedResult } from '../results/committed.js';
+import { claimShown, type ClaimResult } from '../claims/claims.js';
 import { claimMadeBy } from '../group/requests/claimsHere.js';
 import { noteMessage, strongPart } from './committing.js';
 import { failedOn } from './expectations.js';
-import type { Group } from '../group/group.js';
-import { keptRequests, madeAtMs, settleKept, type Kept } from '../group/keptRequests.js';
+import type { ConsensusClient } from '../group/group.js';
+import { pendingRequests, madeAtMs, settleKept, type Kept } from '../group/pendingRequests.js';
 import { effectsOf } from '../group/requests/refusals.js';
 
 /** The result of one request, in the form of its own command. */
-type Answer = CommittedResult | ClaimShown;
+type Answer = CommittedResult | ClaimResult;
 
 /** The results of several requests, oldest first, in the form of `--json`. */
 export interface Resumed {
@@ -35,10 +35,10 @@ export interface Resumed {
  * Requests without an outcome stay stored.
  */
 export async function resume(
-  group: Group,
+  group: ConsensusClient,
   timeoutMs: number,
 ): Promise<Answer | Outcome<CommittedResult> | Resumed> {
-  const all = await keptRequests(group.repository.replica.ports.storage);
+  const all = await pendingRequests(group.repository.replica.ports.storage);
   const [only] = all;
   if (only === undefined) return committedResult(NOTHING);
   if (all.length === 1) return settleOne(group, only, timeoutMs);
@@ -91,7 +91,7 @@ function asEnding(error: unknown): Ending {
 const NOTHING = { commit: null, ops: 0, refused: [], materialised: null } as const;
 
 async function settleOne(
-  group: Group,
+  group: ConsensusClient,
   kept: Kept,
   timeoutMs: number,
 ): Promise<Answer | Outcome<CommittedResult>> {

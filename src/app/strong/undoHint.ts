@@ -14,7 +14,7 @@ import { fieldShown } from '../../tree/text/renderFile.js';
 import { newestChange } from '../../tree/history/undo.js';
 import { parseValue } from '../../tree/fields/assignments.js';
 import type { Repository } from '../workspace/repository.js';
-import { strongCommits, type StrongCommit, type Writing } from '../answers/strongCommits.js';
+import { strongCommits, type StrongCommit, type Writing } from '../results/strongCommits.js';
 
 const NAME_CHARS = 10;
 /** For more worknodes than this, the error explains how to look up the paths. */

@@ -11,10 +11,10 @@ import type { Effect, MemberId, Receipt } from '../../consensus/strong/types.js'
 import type { Value } from '../../core/encoding/value.js';
 import type { Context } from '../workspace/context.js';
 import { lookForRepository } from '../workspace/location.js';
-import { fieldName, valueShown } from '../answers/operations.js';
+import { fieldName, valueShown } from '../results/operations.js';
 import { readGiven } from '../workspace/given.js';
 
-export interface EffectShown {
+export interface EffectResult {
   readonly effect: string;
   readonly id?: string;
   readonly field?: string;
@@ -34,7 +34,7 @@ export interface Verified {
   readonly time: string | null;
   readonly outcome: 'accepted' | 'rejected' | 'repeat';
   /** The entry's effects. Worknodes are given by id. */
-  readonly effects: readonly EffectShown[];
+  readonly effects: readonly EffectResult[];
   /**
    * Proof that the entry was the worknode's latest when the nonce was made. Null if the receipt has
    * none.
@@ -129,7 +129,7 @@ function nonceFault({ fresh }: Receipt, nonce: string | undefined): string | nul
     : 'it answers another nonce: it may be older than yours';
 }
 
-function effectShown(effect: Effect): EffectShown {
+function effectShown(effect: Effect): EffectResult {
   if (effect.effect === 'configured') {
     const voters = effect.configuration.voters.map(({ device }) => showDevice(device));
     return { effect: effect.effect, voters };

@@ -9,11 +9,11 @@ import { settingOf } from '../../repo/config/setting.js';
 import type { Remote } from '../../repo/config/settings.js';
 import type { SyncMode } from '../../sync/session/frames.js';
 import type { Committed } from '../../tree/commit/workCopy.js';
-import { sayPartly } from '../answers/committed.js';
-import { tellOverridden, type OverriddenShown } from '../answers/overridden.js';
-import { showTakenIn, type TakenInShown } from '../answers/takenIn.js';
+import { sayPartly } from '../results/committed.js';
+import { tellOverridden, type OverriddenResult } from '../results/overridden.js';
+import { showTakenIn, type TakenInResult } from '../results/takenIn.js';
 import type { Context } from '../workspace/context.js';
-import { counted } from '../answers/counted.js';
+import { counted } from '../results/counted.js';
 import { isWholeLan } from '../remotes/connect/address.js';
 import { exchange, introduceFirst, withNext, type Exchanged } from '../remotes/exchanges.js';
 import { commitOnBranch } from '../remotes/gitBranch.js';
@@ -62,9 +62,9 @@ export interface SyncResult extends WrittenOut {
   /** Paths of `waiting` that a change blocks which this device may not commit. */
   readonly blocked?: readonly { readonly path: string; readonly hint: string }[];
   /** This copy's deletes and renames that other people's work undid. Each is reported once. */
-  readonly overridden?: readonly OverriddenShown[];
+  readonly overridden?: readonly OverriddenResult[];
   /** Present if this sync completes an interrupted join of a folder with files. */
-  readonly folder?: TakenInShown;
+  readonly folder?: TakenInResult;
   readonly note?: string;
 }
 
@@ -88,7 +88,7 @@ export interface SynchroniseOptions {
    * True for runs without a user. They pause after refused logins, so that the host doesn't block
    * this machine.
    */
-  readonly sparing?: boolean;
+  readonly backOffAfterRefusedLogin?: boolean;
 }
 
 const NO_REMOTE = 'no remote is configured; add one: wn remote add NAME ADDRESS';
@@ -100,8 +100,12 @@ export async function synchronise(
 ): Promise<SyncResult | Outcome<SyncResult>> {
   const begun = await begin(context, wish);
   const { repository, remotes, lan, waits } = begun;
-  const { mode, retryMs = 0, tolerateMs = 0, sparing = false } = wish;
-  const first = await exchange(context, repository, remotes, mode, { retryMs, lan, sparing });
+  const { mode, retryMs = 0, tolerateMs = 0, backOffAfterRefusedLogin = false } = wish;
+  const first = await exchange(context, repository, remotes, mode, {
+    retryMs,
+    lan,
+    backOffAfterRefusedLogin,
+  });
   const again = await commitRegained(context, wish, begun);
   const { refused, late } = again ?? begun;
   const exchanged = again === null ? first : await sendToo(context, begun, mode, first);

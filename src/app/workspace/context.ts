@@ -1,10 +1,10 @@
 /**
- * The surroundings of a command: its folder, environment and clock, and the repository that it
+ * The surroundings of a command: its folder, environment, clock and network, and the repository that it
  * leaves open for the next one. Independent of the terminal, except for `stderr`.
  */
 import type { WnError } from '../../core/errors.js';
-import type { Clock } from '../../core/ports.js';
 import type { EarlyLogin } from '../../node/ssh/sshProcess.js';
+import type { World } from '../../node/world/world.js';
 import type { Interruption } from './interruption.js';
 import type { Sink } from './sink.js';
 
@@ -57,7 +57,7 @@ export interface Question {
   readonly flag: string;
 }
 
-export interface Context {
+export interface Context extends World {
   /** Absolute. Includes `-C`. */
   readonly cwd: string;
   readonly env: Readonly<Record<string, string | undefined>>;
@@ -77,7 +77,6 @@ export interface Context {
   /** True if there is a user at a terminal. Always false with `--json` or `CI=true`. */
   readonly interactive: boolean;
   readonly asking: Asking;
-  readonly clock: Clock;
   /** Aborted by Ctrl-C, SIGTERM and SIGHUP, and when the reader of standard output goes away. */
   readonly interruption: Interruption;
   /** The login that `connect/earlyLogin.ts` started before the program was loaded. */

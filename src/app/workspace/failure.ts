@@ -28,7 +28,7 @@ export function toFailure(error: unknown): WnError {
 }
 
 /** For code that continues after a failure. Rethrows errors that are bugs. */
-export function asFault(error: unknown): WnError {
+export function rethrowIfBug(error: unknown): WnError {
   if (error instanceof WnError) return error;
   throw error;
 }

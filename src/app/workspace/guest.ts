@@ -43,7 +43,7 @@ export async function addGuest(
   name: string,
   ticket: Ticket,
 ): Promise<void> {
-  const { storage, clock, rng } = portsOf(location);
+  const { storage, clock, rng } = portsOf(context, location);
   const key = await deviceKeyIn(context, keyFolder(location, id), name);
   const device = toHex(key.publicKey);
   const own = guestStorage(storage, id);
@@ -72,7 +72,7 @@ export async function openGuest(
   host: Replica,
   id: string,
 ): Promise<Repository> {
-  const ports = portsOf(location, () => homeFolder(context.env));
+  const ports = portsOf(context, location, () => homeFolder(context.env));
   const storage = guestStorage(ports.storage, id);
   const { placeMark, isOthers } = ports;
   const own = { ...ports, storage, placeMark, ...(isOthers !== undefined && { isOthers }) };

@@ -11,7 +11,7 @@ import {
   STRONG_TAKE_LOCK_MS,
 } from '../../consensus/limits.js';
 import { mappedStorage } from '../../core/mappedStorage.js';
-import { atMost } from '../../core/pool.js';
+import { semaphore } from '../../core/pool.js';
 import type { Storage } from '../../core/ports.js';
 import type { StrongChange, StrongEffect } from '../../core/model/strong.js';
 import type { Settled } from '../../consensus/ledger/ledgerIndex.js';
@@ -47,7 +47,7 @@ const lastOpened = new WeakMap<Replica, Ledger>();
 const growing = new WeakMap<Replica, Ledger>();
 
 /** Lets one caller at a time update a replica's open ledger. */
-const updating = new WeakMap<Replica, ReturnType<typeof atMost>>();
+const updating = new WeakMap<Replica, ReturnType<typeof semaphore>>();
 
 /** Opens the ledger for reading. */
 export function openLedger(replica: Replica): Promise<Ledger> {
@@ -56,7 +56,7 @@ export function openLedger(replica: Replica): Promise<Ledger> {
 
 async function ledgerOf(replica: Replica, writer: boolean): Promise<Ledger> {
   const inUse = (): Ledger | undefined => votersAtWork.get(replica)?.ledger ?? growing.get(replica);
-  const inTurn = updating.get(replica) ?? atMost(1);
+  const inTurn = updating.get(replica) ?? semaphore(1);
   updating.set(replica, inTurn);
   return inUse() ?? inTurn(async () => inUse() ?? currentLedger(replica, writer));
 }

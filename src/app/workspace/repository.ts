@@ -10,7 +10,6 @@ import { signerFromSeed, type Signer } from '../../core/model/crypto.js';
 import { WnError } from '../../core/errors.js';
 import { pathWord } from '../../core/text/shellWord.js';
 import type { DiamondTypes } from '../../crdt/text/diamond.js';
-import { nodeClock } from '../../node/clock.js';
 import { nodeDeflate } from '../../node/deflate.js';
 import { readText } from '../../node/disk/readFile.js';
 import { gitIgnoresCase, gitRulesAbove } from '../../node/workDir/gitRules.js';
@@ -23,7 +22,6 @@ import {
 import { isLockless } from '../../node/disk/lock.js';
 import { openKeyValue, wipeKeyValue } from '../../node/disk/keyValue.js';
 import { bootId, inodeMark, placeMark } from '../../node/disk/copyIdentity.js';
-import { nodeRng } from '../../node/rng.js';
 import { checkRoot, isOthers } from '../../node/disk/trustedRoot.js';
 import { openStorage, type NodeStorage } from '../../node/disk/storage.js';
 import { writtenLogsIn } from '../../node/disk/writtenLogs.js';
@@ -37,7 +35,7 @@ import { chunkBoundaries } from '../../tree/text/chunker.js';
 import type { WorkFolder } from '../../tree/commit/edit.js';
 import { WorkCopy } from '../../tree/commit/workCopy.js';
 import type { Context, Session } from './context.js';
-import { openForReading } from './reading.js';
+import { openForReading } from './readOnly.js';
 import { findRepository, lookForRepository, type Location } from './location.js';
 import { movedOut } from './worktree.js';
 import { hintForRevision } from './revisionHint.js';
@@ -176,7 +174,7 @@ async function openHere(context: Context): Promise<Repository> {
 
 /** Opens a repository at a known location. The caller closes it. */
 export async function openAt(context: Context, location: Location): Promise<Repository> {
-  const ports = portsOf(location, () => homeFolder(context.env));
+  const ports = portsOf(context, location, () => homeFolder(context.env));
   await checkFormat(ports.storage);
   const replica = await Replica.open(ports, context.lockTimeoutMs).catch((error: unknown) => {
     const isReadOnly = error instanceof WnError && error.code === 'read_only';
@@ -217,7 +215,11 @@ export interface DiskPorts extends ReplicaPorts {
 }
 
 /** `home` is the device's home, for copies that write logs of their own. */
-export function portsOf({ data }: Location, home?: () => string): DiskPorts {
+export function portsOf(
+  { clock, rng }: Pick<Context, 'clock' | 'rng'>,
+  { data }: Location,
+  home?: () => string,
+): DiskPorts {
   checkRoot(data);
   const index = join(data, 'index');
   const storage = openStorage(data);
@@ -225,8 +227,8 @@ export function portsOf({ data }: Location, home?: () => string): DiskPorts {
   const place = (): string => (mark ??= placeMark(data));
   return {
     storage,
-    clock: nodeClock,
-    rng: nodeRng,
+    clock,
+    rng,
     deflate: nodeDeflate,
     diamondTypes,
     openIndex: (wipe) => {
@@ -316,6 +318,7 @@ export function deviceKey(
 export function deviceKeyIn(context: Context, home: string, name?: string): Promise<DeviceKey> {
   const passphraseFile = context.env['WN_PASSPHRASE_FILE'];
   return loadOrCreateDeviceKey(home, {
+    rng: context.rng,
     ...(passphraseFile !== undefined && { passphraseFile }),
     ...(name !== undefined && { name }),
   });

@@ -1,7 +1,7 @@
 /** The base and the flags of commands that make a commit. */
-import type { CommittedResult } from '../../app/answers/committed.js';
+import type { CommittedResult } from '../../app/results/committed.js';
 import { Flags, WnCommand, type Declared, type TextOutput } from '../command.js';
-import { renderCommitted } from '../shown/committedShown.js';
+import { renderCommitted } from '../render/committed.js';
 import { levelFlags } from './groupFlags.js';
 
 export const commitFlags = {

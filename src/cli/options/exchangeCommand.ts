@@ -8,7 +8,7 @@ import {
   type SyncResult,
   type SynchroniseOptions,
 } from '../../app/sync/synchronise.js';
-import { renderSync } from '../shown/syncShown.js';
+import { renderSync } from '../render/sync.js';
 
 export const exchangeArgs = {
   remote: Args.string({ multiple: true, description: 'Names of remotes. Default: all.' }),

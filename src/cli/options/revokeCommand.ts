@@ -8,10 +8,10 @@ import { frontierAt, type Frontier } from '../../repo/history/frontier.js';
 import type { Replica } from '../../repo/replica.js';
 import { Flags, WnCommand, WnError, type Declared, type TextOutput } from '../command.js';
 import type { Context } from '../../app/workspace/context.js';
-import { counted } from '../../app/answers/counted.js';
-import { quarantineText } from '../../app/answers/quarantined.js';
-import { resolveRevision } from '../../app/answers/revision.js';
-import { everGiven, rightText } from '../../app/answers/capabilities.js';
+import { counted } from '../../app/results/counted.js';
+import { quarantineText } from '../../app/results/quarantined.js';
+import { resolveRevision } from '../../app/results/revision.js';
+import { everGiven, rightText } from '../../app/results/capabilities.js';
 import { holderText } from '../../app/rights/holders.js';
 import { revoke, type Revoked, type Since } from '../../app/rights/revoking.js';
 import type { Repository } from '../../app/workspace/repository.js';
@@ -42,8 +42,8 @@ export async function revokeBy(
 ): Promise<RevokedShown> {
   const { since: rev, 'with-invited': withInvited, force } = flags;
   const since = rev === undefined ? null : await sinceOf(context, repository.replica, rev, rights);
-  const wish = { since, withInvited, withTickets, force };
-  const revoked = await revoke(context, repository, rights, what, wish);
+  const options = { since, withInvited, withTickets, force };
+  const revoked = await revoke(context, repository, rights, what, options);
   if (revoked.voters?.some(({ votes }) => votes) !== true) return revoked;
   const { lacksRightfulMajority } = await import('../../app/anchors/groupStatus.js');
   const isLost = await lacksRightfulMajority(repository.replica);

@@ -1,9 +1,9 @@
 /** The base of `wn job cancel` and `wn job retry`. The consensus group decides both. */
 import { Args, WnCommand, type TextOutput } from '../command.js';
 import { timeoutFlag } from './groupFlags.js';
-import { Group } from '../../app/group/group.js';
+import { ConsensusClient } from '../../app/group/group.js';
 import { ownCommits } from '../../app/strong/commitLevel.js';
-import { shownJob, type cancel, type JobShown } from '../../app/jobs/steering.js';
+import { shownJob, type cancel, type JobResult } from '../../jobs/client/control.js';
 
 const steerArgs = {
   job: Args.string({ required: true, description: 'The job’s name, or the path of its file.' }),
@@ -12,7 +12,7 @@ const steerFlags = { timeout: timeoutFlag };
 
 export abstract class SteerCommand extends WnCommand<
   { args: typeof steerArgs; flags: typeof steerFlags },
-  JobShown
+  JobResult
 > {
   static override readonly args = steerArgs;
   static override readonly flags = steerFlags;
@@ -21,16 +21,16 @@ export abstract class SteerCommand extends WnCommand<
 
   protected abstract readonly steer: typeof cancel;
 
-  protected async execute(): Promise<JobShown> {
+  protected async execute(): Promise<JobResult> {
     const repository = await this.repository();
     // A running job may use these commands, but not after another worker has claimed it.
     await ownCommits(this.context, repository, { token: undefined });
-    const group = new Group(this.context, repository);
+    const group = new ConsensusClient(this.context, repository);
     const { job } = await this.steer(group, this.args.job, this.flags.timeout);
     return shownJob(repository.replica, job.name, this.context.clock.wallMs());
   }
 
-  protected render({ job, state }: JobShown, out: TextOutput): void {
+  protected render({ job, state }: JobResult, out: TextOutput): void {
     out.line`${out.style.bold(job)}: ${state}`;
   }
 }

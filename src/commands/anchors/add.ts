@@ -2,7 +2,7 @@
 import { Args, Flags, WnCommand, type TextOutput } from '../../cli/command.js';
 import { timeoutFlag } from '../../cli/options/groupFlags.js';
 import { addAnchor, type Grown } from '../../app/anchors/addAndRemove.js';
-import { Group } from '../../app/group/group.js';
+import { ConsensusClient } from '../../app/group/group.js';
 
 export default class AnchorsAdd extends WnCommand<typeof AnchorsAdd, Grown> {
   static override readonly summary = 'Let an anchor vote on strong commits';
@@ -35,7 +35,7 @@ export default class AnchorsAdd extends WnCommand<typeof AnchorsAdd, Grown> {
   static override readonly result = '{device, address, remote, voters, founderLeft}';
 
   protected async execute(): Promise<Grown> {
-    const group = new Group(this.context, await this.repository());
+    const group = new ConsensusClient(this.context, await this.repository());
     const { timeout, 'keep-founder': keepFounder } = this.flags;
     return addAnchor(this.context, group, { url: this.args.url, keepFounder, timeoutMs: timeout });
   }

@@ -1,10 +1,10 @@
 /** Continues the consensus group after a majority of its voters was lost for good. */
 import { Flags, WnCommand, type TextOutput } from '../../cli/command.js';
 import { timeoutFlag } from '../../cli/options/groupFlags.js';
-import { Group } from '../../app/group/group.js';
-import { recover, type RecoveredShown } from '../../app/anchors/recover.js';
+import { ConsensusClient } from '../../app/group/group.js';
+import { recover, type RecoveredResult } from '../../app/anchors/recover.js';
 
-export default class AnchorsRecover extends WnCommand<typeof AnchorsRecover, RecoveredShown> {
+export default class AnchorsRecover extends WnCommand<typeof AnchorsRecover, RecoveredResult> {
   static override readonly summary = 'Replace a consensus group that has lost most anchors';
   static override readonly purpose = 'decisions';
   static override readonly description =
@@ -29,13 +29,13 @@ export default class AnchorsRecover extends WnCommand<typeof AnchorsRecover, Rec
   static override readonly reports = true;
   static override readonly result = '{group, predecessor, upTo, without}';
 
-  protected async execute(): Promise<RecoveredShown> {
-    const group = new Group(this.context, await this.repository());
+  protected async execute(): Promise<RecoveredResult> {
+    const group = new ConsensusClient(this.context, await this.repository());
     const { key, timeout: timeoutMs } = this.flags;
     return recover(this.context, group, { key, timeoutMs });
   }
 
-  protected render({ upTo }: RecoveredShown, out: TextOutput): void {
+  protected render({ upTo }: RecoveredResult, out: TextOutput): void {
     out.line`the group goes on from entry ${upTo}; this repository decides alone`;
     out.line('next: wn anchors add URL, for each anchor; wn sync tells the others');
   }

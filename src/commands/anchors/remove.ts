@@ -1,7 +1,7 @@
 /** Removes a member from the consensus group. */
 import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
 import { timeoutFlag } from '../../cli/options/groupFlags.js';
-import { Group } from '../../app/group/group.js';
+import { ConsensusClient } from '../../app/group/group.js';
 import { removeAnchor, type Removed } from '../../app/anchors/addAndRemove.js';
 
 export default class AnchorsRemove extends WnCommand<typeof AnchorsRemove, Removed> {
@@ -23,7 +23,7 @@ export default class AnchorsRemove extends WnCommand<typeof AnchorsRemove, Remov
   static override readonly result = '{device, voters}';
 
   protected async execute(): Promise<Removed> {
-    const group = new Group(this.context, await this.repository());
+    const group = new ConsensusClient(this.context, await this.repository());
     return removeAnchor(this.context, group, this.args.device, this.flags.timeout);
   }
 

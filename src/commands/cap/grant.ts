@@ -2,7 +2,7 @@
 import { Args, Flags, WnCommand, type TextOutput } from '../../cli/command.js';
 import { readGiven } from '../../app/workspace/given.js';
 import { showPlaces } from '../../app/remotes/connect/address.js';
-import { rightText } from '../../app/answers/capabilities.js';
+import { rightText } from '../../app/results/capabilities.js';
 import { grantRequest, type Granted } from '../../app/rights/granting.js';
 import { rightFlags } from '../../cli/options/rightFlags.js';
 import { TICKET_EXPIRES_MS } from '../../app/rights/tickets.js';

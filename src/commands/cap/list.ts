@@ -1,13 +1,13 @@
 /** Lists the capabilities in a workspace. */
 import { WnCommand, type TextOutput } from '../../cli/command.js';
-import { rightText } from '../../app/answers/capabilities.js';
-import { listCaps, type CapShown } from '../../app/rights/chains.js';
+import { rightText } from '../../app/results/capabilities.js';
+import { listCaps, type CapResult } from '../../app/rights/chains.js';
 import { holderText } from '../../app/rights/holders.js';
-import { authorName } from '../../app/answers/authorship.js';
-import { type Page } from '../../app/answers/paging.js';
-import { pageFlags, renderMore } from '../../cli/shown/pages.js';
+import { authorName } from '../../app/results/authorship.js';
+import { type Page } from '../../app/results/paging.js';
+import { pageFlags, renderMore } from '../../cli/render/pages.js';
 
-export default class CapList extends WnCommand<typeof CapList, Page<CapShown>> {
+export default class CapList extends WnCommand<typeof CapList, Page<CapResult>> {
   static override readonly summary = 'List who may do what';
   static override readonly purpose = 'people';
   static override readonly description =
@@ -20,12 +20,12 @@ export default class CapList extends WnCommand<typeof CapList, Page<CapShown>> {
   static override readonly result =
     '{items: [{cap, device, deviceName, kind: device, ticket or recovery, act, path, fields?, from, expires, valid, why?, by, byName}], total, next}';
 
-  protected async execute(): Promise<Page<CapShown>> {
+  protected async execute(): Promise<Page<CapResult>> {
     const { replica } = await this.repository();
     return listCaps(replica, this.flags);
   }
 
-  protected render(page: Page<CapShown>, out: TextOutput): void {
+  protected render(page: Page<CapResult>, out: TextOutput): void {
     out.table(
       page.items.map((item) => [
         out.style.yellow(item.cap.slice(0, 10)),

@@ -1,9 +1,9 @@
 /** Shows a capability and the chain that it depends on. */
 import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
-import { rightText } from '../../app/answers/capabilities.js';
+import { rightText } from '../../app/results/capabilities.js';
 import { explainCap, type Explained } from '../../app/rights/chains.js';
 import { holderText } from '../../app/rights/holders.js';
-import { authorName } from '../../app/answers/authorship.js';
+import { authorName } from '../../app/results/authorship.js';
 
 export default class CapShow extends WnCommand<typeof CapShow, Explained> {
   static override readonly summary = 'Show a capability and who granted it';

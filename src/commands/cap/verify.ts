@@ -1,6 +1,6 @@
 /** Checks a capability, and shows where its chain breaks. */
 import { Args, EXIT, Outcome, WnCommand, type TextOutput } from '../../cli/command.js';
-import { rightText } from '../../app/answers/capabilities.js';
+import { rightText } from '../../app/results/capabilities.js';
 import { explainCap, type Explained } from '../../app/rights/chains.js';
 import { holderText } from '../../app/rights/holders.js';
 

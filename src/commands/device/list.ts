@@ -1,12 +1,12 @@
 /** Lists the devices of a workspace. */
 import { WnCommand, type TextOutput } from '../../cli/command.js';
-import { rightText } from '../../app/answers/capabilities.js';
-import { listDevices, type DeviceShown } from '../../app/rights/devices.js';
-import { authorName, shortTime } from '../../app/answers/authorship.js';
-import { type Page } from '../../app/answers/paging.js';
-import { pageFlags, renderMore } from '../../cli/shown/pages.js';
+import { rightText } from '../../app/results/capabilities.js';
+import { listDevices, type DeviceResult } from '../../app/rights/devices.js';
+import { authorName, shortTime } from '../../app/results/authorship.js';
+import { type Page } from '../../app/results/paging.js';
+import { pageFlags, renderMore } from '../../cli/render/pages.js';
 
-export default class DeviceList extends WnCommand<typeof DeviceList, Page<DeviceShown>> {
+export default class DeviceList extends WnCommand<typeof DeviceList, Page<DeviceResult>> {
   static override readonly summary = 'List devices and their rights';
   static override readonly purpose = 'people';
   static override readonly description =
@@ -19,12 +19,12 @@ export default class DeviceList extends WnCommand<typeof DeviceList, Page<Device
   static override readonly result =
     '{items: [{device, name, self, right: {act, path, from, expires, valid, why?} or null, by, byName, lastWriteAt}], total, next}';
 
-  protected async execute(): Promise<Page<DeviceShown>> {
+  protected async execute(): Promise<Page<DeviceResult>> {
     const { replica } = await this.repository();
     return listDevices(replica, this.flags);
   }
 
-  protected render(page: Page<DeviceShown>, out: TextOutput): void {
+  protected render(page: Page<DeviceResult>, out: TextOutput): void {
     const { style } = out;
     out.table(
       page.items.map((item) => [
@@ -40,7 +40,7 @@ export default class DeviceList extends WnCommand<typeof DeviceList, Page<Device
   }
 }
 
-function cameBy({ by, byName, right }: DeviceShown): string {
+function cameBy({ by, byName, right }: DeviceResult): string {
   if (by !== null) return `let in by ${authorName(by, byName)}`;
   return right === null ? '' : 'made the workspace';
 }

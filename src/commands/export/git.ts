@@ -1,6 +1,6 @@
 /** Writes the files with their history to a new Git repository. */
 import { exportGit, type ExportedToGit } from '../../app/copies/exportGit.js';
-import { counted } from '../../app/answers/counted.js';
+import { counted } from '../../app/results/counted.js';
 import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
 
 export default class ExportGit extends WnCommand<typeof ExportGit, ExportedToGit> {

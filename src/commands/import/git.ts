@@ -1,6 +1,6 @@
 /** Makes a workspace of a Git repository's files and their history. */
 import { basename, resolve } from 'node:path';
-import { counted } from '../../app/answers/counted.js';
+import { counted } from '../../app/results/counted.js';
 import { importGit, type ImportedFromGit } from '../../app/copies/importGit.js';
 import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
 
@@ -28,8 +28,8 @@ export default class ImportGit extends WnCommand<typeof ImportGit, ImportedFromG
   protected async execute(): Promise<ImportedFromGit> {
     const { repository: from, dir } = this.args;
     const named = basename(resolve(this.context.cwd, from)).replace(/\.git$/, '');
-    const wish = { from, folder: dir ?? named };
-    return this.progress('importing', (update) => importGit(this.context, wish, update));
+    const options = { from, folder: dir ?? named };
+    return this.progress('importing', (update) => importGit(this.context, options, update));
   }
 
   protected render(result: ImportedFromGit, out: TextOutput): void {

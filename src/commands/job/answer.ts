@@ -1,6 +1,6 @@
 /** Answers a job's question. */
 import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
-import { answerJob, type Answered } from '../../app/jobs/answering.js';
+import { answerJob, type Answered } from '../../jobs/client/answer.js';
 
 export default class JobAnswer extends WnCommand<typeof JobAnswer, Answered> {
   static override readonly summary = 'Answer a job’s question';

@@ -1,6 +1,6 @@
 /** Cancels a waiting or running job. */
 import { SteerCommand } from '../../cli/options/steerCommand.js';
-import { cancel } from '../../app/jobs/steering.js';
+import { cancel } from '../../jobs/client/control.js';
 
 export default class JobCancel extends SteerCommand {
   static override readonly summary = 'Cancel a waiting or running job';

@@ -1,11 +1,11 @@
 /** Lists jobs. */
 import { Flags, WnCommand, type TextOutput } from '../../cli/command.js';
-import { shownJobs, type JobShown } from '../../app/jobs/steering.js';
-import { pageOf, type Page } from '../../app/answers/paging.js';
-import { STATES } from '../../jobs/job.js';
-import { pageFlags, renderMore } from '../../cli/shown/pages.js';
+import { shownJobs, type JobResult } from '../../jobs/client/control.js';
+import { pageOf, type Page } from '../../app/results/paging.js';
+import { STATES } from '../../jobs/model/job.js';
+import { pageFlags, renderMore } from '../../cli/render/pages.js';
 
-export default class JobList extends WnCommand<typeof JobList, Page<JobShown>> {
+export default class JobList extends WnCommand<typeof JobList, Page<JobResult>> {
   static override readonly summary = 'List jobs, newest first';
   static override readonly purpose = 'tasks';
   static override readonly description =
@@ -24,7 +24,7 @@ export default class JobList extends WnCommand<typeof JobList, Page<JobShown>> {
   static override readonly result =
     '{items: [{job, path, state, waits?, attempt, command, queue, priority}], total, next}';
 
-  protected async execute(): Promise<Page<JobShown>> {
+  protected async execute(): Promise<Page<JobResult>> {
     const { replica } = await this.repository();
     const { state } = this.flags;
     const all = shownJobs(replica, this.context.clock.wallMs());
@@ -36,7 +36,7 @@ export default class JobList extends WnCommand<typeof JobList, Page<JobShown>> {
     return pageOf(jobs, ({ job }) => job, compare, isName, this.flags);
   }
 
-  protected render(page: Page<JobShown>, out: TextOutput): void {
+  protected render(page: Page<JobResult>, out: TextOutput): void {
     const { style } = out;
     out.table(
       page.items.map(({ job, state, waits, attempt, command }) => [

@@ -1,9 +1,9 @@
 /** Shows the output of a job. */
 import { Args, EXIT, Flags, Outcome, WnCommand, type TextOutput } from '../../cli/command.js';
-import { isCut, newBehind, outputOf } from '../../app/jobs/logs.js';
-import { jobNamed } from '../../app/jobs/reading.js';
-import { hasOutput, watchJob } from '../../app/jobs/waiting.js';
-import { isOver } from '../../jobs/job.js';
+import { isCut, newBehind, outputOf } from '../../jobs/client/logs.js';
+import { jobNamed } from '../../jobs/client/load.js';
+import { hasOutput, watchJob } from '../../jobs/client/wait.js';
+import { isOver } from '../../jobs/model/job.js';
 
 interface Logged {
   readonly job: string;

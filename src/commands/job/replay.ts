@@ -1,11 +1,11 @@
 /** Computes a script again on its recorded results. */
 import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
-import { embeddedEngine } from '../../app/engine/embedded.js';
-import { Group } from '../../app/group/group.js';
-import { jobNamed } from '../../app/jobs/reading.js';
-import { packProgram } from '../../app/jobs/program.js';
-import { replayJob, type Replayed } from '../../app/jobs/replay.js';
-import { renderSteps } from '../../cli/shown/steps.js';
+import { embeddedEngine } from '../../jobs/engineServer/embedded.js';
+import { ConsensusClient } from '../../app/group/group.js';
+import { jobNamed } from '../../jobs/client/load.js';
+import { packProgram } from '../../jobs/client/program.js';
+import { replayJob, type Replayed } from '../../jobs/client/replay.js';
+import { renderSteps } from '../../cli/render/steps.js';
 
 export default class JobReplay extends WnCommand<typeof JobReplay, Replayed> {
   static override readonly summary = 'Run a script again on its recorded results';
@@ -25,7 +25,7 @@ export default class JobReplay extends WnCommand<typeof JobReplay, Replayed> {
 
   protected async execute(): Promise<Replayed> {
     const repository = await this.repository();
-    const group = new Group(this.context, repository);
+    const group = new ConsensusClient(this.context, repository);
     const { job, script } = this.args;
     const found = jobNamed(repository.replica, job);
     const { root } = repository.location;

@@ -1,6 +1,6 @@
 /** Queues an ended job again. */
 import { SteerCommand } from '../../cli/options/steerCommand.js';
-import { retry } from '../../app/jobs/steering.js';
+import { retry } from '../../jobs/client/control.js';
 
 export default class JobRetry extends SteerCommand {
   static override readonly summary = 'Run an ended job again';

@@ -1,8 +1,8 @@
 /** Shows a job's command and progress. */
 import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
-import { jobDetails, type JobDetails } from '../../app/jobs/details.js';
-import { Group } from '../../app/group/group.js';
-import { renderSteps } from '../../cli/shown/steps.js';
+import { jobDetails, type JobDetails } from '../../jobs/client/details.js';
+import { ConsensusClient } from '../../app/group/group.js';
+import { renderSteps } from '../../cli/render/steps.js';
 
 export default class JobShow extends WnCommand<typeof JobShow, JobDetails> {
   static override readonly summary = 'Show a job’s state and result';
@@ -22,7 +22,7 @@ export default class JobShow extends WnCommand<typeof JobShow, JobDetails> {
     'steps?: [{step, call, args, started, ms?, result?, error?}], outputs: [{attempt, path}]}';
 
   protected async execute(): Promise<JobDetails> {
-    const group = new Group(this.context, await this.repository());
+    const group = new ConsensusClient(this.context, await this.repository());
     return jobDetails(group, this.args.job, this.context.clock.wallMs());
   }
 

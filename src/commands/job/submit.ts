@@ -1,8 +1,8 @@
 /** Submits a command or a script as a job. */
 import { Args, Flags, Outcome, WnCommand, WnError, type TextOutput } from '../../cli/command.js';
-import { DEFAULT_QUEUE } from '../../app/jobs/reading.js';
-import { shownJob, type JobShown } from '../../app/jobs/steering.js';
-import { isProgram, packProgram, type Packed } from '../../app/jobs/program.js';
+import { DEFAULT_QUEUE } from '../../jobs/client/load.js';
+import { shownJob, type JobResult } from '../../jobs/client/control.js';
+import { isProgram, packProgram, type Packed } from '../../jobs/client/program.js';
 import {
   checkMayRun,
   nameFor,
@@ -10,14 +10,14 @@ import {
   scriptValue,
   submit,
   variable,
-} from '../../app/jobs/submitting.js';
+} from '../../jobs/client/submit.js';
 import { isUnsent } from '../../app/remotes/remotes.js';
-import { waitForJob } from '../../app/jobs/waiting.js';
-import { isModule } from '../../engine/programs.js';
+import { waitForJob } from '../../jobs/client/wait.js';
+import { isModule } from '../../jobs/engine/programs.js';
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { quotedIfNeeded } from '../../core/text/shellWord.js';
 
-interface Submitted extends JobShown {
+interface Submitted extends JobResult {
   /** False if a job with this key existed already. */
   readonly created: boolean;
 }
@@ -121,8 +121,8 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, Submitted> {
       program = await packProgram(location.root, path, args);
       run = scriptValue(replica, path, program, input, this.flags);
     }
-    const wish = { name, isKey: key !== undefined, run, program, timeoutMs: STRONG_TIMEOUT_MS };
-    const created = await submit(this.context, repository, wish);
+    const options = { name, isKey: key !== undefined, run, program, timeoutMs: STRONG_TIMEOUT_MS };
+    const created = await submit(this.context, repository, options);
     const shown = (): Submitted => {
       return { ...shownJob(replica, name, this.context.clock.wallMs()), created };
     };

@@ -10,13 +10,13 @@ import {
 import type { Repository } from '../../app/workspace/repository.js';
 import { adoptWanted, type AdoptedResult, type Wanted } from '../../app/rights/quarantine.js';
 import { deviceNamed } from '../../app/rights/revoking.js';
-import { counted } from '../../app/answers/counted.js';
-import { resolveRevision } from '../../app/answers/revision.js';
+import { counted } from '../../app/results/counted.js';
+import { resolveRevision } from '../../app/results/revision.js';
 import { tokenFlag } from '../../cli/options/groupFlags.js';
 import { ownCommits } from '../../app/strong/commitLevel.js';
 import type { CommitRef } from '../../repo/history/history.js';
-import { renderNotUndone } from '../../cli/shown/undoneShown.js';
-import { renderCommitted } from '../../cli/shown/committedShown.js';
+import { renderNotUndone } from '../../cli/render/undone.js';
+import { renderCommitted } from '../../cli/render/committed.js';
 
 export default class QuarantineAdopt extends WnCommand<typeof QuarantineAdopt, AdoptedResult> {
   static override readonly summary = 'Bring back work that a revocation made void';

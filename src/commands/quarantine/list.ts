@@ -1,9 +1,9 @@
 /** Lists work in quarantine: commits without effect because a right was revoked. */
 import { WnCommand, type TextOutput } from '../../cli/command.js';
 import { listQuarantine, type Quarantined } from '../../app/rights/quarantine.js';
-import { authorName, shortTime } from '../../app/answers/authorship.js';
-import { type Page } from '../../app/answers/paging.js';
-import { pageFlags, renderMore } from '../../cli/shown/pages.js';
+import { authorName, shortTime } from '../../app/results/authorship.js';
+import { type Page } from '../../app/results/paging.js';
+import { pageFlags, renderMore } from '../../cli/render/pages.js';
 
 export default class QuarantineList extends WnCommand<typeof QuarantineList, Page<Quarantined>> {
   static override readonly summary = 'List work that a revocation made void';

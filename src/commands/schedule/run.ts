@@ -1,8 +1,8 @@
 /** The command that a schedule runs. */
 import { Flags, WnCommand, type Outcome, type TextOutput } from '../../cli/command.js';
-import { isUneventful, runUnattended, type Skipped } from '../../app/sync/unattended.js';
+import { isUneventful, runUnattended, type Skipped } from '../../app/schedule/unattended.js';
 import { type SyncResult } from '../../app/sync/synchronise.js';
-import { renderSync } from '../../cli/shown/syncShown.js';
+import { renderSync } from '../../cli/render/sync.js';
 
 export default class ScheduleRun extends WnCommand<typeof ScheduleRun, SyncResult | Skipped> {
   static override readonly summary = 'Sync once, as wn schedule does';

@@ -1,10 +1,10 @@
 /** Lets ordinary commits write a field that the strong log owns. */
 import { Args, type Outcome } from '../../cli/command.js';
-import { committedResult, type CommittedResult } from '../../app/answers/committed.js';
+import { committedResult, type CommittedResult } from '../../app/results/committed.js';
 import { releaseField } from '../../app/strong/committing.js';
 import { CommitCommand } from '../../cli/options/commitCommand.js';
 import { timeoutFlag } from '../../cli/options/groupFlags.js';
-import { Group } from '../../app/group/group.js';
+import { ConsensusClient } from '../../app/group/group.js';
 
 export default class StrongRelease extends CommitCommand<typeof StrongRelease> {
   static override readonly summary = 'Let ordinary commits write a strong field again';
@@ -24,7 +24,7 @@ export default class StrongRelease extends CommitCommand<typeof StrongRelease> {
   protected async execute(): Promise<CommittedResult | Outcome<CommittedResult>> {
     const repository = await this.repository();
     const { path, field } = this.args;
-    const group = new Group(this.context, repository);
+    const group = new ConsensusClient(this.context, repository);
     return committedResult(
       await releaseField(group, repository.path(path), field, this.flags.timeout),
     );

@@ -39,9 +39,9 @@ export interface RecoveryOptions {
 }
 
 /** Ends the ledger's group at its last entry and continues as a new one. Durable when resolved. */
-export async function recoverGroup(ledger: Ledger, wish: RecoveryOptions): Promise<void> {
+export async function recoverGroup(ledger: Ledger, options: RecoveryOptions): Promise<void> {
   const { state } = ledger;
-  const { nowMs, voter, signer, by } = wish;
+  const { nowMs, voter, signer, by } = options;
   const recovery: Omit<Recovery, 'sig'> = {
     timeMs: Math.max(nowMs, state.timeMs),
     predecessor: state.group.id,

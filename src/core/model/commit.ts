@@ -100,7 +100,7 @@ const GROUP = record('group', {
   /** Ops of an unknown kind are kept as `unknown`. */
   ops: list('operations', { encode: encodeOp, decode: decodeOp }),
 });
-export type Group = Decoded<typeof GROUP>;
+export type OpGroup = Decoded<typeof GROUP>;
 
 /** Canonical bytes of a header; `commitId` is their tagged hash. */
 export function encodeHeader(header: Header): Uint8Array {
@@ -137,12 +137,12 @@ export function groupHash(bytes: Uint8Array): string {
   return hashHex('wn/group/1', bytes);
 }
 
-export function encodeGroup(group: Group): Uint8Array {
+export function encodeGroup(group: OpGroup): Uint8Array {
   return encodeCanonical(GROUP.encode(group));
 }
 
 /** Throws `invalid` for malformed bytes. */
-export function decodeGroup(encoded: Uint8Array): Group {
+export function decodeGroup(encoded: Uint8Array): OpGroup {
   return GROUP.decode(decodeCanonical(encoded, GROUP_BYTES_MAX));
 }
 
@@ -197,7 +197,7 @@ export function makeCommit(
  * hashes, because `makeCommit` and `frame.ts` compute them from the bytes themselves. Returns the
  * decoded groups; absent and sealed ones are null.
  */
-export function checkCommit(commit: Commit): readonly (Group | null)[] {
+export function checkCommit(commit: Commit): readonly (OpGroup | null)[] {
   const { header } = commit;
   if (header.deps.length > DEPS_MAX) throw new WnError('invalid', `${header.deps.length} deps`);
   for (let at = 1; at < header.deps.length; at++) {
@@ -219,7 +219,7 @@ export function checkCommit(commit: Commit): readonly (Group | null)[] {
   return header.groups.map((ref, index) => checkGroup(ref, commit.groups[index] ?? null));
 }
 
-function checkGroup(ref: GroupRef, bytes: Uint8Array | null): Group | null {
+function checkGroup(ref: GroupRef, bytes: Uint8Array | null): OpGroup | null {
   if (bytes === null) {
     if (ref.form === 'control') throw new WnError('invalid', 'a detached control group');
     return null;
@@ -251,7 +251,7 @@ export interface StampedOp {
  */
 export function stampedOps(
   commit: Commit,
-  groups: readonly (Group | null)[],
+  groups: readonly (OpGroup | null)[],
 ): readonly StampedOp[] {
   const refs = commit.header.groups;
   if (refs.length === 1) return stampGroup(commit, groups[0] ?? null, 0);
@@ -264,7 +264,7 @@ export function stampedOps(
 
 function stampGroup(
   { header, log }: Commit,
-  readable: Group | null,
+  readable: OpGroup | null,
   first: number,
 ): readonly StampedOp[] {
   if (readable === null) return [];

@@ -31,7 +31,7 @@ import {
 import { DEPS_MAX, FRAME_BYTES_MAX, GROUPS_MAX } from '../limits.js';
 
 /** The header fields that follow from a frame's position in its log. */
-export interface Place {
+export interface FramePosition {
   readonly ws: WorkspaceId;
   readonly dev: DeviceId;
   readonly epoch: Epoch;
@@ -95,7 +95,7 @@ const PAYLOAD = record('frame', {
 /** Encodes a commit. Of its position, only the previous commit matters. */
 export function encodePayload(
   { header, groups, sig }: Commit,
-  place: Pick<Place, 'prev' | 'cap'>,
+  place: Pick<FramePosition, 'prev' | 'cap'>,
 ): Uint8Array {
   const { hlc, deps, kind } = header;
   const cap = header.cap === place.cap ? null : header.cap;
@@ -107,7 +107,7 @@ export function encodePayload(
 /**
  * Rebuilds a commit from a payload. Its groups are views of the payload's bytes. Throws `invalid`.
  */
-export function decodePayload(payload: Uint8Array, place: Place): Commit {
+export function decodePayload(payload: Uint8Array, place: FramePosition): Commit {
   const decoded = PAYLOAD.decode(viewCanonical(payload, FRAME_BYTES_MAX));
   const { hlc, deps, cap, kind, groups, sig, prev } = decoded;
   if (prev !== null && place.prev !== null)

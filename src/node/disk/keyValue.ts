@@ -15,7 +15,7 @@ import { INDEX_KEY_BYTES_MAX, INDEX_MAP_BYTES, INDEX_WRITE_TRIES_MAX } from '../
 import type { KeyValue } from '../../core/ports.js';
 import { ensureFolder, FILE_MODE } from './durable.js';
 import { errnoOf, READ_ONLY_HINT, worldFault, atPath } from './faults.js';
-import { refuseNetwork, Turns } from './lock.js';
+import { refuseNetwork, LockedFile } from './lock.js';
 import { withFile } from './readFile.js';
 
 const FILE_NAME = 'index.mdb';
@@ -63,7 +63,7 @@ export async function openKeyValue(dir: string): Promise<KeyValue> {
     // would then be given out twice. This setting is missing in lmdb-js' types.
     maxFreeSpaceToRetain: 0,
   } as const;
-  const turns = readOnly ? null : await Turns.of(file);
+  const turns = readOnly ? null : await LockedFile.of(file);
   try {
     await turns?.free();
     const database = inTurn(turns, () => open<Buffer, Uint8Array>(settings));
@@ -89,7 +89,7 @@ export async function openPrivateKeyValue(): Promise<KeyValue> {
  * another was committed meanwhile, the next writer builds on the older one (OpenLDAP ITS#9496).
  * Closing the last use destroys mutexes, even if another process is just opening the map.
  */
-function inTurn<T>(turns: Turns | null, work: () => T): T {
+function inTurn<T>(turns: LockedFile | null, work: () => T): T {
   return turns === null ? work() : turns.take(work);
 }
 
@@ -142,10 +142,10 @@ class LmdbKeyValue implements KeyValue {
   readonly #database: Database;
   readonly #dir: string;
   /** Null if the map can only be read. */
-  readonly #turns: Turns | null;
+  readonly #turns: LockedFile | null;
   #writes = 0;
 
-  constructor(database: Database, dir: string, turns: Turns | null) {
+  constructor(database: Database, dir: string, turns: LockedFile | null) {
     this.#database = database;
     this.#dir = dir;
     this.#turns = turns;

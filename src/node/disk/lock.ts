@@ -127,7 +127,7 @@ const TURN_RETRY_MS = 5;
  * A file whose users take turns, each for the time of one call. Waiting blocks the thread, so a
  * turn must be short. Throws `busy` if the file system has no locks.
  */
-export class Turns {
+export class LockedFile {
   private constructor(
     private readonly path: string,
     private readonly fd: number,
@@ -135,9 +135,9 @@ export class Turns {
   ) {}
 
   /** The file must exist and be writable. */
-  static async of(path: string): Promise<Turns> {
+  static async of(path: string): Promise<LockedFile> {
     const extensions = await loadNative();
-    return new Turns(path, fs.openSync(path, 'r+'), extensions);
+    return new LockedFile(path, fs.openSync(path, 'r+'), extensions);
   }
 
   /**

@@ -5,7 +5,7 @@
  */
 import { lookup } from 'node:dns/promises';
 import { connect, isIP, type Socket } from 'node:net';
-import type { Place } from './tcp.js';
+import type { HostPort } from './tcp.js';
 
 /** After this time, the next address is tried as well. */
 const NEXT_ATTEMPT_MS = 250;
@@ -26,7 +26,7 @@ const REAL: Network = {
 
 /** Rejects with the first failure once all addresses have failed, or when `signal` is aborted. */
 export function connectFirst(
-  { host, port }: Place,
+  { host, port }: HostPort,
   signal: AbortSignal,
   network = REAL,
 ): Promise<Socket> {

@@ -1,10 +1,12 @@
 /** Starts a server at a given place. */
 import type { AddressInfo, Server } from 'node:net';
 import { WnError } from '../../core/errors.js';
-import type { Place } from './tcp.js';
+import type { HostPort } from './tcp.js';
 
 /** Every address of this machine. */
 export const EVERYWHERE = '::';
+
+export { isIPv6 as isIpv6 } from 'node:net';
 
 export const ADVICE = 'give an address of this machine and a free port';
 
@@ -21,9 +23,9 @@ const WHY: Readonly<Record<string, string>> = {
  */
 export async function listenAt(
   server: Server,
-  { host, port }: Place,
+  { host, port }: HostPort,
   advice = `${ADVICE}: --listen HOST:PORT`,
-): Promise<Place> {
+): Promise<HostPort> {
   await new Promise<void>((resolve, reject) => {
     server.once('error', (cause: NodeJS.ErrnoException) => {
       const { code = 'failed' } = cause;

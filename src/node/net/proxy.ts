@@ -8,7 +8,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { WnError } from '../../core/errors.js';
 import { CONNECT_MS, DIRECT_MS, HTTP_HEAD_BYTES_MAX } from '../../core/limits.js';
 import { proxyNamedFor } from './proxyChoice.js';
-import { connectTcp, dialTcp, reasonOf, type Patience, type Place } from './tcp.js';
+import { connectTcp, dialTcp, reasonOf, type DialOptions, type HostPort } from './tcp.js';
 import { overTls } from './tlsLine.js';
 
 /**
@@ -16,9 +16,9 @@ import { overTls } from './tlsLine.js';
  * connection is `encrypted`, else the one for http. Throws `unreachable`.
  */
 export async function reachServer(
-  place: Place,
+  place: HostPort,
   encrypted: boolean,
-  patience: Patience = {},
+  patience: DialOptions = {},
 ): Promise<Socket> {
   const named = proxyNamedFor(place, encrypted, process.env);
   return named === null
@@ -31,7 +31,7 @@ export async function reachServer(
  * other ports, or back into their own network. So a proxy is used only if the direct connection
  * fails, or isn't there after a while. Throws `unreachable`.
  */
-export async function reachDevice(place: Place, patience: Patience = {}): Promise<Socket> {
+export async function reachDevice(place: HostPort, patience: DialOptions = {}): Promise<Socket> {
   const direct = dialTcp(place, patience);
   const named = proxyNamedFor(place, true, process.env);
   if (named === null) return direct;
@@ -56,7 +56,11 @@ async function firstOf(direct: Promise<Socket>, proxied: Promise<Socket>): Promi
 }
 
 /** `named`: the proxy as the environment names it. Throws `unreachable`. */
-async function connectThrough(named: string, place: Place, patience: Patience): Promise<Socket> {
+async function connectThrough(
+  named: string,
+  place: HostPort,
+  patience: DialOptions,
+): Promise<Socket> {
   const proxy = proxyAt(named, place);
   const target = shown(place);
   try {
@@ -69,7 +73,7 @@ async function connectThrough(named: string, place: Place, patience: Patience): 
   }
 }
 
-function proxyAt(named: string, place: Place): URL {
+function proxyAt(named: string, place: HostPort): URL {
   if (!URL.canParse(named)) {
     throw failed(
       'the environment names a proxy with an invalid address',
@@ -86,7 +90,7 @@ function proxyAt(named: string, place: Place): URL {
 }
 
 /** Rejects with whatever went wrong. */
-async function askProxy(proxy: URL, target: string, patience: Patience): Promise<Socket> {
+async function askProxy(proxy: URL, target: string, patience: DialOptions): Promise<Socket> {
   const { connectMs = CONNECT_MS } = patience;
   const isTls = proxy.protocol === 'https:';
   const host = proxy.hostname.replace(/^\[|\]$/g, '');
@@ -141,9 +145,9 @@ function unescaped(text: string): string {
 
 const bracketed = (host: string): string => (isIP(host) === 6 ? `[${host}]` : host);
 
-const shown = ({ host, port }: Place): string => `${bracketed(host)}:${port}`;
+const shown = ({ host, port }: HostPort): string => `${bracketed(host)}:${port}`;
 
-function withoutProxy({ host }: Place, besides: string): string {
+function withoutProxy({ host }: HostPort, besides: string): string {
   return `${besides}; to go there without a proxy: NO_PROXY=${bracketed(host)}`;
 }
 

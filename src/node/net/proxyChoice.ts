@@ -4,12 +4,12 @@
  * begin a name with `*`.
  */
 import { BlockList, isIP } from 'node:net';
-import type { Place } from './tcp.js';
+import type { HostPort } from './tcp.js';
 
 type Env = Readonly<Record<string, string | undefined>>;
 
 /** The proxy as the environment names it; null for a direct connection. */
-export function proxyNamedFor(place: Place, encrypted: boolean, env: Env): string | null {
+export function proxyNamedFor(place: HostPort, encrypted: boolean, env: Env): string | null {
   const named =
     variable(env, encrypted ? 'https_proxy' : 'http_proxy') ?? variable(env, 'all_proxy');
   if (named === null || isExempt(place, variable(env, 'no_proxy') ?? '')) return null;
@@ -23,7 +23,7 @@ function variable(env: Env, name: string): string | null {
 }
 
 /** `list`: as in NO_PROXY. */
-export function isExempt({ host, port }: Place, list: string): boolean {
+export function isExempt({ host, port }: HostPort, list: string): boolean {
   const name = host.toLowerCase().replace(/%.*|\.$/, '');
   return list
     .toLowerCase()

@@ -5,23 +5,23 @@
 import { createServer, type RequestListener } from 'node:http';
 import { HTTP_CONNECTIONS_MAX, HTTP_HEAD_BYTES_MAX, HTTP_REQUEST_MS } from '../../core/limits.js';
 import { ADVICE, listenAt } from './listen.js';
-import type { Place } from './tcp.js';
+import type { HostPort } from './tcp.js';
 
-export interface Answer {
+export interface StatusResponse {
   readonly status: number;
   readonly type: string;
   readonly body: string;
 }
 
-export type Answers = Readonly<Record<string, () => Answer | Promise<Answer>>>;
+export type StatusRoutes = Readonly<Record<string, () => StatusResponse | Promise<StatusResponse>>>;
 
 export interface StatusServer {
-  readonly place: Place;
+  readonly place: HostPort;
   close(): Promise<void>;
 }
 
 /** Throws `usage` if it can't listen there. */
-export async function serveStatus(place: Place, answers: Answers): Promise<StatusServer> {
+export async function serveStatus(place: HostPort, answers: StatusRoutes): Promise<StatusServer> {
   const server = createServer(
     {
       maxHeaderSize: HTTP_HEAD_BYTES_MAX,
@@ -42,11 +42,11 @@ export async function serveStatus(place: Place, answers: Answers): Promise<Statu
   };
 }
 
-function answerBy(answers: Answers): RequestListener {
+function answerBy(answers: StatusRoutes): RequestListener {
   return (request, response) => {
     const path = (request.url ?? '').split('?', 1)[0] ?? '';
     const answer = Object.hasOwn(answers, path) ? answers[path] : undefined;
-    const send = ({ status, type, body }: Answer): void => {
+    const send = ({ status, type, body }: StatusResponse): void => {
       response.writeHead(status, { 'content-type': type, 'cache-control': 'no-store' });
       response.end(request.method === 'HEAD' ? undefined : body);
     };

@@ -14,21 +14,21 @@ import type { SecureChannel } from '../../core/ports.js';
 import { connectFirst } from './happyEyeballs.js';
 import { listenAt } from './listen.js';
 
-export interface Place {
+export interface HostPort {
   readonly host: string;
   readonly port: number;
 }
 
 /** When to give up a connection attempt. */
-export interface Patience {
+export interface DialOptions {
   readonly connectMs?: number;
   readonly signal?: AbortSignal;
 }
 
 /** Throws `unreachable`. */
 export async function dialTcp(
-  place: Place,
-  patience: Patience = {},
+  place: HostPort,
+  patience: DialOptions = {},
   hint = 'nothing was exchanged; does wn serve run there, and does a firewall let it through?',
 ): Promise<Socket> {
   try {
@@ -47,8 +47,8 @@ export async function dialTcp(
 
 /** Rejects with the system's error, or the reason for giving up: see `reasonOf`. */
 export async function connectTcp(
-  place: Place,
-  { connectMs = CONNECT_MS, signal }: Patience,
+  place: HostPort,
+  { connectMs = CONNECT_MS, signal }: DialOptions,
 ): Promise<Socket> {
   const late = AbortSignal.timeout(Math.max(0, Math.ceil(connectMs)));
   const socket = await connectFirst(
@@ -83,7 +83,7 @@ export interface Bounds {
 }
 
 export interface ListenOptions {
-  readonly place: Place;
+  readonly place: HostPort;
   /** Proves the caller; rejects for a stranger. */
   readonly secure: (socket: Socket) => Promise<SecureChannel>;
   /** Works until the caller has gone. */
@@ -98,7 +98,7 @@ export interface ListenOptions {
 
 export interface Listener {
   /** The actual place, in which port 0 has become a free one. */
-  readonly place: Place;
+  readonly place: HostPort;
   /** Accepts no more callers, and gives those that are there so long to finish. */
   close(drainMs: number): Promise<void>;
 }

@@ -7,11 +7,11 @@ import { WnError } from '../../core/errors.js';
 import { RELAY_ANSWER_MS, RELAY_MESSAGE_BYTES_MAX } from '../../core/limits.js';
 import type { RelayLine } from '../../sync/relay/client.js';
 import { reachServer } from '../net/proxy.js';
-import type { Patience, Place } from '../net/tcp.js';
+import type { DialOptions, HostPort } from '../net/tcp.js';
 import { exporterOf, overTls } from '../net/tlsLine.js';
 
 /** The address of a relay, and the protocols to use. */
-export interface RelayPlace extends Place {
+export interface RelayPlace extends HostPort {
   readonly tls: boolean;
   /**
    * If true, connects by WebSocket at once. If false, tries a WebSocket only if nothing else gets
@@ -83,7 +83,10 @@ export class SocketLine implements RelayLine {
 }
 
 /** Throws `unreachable`. */
-export async function dialRelay(place: RelayPlace, patience: Patience = {}): Promise<SocketLine> {
+export async function dialRelay(
+  place: RelayPlace,
+  patience: DialOptions = {},
+): Promise<SocketLine> {
   const { tls, host, webSocket } = place;
   const socket = await reachServer(place, tls, patience);
   const secured = tls ? await overTls(socket, host, patience.connectMs) : null;

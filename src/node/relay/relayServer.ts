@@ -11,13 +11,13 @@ import type { MailAnswer, MailRequest } from '../../sync/relay/boxes.js';
 import type { ConnectionId, HubEffect, HubEvent, LogEntry } from '../../sync/relay/connection.js';
 import { listenAt } from '../net/listen.js';
 import { Pipes } from './pipes.js';
-import type { Place, Listener } from '../net/tcp.js';
+import type { HostPort, Listener } from '../net/tcp.js';
 import { exporterOf } from '../net/tlsLine.js';
 import { WebSocketEntrance } from './webSocket.js';
 import type { RelayHub } from '../../sync/relay/hub.js';
 
 export interface RelayOptions {
-  readonly place: Place;
+  readonly place: HostPort;
   readonly hub: Pick<RelayHub, 'handle'>;
   /** Asks the mailboxes. */
   readonly mail: (box: string, request: MailRequest) => Promise<MailAnswer>;

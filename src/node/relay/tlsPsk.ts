@@ -16,7 +16,7 @@ const TERMS = { minVersion: 'TLSv1.3', ciphers: 'TLS_AES_128_GCM_SHA256' } as co
  * Give the same `key` of 32 bytes at both ends, and `calling` at one. Throws `unreachable`, and
  * closes the line if it failed.
  */
-export async function veil(
+export async function wrapTlsPsk(
   line: Duplex,
   key: Uint8Array,
   calling: boolean,

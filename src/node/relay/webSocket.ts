@@ -18,7 +18,7 @@ import {
   RELAY_MESSAGE_FRAMES_MAX,
   SYNC_CLOSE_MS,
 } from '../../core/limits.js';
-import type { Place } from '../net/tcp.js';
+import type { HostPort } from '../net/tcp.js';
 
 const PATH = '/wn';
 /** Without compression: the data is encrypted, and a compressor needs memory for each line. */
@@ -32,7 +32,7 @@ const TERMS = {
 /** Asks for a WebSocket on an open connection. Throws `unreachable`, and closes it then. */
 export function overWebSocket(
   line: Socket | TLSSocket,
-  { host, port }: Place,
+  { host, port }: HostPort,
   answerMs = RELAY_GREETING_MS,
 ): Promise<Duplex> {
   const scheme = line instanceof TLSSocket ? 'wss' : 'ws';

@@ -7,7 +7,13 @@
  * unread data. Only one kind of channel and no old ciphers are allowed.
  */
 import type { Duplex } from 'node:stream';
-import type { Algorithms, AuthContext, Connection, PublicKeyAuthContext, Session } from 'ssh2';
+import type {
+  Algorithms,
+  AuthContext,
+  Connection as SshConnection,
+  PublicKeyAuthContext,
+  Session,
+} from 'ssh2';
 import type { Socket } from 'node:net';
 import { toHex } from '../../core/bytes.js';
 import { badPublicKey, verify } from '../../core/model/crypto.js';
@@ -20,7 +26,7 @@ import {
 } from '../../core/limits.js';
 import { FramedChannel } from '../net/framing.js';
 import { formatKey, secretFromSeed } from '../opensshKey.js';
-import type { Line } from '../net/line.js';
+import type { Connection } from '../net/connection.js';
 
 export interface SecureOptions {
   /** 32 bytes: the secret of the device at this end. */
@@ -87,7 +93,7 @@ export async function dialSecure(
 export async function secureLine(
   line: Duplex,
   options: Parameters<typeof dialSecure>[1],
-): Promise<Line> {
+): Promise<Connection> {
   const closed = new Promise<void>((resolve) => line.once('close', () => resolve()));
   const channel = await dialSecure(line, options);
   return { channel, fault: () => Promise.resolve(null), gone: () => closed };
@@ -128,7 +134,7 @@ function hungUp(): WnError {
 export async function acceptSecure(line: Duplex, options: SecureOptions): Promise<FramedChannel> {
   const { Server } = (await import('ssh2')).default;
   checkOpen(line);
-  let connection: Connection | null = null;
+  let connection: SshConnection | null = null;
   const guard = new Guard(line, () => connection?.end());
   const opened = new Promise<FramedChannel>((resolve, reject) => {
     line.once('close', () => reject(unreachable('the connection was closed')));
@@ -158,7 +164,7 @@ function checkOpen(line: Duplex): void {
 }
 
 /** Lets a client in that signs with the key it names, and remembers the key's device. */
-function proofOf(client: Connection): { readonly device: string | null } {
+function proofOf(client: SshConnection): { readonly device: string | null } {
   const proof: { device: string | null } = { device: null };
   let attempts = 0;
   client.on('authentication', (context: AuthContext) => {

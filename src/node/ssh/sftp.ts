@@ -6,7 +6,7 @@ import { WnError } from '../../core/errors.js';
 import { SFTP_AT_ONCE_MAX } from '../../core/limits.js';
 import { SshProgram } from './sshProgram.js';
 import type { SshCommand, SshTarget } from './systemSsh.js';
-import { atOnce } from '../../core/pool.js';
+import { mapConcurrent } from '../../core/pool.js';
 import { field, Fields, uint32 } from '../sshFields.js';
 
 const REQUEST = {
@@ -217,7 +217,7 @@ export class Sftp {
     work: (start: number, end: number) => Promise<void>,
   ): Promise<void> {
     const starts = Array.from({ length: Math.ceil(size / CHUNK_BYTES) }, (_, n) => n * CHUNK_BYTES);
-    await atOnce(SFTP_AT_ONCE_MAX, starts, (start) =>
+    await mapConcurrent(SFTP_AT_ONCE_MAX, starts, (start) =>
       work(start, Math.min(size, start + CHUNK_BYTES)),
     );
   }

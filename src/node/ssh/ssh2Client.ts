@@ -27,7 +27,7 @@ import {
   readKnownHosts,
   typeOfKey,
 } from './knownHosts.js';
-import type { Line } from '../net/line.js';
+import type { Connection } from '../net/connection.js';
 import {
   because,
   commandLine,
@@ -37,7 +37,7 @@ import {
   type RemoteCommand,
 } from './remoteCommand.js';
 import type { SshTarget } from './systemSsh.js';
-import { dialTcp, type Patience } from '../net/tcp.js';
+import { dialTcp, type DialOptions } from '../net/tcp.js';
 import { ALGORITHMS } from './secureSsh.js';
 
 /** Questions for the user. */
@@ -49,7 +49,7 @@ export interface Asking {
 export interface Ssh2Options {
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly asking: Asking | null;
-  readonly patience?: Patience | undefined;
+  readonly patience?: DialOptions | undefined;
 }
 
 const SSH_PORT = 22;
@@ -69,7 +69,7 @@ export async function openSsh2(
   target: SshTarget,
   remote: RemoteCommand,
   options: Ssh2Options,
-): Promise<Line> {
+): Promise<Connection> {
   const { host } = target;
   const place = { host, port: target.port ?? SSH_PORT };
   const home = userFolder(options.env);
@@ -199,7 +199,7 @@ async function* authMethods(
   }
 }
 
-class Ssh2Line implements Line {
+class Ssh2Line implements Connection {
   readonly channel: FramedChannel;
   private readonly stderr = new LastWords();
   private readonly ended: Promise<void>;

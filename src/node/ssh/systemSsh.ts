@@ -9,7 +9,7 @@ import type { Socket } from 'node:net';
 import { WnError } from '../../core/errors.js';
 import { ASKPASS_MS, REMOTE_EXIT_MS } from '../../core/limits.js';
 import { FramedChannel } from '../net/framing.js';
-import type { Line } from '../net/line.js';
+import type { Connection } from '../net/connection.js';
 import {
   because,
   commandLine,
@@ -88,7 +88,7 @@ export async function openSystemSsh(
   target: SshTarget,
   remote: RemoteCommand,
   early?: EarlyLogin | null,
-): Promise<Line | null> {
+): Promise<Connection | null> {
   const start = sshStart(command, target, commandLine(remote));
   const process = early?.take(start) ?? startSsh(start);
   const error = await process.started;
@@ -105,7 +105,7 @@ export function cannotRun(program: string, cause: NodeJS.ErrnoException): WnErro
   });
 }
 
-class SshLine implements Line {
+class SshLine implements Connection {
   readonly channel: FramedChannel;
   private readonly exited: Promise<void>;
   private readonly stderr = new LastWords();

@@ -14,7 +14,7 @@ import { REFUSED_LOGIN } from '../ssh/remoteCommand.js';
 import type { AwsConfig, AwsCredentials } from './awsConfig.js';
 import { checkStoredName } from './names.js';
 import { encodePath, encodeQuery, signAws } from './signAws.js';
-import { atOnce } from '../../core/pool.js';
+import { mapConcurrent } from '../../core/pool.js';
 
 export interface S3Place {
   readonly bucket: string;
@@ -85,7 +85,7 @@ export class S3Storage implements FileStorage {
     for (let from = 0; from < names.length; from += S3_DELETED_FILES_MAX) {
       const some = names.slice(from, from + S3_DELETED_FILES_MAX);
       if (some.length > 1 && (await this.deleteTogether(some))) continue;
-      await atOnce(S3_DELETES_AT_ONCE_MAX, some, async (name) => {
+      await mapConcurrent(S3_DELETES_AT_ONCE_MAX, some, async (name) => {
         const answer = await this.send('DELETE', name);
         const isGone = answer.status < 300 || answer.status === 404;
         if (!isGone || codeOf(answer) === 'NoSuchBucket') throw this.refused(answer);

@@ -7,9 +7,16 @@ import { watch, type FSWatcher } from 'node:fs';
 import { join } from 'node:path';
 import type { Path } from '../../core/ports.js';
 
-export class FolderWatch {
+export interface FolderWatch {
+  /** False if the system refused to watch some folder, so that the caller must poll. */
+  readonly isWhole: boolean;
+  /** Watches these folders and no others. `''` is the root. */
+  follow(folders: ReadonlySet<Path>): void;
+  close(): void;
+}
+
+export class NodeFolderWatch implements FolderWatch {
   private readonly watchers = new Map<Path, FSWatcher>();
-  /** False if the system refused to watch some folder, so that the caller must look by itself. */
   isWhole = true;
 
   constructor(
@@ -17,7 +24,6 @@ export class FolderWatch {
     private readonly changed: () => void,
   ) {}
 
-  /** Watches these folders and no others. `''` is the root. */
   follow(folders: ReadonlySet<Path>): void {
     this.isWhole = true;
     for (const folder of [...this.watchers.keys()]) if (!folders.has(folder)) this.leave(folder);

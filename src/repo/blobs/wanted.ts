@@ -1,6 +1,6 @@
 /** Missing chunks that live content refers to. A sync requests them. */
 import type { Canonical } from '../../core/encoding/canonical.js';
-import type { Group } from '../../core/model/commit.js';
+import type { OpGroup } from '../../core/model/commit.js';
 import { ATTRIBUTE } from '../../core/model/op.js';
 import type { StrongChange } from '../../core/model/strong.js';
 import { decodeBlobRef, type BlobRef, type Blobs } from './blobs.js';
@@ -54,7 +54,7 @@ export class WantedBlobs {
 }
 
 /** Blob references in a commit's groups. */
-export function* blobsIn(groups: readonly (Group | null)[]): Iterable<BlobRef> {
+export function* blobsIn(groups: readonly (OpGroup | null)[]): Iterable<BlobRef> {
   for (const group of groups) {
     for (const op of group?.ops ?? []) {
       if (op.op !== 'field' || op.path[0] !== ATTRIBUTE.body) continue;

@@ -28,7 +28,7 @@ export interface Config {
 }
 
 /** The log that this copy writes, and the mark of the location that it belongs to. */
-export interface Place {
+export interface CopyIdentity {
   readonly epoch: Epoch;
   readonly mark: string;
   /**
@@ -101,14 +101,14 @@ export async function writeConfig(storage: Storage, config: Config): Promise<voi
 }
 
 /** Null if this copy has no log yet. */
-export async function readPlace(storage: Storage): Promise<Place | null> {
+export async function readPlace(storage: Storage): Promise<CopyIdentity | null> {
   if ((await storage.size('place')) === null) return null;
-  const { epoch, mark, seated } = (await readJson(storage, 'place')) as Partial<Place>;
+  const { epoch, mark, seated } = (await readJson(storage, 'place')) as Partial<CopyIdentity>;
   if (typeof epoch !== 'string' || typeof mark !== 'string') return null;
   return seated === true ? { epoch, mark, seated } : { epoch, mark };
 }
 
-export async function writePlace(storage: Storage, place: Place): Promise<void> {
+export async function writePlace(storage: Storage, place: CopyIdentity): Promise<void> {
   await storage.replace('place', utf8(`${JSON.stringify(place)}\n`));
 }
 

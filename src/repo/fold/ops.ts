@@ -1,5 +1,5 @@
 /** Cache of decoded groups, because the folds of several worknodes read the same commit. */
-import { decodeGroup, type Commit, type Group } from '../../core/model/commit.js';
+import { decodeGroup, type Commit, type OpGroup } from '../../core/model/commit.js';
 import type { CommitId } from '../../core/model/ids.js';
 import type { Op } from '../../core/model/op.js';
 import type { CommitRef, History } from '../history/history.js';
@@ -7,7 +7,7 @@ import type { CommitRef, History } from '../history/history.js';
 /** The cache holds at least this many commits, and at most twice as many. */
 const GROUPS_CACHED_MIN = 128;
 
-type Cached = Map<CommitId, readonly (Group | null)[]>;
+type Cached = Map<CommitId, readonly (OpGroup | null)[]>;
 
 export class Groups {
   /** Two generations. Evicting single entries would be slower. */
@@ -15,7 +15,7 @@ export class Groups {
   private old: Cached = new Map();
 
   /** Null for an absent or sealed group. */
-  of(commit: Commit): readonly (Group | null)[] {
+  of(commit: Commit): readonly (OpGroup | null)[] {
     const known = this.fresh.get(commit.id) ?? this.old.get(commit.id);
     if (known !== undefined) return known;
     const groups = commit.header.groups.map((ref, index) => {
@@ -26,7 +26,7 @@ export class Groups {
     return groups;
   }
 
-  keep(id: CommitId, groups: readonly (Group | null)[]): void {
+  keep(id: CommitId, groups: readonly (OpGroup | null)[]): void {
     if (this.fresh.size >= GROUPS_CACHED_MIN) {
       this.old = this.fresh;
       this.fresh = new Map();
@@ -38,14 +38,14 @@ export class Groups {
 /** The position of an op within its commit. */
 export interface OpPlace {
   readonly op: Op;
-  readonly group: Group;
+  readonly group: OpGroup;
   readonly indexInGroup: number;
 }
 
 /** Finds an op by its index over all groups. Null if its group isn't readable. */
 export function opAt(
   commit: Commit,
-  groups: readonly (Group | null)[],
+  groups: readonly (OpGroup | null)[],
   index: number,
 ): OpPlace | null {
   let left = index;

@@ -3,14 +3,14 @@
  * strong log is here up to that entry. For a released field, `seen` decides which ordinary writes
  * count.
  */
-import type { Group } from '../../core/model/commit.js';
+import type { OpGroup } from '../../core/model/commit.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { CommitRef, History } from '../history/history.js';
 import { decodeSeq, encodeSeq } from '../index/records.js';
 import { key, type Tables } from '../index/tables.js';
 
 /** The last entry that a commit declares as seen. 0 if it declares none. */
-export function seenIn(groups: readonly (Group | null)[]): number {
+export function seenIn(groups: readonly (OpGroup | null)[]): number {
   let index = 0;
   for (const group of groups) {
     for (const op of group?.ops ?? []) if (op.op === 'seen') index = Math.max(index, op.index);

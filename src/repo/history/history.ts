@@ -5,7 +5,7 @@
  */
 import { lastTime, type Commit } from '../../core/model/commit.js';
 import { assert, WnError } from '../../core/errors.js';
-import { decodePayload, type Place } from '../../core/model/frame.js';
+import { decodePayload, type FramePosition } from '../../core/model/frame.js';
 import type { CommitId, LogId, WorkspaceId } from '../../core/model/ids.js';
 import { capAt, noteCap } from '../index/citations.js';
 import { commitRecord, commitRecords, putCommitRecord } from '../index/commits.js';
@@ -245,7 +245,7 @@ export class History {
   }
 
   /** The header fields that a frame leaves out, for the commit at `at`. */
-  place(at: CommitRef): Place {
+  place(at: CommitRef): FramePosition {
     const log = this.log(at.log);
     assert(log !== null, 'a place in an unknown log');
     const { dev, epoch } = log;

@@ -7,7 +7,7 @@ import {
   readRecord,
   RECORD_HEAD_BYTES,
   writeRecord,
-  type Place,
+  type FramePosition,
   type RecordRead,
 } from '../../core/model/frame.js';
 import { FRAME_BYTES_MAX, SEGMENT_BYTES_MAX } from '../../core/limits.js';
@@ -47,7 +47,7 @@ export class Appending {
   ) {}
 
   /** Appends a record. `place` is the commit's place in the log. */
-  add(payload: Uint8Array, place: Place): Position {
+  add(payload: Uint8Array, place: FramePosition): Position {
     const inBounds = payload.byteLength > 0 && payload.byteLength <= FRAME_BYTES_MAX;
     assert(inBounds, 'a payload out of bounds');
     if (this.end.offset >= SEGMENT_BYTES_MAX) this.end = { segment: place.seq, offset: 0 };

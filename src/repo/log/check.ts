@@ -5,7 +5,7 @@
  */
 import type { Commit } from '../../core/model/commit.js';
 import { WnError } from '../../core/errors.js';
-import { decodePayload, type Place } from '../../core/model/frame.js';
+import { decodePayload, type FramePosition } from '../../core/model/frame.js';
 import type { CommitId, WorkspaceId } from '../../core/model/ids.js';
 import { LOG_PROBLEMS_MAX } from '../../core/limits.js';
 import type { Path } from '../../core/ports.js';
@@ -67,7 +67,7 @@ class Check {
   private readonly heads: Head[] = [];
   private file: Path = '';
   /** The place of the next commit. Null after damage that broke the chain. */
-  private place: Place | null = null;
+  private place: FramePosition | null = null;
 
   constructor(private readonly options: CheckOptions) {}
 

@@ -3,7 +3,7 @@
  * reported as a torn tail or as damage, and reading continues with the next segment, whose header
  * names its place. Doesn't decode payloads. Holds at most one segment in memory.
  */
-import { readRecord, type Place } from '../../core/model/frame.js';
+import { readRecord, type FramePosition } from '../../core/model/frame.js';
 import type { Deflate, Path, Storage } from '../../core/ports.js';
 import { unseal, type Unsealed } from './sealed.js';
 import {
@@ -21,7 +21,7 @@ import { isTorn } from './torn.js';
 /** The beginning of a segment. After damage, decoding can restart here. */
 export interface SegmentItem {
   readonly kind: 'segment';
-  readonly place: Place;
+  readonly place: FramePosition;
   readonly file: Path;
 }
 
@@ -227,7 +227,7 @@ function* scanPart(
   }
 }
 
-function isPlaceOf(place: Place, log: LogKey, first: number): boolean {
+function isPlaceOf(place: FramePosition, log: LogKey, first: number): boolean {
   return place.dev === log.dev && place.epoch === log.epoch && place.seq === first;
 }
 

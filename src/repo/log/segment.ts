@@ -12,7 +12,12 @@ import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.
 import { concat, equalBytes, utf8 } from '../../core/bytes.js';
 import type { Commit } from '../../core/model/commit.js';
 import { assert, orNull } from '../../core/errors.js';
-import { encodeRecord, readRecord, RECORD_HEAD_BYTES, type Place } from '../../core/model/frame.js';
+import {
+  encodeRecord,
+  readRecord,
+  RECORD_HEAD_BYTES,
+  type FramePosition,
+} from '../../core/model/frame.js';
 import type { DeviceId, Epoch } from '../../core/model/ids.js';
 import { FRAME_BYTES_MAX, SEGMENT_BYTES_MAX, SEGMENT_HEADER_BYTES_MAX } from '../../core/limits.js';
 import type { Path } from '../../core/ports.js';
@@ -46,7 +51,7 @@ export const SEGMENT_MAGIC = utf8('wnseg-1\n');
 /** A tail accepts records until it has `SEGMENT_BYTES_MAX`. The last record may go beyond that. */
 export const STREAM_BYTES_MAX = SEGMENT_BYTES_MAX + RECORD_HEAD_BYTES + FRAME_BYTES_MAX;
 
-const HEADER: Codec<Place> = record('segment header', {
+const HEADER: Codec<FramePosition> = record('segment header', {
   ws: id('workspace'),
   dev: id('device'),
   epoch: id('epoch', 8),
@@ -66,24 +71,26 @@ export function isBefore(a: LogOffset, b: LogOffset): boolean {
 }
 
 /** The place of the commit after `commit`. */
-export function placeAfter(commit: Commit, { ws, dev, epoch, seq }: Place): Place {
+export function placeAfter(commit: Commit, { ws, dev, epoch, seq }: FramePosition): FramePosition {
   // Written out, because a spread takes ten times as long and this runs for each commit read.
   return { ws, dev, epoch, seq: seq + 1, prev: commit.id, cap: commit.header.cap };
 }
 
 /** Encodes a segment that begins at `place` and holds these payloads. */
-export function encodeSegment(place: Place, payloads: readonly Uint8Array[]): Uint8Array {
+export function encodeSegment(place: FramePosition, payloads: readonly Uint8Array[]): Uint8Array {
   return concat([encodeSegmentHeader(place), ...payloads.map(encodeRecord)]);
 }
 
 /** Magic bytes and header. `place.ws` is the workspace's id, even before a genesis commit. */
-export function encodeSegmentHeader(place: Place): Uint8Array {
+export function encodeSegmentHeader(place: FramePosition): Uint8Array {
   assert(place.ws.length === 64, 'a segment without its workspace');
   return concat([SEGMENT_MAGIC, encodeRecord(encodeCanonical(HEADER.encode(place)))]);
 }
 
 /** Reads a stream's header and the offset of its first record. Null if it has none. */
-export function readSegmentHeader(stream: Uint8Array): { place: Place; next: number } | null {
+export function readSegmentHeader(
+  stream: Uint8Array,
+): { place: FramePosition; next: number } | null {
   if (!equalBytes(stream.subarray(0, SEGMENT_MAGIC.byteLength), SEGMENT_MAGIC)) return null;
   const read = readRecord(stream, SEGMENT_MAGIC.byteLength, SEGMENT_HEADER_BYTES_MAX);
   const place = read.ok ? orNull(() => HEADER.decode(decodeCanonical(read.payload))) : null;

@@ -5,7 +5,7 @@
  * writes needs the writer lock.
  */
 import { assert, WnError } from '../../core/errors.js';
-import { readRecord, type Place } from '../../core/model/frame.js';
+import { readRecord, type FramePosition } from '../../core/model/frame.js';
 import { OPEN_FILES_MAX, SEALED_HEAD_BYTES_MAX, SEGMENT_BYTES_MAX } from '../../core/limits.js';
 import type { Deflate, Path, Storage } from '../../core/ports.js';
 import { Appending, type Write } from './append.js';
@@ -98,7 +98,7 @@ export class LogStore {
    * that never returned, and are cut. Callers must read new commits first (`scan`): an intact
    * commit after `after` is a bug of theirs.
    */
-  async begin(place: Place, after: LogOffset | null): Promise<Appending> {
+  async begin(place: FramePosition, after: LogOffset | null): Promise<Appending> {
     const folder = logFolder(place);
     const open = this.appending.get(folder);
     if (open !== undefined) return open;
@@ -145,7 +145,7 @@ export class LogStore {
   }
 
   /** Cuts the tail to its acknowledged end and returns the position for the next record. */
-  private async openTail(place: Place, after: LogOffset | null): Promise<LogOffset> {
+  private async openTail(place: FramePosition, after: LogOffset | null): Promise<LogOffset> {
     if (after !== null) {
       const sealed = segmentPath(place, after.segment, 'sealed');
       if ((await this.storage.size(sealed)) !== null) {

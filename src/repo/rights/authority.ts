@@ -9,7 +9,7 @@ import {
   decodeCanonical,
   encodeCanonical,
 } from '../../core/encoding/canonical.js';
-import { stampedOps, type Commit, type Group } from '../../core/model/commit.js';
+import { stampedOps, type Commit, type OpGroup } from '../../core/model/commit.js';
 import {
   rootNode,
   type CapId,
@@ -138,7 +138,7 @@ export class Authority implements AuthorityView {
   }
 
   /** Decides whether a commit counts, based on its past. */
-  judge(commit: Commit, groups: readonly (Group | null)[]): Judgement {
+  judge(commit: Commit, groups: readonly (OpGroup | null)[]): Judgement {
     const verdict = authorize({ id: commit.id, header: commit.header, groups }, this);
     // Checked even if revoked, so that a held commit stays held whatever comes later.
     if (verdict.ok || verdict.why === 'revoked') {
@@ -157,7 +157,7 @@ export class Authority implements AuthorityView {
    */
   take(
     commit: Commit,
-    groups: readonly (Group | null)[],
+    groups: readonly (OpGroup | null)[],
     hasPast: () => boolean,
   ): readonly Revocation[] {
     if (!commit.header.groups.some((group) => group.form === 'control')) return [];

@@ -15,7 +15,7 @@ import {
   type Revocation,
 } from '../../caps/revocation.js';
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
-import type { Commit, Group } from '../../core/model/commit.js';
+import type { Commit, OpGroup } from '../../core/model/commit.js';
 import type { CapId, LogId } from '../../core/model/ids.js';
 import { decodeOp, encodeOp, type CutEntry, type Op } from '../../core/model/op.js';
 import type { CommitRef, History } from '../history/history.js';
@@ -90,7 +90,7 @@ export class Revocations {
    * Adds the revocations of a commit whose author was allowed to make them. Returns those that
    * began or ceased to count.
    */
-  take({ log, header }: Commit, groups: readonly (Group | null)[]): readonly Revocation[] {
+  take({ log, header }: Commit, groups: readonly (OpGroup | null)[]): readonly Revocation[] {
     const { known, counting } = this;
     const by = this.chainOf(header.cap ?? '');
     if (by === null) return [];

@@ -95,7 +95,7 @@ export const ANY_WORKSPACE: WorkspaceId = '0'.repeat(64);
 export const ADVISORY_FROM = 128;
 
 /**
- * The dialler's wish: send, receive, or both. `follow` does both and then stays connected
+ * The dialler's options: send, receive, or both. `follow` does both and then stays connected
  * (`live.ts`).
  */
 export type SyncMode = 'push' | 'pull' | 'sync' | 'follow';
@@ -105,9 +105,9 @@ const PURPOSES = ['group', 'member', 'host'] as const;
  * Other uses of a channel after the greetings (`handover.ts`): ask the consensus group, connect as
  * its member, or have an anchor host a workspace.
  */
-export type Purpose = (typeof PURPOSES)[number];
+export type CallKind = (typeof PURPOSES)[number];
 
-export function isPurpose(mode: SyncMode | Purpose): mode is Purpose {
+export function isPurpose(mode: SyncMode | CallKind): mode is CallKind {
   return (PURPOSES as readonly string[]).includes(mode);
 }
 

@@ -10,7 +10,7 @@ import { OwnSegments } from './ownSegments.js';
 import { fetchSegment, type Opened } from './reading.js';
 import { openSegment } from './segment.js';
 import type { StorageStore } from './writing.js';
-import { atMost } from '../../core/pool.js';
+import { semaphore } from '../../core/pool.js';
 
 export interface StorageExchange {
   readonly storage: FileStorage;
@@ -40,7 +40,7 @@ export class StorageSession {
   readonly folder: string;
   readonly self: string;
   readonly own: OwnSegments;
-  private readonly inTurn = atMost(STORAGE_REQUESTS_AT_ONCE_MAX);
+  private readonly inTurn = semaphore(STORAGE_REQUESTS_AT_ONCE_MAX);
   private readonly faults = new Set<unknown>();
 
   constructor(readonly given: StorageExchange) {

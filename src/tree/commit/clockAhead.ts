@@ -84,7 +84,7 @@ export async function leaveRemade(work: WorkCopy): Promise<void> {
  * Call this before taking the lock for a commit. Returns how many of this copy's commits were made
  * again. `isTrusted`: the user says that this clock is right.
  */
-export async function leaveFuture(work: WorkCopy, isTrusted = false): Promise<number> {
+export async function restampFutureCommits(work: WorkCopy, isTrusted = false): Promise<number> {
   const { replica } = work;
   if (findAhead(replica, isTrusted) === null) return 0;
   // Writes all folded changes to disk, so that any later difference there is the user's edit.

@@ -6,7 +6,7 @@ import { diffText } from '../../crdt/diff/diff.js';
 import type { Head } from '../../crdt/text/op.js';
 import type { Edits } from '../../repo/draft.js';
 import type { Committing, WorkFolder } from './edit.js';
-import { equalShown, type FieldEdits, type FieldShown } from '../fields/field.js';
+import { equalShown, type FieldEdits, type FieldResult } from '../fields/field.js';
 import { fieldOps, writeRegister } from '../fields/fieldOps.js';
 import { joinPath } from '../paths/names.js';
 import { supportsFields } from '../text/renderFields.js';
@@ -27,7 +27,7 @@ export interface FieldChange {
   readonly assignments: readonly Assignment[];
   readonly message: string | null;
   /** The fields as the user saw them. Default: as they are now. */
-  readonly seen?: ReadonlyMap<string, FieldShown>;
+  readonly seen?: ReadonlyMap<string, FieldResult>;
 }
 
 /** Throws `not_found`, or `invalid` for a value that the schema refuses. */
@@ -99,8 +99,8 @@ function assignedFields(
   { replica }: WorkFolder,
   node: NodeId,
   { assignments, seen }: FieldChange,
-): ReadonlyMap<string, FieldShown> {
-  const fields = new Map<string, FieldShown>();
+): ReadonlyMap<string, FieldResult> {
+  const fields = new Map<string, FieldResult>();
   const unclaimed: string[] = [];
   for (const { key } of assignments) {
     const shown = fieldShown(replica, node, key);

@@ -72,7 +72,7 @@ function readNoted(storage: Storage): Noted | null {
  * Compares arrived files with those at their paths. Call it under the writer lock. If it is killed,
  * the next call sees the finished part and goes on.
  */
-export async function takeIn(input: MaterialiseInput): Promise<void> {
+export async function adoptFiles(input: MaterialiseInput): Promise<void> {
   const { replica, state } = input;
   const { storage } = replica.ports;
   const noted = readNoted(storage);

@@ -14,7 +14,7 @@ import type { Replica } from '../../repo/replica.js';
 import type { Entry } from '../../repo/view.js';
 import { isProse } from '../text/content.js';
 import { decodeText, encodeText } from '../../core/text/textForm.js';
-import type { FieldShown } from '../fields/field.js';
+import type { FieldResult } from '../fields/field.js';
 import { baseName } from '../paths/names.js';
 import { IGNORE_FILES } from '../scan/scan.js';
 import { bodyHash } from '../write/inStep.js';
@@ -77,7 +77,7 @@ function wasBody({ view }: Replica, node: string, bytes: Uint8Array): boolean {
 /** The earlier version most similar to a text, as its file would show it; null if none is. */
 function nearestVersion(replica: Replica, node: string, path: string, text: string): string | null {
   // Tries today's fields, and none, as before any were set.
-  const fields = [fieldsShown(replica, node), new Map<string, FieldShown>()];
+  const fields = [fieldsShown(replica, node), new Map<string, FieldResult>()];
   let nearest: string | null = null;
   let best = 0;
   for (const version of earlierTexts(replica, node)) {

@@ -11,8 +11,8 @@ import type { CommitId, NodeId } from '../../core/model/ids.js';
 import type { WorkDir } from '../../core/ports.js';
 import type { Draft, Edits } from '../../repo/draft.js';
 import type { Replica } from '../../repo/replica.js';
-import { leaveFuture } from './clockAhead.js';
-import { stopMassChange, withoutDoubtful } from '../scan/doubtful.js';
+import { restampFutureCommits } from './clockAhead.js';
+import { stopMassChange, withoutLargeOrSecret } from '../scan/doubtful.js';
 import { decodeText, settingsText } from '../../core/text/textForm.js';
 import { SCHEMA_PATH } from '../fields/committedSchema.js';
 import { invalidFields, invalidSchema, judgeable, type Invalid } from '../text/invalid.js';
@@ -25,11 +25,11 @@ import { rebased, textOfEntry } from '../text/editedBase.js';
 import { record, type Recorded } from './record.js';
 import { recoverIntents } from '../write/recover.js';
 import { revive, type Restored } from './revival.js';
-import { withoutRivals } from '../write/rivals.js';
+import { withoutCaseCollisions } from '../write/rivals.js';
 import { scan, type Scan } from '../scan/scan.js';
 import type { Schema } from '../fields/schema.js';
 import { noteSent } from '../text/sent.js';
-import { takeIn } from './takeIn.js';
+import { adoptFiles } from './takeIn.js';
 import { parseSchema } from '../fields/parseSchema.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { TreeState } from '../snapshot/state.js';
@@ -138,7 +138,7 @@ export class WorkCopy {
     await state.cutTornEnd();
     const schemaHash = hashOfSchema(state);
     await recoverIntents(this.materialiseInput(state));
-    await takeIn(this.materialiseInput(state));
+    await adoptFiles(this.materialiseInput(state));
     const result = await work(state, await this.materialise(state));
     if (hashOfSchema(state) !== schemaHash) await this.judgeAnew(state);
     await state.compact();
@@ -185,7 +185,7 @@ export class WorkCopy {
     const state = await this.treeState();
     const found = this.scan(state, under, progress);
     const moves = this.moves(found);
-    const limited = withoutDoubtful(this, found, moves);
+    const limited = withoutLargeOrSecret(this, found, moves);
     // If others have deleted a file, too, its delete is no change any more.
     const vanished = limited.vanished.filter(({ node }) => this.replica.view.record(node).shown);
     const files = limited.added.filter(({ type }) => type !== 'folder');
@@ -226,7 +226,7 @@ export class WorkCopy {
   ): Scan {
     const options = { nowMs: this.now(), ...(under && { under }), ...(progress && { progress }) };
     const { replica, dir } = this;
-    return withoutRivals({ replica, dir, state }, scan(dir, state, options));
+    return withoutCaseCollisions({ replica, dir, state }, scan(dir, state, options));
   }
 
   private moves(found: Scan): Moves {
@@ -245,7 +245,7 @@ export class WorkCopy {
 
   /** Commits changes on disk; durable when resolved. */
   async commit(options: CommitOptions): Promise<Committed> {
-    const remade = await leaveFuture(this);
+    const remade = await restampFutureCommits(this);
     return this.transact(async (state) => {
       const { replica } = this;
       const draft = await replica.author.draft(options.message);
@@ -274,7 +274,7 @@ export class WorkCopy {
     const { force = false, restored, undeleted = NONE, unattended = false } = options;
     const found = this.scan(state, options.under, options.progress);
     const moves = this.moves(found);
-    const meant = force ? found : withoutDoubtful(this, found, moves, restored?.paths);
+    const meant = force ? found : withoutLargeOrSecret(this, found, moves, restored?.paths);
     // Files that a restore didn't write are no reason to fail it.
     const leavesAll = options.leavesAll ?? (restored && !isAnyChanged(meant, restored.paths));
     const allowed = withinReach({ replica, state }, meant, moves, leavesAll);
@@ -296,7 +296,7 @@ export class WorkCopy {
     draft: Edits,
     change: CommitOptions | ((draft: Edits) => void),
   ): Promise<readonly Refused[]> {
-    await leaveFuture(this);
+    await restampFutureCommits(this);
     return this.transact(async (state) => {
       await this.replica.author.ownLog();
       if (typeof change === 'function') return (change(draft), []);
@@ -315,7 +315,7 @@ export class WorkCopy {
   }
 
   private async changeAlone(message: string | null, fill: Fill): Promise<Committed> {
-    await leaveFuture(this);
+    await restampFutureCommits(this);
     return this.transact(async (state, before) => {
       await this.replica.author.ownLog();
       const committed = this.commitFilled(message, fill);
@@ -333,7 +333,7 @@ export class WorkCopy {
   }
 
   private async beginGroup(): Promise<void> {
-    await leaveFuture(this);
+    await restampFutureCommits(this);
     await this.replica.begin(this.lockTimeoutMs);
     try {
       await this.replica.author.ownLog();

@@ -51,14 +51,14 @@ const ROUNDS_MAX = 3;
 /** Throws `not_found` if there is nothing to settle; `usage`, `invalid`, `exists`, `conflict`. */
 export async function resolveConflicts(
   work: WorkFolder,
-  wish: Resolution,
+  options: Resolution,
   by: Committing<Committed>,
   rounds = ROUNDS_MAX,
 ): Promise<Resolved> {
   const { replica } = work;
-  const { path, choice } = wish;
+  const { path, choice } = options;
   const matching = (): readonly Conflict[] =>
-    answeredBy(choice, listConflicts(replica, [path]).filter(wish.matches));
+    answeredBy(choice, listConflicts(replica, [path]).filter(options.matches));
   let resolved = 0;
   const committed = await by.change(`resolve ${path}: ${choice.take}`, (draft) => {
     const conflicts = matching();
@@ -74,7 +74,7 @@ export async function resolveConflicts(
   });
   // A renamed folder can be there again, though its last file goes: the same choice settles that.
   if (rounds > 1 && choice.take !== 'value' && matching().length > 0) {
-    return { ...(await resolveConflicts(work, wish, by, rounds - 1)), resolved };
+    return { ...(await resolveConflicts(work, options, by, rounds - 1)), resolved };
   }
   return { ...committed, resolved, remaining: listConflicts(replica).length };
 }

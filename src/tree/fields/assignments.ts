@@ -11,7 +11,7 @@ import {
   isScalar,
   type Crdt,
   type Field,
-  type FieldShown,
+  type FieldResult,
   type FieldValue,
   type FieldEdits,
 } from './field.js';
@@ -49,7 +49,7 @@ export function parseAssignment(argument: string): Assignment {
  */
 export function applyAssignments(
   assignments: readonly Assignment[],
-  before: ReadonlyMap<string, FieldShown>,
+  before: ReadonlyMap<string, FieldResult>,
   schema: Schema,
   path: string,
   type: string | null,

@@ -26,7 +26,7 @@ export type Field =
   | { readonly crdt: 'counter'; readonly value: number };
 
 /** A field as shown: its value, or that it was unset. */
-export type FieldShown = Field | 'unset';
+export type FieldResult = Field | 'unset';
 
 const KEY_BYTES_MAX = 255;
 // eslint-disable-next-line no-control-regex -- control characters are what it looks for
@@ -111,7 +111,7 @@ export function equalFields(a: Field, b: Field): boolean {
 }
 
 /** The same for fields that may be unset, or were never written. */
-export function equalShown(a: FieldShown | undefined, b: FieldShown | undefined): boolean {
+export function equalShown(a: FieldResult | undefined, b: FieldResult | undefined): boolean {
   if (a === undefined || a === 'unset' || b === undefined || b === 'unset') return a === b;
   return equalFields(a, b);
 }

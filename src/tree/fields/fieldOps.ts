@@ -12,7 +12,7 @@ import { add, remove, set } from '../../crdt/set.js';
 import type { FieldType } from '../../crdt/types.js';
 import { sameValue, valueKey, type Value } from '../../crdt/value.js';
 import type { Replica } from '../../repo/replica.js';
-import type { Crdt, Field, FieldShown, FieldEdits } from './field.js';
+import type { Crdt, Field, FieldResult, FieldEdits } from './field.js';
 import { registerOf } from './latestDate.js';
 import { numeral } from './yaml.js';
 
@@ -20,7 +20,7 @@ import { numeral } from './yaml.js';
 export function fieldOps(
   replica: Replica,
   node: NodeId,
-  seen: ReadonlyMap<string, FieldShown>,
+  seen: ReadonlyMap<string, FieldResult>,
   { set, unset }: FieldEdits,
 ): readonly Op[] {
   return [
@@ -34,7 +34,7 @@ function setOps(
   node: NodeId,
   path: FieldPath,
   { crdt, value }: Field,
-  seen: FieldShown | undefined,
+  seen: FieldResult | undefined,
 ): readonly Op[] {
   const had = seen === 'unset' ? undefined : seen;
   if (had === undefined || had.crdt === crdt) {
@@ -66,7 +66,7 @@ function unsetOps(
   replica: Replica,
   node: NodeId,
   path: FieldPath,
-  seen: FieldShown | undefined,
+  seen: FieldResult | undefined,
 ): readonly Op[] {
   if (seen === undefined || seen === 'unset') return [];
   const emptied = changeOps(replica, node, path, seen.crdt, seen.value, undefined);

@@ -5,7 +5,7 @@
  * reads `wn.yaml`.
  */
 import { WnError } from '../../core/errors.js';
-import { asField, type Crdt, type Field, type FieldShown, type FieldValue } from './field.js';
+import { asField, type Crdt, type Field, type FieldResult, type FieldValue } from './field.js';
 import { badStep, crdtOfKind, refusal, type FieldKind, type FieldSpec } from './fieldSpec.js';
 import type { Patterns } from './patterns.js';
 import { shownText } from './yamlText.js';
@@ -77,7 +77,7 @@ export class Schema {
     type: string | null,
     key: string,
     value: FieldValue,
-    before: FieldShown | undefined,
+    before: FieldResult | undefined,
   ): void {
     const spec = this.fieldOf(path, type, key);
     if (spec === null) return;

@@ -22,7 +22,7 @@ import type { Replica } from '../../repo/replica.js';
 import { blobsIn } from '../../repo/blobs/wanted.js';
 import { adoptField } from './adoptField.js';
 import { adoptionMessage, quarantineOf, type Quarantine } from './adoptions.js';
-import { leaveFuture } from '../commit/clockAhead.js';
+import { restampFutureCommits } from '../commit/clockAhead.js';
 import { isOfUse, tell, type NotUndone } from './inverse.js';
 import { lastPath } from '../paths/lastPath.js';
 import { textOps } from '../text/textOps.js';
@@ -59,7 +59,7 @@ export async function adopt(
   work: WorkCopy,
   choose: (quarantine: Quarantine) => readonly Revoked[],
 ): Promise<Adopted> {
-  await leaveFuture(work);
+  await restampFutureCommits(work);
   return work.transact(async () => {
     const { replica } = work;
     const quarantine = quarantineOf(replica);

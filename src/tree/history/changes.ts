@@ -7,7 +7,7 @@ import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE } from '../../core/model/op.js';
 import type { Folded } from '../../repo/past.js';
 import { compareFiles, type FileDiff, type Side } from './compare.js';
-import type { FieldShown } from '../fields/field.js';
+import type { FieldResult } from '../fields/field.js';
 import type { WorkFolder } from '../commit/edit.js';
 import { fileOf, fileOfBytes, type FileContent } from '../text/readFile.js';
 import { project, fieldsShown } from '../text/renderFile.js';
@@ -116,9 +116,9 @@ function fieldsIn(
   file: FileContent | null,
   was: Side | null,
   schema: Schema,
-): ReadonlyMap<string, FieldShown> {
+): ReadonlyMap<string, FieldResult> {
   if (file?.text == null) return new Map();
-  const document = was?.file?.document ?? { text: '', fields: new Map<string, FieldShown>() };
+  const document = was?.file?.document ?? { text: '', fields: new Map<string, FieldResult>() };
   const projection = project(document.text, was?.path ?? path, document.fields);
   return readBack(path, projection, document.text, file.text, schema).shown;
 }

@@ -1,7 +1,7 @@
 /** Compares two states of one file: fields, attributes, lines. `changes.ts` chooses the files. */
 import { diffLines, type Hunk } from '../../crdt/diff/diff.js';
 import type { NodeType } from '../../core/model/op.js';
-import { equalShown, type FieldShown, type FieldValue } from '../fields/field.js';
+import { equalShown, type FieldResult, type FieldValue } from '../fields/field.js';
 import type { FileContent } from '../text/readFile.js';
 
 /** A file on one side of a comparison. */
@@ -11,7 +11,7 @@ export interface Side {
   readonly executable: boolean;
   /** Null for a folder. */
   readonly file: FileContent | null;
-  readonly fields: ReadonlyMap<string, FieldShown>;
+  readonly fields: ReadonlyMap<string, FieldResult>;
 }
 
 /** A value before and after; null if there was none. */
@@ -76,7 +76,7 @@ function compareFields(before: Side | null, after: Side | null): readonly FieldC
   });
 }
 
-function valueOf(field: FieldShown): FieldValue {
+function valueOf(field: FieldResult): FieldValue {
   return field === 'unset' ? null : field.value;
 }
 

@@ -53,10 +53,10 @@ interface UndoneField {
 /** Later than the stamp of any existing op, as the new ops will be once committed. */
 const LATEST = stamp(HLC_MAX, 'f'.repeat(32));
 
-export function inverseField(wish: UndoneField): FieldInverse {
-  const { replica, node, changes } = wish;
+export function inverseField(options: UndoneField): FieldInverse {
+  const { replica, node, changes } = options;
   const { path } = changes[0].op;
-  const [was] = shownFields(fieldBefore(wish, changes[0]));
+  const [was] = shownFields(fieldBefore(options, changes[0]));
   const shownType = was?.value === undefined ? register : was.type;
   const ops: Op[] = [];
   let missed = false;
@@ -66,15 +66,15 @@ export function inverseField(wish: UndoneField): FieldInverse {
       type.number === register.number
         ? registerOf(replica, node, path)
         : fieldState(replica.view.record(node).fields, path, type);
-    for (const inversion of inversions(wish, type)) {
+    for (const inversion of inversions(options, type)) {
       const { arg, before } = inversion;
       let isCurrent = changesNothing(type, inversion);
-      for (const at of standIns(wish, type, inversion)) {
+      for (const at of standIns(options, type, inversion)) {
         const inverse = type.invert(arg, at, before, state);
         if (inverse === undefined) continue;
         isCurrent = true;
         if (type.number === register.number) {
-          ops.push(...reopened(wish, before as RegisterState, inverse as RegisterArg));
+          ops.push(...reopened(options, before as RegisterState, inverse as RegisterArg));
         }
         ops.push(op(replica, node, path, type, inverse));
         state = type.apply(state, inverse, LATEST);
@@ -84,7 +84,7 @@ export function inverseField(wish: UndoneField): FieldInverse {
     }
   }
   if (left === null) return { ops, missed };
-  const inText = was === undefined ? valueInText(wish) : undefined;
+  const inText = was === undefined ? valueInText(options) : undefined;
   if (inText !== undefined && left.isBlank) {
     // This write replaces all values that show. A second write in the same change would count as
     // concurrent.
@@ -135,8 +135,8 @@ interface Inversion {
  * The ops to invert, last first. Several writes of a register count as one, since the last replaced
  * the others.
  */
-function inversions(wish: UndoneField, type: AnyFieldType): readonly Inversion[] {
-  const own = wish.changes.flatMap((change) => {
+function inversions(options: UndoneField, type: AnyFieldType): readonly Inversion[] {
+  const own = options.changes.flatMap((change) => {
     if (change.op.type !== type.number) return [];
     // An argument that its type can't read is ignored.
     const arg = orNull(() => type.decode(change.op.arg, change.ref.log));
@@ -145,7 +145,7 @@ function inversions(wish: UndoneField, type: AnyFieldType): readonly Inversion[]
   const isOne = type.number === register.number;
   return (isOne ? own.slice(-1) : own.toReversed()).map(({ change, arg }) => {
     const first = isOne ? own[0]!.change : change;
-    return { arg, at: change.at, before: stateBefore(wish, first, type) };
+    return { arg, at: change.at, before: stateBefore(options, first, type) };
   });
 }
 
@@ -153,12 +153,12 @@ function inversions(wish: UndoneField, type: AnyFieldType): readonly Inversion[]
  * The state that the author of an op saw. For several dates that settled themselves, that is the
  * latest.
  */
-function stateBefore(wish: UndoneField, first: FieldChange, type: AnyFieldType): unknown {
+function stateBefore(options: UndoneField, first: FieldChange, type: AnyFieldType): unknown {
   const { path } = first.op;
-  const fields = fieldBefore(wish, first);
+  const fields = fieldBefore(options, first);
   if (type.number !== register.number) return fieldState(fields, path, type);
   const state = fieldState(fields, path, register);
-  const latest = latestOf(wish.replica, wish.node, path, state.entries);
+  const latest = latestOf(options.replica, options.node, path, state.entries);
   return latest === null ? state : { ...state, entries: [latest] };
 }
 
@@ -169,8 +169,12 @@ function changesNothing(type: AnyFieldType, { arg, at, before }: Inversion): boo
 }
 
 /** The op's stamp, and the stamps of later undos that restored the op's value. */
-function standIns(wish: UndoneField, type: AnyFieldType, { arg, at }: Inversion): readonly Stamp[] {
-  const { replica, node, changes, isPassedOver } = wish;
+function standIns(
+  options: UndoneField,
+  type: AnyFieldType,
+  { arg, at }: Inversion,
+): readonly Stamp[] {
+  const { replica, node, changes, isPassedOver } = options;
   const { fields } = replica.view.record(node);
   const { path } = changes[0].op;
   const since = (other: Stamp): boolean => {

@@ -12,7 +12,7 @@ import { frontierNow, newestFirst, type Dated } from '../../repo/history/frontie
 import { placeName, type CommitRef } from '../../repo/history/history.js';
 import { commitByPrefix } from '../../repo/prefix.js';
 import type { Replica } from '../../repo/replica.js';
-import { leaveFuture } from '../commit/clockAhead.js';
+import { restampFutureCommits } from '../commit/clockAhead.js';
 import { inverseOf, type NotUndone } from './inverse.js';
 import type { Committed, WorkCopy } from '../commit/workCopy.js';
 
@@ -52,7 +52,7 @@ interface Target {
 
 async function takeBack(work: WorkCopy, find: () => Target): Promise<Undone> {
   const { replica } = work;
-  await leaveFuture(work);
+  await restampFutureCommits(work);
   const { ref } = find();
   const id = replica.history.record(ref)?.id ?? '';
   let notUndone: readonly NotUndone[] = [];

@@ -21,7 +21,7 @@ interface Places {
  * Moves doubtful new files of a scan to `refused`, except those in `meant`. Tracked files are never
  * held back.
  */
-export function withoutDoubtful(
+export function withoutLargeOrSecret(
   { replica, dir }: Places,
   found: Scan,
   { moved }: Moves,

@@ -26,7 +26,7 @@ import {
 import type { FileStat } from '../../core/ports.js';
 import type { Head } from '../../crdt/text/op.js';
 import type { Eol, TextForm } from '../../core/text/textForm.js';
-import type { Crdt, Field, FieldShown, FieldValue } from '../fields/field.js';
+import type { Crdt, Field, FieldResult, FieldValue } from '../fields/field.js';
 
 /** Attributes that must be equal for a file to count as untouched. */
 export type Stamp = Pick<
@@ -53,7 +53,7 @@ export function stampOf(stat: FileStat, nowMs: number): Stamp {
 /** The document version that was on disk, and the fields rendered over it. */
 export interface Base {
   readonly heads: readonly Head[];
-  readonly fields: ReadonlyMap<string, FieldShown>;
+  readonly fields: ReadonlyMap<string, FieldResult>;
   readonly form: TextForm;
   /**
    * Whether heads, fields and form determine the file's content. False if some ops of the document
@@ -165,7 +165,7 @@ export function unpackBase(bytes: Uint8Array): Base {
   };
 }
 
-function unpackField(part: Canonical): [string, FieldShown] {
+function unpackField(part: Canonical): [string, FieldResult] {
   const [name, crdt, value] = asArray(part, 'field');
   if (crdt === undefined) return [name as string, 'unset'];
   const field = { crdt: CRDTS[asUint(crdt, 'type')] ?? 'register', value: value as FieldValue };

@@ -3,7 +3,7 @@
  * field op and leaves the document alone. This works by key and by line, not by a diff, since a
  * value may be moved and its line edited. `parseFile.ts` finds the changed fields.
  */
-import type { Field, FieldShown } from '../fields/field.js';
+import type { Field, FieldResult } from '../fields/field.js';
 import { parseFields, type Block, type Entry } from '../fields/frontMatter.js';
 import {
   applyEdits,
@@ -29,7 +29,7 @@ export interface Save {
   readonly written: Source;
   readonly saved: Source;
   /** Every field as the saved file has it. */
-  readonly shown: ReadonlyMap<string, FieldShown>;
+  readonly shown: ReadonlyMap<string, FieldResult>;
 }
 
 /** The document that renders as the saved file, with as few changes as possible. */
@@ -96,7 +96,7 @@ function appendedLines({ projection, saved, shown }: Save, doc: Source): readonl
 /** A field's value, if it had one when the file was written and has one now. */
 function shownBefore(
   projection: Projection,
-  shown: ReadonlyMap<string, FieldShown>,
+  shown: ReadonlyMap<string, FieldResult>,
   key: string,
 ): Field | null {
   const before = projection.fields.get(key);

@@ -10,7 +10,7 @@ import {
   equalValues,
   type Crdt,
   type Field,
-  type FieldShown,
+  type FieldResult,
   type FieldEdits,
 } from '../fields/field.js';
 import { parseFields, type Entry, type FrontMatter } from '../fields/frontMatter.js';
@@ -23,10 +23,10 @@ export interface ReadBack {
   readonly docText: string;
   readonly fields: FieldEdits;
   /** Every field after the edits. `render(docText, shown)` gives the saved file. */
-  readonly shown: ReadonlyMap<string, FieldShown>;
+  readonly shown: ReadonlyMap<string, FieldResult>;
 }
 
-type Fields = ReadonlyMap<string, FieldShown>;
+type Fields = ReadonlyMap<string, FieldResult>;
 type CrdtOf = (key: string) => Crdt | null;
 
 /**
@@ -89,7 +89,7 @@ function fieldsIn(
   return fields;
 }
 
-function knownCrdt(shown: FieldShown | undefined): Crdt | undefined {
+function knownCrdt(shown: FieldResult | undefined): Crdt | undefined {
   return shown === 'unset' ? 'register' : shown?.crdt;
 }
 
@@ -111,12 +111,12 @@ function fieldEdits(
 }
 
 function withEdits(known: Fields, { set, unset }: FieldEdits): Fields {
-  const shown = new Map<string, FieldShown>([...known, ...set]);
+  const shown = new Map<string, FieldResult>([...known, ...set]);
   for (const key of unset) shown.set(key, 'unset');
   return shown;
 }
 
-function valued(shown: FieldShown | undefined): Field | null {
+function valued(shown: FieldResult | undefined): Field | null {
   return shown === undefined || shown === 'unset' ? null : shown;
 }
 

@@ -6,7 +6,7 @@ import { utf8 } from '../../core/bytes.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { Folded } from '../../repo/past.js';
 import { decodeText, encodeText, type TextForm } from '../../core/text/textForm.js';
-import type { FieldShown } from '../fields/field.js';
+import type { FieldResult } from '../fields/field.js';
 import { parseFrontMatter } from '../fields/frontMatter.js';
 import { supportsFields } from './renderFields.js';
 import { fieldsShown, fileHash, formOf, project } from './renderFile.js';
@@ -27,7 +27,7 @@ export interface FileContent {
 
 export interface Document {
   readonly text: string;
-  readonly fields: ReadonlyMap<string, FieldShown>;
+  readonly fields: ReadonlyMap<string, FieldResult>;
 }
 
 const PLAIN: TextForm = { eol: 'lf', bom: false };

@@ -14,7 +14,7 @@ import {
   isScalar,
   sortedSet,
   type Field,
-  type FieldShown,
+  type FieldResult,
   type FieldValue,
 } from '../fields/field.js';
 import {
@@ -41,7 +41,7 @@ export interface Projection {
   /** Ranges in which the file differs from the document, in order. */
   readonly segments: readonly Segment[];
   /** The fields that were rendered. */
-  readonly fields: ReadonlyMap<string, FieldShown>;
+  readonly fields: ReadonlyMap<string, FieldResult>;
 }
 
 const MARKDOWN = /\.(?:md|markdown|mdx)$/i;
@@ -55,7 +55,7 @@ export function supportsFields(path: string): boolean {
  * `fields`: every field of the worknode that was ever written. A document whose front matter
  * doesn't parse is returned unchanged.
  */
-export function render(docText: string, fields: ReadonlyMap<string, FieldShown>): Projection {
+export function render(docText: string, fields: ReadonlyMap<string, FieldResult>): Projection {
   const matter = fields.size === 0 ? null : parseFields(docText);
   if (matter === null || !matter.ok) return { text: docText, segments: [], fields };
   return { ...applyEdits(docText, overlayEdits(docText, matter, fields)), fields };
@@ -69,7 +69,7 @@ export interface Edit {
 function overlayEdits(
   docText: string,
   matter: FrontMatter & { ok: true },
-  fields: ReadonlyMap<string, FieldShown>,
+  fields: ReadonlyMap<string, FieldResult>,
 ): readonly Edit[] {
   const { block, entries, repeated } = matter;
   if (matter.foreign !== undefined) return [];
@@ -122,7 +122,7 @@ export function applyEdits(
 
 /** Fields that have a value, by key in UTF-16 order. */
 function shownFields(
-  fields: ReadonlyMap<string, FieldShown>,
+  fields: ReadonlyMap<string, FieldResult>,
 ): readonly (readonly [key: string, field: Field])[] {
   return [...fields]
     .filter((pair): pair is [string, Field] => pair[1] !== 'unset' && isFieldKey(pair[0]))
@@ -132,7 +132,7 @@ function shownFields(
 const NEW_BLOCK = { indent: 0, newline: '\n' } as const;
 
 /** The front matter for a document that has none; '' if no field has a value. */
-function newBlockText(fields: ReadonlyMap<string, FieldShown>): string {
+function newBlockText(fields: ReadonlyMap<string, FieldResult>): string {
   const lines = shownFields(fields).map(([key, field]) => lineText(key, field, NEW_BLOCK));
   return lines.length === 0 ? '' : `---\n${lines.join('')}---\n`;
 }

@@ -12,7 +12,7 @@ import type { Head } from '../../crdt/text/op.js';
 import type { Folded } from '../../repo/past.js';
 import { packBase, type Base, type TreeEntry } from '../snapshot/entry.js';
 import { encodeText, EOLS, type TextForm } from '../../core/text/textForm.js';
-import { fromValue, type Field, type FieldShown } from '../fields/field.js';
+import { fromValue, type Field, type FieldResult } from '../fields/field.js';
 import { readFieldOf, readFieldsOf } from '../fields/latestDate.js';
 import { render, supportsFields, type Projection } from './renderFields.js';
 
@@ -86,7 +86,7 @@ export function fileHash(bytes: Uint8Array): string {
 export function project(
   docText: string,
   path: string,
-  fields: ReadonlyMap<string, FieldShown>,
+  fields: ReadonlyMap<string, FieldResult>,
 ): Projection {
   return supportsFields(path) ? render(docText, fields) : { text: docText, segments: [], fields };
 }
@@ -171,8 +171,8 @@ export function isTextOf(
 }
 
 /** Every field of a worknode that was ever written, by name. Nested fields don't show in files. */
-export function fieldsShown(replica: Folded, node: NodeId): ReadonlyMap<string, FieldShown> {
-  const shown = new Map<string, FieldShown>();
+export function fieldsShown(replica: Folded, node: NodeId): ReadonlyMap<string, FieldResult> {
+  const shown = new Map<string, FieldResult>();
   for (const [name, field] of readFieldsOf(replica, node)) {
     if (field.path.length === 1) shown.set(name, asShown(field));
   }
@@ -180,12 +180,12 @@ export function fieldsShown(replica: Folded, node: NodeId): ReadonlyMap<string, 
 }
 
 /** A single field; undefined if it was never written. */
-export function fieldShown(replica: Folded, node: NodeId, name: string): FieldShown | undefined {
+export function fieldShown(replica: Folded, node: NodeId, name: string): FieldResult | undefined {
   const field = readFieldOf(replica, node, name);
   return field === undefined ? undefined : asShown(field);
 }
 
-function asShown({ type, value }: ShownField): FieldShown {
+function asShown({ type, value }: ShownField): FieldResult {
   return value === undefined ? 'unset' : ({ crdt: type.name, value: fromValue(value) } as Field);
 }
 

@@ -12,7 +12,7 @@ import type { CommitRef } from '../../repo/history/history.js';
 import type { Replica } from '../../repo/replica.js';
 import { packBase, unpackBase, type Base, type TreeEntry } from '../snapshot/entry.js';
 import { decodeText, encodeText, mergedForm } from '../../core/text/textForm.js';
-import { equalShown, type FieldShown } from '../fields/field.js';
+import { equalShown, type FieldResult } from '../fields/field.js';
 import { render, supportsFields } from '../text/renderFields.js';
 import { currentBase, fieldsShown, isWhole, project, textOnDisk } from '../text/renderFile.js';
 import { namedBase } from '../text/editedBase.js';
@@ -151,7 +151,7 @@ function fieldsOver(
   { node, path }: TreeEntry,
   known: TreeEntry,
   base: Base,
-): ReadonlyMap<string, FieldShown> {
+): ReadonlyMap<string, FieldResult> {
   const { view, history, device } = replica;
   const { placed, fields, document } = view.record(node);
   const renamed = placed === null ? null : commitOf(history, placed.at);

@@ -21,7 +21,7 @@ export function whyRivalled({ dir, state }: Omit<Places, 'replica'>, path: strin
 }
 
 /** Leaves out vanished folders whose place another name has, since the user didn't delete them. */
-export function withoutRivals(places: Places, found: Scan): Scan {
+export function withoutCaseCollisions(places: Places, found: Scan): Scan {
   const { dir } = places;
   if (!dir.traits.caseInsensitive && !dir.traits.normalises) return found;
   return { ...found, vanished: found.vanished.filter((entry) => !isRivalled(places, entry)) };

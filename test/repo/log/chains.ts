@@ -7,7 +7,7 @@ import {
   type CommitKind,
 } from '../../../src/core/model/commit.js';
 import { signerFromSeed } from '../../../src/core/model/crypto.js';
-import { decodePayload, encodePayload, type Place } from '../../../src/core/model/frame.js';
+import { decodePayload, encodePayload, type FramePosition } from '../../../src/core/model/frame.js';
 import type { Op } from '../../../src/core/model/op.js';
 import type { LogStore } from '../../../src/repo/log/store.js';
 import type { ScanItem, ScanOptions } from '../../../src/repo/log/scan.js';
@@ -28,8 +28,8 @@ export class Chain {
   readonly commits: Commit[] = [];
   readonly payloads: Uint8Array[] = [];
   /** The places of the first and the next commit. */
-  readonly start: Place;
-  place: Place;
+  readonly start: FramePosition;
+  place: FramePosition;
   private readonly signer;
 
   constructor(name: number, firstSeq = 0) {
@@ -41,7 +41,7 @@ export class Chain {
   }
 
   /** Adds commits that contain `text`. Returns the data to append. */
-  grow(count: number, text = 'a value'): { place: Place; payloads: readonly Uint8Array[] } {
+  grow(count: number, text = 'a value'): { place: FramePosition; payloads: readonly Uint8Array[] } {
     const { place } = this;
     const from = this.payloads.length;
     for (let index = 0; index < count; index++) this.add(text);
@@ -88,7 +88,7 @@ export async function write(
 
 /** Payloads that continue a log. `after` is the end of its last acknowledged record. */
 export interface Batch {
-  readonly place: Place;
+  readonly place: FramePosition;
   readonly after: LogOffset | null;
   readonly payloads: readonly Uint8Array[];
 }

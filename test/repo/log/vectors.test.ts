@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { toHex } from '../../../src/core/bytes.js';
-import { decodePayload, type Place } from '../../../src/core/model/frame.js';
+import { decodePayload, type FramePosition } from '../../../src/core/model/frame.js';
 import { nodeDeflate } from '../../../src/node/deflate.js';
 import { encodeSegment, placeAfter, segmentPath } from '../../../src/repo/log/segment.js';
 import { LogStore } from '../../../src/repo/log/store.js';
@@ -25,7 +25,7 @@ interface Vector {
 
 const FILE = new URL('../../vectors/segments.json', import.meta.url);
 const { place: first, vectors } = JSON.parse(readFileSync(FILE, 'utf8')) as {
-  place: Place;
+  place: FramePosition;
   vectors: readonly Vector[];
 };
 

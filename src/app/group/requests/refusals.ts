@@ -5,7 +5,7 @@ import type { Settled } from '../../../consensus/ledger/ledgerIndex.js';
 import type { Effect, Reason, Winner } from '../../../consensus/strong/types.js';
 import { isOfName } from '../../../core/model/strong.js';
 import type { Replica } from '../../../repo/replica.js';
-import { authorName, deviceShown } from '../../answers/authorship.js';
+import { authorName, deviceShown } from '../../results/authorship.js';
 import { tokenOfEntry } from './claimsHere.js';
 
 /**

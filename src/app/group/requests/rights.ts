@@ -41,7 +41,7 @@ export function checkRight(replica: Replica): void {
  * For questions of another device, which had to prove its own right. So a denial is about this
  * device, and another one may still answer.
  */
-export function asUnable(error: unknown): never {
+export function deniedToNoQuorum(error: unknown): never {
   if (!(error instanceof WnError) || error.code !== 'denied') throw error;
   throw new WnError('no_quorum', 'the device that was asked has no valid right', { cause: error });
 }

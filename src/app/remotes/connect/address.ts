@@ -17,7 +17,7 @@ import {
   type DeviceId,
   type WorkspaceId,
 } from '../../../core/model/ids.js';
-import type { Place } from '../../../node/net/tcp.js';
+import type { HostPort } from '../../../node/net/tcp.js';
 import type { StorageAddress } from '../../../node/storage/openFileStorage.js';
 import type { Remote } from '../../../repo/config/settings.js';
 import { repositoryAt } from '../../workspace/location.js';
@@ -243,7 +243,7 @@ export function showRelayAddress(address: RelayAddress): string {
 }
 
 /** `host:port`, with brackets around an IPv6 address. */
-export const showPlace = ({ host, port }: Place): string =>
+export const showPlace = ({ host, port }: HostPort): string =>
   `${host.includes(':') ? `[${host}]` : host}:${port}`;
 
 function checked(

@@ -1,8 +1,8 @@
 /** Connects to a remote on another machine: by `ssh`, or directly by its device's key. */
 import { WnError } from '../../../core/errors.js';
-import type { Line } from '../../../node/net/line.js';
+import type { Connection } from '../../../node/net/connection.js';
 import type { RemoteCommand } from '../../../node/ssh/remoteCommand.js';
-import type { Patience } from '../../../node/net/tcp.js';
+import type { DialOptions } from '../../../node/net/tcp.js';
 import { SETTINGS } from '../../../repo/config/setting.js';
 import type { Config, Remote } from '../../../repo/config/settings.js';
 import { holdsControls, type Address, type SshAddress } from './address.js';
@@ -14,27 +14,20 @@ import { sshCall } from './sshCall.js';
 /** Addresses that lead to a byte stream. */
 export type StreamAddress = Exclude<Address, { kind: 'path' | 'mdns' | 'storage' }>;
 
-/** Throws `unreachable`. Most failures appear later, in `Line.fault`. */
+/** Throws `unreachable`. Most failures appear later, in `Connection.fault`. */
 export async function dial(
   context: Context,
   config: Config | null,
   remote: Pick<Remote, 'servePath'>,
   address: StreamAddress,
-  patience?: Patience,
-): Promise<Line> {
+  patience?: DialOptions,
+): Promise<Connection> {
   if (address.kind === 'ssh') return dialSsh(context, config, remote, address, patience);
   if (address.kind === 'relay') {
     return (await import('./dialRelay.js')).dialThroughRelay(context, config, address, patience);
   }
-  const [{ reachDevice }, { secureLine }] = await Promise.all([
-    import('../../../node/net/proxy.js'),
-    import('../../../node/ssh/secureSsh.js'),
-  ]);
-  const [{ seed }, socket] = await Promise.all([
-    deviceKey(context),
-    reachDevice(address, patience),
-  ]);
-  return secureLine(socket, { seed, expected: address.device });
+  const { seed } = await deviceKey(context);
+  return context.network.dial(address, seed, patience);
 }
 
 async function dialSsh(
@@ -42,11 +35,10 @@ async function dialSsh(
   config: Config | null,
   served: Pick<Remote, 'servePath'>,
   address: SshAddress,
-  patience?: Patience,
-): Promise<Line> {
-  const { openSystemSsh } = await import('../../../node/ssh/systemSsh.js');
+  patience?: DialOptions,
+): Promise<Connection> {
   const { command, remote } = sshCall(context, config, served, address, patience);
-  const line = await openSystemSsh(command, address, remote, context.earlyLogin);
+  const line = await context.network.dialSystemSsh(command, address, remote, context.earlyLogin);
   if (line !== null) return line;
   const [program = '', ...given] = command.words;
   if (program === SETTINGS['core.sshCommand'].default && given.length === 0)
@@ -65,9 +57,8 @@ async function dialSsh2(
   context: Context,
   address: SshAddress,
   remote: RemoteCommand,
-  patience?: Patience,
-): Promise<Line> {
-  const { openSsh2 } = await import('../../../node/ssh/ssh2Client.js');
+  patience?: DialOptions,
+): Promise<Connection> {
   const asking = {
     passphrase: (file: string) => context.asking.secret(context, `Passphrase for ${file}:`),
     trust: (host: string, key: string) =>
@@ -76,7 +67,7 @@ async function dialSsh2(
         flag: 'its line in ~/.ssh/known_hosts',
       }),
   };
-  return openSsh2(address, remote, {
+  return context.network.dialSsh2(address, remote, {
     env: context.env,
     asking: context.interactive ? asking : null,
     patience,

@@ -6,11 +6,12 @@ import type { Duplex } from 'node:stream';
 import type { Signer } from '../../../core/model/crypto.js';
 import { assert, WnError } from '../../../core/errors.js';
 import { LOGIN_MS, RELAY_ANSWER_MS, RELAY_GREETING_MS } from '../../../core/limits.js';
-import type { Line } from '../../../node/net/line.js';
-import { dialRelay, type SocketLine, type RelayPlace } from '../../../node/relay/relayLine.js';
+import type { Connection } from '../../../node/net/connection.js';
+import type { Network } from '../../../node/world/network.js';
+import type { RelayPlace, SocketLine } from '../../../node/relay/relayLine.js';
 import { secureLine } from '../../../node/ssh/secureSsh.js';
-import type { Patience } from '../../../node/net/tcp.js';
-import { veil } from '../../../node/relay/tlsPsk.js';
+import type { DialOptions } from '../../../node/net/tcp.js';
+import { wrapTlsPsk } from '../../../node/relay/tlsPsk.js';
 import type { Config } from '../../../repo/config/settings.js';
 import { greet, isNoRelay, reach, refused, type GreetedLine } from '../../../sync/relay/client.js';
 import { callerKey, listenerKey, listenerName, veilKey } from '../../../sync/relay/proof.js';
@@ -23,15 +24,20 @@ export async function dialThroughRelay(
   context: Context,
   config: Config | null,
   address: RelayAddress,
-  patience?: Patience,
-): Promise<Line> {
+  patience?: DialOptions,
+): Promise<Connection> {
   const { seed } = await deviceKey(context);
   const workspace = address.workspace ?? config?.workspace;
   assert(workspace !== undefined, 'a call through a relay for no workspace');
   const caller = callerKey(seed, showRelayPlace(address));
   const name = listenerName(listenerKey(address.device, workspace).publicKey);
-  const pipe = await overRelay(address, (greeted) => pair(greeted, caller, name), patience);
-  const stream = await veil(pipe, veilKey(address.device, workspace), true);
+  const pipe = await overRelay(
+    context.network,
+    address,
+    (greeted) => pair(greeted, caller, name),
+    patience,
+  );
+  const stream = await wrapTlsPsk(pipe, veilKey(address.device, workspace), true);
   return secureLine(stream, { seed, expected: address.device });
 }
 
@@ -52,14 +58,16 @@ async function pair(greeted: GreetedLine<SocketLine>, caller: Signer, name: stri
  * a WebSocket: a proxy in between may only let HTTP through. Throws `unreachable`.
  */
 export async function greetRelay(
+  network: Network,
   place: RelayPlace,
-  patience?: Patience,
+  patience?: DialOptions,
 ): Promise<GreetedLine<SocketLine>> {
   try {
-    return await greeted(await dialRelay(place, patience), patience);
+    return await greeted(await network.dialRelay(place, patience), patience);
   } catch (error) {
     if (place.webSocket || !isNoRelay(error)) throw error;
-    return await dialRelay({ ...place, webSocket: true }, patience)
+    return await network
+      .dialRelay({ ...place, webSocket: true }, patience)
       .then((line) => greeted(line, patience))
       .catch((again: unknown) => {
         throw isNoRelay(again) ? error : again;
@@ -69,7 +77,7 @@ export async function greetRelay(
 
 async function greeted(
   line: SocketLine,
-  { connectMs = RELAY_GREETING_MS }: Patience = {},
+  { connectMs = RELAY_GREETING_MS }: DialOptions = {},
 ): Promise<GreetedLine<SocketLine>> {
   try {
     line.patienceMs = connectMs;
@@ -84,11 +92,12 @@ async function greeted(
 
 /** Connects to a relay and returns the pipe that `talk` has set up. */
 export async function overRelay(
+  network: Network,
   place: RelayPlace,
   talk: (greeted: GreetedLine<SocketLine>) => Promise<void>,
-  patience?: Patience,
+  patience?: DialOptions,
 ): Promise<Duplex> {
-  const greeted = await greetRelay(place, patience);
+  const greeted = await greetRelay(network, place, patience);
   try {
     await talk(greeted);
     return greeted.line.stream;

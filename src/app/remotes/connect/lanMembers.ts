@@ -11,21 +11,21 @@ import {
   LAN_REACH_MS,
   PEERS_MAX,
 } from '../../../core/limits.js';
-import type { Line } from '../../../node/net/line.js';
+import type { Connection } from '../../../node/net/connection.js';
 import type { Replica } from '../../../repo/replica.js';
 import { lanVeilKey } from '../../../sync/lan/announcement.js';
 import { lookAround, type Around, type Place } from '../../../sync/lan/browse.js';
 import { lanKeyOf, lanMembersOf } from '../../../sync/lan/members.js';
-import { authorName } from '../../answers/authorship.js';
+import { authorName } from '../../results/authorship.js';
 import type { Context } from '../../workspace/context.js';
-import { counted } from '../../answers/counted.js';
-import { atMost } from '../../../core/pool.js';
+import { counted } from '../../results/counted.js';
+import { semaphore } from '../../../core/pool.js';
 import { deviceKey } from '../../workspace/repository.js';
 
-export class Neighbourhood {
+export class LanDiscovery {
   private readonly places = new Map<DeviceId, readonly Place[]>();
   private readonly told = new Set<string>();
-  private readonly dialling = atMost(LAN_DIALS_AT_ONCE_MAX);
+  private readonly dialling = semaphore(LAN_DIALS_AT_ONCE_MAX);
 
   constructor(
     private readonly context: Context,
@@ -51,7 +51,7 @@ export class Neighbourhood {
   }
 
   /** Connects to a member, wherever it is. Throws `unreachable`. */
-  reach(device: DeviceId): Promise<Line> {
+  reach(device: DeviceId): Promise<Connection> {
     return this.dialling(async () => {
       const untilMs = this.context.clock.monotonicMs() + LAN_REACH_MS;
       const tried = new Set<string>();
@@ -76,9 +76,8 @@ export class Neighbourhood {
       });
     }
     const looking = { key, members: lanMembersOf(replica), wanted, patient };
-    const { localNetwork } = await import('../../../node/net/mdns.js');
     const { signal } = context.interruption;
-    const around = await lookAround(localNetwork, context.clock, looking, signal);
+    const around = await lookAround(await context.network.lan(), context.clock, looking, signal);
     for (const { device, places } of around.neighbours) this.places.set(device, places);
     this.note(around);
     return around;
@@ -111,7 +110,7 @@ export class Neighbourhood {
     device: DeviceId,
     tried: Set<string>,
     untilMs: number,
-  ): Promise<Line | null> {
+  ): Promise<Connection | null> {
     const { clock, interruption } = this.context;
     for (const place of this.places.get(device) ?? []) {
       const name = `${place.host}:${place.port}`;
@@ -127,18 +126,12 @@ export class Neighbourhood {
     return null;
   }
 
-  private async dial(device: DeviceId, place: Place): Promise<Line> {
-    const [{ dialTcp }, { secureLine }, { veil }] = await Promise.all([
-      import('../../../node/net/tcp.js'),
-      import('../../../node/ssh/secureSsh.js'),
-      import('../../../node/relay/tlsPsk.js'),
-    ]);
+  private async dial(device: DeviceId, place: Place): Promise<Connection> {
     const key = lanKeyOf(this.replica);
     const { seed } = await deviceKey(this.context);
-    const socket = await dialTcp(place, { connectMs: LAN_CONNECT_MS });
-    const hidden = lanVeilKey(key ?? new Uint8Array(), device);
-    const stream = await veil(socket, hidden, true, LAN_LOGIN_MS);
-    return secureLine(stream, { seed, expected: device, loginMs: LAN_LOGIN_MS });
+    const sharedKey = lanVeilKey(key ?? new Uint8Array(), device);
+    const timeouts = { connectMs: LAN_CONNECT_MS, loginMs: LAN_LOGIN_MS };
+    return this.context.network.dialLan({ ...place, device }, { seed, sharedKey }, timeouts);
   }
 
   private unreached(device: DeviceId, seen: boolean): WnError {

@@ -1,6 +1,6 @@
 /** Opens a storage with the user's environment and settings. */
 import type { FileStorage } from '../../../core/ports.js';
-import { openFileStorage, type StorageAddress } from '../../../node/storage/openFileStorage.js';
+import type { StorageAddress } from '../../../node/storage/openFileStorage.js';
 import type { Replica } from '../../../repo/replica.js';
 import { remoteFile } from '../../../sync/remoteFiles.js';
 import { cacheFile } from '../../../sync/storage/memory.js';
@@ -17,5 +17,5 @@ export function openStorage(
   const { env, interactive } = context;
   const ssh = sshCommand(context, replica?.config ?? null);
   const cache = replica ? cacheFile(replica.ports.storage, remoteFile(remote, 'stored')) : null;
-  return openFileStorage(address, { env, interactive, ssh, cache });
+  return context.network.openStorage(address, { env, interactive, ssh, cache });
 }

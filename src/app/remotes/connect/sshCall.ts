@@ -3,7 +3,7 @@ import { CONNECT_MS } from '../../../core/limits.js';
 import type { RemoteCommand } from '../../../node/ssh/remoteCommand.js';
 import { isConfigured } from '../../../node/ssh/sshSharing.js';
 import type { SshCommand } from '../../../node/ssh/systemSsh.js';
-import type { Patience } from '../../../node/net/tcp.js';
+import type { DialOptions } from '../../../node/net/tcp.js';
 import { settingOf } from '../../../repo/config/setting.js';
 import type { Config, Remote } from '../../../repo/config/settings.js';
 import type { Context } from '../../workspace/context.js';
@@ -21,7 +21,7 @@ export function sshCall(
   config: Config | null,
   { servePath = 'wn' }: Pick<Remote, 'servePath'>,
   { path }: SshAddress,
-  patience?: Patience,
+  patience?: DialOptions,
 ): { readonly command: SshCommand; readonly remote: RemoteCommand } {
   const command = sshCommand(context, config, patience);
   return { command, remote: { words: splitWords(servePath), path } };
@@ -31,7 +31,7 @@ export function sshCall(
 export function sshCommand(
   { env, interactive }: Pick<Context, 'env' | 'interactive'>,
   config: Config | null,
-  patience?: Patience,
+  patience?: DialOptions,
 ): SshCommand {
   const set = config ?? { settings: {} };
   const words = splitWords(env['WN_SSH_COMMAND'] || settingOf(set, 'core.sshCommand'));

@@ -42,8 +42,8 @@ let isSending = false;
 
 connection.subscribe(() => void send());
 
-export function save(wish: Omit<PendingEdit, 'key'>): void {
-  const edit = { ...wish, key: `${KEPT}${Date.now()} ${Math.random()}` };
+export function save(options: Omit<PendingEdit, 'key'>): void {
+  const edit = { ...options, key: `${KEPT}${Date.now()} ${Math.random()}` };
   keep(edit.key, edit);
   pendingEdits.set([...pendingEdits.get(), edit]);
   void send();

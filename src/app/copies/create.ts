@@ -1,0 +1,213 @@
+/**
+ * Makes a repository: the folder, its data, the device's key and the genesis commit. After a
+ * failure, it removes what it made.
+ */
+import { existsSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join, relative, resolve } from 'node:path';
+import { encodeRecoveryKey } from '../../caps/recovery.js';
+import { utf8 } from '../../core/bytes.js';
+import { signerFromSeed } from '../../core/model/crypto.js';
+import { WnError } from '../../core/errors.js';
+import { NAME_BYTES_MAX } from '../../core/limits.js';
+import { ensureFolder, removeEmpty } from '../../node/disk/durable.js';
+import { errnoOf, worldFault } from '../../node/disk/faults.js';
+import { gitFolder, gitTop } from '../../node/workDir/gitCheckout.js';
+import { createRoot } from '../../node/disk/trustedRoot.js';
+import { createWorkspace } from '../../repo/birth.js';
+import type { Context } from '../workspace/context.js';
+import { inGitFolder, repositoryAt, type Location } from '../workspace/location.js';
+import { deviceKey, noteHome, portsOf, type DiskPorts } from '../workspace/repository.js';
+import { writeNew } from '../workspace/secretFile.js';
+import { placeInWorktree } from '../workspace/worktree.js';
+
+const OTHER_FOLDER = 'nothing was changed; name another folder';
+const OTHER_KEY_FILE = 'nothing was made; name another: --recovery-key FILE';
+
+export interface InitOptions {
+  readonly folder: string;
+  readonly name?: string | undefined;
+  readonly recoveryKey?: string | undefined;
+  readonly noRecoveryKey: boolean;
+  readonly here: boolean;
+}
+
+export interface Made {
+  readonly location: Location;
+  readonly recoveryKey: string | null;
+}
+
+/** Throws `exists` or `usage`. */
+export async function makeWorkspace(context: Context, options: InitOptions): Promise<Made> {
+  const root = resolve(context.cwd, options.folder);
+  const location = await placeFor(context, root, options.here);
+  try {
+    const recovery = recoveryFor(context, root, options);
+    const name = nameFor(options, root);
+    const key = await deviceKey(context, null);
+    const ports = location.openPorts();
+    await noteHome(context, ports);
+    const replica = await createWorkspace(ports, signerFromSeed(key.seed), {
+      name,
+      deviceName: key.name,
+      recovery: recovery?.publicKey ?? null,
+    });
+    if (recovery !== null) {
+      const text = encodeRecoveryKey({ ws: replica.ws, name, seed: recovery.seed });
+      await writeNew(recovery.file, text, OTHER_KEY_FILE);
+    }
+    await replica.close();
+    return {
+      location,
+      recoveryKey: recovery === null ? null : relative(context.cwd, recovery.file),
+    };
+  } catch (error) {
+    location.discard();
+    throw error;
+  }
+}
+
+/** Throws `usage` if the name is too long for a ticket. */
+function nameFor({ name }: InitOptions, root: string): string {
+  if (name === undefined) return basename(root) || 'workspace';
+  if (name !== '' && utf8(name).byteLength <= NAME_BYTES_MAX) return name;
+  throw new WnError('usage', `a workspace’s name has 1 to ${NAME_BYTES_MAX} bytes`, {
+    hint: 'nothing was made; give another, or leave out --name: then it is the folder’s',
+  });
+}
+
+export interface NewPlace extends Location {
+  readonly openPorts: () => DiskPorts;
+  /** Closes the ports' files, then removes the data and the folders that were made for it. */
+  readonly discard: () => void;
+}
+
+/**
+ * Makes the folder and its data folder. In a Git work tree, the data folder is inside the Git
+ * folder.
+ */
+export async function placeFor(context: Context, root: string, here: boolean): Promise<NewPlace> {
+  if (repositoryAt(root) !== null) {
+    throw new WnError('exists', `${root} is a wn workspace already`, {
+      hint: 'nothing was changed; see: wn status',
+    });
+  }
+  const top = existsSync(root) ? gitTop(root) : gitTop(dirname(root));
+  if (top === root && !here) {
+    throw new WnError('usage', 'this is the top of a Git work tree', {
+      hint: 'make a workspace of a folder in it (wn init work), or of all of it: wn init --here',
+    });
+  }
+  const git = top === null ? null : gitFolder(top);
+  const there = top === null || git === null ? null : inGitFolder(top, git);
+  if (there !== null && existsSync(join(there.data, 'format'))) {
+    throw new WnError('exists', 'this Git work tree has a wn workspace already', {
+      hint: 'nothing was changed; a work tree can have only one, so name a folder outside of it',
+    });
+  }
+  const made = makeRoot(root);
+  const discardFolders = (): void => {
+    if (made.length > 0) removeAfterFailure(root);
+    removeEmpty(made.slice(1));
+  };
+  try {
+    if (there !== null) rmSync(there.data, { recursive: true, force: true });
+    const data = await dataFor(root, git);
+    let ports: DiskPorts | undefined;
+    const openPorts = (): DiskPorts => (ports ??= portsOf(context, { root, data }));
+    const discard = (): void => {
+      // FUSE and NFS keep an open file under a hidden name, so its folder can't be removed.
+      ports?.storage.close();
+      removeAfterFailure(data);
+      discardFolders();
+    };
+    return { root, data, openPorts, discard };
+  } catch (error) {
+    discardFolders();
+    throw error;
+  }
+}
+
+/** Removes as much as it can. Its own error would hide the cause of the failure. */
+function removeAfterFailure(folder: string): void {
+  try {
+    rmSync(folder, { recursive: true, force: true, maxRetries: 2 });
+  } catch (error) {
+    if (errnoOf(error) === undefined) throw error;
+  }
+}
+
+/**
+ * Makes missing folders, with the user's default permissions. Returns them, innermost first. Throws
+ * `exists` if a file is there.
+ */
+function makeRoot(root: string): readonly string[] {
+  holdsFiles(root);
+  try {
+    return ensureFolder(root, 0o777);
+  } catch (error) {
+    throw worldFault(error, root, { hint: OTHER_FOLDER });
+  }
+}
+
+async function dataFor(root: string, git: string | null): Promise<string> {
+  if (git === null) {
+    const data = join(root, '.wn');
+    await createRoot(data);
+    return data;
+  }
+  const kept = await placeInWorktree(root);
+  const data = kept ?? join(git, 'wn');
+  await createRoot(data);
+  const named = kept === null ? relative(data, root) || '.' : root;
+  writeFileSync(join(data, 'root'), `${named}\n`, { mode: 0o600 });
+  return data;
+}
+
+interface NewRecovery {
+  readonly file: string;
+  readonly seed: Uint8Array;
+  readonly publicKey: string;
+}
+
+/**
+ * On a terminal, a new workspace gets a recovery key unless the user declines. Elsewhere it gets
+ * one only if the user names a file for it.
+ */
+function recoveryFor(context: Context, root: string, options: InitOptions): NewRecovery | null {
+  if (options.noRecoveryKey || (options.recoveryKey === undefined && !context.interactive))
+    return null;
+  const file =
+    options.recoveryKey === undefined
+      ? join(dirname(root), `${basename(root)}.recovery`)
+      : resolve(context.cwd, options.recoveryKey);
+  if (!relative(root, file).startsWith('..')) {
+    throw new WnError('usage', 'the recovery key would be inside the workspace', {
+      hint: 'nothing was made; name a file outside of it: --recovery-key FILE',
+    });
+  }
+  if (existsSync(file)) {
+    throw new WnError('exists', `${file} exists already`, {
+      hint: OTHER_KEY_FILE,
+    });
+  }
+  const seed = context.rng.bytes(32);
+  return { file, seed, publicKey: signerFromSeed(seed).publicKey };
+}
+
+/** Throws `exists` unless the folder is missing or empty. */
+export function checkEmpty(root: string, hint = 'name a new folder'): void {
+  if (!holdsFiles(root)) return;
+  throw new WnError('exists', `${root} is not empty`, { hint: `nothing was changed; ${hint}` });
+}
+
+/** Throws `exists` if it isn't a folder. */
+export function holdsFiles(root: string): boolean {
+  try {
+    const stat = statSync(root, { throwIfNoEntry: false });
+    if (stat === undefined) return false;
+    if (stat.isDirectory()) return readdirSync(root).length > 0;
+  } catch (error) {
+    throw worldFault(error, root, { hint: OTHER_FOLDER });
+  }
+  throw new WnError('exists', `${root} is no folder`, { hint: OTHER_FOLDER });
+}

@@ -1,0 +1,166 @@
+/** Checks, repairs and packs a repository: `wn fsck`, `wn reindex` and `wn gc`. */
+import { showId } from '../../core/model/ids.js';
+import { WnError } from '../../core/errors.js';
+import { SAVED_KEPT_MS } from '../../core/limits.js';
+import { fsck, gc, type Packed } from '../../repo/upkeep/checkAndRepair.js';
+import type { Problem } from '../../repo/log/check.js';
+import { Replica, type ReplicaPorts } from '../../repo/replica.js';
+import { checkFormat } from '../../repo/config/settings.js';
+import { beginTakingIn, endTakingIn } from '../../tree/commit/takeIn.js';
+import { removeTreeRecord, TreeState } from '../../tree/snapshot/state.js';
+import { closeSession, type Context } from '../workspace/context.js';
+import { findRepository, type Location } from '../workspace/location.js';
+import { openRepository, portsOf } from '../workspace/repository.js';
+import { checkLedger } from '../workspace/ledger.js';
+import { showTakenIn, type TakenInResult } from '../results/takenIn.js';
+import { mendFromRemotes, sweepMending, type Mending } from './repair.js';
+
+export interface Checked extends Mending {
+  readonly ok: boolean;
+  readonly logs: number;
+  readonly commits: number;
+  readonly viewHash: string;
+  readonly frontier: readonly string[];
+  readonly problems: readonly Problem[];
+  /** The files here compared with the workspace's, if their record was made anew. */
+  readonly folder?: TakenInResult;
+}
+
+export async function checkRepository(
+  context: Context,
+  options: { readonly full: boolean; readonly repair: boolean },
+  progress: (commits: number) => void,
+): Promise<Checked> {
+  const location = findRepository(context.cwd, context.env);
+  const first = await check(context, location, options.full, progress);
+  if (first.ok || !options.repair) return { ...first, mended: [], failed: [] };
+  const damaged = await openTolerant(context, location);
+  const mending = await mendFromRemotes(context, location, damaged, first.problems).finally(() =>
+    damaged.close(),
+  );
+  let left = first;
+  if (mending.mended.length > 0) {
+    await (await reindexAt(context, location)).close();
+    left = await check(context, location, options.full, progress);
+  }
+  if (left.ok || !left.problems.every(isTreeProblem)) return { ...left, ...mending };
+  // A new index takes every file for changed, so that missing ones are written again.
+  await (await reindexAt(context, location)).close();
+  const folder = await renewTreeRecord(context);
+  const mended = [...mending.mended, ...left.problems.map(({ file }) => file)];
+  return { ...left, ...mending, ok: true, problems: [], mended, ...(folder && { folder }) };
+}
+
+async function check(
+  context: Context,
+  location: Location,
+  full: boolean,
+  progress: (commits: number) => void,
+): Promise<Omit<Checked, keyof Mending>> {
+  const replica = await openTolerant(context, location);
+  try {
+    const result = await fsck(replica, { full, progress });
+    const problems = [
+      ...result.problems,
+      ...(await strongProblems(replica, full, result.ok)),
+      ...(await treeProblems(replica)),
+    ];
+    const frontier = result.frontier.map(showId);
+    return { ...result, ok: problems.length === 0, problems, frontier };
+  } finally {
+    await replica.close();
+  }
+}
+
+/**
+ * Checks the strong log. It depends on the genesis commit; if that is damaged, the check of the
+ * logs has already reported it.
+ */
+async function strongProblems(
+  replica: Replica,
+  full: boolean,
+  areLogsWhole: boolean,
+): Promise<readonly Problem[]> {
+  try {
+    return await checkLedger(replica, full);
+  } catch (error) {
+    if (areLogsWhole || !(error instanceof WnError) || error.code !== 'damage') throw error;
+    return [];
+  }
+}
+
+/** Opens a repository even if its logs are damaged, so that the check can report the damage. */
+async function openTolerant(context: Context, location: Location): Promise<Replica> {
+  const ports = await freePorts(context, location);
+  try {
+    return await Replica.open(ports, context.lockTimeoutMs);
+  } catch (error) {
+    if (!(error instanceof WnError) || error.code !== 'damage') throw error;
+    return Replica.reindex(ports, context.lockTimeoutMs, true);
+  }
+}
+
+export interface Reindexed {
+  readonly commits: number;
+  readonly viewHash: string;
+}
+
+export async function rebuildIndex(context: Context): Promise<Reindexed> {
+  const replica = await reindexAt(context, findRepository(context.cwd, context.env));
+  try {
+    return { commits: replica.history.commitCount(), viewHash: replica.view.hash() };
+  } finally {
+    await replica.close();
+  }
+}
+
+async function reindexAt(context: Context, location: Location): Promise<Replica> {
+  return Replica.reindex(await freePorts(context, location), context.lockTimeoutMs);
+}
+
+/** In a batch, an earlier line may have left the repository open and locked. */
+async function freePorts(context: Context, location: Location): Promise<ReplicaPorts> {
+  await closeSession(context);
+  const ports = portsOf(context, location);
+  await checkFormat(ports.storage);
+  return ports;
+}
+
+/** Logs with fewer unsealed bytes aren't worth sealing. */
+const SEAL_BYTES_MIN = 16 * 1024;
+
+export async function packRepository(context: Context): Promise<Packed> {
+  const repository = await openRepository(context);
+  const { replica, work } = repository;
+  await sweepMending(repository);
+  await work.compact();
+  return gc(replica, SEAL_BYTES_MIN, SAVED_KEPT_MS);
+}
+
+/** No remote has this record, but the files and the workspace are enough to make it anew. */
+const TREE_DAMAGED = 'the record of the working directory is damaged';
+
+const isTreeProblem = ({ what }: Problem): boolean => what === TREE_DAMAGED;
+
+async function treeProblems({ ports, history }: Replica): Promise<readonly Problem[]> {
+  try {
+    await TreeState.load(ports.storage, (id) => history.find(id) !== null);
+    return [];
+  } catch (error) {
+    if (!(error instanceof WnError) || error.code !== 'damage') throw error;
+    const file = String(error.details['file']);
+    return [{ file, offset: 0, what: TREE_DAMAGED, remedy: 'run: wn fsck --repair' }];
+  }
+}
+
+/** Compares all files with the workspace's, as for a folder that joins. */
+async function renewTreeRecord(context: Context): Promise<TakenInResult | null> {
+  const { replica, work } = await openRepository(context);
+  const { storage } = replica.ports;
+  const { name } = replica.authority.deviceOf(replica.device);
+  await removeTreeRecord(storage);
+  await beginTakingIn(storage, name ?? '');
+  await work.updateFiles();
+  const takenIn = await endTakingIn(storage);
+  return takenIn && showTakenIn(work, takenIn);
+}

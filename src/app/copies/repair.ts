@@ -1,0 +1,174 @@
+/**
+ * Repairs a damaged repository from its remotes (`wn fsck --repair`). It reads a remote folder
+ * directly. Other remotes can't send single records, so it fetches everything from them into a
+ * temporary copy inside the repository's data.
+ */
+import { existsSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { WnError } from '../../core/errors.js';
+import { createRoot } from '../../node/disk/trustedRoot.js';
+import { adoptWorkspace } from '../../repo/birth.js';
+import { isMendable, repairFrom } from '../../repo/upkeep/checkAndRepair.js';
+import { changedHere } from '../../repo/trustedCommands.js';
+import type { Problem } from '../../repo/log/check.js';
+import type { Replica } from '../../repo/replica.js';
+import type { Remote } from '../../repo/config/settings.js';
+import { SharedReplica } from '../../sync/shared.js';
+import type { Context } from '../workspace/context.js';
+import { repositoryAt, type Location } from '../workspace/location.js';
+import { parseAddress } from '../remotes/connect/address.js';
+import { exchangeWith } from '../remotes/exchange.js';
+import { Logins } from '../remotes/connect/loginQueue.js';
+import { LanDiscovery } from '../remotes/connect/lanMembers.js';
+import {
+  deviceKey,
+  portsOf,
+  repositoryOf,
+  workingIn,
+  type Repository,
+} from '../workspace/repository.js';
+
+export interface Mending {
+  /** Repaired files in the repository's data. */
+  readonly mended: readonly string[];
+  /** Remotes that couldn't help. */
+  readonly failed: readonly { readonly name: string; readonly message: string }[];
+}
+
+/**
+ * Asks each remote in turn for the records that are still damaged. The caller must rebuild the
+ * index afterwards.
+ */
+export async function mendFromRemotes(
+  context: Context,
+  location: Location,
+  replica: Replica,
+  problems: readonly Problem[],
+): Promise<Mending> {
+  const mended = new Set<string>();
+  const failed: Mending['failed'][number][] = [];
+  const damaged = { location, replica };
+  for (const remote of replica.config.remotes) {
+    const left = problems.filter((each) => isMendable(each) && !mended.has(each.file));
+    if (left.length === 0) break;
+    try {
+      const repair = (peer: Replica) => repairFrom(replica, peer, left);
+      const files = await withPeer(context, damaged, remote, repair);
+      for (const file of files) mended.add(file);
+      if (files.length === 0)
+        failed.push({ name: remote.name, message: 'it lacks the damaged data, too' });
+    } catch (error) {
+      if (!(error instanceof WnError) || error.code === 'interrupted') throw error;
+      const message = [error.message, error.hint ?? []].flat().join('; ');
+      failed.push({ name: remote.name, message });
+    }
+  }
+  return { mended: [...mended], failed };
+}
+
+type Damaged = Pick<Repository, 'location' | 'replica'>;
+
+/**
+ * Runs `work` with a replica of the remote's data. Throws `unreachable` or another error if it
+ * can't get one.
+ */
+async function withPeer<T>(
+  context: Context,
+  damaged: Damaged,
+  remote: Remote,
+  work: (peer: Replica) => Promise<T>,
+): Promise<T> {
+  const address = parseAddress(remote.url, damaged.location.root);
+  if (address.kind === 'mdns') {
+    throw new WnError(
+      'unreachable',
+      'wn doesn’t fetch damaged data from devices that it finds in the local network',
+      {
+        hint: 'run there: wn serve --listen :5000; then here: wn remote add NAME ADDRESS, and repeat this command',
+      },
+    );
+  }
+  if (address.kind !== 'path') return withCopy(context, damaged, remote, work);
+  const there = repositoryAt(address.folder);
+  if (there === null) {
+    throw new WnError('unreachable', `no wn repository at ${address.folder}`, {
+      hint: 'is the disk there?',
+    });
+  }
+  return workingIn(context, there, ({ replica }) => work(replica));
+}
+
+const LOCK = 'mending.lock';
+const folderOf = ({ data }: Location): string => join(data, 'mending');
+
+/**
+ * Removes the temporary copy of a repair that was killed. It can be as large as the whole
+ * workspace.
+ */
+export async function sweepMending({ location, replica }: Damaged): Promise<void> {
+  const folder = folderOf(location);
+  if (!existsSync(folder)) return;
+  const release = await replica.ports.storage.lock(LOCK);
+  if (release === null) return;
+  rmSync(folder, { recursive: true, force: true });
+  release();
+}
+
+async function withCopy<T>(
+  context: Context,
+  { location, replica }: Damaged,
+  remote: Remote,
+  work: (peer: Replica) => Promise<T>,
+): Promise<T> {
+  const release = await replica.ports.storage.lock(LOCK);
+  if (release === null) {
+    throw new WnError('busy', 'another wn fsck --repair is running here', {
+      hint: 'wait until it ends',
+    });
+  }
+  const folder = folderOf(location);
+  const remove = (): void => {
+    rmSync(folder, { recursive: true, force: true });
+  };
+  try {
+    remove(); // left by a repair that was killed
+    await createRoot(folder);
+    const copy = await emptyCopy(context, location, replica, folder);
+    return await fetchAll(context, copy, remote)
+      .then(() => work(copy.replica))
+      .finally(() => copy.close());
+  } finally {
+    remove();
+    release();
+  }
+}
+
+/** Makes another copy for this device, as `wn clone` does, but without files on disk. */
+async function emptyCopy(
+  context: Context,
+  location: Location,
+  { config, author }: Replica,
+  folder: string,
+): Promise<Repository> {
+  const place = { root: folder, data: folder };
+  const ports = portsOf(context, place);
+  const { name: deviceName } = await deviceKey(context, location);
+  const same = changedHere({ ...config, remotes: [], settings: {} }, ports, () => config);
+  const joining = author.given ?? { deviceName, caps: [] };
+  return repositoryOf(context, place, await adoptWorkspace(ports, same, joining));
+}
+
+/** Fetches commits and content. Writes no files, since only `Repository.work` does that. */
+async function fetchAll(context: Context, here: Repository, remote: Remote): Promise<void> {
+  const exchanging = {
+    context,
+    here,
+    shared: new SharedReplica(here.replica, here.replica.ports.clock),
+    logins: new Logins(),
+    neighbourhood: new LanDiscovery(context, here.replica),
+    warnings: [],
+    opened: () => null,
+  };
+  const { error } = await exchangeWith(exchanging, remote, 'pull');
+  if (error !== null) throw error;
+}

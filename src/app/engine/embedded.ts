@@ -1,9 +1,0 @@
-/** The engine of a worker without `--engine`: a process of its own, started with the first script. */
-import { RemoteEngine } from '../../engine/remote/remoteEngine.js';
-import type { Engine } from '../../engine/types.js';
-import type { Clock } from '../../core/ports.js';
-import { startEngineProcess } from '../../node/engine/engineProcess.js';
-
-export function embeddedEngine(clock: Clock): Engine {
-  return new RemoteEngine([() => Promise.resolve(startEngineProcess())], { clock });
-}

@@ -1,0 +1,139 @@
+/**
+ * Stores requests on disk until their outcome is known, so that `wn commit --resume` can settle
+ * them after a failure. Retries are idempotent: the same request always gets the same answer.
+ */
+import {
+  asArray,
+  asText,
+  decodeCanonical,
+  encodeCanonical,
+  type Canonical,
+} from '../../core/encoding/canonical.js';
+import { assert, WnError } from '../../core/errors.js';
+import { hlcMs } from '../../core/model/hlc.js';
+import type { Storage } from '../../core/ports.js';
+import { unknownOutcome } from '../../consensus/driver/waiters.js';
+import type { Settled } from '../../consensus/ledger/ledgerIndex.js';
+import {
+  decodeRequest,
+  decodeSigned,
+  encodeSigned,
+  openRequest,
+  requestId,
+} from '../../consensus/strong/request.js';
+import type { SignedRequest } from '../../consensus/strong/types.js';
+import { KEPT_FOLDER } from './summary.js';
+import type { ConsensusClient } from './group.js';
+
+/** The kind of result to report once the request is settled. */
+export type Purpose = 'commit' | 'claim';
+
+export interface Kept {
+  readonly purpose: Purpose;
+  readonly signed: SignedRequest;
+  /** The commit's message, which goes into this device's own log. Null for none. */
+  readonly message: string | null;
+  /**
+   * True if a commit overrules changes that its author may not have seen. The author's log then
+   * records that.
+   */
+  readonly overrules?: boolean;
+}
+
+/** Settles one request. Throws `unknown_outcome` if it stays stored for later. */
+export async function settleKept(
+  group: ConsensusClient,
+  { purpose, signed, message, overrules = false }: Kept,
+  timeoutMs: number,
+): Promise<Settled> {
+  const { storage } = group.repository.replica.ports;
+  const path = `${KEPT_FOLDER}/${requestId(signed.bytes)}`;
+  const content: Canonical = [purpose, encodeSigned(signed), message, overrules];
+  const isNew = await storage.create(path, encodeCanonical(content));
+  if (!isNew && (await isVoid(group, signed))) {
+    await storage.remove(path);
+    throw new WnError('conflict', 'the group was recovered before it decided on this', {
+      hint: 'the request is void; if your files don’t hold its changes, run the command again',
+    });
+  }
+  const { clock } = group.repository.replica.ports;
+  const untilMs = clock.monotonicMs() + timeoutMs;
+  try {
+    const settled = await settleOne(group, signed, timeoutMs).catch((error: unknown) => {
+      if (isNew) throw error;
+      return answerOfThen(group, signed, error, untilMs - clock.monotonicMs());
+    });
+    await storage.remove(path);
+    return settled;
+  } catch (error) {
+    if (!(error instanceof WnError) || error.code === 'unknown_outcome') throw error;
+    await storage.remove(path);
+    throw error;
+  }
+}
+
+export async function settleOne(
+  group: ConsensusClient,
+  signed: SignedRequest,
+  timeoutMs: number,
+): Promise<Settled> {
+  const [settled] = await group.settle([signed], timeoutMs);
+  assert(settled !== undefined, 'an answer to nothing');
+  return settled;
+}
+
+/**
+ * Looks up the outcome of an earlier attempt. If the new attempt gets no answer or a refusal, the
+ * earlier one may still have been accepted, and the ledger has its outcome. Throws the refusal if
+ * there is none.
+ */
+async function answerOfThen(
+  group: ConsensusClient,
+  signed: SignedRequest,
+  error: unknown,
+  timeoutMs: number,
+): Promise<Settled> {
+  if (!(error instanceof WnError)) throw error;
+  if (!REFUSED.has(error.code)) throw unknownOutcome(error);
+  const answer = await group.answered(signed, timeoutMs).catch((cause: unknown) => {
+    throw cause instanceof WnError ? unknownOutcome(cause) : cause;
+  });
+  if (answer === null) throw error;
+  return answer;
+}
+
+/** True if the request was for a group that was lost, and the recovered ledger lacks it. */
+async function isVoid(group: ConsensusClient, signed: SignedRequest): Promise<boolean> {
+  const ledger = await group.ledger();
+  const { id, request } = openRequest(signed);
+  return request?.group !== ledger.state.group.id && ledger.find(id) === null;
+}
+
+/** Answers by a member that the request can't be accepted any more. */
+const REFUSED: ReadonlySet<string> = new Set(['denied', 'clock', 'conflict']);
+
+/** Oldest first. */
+export async function pendingRequests(storage: Storage): Promise<readonly Kept[]> {
+  const kept: Kept[] = [];
+  for (const path of await storage.list(KEPT_FOLDER)) {
+    const bytes = await storage.read(path);
+    if (bytes === null) continue;
+    // Earlier versions stored fewer fields.
+    const [purpose, signed, message = null, overrules = false] = asArray(
+      decodeCanonical(bytes),
+      'kept request',
+    );
+    kept.push({
+      purpose: asText(purpose, 'purpose') as Purpose,
+      signed: decodeSigned(signed),
+      message: message === null ? null : asText(message, 'message'),
+      overrules: overrules === true,
+    });
+  }
+  return kept.sort((a, b) => madeAtMs(a) - madeAtMs(b));
+}
+
+/** The time in the request's own stamp. */
+export function madeAtMs({ signed }: Kept): number {
+  return hlcMs(decodeRequest(signed.bytes).hlc);
+}

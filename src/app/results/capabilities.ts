@@ -1,0 +1,111 @@
+/** Shows capabilities, for `--json` and for people. */
+import { ALL_ACTS, countActs, showActs } from '../../caps/acts.js';
+import { verifyChain, withCaps } from '../../caps/attenuate.js';
+import type { SignedCap } from '../../caps/cap.js';
+import { DENY, HELD, type Refusal } from '../../caps/reasons.js';
+import { holderFault } from '../../caps/verdict.js';
+import { hlcFromMs, showTime } from '../../core/model/hlc.js';
+import type { DeviceId } from '../../core/model/ids.js';
+import type { Replica } from '../../repo/replica.js';
+import { shortTime } from './authorship.js';
+
+/** The rights that a capability grants. */
+export interface RightResult {
+  readonly act: readonly string[];
+  /**
+   * Today's path of the folder that it is limited to: `''` is the whole workspace, null a deleted
+   * folder.
+   */
+  readonly path: string | null;
+  /** The only fields that it may write. Absent if it may write all fields. */
+  readonly fields?: readonly string[];
+  readonly from: string | null;
+  readonly expires: string | null;
+  /** True while it is in force. Otherwise `why` gives the reason. */
+  readonly valid: boolean;
+  readonly why?: string;
+}
+
+export function rightShown(replica: Replica, signed: SignedCap): RightResult {
+  const { act, home, nbf, exp, fields } = signed.cap;
+  const why = whyNotInForce(replica, signed);
+  return {
+    act: showActs(act).split(',').sort(),
+    path: replica.view.pathOf(home.at(-1) ?? replica.root),
+    ...(fields !== null && { fields }),
+    from: showMs(nbf),
+    expires: showMs(exp),
+    valid: why === null,
+    ...(why !== null && { why }),
+  };
+}
+
+/**
+ * Capabilities that a device was granted, including ended ones. Leaves out those without a valid
+ * chain, since any device can make one up.
+ */
+export function everGiven({ authority, author }: Replica, device: DeviceId): readonly SignedCap[] {
+  const view = withCaps(authority, author.carried);
+  return authority.deviceOf(device).caps.flatMap((id) => {
+    const signed = authority.signedCap(id);
+    return signed !== null && verifyChain(signed, view).ok ? [signed] : [];
+  });
+}
+
+/**
+ * A device's widest capability in force, else the one that ended last. Null if it never had one.
+ */
+export function widestOf(replica: Replica, device: DeviceId): SignedCap | null {
+  const { authority, author, ports } = replica;
+  const [own] = device === replica.device ? author.held : [];
+  const acting = own ?? authority.actingCap(device, ports.clock.wallMs());
+  if (acting !== null) return acting;
+  const endOf = ({ cap }: SignedCap): number => cap.exp ?? Number.MAX_SAFE_INTEGER;
+  const [last] = [...everGiven(replica, device)].sort((a, b) => endOf(b) - endOf(a));
+  return last ?? null;
+}
+
+/** Null while its holder may use it. */
+export function whyNotInForce(replica: Replica, signed: SignedCap): string | null {
+  const { authority, author, ports } = replica;
+  const fault = holderFault(signed, signed.cap.aud, ports.clock.wallMs());
+  const verdict = fault ?? verifyChain(signed, withCaps(authority, author.carried));
+  if (!verdict.ok) return reasonOf(verdict);
+  return authority.isRevoked(verdict.chain, null) ? DENY.revoked : null;
+}
+
+/** Leaves out the refusal's details, which are internal ids. */
+export function reasonOf(refusal: Refusal): string {
+  return refusal.held ? HELD[refusal.why] : DENY[refusal.why];
+}
+
+/** Null, which means for ever, also for times beyond the range of `Date`. */
+export function showMs(ms: number | null): string | null {
+  return ms === null || ms > 8.64e15 ? null : showTime(hlcFromMs(ms));
+}
+
+/** `read, write below tasks until 2026-12-24 10:00Z`. The folder limits writing, not reading. */
+export function rightText({ act, path, fields, expires, valid, why }: RightResult): string {
+  const below =
+    path === null ? ' in a folder that is deleted' : path === '' ? '' : ` below ${path}`;
+  const only = fields === undefined ? '' : `, only the fields ${fields.join(', ')}`;
+  const until = expires === null ? '' : ` until ${shortTime(expires)}`;
+  const ended = valid ? '' : ` (${endText(why)})`;
+  return `${actsText(act)}${below}${only}${until}${ended}`;
+}
+
+/** A single word if there is one, such as `expired`. */
+export function endText(why = ''): string {
+  if (why === DENY.revoked) return 'revoked';
+  return why === DENY.expired ? 'expired' : `void: ${why}`;
+}
+
+const WRITER = ['create', 'delete', 'read', 'write'];
+
+/** Uses the words of `--act`, where `write` includes `read`, `create` and `delete`. */
+function actsText(act: readonly string[]): string {
+  if (act.length === countActs(ALL_ACTS)) return 'everything';
+  const isWriter = WRITER.every((right) => act.includes(right));
+  const rest = isWriter ? act.filter((right) => !WRITER.includes(right)) : act;
+  return [...(isWriter ? ['write'] : []), ...rest].join(',');
+}

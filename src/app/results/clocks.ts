@@ -1,0 +1,113 @@
+/**
+ * Explains wrong clocks to people: which commits wait for their time, here or at a remote, and what
+ * to do. `tree/commit/clockAhead.ts` repairs commits from a clock that was ahead.
+ */
+import { hlcMs } from '../../core/model/hlc.js';
+import { showDevice, type DeviceId } from '../../core/model/ids.js';
+import { CLOCK_AHEAD_MAX_MS } from '../../core/limits.js';
+import type { CommitRef } from '../../repo/history/history.js';
+import { wasRemade } from '../../repo/upkeep/remake.js';
+import type { Replica } from '../../repo/replica.js';
+import { tellUnborn } from '../../repo/futureGenesis.js';
+import { authorName, shortTime } from './authorship.js';
+import { counted } from './counted.js';
+
+/** Commits of one device whose time is still in the future. Until then they have no effect. */
+export interface Early {
+  readonly device: DeviceId;
+  /** Its name, or the end of its key. */
+  readonly name: string;
+  readonly commits: number;
+  /** When the last of them counts, milliseconds since 1970. */
+  readonly untilMs: number;
+}
+
+export interface EarlyCommits {
+  readonly early: readonly Early[];
+  /** Waiting commits that their device has since replaced by copies with the right time. */
+  readonly remade: number;
+}
+
+export function waitingForTime(replica: Replica): EarlyCommits {
+  const { history, ports } = replica;
+  const latestMs = ports.clock.wallMs() + CLOCK_AHEAD_MAX_MS;
+  const early = new Map<DeviceId, Early>();
+  let remade = 0;
+  for (const record of history.allLogs()) {
+    const { dev, stored, folded } = record;
+    const first = { log: history.logIdOf(record), seq: folded + 1 };
+    if (folded >= stored.seq || hlcMs(history.record(first)?.hlc ?? 0n) <= latestMs) continue;
+    const count = stored.seq - folded;
+    if (wasRemade(replica, first)) remade += count;
+    else {
+      const { commits = 0, untilMs = 0 } = early.get(dev) ?? {};
+      const lastMs = hlcMs(stored.lastTime) - CLOCK_AHEAD_MAX_MS;
+      early.set(dev, {
+        device: dev,
+        name: nameOf(replica, dev, first),
+        commits: commits + count,
+        untilMs: Math.max(untilMs, lastMs),
+      });
+    }
+  }
+  return { early: [...early.values()], remade };
+}
+
+/** Explains the situation of each device, with the command that helps. */
+export function tellEarly(replica: Replica, early: readonly Early[]): readonly string[] {
+  const unborn = early.length > 0 ? tellUnborn(replica) : null;
+  if (unborn !== null) return [unborn];
+  const now = timeText(replica.ports.clock.wallMs());
+  return early.map(({ device, name, commits, untilMs }) => {
+    const until = timeText(untilMs);
+    return device === replica.device
+      ? `${counted(commits, 'commit')} made here while the clock was ahead would count only from ${until} on; to send them now: ${AGAIN}`
+      : `${counted(commits, 'commit')} of ${name} will count only from ${until} on, by this clock (${now}); ` +
+          `if the clock there is ahead, correct it, then run there: ${AGAIN}`;
+  });
+}
+
+const AGAIN = 'wn commit && wn sync';
+
+/**
+ * Takes the name from the waiting commit itself if need be: a device publishes its name in its
+ * first commit.
+ */
+function nameOf({ authority, history, fold }: Replica, device: DeviceId, first: CommitRef): string {
+  const ops = fold.groups.of(history.commit(first)).flatMap((group) => group?.ops ?? []);
+  const told = ops.find((op) => op.op === 'device')?.name ?? null;
+  return authorName(showDevice(device), authority.deviceOf(device).name ?? told);
+}
+
+/** Warns a user whose commits the remote holds back. The protocol doesn't say for which reason. */
+export function tellHeldBack(remote: string, commits: number, nowMs: number): string {
+  return (
+    `${remote} holds back ${counted(commits, 'commit')} from here: their time hasn’t come there, earlier commits are missing, or it refused them. ` +
+    `If this clock is ahead (${timeText(nowMs)}), correct it, then run here: ${AGAIN}`
+  );
+}
+
+/** Warns a user whose clock and that of the remote disagree. */
+export function tellApart(remote: string, aheadMs: number): string {
+  const far = duration(Math.abs(aheadMs));
+  return aheadMs > 0
+    ? `this clock is ${far} ahead of that of ${remote}: your commits count elsewhere only when the other clock reaches their time. ` +
+        `Correct the wrong clock, then run here: ${AGAIN}`
+    : `this clock is ${far} behind that of ${remote}: commits of others count here only when this clock reaches their time. ` +
+        'Correct the wrong clock, then run: wn sync';
+}
+
+function timeText(ms: number): string {
+  return ms <= 8.64e15 ? shortTime(new Date(ms).toISOString()) : 'the end of time';
+}
+
+const UNITS = [
+  ['day', 86_400_000],
+  ['hour', 3_600_000],
+  ['minute', 60_000],
+] as const;
+
+function duration(ms: number): string {
+  const [name, unitMs] = UNITS.find((unit) => ms >= unit[1]) ?? UNITS[2];
+  return counted(Math.round(ms / unitMs), name);
+}

@@ -1,0 +1,70 @@
+/** A commit as `--json` shows it, in `log` and in `show`. */
+import { showHlc, showTime } from '../../core/model/hlc.js';
+import { showId, type CommitId } from '../../core/model/ids.js';
+import type { CommitRef } from '../../repo/history/history.js';
+import type { Replica } from '../../repo/replica.js';
+import { authorOf, type Author } from './authorship.js';
+import { opsShown, type OpResult } from './operations.js';
+
+interface Common extends Author {
+  readonly commit: string;
+  readonly seq: number;
+  readonly hlc: string;
+  readonly time: string;
+  readonly msg: string | null;
+  readonly level: 'local';
+  /** False if its author lacked the right or it needs a newer wn. Such a commit has no effect. */
+  readonly valid: boolean;
+  /** True if the next commit of the log continues the same change. */
+  readonly part?: true;
+}
+
+export interface CommitLine extends Common {
+  /** The number of its operations. */
+  readonly ops: number;
+}
+
+export interface CommitJson extends Common {
+  readonly ops: readonly OpResult[];
+  /** Heads of other logs that its author had received since the previous commit. */
+  readonly deps: readonly string[];
+}
+
+export function commitLine(replica: Replica, ref: CommitRef): CommitLine {
+  return { ...common(replica, ref), ops: replica.history.record(ref)?.ops ?? 0 };
+}
+
+export function commitShown(replica: Replica, ref: CommitRef): CommitJson {
+  const commit = replica.history.commit(ref);
+  return {
+    ...common(replica, ref),
+    ops: opsShown(replica, commit),
+    deps: depsOf(replica, ref).map(showId),
+  };
+}
+
+function common(replica: Replica, ref: CommitRef): Common {
+  const commit = replica.history.commit(ref);
+  const record = replica.history.record(ref);
+  return {
+    commit: showId(commit.id),
+    ...authorOf(replica, ref.log),
+    seq: ref.seq,
+    hlc: showHlc(commit.header.hlc),
+    time: showTime(commit.header.hlc),
+    msg: messageOf(replica, ref),
+    level: 'local',
+    valid: record?.state === 'live',
+    ...(record?.part === true && { part: true as const }),
+  };
+}
+
+export function depsOf({ history }: Replica, ref: CommitRef): readonly CommitId[] {
+  return history.commit(ref).header.deps;
+}
+
+/** Null if the commit has no message or this device can't read it. */
+export function messageOf({ history, fold }: Replica, ref: CommitRef): string | null {
+  const groups = fold.groups.of(history.commit(ref));
+  return groups.find((group) => typeof group?.msg === 'string')?.msg ?? null;
+}

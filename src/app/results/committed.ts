@@ -1,0 +1,95 @@
+/** The result of every command that commits. */
+import { EXIT } from '../../core/errors.js';
+import { showHlc } from '../../core/model/hlc.js';
+import { showId } from '../../core/model/ids.js';
+import type { Committed, StrongPart } from '../../tree/commit/workCopy.js';
+import { counted } from './counted.js';
+import { type OverriddenResult } from './overridden.js';
+import { Outcome } from '../workspace/outcome.js';
+import type { Invalid } from '../../tree/text/invalid.js';
+import type { Refused } from '../../tree/paths/names.js';
+
+export interface CommittedResult {
+  /** Null if there was nothing to commit. */
+  readonly commit: string | null;
+  readonly hlc: string | null;
+  readonly ops: number;
+  readonly level: 'local' | 'strong';
+  /** Paths that weren't committed, each with the reason. */
+  readonly refused: readonly Refused[];
+  /**
+   * Files that an editor saved over changes that had arrived meanwhile. The commit kept those
+   * changes.
+   */
+  readonly late?: readonly string[];
+  /** Committed files whose fields can't be read or aren't allowed, as in `wn status`. */
+  readonly invalid?: readonly Invalid[];
+  /** The number of commits from a time when the clock was ahead, made again with the right time. */
+  readonly remade?: number;
+  /** Paths that can't be written or removed on this machine yet, each with the reason. */
+  readonly unwritten?: readonly Refused[];
+  /** Files with overlapping edits by somebody else. `wn conflicts` shows both versions. */
+  readonly clashing?: readonly string[];
+  /** This copy's deletes and renames that other people's work undid. Each is reported once. */
+  readonly overridden?: readonly OverriddenResult[];
+  /** Strong commits only: the log entry, its term, and the receipt for `wn verify`. */
+  readonly index?: number;
+  readonly term?: number;
+  readonly outcome?: 'accepted';
+  readonly receipt?: string;
+}
+
+/** Facts that the user should hear of besides the commit. */
+type Told = Pick<CommittedResult, 'clashing' | 'overridden'>;
+
+/** Exit code 3 if paths were left out or can't be written yet. */
+export function committedResult(
+  committed: Committed,
+  { clashing = [], overridden = [] }: Told = {},
+): CommittedResult | Outcome<CommittedResult> {
+  const {
+    commit,
+    ops,
+    refused,
+    late = [],
+    invalid = [],
+    remade = 0,
+    strong,
+    materialised,
+  } = committed;
+  const unwritten = materialised?.unwritten ?? [];
+  const id = commit?.id ?? strong?.request ?? null;
+  const hlc = commit?.header.hlc ?? strong?.hlc ?? null;
+  const result: CommittedResult = {
+    commit: id === null ? null : showId(id),
+    hlc: hlc === null ? null : showHlc(hlc),
+    ops,
+    level: commit === null && strong !== undefined ? 'strong' : 'local',
+    refused,
+    ...(late.length > 0 && { late }),
+    ...(invalid.length > 0 && { invalid }),
+    ...(remade > 0 && { remade }),
+    ...(unwritten.length > 0 && { unwritten }),
+    ...(clashing.length > 0 && { clashing }),
+    ...(overridden.length > 0 && { overridden }),
+    ...(strong && strongShown(strong)),
+  };
+  const partly = sayPartly(refused, unwritten);
+  return partly === null ? result : new Outcome(result, EXIT.partly, partly);
+}
+
+function strongShown({ index, term, receipt }: StrongPart): Partial<CommittedResult> {
+  return { index, term, outcome: 'accepted', ...(receipt !== null && { receipt }) };
+}
+
+/** Null if nothing was left out. */
+export function sayPartly(
+  { length }: readonly Refused[],
+  { length: waiting }: readonly Refused[],
+): string | null {
+  const parts = [
+    length > 0 ? `${counted(length, 'path')} ${length === 1 ? 'was' : 'were'} left out` : null,
+    waiting > 0 ? `${counted(waiting, 'path')} can’t be written out here yet` : null,
+  ].filter((part) => part !== null);
+  return parts.length === 0 ? null : `${parts.join(', ')}; the rest is done`;
+}

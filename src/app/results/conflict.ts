@@ -1,0 +1,144 @@
+/** A conflict as `--json` shows it: the value that shows, and each lost one with its author. */
+import { utf8 } from '../../core/bytes.js';
+import { stamp, type Stamp } from '../../core/model/hlc.js';
+import { showId } from '../../core/model/ids.js';
+import type { Value } from '../../crdt/value.js';
+import { commitOf } from '../../repo/history/frontier.js';
+import type { CommitRef } from '../../repo/history/history.js';
+import type { Replica } from '../../repo/replica.js';
+import { chooseSide } from '../../tree/conflicts/chooseSide.js';
+import type { Conflict } from '../../tree/conflicts/conflicts.js';
+import { mayBeText } from '../../tree/conflicts/contentSides.js';
+import { lastPath } from '../../tree/paths/lastPath.js';
+import { joinPath } from '../../tree/paths/names.js';
+import { versionOf } from '../../tree/conflicts/textClashes.js';
+import { authorship, type Authorship } from './authorship.js';
+import { fieldName, valueShown } from './operations.js';
+
+export interface Lost extends Authorship {
+  /**
+   * A field's value, `{size, hash}` of a file's content, a path, or `deleted`. Null for no value.
+   */
+  readonly value: unknown;
+  /**
+   * The commit that wrote it, for `wn show PATH --at COMMIT`. Null if that command would show
+   * another side.
+   */
+  readonly commit: string | null;
+}
+
+export interface ConflictResult {
+  readonly id: string;
+  readonly path: string;
+  /** The field's name. Null if the conflict isn't about a field. */
+  readonly field: string | null;
+  readonly kind: Conflict['kind'];
+  readonly kept: unknown;
+  /** The values that `--resolve mine` and `--resolve theirs` would keep. */
+  readonly mine: unknown;
+  readonly theirs: unknown;
+  readonly lost: readonly Lost[];
+  /** For overlapping edits of a text: their position, and the author of the version that shows. */
+  readonly place?: PlaceResult;
+}
+
+export interface PlaceResult {
+  readonly line: number;
+  /** The lines around it. Null at the start or end of the text. */
+  readonly before: string | null;
+  readonly after: string | null;
+  readonly keptBy: Omit<Lost, 'value'>;
+}
+
+/** The field's name as `--field` takes it. */
+export function conflictFieldName(conflict: Conflict): string | null {
+  return 'field' in conflict ? fieldName(conflict.field.path) : null;
+}
+
+export function conflictShown(replica: Replica, conflict: Conflict): ConflictResult {
+  const { node, path, kind } = conflict;
+  return {
+    id: showId(node),
+    path,
+    field: conflictFieldName(conflict),
+    kind,
+    ...sides(replica, conflict),
+  };
+}
+
+type Sides = Pick<ConflictResult, 'kept' | 'mine' | 'theirs' | 'lost' | 'place'>;
+
+function sides(replica: Replica, conflict: Conflict): Sides {
+  const { view } = replica;
+  switch (conflict.kind) {
+    case 'field':
+    case 'type':
+    case 'body': {
+      const { value, at, losers } = conflict.field;
+      const isContent = conflict.kind === 'body' && mayBeText(replica, conflict.node);
+      // Shows a text by its size and hash, like other contents.
+      const show = (side: Value | undefined): unknown =>
+        shown(isContent && typeof side === 'string' ? utf8(side) : side);
+      const lost = losers
+        .map((loser) => lostSide(replica, show(loser.value), loser.at))
+        .map((side) =>
+          side.commit === commitShown(replica, at) ? { ...side, commit: null } : side,
+        );
+      const chosen = (take: 'mine' | 'theirs'): unknown =>
+        show(chooseSide(replica, conflict.node, [conflict.field, ...losers], take).value);
+      return { kept: show(value), mine: chosen('mine'), theirs: chosen('theirs'), lost };
+    }
+    case 'text': {
+      const { clash, kept, line, before, after } = conflict.place;
+      const { value: _, ...keptBy } = lostSide(replica, kept, stampOf(replica, clash.keptBy));
+      return {
+        kept,
+        mine: versionOf(replica, conflict.node, conflict.place, 'mine'),
+        theirs: versionOf(replica, conflict.node, conflict.place, 'theirs'),
+        lost: [lostSide(replica, clash.lost, stampOf(replica, clash.lostBy))],
+        place: { line, before, after, keptBy },
+      };
+    }
+    case 'delete': {
+      const lost = conflict.deletes.map((ref) =>
+        lostSide(replica, 'deleted', stampOf(replica, ref)),
+      );
+      return keepingShown(conflict.path, lost);
+    }
+    case 'name': {
+      const lost = conflict.others.map(({ path, node }) =>
+        lostSide(replica, path, view.record(node).placed?.at ?? ''),
+      );
+      return keepingShown(conflict.path, lost);
+    }
+    case 'move': {
+      const lost = conflict.moves.map(({ parent, name, at }) =>
+        lostSide(replica, joinPath(lastPath(view, parent), name), at),
+      );
+      return keepingShown(conflict.path, lost);
+    }
+  }
+}
+
+/** For conflicts without values: `mine` is the side that shows, even if somebody else wrote it. */
+function keepingShown(kept: string, lost: readonly Lost[]): Sides {
+  return { kept, mine: kept, theirs: lost[0]?.value ?? null, lost };
+}
+
+function shown(value: Value | undefined): unknown {
+  return value === undefined ? null : valueShown(value);
+}
+
+function lostSide(replica: Replica, value: unknown, at: Stamp): Lost {
+  return { value, ...authorship(replica, at), commit: commitShown(replica, at) };
+}
+
+function commitShown({ history }: Replica, at: Stamp): string | null {
+  const ref = commitOf(history, at);
+  const commit = ref === null ? undefined : history.record(ref)?.id;
+  return commit === undefined ? null : showId(commit);
+}
+
+function stampOf({ history }: Replica, ref: CommitRef): Stamp {
+  return stamp(history.record(ref)?.hlc ?? 0n, ref.log);
+}

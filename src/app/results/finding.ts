@@ -1,0 +1,148 @@
+/**
+ * Finds the files that match a command's words: a path, a query, or both, as in `tasks/
+ * status=todo`. Without words it finds all files.
+ */
+import { orNull, WnError } from '../../core/errors.js';
+import type { Entry } from '../../repo/view.js';
+import { parseDate, parseDateRoughly } from '../../tree/fields/dates.js';
+import { parseSchema } from '../../tree/fields/parseSchema.js';
+import { isUnder } from '../../tree/paths/names.js';
+import {
+  asksForFields,
+  fieldsInTime,
+  isInTime,
+  matches,
+  parseQuery,
+  type Query,
+} from '../../tree/query/query.js';
+import { Readiness } from '../../tree/query/readiness.js';
+import { invalidFields, type Invalid } from '../../tree/text/invalid.js';
+import { readField } from '../../tree/text/unclaimed.js';
+import { ListedItem } from './listing.js';
+import { rethrowIfBug } from '../workspace/failure.js';
+import type { Repository } from '../workspace/repository.js';
+import { schemaForReading } from './worknode.js';
+
+/** Sorted by path. Pass `all` if the workspace's files are known already. */
+export function findItems(
+  repository: Repository,
+  words: readonly string[],
+  nowMs: number,
+  all: () => Iterable<Entry> = () => entriesBelow(repository, ''),
+): readonly ListedItem[] {
+  const { replica, work } = repository;
+  const { top, query } = questionOf(repository, words);
+  const schema = schemaForReading(work);
+  const readiness = new Readiness(replica, schema);
+  const found: ListedItem[] = [];
+  for (const entry of top ? entriesBelow(repository, top) : all()) {
+    const item = new ListedItem(replica, schema, readiness, entry);
+    if (query === null || matches(query, item, nowMs)) found.push(item);
+  }
+  return found;
+}
+
+export interface UnreadTime {
+  readonly path: string;
+  readonly field: string;
+  readonly value: string;
+  /** True if only its time zone is unknown. The query reads it as UTC. */
+  readonly isRough: boolean;
+}
+
+/** Fields that the words compare with a time, though their values can’t be read as one. */
+export function unreadTimes(
+  repository: Repository,
+  words: readonly string[],
+): readonly UnreadTime[] {
+  const { top, query } = questionOf(repository, words);
+  const fields = query === null ? [] : fieldsInTime(query);
+  if (fields.length === 0) return [];
+  return [...entriesBelow(repository, top ?? '')].flatMap(({ node, path }) =>
+    fields.flatMap((field) => {
+      const value = readField(repository.replica, node, path, field);
+      if (typeof value !== 'string' || parseDate(value) !== null) return [];
+      const isRough = parseDateRoughly(value) !== null;
+      return isRough || !isInTime(value) ? [{ path, field, value, isRough }] : [];
+    }),
+  );
+}
+
+/** Files whose front matter can't be read, if the words ask for fields. The query may miss them. */
+export async function unreadFiles(
+  repository: Repository,
+  words: readonly string[],
+): Promise<readonly Invalid[]> {
+  const { top, query } = questionOf(repository, words);
+  if (query === null || !asksForFields(query)) return [];
+  // A list works without the record of the files.
+  const state = await repository.work.treeState().catch(rethrowIfBug);
+  if (state instanceof WnError) return [];
+  const paths = state.entries.invalidPaths().filter((path) => !top || isUnder(path, [top]));
+  // Values that only the schema refuses are read as they are.
+  const none = parseSchema('');
+  return paths
+    .sort()
+    .flatMap((path) => orNull(() => invalidFields(repository.work.dir, [path], none)) ?? []);
+}
+
+/** One entry, as `findItems` gives it. */
+export function itemAt({ replica, work }: Repository, entry: Entry): ListedItem {
+  const schema = schemaForReading(work);
+  return new ListedItem(replica, schema, new Readiness(replica, schema), entry);
+}
+
+/** The words that a shell would pass to `wn list`. Only a folder that ends in a slash may have spaces. */
+export function wordsOf(query: string): readonly string[] {
+  const text = query.trim();
+  const [, folder, rest] = /^([^=<>!~"()]*\/)(?: (.*))?$/.exec(text) ?? [];
+  if (folder !== undefined) return rest === undefined ? [folder] : [folder, rest];
+  return text === '' ? [] : text.split(' ');
+}
+
+/** True if this copy knows that the task at a path is done. */
+export function isTaskDone({ replica, work }: Repository, path: string): boolean {
+  return new Readiness(replica, schemaForReading(work)).isDone(replica.view.entry(path));
+}
+
+interface Question {
+  /** Null for the whole workspace. */
+  readonly top: string | null;
+  /** Null for all files. */
+  readonly query: Query | null;
+}
+
+export function questionOf(repository: Repository, words: readonly string[]): Question {
+  const top = topAt(repository, words);
+  const text = (top === null ? words : words.slice(1)).join(' ').trim();
+  return { top, query: text === '' ? null : parseQuery(text) };
+}
+
+/** The first word as a path, if something is there. Null if the words are a query. */
+export function topAt(repository: Repository, words: readonly string[]): string | null {
+  const [word] = words;
+  if (!word) return null;
+  const path = repository.path(word);
+  const isThere = path === '' || repository.replica.view.entry(path) !== null;
+  return isThere && !isQuery(word) && !isQuery(words.join(' ')) ? path : null;
+}
+
+/**
+ * A word with a slash, such as `ready/`, is always a path. Without one, `ready` stays a query even
+ * if somebody makes a folder of that name.
+ */
+function isQuery(text: string): boolean {
+  if (/^[^\s=<>!~"()]*\//.test(text)) return false;
+  try {
+    parseQuery(text);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+function* entriesBelow({ replica }: Repository, top: string): Iterable<Entry> {
+  const entry = top === '' ? null : replica.view.entry(top);
+  if (entry !== null && entry.type !== 'folder') yield entry;
+  else for (const below of replica.view.walk(top)) if (below.type !== 'folder') yield below;
+}

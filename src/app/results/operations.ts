@@ -1,0 +1,150 @@
+/** Shows a commit's operations, for `--json` and for people. */
+import type { Canonical } from '../../core/encoding/canonical.js';
+import { stampedOps, type Commit, type StampedOp } from '../../core/model/commit.js';
+import { WnError } from '../../core/errors.js';
+import { showId } from '../../core/model/ids.js';
+import { ATTRIBUTE, type FieldPath, type Op } from '../../core/model/op.js';
+import { counter } from '../../crdt/counter.js';
+import { register } from '../../crdt/register.js';
+import { fieldType } from '../../crdt/registry.js';
+import { set } from '../../crdt/set.js';
+import { countCodePoints } from '../../crdt/diff/codepoints.js';
+import type { Value } from '../../crdt/value.js';
+import { decodeBlobRef } from '../../repo/blobs/blobs.js';
+import { nodeOf } from '../../repo/fold/fold.js';
+import type { Replica } from '../../repo/replica.js';
+import { fromValue, toJson } from '../../tree/fields/field.js';
+import { lastPath } from '../../tree/paths/lastPath.js';
+import { joinPath } from '../../tree/paths/names.js';
+import { fileHash } from '../../tree/text/renderFile.js';
+
+/** One operation. The other properties depend on `op`. */
+export interface OpResult {
+  readonly op: Op['op'] | 'release';
+  /**
+   * The worknode's current or last path. For `create` and `place`, the path that the operation gave
+   * it.
+   */
+  readonly path?: string;
+  readonly [fact: string]: unknown;
+}
+
+/** The operations that this device can read. Leaves out sealed and absent groups. */
+export function opsShown(replica: Replica, commit: Commit): readonly OpResult[] {
+  const groups = replica.fold.groups.of(commit);
+  return stampedOps(commit, groups).map((stamped) => opShown(replica, commit, stamped));
+}
+
+function opShown({ view }: Replica, commit: Commit, stamped: StampedOp): OpResult {
+  const { op } = stamped;
+  const node = nodeOf(commit, stamped);
+  const place = node === null ? {} : { id: showId(node), path: lastPath(view, node) };
+  switch (op.op) {
+    case 'create':
+    case 'place': {
+      const path = joinPath(lastPath(view, op.parent), op.name);
+      return { op: op.op, ...place, path, ...(op.op === 'create' && { type: op.type }) };
+    }
+    case 'field':
+      return { op: op.op, ...place, ...fieldFacts(op, commit.log) };
+    case 'text':
+      return { op: op.op, ...place, ...textFacts(op) };
+    case 'genesis':
+    case 'device':
+      return { op: op.op, name: op.name };
+    case 'seen':
+      return { op: op.op, index: op.index };
+    case 'unknown':
+      return { op: op.op, kind: op.kind };
+    case 'revoke':
+      return { op: op.op, cap: showId(op.cap) };
+    case 'delete':
+    case 'revive':
+    case 'grant':
+      return { op: op.op, ...place };
+  }
+}
+
+const ATTRIBUTE_NAMES = new Map<number, string>(
+  Object.entries(ATTRIBUTE).map(([name, number]) => [number, name]),
+);
+
+/** `status`, `a.b` for a nested field, `wn:executable` for an attribute of wn's own. */
+export function fieldName(path: FieldPath): string {
+  const [first] = path;
+  if (typeof first === 'string') return path.join('.');
+  return `wn:${ATTRIBUTE_NAMES.get(first ?? -1) ?? String(first)}`;
+}
+
+function fieldFacts(op: Extract<Op, { op: 'field' }>, own: string): Record<string, unknown> {
+  const type = fieldType(op.type);
+  const field = fieldName(op.path);
+  if (type === undefined) return { field, type: op.type };
+  try {
+    return { field, type: type.name, ...argFacts(type.number, op.arg, own) };
+  } catch (error) {
+    if (error instanceof WnError) return { field, type: type.name, malformed: true };
+    throw error;
+  }
+}
+
+function argFacts(type: number, arg: Canonical, own: string): Record<string, unknown> {
+  if (type === register.number) {
+    const { value } = register.decode(arg, own);
+    return value === undefined ? { unset: true } : { value: valueShown(value) };
+  }
+  if (type === set.number) {
+    const { adds, removes } = set.decode(arg, own);
+    return { adds: adds.map(valueShown), removes: removes.map(({ value }) => valueShown(value)) };
+  }
+  return { delta: counter.decode(arg, own) };
+}
+
+/** A value for JSON. File contents are shown by size and hash. */
+export function valueShown(value: Value): unknown {
+  if (value instanceof Uint8Array) return { size: value.byteLength, hash: fileHash(value) };
+  const blob = decodeBlobRef(value);
+  return blob === null ? toJson(fromValue(value)) : { size: blob.size, hash: blob.hash };
+}
+
+function textFacts({ runs }: Extract<Op, { op: 'text' }>): Record<string, unknown> {
+  let inserted = 0;
+  let deleted = 0;
+  for (const [, what] of runs) {
+    if (typeof what === 'string') inserted += countCodePoints(what);
+    else deleted += what;
+  }
+  return { inserted, deleted };
+}
+
+const TEXTS: Readonly<Record<OpResult['op'], (shown: OpResult) => string>> = {
+  create: ({ type }) => (type === 'file' ? 'created' : `created, a ${String(type)}`),
+  place: () => 'moved here',
+  delete: () => 'deleted',
+  revive: () => 'brought back',
+  text: ({ inserted, deleted }) => `text +${String(inserted)} -${String(deleted)}`,
+  field: fieldText,
+  release: ({ field }) => `${String(field)} is given back to ordinary commits`,
+  genesis: ({ name }) => `the workspace ${String(name)} begins`,
+  device: ({ name }) => `this device is ${String(name)}`,
+  grant: () => 'a capability',
+  revoke: ({ cap }) => `revoked the capability ${String(cap).slice(0, 10)}`,
+  seen: ({ index }) => `had seen the strong log up to ${String(index)}`,
+  unknown: () => 'of a newer wn',
+};
+
+/** Describes the operation in a few words: `status = "doing"`, `text +12 -3`. */
+export function opText(shown: OpResult): string {
+  return TEXTS[shown.op](shown);
+}
+
+function fieldText(shown: OpResult): string {
+  const field = String(shown['field']);
+  if (shown['unset'] === true) return `${field} taken away`;
+  if ('value' in shown) return `${field} = ${JSON.stringify(shown['value'])}`;
+  if ('delta' in shown)
+    return `${field} ${Number(shown['delta']) < 0 ? '' : '+'}${String(shown['delta'])}`;
+  const list = (key: string, sign: string): string[] =>
+    ((shown[key] ?? []) as unknown[]).map((value) => `${sign}${JSON.stringify(value)}`);
+  return [field, ...list('adds', '+'), ...list('removes', '-')].join(' ');
+}

@@ -1,0 +1,76 @@
+/**
+ * Tells users which of their deletes and renames other people's work undid, with the command that
+ * repeats them. Commands report each one once; `wn conflicts` lists it until it is resolved.
+ */
+import { join, relative } from 'node:path';
+import { asArray, decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
+import { encodeRecord, readRecord } from '../../core/model/frame.js';
+import { TREE_RECORD_BYTES_MAX } from '../../core/limits.js';
+import type { Storage } from '../../core/ports.js';
+import { pathWord } from '../../core/text/shellWord.js';
+import { overriddenHere, type Overridden } from '../../tree/conflicts/overridden.js';
+import type { Context } from '../workspace/context.js';
+import type { Repository } from '../workspace/repository.js';
+import { authorship } from './authorship.js';
+
+export interface OverriddenResult {
+  readonly path: string;
+  readonly kind: Overridden['kind'];
+  /** The path that this copy deleted, or the new path that it chose. */
+  readonly wanted: string;
+  /** The author of the work that prevailed. */
+  readonly by: string;
+  readonly byName: string | null;
+  /** The command that repeats the delete or rename. */
+  readonly hint: string;
+}
+
+const TOLD = 'tree/told';
+/** Returns those that no command has reported yet, and records them as reported. */
+export async function tellOverridden(
+  context: Context,
+  repository: Repository,
+): Promise<readonly OverriddenResult[]> {
+  const { storage } = repository.replica.ports;
+  const all = overriddenHere(repository.replica);
+  if (all.length === 0) return [];
+  const told = await readTold(storage);
+  const fresh = all.filter((each) => !told.has(nameOf(each)));
+  if (fresh.length === 0) return [];
+  await storage.replace(TOLD, encodeRecord(encodeCanonical(all.map(nameOf))));
+  return fresh.map((each) => shownHere(context, repository, each));
+}
+
+/** All unresolved ones. */
+export function listOverridden(
+  context: Context,
+  repository: Repository,
+): readonly OverriddenResult[] {
+  return overriddenHere(repository.replica).map((each) => shownHere(context, repository, each));
+}
+
+function nameOf({ node, at }: Overridden): string {
+  return `${node} ${at}`;
+}
+
+/** Returns an empty set if the record is damaged: users then hear of them a second time. */
+async function readTold(storage: Storage): Promise<ReadonlySet<string>> {
+  const bytes = await storage.read(TOLD);
+  const read = bytes === null ? null : readRecord(bytes, 0, TREE_RECORD_BYTES_MAX);
+  if (read?.ok !== true) return new Set();
+  return new Set(asArray(decodeCanonical(read.payload, TREE_RECORD_BYTES_MAX), 'told').map(String));
+}
+
+function shownHere(
+  context: Context,
+  { location, replica }: Repository,
+  { kind, path, wanted, by }: Overridden,
+): OverriddenResult {
+  const here = (at: string): string => pathWord(relative(context.cwd, join(location.root, at)));
+  const hint =
+    kind === 'delete'
+      ? `wn rm ${here(path)}`
+      : `wn mv ${here(path)} ${kind === 'move' ? here(wanted) : 'NEW-NAME'}`;
+  const { by: device, byName } = authorship(replica, by);
+  return { path, kind, wanted, by: device, byName, hint };
+}

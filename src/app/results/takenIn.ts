@@ -1,0 +1,38 @@
+/** The result of joining a workspace from a folder that already held files. */
+import type { WorkFolder } from '../../tree/commit/edit.js';
+import { FormerPaths } from '../../tree/history/formerPath.js';
+import type { KeptApart, TakenIn } from '../../tree/commit/takeIn.js';
+
+export interface TakenInResult {
+  readonly equal: number;
+  readonly merged: readonly string[];
+  /** Files that only this folder has. Excludes those in `differ`. */
+  readonly newHere: number;
+  readonly newThere: number;
+  readonly differ: readonly KeptApart[];
+  /** Files among `newHere` that the workspace once had at their paths. */
+  readonly former?: readonly FormerFile[];
+}
+
+interface FormerFile {
+  readonly path: string;
+  /** Its path in the workspace today. Null if it was deleted. */
+  readonly now: string | null;
+}
+
+export async function showTakenIn(
+  work: WorkFolder,
+  { equal, merged, newThere, apart }: TakenIn,
+): Promise<TakenInResult> {
+  const { changes } = await work.status();
+  const kept = new Set(apart.map((each) => each.kept));
+  const added = changes.filter(({ path, change }) => change === 'added' && !kept.has(path));
+  const files = added.filter(({ path }) => work.dir.stat(path)?.kind !== 'folder');
+  const formerPaths = new FormerPaths(work.replica);
+  const former = files.flatMap(({ path }) => {
+    const node = formerPaths.at(path).at(-1);
+    return node === undefined ? [] : [{ path, now: work.replica.view.pathOf(node) }];
+  });
+  const shown = { equal, merged, newHere: files.length, newThere, differ: apart };
+  return former.length === 0 ? shown : { ...shown, former };
+}

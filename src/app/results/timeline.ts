@@ -1,0 +1,232 @@
+/**
+ * Selects the commits that `wn log` lists, newest first. Without a path, it reads only the commits
+ * of one page and counts the rest from the frontiers. With a path, it looks up the commits that
+ * touched it.
+ */
+import { WnError } from '../../core/errors.js';
+import { stamp, stampLog, stampTime, type Stamp } from '../../core/model/hlc.js';
+import { showDevice, type DeviceId, type LogId, type NodeId } from '../../core/model/ids.js';
+import {
+  countBeyond,
+  frontierNow,
+  includes,
+  newestFirst,
+  seqAt,
+  type Frontier,
+} from '../../repo/history/frontier.js';
+import type { CommitRef, History } from '../../repo/history/history.js';
+import { decodeNode } from '../../repo/fold/node.js';
+import { key } from '../../repo/index/tables.js';
+import { touchesOf } from '../../repo/index/touches.js';
+import type { Replica } from '../../repo/replica.js';
+import { FormerPaths } from '../../tree/history/formerPath.js';
+import { lastPath } from '../../tree/paths/lastPath.js';
+import type { StrongMessages } from './strongCommit.js';
+import type { StrongCommit } from './strongCommits.js';
+import { decodeCursor, encodeCursor, type Page } from './paging.js';
+import type { Revision } from './revision.js';
+
+export interface TimelineOptions {
+  /** Only commits that touched this path or something below it. */
+  readonly path?: string | undefined;
+  /** Only commits after this revision. */
+  readonly since?: Pick<Revision, 'frontier' | 'time'> | undefined;
+  /** Only commits of this device: its name or the beginning of its `did:key`. */
+  readonly author?: string | undefined;
+  /** 0 for no limit. */
+  readonly limit: number;
+  readonly after?: string | undefined;
+}
+
+export type Listed = CommitRef | StrongCommit;
+
+const isStamp = (value: unknown): value is Stamp =>
+  typeof value === 'string' && /^[0-9a-f]{48}$/.test(value);
+
+/**
+ * Lists the strong commits of `messages` among the others. Throws `not_found` for an unknown author or
+ * path, `usage` for a bad cursor.
+ */
+export function timeline(
+  replica: Replica,
+  messages: StrongMessages,
+  options: TimelineOptions,
+): Page<Listed> {
+  const { history } = replica;
+  const { path, limit } = options;
+  const since: Frontier = options.since?.frontier ?? new Map<LogId, number>();
+  const isBy = authorFilter(replica, messages.commits, options.author);
+  const now = new Map(
+    [...frontierNow(history)].filter(([log]) => isBy(history.log(log)?.dev ?? '')),
+  );
+  const after = options.after === undefined ? null : decodeCursor(options.after, isStamp);
+  const nodes = path === undefined ? null : nodesAt(replica, path);
+  const strong = strongOf(messages.commits, options, isBy, nodes);
+  const strongLeft = after === null ? strong : strong.filter(({ at }) => at < after);
+  const page = (commits: Iterable<CommitRef>): Items =>
+    takePage(history, merged(history, commits, strongLeft), limit);
+  if (nodes === null) {
+    const from = after === null ? now : before(history, now, after);
+    const notes = [...messages.notes].filter((ref) => includes(now, ref) && !includes(since, ref));
+    const total = countBeyond(history, now, since) - notes.length + strong.length;
+    return { ...page(without(notes, newestFirst(history, from, since))), total };
+  }
+  const commits = touching(replica, nodes, now, since);
+  const left = after === null ? commits : commits.filter((ref) => stampOf(history, ref) < after);
+  return { ...page(left), total: commits.length + strong.length };
+}
+
+function strongOf(
+  strong: readonly StrongCommit[],
+  { since }: TimelineOptions,
+  isBy: (device: DeviceId) => boolean,
+  nodes: readonly NodeId[] | null,
+): readonly StrongCommit[] {
+  const wanted = nodes && new Set(nodes);
+  return strong.filter(
+    ({ author, hlc, writes }) =>
+      isBy(author) &&
+      hlc > (since?.time ?? -1n) &&
+      (wanted === null || writes.some(({ node }) => wanted.has(node))),
+  );
+}
+
+function* without(notes: readonly CommitRef[], commits: Iterable<CommitRef>): Iterable<CommitRef> {
+  const left = new Set(notes.map(({ log, seq }) => `${log}/${seq}`));
+  for (const ref of commits) if (!left.has(`${ref.log}/${ref.seq}`)) yield ref;
+}
+
+/** Merges two lists that are sorted newest first. Reads commits lazily. */
+function* merged(
+  history: History,
+  commits: Iterable<CommitRef>,
+  strong: readonly StrongCommit[],
+): Iterable<Listed> {
+  let next = 0;
+  for (const { log, seq } of commits) {
+    const at = stampOf(history, { log, seq });
+    for (let newer = strong[next]; newer !== undefined && newer.at > at; newer = strong[next]) {
+      yield newer;
+      next += 1;
+    }
+    yield { log, seq };
+  }
+  yield* strong.slice(next);
+}
+
+type Items = Omit<Page<Listed>, 'total'>;
+
+function takePage(history: History, commits: Iterable<Listed>, limit: number): Items {
+  const items: Listed[] = [];
+  for (const commit of commits) {
+    const last = items.at(-1);
+    if (limit > 0 && items.length === limit && last !== undefined) {
+      return { items, next: encodeCursor('at' in last ? last.at : stampOf(history, last)) };
+    }
+    items.push(commit);
+  }
+  return { items, next: null };
+}
+
+function stampOf(history: History, ref: CommitRef): Stamp {
+  return stamp(history.record(ref)?.hlc ?? 0n, ref.log);
+}
+
+/** The part of a frontier that is older than a stamp. */
+function before(history: History, frontier: Frontier, at: Stamp): Frontier {
+  const older = new Map<LogId, number>();
+  for (const [log, seq] of frontier) {
+    const time = stampTime(at) - (log < stampLog(at) ? 0n : 1n);
+    const last = Math.min(seq, seqAt(history, log, time));
+    if (last >= (history.log(log)?.firstSeq ?? 0)) older.set(log, last);
+  }
+  return older;
+}
+
+/** Throws `not_found` for an author without commits in this copy. */
+function authorFilter(
+  { history, authority }: Replica,
+  strong: readonly StrongCommit[],
+  author: string | undefined,
+): (device: DeviceId) => boolean {
+  if (author === undefined) return () => true;
+  const nameOf = (device: DeviceId): string =>
+    authority.deviceOf(device).name ?? showDevice(device);
+  const isBy = (device: DeviceId): boolean =>
+    nameOf(device) === author ||
+    (author.startsWith('did:key:') && showDevice(device).startsWith(author));
+  const devices = new Set([
+    ...[...frontierNow(history).keys()].map((log) => history.log(log)?.dev ?? ''),
+    ...strong.map((commit) => commit.author),
+  ]);
+  if ([...devices].some(isBy)) return isBy;
+  throw new WnError('not_found', `no device named ${author} has written here`, {
+    hint: `there are: ${[...new Set([...devices].map(nameOf))].sort().join(', ')}`,
+  });
+}
+
+/** Throws `not_found` if the path never existed. */
+function nodesAt(replica: Replica, path: string): readonly NodeId[] {
+  const nodes = nodesUnder(replica, path);
+  if (nodes.length > 0 || path === '') return nodes;
+  throw new WnError('not_found', `nothing is or was at ${path} in this workspace`, {
+    hint: 'a new file is known once it is committed: wn commit',
+  });
+}
+
+/** Commits with an operation on one of these worknodes, newest first. */
+function touching(
+  replica: Replica,
+  nodes: readonly NodeId[],
+  now: Frontier,
+  since: Frontier,
+): readonly CommitRef[] {
+  const { history, tables } = replica;
+  const found = new Map<string, CommitRef>();
+  for (const node of nodes) {
+    for (const { log, seq } of touchesOf(tables, node)) {
+      const ref = { log: history.logOfNumber(log), seq };
+      if (includes(now, ref) && !includes(since, ref)) found.set(`${ref.log}/${ref.seq}`, ref);
+    }
+  }
+  return [...found.values()].sort((a, b) => (stampOf(history, a) > stampOf(history, b) ? -1 : 1));
+}
+
+/**
+ * Worknodes at a path or below it, including deleted ones by their last path. If there are none,
+ * finds worknodes that have moved away from there. Costs one look-up for an existing file,
+ * otherwise a scan of all worknodes.
+ */
+function nodesUnder(replica: Replica, path: string): readonly NodeId[] {
+  const { tables, view } = replica;
+  const entry = path === '' ? null : view.entry(path);
+  if (entry !== null && entry.type !== 'folder') return entry.united;
+  const above = new Map<NodeId, NodeId | null>();
+  for (const [at, bytes] of tables.prefix(key.table('node'))) {
+    above.set(at.slice(2), decodeNode(bytes).placed?.parent ?? null);
+  }
+  const nodes = [...above.keys()];
+  const below = (tops: readonly NodeId[]): readonly NodeId[] => {
+    const top = new Set(tops);
+    return nodes.filter((node) => isBelow(node, top, above));
+  };
+  if (path === '') return below([view.root]);
+  if (entry !== null) return below(entry.united);
+  const gone = nodes.filter((node) => isPathOrBelow(lastPath(view, node), path));
+  return gone.length > 0 ? gone : below(new FormerPaths(replica).at(path));
+}
+
+type Above = ReadonlyMap<NodeId, NodeId | null>;
+
+function isBelow(node: NodeId, tops: ReadonlySet<NodeId>, above: Above): boolean {
+  const passed = new Set<NodeId>();
+  for (let at: NodeId | null = node; at !== null && !passed.has(at); at = above.get(at) ?? null) {
+    if (tops.has(at)) return true;
+    passed.add(at);
+  }
+  return false;
+}
+
+function isPathOrBelow(path: string, top: string): boolean {
+  return path === top || path.startsWith(`${top}/`);
+}

@@ -1,0 +1,116 @@
+/** A worknode as `--json` shows it. */
+import { WnError } from '../../core/errors.js';
+import type { Stamp } from '../../core/model/hlc.js';
+import { showId, type NodeId } from '../../core/model/ids.js';
+import { ATTRIBUTE, type NodeType } from '../../core/model/op.js';
+import { strongAuthor } from '../../repo/fold/strong.js';
+import type { Folded } from '../../repo/past.js';
+import type { Replica } from '../../repo/replica.js';
+import { hasConflict } from '../../tree/conflicts/conflicts.js';
+import { toJson } from '../../tree/fields/field.js';
+import { bodyText, fileOf } from '../../tree/text/readFile.js';
+import { lastPath } from '../../tree/paths/lastPath.js';
+import { joinPath } from '../../tree/paths/names.js';
+import { Schema } from '../../tree/fields/schema.js';
+import { readFields } from '../../tree/text/unclaimed.js';
+import type { WorkFolder } from '../../tree/commit/edit.js';
+import { authorship, type Authorship } from './authorship.js';
+import { strongFacts, type StrongFacts } from './strongFacts.js';
+
+export interface WorknodeResult extends Partial<Authorship>, StrongFacts {
+  readonly id: string;
+  /** Its path, or its last one if it is deleted. */
+  readonly path: string;
+  readonly type: NodeType;
+  /** The type in `wn.yaml` whose pattern matches the path. */
+  readonly declared: string | null;
+  /** By name. A folder has the fields of its README.md. */
+  readonly fields: Readonly<Record<string, unknown>>;
+  /** The text below the front matter. Null for folders and binary files. */
+  readonly body: string | null;
+  readonly created: Authorship | null;
+  /** Present if it is deleted, or doesn't exist yet at the chosen revision. */
+  readonly deleted?: true;
+  /** The receipt of its last strong commit, if the caller asked for it. */
+  readonly receipt?: string;
+  /** Present if it has unresolved conflicts. */
+  readonly conflict?: true;
+  readonly size?: number;
+  readonly hash?: string;
+  readonly executable?: true;
+  /** Present if this copy lacks part of the content. */
+  readonly missing?: true;
+  /** The number of entries in a folder. */
+  readonly children?: number;
+}
+
+/** Shows the worknode at the revision of `folded`, with today's names of authors. */
+export function worknodeShown(
+  replica: Replica,
+  folded: Folded,
+  node: NodeId,
+  schema: Schema,
+): WorknodeResult {
+  const { view } = folded;
+  const shownAt = view.pathOf(node);
+  const path = shownAt ?? lastPath(view, node);
+  const record = view.record(node);
+  const type = view.typeOf(node);
+  const isContested = view === replica.view ? hasConflict(replica, node) : record.conflict;
+  const by = (at: Stamp): Authorship =>
+    authorship(replica, at, strongAuthor(record.strong, at) ?? undefined);
+  return {
+    id: showId(node),
+    path,
+    type,
+    declared: schema.typeOf(path)?.name ?? null,
+    ...(type === 'folder' ? folderFacts(folded, path) : fileFacts(folded, node, path)),
+    ...(record.updated !== null && by(record.updated)),
+    ...strongFacts(replica, record.strong),
+    created: record.created === null ? null : by(record.created.at),
+    ...(shownAt === null && { deleted: true as const }),
+    ...(isContested && { conflict: true as const }),
+  };
+}
+
+type Facts = Pick<
+  WorknodeResult,
+  'fields' | 'body' | 'size' | 'hash' | 'executable' | 'missing' | 'children'
+>;
+
+function folderFacts(folded: Folded, path: string): Facts {
+  const readme = folded.view.entry(joinPath(path, 'README.md'));
+  return {
+    fields: readme === null ? {} : fieldsJson(folded, readme.node, readme.path),
+    body: null,
+    children: folded.view.children(path)?.length ?? 0,
+  };
+}
+
+function fileFacts(folded: Folded, node: NodeId, path: string): Facts {
+  const file = fileOf(folded, node, path);
+  const executable = folded.view.attribute(node, ATTRIBUTE.executable) === true;
+  return {
+    fields: fieldsJson(folded, node, path),
+    body: file?.text == null ? null : bodyText(path, file.text),
+    ...(file !== null && { size: file.size, hash: file.hash }),
+    ...(executable && { executable }),
+    ...(file?.missing === true && { missing: true }),
+  };
+}
+
+/** Returns an empty schema if `wn.yaml` is broken, so that reading still works. */
+export function schemaForReading(work: WorkFolder): Schema {
+  try {
+    return work.schema();
+  } catch (error) {
+    if (error instanceof WnError) return new Schema([]);
+    throw error;
+  }
+}
+
+/** Nested fields have their path as name. */
+function fieldsJson(folded: Folded, node: NodeId, path: string): Record<string, unknown> {
+  const fields = [...readFields(folded, node, path)];
+  return Object.fromEntries(fields.map(([name, value]) => [name, toJson(value)]));
+}

@@ -1,0 +1,187 @@
+/**
+ * Handles a revocation's effects on the consensus group. A revoked voter can't take part any more.
+ * Strong commits stay valid, and claims last until somebody releases them.
+ */
+import { WnError } from '../../core/errors.js';
+import { hlcMs, showTime, type Hlc } from '../../core/model/hlc.js';
+import { showDevice, showId, type DeviceId } from '../../core/model/ids.js';
+import type { Replica } from '../../repo/replica.js';
+import { giveUpSeat, seatOf, takeSeat } from '../../repo/seat.js';
+import { lastPath } from '../../tree/paths/lastPath.js';
+import type { Context } from '../workspace/context.js';
+import { claimsHere } from '../group/requests/claimsHere.js';
+import { rethrowIfBug } from '../workspace/failure.js';
+import type { Repository } from '../workspace/repository.js';
+
+export interface StrongLeft {
+  readonly commit: string;
+  readonly time: string;
+  readonly paths: readonly string[];
+}
+
+export interface ClaimLeft {
+  readonly path: string;
+  readonly token: number;
+}
+
+/** The options if a revocation would leave the group without a majority. */
+export interface Undecided {
+  /** The steps that keep a majority. */
+  readonly steps: string;
+  /** The consequence of `--force`. */
+  readonly forced: string;
+}
+
+/** Null if the group keeps a majority. `before` and `after` are the devices with a right. */
+export async function undecidedAfter(
+  replica: Replica,
+  before: ReadonlySet<DeviceId>,
+  after: ReadonlySet<DeviceId>,
+): Promise<Undecided | null> {
+  const founder = replica.genesis?.header.dev;
+  const isLeaving = founder === replica.device && !after.has(founder);
+  // Most workspaces have no strong log. Their founder is the only voter, and no code is loaded
+  // unless it leaves.
+  if (replica.strong.index === 0 && !isLeaving) return null;
+  const { configuration } = (await (await import('../workspace/ledger.js')).openLedger(replica))
+    .state;
+  const { isMajority, membersOf } = await import('../../consensus/strong/configuration.js');
+  const decide = (devices: ReadonlySet<DeviceId>): boolean => {
+    const able = membersOf(configuration).filter(({ device }) => devices.has(device));
+    return isMajority(configuration, (member) => able.some(({ id }) => id === member));
+  };
+  if (!decide(before) || decide(after)) return null;
+  // The first anchor replaces the founder by itself.
+  const isReplaced = configuration.voters.every(
+    ({ device, address }) => device === founder && address === '',
+  );
+  const adding = 'add another voter (wn anchors add ADDRESS)';
+  return {
+    steps: isReplaced ? adding : `${adding} and remove this one (wn anchors remove)`,
+    forced: afterForce(replica, founder !== undefined && after.has(founder)),
+  };
+}
+
+/** Only the founder, or somebody with the recovery key, can recover a group. */
+function afterForce({ authority }: Replica, founderStays: boolean): string {
+  const recovering = 'you need wn anchors recover afterwards';
+  if (founderStays) return recovering;
+  return authority.genesis()?.recovery == null
+    ? 'nobody can claim or make strong commits, because this workspace has no recovery key'
+    : `${recovering}, with the recovery key (--key FILE)`;
+}
+
+/** Strong commits by these devices after a time. No revocation undoes them. */
+export async function strongAfter(
+  replica: Replica,
+  devices: ReadonlySet<DeviceId>,
+  time: Hlc,
+): Promise<readonly StrongLeft[]> {
+  if (replica.strong.index === 0) return [];
+  const commits = await (await import('../results/strongCommits.js')).strongCommits(replica);
+  return commits
+    .filter(({ author, timeMs }) => devices.has(author) && timeMs > hlcMs(time))
+    .map(({ request, hlc, writes }) => ({
+      commit: showId(request),
+      time: showTime(hlc),
+      paths: [...new Set(writes.map(({ node }) => lastPath(replica.view, node)))],
+    }));
+}
+
+/** The claims of these devices, as far as this copy knows. */
+export function claimsOf(replica: Replica, devices: ReadonlySet<DeviceId>): readonly ClaimLeft[] {
+  return [...claimsHere(replica)]
+    .filter(({ claim }) => devices.has(claim.owner))
+    .map(({ node, claim }) => ({ path: lastPath(replica.view, node), token: claim.token }));
+}
+
+export interface VoterLeft {
+  /** `did:key:…` */
+  readonly device: string;
+  readonly votes: boolean;
+}
+
+/**
+ * Removes devices without a right from the group. If the group can't decide now, they stay in it.
+ */
+export async function removeVoters(
+  context: Context,
+  repository: Repository,
+  devices: ReadonlySet<DeviceId>,
+): Promise<readonly VoterLeft[]> {
+  const { replica } = repository;
+  if (replica.strong.index === 0) return [];
+  const [{ openLedger }, { rightlessMembers }] = await Promise.all([
+    import('../workspace/ledger.js'),
+    import('../group/membership.js'),
+  ]);
+  const { configuration } = (await openLedger(replica)).state;
+  const members = rightlessMembers(replica, configuration).filter((one) => devices.has(one.device));
+  if (members.length === 0) return [];
+  const [{ removeAnchor }, { ConsensusClient }, { STRONG_TIMEOUT_MS }] = await groupChanges();
+  const group = new ConsensusClient(context, repository);
+  const left: VoterLeft[] = [];
+  for (const member of members) {
+    const device = showDevice(member.device);
+    const removed = await removeAnchor(context, group, device, STRONG_TIMEOUT_MS).catch(
+      rethrowIfBug,
+    );
+    left.push({ device, votes: removed instanceof WnError });
+  }
+  return left;
+}
+
+/**
+ * Releases this device's claims, because it can't do so after its right has ended. Claims that it
+ * can't release now last until their lease ends.
+ */
+export async function releaseOwn(context: Context, repository: Repository): Promise<void> {
+  const claims = claimsOf(repository.replica, new Set([repository.replica.device]));
+  if (claims.length === 0) return;
+  const [{ release }, { ConsensusClient }, { STRONG_TIMEOUT_MS }] = await Promise.all([
+    import('../claims/claims.js'),
+    import('../group/group.js'),
+    import('../../consensus/limits.js'),
+  ]);
+  const group = new ConsensusClient(context, repository);
+  for (const { token } of claims) {
+    try {
+      await release(group, token, STRONG_TIMEOUT_MS);
+    } catch (error) {
+      // A claim that has ended needs no release. If the group can't be reached, the other claims
+      // would fail, too.
+      if (!(error instanceof WnError)) throw error;
+      if (error.code !== 'fenced') return;
+    }
+  }
+}
+
+/** Leaves a group of several voters, if those can agree to it now. */
+export async function leaveGroup(context: Context, repository: Repository): Promise<void> {
+  const { ports, genesis, strong, device } = repository.replica;
+  if (genesis === null || strong.index === 0) return;
+  if ((await seatOf(ports, genesis.header.epoch)) === null) return;
+  const [{ removeAnchor }, { ConsensusClient }, { STRONG_TIMEOUT_MS }] = await groupChanges();
+  const group = new ConsensusClient(context, repository);
+  const { voters } = (await group.ledger()).state.configuration;
+  if (voters.length > 1 && voters.some((voter) => voter.device === device)) {
+    await removeAnchor(context, group, showDevice(device), STRONG_TIMEOUT_MS).catch(rethrowIfBug);
+  }
+}
+
+/** Ends this device's vote for good, so that a retired device decides nothing more. */
+export async function stopVoting({ ports, genesis }: Replica): Promise<void> {
+  const epoch = genesis?.header.epoch;
+  if (epoch === undefined || (await seatOf(ports, epoch)) === null) return;
+  await takeSeat(ports, epoch);
+  await giveUpSeat(ports);
+}
+
+/** Loaded only by those who need them: most workspaces have no group. */
+function groupChanges() {
+  return Promise.all([
+    import('../anchors/addAndRemove.js'),
+    import('../group/group.js'),
+    import('../../consensus/limits.js'),
+  ]);
+}

@@ -1,0 +1,143 @@
+/**
+ * Builds the scheduled command of a workspace, with its interval and environment. Schedulers don't
+ * read a shell's settings, and may not even set HOME. So all paths are absolute, and the plan
+ * contains the needed variables.
+ */
+import { createHash } from 'node:crypto';
+import { statSync } from 'node:fs';
+import { delimiter, dirname, isAbsolute, join, resolve } from 'node:path';
+import { WnError } from '../../core/errors.js';
+import { SCHEDULE_EVERY_MS_MAX, SCHEDULE_EVERY_MS_MIN } from '../../core/limits.js';
+import { homeFolder } from '../../node/home.js';
+import { placeMark } from '../../node/disk/copyIdentity.js';
+import type { Context } from '../workspace/context.js';
+import type { Location } from '../workspace/location.js';
+
+export interface Plan {
+  /** Identifies the workspace's folder, even after it was renamed. 16 hex digits. */
+  readonly id: string;
+  readonly folder: string;
+  readonly everyMs: number;
+  /** Each run first waits for a random time up to this, so that machines don't all sync at once. */
+  readonly jitterMs: number;
+  /** Program and arguments. Cron has no jitter, so its line adds `--jitter`. */
+  readonly words: readonly string[];
+  readonly env: Readonly<Record<string, string>>;
+}
+
+/** A program that starts others at set times. */
+export interface SchedulerProgram {
+  isHere(env: Context['env']): boolean;
+  /** A workspace's schedule. Null if there is none. */
+  entry(env: Context['env'], id: string): ScheduleEntry | null;
+  /**
+   * The ids of schedules that sync a folder. Includes those that were made for another workspace at
+   * the same path.
+   */
+  ids(env: Context['env'], folder: string): readonly string[];
+  install(env: Context['env'], plan: Plan): void | Promise<void>;
+  /** Returns false if there was none. */
+  remove(env: Context['env'], id: string): boolean;
+}
+
+export interface ScheduleEntry {
+  /** The crontab's line, or the timer's file. */
+  readonly at: string;
+  readonly every: string;
+  readonly jitter: string;
+  /** True if the program will start it. */
+  readonly active: boolean;
+  /** Includes the words of the command. */
+  readonly words: readonly string[];
+}
+
+export interface PlanOptions {
+  readonly everyMs: number;
+  /** Null for a tenth of the interval. */
+  readonly jitterMs: number | null;
+  readonly tolerateMs: number;
+  readonly commit: boolean;
+}
+
+const SYSTEM_PATH = ['/usr/local/bin', '/usr/bin', '/bin'];
+/** Variables that affect a sync. The plan keeps those that are set. The first ones name files. */
+const KEPT_FILES = ['WN_PASSPHRASE_FILE', 'NODE_EXTRA_CA_CERTS'];
+const PROXIES = ['HTTPS_PROXY', 'HTTP_PROXY', 'ALL_PROXY', 'NO_PROXY'];
+const KEPT = ['WN_SSH_COMMAND', ...PROXIES, ...PROXIES.map((name) => name.toLowerCase())];
+
+/** Throws `usage`. */
+export function planFor(context: Context, location: Location, options: PlanOptions): Plan {
+  const { everyMs, jitterMs } = checked(options);
+  const { execPath, argv } = process;
+  const program = [execPath, resolve(argv[1] ?? '')];
+  const line = ['-C', location.root, 'schedule', 'run', '--quiet'];
+  const { commit, tolerateMs } = options;
+  const tolerate = tolerateMs === 0 ? [] : ['--tolerate', spanOf(tolerateMs)];
+  const words = [...program, ...line, ...tolerate, ...(commit ? ['--commit'] : [])];
+  const env = environment(context, location);
+  for (const text of [...words, ...Object.values(env)]) {
+    // eslint-disable-next-line no-control-regex -- that is what is looked for
+    if (!/[\u0000-\u001f\u007f]/.test(text)) continue;
+    throw new WnError('usage', `a control character is in ${JSON.stringify(text)}`, {
+      hint: 'nothing was scheduled; no scheduler takes such a path, so rename the folder',
+    });
+  }
+  return { id: scheduleId(location), folder: location.root, everyMs, jitterMs, words, env };
+}
+
+export function scheduleId({ data }: Location): string {
+  const mark = placeMark(data);
+  return createHash('sha256').update(`wn/schedule/2\0${mark}`).digest('hex').slice(0, 16);
+}
+
+function checked({ everyMs, jitterMs }: PlanOptions): Pick<Plan, 'everyMs' | 'jitterMs'> {
+  const wholeSeconds = everyMs % 1_000 === 0;
+  if (everyMs < SCHEDULE_EVERY_MS_MIN || everyMs > SCHEDULE_EVERY_MS_MAX || !wholeSeconds) {
+    throw new WnError('usage', 'that is no interval for a schedule', {
+      hint: 'nothing was changed; from 1m to 7d, as in --every 15m',
+    });
+  }
+  const jitter = jitterMs ?? everyMs / 10;
+  if (jitter >= everyMs) {
+    throw new WnError('usage', 'the jitter is not shorter than the interval', {
+      hint: 'nothing was changed; without --jitter it is a tenth of it',
+    });
+  }
+  return { everyMs, jitterMs: Math.floor(jitter / 1_000) * 1_000 };
+}
+
+function environment({ cwd, env }: Context, { data }: Location): Record<string, string> {
+  const ssh = programAt('ssh', env);
+  const folders = [dirname(process.execPath), ...(ssh === null ? [] : [dirname(ssh)])];
+  const kept = [...KEPT_FILES, ...KEPT].flatMap((name) => {
+    const value = env[name];
+    return value ? [[name, KEPT_FILES.includes(name) ? resolve(value) : value] as const] : [];
+  });
+  return {
+    WN_HOME: resolve(cwd, homeFolder(env)),
+    ...(env['WN_DIR'] && { WN_DIR: data }),
+    ...Object.fromEntries(kept),
+    PATH: [...new Set([...folders, ...SYSTEM_PATH])].join(delimiter),
+  };
+}
+
+/** The path of a program, as a shell finds it by PATH. Null if there is none. */
+export function programAt(name: string, env: Context['env']): string | null {
+  const folders = (env['PATH'] ?? '').split(delimiter).filter(isAbsolute);
+  const found = folders.find((folder) => {
+    const stat = statSync(join(folder, name), { throwIfNoEntry: false });
+    return stat?.isFile() === true && (stat.mode & 0o111) !== 0;
+  });
+  return found === undefined ? null : join(found, name);
+}
+
+/** `90s`, `15m`, `6h`, `1d`. Uses the largest unit that gives a whole number. */
+export function spanOf(ms: number): string {
+  const units = [
+    ['d', 86_400_000],
+    ['h', 3_600_000],
+    ['m', 60_000],
+  ] as const;
+  const [unit, unitMs] = units.find(([, each]) => ms >= each && ms % each === 0) ?? ['s', 1_000];
+  return `${ms / unitMs}${unit}`;
+}

@@ -1,0 +1,111 @@
+/**
+ * Schedules a workspace's sync by cron or a systemd timer. Each workspace has at most one schedule.
+ */
+import { existsSync, realpathSync } from 'node:fs';
+import { WnError } from '../../core/errors.js';
+import type { Context } from '../workspace/context.js';
+import { findRepository, type Location } from '../workspace/location.js';
+import { CRON } from './crontab.js';
+import { planFor, scheduleId, type PlanOptions, type ScheduleEntry } from './plan.js';
+import { SYSTEMD } from './timer.js';
+
+const SCHEDULERS = { cron: CRON, systemd: SYSTEMD } as const;
+export type Scheduler = keyof typeof SCHEDULERS;
+const NAMES = Object.keys(SCHEDULERS) as readonly Scheduler[];
+
+export interface Scheduled extends Omit<ScheduleEntry, 'words'> {
+  readonly using: Scheduler;
+  /** The folder that it syncs. Null if somebody has edited the command. */
+  readonly folder: string | null;
+  /** True if that is this workspace's folder. False if the workspace was moved afterwards. */
+  readonly here: boolean;
+  readonly commit: boolean;
+}
+
+export interface Schedules {
+  readonly items: readonly Scheduled[];
+  readonly total: number;
+  readonly next: null;
+  readonly removed: number;
+}
+
+/** Replaces the previous schedule. Throws `usage`, `no_repository` or `failed`. */
+export async function scheduleSync(
+  context: Context,
+  using: Scheduler | null,
+  options: PlanOptions,
+): Promise<Schedules> {
+  const { env } = context;
+  const location = findRepository(context.cwd, env);
+  const chosen = using ?? schedulerHere(context);
+  const plan = planFor(context, location, options);
+  await SCHEDULERS[chosen].install(env, plan);
+  const others = idsOf(context, location).filter((id) => id !== plan.id);
+  const removed = removeFrom(env, [plan.id], (name) => name !== chosen) + removeFrom(env, others);
+  return { ...list(context, location, [plan.id]), removed };
+}
+
+export function listSchedules(context: Context): Schedules {
+  const location = findRepository(context.cwd, context.env);
+  return list(context, location, idsOf(context, location));
+}
+
+export function removeSchedules(context: Context): Schedules {
+  const location = findRepository(context.cwd, context.env);
+  const ids = idsOf(context, location);
+  const removed = removeFrom(context.env, ids);
+  return { ...list(context, location, ids), removed };
+}
+
+/**
+ * The ids of this workspace's schedules. Includes those of earlier workspaces at the same path,
+ * because they now sync this one.
+ */
+function idsOf({ env }: Context, location: Location): readonly string[] {
+  const { root } = location;
+  const ids = NAMES.flatMap((name) => SCHEDULERS[name].ids(env, root));
+  return [...new Set([scheduleId(location), ...ids])];
+}
+
+function removeFrom(
+  env: Context['env'],
+  ids: readonly string[],
+  which: (name: Scheduler) => boolean = () => true,
+): number {
+  const programs = NAMES.filter(which).map((name) => SCHEDULERS[name]);
+  return ids.flatMap((id) => programs.filter((program) => program.remove(env, id))).length;
+}
+
+function list({ env }: Context, { root }: Location, ids: readonly string[]): Schedules {
+  const items = ids.flatMap((id) =>
+    NAMES.flatMap((using): readonly Scheduled[] => {
+      const entry = SCHEDULERS[using].entry(env, id);
+      if (entry === null) return [];
+      const { every, jitter, at, active, words } = entry;
+      return [{ using, every, jitter, at, active, ...ranBy(words, root) }];
+    }),
+  );
+  return { items, total: items.length, next: null, removed: 0 };
+}
+
+/**
+ * Reads the synced folder from the command. Schedules are found by the folder's identity, so the
+ * command may have an old path.
+ */
+function ranBy(
+  words: readonly string[],
+  root: string,
+): Pick<Scheduled, 'folder' | 'here' | 'commit'> {
+  const at = words.indexOf('-C');
+  const folder = (at === -1 ? undefined : words[at + 1]) ?? null;
+  const here = folder !== null && existsSync(folder) && realpathSync(folder) === realpathSync(root);
+  return { folder, here, commit: words.includes('--commit') };
+}
+
+function schedulerHere({ env }: Context): Scheduler {
+  const found = NAMES.find((name) => SCHEDULERS[name].isHere(env));
+  if (found !== undefined) return found;
+  throw new WnError('failed', 'neither crontab nor systemctl is on this machine', {
+    hint: 'nothing was changed; have another scheduler run: wn -C DIR schedule run --quiet',
+  });
+}

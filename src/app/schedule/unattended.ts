@@ -1,0 +1,112 @@
+/**
+ * Runs a scheduled sync, after a random pause. Skips the run if the workspace's previous one is
+ * still running. A lock detects that, and the system releases it if its process dies.
+ */
+import { utf8 } from '../../core/bytes.js';
+import { EXIT, WnError } from '../../core/errors.js';
+import { SCHEDULE_RUN_MS } from '../../core/limits.js';
+import type { Clock, Storage } from '../../core/ports.js';
+import type { Context } from '../workspace/context.js';
+import { interrupted } from '../workspace/failure.js';
+import { findRepository } from '../workspace/location.js';
+import { Outcome } from '../workspace/outcome.js';
+import { portsOf } from '../workspace/repository.js';
+import { ago } from '../results/ago.js';
+import { synchronise, type SyncResult, type SynchroniseOptions } from '../sync/synchronise.js';
+import { isTolerated } from '../remotes/lag.js';
+import { recallLocked } from '../remotes/remotes.js';
+import { pause, randomBelow } from '../remotes/retry.js';
+
+const LOCK_PATH = 'schedule.lock';
+/** The start time of the run that holds the lock. */
+const BEGUN_PATH = 'schedule.begun';
+
+export interface UnattendedOptions {
+  readonly jitterMs: number;
+  readonly commit: boolean;
+  /**
+   * Tolerates an unreachable remote if the last successful exchange was within this time. Laptops
+   * are often offline. Tolerates a missing key for a storage just as long.
+   */
+  readonly tolerateMs: number;
+}
+
+/** The result if the previous run is still running. */
+export interface Skipped {
+  readonly skipped: true;
+}
+
+/** If the only remote fails, throws its error. Throws `busy` if the previous run seems to hang. */
+export async function runUnattended(
+  context: Context,
+  { jitterMs, commit, tolerateMs }: UnattendedOptions,
+): Promise<SyncResult | Skipped | Outcome<SyncResult>> {
+  const { storage } = portsOf(context, findRepository(context.cwd, context.env));
+  const release = await storage.lock(LOCK_PATH);
+  if (release === null) {
+    await checkBegun(storage, context.clock);
+    return { skipped: true };
+  }
+  try {
+    const waitMs = randomBelow(context.rng, jitterMs);
+    await storage.replace(BEGUN_PATH, utf8(`${context.clock.wallMs() + waitMs}\n`), false);
+    const { signal } = context.interruption;
+    if (waitMs > 0) await pause(context.clock, waitMs, signal);
+    if (signal.aborted) throw interrupted();
+    const options: SynchroniseOptions = {
+      mode: 'sync',
+      remotes: null,
+      lan: false,
+      commit: commit ? { message: null } : null,
+      failOnConflict: false,
+      retryMs: 0,
+      tolerateMs,
+      backOffAfterRefusedLogin: true,
+    };
+    const result = await synchronise({ ...context, interactive: false }, options);
+    if (result instanceof Outcome) return result;
+    return await checkReadable(storage, context.clock, result, tolerateMs);
+  } finally {
+    release();
+  }
+}
+
+/**
+ * Fails the run if this device has long lacked a key for a storage. Otherwise a revoked device would
+ * go on syncing in silence.
+ */
+async function checkReadable(
+  storage: Storage,
+  clock: Clock,
+  result: SyncResult,
+  tolerateMs: number,
+): Promise<SyncResult | Outcome<SyncResult>> {
+  for (const { name, ok } of result.remotes) {
+    const lockedAt = ok ? await recallLocked(storage, name) : null;
+    if (lockedAt === null || isTolerated(lockedAt, clock.wallMs(), tolerateMs)) continue;
+    return new Outcome(
+      result,
+      EXIT.partly,
+      `this device can’t read part of ${name}; the rest is done`,
+    );
+  }
+  return result;
+}
+
+/**
+ * Throws `busy` if the previous run takes too long. Otherwise a hanging run would silently prevent
+ * all later ones.
+ */
+async function checkBegun(storage: Storage, clock: Clock): Promise<void> {
+  const begun = await storage.read(BEGUN_PATH);
+  const workedMs = begun === null ? 0 : clock.wallMs() - Number(Buffer.from(begun).toString());
+  if (!(workedMs > SCHEDULE_RUN_MS)) return;
+  throw new WnError('busy', `the run that started ${ago(workedMs)} is still running`, {
+    hint: "nothing was done; if it hangs, end its process; to find it: pgrep -af 'schedule run'",
+  });
+}
+
+/** True if there is nothing to report. */
+export function isUneventful(result: SyncResult | Skipped | Outcome<SyncResult>): boolean {
+  return !(result instanceof Outcome) || result.exit === EXIT.done;
+}

@@ -1,0 +1,127 @@
+/** An open card: its form, text, history and conflicts. */
+import { isDeepStrictEqual } from 'node:util';
+import { WnError } from '../../core/errors.js';
+import { parseId, showId } from '../../core/model/ids.js';
+import type { Replica } from '../../repo/replica.js';
+import type { Entry } from '../../repo/view.js';
+import { listConflicts, type Conflict as Found } from '../../tree/conflicts/conflicts.js';
+import { packBase } from '../../tree/snapshot/entry.js';
+import { currentBase } from '../../tree/text/renderFile.js';
+import { authorship } from '../../app/results/authorship.js';
+import { commitShown } from '../../app/results/commit.js';
+import { conflictFieldName, conflictShown, type Lost } from '../../app/results/conflict.js';
+import { itemAt } from '../../app/results/finding.js';
+import { opText, type OpResult } from '../../app/results/operations.js';
+import { StrongMessages, strongShown } from '../../app/results/strongCommit.js';
+import type { StrongCommit } from '../../app/results/strongCommits.js';
+import { timeline } from '../../app/results/timeline.js';
+import { schemaForReading } from '../../app/results/worknode.js';
+import type { Repository } from '../../app/workspace/repository.js';
+import { cardLine } from './cardLine.js';
+import { claimShownOn } from './claimsShown.js';
+import { asJson, formOf } from './fieldInfo.js';
+import type { Card, Change, Conflict, Json, Side } from './types.js';
+
+const CHANGES_MAX = 50;
+
+/** Throws `not_found` for an id without a file, which may be deleted. */
+export function entryWith({ replica }: Repository, id: string): Entry {
+  const entry = /^[0-9a-hjkmnp-tv-z]{26}$/.test(id) ? replica.view.entryOf(parseId(id)) : null;
+  if (entry !== null && entry.type === 'file') return entry;
+  throw new WnError('not_found', 'this card is no longer here', {
+    hint: 'somebody may have deleted its file; to look for it: wn log',
+  });
+}
+
+/** `strong` are the workspace's strong commits (`strongIn`), for the history. */
+export function cardOf(repository: Repository, id: string, strong: readonly StrongCommit[]): Card {
+  const { replica, work } = repository;
+  const entry = entryWith(repository, id);
+  const { node, path } = entry;
+  const item = itemAt(repository, entry);
+  const isText = replica.view.content(node).kind === 'text';
+  const conflicts = listConflicts(replica, [path]).map((found) => conflictOf(replica, found));
+  const fields = [...item.fields].map(([name, value]) => [name, asJson(value)] as const);
+  return {
+    ...cardLine(replica, item),
+    ...(item.blocked && { blocked: true as const }),
+    ...(conflicts.length > 0 && { conflict: true as const }),
+    fields: Object.fromEntries(fields),
+    version: isText ? Buffer.from(packBase(currentBase(replica, node))).toString('base64url') : '',
+    body: isText ? item.body() : null,
+    form: formOf(schemaForReading(work), path, item.fields),
+    claim: claimShownOn(repository, entry),
+    history: historyOf(replica, entry, strong),
+    conflicts,
+  };
+}
+
+function historyOf(
+  replica: Replica,
+  { node, path }: Entry,
+  strong: readonly StrongCommit[],
+): readonly Change[] {
+  const messages = new StrongMessages(replica, strong);
+  const { items } = timeline(replica, messages, { path, limit: CHANGES_MAX });
+  return items.map((listed): Change => {
+    const shown =
+      'at' in listed ? strongShown(replica, listed, messages) : commitShown(replica, listed);
+    const { commit, device, deviceName: name, time, msg: message, ops, level, valid } = shown;
+    return {
+      ...{ commit, by: { device, name }, time, message },
+      what: ops.filter((op) => op['id'] === showId(node)).map(opText),
+      files: new Set(ops.flatMap(fileOf)).size,
+      undoable: level === 'local' && valid,
+    };
+  });
+}
+
+function fileOf({ id, type }: OpResult): readonly unknown[] {
+  return id === undefined || type === 'folder' ? [] : [id];
+}
+
+/** Names a conflict for as long as it is open, whatever else changes in the file. */
+export function keyOf(conflict: Found): string {
+  switch (conflict.kind) {
+    case 'text': {
+      const { keptBy, lostBy } = conflict.place.clash;
+      return ['text', ...[keptBy, lostBy].map(({ log, seq, index }) => [log, seq, index])].join();
+    }
+    case 'field':
+    case 'type':
+    case 'body':
+      return `${conflict.kind} ${conflictFieldName(conflict)}`;
+    default:
+      return conflict.kind;
+  }
+}
+
+function conflictOf(replica: Replica, found: Found): Conflict {
+  const { kind, field, kept, mine, theirs, lost, place } = conflictShown(replica, found);
+  const keptBy = place?.keptBy ?? ('field' in found ? authorship(replica, found.field.at) : null);
+  const isMine = isDeepStrictEqual(kept, mine);
+  const other = isMine ? theirs : mine;
+  const otherBy = lost.find(({ value }) => isDeepStrictEqual(value, other)) ?? lost[0] ?? null;
+  return {
+    key: keyOf(found),
+    kind,
+    about: place === undefined ? (field ?? kind) : `line ${place.line}`,
+    sides: [
+      side(isMine ? 'mine' : 'theirs', kept, keptBy),
+      side(isMine ? 'theirs' : 'mine', other, otherBy),
+    ],
+  };
+}
+
+function side(
+  keep: Side['keep'],
+  value: unknown,
+  by: Pick<Lost, 'by' | 'byName' | 'time'> | null,
+): Side {
+  return {
+    keep,
+    value: (value ?? null) as Json,
+    by: by === null ? null : { device: by.by, name: by.byName },
+    time: by?.time ?? null,
+  };
+}

@@ -1,0 +1,155 @@
+/**
+ * Changes cards. An edit names the version that its author saw, and is merged with everything that
+ * came since. Nothing is overwritten: if two people changed the same place, it becomes a conflict.
+ */
+import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
+import { WnError } from '../../core/errors.js';
+import { showId } from '../../core/model/ids.js';
+import { createWorknode, type Committing } from '../../tree/commit/edit.js';
+import { editBody, knownBase } from '../../tree/commit/editBody.js';
+import { setFields } from '../../tree/commit/setFields.js';
+import type { Committed } from '../../tree/commit/workCopy.js';
+import { resolveConflicts } from '../../tree/conflicts/resolve.js';
+import { parseValue, type Assignment } from '../../tree/fields/assignments.js';
+import { isFieldKey } from '../../tree/fields/field.js';
+import { declaredStrong, whyOwned } from '../../tree/fields/owned.js';
+import { undo } from '../../tree/history/undo.js';
+import { joinPath, parentPath } from '../../tree/paths/names.js';
+import { notUndoneShown } from '../../app/results/undone.js';
+import { resolveRevision } from '../../app/results/revision.js';
+import { schemaForReading } from '../../app/results/worknode.js';
+import { StrongCommitting } from '../../app/strong/committing.js';
+import type { SharedWorkspace } from '../../app/live/sharedWorkspace.js';
+import type { Repository } from '../../app/workspace/repository.js';
+import { boardOf } from './boardOf.js';
+import type { CardLines } from './cardLines.js';
+import { entryWith, keyOf } from './cardOf.js';
+import { STATUS } from './fieldInfo.js';
+import type { Edit, Json, NewCard, Resolution } from './types.js';
+
+export async function editCard(place: SharedWorkspace, id: string, edit: Edit): Promise<void> {
+  const { repository, group } = place;
+  if (await place.shared.read(() => needsGroup(repository, id, edit))) {
+    // Others can use this copy while the group decides.
+    const terms = { expect: [], token: undefined, timeoutMs: STRONG_TIMEOUT_MS };
+    await change(repository, id, edit, new StrongCommitting(group, terms));
+  } else await place.commit(() => change(repository, id, edit, repository.own));
+}
+
+/** True if only the group may change one of the fields. */
+function needsGroup(repository: Repository, id: string, edit: Edit): boolean {
+  if ('body' in edit) return false;
+  const { node, path } = entryWith(repository, id);
+  const names = Object.keys(edit.set);
+  const { strong } = repository.replica.view.record(node);
+  const isOwned = names.some((name) => whyOwned(strong, [[name]]) !== null);
+  return isOwned || declaredStrong(schemaForReading(repository.work), path, names) !== null;
+}
+
+async function change(
+  repository: Repository,
+  id: string,
+  edit: Edit,
+  by: Committing<Committed>,
+): Promise<void> {
+  const entry = entryWith(repository, id);
+  const { replica, work } = repository;
+  const base = knownBase(replica, entry.node, Buffer.from(edit.version, 'base64url'));
+  if ('body' in edit) {
+    await editBody(work, { entry, base, body: edit.body, message: null }, by);
+    return;
+  }
+  const assignments = assignmentsOf(edit.set);
+  const options = { path: entry.path, assignments, message: null, seen: base.fields };
+  await setFields(work, options, by);
+}
+
+/** Each value as `wn set` takes it. */
+function assignmentsOf(set: Readonly<Record<string, Json>>): readonly Assignment[] {
+  return Object.entries(set).map(([key, value]) => {
+    if (!isFieldKey(key) || key.trim() !== key) {
+      throw new WnError('invalid', `a field can’t be called ${JSON.stringify(key)}`, {
+        hint: 'nothing was changed; choose another name',
+      });
+    }
+    return { key, operator: '=', text: typed(value) };
+  });
+}
+
+/** JSON is YAML, so quotes keep `"7"` a text. Text without another meaning needs none. */
+function typed(value: Json): string {
+  if (value === null) return '';
+  const isPlain = typeof value === 'string' && value !== '' && parseValue(value) === value;
+  return isPlain ? value : JSON.stringify(value);
+}
+
+const NAME_CHARS_MAX = 60;
+
+/** Makes a file with the title as its first heading. Returns its id. */
+export async function createCard(
+  repository: Repository,
+  { title, folder, set = {} }: NewCard,
+  nowMs: number,
+  lines: CardLines,
+): Promise<string> {
+  const { replica, work, own } = repository;
+  const path = freePath(repository, folder ?? usualFolder(repository, nowMs, lines), title);
+  const assignments = assignmentsOf(set).map(({ key, text }) => `${key}=${text}`);
+  const body = `# ${title.replace(/\s+/g, ' ').trim()}\n`;
+  const made = { path, folder: false, type: null, assignments, body, message: null };
+  await createWorknode(work, made, own);
+  const entry = replica.view.entry(path);
+  return entry === null ? '' : showId(entry.node);
+}
+
+/** The folder with most cards. */
+function usualFolder(repository: Repository, nowMs: number, lines: CardLines): string {
+  const counts = new Map<string, number>();
+  for (const { cards } of boardOf(repository, STATUS, [], nowMs, lines).columns) {
+    for (const { path } of cards) {
+      counts.set(parentPath(path), (counts.get(parentPath(path)) ?? 0) + 1);
+    }
+  }
+  const [most] = [...counts].sort(([, a], [, b]) => b - a);
+  return most?.[0] ?? 'tasks';
+}
+
+/** `tasks/rotate-the-keys.md`, with a number if that is taken. */
+function freePath({ replica, work }: Repository, folder: string, title: string): string {
+  const words = title.toLowerCase().match(/[\p{L}\p{M}\p{N}]+/gu) ?? ['card'];
+  const name = [...words.join('-')].slice(0, NAME_CHARS_MAX).join('').replace(/-$/, '');
+  for (let number = 1; ; number++) {
+    const path = joinPath(folder, `${name}${number === 1 ? '' : `-${number}`}.md`);
+    if (replica.view.entry(path) === null && work.dir.stat(path) === null) return path;
+  }
+}
+
+/** Takes back a whole commit. Returns the parts that stay, because somebody changed them since. */
+export async function undoChange(
+  { replica, own }: Repository,
+  commit: string,
+  nowMs: number,
+): Promise<readonly string[]> {
+  const found = await resolveRevision(replica, commit, nowMs);
+  if (found.commit === null) {
+    throw new WnError('invalid', 'a decision of the consensus group can’t be undone here', {
+      hint: `nothing was changed; to see how: wn undo ${commit.slice(0, 10)}`,
+    });
+  }
+  const { notUndone } = await undo(own, found.commit);
+  return notUndone.map((part) => {
+    const { path, field, why } = notUndoneShown(part);
+    return `${path}${field === undefined ? '' : ` (${field})`}: ${why}`;
+  });
+}
+
+export async function resolveConflict(
+  repository: Repository,
+  id: string,
+  { key, keep }: Resolution,
+): Promise<void> {
+  const { work, own } = repository;
+  const { path } = entryWith(repository, id);
+  const options = { path, matches: (found: Parameters<typeof keyOf>[0]) => keyOf(found) === key };
+  await resolveConflicts(work, { ...options, choice: { take: keep } }, own);
+}

@@ -1,0 +1,104 @@
+/** The guests of a live workspace: phones and other browsers that have rights of their own. */
+import { toHex, utf8 } from '../../core/bytes.js';
+import { ACT, hasActs } from '../../caps/acts.js';
+import type { Cap } from '../../caps/cap.js';
+import type { Ticket } from '../../caps/ticket.js';
+import { guestHosts, type GuestHost } from '../../app/group/hostAccess.js';
+import { SharedWorkspace } from '../../app/live/sharedWorkspace.js';
+import { isAdmitting } from '../../app/rights/tickets.js';
+import { Holders } from '../../app/rights/holders.js';
+import { allCaps } from '../../app/rights/chains.js';
+import { whyNotInForce } from '../../app/results/capabilities.js';
+import { addGuest, guestsOf, openGuest, removeGuest } from '../../app/workspace/guest.js';
+import { CardLines } from './cardLines.js';
+import type { BoardSession, LiveWorkspace } from './live.js';
+
+export class Guests {
+  private readonly open = new Map<string, BoardSession>();
+
+  constructor(
+    private readonly live: LiveWorkspace,
+    /** How guests reach the consensus group. */
+    private readonly group: GuestHost,
+  ) {}
+
+  /**
+   * The guests that still have rights, by what `add` was told to remember. Forgets the others.
+   */
+  async enterAll(): Promise<ReadonlyMap<string, BoardSession>> {
+    const { location, replica } = this.live.repository;
+    const { storage } = replica.ports;
+    const found = new Map<string, BoardSession>();
+    for (const id of await guestsOf(storage)) {
+      const session = await storage.read(`guests/${id}/session`);
+      const desk = await this.enter(id);
+      if (desk.isAdmitted && session !== null) found.set(Buffer.from(session).toString(), desk);
+      else removeGuest(location, id);
+    }
+    return found;
+  }
+
+  /**
+   * Makes a guest with the rights of a ticket. It is called `name`, with a number if another device
+   * has that name. Remembers `session` for it. Null if the ticket gives no right here.
+   */
+  async add(ticket: Ticket, name: string, session: string): Promise<BoardSession | null> {
+    const { context, repository, place } = this.live;
+    if (!isAdmitting(repository.replica, ticket)) return null;
+    const id = toHex(context.rng.bytes(8));
+    await place.write(async () => {
+      await addGuest(context, repository.location, id, this.freeName(name), ticket);
+      const { storage } = repository.replica.ports;
+      await storage.replace(`guests/${id}/session`, utf8(session));
+    });
+    return this.enter(id).catch((error: unknown) => {
+      removeGuest(repository.location, id);
+      throw error;
+    });
+  }
+
+  /** Call this before the workspace closes, because guests share its index. */
+  async close(): Promise<void> {
+    for (const { repository } of this.open.values()) await repository.close();
+  }
+
+  private async enter(id: string): Promise<BoardSession> {
+    const { context, repository: own, place } = this.live;
+    const repository = await place.commit(() => openGuest(context, own.location, own.replica, id));
+    const { replica } = repository;
+    guestHosts.set(replica, this.group);
+    const desk: BoardSession = {
+      ...{ context, repository, made: new Map(), lines: new CardLines(replica) },
+      place: new SharedWorkspace(context, repository),
+      get isAdmitted() {
+        const { authority, device } = replica;
+        const acting = authority.actingCap(device, context.clock.wallMs(), mayRead);
+        return acting !== null && mayRead(acting.cap);
+      },
+      listen: (listener) => this.live.listen(listener),
+    };
+    this.open.set(id, desk);
+    return desk;
+  }
+
+  /** True if a device has joined with this ticket. Others may not use it for a browser then. */
+  isUsed(ticket: Ticket): boolean {
+    const own = ticket.caps.at(-1)?.id;
+    return allCaps(this.live.repository.replica).some(({ cap }) => cap.prf === own);
+  }
+
+  private freeName(name: string): string {
+    const { replica } = this.live.repository;
+    const holders = new Holders(replica);
+    const inForce = allCaps(replica).filter((signed) => whyNotInForce(replica, signed) === null);
+    const taken = new Set(inForce.map(({ cap }) => holders.nameOf(cap.aud)));
+    for (let number = 1; ; number++) {
+      const free = number === 1 ? name : `${name}-${number}`;
+      if (!taken.has(free)) return free;
+    }
+  }
+}
+
+function mayRead({ act }: Cap): boolean {
+  return hasActs(act, ACT.read);
+}

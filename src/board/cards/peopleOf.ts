@@ -1,0 +1,66 @@
+/** The devices of a workspace and its open invitations, as a page shows them. */
+import type { SignedCap } from '../../caps/cap.js';
+import { parseDevice, showId } from '../../core/model/ids.js';
+import type { Replica } from '../../repo/replica.js';
+import { rightShown, rightText, showMs, whyNotInForce } from '../../app/results/capabilities.js';
+import { allCaps, capByPrefix } from '../../app/rights/chains.js';
+import { listDevices } from '../../app/rights/devices.js';
+import { Ending } from '../../app/rights/ending.js';
+import { Holders } from '../../app/rights/holders.js';
+import { revoke, rightsOf } from '../../app/rights/revoking.js';
+import type { Context } from '../../app/workspace/context.js';
+import type { Repository } from '../../app/workspace/repository.js';
+import type { Invitation, People } from './types.js';
+
+export function peopleOf(replica: Replica): People {
+  const holders = new Holders(replica);
+  const { items } = listDevices(replica, { limit: 0, after: undefined });
+  const devices = items.map(({ device, name, self, right, by, byName, lastWriteAt }) => ({
+    ...{ device, name, you: self },
+    right: right === null ? null : rightText(right),
+    valid: right?.valid === true,
+    invitedBy: by === null ? null : { device: by, name: byName },
+    lastWrite: lastWriteAt,
+    revocable:
+      !self && right?.valid === true && mayEnd(replica, rightsOf(replica, parseDevice(device))),
+  }));
+  return { devices, pending: pendingIn(replica, holders) };
+}
+
+/** Tickets that are valid, and that nobody has joined with yet. */
+function pendingIn(replica: Replica, holders: Holders): readonly Invitation[] {
+  const all = allCaps(replica);
+  const used = new Set(all.map(({ cap }) => cap.prf));
+  return all
+    .filter(({ id, cap }) => !used.has(id) && holders.kindOf(cap.aud) === 'ticket')
+    .filter((signed) => whyNotInForce(replica, signed) === null)
+    .map((signed) => {
+      const giver = holders.giverOf(signed);
+      const by = giver === null ? null : holders.show(giver);
+      return {
+        id: showId(signed.id),
+        right: rightText({ ...rightShown(replica, signed), expires: null }),
+        invitedBy: by && { device: by.device, name: by.deviceName },
+        until: showMs(signed.cap.exp),
+        revocable: mayEnd(replica, [signed]),
+      };
+    });
+}
+
+function mayEnd(replica: Replica, caps: readonly SignedCap[]): boolean {
+  const ending = new Ending(replica, new Holders(replica), caps, null);
+  return caps.some((signed) => ending.mayEnd(signed));
+}
+
+/** Ends the rights of a device (`did:key:…`), or an invitation. Throws `denied` or `invalid`. */
+export async function revokeRight(
+  context: Context,
+  repository: Repository,
+  id: string,
+): Promise<void> {
+  const { replica } = repository;
+  const isDevice = id.startsWith('did:key:');
+  const caps = isDevice ? rightsOf(replica, parseDevice(id)) : [capByPrefix(replica, id)];
+  const options = { since: null, withInvited: false, withTickets: isDevice, force: false };
+  await revoke(context, repository, caps, isDevice ? id : 'this invitation', options);
+}

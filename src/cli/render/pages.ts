@@ -1,0 +1,24 @@
+/** The flags of a paged list, and the line that shows how to get more. */
+import { LIST_LIMIT_DEFAULT } from '../../core/limits.js';
+import { Flags } from '../flags.js';
+import type { TextOutput } from '../output.js';
+import type { Page } from '../../app/results/paging.js';
+
+export const pageFlags = {
+  limit: Flags.integer({
+    min: 0,
+    default: LIST_LIMIT_DEFAULT,
+    helpValue: 'N',
+    description: `Show at most N (${LIST_LIMIT_DEFAULT}); 0 shows all.`,
+  }),
+  after: Flags.string({
+    helpValue: 'CURSOR',
+    description: 'Continue after this cursor, which is next in the last answer.',
+  }),
+};
+
+/** Adds the last line of a list's text if there is more. */
+export function renderMore({ items, total, next }: Page<unknown>, out: TextOutput): void {
+  if (next === null) return;
+  out.line`${out.style.dim(`${items.length} of ${total}; more: --after ${next}`)}`;
+}

@@ -1,0 +1,35 @@
+/** Shows what happened to files that were in a folder before it joined. */
+import type { TextOutput } from '../output.js';
+import { counted } from '../../app/results/counted.js';
+import type { TakenInResult } from '../../app/results/takenIn.js';
+
+export function renderTakenIn(shown: TakenInResult, out: TextOutput): void {
+  const { equal, merged, newHere, newThere, differ, former = [] } = shown;
+  out.line`${counted(equal, 'file')} equal`;
+  out.line`${counted(merged.length, 'file')} merged${listed(merged)}`;
+  out.line`${counted(newHere, 'file')} new here`;
+  out.line`${counted(newThere, 'file')} new from the workspace`;
+  out.line`${counted(differ.length, 'file')} ${differ.length === 1 ? 'differs' : 'differ'}`;
+  for (const { path, kept } of differ.slice(0, PATHS_SHOWN)) {
+    out.line`${out.style.yellow('!')} ${path} is theirs; yours is ${kept}`;
+  }
+  if (differ.length > PATHS_SHOWN) out.line`… and ${differ.length - PATHS_SHOWN} more`;
+  for (const { path, now } of former.slice(0, PATHS_SHOWN)) {
+    const what = now === null ? 'deleted' : `moved to ${now}`;
+    out.line`${out.style.yellow('!')} ${path} was ${what} in the workspace; delete yours, or your next commit adds it again`;
+  }
+  if (former.length > PATHS_SHOWN) {
+    out.line`… and ${former.length - PATHS_SHOWN} more; wn status lists them as added`;
+  }
+  if (newHere + merged.length + differ.length > 0) {
+    out.line('nothing of yours was sent yet; look at wn status, then: wn sync --commit');
+  }
+}
+
+function listed(paths: readonly string[]): string {
+  if (paths.length === 0) return '';
+  const more = paths.length > PATHS_SHOWN ? ', …' : '';
+  return `: ${paths.slice(0, PATHS_SHOWN).join(', ')}${more}`;
+}
+
+const PATHS_SHOWN = 20;

@@ -1,0 +1,63 @@
+/** A job in all detail, as `wn job show` shows it. */
+import type { Spec } from '../model/job.js';
+import { deviceShown } from '../../app/results/authorship.js';
+import { strongFacts, type StrongFacts } from '../../app/results/strongFacts.js';
+import type { ConsensusClient } from '../../app/group/group.js';
+import { toJson } from '../../tree/fields/field.js';
+import { stepsOf, type StepJson } from './replay.js';
+import { outputPath } from './logs.js';
+import { fieldOf, jobNamed, submitterOf } from './load.js';
+import { shownJob, type JobResult } from './control.js';
+
+export interface JobDetails extends JobResult, Pick<Spec, 'env' | 'retries'> {
+  readonly after: readonly string[];
+  readonly timeoutMs?: number;
+  /** The device that wrote the job's command. */
+  readonly by: string;
+  readonly byName: string | null;
+  readonly worker?: unknown;
+  readonly started?: unknown;
+  readonly finished?: unknown;
+  readonly exit?: unknown;
+  readonly reason?: unknown;
+  /** What a script returned. */
+  readonly result?: unknown;
+  readonly question?: unknown;
+  readonly input?: unknown;
+  /** The steps of a script's last attempt. Missing for a command. */
+  readonly steps?: readonly StepJson[];
+  /** The worker's claim, which ends at `until` unless the worker renews it. */
+  readonly claim?: StrongFacts['claim'];
+  readonly outputs: readonly { readonly attempt: number; readonly path: string }[];
+}
+
+const TOLD = ['worker', 'started', 'finished', 'exit', 'reason', 'result', 'question'] as const;
+
+/** Throws `not_found` for an unknown job. */
+export async function jobDetails(
+  group: ConsensusClient,
+  name: string,
+  nowMs: number,
+): Promise<JobDetails> {
+  const { replica } = group.repository;
+  const found = jobNamed(replica, name);
+  const { node, job } = found;
+  const { env, after, retries, timeoutMs } = job;
+  const { device, deviceName } = deviceShown(replica, submitterOf(replica, node) ?? '');
+  const told = TOLD.map((key) => [key, fieldOf(replica, node, key)] as const);
+  const { claim } = strongFacts(replica, replica.view.record(node).strong);
+  const attempts = Array.from({ length: job.attempt }, (_, before) => before + 1);
+  return {
+    ...shownJob(replica, name, nowMs),
+    ...{ env, after: Object.keys(after), retries, ...(timeoutMs !== null && { timeoutMs }) },
+    ...{ by: device, byName: deviceName },
+    ...Object.fromEntries(
+      told.flatMap(([key, value]) => (value === null ? [] : [[key, toJson(value)]])),
+    ),
+    ...(job.script !== null && { input: job.script.input, steps: await stepsOf(group, found) }),
+    ...(claim !== undefined && { claim }),
+    outputs: attempts
+      .map((attempt) => ({ attempt, path: outputPath(job.name, attempt) }))
+      .filter(({ path }) => replica.view.entry(path) !== null),
+  };
+}

@@ -1,0 +1,141 @@
+/**
+ * The jobs that haven't ended, and those that they come after, as a worker sees them. Reading all
+ * jobs takes longer the more there are, so an update reads only those that have changed.
+ */
+import type { NodeId } from '../../core/model/ids.js';
+import { isOver, type Job } from '../model/job.js';
+import type { Replica } from '../../repo/replica.js';
+import { findJob, hasEnded, jobsIn, nameOfJob, type FoundJob } from './load.js';
+
+export class JobList {
+  private readonly known = new Map<string, FoundJob>();
+  /** The known scripts that wait for a file or another job. */
+  readonly waiting = new Map<string, FoundJob>();
+  private readonly names = new Map<NodeId, string>();
+  /** The names of jobs that were read, or have ended, since `news` was last called. */
+  private readonly fresh = new Set<string>();
+
+  constructor(private readonly replica: Replica) {}
+
+  all(): Iterable<FoundJob> {
+    return this.known.values();
+  }
+
+  /** True if this is the latest that was read of an open job. */
+  has(found: FoundJob): boolean {
+    return this.known.get(found.job.name) === found;
+  }
+
+  get isEmpty(): boolean {
+    return this.known.size === 0;
+  }
+
+  get hasNews(): boolean {
+    return this.fresh.size > 0;
+  }
+
+  /** The jobs that were read since the last call. */
+  news(): readonly FoundJob[] {
+    const names = [...this.fresh];
+    this.fresh.clear();
+    return names.flatMap((name) => this.known.get(name) ?? []);
+  }
+
+  /** When the next job becomes due by itself. */
+  nextDueMs(nowMs: number): number {
+    let next = Infinity;
+    for (const { job } of this.known.values()) {
+      if (job.dueMs !== null && job.dueMs > nowMs && job.dueMs < next) next = job.dueMs;
+    }
+    return next;
+  }
+
+  /** Yields the jobs that workers may run. */
+  *sound(): Generator<Job> {
+    for (const { job, fault } of this.known.values()) if (fault === null) yield job;
+  }
+
+  /** Finds jobs that have ended, too. Null for one that workers may not run. */
+  readonly soundNamed = (name: string): Job | null => {
+    const found = this.find(name);
+    return found?.fault === null ? found.job : null;
+  };
+
+  /** Keeps what it finds: a job that waits in vain asks for the one before it at each look. */
+  find(name: string): FoundJob | null {
+    const known = this.known.get(name);
+    if (known !== undefined) return known;
+    const found = findJob(this.replica, name);
+    if (found !== null) this.keep(found);
+    return found;
+  }
+
+  readAll(): void {
+    this.known.clear();
+    this.waiting.clear();
+    this.names.clear();
+    for (const found of jobsIn(this.replica, 'open')) this.put(found);
+  }
+
+  /** Reads the jobs among worknodes that have changed, except those that are running here. */
+  readChanged(changed: Iterable<NodeId>, isRunning: (name: string) => boolean): void {
+    const names = new Set<string>();
+    const gone = new Set<string>();
+    for (const node of changed) {
+      const before = this.names.get(node);
+      if (before !== undefined && isRunning(before)) continue;
+      if (before !== undefined && hasEnded(this.replica, node)) {
+        this.forget(before);
+        gone.add(before);
+        continue;
+      }
+      const name = nameOfJob(this.replica, node);
+      if (before !== undefined && before !== name) {
+        this.forget(before);
+        gone.add(before);
+      }
+      if (name !== null) names.add(name);
+    }
+    // A script that waits for another job goes on when that ends.
+    for (const [name, { job }] of this.waiting) {
+      for (const other in job.wake?.jobs) if (names.has(other) || gone.has(other)) names.add(name);
+    }
+    for (const name of names) if (!isRunning(name)) this.read(name);
+  }
+
+  /** Reads one job again. Null if it is gone. */
+  read(name: string): FoundJob | null {
+    const found = findJob(this.replica, name);
+    if (found === null) this.forget(name);
+    else this.put(found);
+    return found;
+  }
+
+  put(found: FoundJob): void {
+    if (isOver(found.job)) this.forget(found.job.name);
+    else this.keep(found);
+  }
+
+  private keep(found: FoundJob): void {
+    const { name, wake } = found.job;
+    this.fresh.add(name);
+    this.known.set(name, found);
+    this.names.set(found.node, name);
+    if (wake !== null && wake.files.length + Object.keys(wake.jobs).length > 0) {
+      this.waiting.set(name, found);
+    } else this.waiting.delete(name);
+  }
+
+  private forget(name: string): void {
+    this.fresh.add(name);
+    const known = this.known.get(name);
+    if (known === undefined) return;
+    this.names.delete(known.node);
+    this.known.delete(name);
+    this.waiting.delete(name);
+    for (const before in known.job.after) {
+      const ended = this.known.get(before);
+      if (ended !== undefined && isOver(ended.job)) this.forget(before);
+    }
+  }
+}

@@ -1,0 +1,353 @@
+/**
+ * Reads jobs from the workspace's files. A job runs only if its writer had the `execute` right; the
+ * author of each change tells that, not the file's content. The whole submission is one value of
+ * one field, `run`. So nobody can change a part of it and leave the rest in the submitter's name.
+ */
+import { basename } from 'node:path';
+import { permits } from '../../caps/verdict.js';
+import { WnError } from '../../core/errors.js';
+import { hlcMs, stampLog, stampTime } from '../../core/model/hlc.js';
+import { showId, type DeviceId, type NodeId } from '../../core/model/ids.js';
+import { JOB_ATTEMPTS_MAX } from '../model/limits.js';
+import { pathKey, shownAt, type ShownField } from '../../crdt/registry.js';
+import {
+  isOver,
+  JOBS_FOLDER,
+  STATES,
+  type Course,
+  type Job,
+  type Script,
+  type Spec,
+  type State,
+  type Wake,
+} from '../model/job.js';
+import { commitOf } from '../../repo/history/frontier.js';
+import type { Settled } from '../../consensus/ledger/ledgerIndex.js';
+import { STRONG_LOG, type StrongField } from '../../repo/fold/strong.js';
+import type { Replica } from '../../repo/replica.js';
+import type { Entry } from '../../repo/view.js';
+import { parseDate, parseSpan } from '../../tree/fields/dates.js';
+import { fromValue, isList, isMap, toJson, type FieldValue } from '../../tree/fields/field.js';
+import { authorName, deviceShown } from '../../app/results/authorship.js';
+import { claimOn } from '../../app/group/requests/claimsHere.js';
+
+const ENDING = '.md';
+export const DEFAULT_QUEUE = 'default';
+
+export const RUN = 'run';
+const COURSE = ['state', 'attempt', 'failures', 'lost', 'due', 'question', 'until'] as const;
+
+export interface FoundJob {
+  readonly node: NodeId;
+  readonly path: string;
+  readonly job: Job;
+  /**
+   * The strong log's entry that wrote its state last. Null if ordinary commits may write the state.
+   */
+  readonly decidedAt: number | null;
+  /** The wall clock when this was read. */
+  readonly readMs: number;
+  /** The reason why no worker runs this job. Null if workers may run it. */
+  readonly fault: string | null;
+}
+
+export function jobPath(name: string): string {
+  return `${JOBS_FOLDER}/${name}${ENDING}`;
+}
+
+export function* jobsIn(replica: Replica, which: 'all' | 'open' = 'all'): Generator<FoundJob> {
+  for (const entry of replica.view.children(JOBS_FOLDER) ?? []) {
+    if (which === 'open' && hasEnded(replica, entry.node)) continue;
+    const found = jobAt(replica, entry);
+    if (found !== null) yield found;
+  }
+}
+
+/** The name of the job whose file this is. Null for another file. */
+export function nameOfJob({ view }: Replica, node: NodeId): string | null {
+  const path = view.pathOf(node) ?? '';
+  const name = basename(path, ENDING);
+  return path === jobPath(name) ? name : null;
+}
+
+export function findJob(replica: Replica, name: string): FoundJob | null {
+  const entry = replica.view.entry(jobPath(name));
+  return entry === null ? null : jobAt(replica, entry);
+}
+
+/** True if the worknode has the state of a job that has ended. Much quicker than reading the job. */
+export function hasEnded(replica: Replica, node: NodeId): boolean {
+  return isOver({ state: stateOf(fieldOf(replica, node, 'state')) });
+}
+
+/** Finds a job by its name or by the path of its file. Throws `not_found`. */
+export function jobNamed(replica: Replica, name: string): FoundJob {
+  const isPath = name.startsWith(`${JOBS_FOLDER}/`) && name.endsWith(ENDING);
+  const found = findJob(replica, isPath ? basename(name, ENDING) : name);
+  if (found !== null) return found;
+  throw new WnError('not_found', `no job is called ${name}`, {
+    hint: 'nothing was changed; see all jobs: wn job list',
+  });
+}
+
+/** Null if the file isn't a job. */
+function jobAt(replica: Replica, { node, name, path, type }: Entry): FoundJob | null {
+  if (type !== 'file' || !name.endsWith(ENDING)) return null;
+  const { created } = replica.view.record(node);
+  const valueOf: Read = (key) => fieldOf(replica, node, key);
+  const run = valueOf(RUN);
+  if (!isMap(run)) return null;
+  const spec = specOf((key) => run.get(key) ?? null);
+  const course = courseOf(valueOf);
+  const wake = course.state === 'waiting' ? wakeOf(valueOf) : null;
+  // One literal: V8 gives each copy with further properties a shape of its own, which takes 0.6 KB.
+  const job = {
+    id: showId(node),
+    name: name.slice(0, -ENDING.length),
+    ...(spec ?? NO_SPEC),
+    ...course,
+    submittedMs: created === null ? 0 : hlcMs(stampTime(created.at)),
+    claimed: claimOn(replica, node) !== null,
+    wake,
+    woken: wake !== null && isWoken(replica, node, course, wake),
+  };
+  const fault = spec === null ? 'it can’t be understood' : faultOf(replica, node);
+  return {
+    node,
+    path,
+    job,
+    fault,
+    readMs: replica.ports.clock.wallMs(),
+    decidedAt: decidedAt(replica, node),
+  };
+}
+
+function decidedAt(replica: Replica, node: NodeId): number | null {
+  const state = decidedField(replica, node, 'state');
+  return state?.released === null ? state.index : null;
+}
+
+/** True if the group has changed the job's state since it was read. */
+export function isOutdated(replica: Replica, found: FoundJob): boolean {
+  return decidedAt(replica, found.node) !== found.decidedAt;
+}
+
+function decidedField({ view }: Replica, node: NodeId, key: string): StrongField | undefined {
+  return view.record(node).strong?.fields.get(pathKey([key]));
+}
+
+/** A field of the job's file. Null if it is missing. */
+export function fieldOf({ view }: Replica, node: NodeId, key: string): FieldValue {
+  const value = shownAt(view.record(node).fields, [key])?.value;
+  return value === undefined ? null : fromValue(value);
+}
+
+/** The device that wrote the job's command. */
+export function submitterOf(replica: Replica, node: NodeId): DeviceId | null {
+  const run = shownAt(replica.view.record(node).fields, [RUN]);
+  return run === undefined ? null : writerOf(replica, node, run);
+}
+
+function wakeOf(value: Read): Wake {
+  const question = value('question');
+  const until = value('until');
+  const [files = [], jobs = new Map()] = isMap(until)
+    ? [until.get('files'), until.get('jobs')]
+    : [];
+  return {
+    question: typeof question === 'string' ? question : null,
+    files: isWords(files) ? files : [],
+    jobs: isTable(jobs) ? Object.fromEntries(jobs) : {},
+  };
+}
+
+/** Files are missing here: only a worker looks for them. */
+function isWoken(
+  replica: Replica,
+  node: NodeId,
+  { dueMs }: Pick<Course, 'dueMs'>,
+  { question, files, jobs }: Wake,
+): boolean {
+  const names = Object.keys(jobs);
+  if (question === null && files.length === 0 && names.length === 0) return dueMs === null;
+  if (question !== null && answerOn(replica, node) !== null) return true;
+  return names.some((name) => {
+    const found = findJob(replica, name);
+    return found === null || found.job.id !== jobs[name] || isOver(found.job);
+  });
+}
+
+/** The answer to the question that a job asks now. Null as long as there is none. */
+export function answerOn(replica: Replica, node: NodeId): Answer | null {
+  const { fields } = replica.view.record(node);
+  const [question, answer] = ['question', 'answer'].map((key) => shownAt(fields, [key]));
+  if (question === undefined || answer === undefined || answer.at <= question.at) return null;
+  const value = answer.value === undefined ? null : toJson(fromValue(answer.value));
+  if (value === null || value === '') return null;
+  return { value, by: writerOf(replica, node, answer) };
+}
+
+export interface Answer {
+  readonly value: unknown;
+  readonly by: DeviceId | null;
+}
+
+const NO_SPEC: Spec = {
+  command: [],
+  script: null,
+  env: {},
+  queue: DEFAULT_QUEUE,
+  priority: 0,
+  after: {},
+  timeoutMs: null,
+  retries: 0,
+};
+
+type Read = (key: string) => FieldValue;
+
+/**
+ * Null if `wn job submit` wouldn't write such a value. Guessing its meaning could run something
+ * else.
+ */
+function specOf(value: Read): Spec | null {
+  const script = scriptOf(value);
+  const [command, env, after] = [
+    script === null ? value('command') : [script.name],
+    value('env') ?? new Map(),
+    value('after') ?? new Map(),
+  ];
+  const [queue, priority] = [value('queue') ?? DEFAULT_QUEUE, value('priority') ?? 0];
+  const [timeout, retries] = [value('timeout'), value('retries') ?? 0];
+  const timeoutMs = typeof timeout === 'string' ? parseSpan(timeout) : null;
+  if (!isWords(command) || command.length === 0 || typeof queue !== 'string') return null;
+  if (!isTable(env) || !isTable(after)) return null;
+  if (typeof priority !== 'number' || !isCount(retries)) return null;
+  if (timeout !== null && timeoutMs === null) return null;
+  const tables = { env: Object.fromEntries(env), after: Object.fromEntries(after) };
+  return { command, script, ...tables, queue, priority, timeoutMs, retries };
+}
+
+function scriptOf(value: Read): Script | null {
+  const [name, program] = [value('script'), value('program')];
+  if (typeof name !== 'string' || typeof program !== 'string') return null;
+  return { name, program, input: toJson(value('input')) };
+}
+
+function courseOf(value: Read): Course {
+  const count = (key: string): number => {
+    const held = value(key);
+    return isCount(held) ? Math.min(held, JOB_ATTEMPTS_MAX) : 0;
+  };
+  const due = value('due');
+  return {
+    state: stateOf(value('state')),
+    attempt: count('attempt'),
+    failures: count('failures'),
+    lost: count('lost'),
+    dueMs: typeof due === 'string' ? parseDate(due) : null,
+  };
+}
+
+function stateOf(value: FieldValue): State {
+  return STATES.find((state) => state === value) ?? 'queued';
+}
+
+function isWords(value: FieldValue): value is readonly string[] {
+  return isList(value) && value.every((word) => typeof word === 'string');
+}
+
+function isTable(value: FieldValue): value is ReadonlyMap<string, string> {
+  return isMap(value) && isWords([...value.values()]);
+}
+
+function isCount(value: FieldValue): value is number {
+  return typeof value === 'number' && Number.isSafeInteger(value) && value >= 0;
+}
+
+/**
+ * Returns the reason why no worker may run the job, or null. The submitter must have the `execute`
+ * right today. Workers needed it only when they wrote the job's progress, so theirs may have
+ * expired since. Nothing counts that a revoked device wrote.
+ */
+function faultOf(replica: Replica, node: NodeId): string | null {
+  const home = replica.authority.homeOf(node);
+  if (home?.length !== 3 || !isJobsFolder(replica, home[1])) {
+    return 'it was made elsewhere and moved here';
+  }
+  const { fields, created, placed } = replica.view.record(node);
+  // Another job may depend on a job of that original name.
+  if (created?.name !== placed?.name) return `it was made as ${created?.name}`;
+  const check = (key: string, nowMs?: number): string | null => {
+    const shown = shownAt(fields, [key]);
+    const decided = decidedField(replica, node, key);
+    // Releasing a field to ordinary commits could make a decided value disappear without a trace.
+    if (decided !== undefined && decided.released !== null) return `its ${key} was released`;
+    if (shown === undefined) return null;
+    const writer = writerOf(replica, node, shown);
+    const atMs = nowMs ?? hlcMs(stampTime(shown.at));
+    if (writer !== null && mayExecute(replica, writer, home, atMs)) return null;
+    const { device, deviceName } = deviceShown(replica, writer ?? '');
+    const who = writer === null ? 'somebody unknown' : authorName(device, deviceName);
+    return `its ${key} was written by ${who}, who has no right to execute there`;
+  };
+  const fault =
+    check(RUN, replica.ports.clock.wallMs()) ??
+    (isAsMade(replica, node) ? null : 'its run field was changed after it was submitted');
+  return COURSE.reduce((found, key) => found ?? check(key), fault);
+}
+
+/**
+ * Checks that `run` is from the commit that made the job. A device that undoes, adopts or resolves
+ * a change becomes the author of the value, and its user may not have seen the command.
+ */
+function isAsMade({ view, history }: Replica, node: NodeId): boolean {
+  const { created, fields } = view.record(node);
+  const run = shownAt(fields, [RUN]);
+  if (created === null || run === undefined) return false;
+  if (created.at === run.at) return true;
+  const made = commitOf(history, created.at);
+  if (made === null || made.log !== stampLog(run.at) || run.at < created.at) return false;
+  const next = history.record({ log: made.log, seq: made.seq + 1 });
+  return next === null || stampTime(run.at) < next.hlc;
+}
+
+/**
+ * Recognises the folder by its creation, which nobody can change. Its name isn't enough, because
+ * rights belong to folders, not to names.
+ */
+function isJobsFolder({ view, root }: Replica, node: NodeId | undefined): boolean {
+  const created = node === undefined ? null : view.record(node).created;
+  return created?.parent === root && created.name === JOBS_FOLDER;
+}
+
+/**
+ * The author of the log. For a strong write, the author of its entry, since two entries can have
+ * the same stamp.
+ */
+function writerOf({ view, history }: Replica, node: NodeId, shown: ShownField): DeviceId | null {
+  const log = stampLog(shown.at);
+  if (log !== STRONG_LOG) return history.log(log)?.dev ?? null;
+  return view.record(node).strong?.fields.get(pathKey(shown.path))?.author ?? null;
+}
+
+/** True if the author of an entry could execute jobs in this folder when the entry was made. */
+export function mayRecord(
+  replica: Replica,
+  node: NodeId,
+  { author, timeMs }: Pick<Settled, 'author' | 'timeMs'>,
+): boolean {
+  const home = replica.authority.homeOf(node);
+  return author !== null && home != null && mayExecute(replica, author, home, timeMs);
+}
+
+function mayExecute(
+  { authority }: Replica,
+  device: DeviceId,
+  home: readonly NodeId[],
+  atMs: number,
+): boolean {
+  for (const { cap } of authority.actingCaps(device, atMs)) {
+    if (permits(cap, 'execute', home)) return true;
+  }
+  return false;
+}

@@ -1,0 +1,207 @@
+/**
+ * A script with everything that it imports, as it was when it was submitted. It travels in the job
+ * itself, so a later edit never changes a job that is under way.
+ */
+import { lstatSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { dirname, join, normalize, relative, resolve, sep } from 'node:path';
+import {
+  asArray,
+  asText,
+  decodeCanonical,
+  encodeCanonical,
+} from '../../core/encoding/canonical.js';
+import { hashHex } from '../../core/model/crypto.js';
+import { WnError } from '../../core/errors.js';
+import type { NodeId } from '../../core/model/ids.js';
+import { ATTRIBUTE } from '../../core/model/op.js';
+import { isModule } from '../engine/programs.js';
+import type { Program } from '../engine/types.js';
+import { JOBS_FOLDER, type Script } from '../model/job.js';
+import {
+  JOB_MODULE_BYTES_MAX,
+  JOB_PROGRAM_BYTES_MAX,
+  JOB_SOURCE_BYTES_MAX,
+  JOB_SOURCES_MAX,
+} from '../model/limits.js';
+import { errnoOf } from '../../node/disk/faults.js';
+import { nodeDeflate } from '../../node/deflate.js';
+import type { Replica } from '../../repo/replica.js';
+
+export interface Packed {
+  readonly bytes: Uint8Array;
+  readonly hash: string;
+  /** A compiled module, which is stored beside the job. */
+  readonly module: Uint8Array | null;
+}
+
+const SCRIPT = /\.(?:js|mjs)$/i;
+
+/** True for a file whose steps are recorded: a script or a compiled module. */
+export function isProgram(path: string): boolean {
+  return SCRIPT.test(path) || isModule(path);
+}
+
+/**
+ * Reads a program below `root`: a script with its imports, or a module with the files that its
+ * arguments name. Throws `not_found`, `too_large`, or `invalid` for a script that doesn't parse or
+ * imports a package.
+ */
+export function packProgram(
+  root: string,
+  file: string,
+  args: readonly string[] = [],
+): Promise<Packed> {
+  return isModule(file) ? packModule(root, file, args) : packScript(root, file);
+}
+
+async function packModule(root: string, file: string, args: readonly string[]): Promise<Packed> {
+  const entry = within(root, file);
+  const module = await source(root, entry);
+  if (module.byteLength > JOB_MODULE_BYTES_MAX) {
+    throw new WnError('too_large', `${entry} is too large for a job`, {
+      hint: `nothing was submitted; a module may have ${JOB_MODULE_BYTES_MAX / 2 ** 20} MiB`,
+    });
+  }
+  const files = new Map<string, Uint8Array>();
+  for (const path of args) {
+    const isFile = lstatSync(join(root, path), { throwIfNoEntry: false })?.isFile() === true;
+    if (isFile) files.set(within(root, path), await source(root, path));
+  }
+  return packed([entry, files, hashHex('wn/file/1', module)], module);
+}
+
+async function packScript(root: string, file: string): Promise<Packed> {
+  const { init, parse } = await import('es-module-lexer');
+  await init();
+  const entry = within(root, file);
+  const files = new Map<string, Uint8Array>();
+  const open = [entry];
+  let size = 0;
+  for (let path = open.pop(); path !== undefined; path = open.pop()) {
+    if (files.has(path)) continue;
+    const bytes = await source(root, path);
+    size += bytes.byteLength;
+    if (size > JOB_SOURCE_BYTES_MAX || files.size === JOB_SOURCES_MAX) throw tooLarge(entry);
+    files.set(path, bytes);
+    if (!SCRIPT.test(path)) continue;
+    for (const name of importsOf(parse, path, Buffer.from(bytes).toString())) {
+      open.push(within(root, join(root, dirname(path), name)));
+    }
+  }
+  return packed([entry, files, null], null);
+}
+
+async function packed(
+  content: readonly [entry: string, files: ReadonlyMap<string, Uint8Array>, module: string | null],
+  module: Uint8Array | null,
+): Promise<Packed> {
+  const bytes = await nodeDeflate.deflateRaw(encodeCanonical(content));
+  if (bytes.byteLength > JOB_PROGRAM_BYTES_MAX) throw tooLarge(content[0]);
+  return { bytes, hash: hashOf(bytes), module };
+}
+
+type Parse = typeof import('es-module-lexer').parse;
+
+/** The files that a script imports. An import with a computed name can't be found. */
+function importsOf(parse: Parse, path: string, text: string): readonly string[] {
+  let imports: ReturnType<Parse>[0];
+  try {
+    [imports] = parse(text, path);
+  } catch (cause) {
+    const line = text.slice(0, Number((cause as { readonly idx?: number }).idx ?? 0)).split('\n');
+    throw new WnError('invalid', `${path}:${line.length} isn't valid JavaScript`, {
+      hint: `nothing was submitted; see the error: node --check ${path}`,
+      cause,
+    });
+  }
+  const names = imports.flatMap(({ specifier }) => specifier ?? []);
+  const foreign = names.find((name) => !/^\.{1,2}\//.test(name));
+  if (foreign === undefined) return names;
+  throw new WnError('invalid', `${path} imports ${foreign}, and scripts can't use packages`, {
+    hint: 'nothing was submitted; import a file beside it, or run a program with job.run',
+  });
+}
+
+async function source(root: string, path: string): Promise<Uint8Array> {
+  try {
+    return await readFile(join(root, path));
+  } catch (cause) {
+    const why = errnoOf(cause) === 'ENOENT' ? "doesn't exist" : "can't be read";
+    throw new WnError('not_found', `the script ${path} ${why}`, {
+      hint: 'nothing was submitted; for a command, write -- before it: wn job submit -- make test',
+      cause,
+    });
+  }
+}
+
+/** A path relative to the workspace, with forward slashes. Throws `invalid` outside. */
+function within(root: string, file: string): string {
+  const path = normalize(relative(root, resolve(root, file)));
+  if (path !== '..' && !path.startsWith(`..${sep}`)) return path.replaceAll(sep, '/');
+  throw new WnError('invalid', `${file} is outside of the workspace`, {
+    hint: `nothing was submitted; put the script into ${root}`,
+  });
+}
+
+function tooLarge(path: string): WnError {
+  return new WnError('too_large', `${path} and its imports are too large for a job`, {
+    hint: `nothing was submitted; the limit is ${JOB_PROGRAM_BYTES_MAX / 1024} KiB compressed; leave the larger work to a program, and call that with job.run`,
+  });
+}
+
+/** Where a job's module is stored. */
+export function modulePath(job: string): string {
+  return `${JOBS_FOLDER}/${job}.wasm`;
+}
+
+/**
+ * Throws `invalid` if the program isn't the submitted one, and `unreachable` if its module hasn't
+ * arrived here yet.
+ */
+export function programOf(
+  { view }: Replica,
+  node: NodeId,
+  job: string,
+  { program, input }: Script,
+): Program {
+  const bytes = view.attribute(node, ATTRIBUTE.program);
+  if (!(bytes instanceof Uint8Array) || hashOf(bytes) !== program) throw spoilt();
+  return unpacked(bytes, input, (hash) => {
+    const entry = view.entry(modulePath(job));
+    const content = entry === null ? null : view.content(entry.node);
+    if (content === null) throw absent();
+    if (content.kind !== 'blob' || content.ref.hash !== hash) throw spoilt();
+    const module = view.blob(content.ref);
+    if (module === null) throw absent();
+    return module;
+  });
+}
+
+/** `moduleWith` returns the module with a hash. Throws `invalid`. */
+export function unpacked(
+  bytes: Uint8Array,
+  input: unknown,
+  moduleWith: (hash: string) => Uint8Array,
+): Program {
+  const plain = nodeDeflate.inflateRaw(bytes, 2 * JOB_SOURCE_BYTES_MAX);
+  if (plain === null) throw spoilt();
+  const [path, files, module = null] = asArray(decodeCanonical(plain), 'program', 3);
+  if (!(files instanceof Map)) throw spoilt();
+  const entry = asText(path, 'entry');
+  const sources = files as ReadonlyMap<string, Uint8Array>;
+  const compiled = module === null ? {} : { [entry]: moduleWith(asText(module, 'hash')) };
+  return { entry, files: { ...Object.fromEntries(sources), ...compiled }, input };
+}
+
+function absent(): WnError {
+  return new WnError('unreachable', 'its module has not arrived here yet');
+}
+
+function spoilt(): WnError {
+  return new WnError('invalid', 'its program was changed after it was submitted');
+}
+
+function hashOf(bytes: Uint8Array): string {
+  return hashHex('wn/program/1', bytes);
+}

@@ -1,0 +1,142 @@
+/** Reads and extends the record of a job's steps in the strong log, under the worker's claim. */
+import type { Canonical } from '../../core/encoding/canonical.js';
+import { WnError } from '../../core/errors.js';
+import type { NodeId } from '../../core/model/ids.js';
+import { ATTRIBUTE } from '../../core/model/op.js';
+import type { StrongWrite } from '../../core/model/strong.js';
+import type { Settled } from '../../consensus/ledger/ledgerIndex.js';
+import { ownedField } from '../../consensus/strong/worknodes.js';
+import { register } from '../../crdt/register.js';
+import {
+  decodeLink,
+  encodeLink,
+  partsOf,
+  readRecord,
+  type Line,
+  type StepRecord,
+} from '../model/record.js';
+import { JOB_LINKS_TOGETHER } from '../model/limits.js';
+import type { ConsensusClient } from '../../app/group/group.js';
+import { record, write } from './transitions.js';
+import type { WorkerGroup } from '../../app/group/workerGroup.js';
+import { mayRecord, type FoundJob } from './load.js';
+
+const PATH = [ATTRIBUTE.record];
+
+interface Chained {
+  readonly previous: number | null;
+  readonly text: string;
+  readonly whole: boolean;
+}
+
+export interface Chain extends StepRecord {
+  /** The entry of the last whole link. */
+  readonly last: number;
+}
+
+/** The first link of an attempt, written with the claim. */
+export function firstLink(node: NodeId, beginMs: number): StrongWrite {
+  return linkWrite(
+    node,
+    encodeLink({ previous: null, part: partsOf([{ beginMs }]).join(''), whole: true }),
+  );
+}
+
+function linkWrite(node: NodeId, value: Canonical): StrongWrite {
+  return { action: 'set', node, path: PATH, type: register.number, value };
+}
+
+/** A record with its first link alone, which the given entry holds. */
+export function emptyRecord(beginMs: number, last: number): Chain {
+  return { beginMs, ended: [], begun: new Map(), last };
+}
+
+/** Returns the record with the entry of its last whole link. Throws `invalid` for a forged one. */
+export async function recordOn(
+  group: ConsensusClient,
+  { node }: Pick<FoundJob, 'node'>,
+): Promise<Chain> {
+  const { replica } = group.repository;
+  const ledger = await group.ledger();
+  const parts: string[] = [];
+  let last: number | null = null;
+  let at = ownedField(ledger.state.nodes, node, PATH)?.index ?? null;
+  while (at !== null) {
+    const settled = ledger.settled(at);
+    const link = linkIn(settled, node);
+    if (link === null || !mayRecord(replica, node, settled)) throw forged();
+    // Skips the beginning of a link whose worker died before its end.
+    if (link.whole) last ??= at;
+    if (last !== null) parts.push(link.text);
+    if (link.previous !== null && link.previous >= at) throw forged();
+    at = link.previous;
+  }
+  if (last === null) throw forged();
+  return { ...readRecord(parts.reverse().join('')), last };
+}
+
+function linkIn({ outcome }: Settled, node: NodeId): Chained | null {
+  if (outcome.outcome !== 'accepted') return null;
+  const links = outcome.effects.flatMap((effect) =>
+    effect.effect === 'set' && effect.node === node && effect.path[0] === ATTRIBUTE.record
+      ? [decodeLink(effect.value)]
+      : [],
+  );
+  const [first] = links;
+  if (first === undefined) return null;
+  const text = links.map(({ part }) => part).join('');
+  return { previous: first.previous, text, whole: links.at(-1)?.whole === true };
+}
+
+function forged(): WnError {
+  return new WnError('invalid', 'the record of its steps was written by somebody else');
+}
+
+/** Appends lines to a record that `last` ends. */
+export class Recorder {
+  constructor(
+    private readonly group: WorkerGroup,
+    private readonly found: FoundJob,
+    private readonly token: number,
+    private last: number,
+    private readonly timeoutMs: number,
+  ) {}
+
+  /** Resolves once the lines are durable. Throws `fenced` if the claim has ended. */
+  async append(lines: readonly Line[], more: readonly StrongWrite[]): Promise<void> {
+    const links = await this.appendAllBut(lines);
+    if (links.length === 0) return;
+    // Every later sync and backup must know that a step has begun, so that it isn't repeated.
+    const canWait = more.length === 0 && !lines.some((line) => 'begun' in line);
+    this.last = await (canWait ? this.record(links) : this.write([...links, ...more]));
+  }
+
+  /**
+   * Writes all but the last links. Returns those for the caller's own request, so that the end of a
+   * job needs only one.
+   */
+  async appendAllBut(lines: readonly Line[]): Promise<readonly StrongWrite[]> {
+    const parts = partsOf(lines);
+    for (let from = 0; ; from += JOB_LINKS_TOGETHER) {
+      const some = parts.slice(from, from + JOB_LINKS_TOGETHER);
+      const whole = from + JOB_LINKS_TOGETHER >= parts.length;
+      const links = some.map((part) =>
+        linkWrite(this.found.node, encodeLink({ previous: this.last, part, whole })),
+      );
+      if (whole) return links;
+      this.last = await this.record(links);
+    }
+  }
+
+  /** Returns the entry. */
+  private async record(links: readonly StrongWrite[]): Promise<number> {
+    const { found, token, timeoutMs } = this;
+    return (await record(this.group, found, token, links, timeoutMs)).index;
+  }
+
+  /** Writes fields of the job's file. Returns the entry. */
+  async write(writes: readonly StrongWrite[]): Promise<number> {
+    const { found, token, timeoutMs } = this;
+    return (await write(this.group, found, token, writes, timeoutMs)).index;
+  }
+}

@@ -1,0 +1,79 @@
+/**
+ * Shows what a script has done, from its record. A replay computes the script again on the recorded
+ * results, without any effect.
+ */
+import { WnError } from '../../core/errors.js';
+import type { Engine, Turn } from '../engine/types.js';
+import type { Asked, Begun, Ended, StepRecord } from '../model/record.js';
+import type { ConsensusClient } from '../../app/group/group.js';
+import { rethrowIfBug } from '../../app/workspace/failure.js';
+import type { FoundJob } from './load.js';
+import { programOf, unpacked, type Packed } from './program.js';
+import { recordOn } from './recorder.js';
+
+export interface StepJson extends Pick<Asked, 'step' | 'call' | 'args'> {
+  readonly started: string;
+  /** Missing as long as the step has no outcome. */
+  readonly ms?: number;
+  readonly result?: unknown;
+  readonly error?: Ended['error'];
+}
+
+/** The steps of the last attempt, by number. Empty for a command, or if nothing was recorded yet. */
+export async function stepsOf(
+  group: ConsensusClient,
+  found: FoundJob,
+): Promise<readonly StepJson[]> {
+  if (found.job.script === null || found.job.attempt === 0) return [];
+  const record = await recordOn(group, found).catch(rethrowIfBug);
+  return record instanceof WnError ? [] : shownSteps(record);
+}
+
+function shownSteps({ ended, begun }: StepRecord): readonly StepJson[] {
+  const all: readonly (Begun | Ended)[] = [...ended, ...begun.values()];
+  return all.toSorted((a, b) => a.step - b.step).map(shownStep);
+}
+
+function shownStep(one: Begun | Ended): StepJson {
+  const { step, call, args, fromMs } = one;
+  const shown = { step, call, args, started: new Date(fromMs).toISOString() };
+  if (!('timeMs' in one)) return shown;
+  const { timeMs, error, result } = one;
+  return { ...shown, ms: timeMs - fromMs, ...(error === undefined ? { result } : { error }) };
+}
+
+export interface Replayed {
+  readonly job: string;
+  readonly attempt: number;
+  readonly steps: readonly StepJson[];
+  /** The state that the script reaches with the recorded results. */
+  readonly turn: Turn;
+}
+
+/** Replays the job's own program, or an edited one. Throws `conflict` for a command. */
+export async function replayJob(
+  group: ConsensusClient,
+  engine: Engine,
+  found: FoundJob,
+  edited: Packed | null,
+): Promise<Replayed> {
+  const { job, node } = found;
+  if (job.script === null || job.attempt === 0) {
+    const why = job.script === null ? 'is a command, and has no steps' : 'has not begun yet';
+    throw new WnError('conflict', `${job.name} ${why}`, {
+      hint: `see what it has printed: wn job logs ${job.name}`,
+    });
+  }
+  const record = await recordOn(group, found);
+  const { input } = job.script;
+  const program =
+    edited === null
+      ? programOf(group.repository.replica, node, job.name, job.script)
+      : unpacked(edited.bytes, input, () => edited.module ?? new Uint8Array());
+  const execution = await engine.start({
+    ...{ program, seed: `${job.id}/${job.attempt}`, startMs: record.beginMs },
+    records: record.ended,
+  });
+  await execution.close();
+  return { job: job.name, attempt: job.attempt, steps: shownSteps(record), turn: execution.first };
+}

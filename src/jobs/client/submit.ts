@@ -1,0 +1,261 @@
+/**
+ * Submits jobs. Without a key, a job is an ordinary commit, which works offline. With a key, it is
+ * a strong commit, so that only one of several submitters makes the job.
+ */
+import { basename } from 'node:path';
+import { ACT, hasActs } from '../../caps/acts.js';
+import { toBase32 } from '../../core/bytes.js';
+import { WnError } from '../../core/errors.js';
+import type { NodeId } from '../../core/model/ids.js';
+import { asValue, type Value } from '../../core/encoding/value.js';
+import { ATTRIBUTE } from '../../core/model/op.js';
+import { JOBS_FOLDER } from '../model/job.js';
+import { encodeBlobRef, type BlobRef } from '../../repo/blobs/blobs.js';
+import type { Edits } from '../../repo/draft.js';
+import { introduce } from '../../repo/introduction.js';
+import type { Replica } from '../../repo/replica.js';
+import { fromJson, isMap } from '../../tree/fields/field.js';
+import { writeRegister } from '../../tree/fields/fieldOps.js';
+import { badName } from '../../tree/paths/names.js';
+import type { Context } from '../../app/workspace/context.js';
+import { rethrowIfBug } from '../../app/workspace/failure.js';
+import type { Repository } from '../../app/workspace/repository.js';
+import { ConsensusClient } from '../../app/group/group.js';
+import { ownCommits } from '../../app/strong/commitLevel.js';
+import { StrongCommitting } from '../../app/strong/committing.js';
+import { modulePath, type Packed } from './program.js';
+import { jobNamed, jobPath, RUN, type FoundJob } from './load.js';
+import { tokenOf } from '../../app/claims/token.js';
+import { parseDuration } from '../../tree/fields/dates.js';
+
+/** The value of the field `run`, with only those settings that the submitter gave. */
+export type RunValue = ReadonlyMap<string, Value>;
+
+export interface Submission {
+  readonly name: string;
+  /** True if the name is a key, which is used at most once. */
+  readonly isKey: boolean;
+  readonly run: RunValue;
+  /** The script that `run` names. Null for a command. */
+  readonly program: Packed | null;
+  readonly timeoutMs: number;
+}
+
+const NAME_CHARS_MAX = 40;
+const RANDOM_BYTES = 5;
+
+/** The program's name with a random ending. */
+export function nameFor({ ports }: Replica, [program = '']: readonly string[]): string {
+  const word = basename(program)
+    .replace(/\.m?js$/, '')
+    .replace(/[^A-Za-z0-9_-]/g, '')
+    .slice(0, NAME_CHARS_MAX);
+  return `${word === '' ? 'job' : word}-${toBase32(ports.rng.bytes(RANDOM_BYTES))}`;
+}
+
+/**
+ * Throws `denied` if this device lacks the `execute` right, because workers would ignore its jobs.
+ */
+export function checkMayRun({ author }: Replica): void {
+  if (author.held.some(({ cap }) => hasActs(cap.act, ACT.execute))) return;
+  throw new WnError('denied', 'this device lacks the right execute here', {
+    hint: 'nothing was changed; ask for a ticket with it: wn invite --act write,strong,execute',
+  });
+}
+
+export interface RunFlags {
+  readonly env?: readonly string[] | undefined;
+  readonly queue?: string | undefined;
+  readonly priority?: number | undefined;
+  readonly after?: readonly string[] | undefined;
+  readonly timeout?: string | undefined;
+  readonly retries?: number | undefined;
+}
+
+/** The value for a script. `path` is shown to people; the worker runs `program`. */
+export function scriptValue(
+  replica: Replica,
+  path: string,
+  program: Packed,
+  input: unknown,
+  flags: RunFlags,
+): RunValue {
+  const given = fromJson(input);
+  const hasInput = !isMap(given) || given.size > 0;
+  return new Map<string, Value>([
+    ['script', path],
+    ['program', program.hash],
+    ...(hasInput ? [['input', given] as const] : []),
+    ...settings(replica, flags),
+  ]);
+}
+
+/** The value for a command. Throws `usage` or `not_found`. */
+export function runValue(replica: Replica, command: readonly string[], flags: RunFlags): RunValue {
+  return new Map<string, Value>([['command', command], ...settings(replica, flags)]);
+}
+
+/** The given flags alone, without defaults. */
+function settings(replica: Replica, flags: RunFlags): readonly (readonly [string, Value])[] {
+  const { env, queue, priority, after, timeout, retries } = flags;
+  if (timeout !== undefined && parseDuration(timeout) <= 0) {
+    throw new WnError('usage', 'the time-out of a job must be above 0', {
+      hint: 'nothing was submitted; for no limit, leave out --timeout',
+    });
+  }
+  const given: readonly [string, Value | undefined][] = [
+    ['env', env && new Map(env.map(variable))],
+    ['queue', queue],
+    ['priority', priority],
+    ['after', after && new Map(after.map((name) => named(jobNamed(replica, name))))],
+    ['timeout', timeout],
+    ['retries', retries],
+  ];
+  return given.flatMap(([key, value]) => (value === undefined ? [] : [[key, value]]));
+}
+
+function named({ job }: FoundJob): readonly [string, string] {
+  return [job.name, job.id];
+}
+
+/** Reads `NAME=VALUE`. Throws `usage`. */
+export function variable(text: string): readonly [string, string] {
+  const [, name, value] = /^([^=\0]+)=([^\0]*)$/.exec(text) ?? [];
+  if (name !== undefined && value !== undefined) return [name, value];
+  throw new WnError('usage', `not NAME=VALUE: ${text}`, {
+    hint: 'nothing was submitted; write a name, = and the value: --env PORT=80',
+  });
+}
+
+/**
+ * Returns false if a job with this key exists. Throws `exists` or `denied`; with a key, also
+ * `no_quorum`.
+ */
+export async function submit(
+  context: Context,
+  repository: Repository,
+  submission: Submission,
+): Promise<boolean> {
+  if (!submission.isKey) {
+    await submitHere(context, repository, [submission]);
+    return true;
+  }
+  const stored = await storeModule(context, repository, submission);
+  // Workers check rights by commits, so they need this device's capabilities.
+  await introduce(repository.replica, repository.signer, context.lockTimeoutMs);
+  return submitOnce(context, repository, stored);
+}
+
+/** Submits jobs without keys in one commit. Throws `exists` or `denied`. */
+export async function submitHere(
+  context: Context,
+  repository: Repository,
+  submissions: readonly Submission[],
+): Promise<void> {
+  const { replica } = repository;
+  const stored: Stored[] = [];
+  for (const one of submissions) stored.push(await storeModule(context, repository, one));
+  // A job may submit other jobs, but not after another worker has claimed it.
+  const work = await ownCommits(context, repository, { token: undefined });
+  await work.change(null, (draft) => {
+    let folder = replica.view.entry(JOBS_FOLDER)?.node;
+    for (const one of stored) folder = fill(replica, draft, folder, one);
+  });
+}
+
+/** A submission whose module is stored. */
+interface Stored extends Submission {
+  readonly blob: BlobRef | null;
+}
+
+async function storeModule(
+  { lockTimeoutMs }: Context,
+  { replica }: Repository,
+  submission: Submission,
+): Promise<Stored> {
+  const { name, program } = submission;
+  const why = badName(`${name}.md`);
+  if (why !== null) {
+    throw new WnError('usage', `no job can be called ${name}: the name ${why}`, {
+      hint: 'nothing was submitted; choose another',
+    });
+  }
+  const module = program?.module ?? null;
+  if (module === null) return { ...submission, blob: null };
+  const blob = await replica.transact(() => replica.blobs.store(module), lockTimeoutMs);
+  return { ...submission, blob };
+}
+
+const TRIES_MAX = 5;
+
+/**
+ * Jobs with keys are in the one folder that the group created. The group accepts each name there
+ * only once.
+ */
+async function submitOnce(
+  context: Context,
+  repository: Repository,
+  submission: Stored,
+): Promise<boolean> {
+  const { replica } = repository;
+  const { timeoutMs } = submission;
+  const group = new ConsensusClient(context, repository);
+  const token = tokenOf(context, undefined);
+  const committing = new StrongCommitting(group, { expect: [], token, timeoutMs });
+  for (let tries = 1; ; tries++) {
+    await group.refresh(timeoutMs);
+    try {
+      await committing.change(null, (draft) => {
+        const folders = replica.view.entry(JOBS_FOLDER)?.united ?? [];
+        const ours = folders.find((node) => replica.view.record(node).strong?.created != null);
+        fill(replica, draft, ours, submission);
+      });
+      return true;
+    } catch (error) {
+      const { code } = rethrowIfBug(error);
+      if (code === 'exists') return false;
+      // Somebody else made the job or the folder at the same time.
+      if (code !== 'conflict' || tries === TRIES_MAX) throw error;
+    }
+  }
+}
+
+/**
+ * Adds the job's file to the draft, and returns its folder. Throws `exists`. Checks this inside the
+ * change, so that both see the same state.
+ */
+function fill(
+  replica: Replica,
+  draft: Edits,
+  known: NodeId | undefined,
+  { name, run, program, blob }: Stored,
+): NodeId {
+  if (replica.view.entry(jobPath(name)) !== null) {
+    throw new WnError('exists', `there is a job called ${name}`, {
+      hint: `nothing was submitted; choose another name, or run it again: wn job retry ${name}`,
+    });
+  }
+  if ((replica.view.entry(JOBS_FOLDER)?.type ?? 'folder') !== 'folder') {
+    throw new WnError('invalid', `${JOBS_FOLDER} is not a folder here, and jobs need one`, {
+      hint: `nothing was submitted; give that another name: wn mv ${JOBS_FOLDER} NAME`,
+    });
+  }
+  const folder = known ?? draft.create(replica.root, JOBS_FOLDER, 'folder');
+  const node = draft.create(folder, `${name}.md`, 'file');
+  const fields: readonly (readonly [string | number, Value])[] = [
+    ['type', 'job'],
+    ['state', 'queued'],
+    [RUN, run],
+    ...(program === null ? [] : [[ATTRIBUTE.program, program.bytes] as const]),
+  ];
+  for (const [key, value] of fields) {
+    draft.add(writeRegister(replica, node, [key], value, undefined));
+  }
+  if (blob === null) return folder;
+  const module = draft.create(folder, basename(modulePath(name)), 'file');
+  draft.add(
+    writeRegister(replica, module, [ATTRIBUTE.body], asValue(encodeBlobRef(blob)), undefined),
+  );
+  draft.add(writeRegister(replica, module, [ATTRIBUTE.format], 'whole', undefined));
+  return folder;
+}

@@ -1,0 +1,53 @@
+/** An engine for compiled modules, each on a thread of this process. */
+import type { Clock } from '../../../core/ports.js';
+import { Evicted } from '../evicted.js';
+import { MODULES_MAX } from '../limits.js';
+import type { Engine, Execution, Recorded, Start, Turn } from '../types.js';
+import { ModuleRun, type StartThread } from './moduleRun.js';
+
+export class ModuleEngine implements Engine {
+  /** Modules that wait for an outcome, the longest unused first. */
+  private readonly waiting = new Set<ModuleRun>();
+  private readonly all = new Set<ModuleRun>();
+
+  constructor(
+    private readonly clock: Clock,
+    private readonly startThread: StartThread,
+  ) {}
+
+  async start(start: Start, signal?: AbortSignal): Promise<Execution> {
+    const run = new ModuleRun(start, this.clock, this.startThread);
+    this.all.add(run);
+    signal?.addEventListener('abort', () => this.remove(run), { once: true });
+    return {
+      first: await this.turnOf(run, start.records),
+      next: (records) => {
+        if (!this.all.has(run)) return Promise.reject(new Evicted());
+        return this.turnOf(run, records);
+      },
+      close: () => Promise.resolve(this.remove(run)),
+    };
+  }
+
+  close(): Promise<void> {
+    return Promise.resolve(this.all.forEach((run) => this.remove(run)));
+  }
+
+  private async turnOf(run: ModuleRun, records: readonly Recorded[]): Promise<Turn> {
+    this.waiting.delete(run);
+    const turn = await run.run(records);
+    if (turn.state !== 'waits') {
+      this.remove(run);
+    } else if (this.all.has(run)) {
+      this.waiting.add(run);
+      const [oldest] = this.waiting;
+      if (this.all.size > MODULES_MAX && oldest !== undefined) this.remove(oldest);
+    }
+    return turn;
+  }
+
+  private remove(run: ModuleRun): void {
+    this.waiting.delete(run);
+    if (this.all.delete(run)) run.dispose();
+  }
+}

@@ -1,0 +1,253 @@
+/**
+ * Runs a WASI preview 1 module (`tool.wasm`) without access to the machine. It gets its files, its
+ * arguments, and a clock and random numbers that are the same in a replay.
+ *
+ * A module may import `wn.call` to ask for the same steps as a script:
+ *
+ *     call(request, request_length, answer, answer_size) -> answer_length
+ *
+ * `request` is JSON such as `["run", ["make"]]`, and the answer `{"result": …}` or `{"error": …}`. If
+ * the answer is longer than `answer_size`, it is cut off. A call with a request of length 0 gets the
+ * last answer again.
+ */
+import {
+  Directory,
+  Fd,
+  File,
+  OpenFile,
+  PreopenDirectory,
+  WASI,
+  wasi,
+  type Inode,
+} from '@bjorn3/browser_wasi_shim';
+import { utf8 } from '../../../core/bytes.js';
+import { hash } from '../../../core/model/crypto.js';
+import { MODULE_OUTPUT_CHARS_KEPT, MODULE_PAGES_MAX, MODULE_PRINT_BYTES } from '../limits.js';
+import type { Recorded, Start } from '../types.js';
+import { boundMemory } from './boundMemory.js';
+
+/** Node's types have only the types of this namespace. */
+declare const WebAssembly: {
+  compile(bytes: Uint8Array): Promise<WebAssembly.Module>;
+  instantiate(module: WebAssembly.Module, imports: object): Promise<Instance>;
+};
+
+interface Instance {
+  readonly exports: { readonly memory: Memory; readonly _start: () => unknown };
+}
+
+interface Memory {
+  readonly buffer: ArrayBuffer;
+}
+
+export type Outcome = Pick<Recorded, 'timeMs' | 'result' | 'error'>;
+
+export interface Steps {
+  /** Asks for a step, and blocks until its outcome is here. */
+  readonly ask: (call: string, args: readonly unknown[]) => Outcome;
+  /** Asks for a step without an outcome. */
+  readonly print: (text: string) => void;
+}
+
+/** The exit code, and the end of what the module wrote to standard output. */
+export interface ModuleEnd {
+  readonly exit: number;
+  readonly output: string;
+}
+
+/** Throws if the module isn't a program, or if it crashed. */
+export async function runModule(start: Omit<Start, 'records'>, steps: Steps): Promise<ModuleEnd> {
+  const { entry, files, input } = start.program;
+  const bytes = boundMemory(files[entry] ?? new Uint8Array(), MODULE_PAGES_MAX);
+  const module = await WebAssembly.compile(bytes);
+  const host = new Host(start, steps);
+  const [out, errors] = [new Printer(steps.print), new Printer(steps.print)];
+  host.flush = () => [out, errors].forEach((printer) => printer.flush());
+  const args = [entry, ...(Array.isArray(input) ? input.map(String) : [])];
+  const root = new PreopenDirectory('.', folderOf(files, entry));
+  const shim = new WASI(args, [], [new OpenFile(new File([])), out, errors, root], {
+    debug: false,
+  });
+  const own = host.imports(args);
+  const instance = await WebAssembly.instantiate(module, {
+    wasi_snapshot_preview1: { ...shim.wasiImport, ...own.wasi },
+    wn: own.wn,
+  });
+  if (typeof instance.exports._start !== 'function') {
+    throw new TypeError(`${entry} isn’t a program: it exports no _start`);
+  }
+  host.memory = instance.exports.memory;
+  const exit = shim.start(instance);
+  host.flush();
+  return { exit, output: out.last };
+}
+
+function folderOf(files: Start['program']['files'], entry: string): Map<string, Inode> {
+  const root = new Map<string, Inode>();
+  for (const [path, bytes] of Object.entries(files)) {
+    if (path === entry) continue;
+    const names = path.split('/');
+    const last = names.pop() ?? path;
+    let folder = root;
+    for (const name of names) {
+      const known = folder.get(name);
+      const next = known instanceof Directory ? known : new Directory(new Map());
+      folder.set(name, next);
+      folder = next.contents;
+    }
+    folder.set(last, new File(Uint8Array.from(bytes)));
+  }
+  return root;
+}
+
+/** The clock, randomness and steps of one run. */
+class Host {
+  memory: Memory = { buffer: new ArrayBuffer(0) };
+  flush = (): void => undefined;
+  private timeNs: bigint;
+  private randomBlocks = 0;
+  private answer: Uint8Array = new Uint8Array();
+
+  constructor(
+    private readonly start: Pick<Start, 'seed' | 'startMs'>,
+    private readonly steps: Steps,
+  ) {
+    this.timeNs = nsOf(start.startMs);
+  }
+
+  imports(args: readonly string[]) {
+    return {
+      wn: { call: this.call },
+      wasi: {
+        // The package counts characters, not bytes.
+        args_sizes_get: (count: number, size: number): number => {
+          const bytes = args.map((arg) => utf8(arg).byteLength + 1);
+          this.view.setUint32(count, args.length, true);
+          this.view.setUint32(
+            size,
+            bytes.reduce((sum, one) => sum + one, 0),
+            true,
+          );
+          return wasi.ERRNO_SUCCESS;
+        },
+        clock_time_get: (_clock: number, _precision: bigint, at: number): number => {
+          // Grows with each look, for programs that wait in a loop.
+          this.timeNs += 1_000n;
+          this.view.setBigUint64(at, this.timeNs, true);
+          return wasi.ERRNO_SUCCESS;
+        },
+        random_get: (at: number, length: number): number => {
+          const target = new Uint8Array(this.memory.buffer, at, length);
+          for (let from = 0; from < length; from += 32) {
+            const block = hash(
+              'wn/script-seed/1',
+              utf8(`${this.start.seed}/${this.randomBlocks++}`),
+            );
+            target.set(block.subarray(0, length - from), from);
+          }
+          return wasi.ERRNO_SUCCESS;
+        },
+        poll_oneoff: this.poll,
+        sched_yield: () => wasi.ERRNO_SUCCESS,
+        sock_accept: () => wasi.ERRNO_NOTSUP,
+        sock_recv: () => wasi.ERRNO_NOTSUP,
+        sock_send: () => wasi.ERRNO_NOTSUP,
+        sock_shutdown: () => wasi.ERRNO_NOTSUP,
+      },
+    };
+  }
+
+  private get view(): DataView {
+    return new DataView(this.memory.buffer);
+  }
+
+  private readonly call = (at: number, length: number, to: number, size: number): number => {
+    if (length > 0) {
+      const text = Buffer.from(this.memory.buffer, at, length).toString();
+      const { result = null, error } = this.ask(...requestOf(text));
+      this.answer = utf8(JSON.stringify(error === undefined ? { result } : { error }));
+    }
+    const shown = this.answer.subarray(0, size);
+    new Uint8Array(this.memory.buffer, to, shown.byteLength).set(shown);
+    return this.answer.byteLength;
+  };
+
+  private ask(call: string, args: readonly unknown[]): Outcome {
+    this.flush();
+    const outcome = this.steps.ask(call, args);
+    const timeNs = nsOf(outcome.timeMs);
+    if (timeNs > this.timeNs) this.timeNs = timeNs;
+    return outcome;
+  }
+
+  /** Waits for the earliest time of all subscriptions. Files are always ready. */
+  private readonly poll = (from: number, to: number, count: number, events: number): number => {
+    if (count === 0) return wasi.ERRNO_INVAL;
+    const { view } = this;
+    const all = Array.from({ length: count }, (_, at) => {
+      const one = wasi.Subscription.read_bytes(view, from + at * SUBSCRIPTION_BYTES);
+      const isTime = one.eventtype === wasi.EVENTTYPE_CLOCK;
+      const isAbsolute = (one.flags & wasi.SUBCLOCKFLAGS_SUBSCRIPTION_CLOCK_ABSTIME) !== 0;
+      const dueNs = isTime ? one.timeout + (isAbsolute ? 0n : this.timeNs) : 0n;
+      return { one, dueNs };
+    });
+    const firstNs = all.reduce(
+      (least, { dueNs }) => (dueNs < least ? dueNs : least),
+      all[0]!.dueNs,
+    );
+    if (firstNs > this.timeNs) {
+      this.ask('sleep', [`${(firstNs - this.timeNs + 999_999n) / 1_000_000n}ms`]);
+    }
+    const due = all.filter(({ dueNs }) => dueNs <= firstNs);
+    due.forEach(({ one }, at) => {
+      const event = new wasi.Event(one.userdata, wasi.ERRNO_SUCCESS, one.eventtype);
+      event.write_bytes(this.view, to + at * EVENT_BYTES);
+    });
+    this.view.setUint32(events, due.length, true);
+    return wasi.ERRNO_SUCCESS;
+  };
+}
+
+const [SUBSCRIPTION_BYTES, EVENT_BYTES] = [48, 32];
+
+function nsOf(ms: number): bigint {
+  return BigInt(Math.round(ms)) * 1_000_000n;
+}
+
+function requestOf(text: string): readonly [call: string, args: readonly unknown[]] {
+  const [call, ...args] = JSON.parse(text) as readonly unknown[];
+  if (typeof call === 'string') return [call, args];
+  throw new TypeError(`wn.call needs a request such as ["run", ["make"]], not ${text}`);
+}
+
+/** Prints whole lines, many at a time, because each print is a step. */
+class Printer extends Fd {
+  /** The end of everything that was printed. */
+  last = '';
+  private readonly decoder = new TextDecoder();
+  private open = '';
+
+  constructor(private readonly print: (text: string) => void) {
+    super();
+  }
+
+  override fd_write(bytes: Uint8Array): { ret: number; nwritten: number } {
+    const text = this.decoder.decode(bytes, { stream: true });
+    this.open += text;
+    this.last = (this.last + text).slice(-MODULE_OUTPUT_CHARS_KEPT);
+    if (this.open.length >= MODULE_PRINT_BYTES) this.flush();
+    return { ret: wasi.ERRNO_SUCCESS, nwritten: bytes.byteLength };
+  }
+
+  override fd_fdstat_get(): { ret: number; fdstat: wasi.Fdstat | null } {
+    const fdstat = new wasi.Fdstat(wasi.FILETYPE_CHARACTER_DEVICE, 0);
+    fdstat.fs_rights_base = BigInt(wasi.RIGHTS_FD_WRITE);
+    return { ret: wasi.ERRNO_SUCCESS, fdstat };
+  }
+
+  flush(): void {
+    // A print ends its line itself.
+    if (this.open !== '') this.print(this.open.replace(/\n$/, ''));
+    this.open = '';
+  }
+}

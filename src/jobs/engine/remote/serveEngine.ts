@@ -1,0 +1,98 @@
+/** Lets a worker in another process use an engine. */
+import type { Clock, SecureChannel } from '../../../core/ports.js';
+import { ENGINE_ALIVE_MS } from '../limits.js';
+import { Messages, toText, unpackStart, type FromEngine, type ToEngine } from './messages.js';
+import { Evicted } from '../evicted.js';
+import type { Engine, Execution, Turn } from '../types.js';
+
+interface Held {
+  readonly execution: Promise<Execution>;
+  /** Ends it even before its first turn. */
+  readonly ending: AbortController;
+}
+
+/**
+ * Answers one worker until it hangs up, and then ends its scripts. Throws `unreachable` if the
+ * connection broke.
+ */
+export async function serveEngine(
+  channel: SecureChannel,
+  engine: Engine,
+  clock: Clock,
+): Promise<void> {
+  const messages = new Messages<FromEngine, ToEngine>(channel);
+  const executions = new Map<number, Held>();
+  let owed = 0;
+  let stop = (): void => undefined;
+  const report = (): void => {
+    stop = clock.after(ENGINE_ALIVE_MS, () => {
+      if (owed > 0) messages.send({ alive: true }).catch(() => undefined);
+      report();
+    });
+  };
+  const answer = async (id: number, turn: Promise<Turn>): Promise<void> => {
+    owed += 1;
+    const found = await turn.then(
+      (known) => ({ turn: known }),
+      (error: unknown) =>
+        error instanceof Evicted ? ({ evicted: true } as const) : { turn: failed(error) },
+    );
+    owed -= 1;
+    if (!('turn' in found) || found.turn.state !== 'waits') executions.delete(id);
+    // The loop below learns of a broken connection.
+    await messages.send({ id, ...found }).catch(() => undefined);
+  };
+  const save = async (id: number, execution: Promise<Execution> | undefined): Promise<void> => {
+    const saved = await execution?.then((one) => one.snapshot?.()).catch(() => null);
+    const snapshot = saved == null ? null : toText(saved);
+    await messages.send({ id, snapshot }).catch(() => undefined);
+  };
+  report();
+  // Shows the worker that the engine has started.
+  messages.send({ alive: true }).catch(() => undefined);
+  try {
+    for await (const message of messages.received()) {
+      const { id } = message;
+      if ('start' in message) {
+        const ending = new AbortController();
+        const execution = engine.start(unpackStart(message.start), ending.signal);
+        executions.set(id, { execution, ending });
+        void answer(
+          id,
+          execution.then(({ first }) => first),
+        );
+      } else if ('next' in message) {
+        const execution = executions.get(id)?.execution ?? Promise.reject(new Evicted());
+        void answer(
+          id,
+          execution.then((one) => one.next(message.next)),
+        );
+      } else if ('save' in message) {
+        void save(id, executions.get(id)?.execution);
+      } else {
+        void end(executions.get(id));
+        executions.delete(id);
+      }
+    }
+  } finally {
+    stop();
+    await Promise.all([...executions.values()].map(end));
+  }
+}
+
+/** Tells a worker why it can't use an engine. */
+export async function refuse(channel: SecureChannel, refused: string): Promise<void> {
+  await new Messages<FromEngine, ToEngine>(channel).send({ refused }).catch(() => undefined);
+}
+
+async function end(held: Held | undefined): Promise<void> {
+  held?.ending.abort('ended');
+  await held?.execution.then((one) => one.close()).catch(() => undefined);
+}
+
+/** An engine reports faults of a script as turns. Anything else is a fault of the engine. */
+function failed(error: unknown): Turn {
+  const { name, message } =
+    error instanceof Error ? error : { name: 'Error', message: String(error) };
+  return { state: 'failed', error: { name, message: `the engine failed: ${message}` } };
+}

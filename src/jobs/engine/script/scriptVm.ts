@@ -1,0 +1,253 @@
+/**
+ * Runs one script in QuickJS. The script sees no clock, randomness or I/O of its own, so the same
+ * outcomes in the same order always lead to the same steps.
+ */
+import { QuickJS, type JSValueHandle } from 'quickjs-wasi';
+import { utf8 } from '../../../core/bytes.js';
+import { hash } from '../../../core/model/crypto.js';
+import { Evicted } from '../evicted.js';
+import type { Deflate } from '../../../core/ports.js';
+import { divergence } from '../divergence.js';
+import {
+  SCRIPT_BYTES_MAX,
+  SCRIPT_OPEN_STEPS_MAX,
+  SCRIPT_REJECTIONS_WATCHED,
+  SCRIPT_TURN_MS_MAX,
+} from '../limits.js';
+import type { Program, Recorded, Start, Step, Turn } from '../types.js';
+import { Machine, type Guest, type Machines } from './machine.js';
+
+type Failure = (Turn & { readonly state: 'failed' })['error'];
+type Message =
+  | readonly [call: string, args: readonly unknown[]]
+  | { readonly result: unknown }
+  | { readonly error: Failure };
+
+/** Steps that only wait. The end of the script abandons them, and awaits all others. */
+const WAITS = new Set(['sleep', 'until', 'ask', 'waitFor']);
+
+export interface Tools {
+  /** The QuickJS build that comes with `quickjs-wasi`. */
+  readonly wasm: WebAssembly.Module;
+  readonly machines: Machines;
+  /** Snapshots of one version mean nothing to another. */
+  readonly version: string;
+  /** CPU time of this process, so that a script isn't blamed for a busy or sleeping machine. */
+  readonly cpuMs: () => number;
+  readonly deflate: Deflate;
+}
+
+/** The part of a snapshot that isn't in the memory of QuickJS. */
+interface Saved {
+  readonly engine: string;
+  /** Where `settle` is in that memory. */
+  readonly settle: number;
+  readonly timeMs: number;
+  readonly count: number;
+  readonly open: readonly Step[];
+  readonly end: ScriptVm['end'];
+}
+
+export class ScriptVm implements Guest {
+  private machine!: Machine;
+  private settle!: JSValueHandle;
+  timeMs: number;
+  private deadlineMs = Infinity;
+  private count = 0;
+  /** Steps without an outcome. */
+  private readonly open = new Map<number, Step>();
+  end: { readonly result: unknown } | { readonly error: Failure } | null = null;
+  /** Rejections that nothing in the script handles, by the identity of their promise. */
+  private readonly rejections = new Map<
+    number,
+    readonly [promise: JSValueHandle, reason: JSValueHandle]
+  >();
+  private crash: (Turn & { readonly state: 'failed' }) | null = null;
+  /** The last step that a turn has told. */
+  private told = 0;
+  readonly program: Program;
+
+  private constructor(
+    private readonly start: Start,
+    private readonly tools: Tools,
+  ) {
+    this.timeMs = start.startMs;
+    this.program = start.program;
+  }
+
+  /** Starts the script, which runs up to its first steps, or restores it. */
+  static async create(start: Start, tools: Tools): Promise<ScriptVm> {
+    const script = new ScriptVm(start, tools);
+    if (start.snapshot === undefined) await script.boot();
+    else await script.restore(start.snapshot);
+    return script;
+  }
+
+  private async boot(): Promise<void> {
+    const { program, seed } = this.start;
+    this.machine = await this.tools.machines.take();
+    this.machine.guest = this;
+    const seeds = new Uint32Array(
+      Uint8Array.from(hash('wn/script-seed/1', utf8(seed))).buffer,
+      0,
+      4,
+    );
+    this.compute((vm) => {
+      const texts = [
+        program.entry,
+        JSON.stringify(program.input ?? null),
+        JSON.stringify([...seeds]),
+      ];
+      const handles = texts.map((text) => vm.newString(text));
+      this.settle = vm.callFunction(this.machine.begin!, vm.undefined, ...handles);
+      for (const handle of handles) handle.dispose();
+    });
+  }
+
+  /** Throws `Evicted` for the snapshot of another version. */
+  private async restore(bytes: Uint8Array): Promise<void> {
+    const plain = this.tools.deflate.inflateRaw(bytes, 2 * SCRIPT_BYTES_MAX);
+    if (plain === null) throw new Evicted();
+    const room = new DataView(plain.buffer, plain.byteOffset).getUint32(0);
+    const head = Buffer.from(plain.subarray(4, 4 + room)).toString();
+    const { engine, settle, timeMs, count, open, end } = JSON.parse(head) as Saved;
+    if (engine !== this.tools.version) throw new Evicted();
+    const memory = QuickJS.deserializeSnapshot(plain.subarray(4 + room));
+    this.machine = await Machine.restore(this.tools.wasm, memory);
+    this.machine.guest = this;
+    this.settle = this.machine.vm.importHandle(settle);
+    [this.timeMs, this.count, this.end] = [timeMs, count, end];
+    for (const step of open) this.open.set(step.step, step);
+  }
+
+  /** Null if a rejection waits for somebody to handle it. */
+  async snapshot(): Promise<Uint8Array | null> {
+    if (this.rejections.size > 0) return null;
+    const { timeMs, count, end } = this;
+    const { vm } = this.machine;
+    const saved: Saved = {
+      engine: this.tools.version,
+      settle: vm.exportHandle(this.settle),
+      ...{ timeMs, count, end, open: [...this.open.values()] },
+    };
+    const head = utf8(JSON.stringify(saved));
+    const room = Buffer.alloc(4);
+    room.writeUInt32BE(head.byteLength);
+    const memory = QuickJS.serializeSnapshot(vm.snapshot());
+    return this.tools.deflate.deflateRaw(Buffer.concat([room, head, memory]));
+  }
+
+  /** Memory that the script holds, in bytes. */
+  get size(): number {
+    return this.machine.vm.getAllocatedSize();
+  }
+
+  dispose(): void {
+    if (this.crash === null) this.tools.machines.leave(this.machine);
+  }
+
+  isLate(): boolean {
+    return this.tools.cpuMs() > this.deadlineMs;
+  }
+
+  /** Delivers one outcome. Returns a turn if the script ended or diverged there. */
+  deliver(recorded: Recorded): Turn | null {
+    const { step, call, timeMs, result, error } = recorded;
+    const diverged = divergence(recorded, this.open.get(step));
+    if (diverged !== null) return diverged;
+    this.open.delete(step);
+    if (call === 'log') return null;
+    this.timeMs = timeMs;
+    this.compute((vm) => {
+      const outcome = JSON.stringify(error === undefined ? { result: result ?? null } : { error });
+      const handles = [vm.newNumber(step), vm.newString(outcome)];
+      vm.callFunction(this.settle, vm.undefined, ...handles).dispose();
+      for (const handle of handles) handle.dispose();
+    });
+    return this.crash;
+  }
+
+  /** The state of the script once all known outcomes are delivered. */
+  turn(): Turn {
+    if (this.crash === null && this.end !== null && 'result' in this.end) this.failUnhandled();
+    if (this.crash !== null) return this.crash;
+    const { end } = this;
+    const steps = [...this.open.values()].filter(({ call }) => end === null || !WAITS.has(call));
+    if (steps.length > 0) {
+      const fresh = steps.filter(({ step }) => step > this.told);
+      this.told = this.count;
+      return { state: 'waits', steps: fresh };
+    }
+    if (end === null) {
+      const message = 'the script waits for a promise that no step of its job can settle';
+      return { state: 'failed', error: { name: 'Error', message } };
+    }
+    return 'error' in end
+      ? { state: 'failed', error: end.error }
+      : { state: 'done', result: end.result };
+  }
+
+  /** Runs code of the script and all jobs of its promises. */
+  private compute(begin: (vm: QuickJS) => void): void {
+    const { vm } = this.machine;
+    this.deadlineMs = this.tools.cpuMs() + SCRIPT_TURN_MS_MAX;
+    try {
+      begin(vm);
+      vm.executePendingJobs();
+    } catch (error) {
+      this.crash ??= { state: 'failed', error: crashOf(error) };
+    }
+  }
+
+  hear(text: string): void {
+    const message = JSON.parse(text) as Message;
+    if (!('length' in message)) {
+      this.end = message;
+    } else if (this.open.size === SCRIPT_OPEN_STEPS_MAX) {
+      const why = `the script asked for more than ${SCRIPT_OPEN_STEPS_MAX} steps at once; await some before you ask for others`;
+      this.crash ??= { state: 'failed', error: { name: 'TooManySteps', message: why } };
+      this.deadlineMs = -Infinity;
+    } else {
+      const [call, args] = message;
+      this.count += 1;
+      this.open.set(this.count, { step: this.count, call, args });
+    }
+  }
+
+  rejected(promise: JSValueHandle, reason: JSValueHandle, isHandled: boolean): void {
+    const key = promise.identity;
+    if (isHandled) {
+      for (const handle of this.rejections.get(key) ?? []) handle.dispose();
+      this.rejections.delete(key);
+    } else if (this.rejections.size < SCRIPT_REJECTIONS_WATCHED) {
+      // The duplicate keeps QuickJS from using the identity again.
+      this.rejections.set(key, [promise.dup(), reason.dup()]);
+    }
+  }
+
+  /** A script that returned fails if a promise was rejected that it never awaited. */
+  private failUnhandled(): void {
+    const [rejection] = this.rejections.values();
+    if (rejection === undefined) return;
+    this.compute((vm) => {
+      vm.callFunction(this.settle, vm.undefined, vm.newNumber(0), rejection[1]).dispose();
+    });
+  }
+}
+
+function crashOf(error: unknown): Failure {
+  const message = error instanceof Error ? error.message : String(error);
+  if (message === 'interrupted') {
+    return {
+      name: 'ScriptTimeout',
+      message: `the script computed for ${SCRIPT_TURN_MS_MAX / 1_000} seconds without a result of a step; leave heavy work to a program, with job.run`,
+    };
+  }
+  if (message === 'out of memory') {
+    return {
+      name: 'ScriptMemory',
+      message: `the script needs more than ${SCRIPT_BYTES_MAX / 2 ** 20} MiB of memory; leave large data to a program, with job.run`,
+    };
+  }
+  return { name: error instanceof Error ? error.name : 'Error', message };
+}

@@ -1,0 +1,40 @@
+/** The engine that a worker uses: `wn worker --engine …`. */
+import { resolve } from 'node:path';
+import { WnError } from '../../core/errors.js';
+import { RemoteEngine, type Dial } from '../engine/remote/remoteEngine.js';
+import type { Engine } from '../engine/types.js';
+import { parseAddress } from '../../app/remotes/connect/address.js';
+import { dial } from '../../app/remotes/connect/dial.js';
+import type { Context } from '../../app/workspace/context.js';
+import { embeddedEngine } from './embedded.js';
+import { isPath } from './listen.js';
+
+const EMBEDDED = 'embedded';
+
+/** `addresses`: `embedded`, or addresses that `wn engine` prints, with commas. Throws `usage`. */
+export function chooseEngine(context: Context, addresses: string = EMBEDDED): Engine {
+  const { clock } = context;
+  if (addresses === EMBEDDED) return embeddedEngine(clock);
+  const dials = addresses.split(',').map((address) => dialOf(context, address.trim()));
+  return new RemoteEngine(dials, { clock });
+}
+
+function dialOf(context: Context, address: string): Dial {
+  if (isPath(address) && !address.includes('://')) {
+    const path = resolve(context.cwd, address);
+    return async () => {
+      const channel = await context.network.dialLocal(path);
+      return { channel, end: () => void channel.close() };
+    };
+  }
+  const parsed = parseAddress(address, context.cwd);
+  if (parsed.kind !== 'wn') {
+    throw new WnError('usage', `not the address of an engine: ${address}`, {
+      hint: 'start one and take the address that it prints: wn engine --listen :5002',
+    });
+  }
+  return async () => {
+    const { channel } = await dial(context, null, {}, parsed);
+    return { channel, end: () => void channel.close() };
+  };
+}

@@ -1,0 +1,138 @@
+/** `wn engine --listen`: runs the scripts of other machines' workers, or of many on this machine. */
+import { availableParallelism } from 'node:os';
+import { resolve } from 'node:path';
+import { toHex } from '../../core/bytes.js';
+import { ACT, hasActs } from '../../caps/acts.js';
+import { WnError } from '../../core/errors.js';
+import { SERVE_DRAIN_MS } from '../../core/limits.js';
+import type { SecureChannel } from '../../core/ports.js';
+import { RemoteEngine } from '../engine/remote/remoteEngine.js';
+import { refuse, serveEngine } from '../engine/remote/serveEngine.js';
+import { startEngineProcess } from '../node/engineProcess.js';
+import { engineMetrics } from '../../node/net/engineMetrics.js';
+import type { StatusServer } from '../../node/net/statusServer.js';
+import type { HostPort } from '../../node/net/tcp.js';
+import { readConfig } from '../../repo/config/settings.js';
+import { SharedReplica } from '../../sync/shared.js';
+import { showWnAddress } from '../../app/remotes/connect/address.js';
+import { placeOf, teller, untilStopped } from '../../app/servers/serve.js';
+import type { Context } from '../../app/workspace/context.js';
+import { rethrowIfBug } from '../../app/workspace/failure.js';
+import { MeasuredEngine } from './measuredEngine.js';
+import { deviceKey, openRepository, portsOf } from '../../app/workspace/repository.js';
+
+type Ready = (address: string) => Promise<void>;
+
+export interface EngineOptions {
+  readonly listen: string;
+  /** Where to serve /healthz and /metrics. */
+  readonly http: string | undefined;
+}
+
+/**
+ * Runs until it is interrupted. `ready` receives the address for `wn worker --engine`, and that of the
+ * status pages.
+ */
+export async function serveWorkers(
+  context: Context,
+  { listen, http }: EngineOptions,
+  ready: (address: string, status: HostPort | null) => Promise<void>,
+): Promise<void> {
+  const processes = Array.from(
+    { length: availableParallelism() },
+    () => () => Promise.resolve(startEngineProcess()),
+  );
+  const pool = new RemoteEngine(processes, { clock: context.clock });
+  const engine = new MeasuredEngine(pool, context.clock);
+  const status = http === undefined ? null : await serveMetrics(context, engine, placeOf(http));
+  const tell = (address: string): Promise<void> => ready(address, status?.place ?? null);
+  try {
+    if (isPath(listen)) await serveLocal(context, engine, resolve(context.cwd, listen), tell);
+    else await serveMembers(context, engine, listen, tell);
+  } finally {
+    await status?.close();
+    await engine.close();
+  }
+}
+
+async function serveMetrics(
+  context: Context,
+  engine: MeasuredEngine,
+  place: HostPort,
+): Promise<StatusServer> {
+  const { workers, scripts } = { workers: () => engine.workers, scripts: () => engine.scripts };
+  const metrics = await engineMetrics({ workers, scripts });
+  engine.turnEnded = metrics.turnEnded;
+  return context.network.serveStatus(place, {
+    '/healthz': () => ({ status: 200, type: 'text/plain; charset=utf-8', body: 'ok\n' }),
+    '/metrics': async () => ({ status: 200, ...(await metrics.text()) }),
+  });
+}
+
+/** True for a socket in the file system, such as `./engine.sock`. */
+export function isPath(address: string): boolean {
+  return /^[^:]*[/\\]/.test(address);
+}
+
+async function serveLocal(context: Context, engine: MeasuredEngine, path: string, ready: Ready) {
+  const tell = teller(context);
+  const stop = await context.network.listenLocal(path, (channel) => {
+    serveOne(context, engine, channel).catch(tell);
+  });
+  await ready(path);
+  await untilStopped(context);
+  stop();
+}
+
+/** Only members with the right `execute` may use the engine, as they could run anything anyway. */
+async function serveMembers(
+  context: Context,
+  engine: MeasuredEngine,
+  listen: string,
+  ready: Ready,
+) {
+  const repository = await openRepository(context);
+  const { seed, publicKey } = await deviceKey(context);
+  const shared = new SharedReplica(repository.replica, context.clock);
+  const mayUse = async (device: string | null): Promise<boolean> => {
+    await shared.look();
+    const { authority, ports } = repository.replica;
+    const caps = device === null ? [] : authority.actingCaps(device, ports.clock.wallMs());
+    return [...caps].some(({ cap }) => hasActs(cap.act, ACT.execute));
+  };
+  const tell = teller(context);
+  const listener = await context.network.listen({
+    place: placeOf(listen),
+    seed,
+    serve: async (channel, from) => {
+      if (await mayUse(channel.peer)) return serveOne(context, engine, channel);
+      tell(new WnError('denied', `${from} was turned away: it lacks the right execute`));
+      await refuse(channel, 'the engine serves only devices with the right execute');
+    },
+    failed: tell,
+    refused: (from, why) => tell(`${from} was turned away: ${why}`),
+  });
+  const { workspace } = await readConfig(portsOf(context, repository.location).storage);
+  await ready(
+    showWnAddress({ kind: 'wn', ...listener.place, device: toHex(publicKey), workspace }),
+  );
+  await untilStopped(context);
+  await listener.close(SERVE_DRAIN_MS);
+}
+
+/** Serves a worker until it hangs up or is killed. */
+async function serveOne(
+  { clock }: Context,
+  engine: MeasuredEngine,
+  channel: SecureChannel,
+): Promise<void> {
+  engine.workers += 1;
+  try {
+    await serveEngine(channel, engine, clock);
+  } catch (error) {
+    if (rethrowIfBug(error).code !== 'unreachable') throw error;
+  } finally {
+    engine.workers -= 1;
+    await channel.close();
+  }
+}

@@ -1,0 +1,50 @@
+/** Runs scripts in this process for the worker that started it. */
+import { readFile } from 'node:fs/promises';
+import * as nodeModule from 'node:module';
+import { utf8 } from '../../core/bytes.js';
+import { hashHex } from '../../core/model/crypto.js';
+import { Machines } from '../engine/script/machine.js';
+import { PRELUDE } from '../engine/script/prelude.js';
+import { ModuleEngine } from '../engine/module/moduleEngine.js';
+import { programEngine } from '../engine/programs.js';
+import { ScriptEngine } from '../engine/script/scriptEngine.js';
+import { serveEngine } from '../engine/remote/serveEngine.js';
+import { nodeDeflate } from '../../node/deflate.js';
+import { cpuMs, yieldToEvents } from '../node/engineProcess.js';
+import { startModuleThread } from '../node/moduleThread.js';
+import { FramedChannel } from '../../node/net/framing.js';
+import { rethrowIfBug } from '../../app/workspace/failure.js';
+import type { Context } from '../../app/workspace/context.js';
+
+/** Node's types have only the types of this namespace. */
+declare const WebAssembly: { compile(bytes: Uint8Array): Promise<WebAssembly.Module> };
+
+/** Serves standard input and output until the worker hangs up. */
+export async function serveScripts({ clock }: Context): Promise<void> {
+  const duplex = { readable: process.stdin, writable: process.stdout };
+  const engine = programEngine(await scriptEngine(), new ModuleEngine(clock, startModuleThread));
+  try {
+    await serveEngine(new FramedChannel(duplex, { peer: null }), engine, clock);
+  } catch (error) {
+    // The worker was killed.
+    if (rethrowIfBug(error).code !== 'unreachable') throw error;
+  } finally {
+    await engine.close();
+    process.stdin.destroy();
+  }
+}
+
+export async function scriptEngine(scriptsMax?: number): Promise<ScriptEngine> {
+  const file = nodeModule.createRequire(import.meta.url).resolve('quickjs-wasi/quickjs.wasm');
+  const bytes = await readFile(file);
+  const wasm = await WebAssembly.compile(bytes);
+  return new ScriptEngine({
+    wasm,
+    machines: new Machines(wasm),
+    version: hashHex('wn/script-engine/1', bytes, utf8(PRELUDE)),
+    cpuMs,
+    deflate: nodeDeflate,
+    pause: yieldToEvents,
+    ...(scriptsMax !== undefined && { scriptsMax }),
+  });
+}

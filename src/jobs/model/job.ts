@@ -1,0 +1,244 @@
+/**
+ * A job as recorded in its file, and its state changes. For each event, such as the end of an
+ * attempt, a function returns the fields to write. `app/jobs` checks permissions and ensures that
+ * only one worker takes a job.
+ */
+import { hlcFromMs, showTime } from '../../core/model/hlc.js';
+import type { Value } from '../../core/encoding/value.js';
+import { JOB_LOST_MAX, JOB_RETRY_FACTOR, JOB_RETRY_MS_MAX, JOB_RETRY_MS_MIN } from './limits.js';
+
+/** The top-level folder for jobs. */
+export const JOBS_FOLDER = 'jobs';
+
+export const STATES = [
+  'queued',
+  'running',
+  /** Cancelled while running; its worker hasn't ended it yet. */
+  'cancelling',
+  /** A script that waits for a time, an answer, a file or another job. No worker is busy with it. */
+  'waiting',
+  'succeeded',
+  'failed',
+  'cancelled',
+  'quarantined',
+] as const;
+
+export type State = (typeof STATES)[number];
+
+/** A program whose steps are recorded. */
+export interface Script {
+  /** Its path when it was submitted. */
+  readonly name: string;
+  /** Hash of the stored program, which doesn't change if the file does. */
+  readonly program: string;
+  readonly input: unknown;
+}
+
+/** The values that the submitter chose. */
+export interface Spec {
+  /** The words of the command. No shell parses them. For a script, its name alone. */
+  readonly command: readonly string[];
+  /** Null for a command. */
+  readonly script: Script | null;
+  readonly env: Readonly<Record<string, string>>;
+  readonly queue: string;
+  /** Greater values run first. */
+  readonly priority: number;
+  /**
+   * Jobs that must succeed first, as ids by name. A name alone could later refer to another job.
+   */
+  readonly after: Readonly<Record<string, string>>;
+  readonly timeoutMs: number | null;
+  /** Number of times that a failed job is tried again. */
+  readonly retries: number;
+}
+
+/** The job's progress. */
+export interface Course {
+  readonly state: State;
+  /** Number of attempts that have begun. */
+  readonly attempt: number;
+  /** Failed attempts and lost workers since the job was submitted or last retried by a user. */
+  readonly failures: number;
+  readonly lost: number;
+  /** Earliest start of the next attempt, or the time at which a waiting script goes on. */
+  readonly dueMs: number | null;
+}
+
+/** What a waiting script waits for besides a time. It goes on at the first that happens. */
+export interface Wake {
+  readonly question: string | null;
+  /** Queries as in `wn list`. Each waits until it finds a file. */
+  readonly files: readonly string[];
+  /** Ids of other jobs, by name. Each waits until that job has ended. */
+  readonly jobs: Readonly<Record<string, string>>;
+}
+
+export interface Job extends Spec, Course {
+  readonly id: string;
+  readonly name: string;
+  readonly submittedMs: number;
+  /** True while a worker holds the claim. */
+  readonly claimed: boolean;
+  /** Null unless it waits. */
+  readonly wake: Wake | null;
+  /** True once something happened that it waits for. */
+  readonly woken: boolean;
+}
+
+/** Fields to write. Null removes a field. */
+export type Changes = Readonly<Record<string, Value>>;
+
+/** The reason why an attempt was stopped from outside. */
+export type Stop = 'timeout' | 'cancelled' | 'drained' | 'lost';
+
+export interface Ending {
+  /** Null if the command couldn't be started. */
+  readonly exit: number | null;
+  readonly stop: Stop | null;
+  /**
+   * Length of the output in characters. The output may reach other devices after the result does.
+   */
+  readonly printed: number;
+}
+
+export function isOver({ state }: Pick<Course, 'state'>): boolean {
+  return !['queued', 'running', 'cancelling', 'waiting'].includes(state);
+}
+
+/** Checks for a lost worker: its claim has ended, but it recorded no result. */
+export function isLost({ state, claimed }: Pick<Job, 'state' | 'claimed'>): boolean {
+  return !claimed && (state === 'running' || state === 'cancelling');
+}
+
+/** True if a worker continues the script's last attempt. Commands always begin again. */
+export function goesOn(job: Job): boolean {
+  return job.script !== null && (job.state === 'waiting' || isLost(job));
+}
+
+/**
+ * The changes that a worker writes when it takes a job. The command may run only if the new state
+ * is `running`. A cancelled job ends instead, and a job that has lost too many workers is
+ * quarantined.
+ */
+export function taken(job: Job, worker: string, nowMs: number): Changes {
+  const lost = job.lost + (isLost(job) ? 1 : 0);
+  if (job.state === 'cancelling') return cancelled(nowMs);
+  if (lost >= JOB_LOST_MAX) {
+    return { state: 'quarantined', lost, finished: time(nowMs), reason: 'its workers were lost' };
+  }
+  return {
+    state: 'running',
+    worker,
+    ...(!goesOn(job) && { attempt: job.attempt + 1, started: time(nowMs) }),
+    ...(lost > 0 && { lost }),
+    ...(job.dueMs !== null && { due: null }),
+    ...(job.attempt > 0 &&
+      !goesOn(job) && { finished: null, exit: null, reason: null, printed: null, result: null }),
+  };
+}
+
+/** The changes that the worker writes when the command has ended. */
+export function ended(job: Job, ending: Ending, nowMs: number): Changes {
+  const { printed } = ending;
+  return { ...endedSo(job, ending, nowMs), ...(printed > 0 && { printed }) };
+}
+
+function endedSo(job: Job, { exit, stop }: Ending, nowMs: number): Changes {
+  const finished = time(nowMs);
+  if (stop === 'cancelled') return { ...cancelled(nowMs), ...(exit !== null && { exit }) };
+  if (stop === 'drained') return { state: 'queued', finished, reason: 'its worker was stopped' };
+  if (exit === 0 && stop === null) return { state: 'succeeded', finished, exit };
+  const failures = job.failures + 1;
+  const how = { finished, exit, reason: reasonOf({ exit, stop }), failures };
+  if (failures > job.retries) return { state: 'failed', ...how };
+  return { state: 'queued', ...how, due: time(nowMs + retryMs(failures)) };
+}
+
+/** How a script stopped. */
+export type ScriptEnd =
+  | { readonly end: 'done'; readonly result: Value }
+  /** `final` if it would fail again in the same way. */
+  | { readonly end: 'failed'; readonly reason: string; readonly final: boolean }
+  | { readonly end: 'waits'; readonly dueMs: number | null; readonly wake: Wake };
+
+/** The changes that the worker writes when a script has ended or waits. */
+export function scriptEnded(
+  job: Job,
+  end: ScriptEnd,
+  { stop, printed }: Pick<Ending, 'stop' | 'printed'>,
+  nowMs: number,
+): Changes {
+  const told = {
+    ...wakeChanges(job.wake, end.end === 'waits' && stop === null ? end.wake : null),
+    ...(printed > 0 && { printed }),
+  };
+  if (stop === 'cancelled') return { ...told, ...cancelled(nowMs) };
+  // Another worker continues it at once.
+  if (stop === 'drained') return { ...told, state: 'waiting', reason: 'its worker was stopped' };
+  if (end.end === 'waits' && stop === null) {
+    return { ...told, state: 'waiting', ...(end.dueMs !== null && { due: time(end.dueMs) }) };
+  }
+  const finished = time(nowMs);
+  if (end.end === 'done' && stop === null) {
+    return { ...told, state: 'succeeded', finished, exit: 0, result: end.result };
+  }
+  const failures = job.failures + 1;
+  const reason = end.end === 'failed' && stop === null ? end.reason : 'it took too long';
+  const how = { ...told, finished, reason, failures };
+  if (failures > job.retries || (end.end === 'failed' && end.final)) {
+    return { state: 'failed', ...how };
+  }
+  return { state: 'queued', ...how, due: time(nowMs + retryMs(failures)) };
+}
+
+/**
+ * Writes only what differs, because an answer counts only if it is newer than its question.
+ */
+function wakeChanges(before: Wake | null, after: Wake | null): Changes {
+  const question = after?.question ?? null;
+  return {
+    ...(question !== (before?.question ?? null) && { question }),
+    ...(untilKey(before) !== untilKey(after) && { until: untilOf(after) }),
+  };
+}
+
+function untilKey(wake: Wake | null): string {
+  return JSON.stringify([wake?.files ?? [], Object.entries(wake?.jobs ?? {}).sort()]);
+}
+
+function untilOf(wake: Wake | null): Value {
+  const { files = [], jobs = {} } = wake ?? {};
+  const until = new Map<string, Value>();
+  if (files.length > 0) until.set('files', files);
+  if (Object.keys(jobs).length > 0) until.set('jobs', new Map(Object.entries(jobs)));
+  return until.size === 0 ? null : until;
+}
+
+function reasonOf({ exit, stop }: Pick<Ending, 'exit' | 'stop'>): string {
+  if (stop === 'timeout') return 'it took too long';
+  return exit === null ? 'the command can’t be run' : 'the command failed';
+}
+
+/** Delay before the next attempt after `failures` failures. */
+export function retryMs(failures: number): number {
+  return Math.min(JOB_RETRY_MS_MAX, JOB_RETRY_MS_MIN * JOB_RETRY_FACTOR ** (failures - 1));
+}
+
+/** The changes for a cancellation. If a job is running, its worker ends it. */
+export function cancelling(job: Job, nowMs: number): Changes {
+  return job.claimed ? { state: 'cancelling' } : cancelled(nowMs);
+}
+
+function cancelled(nowMs: number): Changes {
+  return { state: 'cancelled', finished: time(nowMs), reason: 'it was cancelled' };
+}
+
+/** The changes for a manual retry, which resets the number of retries. */
+export function again(): Changes {
+  return { state: 'queued', failures: null, lost: null, due: null };
+}
+
+function time(ms: number): string {
+  return showTime(hlcFromMs(ms));
+}

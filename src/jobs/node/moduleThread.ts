@@ -1,0 +1,69 @@
+/** The thread of a compiled module. It blocks while the module waits for a step. */
+import { join } from 'node:path';
+import { parentPort, receiveMessageOnPort, Worker, workerData } from 'node:worker_threads';
+import type { FromModule, ModuleThread } from '../engine/module/moduleRun.js';
+import type { Outcome } from '../engine/module/wasiHost.js';
+import type { Start } from '../engine/types.js';
+
+const PROGRAM = join(
+  import.meta.dirname,
+  import.meta.url.endsWith('.ts') ? '../../../bin/wn.js' : '../bin/wn.js',
+);
+/** For the host's own objects. The module's memory is outside of this heap. */
+const HEAP_MIB_MAX = 128;
+
+type ModuleStart = Omit<Start, 'records'>;
+
+interface Shared {
+  readonly start: ModuleStart;
+  /** 1 once an outcome was sent. */
+  readonly signal: Int32Array;
+}
+
+export function startModuleThread(
+  start: ModuleStart,
+  hear: (message: FromModule) => void,
+): ModuleThread {
+  const signal = new Int32Array(new SharedArrayBuffer(4));
+  const shared: Shared = { start, signal };
+  const thread = new Worker(PROGRAM, {
+    argv: ['engine', '--module'],
+    workerData: shared,
+    env: {},
+    // Standard output belongs to the messages of the engine.
+    stdout: true,
+    resourceLimits: { maxOldGenerationSizeMb: HEAP_MIB_MAX },
+  });
+  thread.on('message', hear);
+  thread.on('error', ({ name, message }) => hear({ error: { name, message } }));
+  thread.on('exit', () => hear({ error: { name: 'Error', message: 'the module ended early' } }));
+  return {
+    answer: (outcome) => {
+      thread.postMessage(outcome);
+      Atomics.store(signal, 0, 1);
+      Atomics.notify(signal, 0);
+    },
+    end: () => void thread.terminate(),
+  };
+}
+
+/** Inside the thread. Null in any other. */
+export function insideModuleThread(): {
+  readonly start: ModuleStart;
+  readonly send: (message: FromModule) => void;
+  /** Blocks until the next outcome is here. */
+  readonly receive: () => Outcome;
+} | null {
+  const port = parentPort;
+  if (port === null) return null;
+  const { start, signal } = workerData as Shared;
+  return {
+    start,
+    send: (message) => port.postMessage(message),
+    receive: () => {
+      Atomics.wait(signal, 0, 0);
+      Atomics.store(signal, 0, 0);
+      return (receiveMessageOnPort(port) as { readonly message: Outcome }).message;
+    },
+  };
+}

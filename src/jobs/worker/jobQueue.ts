@@ -1,0 +1,221 @@
+/** The jobs of a worker's queue: follows the changes in the repository, and tells which jobs are due. */
+import type { NodeId } from '../../core/model/ids.js';
+import { isOver, type Job } from '../model/job.js';
+import {
+  JOB_CHOICES_PER_SLOT,
+  JOB_RACE_MS,
+  JOB_SEARCH_SHARE,
+  JOB_TRUST_MS,
+} from '../model/limits.js';
+import { mixed, takeable } from '../model/next.js';
+import { JobList } from '../client/jobList.js';
+import { isOutdated, nameOfJob, type FoundJob } from '../client/load.js';
+import type { SharedWorkspace } from '../../app/live/sharedWorkspace.js';
+import { randomBelow } from '../../app/remotes/retry.js';
+import { changedSince, hasNewRights, positionNow, type Position } from '../../app/live/watch.js';
+import { listFiles } from './steps.js';
+
+/** The worknodes that have changed; `all` after a change that may concern any job. */
+export type Changed = ReadonlySet<NodeId> | 'all';
+
+export class JobQueue {
+  private readonly jobs: JobList;
+  /** How far `jobs` was read. */
+  private seen: Position | null = null;
+  /** True if something may have changed since then. */
+  private isStale = true;
+  /** Jobs that this worker runs. It doesn't read them meanwhile. */
+  private readonly running = new Set<string>();
+  /** Jobs that it has finished since the last update. */
+  private readonly finished: FoundJob[] = [];
+  /** No job is due before this time. Each change of a job sets it back to 0. */
+  private quietUntilMs = 0;
+  /** The due jobs of the last search, and the monotonic time of the next search in a long queue. */
+  private lastDue: readonly FoundJob[] = [];
+  private searchMs = 0;
+  /** Until this time, other workers probably want the same jobs. */
+  private racingUntilMs = 0;
+  /** The reason that was reported for each refused job. */
+  private readonly refused = new Map<string, string>();
+
+  constructor(
+    private readonly place: SharedWorkspace,
+    private readonly name: string,
+    private readonly slots: number,
+  ) {
+    this.jobs = new JobList(place.repository.replica);
+  }
+
+  /** Call this after this process has changed the repository. */
+  markStale(): void {
+    this.isStale = true;
+  }
+
+  /** Reads the jobs that have changed. Null if nothing has. */
+  async update(): Promise<Changed | null> {
+    const { shared } = this.place;
+    if (!(await shared.look()) && !this.isStale) return null;
+    this.isStale = false;
+    const finished = this.finished.splice(0);
+    const changed = await shared.read(() => this.changedNodes(finished));
+    await shared.read(() => this.readChanges(changed, finished));
+    return changed;
+  }
+
+  private async changedNodes(finished: readonly FoundJob[]): Promise<Changed> {
+    const { replica } = this.place.repository;
+    const before = this.seen;
+    this.seen = positionNow(replica);
+    // After a recovery, the group may have decided less than before.
+    if (before === null || this.seen.strong < before.strong) return 'all';
+    if (hasNewRights(replica, before)) return 'all';
+    return new Set([...finished.map(({ node }) => node), ...(await changedSince(replica, before))]);
+  }
+
+  private readChanges(changed: Changed, finished: readonly FoundJob[]): void {
+    if (changed === 'all') this.jobs.readAll();
+    else this.jobs.readChanged(changed, (name) => this.running.has(name));
+    // A job may have been deleted while it ran, and another submitted under its name.
+    for (const { node, job } of finished) {
+      const isGone = nameOfJob(this.place.repository.replica, node) !== job.name;
+      if (isGone && !this.running.has(job.name)) this.jobs.read(job.name);
+    }
+    // Some scripts wait for files.
+    for (const found of this.jobs.waiting.values()) {
+      const { wake, woken, claimed } = found.job;
+      if (wake === null || woken || claimed) continue;
+      const isThere = wake.files.some((query) => listFiles(this.place, query).length > 0);
+      if (isThere) this.jobs.put({ ...found, job: { ...found.job, woken: true } });
+    }
+    if (this.jobs.hasNews) this.quietUntilMs = 0;
+  }
+
+  /** The jobs that this worker could take now, the most urgent first. Null if none can be due yet. */
+  async due(): Promise<readonly FoundJob[] | null> {
+    const nowMs = this.place.context.clock.wallMs();
+    if (nowMs < this.quietUntilMs) return null;
+    return this.place.shared.read(() => this.sorted(this.choices, nowMs));
+  }
+
+  /**
+   * Yields due jobs in the order in which to claim them, `size` at a time. The order is random while
+   * other workers want the same jobs.
+   */
+  *batches(due: readonly FoundJob[], size: number): Generator<readonly FoundJob[]> {
+    const { rng } = this.place.repository.replica.ports;
+    let first = due.slice(0, this.choices);
+    for (let next = this.choices; first.length > 0; next += size) {
+      const isRacing = this.place.context.clock.wallMs() < this.racingUntilMs;
+      const order = isRacing ? mixed(first, this.choices, (n) => randomBelow(rng, n)) : first;
+      yield order.slice(0, size);
+      first = [...order.slice(size), ...due.slice(next, next + size)];
+    }
+  }
+
+  private get choices(): number {
+    return JOB_CHOICES_PER_SLOT * this.slots;
+  }
+
+  /** The due jobs. For a long queue this uses the last search, and checks only its first `count` jobs. */
+  private sorted(count: number, nowMs: number): readonly FoundJob[] {
+    const { clock } = this.place.context;
+    const startedMs = clock.monotonicMs();
+    const first = this.lastDue.slice(0, count).filter((found) => this.jobs.has(found));
+    if (this.lastDue.length > count && first.length > 0 && startedMs < this.searchMs) {
+      return (this.lastDue = first.concat(this.lastDue.slice(count)));
+    }
+    this.lastDue = this.takeable(nowMs).flatMap(({ name }) =>
+      this.running.has(name) ? [] : (this.jobs.find(name) ?? []),
+    );
+    // Set in the same step as the search, so that no later change is missed.
+    this.quietUntilMs = this.lastDue.length > 0 ? 0 : this.jobs.nextDueMs(nowMs);
+    this.searchMs = startedMs + (clock.monotonicMs() - startedMs) / JOB_SEARCH_SHARE;
+    return this.lastDue;
+  }
+
+  private takeable(nowMs: number): readonly Job[] {
+    return takeable(this.jobs.sound(), this.jobs.soundNamed, this.name, nowMs);
+  }
+
+  /** True if all jobs have ended, of every queue. */
+  get isEmpty(): boolean {
+    return this.jobs.isEmpty;
+  }
+
+  get dueCount(): number {
+    return this.takeable(this.place.context.clock.wallMs()).length;
+  }
+
+  get waitingCount(): number {
+    return [...this.jobs.sound()].filter(({ state }) => state === 'waiting').length;
+  }
+
+  /**
+   * Checks the rights again before a job starts, since it may have waited for long. Its submitter needs
+   * the right, and so do the authors of the results that it waited for.
+   */
+  async mayStart(found: FoundJob): Promise<boolean> {
+    const { shared, repository } = this.place;
+    if (await shared.read(() => isOutdated(repository.replica, found))) {
+      await this.noteLostRace(found);
+      return false;
+    }
+    const now = await this.trusted(found);
+    if (now === null || this.faultOf(now) !== null) return false;
+    for (const name of Object.keys(now.job.after)) {
+      const before = await shared.read(() => this.jobs.find(name));
+      if (before === null || (await this.trusted(before))?.fault !== null) return false;
+    }
+    return true;
+  }
+
+  /** A job as it was read within the last second, because rights can end by themselves. */
+  private async trusted(found: FoundJob): Promise<FoundJob | null> {
+    const isFresh = this.place.context.clock.wallMs() - found.readMs < JOB_TRUST_MS;
+    return isFresh ? found : this.readAgain(found);
+  }
+
+  /** Null if the job is gone. */
+  readAgain({ job }: FoundJob): Promise<FoundJob | null> {
+    return this.place.shared.read(() => {
+      this.quietUntilMs = 0;
+      return this.jobs.read(job.name);
+    });
+  }
+
+  /** Call this if somebody else has changed a job that this worker wanted. */
+  async noteLostRace(found: FoundJob): Promise<void> {
+    this.racingUntilMs = this.place.context.clock.wallMs() + JOB_RACE_MS;
+    await this.readAgain(found);
+  }
+
+  /** Call this once this worker has claimed a job. */
+  noteStart(found: FoundJob): void {
+    this.running.add(found.job.name);
+    this.jobs.put({ ...found, job: { ...found.job, state: 'running', wake: null, claimed: true } });
+  }
+
+  noteEnd(found: FoundJob): void {
+    this.running.delete(found.job.name);
+    this.finished.push(found);
+    this.isStale = true;
+  }
+
+  /** The jobs that this worker refuses to run. Yields each once for each reason. */
+  *newlyRefused(): Generator<readonly [found: FoundJob, reason: string]> {
+    for (const found of this.jobs.news()) {
+      const { name, queue } = found.job;
+      if (isOver(found.job) || queue !== this.name) continue;
+      const fault = this.faultOf(found);
+      if (fault === null || this.refused.get(name) === fault) continue;
+      this.refused.set(name, fault);
+      yield [found, fault];
+    }
+  }
+
+  /** If only this device's right is missing, another worker may run the job. */
+  private faultOf({ node, fault }: FoundJob): string | null {
+    const { author } = this.place.repository.replica;
+    return fault ?? (author.reaches([node], 'strong') ? null : 'this device has no right to it');
+  }
+}

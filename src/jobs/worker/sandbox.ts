@@ -1,0 +1,46 @@
+/**
+ * Confines the commands of jobs with bubblewrap (`bwrap`, Linux). A command can write only the
+ * workspace's files, sees neither the user's home folder nor this repository's data as writable, and
+ * has no network unless the worker allows it.
+ */
+import { execFile } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { promisify } from 'node:util';
+import { WnError } from '../../core/errors.js';
+import { homeFolder, userFolder } from '../../node/home.js';
+import type { Confine } from '../../app/live/sharedWorkspace.js';
+import type { Context } from '../../app/workspace/context.js';
+import type { Location } from '../../app/workspace/location.js';
+
+export interface Confinement {
+  readonly network: boolean;
+}
+
+/** Throws `failed` if this machine can't confine commands. */
+export async function sandboxFor(
+  { env }: Context,
+  { root, data }: Location,
+  { network }: Confinement,
+): Promise<Confine> {
+  // An empty folder hides each of these. The device's key is below the home folder, as a rule.
+  const hidden = [userFolder(env), homeFolder(env)].filter((folder) => existsSync(folder));
+  const words = [
+    'bwrap',
+    ...['--ro-bind', '/', '/', '--dev', '/dev', '--proc', '/proc', '--tmpfs', '/tmp'],
+    ...hidden.flatMap((folder) => ['--tmpfs', folder]),
+    ...['--bind', root, root, '--ro-bind', data, data],
+    ...['--unshare-all', ...(network ? ['--share-net'] : [])],
+    ...['--die-with-parent', '--new-session', '--chdir', root, '--'],
+  ];
+  const [program = '', ...args] = words;
+  try {
+    await promisify(execFile)(program, [...args, 'true']);
+  } catch (cause) {
+    const why = cause instanceof Error ? (cause.message.split('\n')[1] ?? cause.message) : '';
+    throw new WnError('failed', `commands can't be confined here: ${why}`, {
+      hint: 'no job was taken; install bubblewrap (Debian: apt-get install bubblewrap), or leave out --sandbox',
+      cause,
+    });
+  }
+  return (command) => [...words, ...command];
+}

@@ -1,0 +1,376 @@
+/**
+ * Runs a script from its last recorded step. The engine computes. This carries out the steps that the
+ * script asks for, and records each outcome before the script sees it.
+ */
+import { WnError } from '../../core/errors.js';
+import type { StrongWrite } from '../../core/model/strong.js';
+import { isModule } from '../engine/programs.js';
+import type { Engine, Execution, Step, Turn } from '../engine/types.js';
+import { scriptEnded, type Changes, type Job, type ScriptEnd, type Stop } from '../model/job.js';
+import {
+  JOB_PARK_MS,
+  JOB_RESULT_CHARS_MAX,
+  JOB_STEP_CHARS_MAX,
+  JOB_STEPS_MAX,
+  JOB_WAIT_LOOK_MS,
+} from '../model/limits.js';
+import type { Asked, Ended, Line, StepError, StepRecord } from '../model/record.js';
+import { fromJson } from '../../tree/fields/field.js';
+import { rethrowIfBug } from '../../app/workspace/failure.js';
+import type { Taken, Work } from './attempt.js';
+import { writesOf } from '../client/transitions.js';
+import type { SharedWorkspace } from '../../app/live/sharedWorkspace.js';
+import { programOf } from '../client/program.js';
+import { emptyRecord, Recorder, recordOn } from '../client/recorder.js';
+import { failureOf, mayRepeat, stepNamed, type StepPlace } from './steps.js';
+import { WakeUp } from './wakeUp.js';
+import { clearAnswer, overNow, waitOf, type Waiting } from './waits.js';
+
+export interface ScriptTerms {
+  readonly engine: Engine;
+  readonly timeoutMs: number;
+  readonly env: Readonly<Record<string, string>>;
+  readonly print: (bytes: Uint8Array) => void;
+  /** Called with each step that has ended. */
+  readonly timed: (call: string, ms: number) => void;
+}
+
+export class ScriptRun implements Work {
+  private readonly stopping = new AbortController();
+  private readonly running = new Map<number, Promise<void>>();
+  private readonly waiting = new Map<number, Waiting>();
+  /** Outcomes that the script hasn't seen. */
+  private ended: Ended[] = [];
+  /** Lines that can wait for the next request: repeating their steps does no harm. */
+  private unwritten: Line[] = [];
+  private recorder: Recorder | null = null;
+  /** The question that the job's file shows. */
+  private question: string | null;
+  private lost: number;
+  private end: ScriptEnd | null = null;
+  private readonly news: WakeUp;
+
+  constructor(
+    private readonly place: SharedWorkspace,
+    private readonly taken: Taken,
+    private readonly terms: ScriptTerms,
+  ) {
+    const { job } = taken.found;
+    this.question = job.wake?.question ?? null;
+    this.lost = job.lost;
+    this.news = new WakeUp(place.context.clock);
+  }
+
+  private get job(): Job {
+    return this.taken.found.job;
+  }
+
+  private nowMs(): number {
+    return this.place.context.clock.wallMs();
+  }
+
+  /** Ends commands and requests. The next worker repeats their steps. */
+  stop(): void {
+    this.stopping.abort('stopped');
+    this.news.ring();
+  }
+
+  async run(): Promise<void> {
+    try {
+      this.end = await this.toEnd();
+    } catch (error) {
+      const { code, message } = rethrowIfBug(error);
+      // Another worker may reach an engine.
+      if (code === 'unreachable') this.end = HANDED_OVER;
+      else if (code === 'invalid') this.end = failed(message, true);
+      else throw error;
+    }
+  }
+
+  async changes(
+    stop: Stop | null,
+    printed: number,
+  ): Promise<{ readonly changes: Changes; readonly more: readonly StrongWrite[] }> {
+    const { job } = this;
+    const wake = { question: this.question, files: [], jobs: {}, ...job.wake };
+    const shown = { ...job, wake: { ...wake, question: this.question } };
+    const end = this.end ?? { end: 'waits', dueMs: null, wake: NOTHING };
+    const changes = scriptEnded(shown, end, { stop, printed }, this.nowMs());
+    return { changes, more: (await this.recorder?.appendAllBut(this.unwritten)) ?? [] };
+  }
+
+  private async toEnd(): Promise<ScriptEnd> {
+    const { group, repository, context } = this.place;
+    const { found, claim, isFresh, sinceWallMs } = this.taken;
+    const { replica } = repository;
+    const { token, entry } = claim.claim;
+    const record = isFresh ? emptyRecord(sinceWallMs, entry) : await recordOn(group, found);
+    this.recorder = new Recorder(group, found, token, record.last, this.terms.timeoutMs);
+    if (this.job.script === null) throw new WnError('invalid', 'it has no script');
+    const program = programOf(replica, found.node, this.job.name, this.job.script);
+    const start = {
+      ...{ program, seed: `${this.job.id}/${this.job.attempt}` },
+      ...{ startMs: record.beginMs, records: record.ended },
+    };
+    const execution = await this.terms.engine.start(start, this.stopping.signal);
+    try {
+      return await this.turns(execution, record, context.interruption.signal);
+    } finally {
+      this.stopping.abort('stopped');
+      await execution.close();
+    }
+  }
+
+  private async turns(
+    execution: Execution,
+    record: StepRecord,
+    leaving: AbortSignal,
+  ): Promise<ScriptEnd> {
+    let turn = execution.first;
+    for (;;) {
+      if (turn.state !== 'waits') return this.endOf(turn);
+      await this.begin(turn.steps, record);
+      // Prints have no result, so the script can go on before they are recorded.
+      const printed = this.ended.filter(({ call }) => call === 'log');
+      if (printed.length > 0) {
+        this.ended = this.ended.filter(({ call }) => call !== 'log');
+        this.unwritten.push(...printed.map((ended) => ({ ended })));
+        turn = await execution.next(printed);
+        continue;
+      }
+      const end = await this.outcome(record);
+      if (end !== null) return end;
+      const seen = this.ended.splice(0);
+      await this.append(seen.map((ended) => ({ ended })));
+      if (leaving.aborted) {
+        await Promise.all(this.running.values());
+        await this.append(this.ended.splice(0).map((ended) => ({ ended })));
+        return HANDED_OVER;
+      }
+      turn = await execution.next(seen);
+    }
+  }
+
+  private async endOf(turn: Exclude<Turn, { readonly state: 'waits' }>): Promise<ScriptEnd> {
+    // A script may end before the steps that it didn't wait for.
+    await Promise.all(this.running.values());
+    this.unwritten.push(...this.ended.splice(0).map((ended) => ({ ended })));
+    switch (turn.state) {
+      case 'done': {
+        const text = JSON.stringify(turn.result ?? null);
+        if (text.length > JOB_RESULT_CHARS_MAX) return failed('its result is too large', true);
+        const exit = isModule(this.job.script?.name ?? '') ? exitOf(turn.result) : 0;
+        if (exit !== 0) return failed(`it ended with exit code ${exit}`, false);
+        return { end: 'done', result: fromJson(turn.result) };
+      }
+      case 'failed':
+        return failed(`${turn.error.name}: ${turn.error.message}`, false);
+      case 'diverged': {
+        const { step, recorded, asked } = turn;
+        const reason = `diverged at step ${step}: recorded ${recorded}, but it asked for ${asked}`;
+        return failed(reason, true);
+      }
+    }
+  }
+
+  // Steps
+
+  private async begin(steps: readonly Step[], record: StepRecord): Promise<void> {
+    const fromMs = this.nowMs();
+    const asked = steps.map((step): Asked => ({
+      ...{ step: step.step, call: step.call, args: step.args },
+      fromMs: record.begun.get(step.step)?.fromMs ?? fromMs,
+    }));
+    for (const { step, args } of asked) {
+      if (step > JOB_STEPS_MAX) throw new WnError('invalid', `more than ${JOB_STEPS_MAX} steps`);
+      if (JSON.stringify(args).length <= JOB_STEP_CHARS_MAX / 2) continue;
+      throw new WnError('invalid', `the arguments of step ${step} are too large to be recorded`);
+    }
+    // A step that can't be repeated is recorded before it begins.
+    const once = asked.filter((one) => !mayRepeat(one) && !record.begun.has(one.step));
+    if (once.length > 0) await this.append(once.map((begun) => ({ begun })));
+    for (const one of asked) {
+      const isCut = !mayRepeat(one) && record.begun.has(one.step);
+      if (isCut) this.settle(one, { error: interrupted(one) });
+      else await this.beginOne(one, record);
+    }
+  }
+
+  private async beginOne(asked: Asked, record: StepRecord): Promise<void> {
+    const { call, args, step } = asked;
+    const act = stepNamed(call);
+    if (act !== null) {
+      const done = act(this.stepPlace(), args, step).then(
+        (result) => this.settle(asked, { result: result ?? null }),
+        (error: unknown) => this.settle(asked, { error: failureOf(error) }),
+      );
+      this.running.set(step, done);
+      // A print is over at once.
+      if (call === 'log') await done;
+      return;
+    }
+    try {
+      const begun = record.begun.get(step);
+      const waiting = await waitOf(this.place, this.taken.found, asked, begun);
+      if (waiting === null) throw new WnError('invalid', `there is no job.${call}`);
+      this.waiting.set(step, waiting);
+      if (begun !== undefined) return;
+      const dueMs = waiting.for.kind === 'time' ? { dueMs: waiting.for.dueMs } : {};
+      this.unwritten.push({ begun: { ...asked, ...dueMs } });
+    } catch (error) {
+      this.settle(asked, { error: failureOf(error) });
+    }
+  }
+
+  private stepPlace(): StepPlace {
+    const { id, attempt } = this.job;
+    return {
+      place: this.place,
+      env: this.terms.env,
+      stepKey: (step) => `${id}-${attempt}-${step}`,
+      print: this.terms.print,
+      signal: this.stopping.signal,
+    };
+  }
+
+  private settle(
+    asked: Asked,
+    outcome: { readonly result: unknown } | { readonly error: StepError },
+  ): void {
+    this.running.delete(asked.step);
+    this.waiting.delete(asked.step);
+    // A step that was cut short has no outcome.
+    if (this.stopping.signal.aborted) return;
+    const ended: Ended = { ...asked, timeMs: this.nowMs(), ...outcome };
+    const isTooLarge = JSON.stringify(ended).length > JOB_STEP_CHARS_MAX;
+    this.terms.timed(asked.call, ended.timeMs - ended.fromMs);
+    this.ended.push(isTooLarge ? { ...asked, timeMs: ended.timeMs, error: TOO_LARGE } : ended);
+    this.news.ring();
+  }
+
+  // Waiting
+
+  /** Null once there is an outcome. Otherwise the end of this attempt. */
+  private async outcome(record: StepRecord): Promise<ScriptEnd | null> {
+    const { timeoutMs } = this.job;
+    const untilMs = timeoutMs === null ? Infinity : record.beginMs + timeoutMs;
+    for (;;) {
+      const nowMs = this.nowMs();
+      if (nowMs >= untilMs) return failed('it took too long', false);
+      await this.lookAtWaits();
+      if (this.stopping.signal.aborted) {
+        await Promise.all(this.running.values());
+        return HANDED_OVER;
+      }
+      if (this.ended.length > 0) return null;
+      if (this.running.size === 0 && this.waiting.size === 0) {
+        return failed('it waits for something that no step will bring', false);
+      }
+      const dueMs = Math.min(untilMs, ...this.dueTimes());
+      if (this.running.size === 0 && dueMs - nowMs > JOB_PARK_MS) return this.parked(dueMs);
+      await this.ask();
+      const lookMs = Math.min(JOB_WAIT_LOOK_MS, Math.max(1, dueMs - nowMs));
+      await this.news.sleep(this.waiting.size === 0 ? untilMs - nowMs : lookMs);
+    }
+  }
+
+  private dueTimes(): readonly number[] {
+    return [...this.waiting.values()].flatMap(({ for: wait }) =>
+      wait.kind === 'time' ? [wait.dueMs] : [],
+    );
+  }
+
+  private async lookAtWaits(): Promise<void> {
+    // An answer is for the first question alone, even if the next has the same words.
+    const first = this.firstAsk();
+    for (const waiting of [...this.waiting.values()]) {
+      const question = waiting === first ? this.question : null;
+      try {
+        const over = await this.place.shared.read(() =>
+          overNow(this.place, this.taken.found, waiting, question),
+        );
+        if (over !== null) this.settle(waiting.asked, over);
+      } catch (error) {
+        this.settle(waiting.asked, { error: failureOf(error) });
+      }
+    }
+  }
+
+  /** The first question without an answer. Only one is shown at a time. */
+  private firstAsk(): Waiting | undefined {
+    return [...this.waiting.values()]
+      .filter(({ for: wait }) => wait.kind === 'answer')
+      .sort((a, b) => a.asked.step - b.asked.step)[0];
+  }
+
+  private nextQuestion(): string | null {
+    const wait = this.firstAsk()?.for;
+    return wait?.kind === 'answer' ? wait.question : null;
+  }
+
+  /** Shows a question while other steps run. */
+  private async ask(): Promise<void> {
+    const question = this.nextQuestion();
+    if (question === this.question) return;
+    this.question = question;
+    await this.recorder?.write(writesOf(this.taken.found.node, { question }));
+  }
+
+  private parked(dueMs: number): ScriptEnd {
+    const kinds = [...this.waiting.values()].map(({ for: wait }) => wait);
+    return {
+      end: 'waits',
+      dueMs: dueMs === Infinity ? null : dueMs,
+      wake: {
+        question: this.nextQuestion(),
+        files: kinds.flatMap((wait) => (wait.kind === 'files' ? [wait.query] : [])),
+        jobs: Object.fromEntries(
+          kinds.flatMap((wait) => (wait.kind === 'job' ? [[wait.name, wait.id]] : [])),
+        ),
+      },
+    };
+  }
+
+  // Recording
+
+  private async append(lines: readonly Line[]): Promise<void> {
+    const answered = lines.some((line) => 'ended' in line && line.ended.call === 'ask');
+    const { node } = this.taken.found;
+    const changes = {
+      // The next question needs a new answer.
+      ...(answered && { question: null }),
+      // Workers that died before this step no longer count.
+      ...(this.lost > 0 && { lost: null }),
+    };
+    await this.recorder?.append([...this.unwritten, ...lines], writesOf(node, changes));
+    this.unwritten = [];
+    this.lost = 0;
+    if (!answered) return;
+    this.question = null;
+    await clearAnswer(this.place, node);
+  }
+}
+
+/** The exit code in the result of a compiled module. */
+function exitOf(result: unknown): number {
+  return Number((result as { readonly exit?: unknown } | null)?.exit ?? 0);
+}
+
+const NOTHING = { question: null, files: [], jobs: {} };
+const HANDED_OVER: ScriptEnd = { end: 'waits', dueMs: null, wake: NOTHING };
+
+const TOO_LARGE: StepError = {
+  name: 'TooLarge',
+  message: 'the result is too large to be recorded; write it to a file instead',
+};
+
+function failed(reason: string, final: boolean): ScriptEnd {
+  return { end: 'failed', reason, final };
+}
+
+function interrupted({ call }: Asked): StepError {
+  return {
+    name: 'Interrupted',
+    message: `the worker was lost during job.${call}, so nobody knows whether it had an effect`,
+  };
+}

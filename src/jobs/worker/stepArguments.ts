@@ -1,0 +1,28 @@
+/** Checks the arguments that a script gives to a step. */
+import type { StepError } from '../model/record.js';
+
+/** An error that the script sees, and can catch. */
+export class StepFailure extends Error {
+  constructor(readonly error: StepError) {
+    super(error.message);
+  }
+}
+
+export function badArgument(what: string): StepFailure {
+  return new StepFailure({ name: 'TypeError', message: what });
+}
+
+export function textOf(value: unknown, what: string): string {
+  if (typeof value === 'string') return value;
+  throw badArgument(`expected ${what} as text, not ${shown(value)}`);
+}
+
+export function tableOf(value: unknown, what: string): Readonly<Record<string, unknown>> {
+  if (value === undefined || value === null) return {};
+  if (typeof value === 'object' && !Array.isArray(value)) return value as Record<string, unknown>;
+  throw badArgument(`expected ${what} as an object, not ${shown(value)}`);
+}
+
+export function shown(value: unknown): string {
+  return typeof value === 'string' ? value : JSON.stringify(value);
+}

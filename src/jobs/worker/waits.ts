@@ -1,0 +1,161 @@
+/**
+ * The steps of a script that only wait: for a time, an answer, a file or another job. Each has a
+ * check that tells whether the wait is over. A script in which all open steps wait needs no worker.
+ */
+import type { NodeId } from '../../core/model/ids.js';
+import { shownAt } from '../../crdt/registry.js';
+import { isOver } from '../model/job.js';
+import type { Asked, Begun } from '../model/record.js';
+import { parseDate, parseDuration } from '../../tree/fields/dates.js';
+import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
+import { writeRegister } from '../../tree/fields/fieldOps.js';
+import { toJson } from '../../tree/fields/field.js';
+import { rethrowIfBug } from '../../app/workspace/failure.js';
+import { answerOn, fieldOf, findJob, type FoundJob } from '../client/load.js';
+import { runValue, scriptValue, submit } from '../client/submit.js';
+import type { SharedWorkspace } from '../../app/live/sharedWorkspace.js';
+import { isProgram, packProgram } from '../client/program.js';
+import { badArgument, StepFailure, tableOf, textOf } from './stepArguments.js';
+import { listFiles } from './steps.js';
+
+/** The end of a wait. */
+export interface Over {
+  readonly result: unknown;
+}
+
+export interface Waiting {
+  readonly asked: Asked;
+  readonly for:
+    | { readonly kind: 'time'; readonly dueMs: number }
+    | { readonly kind: 'answer'; readonly question: string }
+    | { readonly kind: 'files'; readonly query: string }
+    | { readonly kind: 'job'; readonly name: string; readonly id: string };
+}
+
+/** `begun` is what an earlier worker recorded about the step. Null if the step doesn't wait. */
+export async function waitOf(
+  place: SharedWorkspace,
+  found: FoundJob,
+  asked: Asked,
+  begun: Begun | undefined,
+): Promise<Waiting | null> {
+  const { call, args, fromMs } = asked;
+  const [first] = args;
+  switch (call) {
+    case 'sleep': {
+      const ms = typeof first === 'number' ? first : parseDuration(textOf(first, 'a duration'));
+      return { asked, for: { kind: 'time', dueMs: begun?.dueMs ?? fromMs + ms } };
+    }
+    case 'until': {
+      const dueMs = typeof first === 'number' ? first : parseDate(textOf(first, 'a time'));
+      if (dueMs === null) throw badArgument(`not a time: ${String(first)}`);
+      return { asked, for: { kind: 'time', dueMs } };
+    }
+    case 'ask':
+      return { asked, for: { kind: 'answer', question: textOf(first, 'a question') } };
+    case 'waitFor':
+      return { asked, for: { kind: 'files', query: textOf(first, 'a query') } };
+    case 'submit':
+      return { asked, for: { kind: 'job', ...(await submitted(place, found, asked)) } };
+    default:
+      return null;
+  }
+}
+
+/** Null as long as the wait goes on. Throws `StepFailure` if another job has failed. */
+export function overNow(
+  place: SharedWorkspace,
+  { node }: FoundJob,
+  { for: wait }: Waiting,
+  /** The question that is shown now. */
+  question: string | null,
+): Over | null {
+  const { replica } = place.repository;
+  switch (wait.kind) {
+    case 'time':
+      return wait.dueMs <= place.context.clock.wallMs() ? { result: null } : null;
+    case 'answer': {
+      const answer = wait.question === question ? answerOn(replica, node) : null;
+      return answer === null ? null : { result: meaningOf(answer.value) };
+    }
+    case 'files': {
+      const found = listFiles(place, wait.query);
+      return found.length === 0 ? null : { result: found };
+    }
+    case 'job':
+      return resultOf(place, wait);
+  }
+}
+
+/** `yes` and `no` count as true and false, in any case. Everything else is the answer itself. */
+function meaningOf(answer: unknown): unknown {
+  const word = typeof answer === 'string' ? answer.trim().toLowerCase() : null;
+  if (word === 'yes' || word === 'y') return true;
+  if (word === 'no' || word === 'n') return false;
+  return answer;
+}
+
+function resultOf(
+  { repository: { replica } }: SharedWorkspace,
+  { name, id }: { readonly name: string; readonly id: string },
+): Over | null {
+  const found = findJob(replica, name);
+  if (found?.job.id !== id) {
+    throw new StepFailure({ name: 'JobFailed', message: `the job ${name} was deleted`, job: name });
+  }
+  if (!isOver(found.job)) return null;
+  const [exit, reason, result] = ['exit', 'reason', 'result'].map((key) =>
+    toJson(fieldOf(replica, found.node, key)),
+  );
+  if (found.job.state === 'succeeded') {
+    return { result: found.job.script === null ? { job: name, exit } : result };
+  }
+  const how = typeof reason === 'string' ? `, ${reason}` : '';
+  const message = `the job ${name} ended as ${found.job.state}${how}`;
+  throw new StepFailure({ name: 'JobFailed', message, job: name, exit });
+}
+
+/**
+ * Submits a job in the script's name. The job's name depends only on the step, so a repeated step
+ * finds the job that it made before.
+ */
+async function submitted(
+  place: SharedWorkspace,
+  { job }: FoundJob,
+  { step, args: [what, given] }: Asked,
+): Promise<{ readonly name: string; readonly id: string }> {
+  const { context, repository } = place;
+  const { replica, location } = repository;
+  const name = `${job.name}-${job.attempt}-${step}`;
+  const { input = {}, ...flags } = tableOf(given, 'the options of job.submit');
+  if (findJob(replica, name) === null) {
+    const words = typeof what === 'string' ? [what] : (what as readonly string[]);
+    const isFile = words.length === 1 && isProgram(words[0] ?? '');
+    const program = isFile ? await packProgram(location.root, words[0] ?? '') : null;
+    const run =
+      program === null
+        ? runValue(replica, words, flags)
+        : scriptValue(replica, words[0] ?? '', program, input, flags);
+    const wish = { name, isKey: false, run, program, timeoutMs: STRONG_TIMEOUT_MS };
+    try {
+      await place.commit(() => submit(context, repository, wish));
+    } catch (error) {
+      if (rethrowIfBug(error).code !== 'exists') throw error;
+    }
+  }
+  const id = findJob(replica, name)?.job.id;
+  if (id === undefined) throw new StepFailure({ name: 'JobFailed', message: `${name} is no job` });
+  return { name, id };
+}
+
+/** Empties the field with the answer, so that the next question can get an equal one. */
+export async function clearAnswer(place: SharedWorkspace, node: NodeId): Promise<void> {
+  const { own, replica } = place.repository;
+  const answer = shownAt(replica.view.record(node).fields, ['answer'])?.value;
+  if (answer === undefined) return;
+  await place.commit(async () => {
+    await own.change(null, (draft) => {
+      draft.add(writeRegister(replica, node, ['answer'], undefined, answer));
+    });
+  });
+}

@@ -1,0 +1,269 @@
+/** Implements the library over the same functions that the commands call. */
+import { resolve } from 'node:path';
+import { STRONG_LEASE_MS_DEFAULT, STRONG_TIMEOUT_MS } from '../consensus/limits.js';
+import { WnError } from '../core/errors.js';
+import { LOCK_TIMEOUT_MS } from '../core/limits.js';
+import { realWorld } from '../node/world/world.js';
+import { wordsOf } from '../app/results/finding.js';
+import { listItem } from '../app/results/listing.js';
+import { committedResult } from '../app/results/committed.js';
+import { schemaForReading, worknodeShown } from '../app/results/worknode.js';
+import { claimPath, release, renew } from '../app/claims/claims.js';
+import { findCurrentItems } from '../app/claims/findCurrent.js';
+import { ConsensusClient } from '../app/group/group.js';
+import { shownJob } from '../jobs/client/control.js';
+import { packProgram, type Packed } from '../jobs/client/program.js';
+import {
+  checkMayRun,
+  nameFor,
+  runValue,
+  scriptValue,
+  submitHere,
+  type Submission,
+} from '../jobs/client/submit.js';
+import { commitOnBranch } from '../app/remotes/gitBranch.js';
+import { synchronise } from '../app/sync/synchronise.js';
+import { watch, type Seen } from '../app/live/watch.js';
+import { closeSession, type Context } from '../app/workspace/context.js';
+import { Outcome } from '../app/workspace/outcome.js';
+import { openRepository, type Repository } from '../app/workspace/repository.js';
+import type * as api from './api.js';
+
+export const openWorkspace: api.OpenWorkspace = async (folder, { env = process.env } = {}) => {
+  const context = contextIn(resolve(folder), env, new AbortController().signal);
+  const { location } = await openRepository(context);
+  return new OpenedWorkspace(location.root, { ...context, cwd: location.root });
+};
+
+/** A job that a caller wants to submit. */
+interface Asked {
+  readonly command: readonly string[];
+  readonly make: (repository: Repository, pack: Pack) => Work | Promise<Work>;
+  readonly resolve: (job: api.JobAnswer) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+type Work = Pick<Submission, 'run' | 'program'>;
+type Pack = (path: string) => Promise<Packed>;
+
+/** So that a commit with programs of the largest size stays small enough. */
+const JOBS_PER_COMMIT = 100;
+
+class OpenedWorkspace implements api.Workspace {
+  readonly root: string;
+  readonly #context: Context;
+  /** The end of the last call: a repository does one thing at a time. */
+  #last: Promise<unknown> = Promise.resolve();
+  readonly #asked: Asked[] = [];
+
+  constructor(root: string, context: Context) {
+    this.root = root;
+    this.#context = context;
+  }
+
+  status(): Promise<readonly api.FileChange[]> {
+    return this.#next(async ({ work }) => (await work.status()).changes);
+  }
+
+  read(path: string): Promise<api.WorkspaceFile | null> {
+    return this.#next((repository) => {
+      const { replica, work } = repository;
+      const entry = replica.view.entry(repository.path(path));
+      if (entry === null) return null;
+      return worknodeShown(replica, replica, entry.node, schemaForReading(work));
+    });
+  }
+
+  list(query = ''): Promise<readonly api.FoundFile[]> {
+    return this.#next(async (repository) => {
+      const found = await findCurrentItems(this.#context, repository, wordsOf(query));
+      return found.map((item) => listItem(item, undefined));
+    });
+  }
+
+  commit({
+    message = null,
+    paths = [],
+  }: { message?: string | null; paths?: readonly string[] } = {}) {
+    return this.#next(async (repository) => {
+      const under = repository.existing(paths);
+      const options = { message, ...(under && { under }), unattended: true };
+      return resultOf(
+        committedResult(
+          await commitOnBranch(repository, options, () => repository.own.commit(options)),
+        ),
+      );
+    });
+  }
+
+  sync(remotes: readonly string[] | null = null): Promise<api.SyncAnswer> {
+    const wish = {
+      mode: 'sync',
+      remotes,
+      lan: false,
+      commit: null,
+      failOnConflict: false,
+    } as const;
+    return this.#next(async () => resultOf(await synchronise(this.#context, wish)));
+  }
+
+  async claim(path: string, { leaseMs = STRONG_LEASE_MS_DEFAULT } = {}): Promise<api.Claim> {
+    const terms = { leaseMs, timeoutMs: STRONG_TIMEOUT_MS };
+    const ask = <Answer>(question: (group: ConsensusClient) => Promise<Answer>): Promise<Answer> =>
+      this.#next((repository) => question(new ConsensusClient(this.#context, repository)));
+    const claimed = await ask((group) => claimPath(group, group.repository.path(path), terms));
+    const { token } = claimed;
+    const held = ({ until }: { readonly until: string }): api.Claim => ({
+      path: claimed.path,
+      token,
+      until,
+      renew: async () => held(await ask((group) => renew(group, token, terms))),
+      release: async () => void (await ask((group) => release(group, token, STRONG_TIMEOUT_MS))),
+    });
+    return held(claimed);
+  }
+
+  /** Has a repository of its own, so that other calls needn't wait for it. */
+  async *watch({ query = '', signal }: api.WatchRequest = {}): AsyncGenerator<api.SeenChange> {
+    const ended = new AbortController();
+    const stop = (): void => ended.abort();
+    signal?.addEventListener('abort', stop);
+    if (signal?.aborted === true) stop();
+    const context = contextIn(this.root, this.#context.env, ended.signal);
+    const seen: Seen[] = [];
+    let wake = (): void => undefined;
+    const wish = { words: wordsOf(query), free: false };
+    const watching = (async () => {
+      await watch(context, await openRepository(context), wish, (one) => {
+        seen.push(one);
+        wake();
+        return Promise.resolve(true);
+      });
+    })().finally(() => {
+      stop();
+      wake();
+    });
+    watching.catch(() => undefined);
+    try {
+      for (;;) {
+        yield* seen.splice(0);
+        if (ended.signal.aborted) break;
+        await new Promise<void>((resolve) => {
+          wake = resolve;
+          if (seen.length > 0 || ended.signal.aborted) resolve();
+        });
+      }
+      await watching.catch((error: unknown) => {
+        if (!(error instanceof WnError) || error.code !== 'interrupted') throw error;
+      });
+    } finally {
+      signal?.removeEventListener('abort', stop);
+      stop();
+      await watching.catch(() => undefined);
+      await closeSession(context);
+    }
+  }
+
+  submitJob(command: readonly string[]): Promise<api.JobAnswer> {
+    return this.#submit(command, ({ replica }) => ({
+      run: runValue(replica, command, {}),
+      program: null,
+    }));
+  }
+
+  submitScript(path: string, input = {}): Promise<api.JobAnswer> {
+    return this.#submit([path], async (repository, pack) => {
+      const own = repository.path(path);
+      const program = await pack(own);
+      return { run: scriptValue(repository.replica, own, program, input, {}), program };
+    });
+  }
+
+  /** Jobs that are submitted at the same time share commits. */
+  #submit(command: readonly string[], make: Asked['make']): Promise<api.JobAnswer> {
+    return new Promise((resolve, reject) => {
+      this.#asked.push({ command, make, resolve, reject });
+      if (this.#asked.length > 1) return;
+      this.#next((repository) => this.#submitAsked(repository)).catch((error: unknown) => {
+        for (const one of this.#asked.splice(0)) one.reject(error);
+      });
+    });
+  }
+
+  async #submitAsked(repository: Repository): Promise<void> {
+    const { replica } = repository;
+    const asked = this.#asked.splice(0);
+    const packed = new Map<string, Promise<Packed>>();
+    const pack = (path: string): Promise<Packed> => {
+      const program = packed.get(path) ?? packProgram(this.root, path);
+      packed.set(path, program);
+      return program;
+    };
+    while (asked.length > 0) {
+      const made: { readonly one: Asked; readonly wish: Submission }[] = [];
+      for (const one of asked.splice(0, JOBS_PER_COMMIT)) {
+        try {
+          checkMayRun(replica);
+          const name = nameFor(replica, one.command);
+          const work = await one.make(repository, pack);
+          made.push({ one, wish: { name, isKey: false, ...work, timeoutMs: STRONG_TIMEOUT_MS } });
+        } catch (error) {
+          one.reject(error);
+        }
+      }
+      if (made.length === 0) continue;
+      const wishes = made.map(({ wish }) => wish);
+      try {
+        await submitHere(this.#context, repository, wishes);
+        const nowMs = this.#context.clock.wallMs();
+        for (const { one, wish } of made) one.resolve(shownJob(replica, wish.name, nowMs));
+      } catch (error) {
+        for (const { one } of made) one.reject(error);
+      }
+    }
+  }
+
+  job(name: string): Promise<api.JobAnswer> {
+    return this.#next(({ replica }) => shownJob(replica, name, this.#context.clock.wallMs()));
+  }
+
+  async close(): Promise<void> {
+    await this.#last;
+    await closeSession(this.#context);
+  }
+
+  #next<Answer>(work: (repository: Repository) => Answer | Promise<Answer>): Promise<Answer> {
+    const done = this.#last.then(async () => work(await openRepository(this.#context)));
+    this.#last = done.catch(() => undefined);
+    return done;
+  }
+}
+
+/** Parts that failed are told in the result itself. */
+function resultOf<Result>(answer: Result | Outcome<Result>): Result {
+  return answer instanceof Outcome ? answer.result : answer;
+}
+
+function contextIn(cwd: string, env: Context['env'], signal: AbortSignal): Context {
+  const nobody = (): Promise<never> =>
+    Promise.reject(new WnError('usage', 'nobody can be asked here'));
+  return {
+    cwd,
+    env,
+    json: true,
+    quiet: true,
+    inBatch: false,
+    lockTimeoutMs: LOCK_TIMEOUT_MS,
+    stderr: { isTty: false, columns: 80, write: () => Promise.resolve() },
+    interactive: false,
+    asking: { secret: nobody, confirm: nobody },
+    ...realWorld,
+    interruption: {
+      signal,
+      reason: undefined,
+      onInterrupt: () => () => undefined,
+      goOnUnread: () => undefined,
+    },
+    shared: { session: undefined },
+  };
+}

@@ -1,0 +1,48 @@
+/** A socket in the file system. Its permissions let only this user's programs in. */
+import { lstatSync, rmSync } from 'node:fs';
+import { connect, createServer, type Socket } from 'node:net';
+import { WnError } from '../../core/errors.js';
+import type { SecureChannel } from '../../core/ports.js';
+import { errnoOf } from '../disk/faults.js';
+import { FramedChannel } from './framing.js';
+import { reasonOf } from './tcp.js';
+
+/** Throws `unreachable`. */
+export async function dialLocal(path: string): Promise<SecureChannel> {
+  try {
+    return channelOver(await open(path));
+  } catch (error) {
+    throw new WnError('unreachable', `nothing answers at ${path}: ${reasonOf(error)}`);
+  }
+}
+
+/** Returns a function that stops listening. Throws `usage` if it can't listen there. */
+export async function listenLocal(
+  path: string,
+  serve: (channel: SecureChannel) => void,
+): Promise<() => void> {
+  // A process that was killed leaves its socket behind. A file refuses connections as well.
+  const fault = await open(path).then((socket) => socket.destroy() && null, errnoOf);
+  if (fault === 'ECONNREFUSED' && lstatSync(path).isSocket()) rmSync(path);
+  const server = createServer((socket) => serve(channelOver(socket)));
+  await new Promise<void>((resolve, reject) => {
+    server.once('error', (cause) => {
+      const hint = 'nothing is served; give a path in a folder of yours that is free';
+      reject(new WnError('usage', `can’t listen at ${path}: ${reasonOf(cause)}`, { hint, cause }));
+    });
+    server.listen({ path }, resolve);
+  });
+  return () => server.close();
+}
+
+function open(path: string): Promise<Socket> {
+  return new Promise((resolve, reject) => {
+    const socket = connect({ path }, () => resolve(socket));
+    socket.once('error', reject);
+  });
+}
+
+function channelOver(socket: Socket): FramedChannel {
+  const dispose = (): Promise<void> => Promise.resolve(void socket.destroy());
+  return new FramedChannel({ readable: socket, writable: socket }, { peer: null, dispose });
+}

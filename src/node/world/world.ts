@@ -1,0 +1,24 @@
+/**
+ * What differs from run to run: time, chance, the network, and notifications about changed files.
+ * With simulated ones, the same commands give the same results. The disk isn't part of this.
+ */
+import type { Clock, Rng } from '../../core/ports.js';
+import { nodeClock } from '../clock.js';
+import { nodeNetwork, type Network } from './network.js';
+import { nodeRng } from '../rng.js';
+import { NodeFolderWatch, type FolderWatch } from '../workDir/folderWatch.js';
+
+export interface World {
+  readonly clock: Clock;
+  readonly rng: Rng;
+  readonly network: Network;
+  readonly watchFolders: (root: string, changed: () => void) => FolderWatch;
+}
+
+export const realWorld: World = {
+  clock: nodeClock,
+  // The wrapper keeps commands that need no random bytes from loading `node:crypto`.
+  rng: { bytes: (count) => nodeRng.bytes(count) },
+  network: nodeNetwork,
+  watchFolders: (root, changed) => new NodeFolderWatch(root, changed),
+};

@@ -1,0 +1,37 @@
+/**
+ * Coordinates several sessions on one replica. Only one writes at a time, and nobody reads
+ * meanwhile, because a replica shows changes before they are on disk. Waiting readers go before the
+ * next writer, which starts in a new task.
+ */
+import type { Clock } from '../core/ports.js';
+import { semaphore } from '../core/pool.js';
+
+export class ReadWriteLock {
+  private readonly oneAtATime = semaphore(1);
+  private writing = false;
+  private readers: (() => void)[] = [];
+
+  constructor(private readonly clock: Pick<Clock, 'after'>) {}
+
+  /** Runs `work` after all earlier writers. */
+  write<T>(work: () => Promise<T>): Promise<T> {
+    return this.oneAtATime(async () => {
+      await new Promise<void>((resolve) => this.clock.after(0, resolve));
+      this.writing = true;
+      try {
+        return await work();
+      } finally {
+        this.writing = false;
+        for (const wake of this.readers.splice(0)) wake();
+      }
+    });
+  }
+
+  /**
+   * Resolves between two writes. Code that continues without waiting reads only data that is on
+   * disk.
+   */
+  async reading(): Promise<void> {
+    while (this.writing) await new Promise<void>((resolve) => this.readers.push(resolve));
+  }
+}
