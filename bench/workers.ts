@@ -1,5 +1,5 @@
 /**
- * `npm run bench:workers` measures what helps to choose a set-up for `docs/WORKERS.md`: starts,
+ * `npm run bench:workers` measures what helps to choose a set-up for `docs/guide/workers.md`: starts,
  * throughput and memory with own and shared engines, the limit of an engine, sleeping jobs, and ten
  * workers around an anchor. Writes its section of `bench/RESULTS.md`.
  */

@@ -175,7 +175,7 @@ async function bundleProgram(outdir: string): Promise<void> {
 }
 
 /**
- * The library is an ordinary module, which any program can import (docs/LIBRARY.md). Its types are those
+ * The library is an ordinary module, which any program can import (docs/reference/library.md). Its types are those
  * of one source file.
  */
 async function bundleLibrary(outdir: string): Promise<void> {

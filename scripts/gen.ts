@@ -1,6 +1,6 @@
 /**
  * Generates files from the command classes: the command table, the manual pages, their list in
- * package.json, and docs/CLI.md. With `--check` it writes nothing and fails if a file is out of
+ * package.json, and docs/reference/cli.md. With `--check` it writes nothing and fails if a file is out of
  * date.
  */
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -26,8 +26,11 @@ async function generate(): Promise<Files> {
   for (const command of commands) {
     files.set(`man/${pageName(command)}.1`, commandPage(command, VERSION));
   }
-  const options = await resolveConfig(join(ROOT, 'docs/CLI.md'));
-  files.set('docs/CLI.md', await format(reference(commands), { ...options, parser: 'markdown' }));
+  const options = await resolveConfig(join(ROOT, 'docs/reference/cli.md'));
+  files.set(
+    'docs/reference/cli.md',
+    await format(reference(commands), { ...options, parser: 'markdown' }),
+  );
   files.set('package.json', listPages([...files.keys()].filter((path) => path.startsWith('man/'))));
   return files;
 }

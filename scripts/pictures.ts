@@ -1,5 +1,5 @@
 /**
- * Makes the pictures of the board in the README and docs/BOARD.md, from a real workspace: `npm run
+ * Makes the pictures of the board in the README and docs/guide/board.md, from a real workspace: `npm run
  * gen:pictures`. Needs Chromium, and looks best with the font Inter (Debian's `fonts-inter`).
  */
 import { mkdirSync, statSync, writeFileSync } from 'node:fs';
@@ -11,7 +11,7 @@ import { BoardProcess } from '../test/board/browser.js';
 import { Device, discard, scratch } from '../test/product/device.js';
 import { launchChromium } from '../test/support/chromium.js';
 
-const DOCS = join(import.meta.dirname, '../docs');
+const IMAGES = join(import.meta.dirname, '../docs/img');
 const BYTES_MAX = 150_000;
 const DESKTOP = { viewport: { width: 1040, height: 480 }, deviceScaleFactor: 1.5 };
 const WIDE = { viewport: { width: 1200, height: 640 }, deviceScaleFactor: 1.25 };
@@ -122,7 +122,7 @@ async function take(
   await show(page);
   // Until fonts and the last answers are here.
   await page.waitForTimeout(500);
-  const path = join(DOCS, `${name}.png`);
+  const path = join(IMAGES, `${name}.png`);
   await page.screenshot({ path });
   await context.close();
   const { size } = statSync(path);

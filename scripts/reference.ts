@@ -1,4 +1,4 @@
-/** Generates docs/CLI.md: the command line's contract and every command. */
+/** Generates docs/reference/cli.md: the command line's contract and every command. */
 import type { CommandDescription } from '../src/cli/help/describe.js';
 import { flagLabel, isGlobal, usageLine } from '../src/cli/help/help.js';
 import { byPurpose } from '../src/cli/purposes.js';

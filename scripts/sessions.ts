@@ -8,12 +8,14 @@ import { comparable, replay } from './sessions/page.js';
 import { picture } from './sessions/picture.js';
 
 const ROOT = join(import.meta.dirname, '..');
-const PICTURE = 'docs/session.svg';
+const PICTURE = 'docs/img/session.svg';
 
 /** Files with sessions in them. */
 export const SESSION_FILES = [
   PICTURE,
-  ...readdirSync(join(ROOT, 'docs')).map((name) => `docs/${name}`),
+  ...readdirSync(join(ROOT, 'docs'), { recursive: true, encoding: 'utf8' }).map(
+    (name) => `docs/${name}`,
+  ),
 ].filter(
   (path) => path === PICTURE || (path.endsWith('.md') && read(path).includes('```console\n')),
 );

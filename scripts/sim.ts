@@ -4,7 +4,7 @@
  * takes a few minutes of virtual time and depends only on its seed. Seeds count up from the first
  * one. For a failed history, it prints the seed that repeats it and the last events, and continues
  * with the next one. With `--trace`, it instead writes one short history for etcd's TLA+
- * specification (docs/CONSENSUS.md).
+ * specification (docs/design/consensus.md).
  */
 import { createWriteStream } from 'node:fs';
 import { parseArgs } from 'node:util';

@@ -20,7 +20,7 @@ function anchorsOf(path: string): readonly string[] {
 }
 
 describe('pages', () => {
-  const pages = ['.', 'docs'].flatMap((folder) =>
+  const pages = ['.', 'bench', 'docs/guide', 'docs/reference', 'docs/design'].flatMap((folder) =>
     readdirSync(join(ROOT, folder))
       .filter((name) => name.endsWith('.md'))
       .map((name) => join(folder, name)),
@@ -49,13 +49,13 @@ describe('pages', () => {
     });
   }
 
-  it('docs/ARCHITECTURE.md names functions and classes that exist', () => {
+  it('docs/design/architecture.md names functions and classes that exist', () => {
     const sources = readdirSync(join(ROOT, 'src'), { recursive: true, encoding: 'utf8' })
       .filter((path) => path.endsWith('.ts'))
       .map((path) => readFileSync(join(ROOT, 'src', path), 'utf8'))
       .join('\n');
     const defined = new Set(sources.match(/(?<=\b(?:function\*?|class|interface) )\w+/g));
-    const page = readFileSync(join(ROOT, 'docs/ARCHITECTURE.md'), 'utf8');
+    const page = readFileSync(join(ROOT, 'docs/design/architecture.md'), 'utf8');
     const named = [...page.matchAll(/`(\w*[a-z][A-Z]\w*)(?:\.\w+)?`/g)].map(
       ([, name = '']) => name,
     );

@@ -3,7 +3,7 @@
  * full disk, a lying peer. It says what happened, what is safe and what to do next. A failed
  * `assert` reports a bug of ours.
  *
- * The exit codes are part of the command line's contract; see docs/CLI.md.
+ * The exit codes are part of the command line's contract; see docs/reference/cli.md.
  */
 
 export const EXIT = {

@@ -299,7 +299,7 @@ export const KEPT_CHECKPOINT_BYTES_MAX = 8 * MIB;
 /** Time limit for the remote program to exit after a session. */
 export const REMOTE_EXIT_MS = 30_000;
 
-// The relay (docs/RELAY.md): limits for callers before and after they authenticate
+// The relay (docs/design/relay.md): limits for callers before and after they authenticate
 /** Time limit for a connection to prove a key or show a token. */
 export const RELAY_PROOF_MS = 10_000;
 /**
@@ -450,7 +450,7 @@ export const SCHEDULE_EVERY_MS_MAX = 7 * 24 * 3_600_000;
 export const CRON_LINE_BYTES_MAX = 990;
 export const CRONTAB_BYTES_MAX = 4 * MIB;
 
-// The relay over WebSocket and HTTP proxies (docs/RELAY.md)
+// The relay over WebSocket and HTTP proxies (docs/design/relay.md)
 /** Messages to a relay are short. One from a relay may hold a mailbox item. */
 export const RELAY_MESSAGE_BYTES_MAX = RELAY_PIPE_BYTES;
 export const RELAY_ANSWER_MESSAGE_BYTES_MAX = MAILBOX_ITEM_BYTES_MAX + KIB;

@@ -3,9 +3,9 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from '../cli/program.js';
 
-describe('docs/THREATS.md', () => {
+describe('docs/design/threats.md', () => {
   it('names for every attack a test that is there', () => {
-    const lines = readFileSync(join(ROOT, 'docs/THREATS.md'), 'utf8').split('\n');
+    const lines = readFileSync(join(ROOT, 'docs/design/threats.md'), 'utf8').split('\n');
     const attacks = lines.filter((line) => /^\| (?!attack )[^-]/.test(line));
     assert.ok(attacks.length > 25, `${attacks.length} attacks`);
     const untested = attacks.filter((line) => {

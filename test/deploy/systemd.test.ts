@@ -20,7 +20,7 @@ const read = (name: string): string => readFileSync(join(FOLDER, name), 'utf8');
 
 /** Units that readers of the manual write themselves. */
 const inDocs = (): readonly string[] =>
-  readdirSync(join(ROOT, 'docs'))
+  readdirSync(join(ROOT, 'docs'), { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.md'))
     .flatMap((name) => readFileSync(join(ROOT, 'docs', name), 'utf8').split(/^```.*\n/m))
     .filter((block) => /^\[Service\]$/m.test(block));

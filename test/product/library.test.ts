@@ -1,4 +1,4 @@
-/** The library that the package exports, used by the program of docs/LIBRARY.md and by this one. */
+/** The library that the package exports, used by the program of docs/reference/library.md and by this one. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -32,7 +32,7 @@ describe('the library', function () {
   });
 
   it('runs the program of its page until Ctrl-C', async () => {
-    const page = readFileSync(join(ROOT, 'docs/LIBRARY.md'), 'utf8');
+    const page = readFileSync(join(ROOT, 'docs/reference/library.md'), 'utf8');
     const program = /```js\n([^]*?)```/.exec(page)?.[1];
     assert.ok(program !== undefined);
     mkdirSync(join(folder, 'node_modules/@wn-sync'), { recursive: true });

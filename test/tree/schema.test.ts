@@ -36,7 +36,7 @@ function whyBroken(text: string): string {
 }
 
 it('tree/schema: the example in the documents is one', () => {
-  const text = readFileSync(new URL('../../docs/SCHEMA.md', import.meta.url), 'utf8');
+  const text = readFileSync(new URL('../../docs/reference/schema.md', import.meta.url), 'utf8');
   const example = /^```yaml\n(.*?)^```$/ms.exec(text)?.[1] ?? '';
   const schema = parseSchema(example);
   assert.equal(schema.typeOf('tasks/a/1.md')?.name, 'task');

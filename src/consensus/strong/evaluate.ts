@@ -1,7 +1,7 @@
 /**
  * Computes the outcome of an entry. The outcome depends only on the log up to that entry, so all
  * voters and later verifiers get the same one. Every sequence of bytes has an outcome. The order of
- * the checks is part of the format (docs/CONSENSUS.md, section 3).
+ * the checks is part of the format (docs/design/consensus.md, section 3).
  */
 import { toHex } from '../../core/bytes.js';
 import { assert } from '../../core/errors.js';

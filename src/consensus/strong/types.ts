@@ -1,6 +1,6 @@
 /**
  * Types shared by all parts of strong commits: groups, requests, outcomes, certificates, receipts
- * and ledger records. docs/CONSENSUS.md describes the formats. `../raft/types.ts` has the types of
+ * and ledger records. docs/design/consensus.md describes the formats. `../raft/types.ts` has the types of
  * Raft.
  */
 import type { CarriedBytes, SignedCap } from '../../caps/cap.js';

@@ -1,5 +1,5 @@
 /**
- * One change may consist of several commits. All but the last have the kind `part` (see FORMAT.md).
+ * One change may consist of several commits. All but the last have the kind `part` (docs/design/format.md).
  */
 import type { CommitRef, History } from './history.js';
 

@@ -1,5 +1,5 @@
 /**
- * Encoding of the relay protocol (docs/RELAY.md): a line of magic from each side, then records.
+ * Encoding of the relay protocol (docs/design/relay.md): a line of magic from each side, then records.
  * `hub.ts` and `client.ts` use it.
  *
  *   record = kind (1 byte) length (3 bytes, big-endian) body

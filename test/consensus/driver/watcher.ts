@@ -1,5 +1,5 @@
 /**
- * Checks these invariants after every event (Ongaro's thesis, Figure 3.2, and docs/CONSENSUS.md,
+ * Checks these invariants after every event (Ongaro's thesis, Figure 3.2, and docs/design/consensus.md,
  * section 4):
  *
  * - A term has one leader, whose log contains everything committed or certified.
