@@ -4,6 +4,7 @@
  */
 import { EXIT, type WnError } from '../core/errors.js';
 import type { CommandContext } from './context.js';
+import { isDebugging } from '../app/workspace/debugLog.js';
 import { documentOf, encodeJson, type Ending } from '../app/workspace/outcome.js';
 import type { TextOutput } from './output.js';
 import { escapeTerminal } from '../core/text/escapeTerminal.js';
@@ -39,7 +40,7 @@ export async function present(
 export async function printFailure(context: CommandContext, failure: WnError): Promise<void> {
   let text = `wn: ${escapeTerminal(failure.message)}\n`;
   if (failure.hint !== undefined) text += `hint: ${escapeTerminal(failure.hint)}\n`;
-  if (failure.exit === EXIT.failed && context.env['WN_LOG'] === 'debug') {
+  if (failure.exit === EXIT.failed && isDebugging(context)) {
     text += `${stackOf(failure)}\n`;
   }
   await context.stderr.write(text);

@@ -34,8 +34,8 @@ export const INTERFACES: Readonly<Record<string, string>> = {
   'app/strong': 'commitLevel committing makeReceipt resuming undoHint verifyReceipt',
   'app/sync': 'synchronise',
   'app/workspace':
-    'context failure given guest interruption ledger location outcome recoveryKey repository ' +
-    'secretFile sink stdin voting worktree',
+    'context debugLog failure given guest interruption ledger location outcome recoveryKey ' +
+    'repository secretFile sink stdin voting worktree',
   board: 'anchorBoard api qrCode serveBoard server',
   'board/cards': 'boardOf cardLine cardOf editCard fieldInfo guests live peopleOf types workOf',
   'board/page/board': 'boardView',

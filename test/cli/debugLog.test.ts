@@ -1,0 +1,56 @@
+import assert from 'node:assert/strict';
+import { debug } from '../../src/app/workspace/debugLog.js';
+import { memoryContext, memorySink } from './memory.js';
+
+const ON = { WN_LOG: 'debug' };
+const PREFIX = '1970-01-01T00:00:00.000Z connection: ';
+
+function logged(message: string): string {
+  const context = memoryContext({ env: ON });
+  debug(context, 'connection', () => message);
+  return context.stderr.text;
+}
+
+describe('the debug log', () => {
+  it('builds no message when it is off', () => {
+    for (const env of [{}, { WN_LOG: '' }, { WN_LOG: 'info' }]) {
+      const context = memoryContext({ env });
+      debug(context, 'retry', () => assert.fail('the message was built'));
+      assert.equal(context.stderr.text, '');
+    }
+  });
+
+  it('prints one line with the time and the topic, whatever the text contains', () => {
+    assert.equal(logged('a\nb\u001b[2J\u202e'), `${PREFIX}a\\nb\\x1b[2J\\u202e\n`);
+    assert.equal(logged('x'.repeat(5_000)), `${PREFIX}${'x'.repeat(1_000)}…\n`);
+  });
+
+  it('masks tickets and the credentials in URLs', () => {
+    const masked = {
+      'join wn-ticket-1.AAb_c-9 failed': 'join wn-ticket-1.*** failed',
+      'via http://ann:secret@proxy:8080': 'via http://***@proxy:8080',
+      '(https://secret@example.com/a.git)': '(https://***@example.com/a.git)',
+      'https://example.com/a?Signature=secret': 'https://example.com/a?***',
+      'https://example.com/a?token=se@cret': 'https://***',
+      'socks5://ann:se/c@ret@proxy': 'socks5://ann:***@proxy',
+      [`sftp://ann:${'s'.repeat(2_000)}@nas/a`]: 'sftp://ann:***@nas/a',
+    };
+    for (const [text, shown] of Object.entries(masked)) {
+      assert.equal(logged(text), `${PREFIX}${shown}\n`);
+    }
+  });
+
+  it('leaves addresses without secrets as they are', () => {
+    const text = 'ssh://ann@nas:22/notes wn://z6Mk@host:7400/abc https://example.com:8443/a.git';
+    assert.equal(logged(text), `${PREFIX}${text}\n`);
+  });
+
+  it('ignores a standard error that takes nothing', async () => {
+    let attempts = 0;
+    const write = (): Promise<void> => Promise.reject(new Error(`attempt ${++attempts}`));
+    debug(memoryContext({ env: ON, stderr: memorySink({ write }) }), 'retry', () => 'again');
+    // An unhandled rejection would fail the test by now.
+    await new Promise(setImmediate);
+    assert.equal(attempts, 1);
+  });
+});
