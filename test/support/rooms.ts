@@ -88,7 +88,7 @@ export const INTERFACES: Readonly<Record<string, string>> = {
   'jobs/model': 'job limits next output record',
   'jobs/node': 'engineProcess moduleThread',
   'jobs/worker': 'sandbox worker',
-  node: 'clock deflate home openBrowser opensshKey readGit rng sshFields tty v8',
+  node: 'clock deflate home openBrowser opensshKey readGit rng sshFields tty',
   'node/disk':
     'copyIdentity diskClock durable entries faults fileModes keyValue lock namedCounters ' +
     'paths readFile spool storage traits trustedRoot writtenLogs',

@@ -16,7 +16,6 @@ import { tryLock } from '../../node/disk/lock.js';
 import { anchorMetrics, type AnchorMetrics } from '../../node/net/metrics.js';
 import type { StatusResponse } from '../../node/net/statusServer.js';
 import type { HostPort } from '../../node/net/tcp.js';
-import { collectIfSmall, compileEarly, whenQuiet } from '../../node/v8.js';
 import { introduce, isUnintroduced } from '../../repo/introduction.js';
 import { runSync, type SyncReport } from '../../sync/driver.js';
 import { ANY_WORKSPACE, isPurpose } from '../../sync/session/frames.js';
@@ -69,7 +68,6 @@ export async function runAnchor(
   options: AnchorOptions,
   ready: (said: AnchorReady) => Promise<void>,
 ): Promise<void> {
-  compileEarly();
   const root = resolve(context.cwd, options.root);
   const key = await anchorKey(root, context);
   const { seed, publicKey } = key;
@@ -106,9 +104,7 @@ export async function runAnchor(
   anchor.log.info('ready', { address, http, board, root, next });
   await ready({ ready: true, address, http, ...(board !== undefined && { board }) });
   await anchor.voters.begin();
-  const stopShrinking = whenQuiet(collectIfSmall);
   await untilStopped(context);
-  stopShrinking();
   process.off('SIGHUP', reload);
   anchor.drain();
   await Promise.all([listener.close(ANCHOR_DRAIN_MS), anchor.voters.stop()]);

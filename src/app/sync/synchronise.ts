@@ -4,7 +4,6 @@
  */
 import { EXIT, WnError } from '../../core/errors.js';
 import type { CapId } from '../../core/model/ids.js';
-import { preferLittleMemory } from '../../node/v8.js';
 import { settingOf } from '../../repo/config/setting.js';
 import type { Remote } from '../../repo/config/settings.js';
 import type { SyncMode } from '../../sync/session/frames.js';
@@ -186,16 +185,7 @@ export async function stayInSync(
     (await remotesNow(repository.replica)).filter(
       ({ name, url }) => !isWholeLan(url) && wish.remotes?.includes(name) !== false,
     );
-  let hasBegun = false;
-  await follow(context, repository, now, (what) => {
-    // The first exchange may bring a whole history. Afterwards, changes are small, so less memory
-    // is needed.
-    if (!hasBegun && what.error === null) {
-      hasBegun = true;
-      preferLittleMemory();
-    }
-    return told(what);
-  });
+  await follow(context, repository, now, told);
 }
 
 interface Begun {

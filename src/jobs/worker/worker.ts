@@ -12,13 +12,6 @@ import type { StatusResponse } from '../../node/net/statusServer.js';
 import type { HostPort } from '../../node/net/tcp.js';
 import { workerMetrics, type WorkerMetrics } from '../../node/net/workerMetrics.js';
 import { chooseEngine } from '../engineServer/chooseEngine.js';
-import {
-  collectGarbage,
-  compileLater,
-  preferLittleMemory,
-  preferSpeed,
-  whenQuiet,
-} from '../../node/v8.js';
 import type { Context } from '../../app/workspace/context.js';
 import { rethrowIfBug } from '../../app/workspace/failure.js';
 import type { Repository } from '../../app/workspace/repository.js';
@@ -144,10 +137,6 @@ export class Worker {
     // Throws for a wrong address, before this worker takes a job.
     if (this.options.engine !== undefined)
       this.engine = chooseEngine(this.context, this.options.engine);
-    if (!this.options.once) {
-      preferLittleMemory();
-      compileLater();
-    }
     const { signal } = interruption;
     const forget = interruption.onInterrupt(() => this.giveBack(), JOB_DRAIN_MS_MAX);
     const wake = (): void => {
@@ -165,7 +154,6 @@ export class Worker {
       if (this.attempts.size < this.options.slots) this.news.ring();
     });
     watch.follow(new Set(['index']));
-    const stopShrinking = whenQuiet(() => (this.isFull = true));
     if (this.options.once) await this.syncing.once('sync');
     else this.syncing.begin();
     await this.look();
@@ -182,7 +170,6 @@ export class Worker {
     await this.closeStatus();
     held.close();
     watch.close();
-    stopShrinking();
     forget();
     await this.syncing.once('push');
     if (this.fault !== null) throw this.fault;
@@ -307,7 +294,6 @@ export class Worker {
           : new CommandRun(this.place, job, surroundings),
       );
       const end = this.finish(begun, running, claim.claim);
-      if (this.attempts.size === 0) preferSpeed();
       this.attempts.set(job.name, { attempt: running, node: found.node, end });
       this.queue.noteStart(found);
       return true;
@@ -377,8 +363,6 @@ export class Worker {
     if (isIdle && this.isFull) {
       // That takes several times the memory of the list, and an idle worker may sleep for long.
       await this.place.shared.read(() => this.place.repository.replica.forgetRead());
-      preferLittleMemory();
-      collectGarbage();
       this.isFull = false;
     }
     await this.news.sleep(JOB_LOOK_MS);
