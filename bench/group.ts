@@ -18,7 +18,7 @@ import { hlcFromMs } from '../src/core/model/hlc.js';
 import { showDevice } from '../src/core/model/ids.js';
 import { nodeClock } from '../src/node/clock.js';
 import { AnchorProcess } from '../test/support/anchor.js';
-import { Device } from '../test/product/device.js';
+import { Device } from '../test/support/device.js';
 
 const TIMEOUT_MS = 20_000;
 /** Number of connections over which parallel requests are distributed. */

@@ -7,10 +7,10 @@ import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Device } from '../test/product/device.js';
+import { Device } from '../test/support/device.js';
 import { allow, AnchorProcess } from '../test/support/anchor.js';
-import { Sshd } from '../test/support/sshd.js';
-import { wiretap } from '../test/support/wiretap.js';
+import { Sshd } from '../test/system/support/sshd.js';
+import { wiretap } from '../test/system/support/wiretap.js';
 import { run, type Sample } from './measure.js';
 
 const BIN = join(import.meta.dirname, '../bin/wn.js');

@@ -6,7 +6,7 @@
 import { randomFillSync } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { whyNoSshd } from '../test/support/sshd.js';
+import { whyNoSshd } from '../test/system/support/sshd.js';
 import { median, paired, row, run, type Row, type Sample } from './measure.js';
 import { missing, Remotes } from './remotes.js';
 import { writeSection } from './results.js';

@@ -5,8 +5,8 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { OpenWorkspace } from '../src/library/api.js';
-import { startWn } from '../test/cli/program.js';
-import { Device } from '../test/product/device.js';
+import { startWn } from '../test/support/program.js';
+import { Device } from '../test/support/device.js';
 import { familyOf } from '../test/support/usage.js';
 import type { JobPeer } from './jobPeers.js';
 

@@ -7,9 +7,9 @@ import { join } from 'node:path';
 
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 
-import { BoardProcess } from '../test/board/browser.js';
-import { Device, discard, scratch } from '../test/product/device.js';
-import { launchChromium } from '../test/support/chromium.js';
+import { BoardProcess } from '../test/support/browser.js';
+import { Device, discard, scratch } from '../test/support/device.js';
+import { launchChromium } from '../test/system/support/chromium.js';
 
 const IMAGES = join(import.meta.dirname, '../docs/img');
 const BYTES_MAX = 150_000;

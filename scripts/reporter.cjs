@@ -1,9 +1,9 @@
 'use strict';
 /**
- * Prints mocha's dots, and appends the run's results to the file `tally` as a line of JSON.
- * `test.mjs` sums up its runs from that file.
+ * Prints mocha's dots, and writes the results as JSON to the file `tally`. `test.mjs` prints its
+ * summary from that file.
  */
-const { appendFileSync } = require('node:fs');
+const { writeFileSync } = require('node:fs');
 const { relative } = require('node:path');
 
 const { reporters, Runner } = require('mocha');
@@ -23,8 +23,8 @@ module.exports = class Tally extends reporters.Dot {
     runner.once(EVENT_RUN_END, () => {
       const { passes, failures } = this.stats;
       const files = [...spentMs].map(([file = '', ms]) => ({ file: relative('', file), ms }));
-      const line = JSON.stringify({ passes, failures, skipped, files });
-      appendFileSync(options.reporterOption.tally, `${line}\n`);
+      const results = JSON.stringify({ passes, failures, skipped, files });
+      writeFileSync(options.reporterOption.tally, results);
     });
   }
 };

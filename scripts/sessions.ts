@@ -1,6 +1,6 @@
 /**
  * Runs the sessions that the pages show and writes down what they print today: `npm run gen:sessions`. The first
- * session of the README becomes the picture above it. `test/product/sessions.test.ts` fails where a page is out of date.
+ * session of the README becomes the picture above it. `test/system/product/sessions.test.ts` fails where a page is out of date.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

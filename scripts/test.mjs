@@ -1,9 +1,15 @@
 /**
- * `npm test` prepares the clone and runs mocha. Passes arguments on: `npm test -- -g canonical`.
- * Ends with the slowest files, each skipped test with its reason, and a line with the counts.
+ * `npm test` prepares the clone and runs mocha. It ends with the slowest files, each skipped test
+ * with its reason, and a line with the counts.
+ *
+ *   --system    runs `test/system` instead of all other folders
+ *   --no-skips  counts a skipped test as failed, unless it only lacks reference data
+ *   --times     lists the time of every file
+ *
+ * Other arguments go to mocha: `npm test -- test/crdt -g canonical`.
  */
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -16,55 +22,64 @@ const FILES_SHOWN = 10;
 /** Tests often wait for a process, but two for each core make some miss their times. */
 const PARALLEL = ['--parallel', '--jobs', `${Math.min(availableParallelism() + 1, 8)}`];
 
+const FAST_TIER = ['test/!(system)/**/*.test.ts', 'test/*.test.ts'];
 /** These folders have the longest files. They come first, so that no core is idle at the end. */
-const LONG = 'attack|product|soak';
-const ALL = [`test/@(${LONG})/**/*.test.ts`, `test/!(${LONG})/**/*.test.ts`, 'test/*.test.ts'];
+const LONG = 'attack|board|soak';
+const SYSTEM_TIER = [`test/system/@(${LONG})/*.test.ts`, `test/system/!(${LONG})/**/*.test.ts`];
 
-/**
- * These files measure times, and need two cores each. They run after the others, one by one: beside
- * a test that starts twenty processes, they would measure that test.
- */
-const TIMED = [
-  'test/board/inBrowser.test.ts',
-  'test/board/many.test.ts',
-  'test/attack/strong.test.ts',
-];
+/** The same text as in `test/support/skip.ts`. */
+const NO_REFERENCE_DATA = 'no reference data beside this checkout';
 
-/** The arguments of each run of mocha. */
-function runsFor(args) {
+/** Adds the files of `tier`, unless the arguments name files or folders. */
+function withFiles(args, tier) {
   // Selects only the test files of a folder, because mocha would also run the other files there.
   const isFolder = (arg) => statSync(arg, { throwIfNoEntry: false })?.isDirectory() === true;
   const given = args.map((arg) => (isFolder(arg) ? `${arg}/**/*.test.ts` : arg));
-  if (given.some((arg) => arg.endsWith('.ts'))) return [[...PARALLEL, ...given]];
-  const untimed = [...ALL, ...TIMED.flatMap((file) => ['--ignore', file])];
-  return [[...PARALLEL, ...given, ...untimed], ...TIMED.map((file) => [...given, file])];
+  return given.some((arg) => arg.endsWith('.ts')) ? given : [...given, ...tier];
 }
 
 /** Returns the exit status. */
 function runMocha(args, tally) {
   const mocha = join(ROOT, 'node_modules/mocha/bin/mocha.js');
   const reporter = ['--reporter', join(ROOT, 'scripts/reporter.cjs'), '-O', `tally=${tally}`];
-  const line = [mocha, ...reporter, ...args];
+  const line = [mocha, ...reporter, ...PARALLEL, ...args];
   return spawnSync(process.execPath, line, { cwd: ROOT, stdio: 'inherit' }).status ?? 1;
 }
 
-function printSummary(tally) {
-  const lines = readFileSync(tally, { encoding: 'utf8', flag: 'a+' }).split('\n').slice(0, -1);
-  const runs = lines.map((line) => JSON.parse(line));
-  const slowest = runs.flatMap(({ files }) => files).sort((a, b) => b.ms - a.ms);
+/** Returns the number of failures. */
+function printSummary({ passes, failures, skipped, files }, { slowest, maySkip }) {
   console.log('slowest files:');
-  for (const { file, ms } of slowest.slice(0, FILES_SHOWN)) {
+  for (const { file, ms } of files.sort((a, b) => b.ms - a.ms).slice(0, slowest)) {
     console.log(`${(ms / 1000).toFixed(1).padStart(7)} s  ${file}`);
   }
-  for (const title of runs.flatMap(({ skipped }) => skipped)) console.log(`skipped: ${title}`);
-  const sum = (name) => runs.reduce((total, run) => total + run[name], 0);
-  console.log(`${sum('passes')} passed, ${sum('failures')} failed`);
+  const isAllowed = (title) => maySkip || title.includes(NO_REFERENCE_DATA);
+  for (const title of skipped) {
+    console.log(`${isAllowed(title) ? 'skipped' : 'failed, because it was skipped'}: ${title}`);
+  }
+  const failed = failures + skipped.filter((title) => !isAllowed(title)).length;
+  console.log(`${passes} passed, ${failed} failed`);
+  return failed;
 }
 
+const args = process.argv.slice(2);
+
+/** Removes one of our own flags from `args`, and returns whether it was there. */
+function takeFlag(name) {
+  return args.includes(name) && args.splice(args.indexOf(name), 1).length > 0;
+}
+
+const tier = takeFlag('--system') ? SYSTEM_TIER : FAST_TIER;
+const options = {
+  maySkip: !takeFlag('--no-skips'),
+  slowest: takeFlag('--times') ? Infinity : FILES_SHOWN,
+};
 setUp();
 const folder = mkdtempSync(join(tmpdir(), 'wn-test-'));
 const tally = join(folder, 'tally');
-const statuses = runsFor(process.argv.slice(2)).map((args) => runMocha(args, tally));
-printSummary(tally);
+const status = runMocha(withFiles(args, tier), tally);
+// Mocha writes no results if it can't start.
+const failed = existsSync(tally)
+  ? printSummary(JSON.parse(readFileSync(tally, 'utf8')), options)
+  : 1;
 rmSync(folder, { recursive: true });
-process.exitCode = statuses.find((status) => status !== 0) ?? 0;
+process.exitCode = status === 0 && failed === 0 ? 0 : 1;

@@ -1,4 +1,4 @@
-/** The parts of an address. test/product/ssh.test.ts has refused addresses. */
+/** The parts of an address. test/system/product/ssh.test.ts has refused addresses. */
 import assert from 'node:assert/strict';
 import {
   folderNameOf,

@@ -15,7 +15,7 @@ import {
   BATCH_LINE_BYTES_MAX,
 } from '../../src/core/limits.js';
 import { memoryContext, memorySink, type MemoryContext } from './memory.js';
-import { finished, startWn, wn } from './program.js';
+import { finished, startWn, wn } from '../support/program.js';
 
 interface Answer {
   readonly ok: boolean;

@@ -11,7 +11,7 @@ import { commandHelp, flagLabel, overview } from '../../src/cli/help/help.js';
 import { byPurpose } from '../../src/cli/purposes.js';
 import { removeFolder, tempFolder } from '../conform/tempdir.js';
 import { skip } from '../support/skip.js';
-import { ROOT, wn } from './program.js';
+import { ROOT, wn } from '../support/program.js';
 
 let commands: readonly CommandDescription[] = [];
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import ts from 'typescript';
 import { WnCommand } from '../../src/cli/command.js';
 import { TABLE } from '../../src/main/bundle.js';
-import { ROOT } from './program.js';
+import { ROOT } from '../support/program.js';
 
 /** `wn` and two words, where a command may follow it, and the rest of the command. */
 const COMMAND =

@@ -16,7 +16,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { skip } from '../support/skip.js';
-import { ROOT } from './program.js';
+import { ROOT } from '../support/program.js';
 
 interface Loader {
   readonly BUNDLES: Readonly<Record<string, readonly string[]>>;

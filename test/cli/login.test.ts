@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { beginLogin } from '../../src/app/remotes/connect/earlyLogin.js';
-import { Device, discard, PRODUCT_TEST_MS, scratch } from '../product/device.js';
+import { Device, discard, PRODUCT_TEST_MS, scratch } from '../support/device.js';
 
 describe('a login that begins before the program is loaded', function () {
   this.timeout(PRODUCT_TEST_MS);

@@ -9,7 +9,7 @@ import { openAt, workingIn } from '../../src/app/workspace/repository.js';
 import { WorkspaceServer } from '../../src/app/servers/workspaceServer.js';
 import { nodeClock } from '../../src/node/clock.js';
 import { joinedChannels } from '../../src/sync/path.js';
-import { Device, discard, PRODUCT_TEST_MS, scratch } from '../product/device.js';
+import { Device, discard, PRODUCT_TEST_MS, scratch } from '../support/device.js';
 import { openingNoneTwice } from '../support/openonce.js';
 import { memoryContext } from './memory.js';
 

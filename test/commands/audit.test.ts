@@ -12,9 +12,9 @@ import type { Op } from '../../src/core/model/op.js';
 import { nodeClock } from '../../src/node/clock.js';
 import { ingest } from '../../src/repo/runs.js';
 import type { Replica } from '../../src/repo/replica.js';
-import { Member } from '../attack/member.js';
+import { Member } from '../support/hostileMember.js';
 import { memoryContext } from '../cli/memory.js';
-import { Device } from '../product/device.js';
+import { Device } from '../support/device.js';
 import { Machine, workspaceOfOne, type Json } from './machine.js';
 
 describe('wn audit', function () {

@@ -7,9 +7,9 @@ import { openAt } from '../../src/app/workspace/repository.js';
 import { ATTRIBUTE } from '../../src/core/model/op.js';
 import { nodeClock } from '../../src/node/clock.js';
 import { ingest } from '../../src/repo/runs.js';
-import { Member } from '../attack/member.js';
+import { Member } from '../support/hostileMember.js';
 import { memoryContext } from '../cli/memory.js';
-import { Device } from '../product/device.js';
+import { Device } from '../support/device.js';
 import { expectFollowed } from './followHints.js';
 import { workspaceOfTwo, type Json, type Machine } from './machine.js';
 

@@ -5,7 +5,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { join } from 'node:path';
 import type { Settled } from '../../src/consensus/ledger/ledgerIndex.js';
-import { ROOT } from '../cli/program.js';
+import { ROOT } from '../support/program.js';
 import { removeFolder } from '../conform/tempdir.js';
 import { seededRng } from '../sync/channels.js';
 import { DONE, expectFollowed } from './followHints.js';

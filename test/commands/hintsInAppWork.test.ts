@@ -12,9 +12,9 @@ import { splitWords } from '../../src/core/text/shellWords.js';
 import { nodeClock } from '../../src/node/clock.js';
 import { openStorage } from '../../src/node/disk/storage.js';
 import { JOB_MODULE_BYTES_MAX, JOB_PROGRAM_BYTES_MAX } from '../../src/jobs/model/limits.js';
-import { Browser } from '../board/browser.js';
+import { Browser } from '../support/browser.js';
 import { memoryContext } from '../cli/memory.js';
-import { onlyDocument, type Document } from '../cli/program.js';
+import { onlyDocument, type Document } from '../support/program.js';
 import { expectFollowed } from './followHints.js';
 import { workspaceOfOne, type Json, type Machine, type Server } from './machine.js';
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { syncBuiltinESMExports } from 'node:module';
 import os from 'node:os';
-import { Browser } from '../board/browser.js';
+import { Browser } from '../support/browser.js';
 import { expectFollowed } from './followHints.js';
 import { workspaceOfOne, type Json, type Machine, type Server } from './machine.js';
 

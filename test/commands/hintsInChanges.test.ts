@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { symlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { onlyDocument, wn } from '../cli/program.js';
+import { onlyDocument, wn } from '../support/program.js';
 import { expectFollowed, type Row } from './followHints.js';
 import { Machine, workspaceOfOne, workspaceOfTwo, type Json } from './machine.js';
 

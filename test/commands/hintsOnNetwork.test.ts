@@ -6,7 +6,7 @@ import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { STORED_FILE_BYTES_MAX } from '../../src/core/limits.js';
-import { ROOT, startWn } from '../cli/program.js';
+import { ROOT, startWn } from '../support/program.js';
 import { Bucket } from '../support/bucket.js';
 import { gitServer, gitUser, whyNoGitServer } from '../support/gitserver.js';
 import { httpProxy } from '../support/httpproxy.js';

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { startWn } from '../cli/program.js';
+import { startWn } from '../support/program.js';
 import { expectFollowed, type Row } from './followHints.js';
 import { Machine, workspaceOfOne, workspaceOfTwo } from './machine.js';
 

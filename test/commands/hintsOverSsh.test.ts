@@ -6,7 +6,7 @@ import * as fs from 'node:fs';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import ssh2, { type Server } from 'ssh2';
-import { ROOT } from '../cli/program.js';
+import { ROOT } from '../support/program.js';
 import { skip } from '../support/skip.js';
 import { expectFollowed } from './followHints.js';
 import { workspaceOfOne, type Machine } from './machine.js';

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { startWn } from '../cli/program.js';
+import { startWn } from '../support/program.js';
 import { seededRng } from '../sync/channels.js';
 import { workspaceOfTwo, type Machine } from './machine.js';
 

@@ -7,9 +7,9 @@ import { repositoryAt } from '../../src/app/workspace/location.js';
 import { openAt } from '../../src/app/workspace/repository.js';
 import { nodeClock } from '../../src/node/clock.js';
 import { ingest } from '../../src/repo/runs.js';
-import { Member } from '../attack/member.js';
+import { Member } from '../support/hostileMember.js';
 import { memoryContext } from '../cli/memory.js';
-import { Device } from '../product/device.js';
+import { Device } from '../support/device.js';
 import { Machine, workspaceOfTwo, type Json } from './machine.js';
 
 const FILES = {

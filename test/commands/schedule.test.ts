@@ -15,7 +15,7 @@ import {
 } from '../../src/core/limits.js';
 import { openStorage } from '../../src/node/disk/storage.js';
 import { removeFolder, tempFolder } from '../conform/tempdir.js';
-import { onlyDocument, wn, type Document, type Finished } from '../cli/program.js';
+import { onlyDocument, wn, type Document, type Finished } from '../support/program.js';
 import { skip } from '../support/skip.js';
 
 const run = promisify(execFile);

@@ -14,7 +14,7 @@ import { taken } from '../../src/jobs/model/job.js';
 import type { Line } from '../../src/jobs/model/record.js';
 import { nodeClock } from '../../src/node/clock.js';
 import { memoryContext } from '../cli/memory.js';
-import { wn } from '../cli/program.js';
+import { wn } from '../support/program.js';
 import { workspaceOfOne } from './machine.js';
 
 const TERMS = { leaseMs: 600_000, timeoutMs: 10_000 };

@@ -18,10 +18,14 @@ function running(clock: SimClock): () => void {
   };
 }
 
-describeChannel('two stores in one process', async () => {
-  const [a, b] = joinedChannels();
-  return { a, b, cut: null, dispose: async () => undefined };
-});
+describeChannel(
+  'two stores in one process',
+  async () => {
+    const [a, b] = joinedChannels();
+    return { a, b, cut: null, dispose: async () => undefined };
+  },
+  { canBeCut: false },
+);
 
 describeChannel('simulated line', async () => {
   const clock = new SimClock();

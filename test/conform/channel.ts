@@ -5,7 +5,6 @@
 import assert from 'node:assert/strict';
 import type { SecureChannel } from '../../src/core/ports.js';
 import { bytes, rejects, text } from './expect.js';
-import { skip } from '../support/skip.js';
 
 export interface ChannelFixture {
   readonly a: SecureChannel;
@@ -32,7 +31,11 @@ async function drain(channel: SecureChannel): Promise<number> {
   return count;
 }
 
-export function describeChannel(name: string, make: () => Promise<ChannelFixture>): void {
+export function describeChannel(
+  name: string,
+  make: () => Promise<ChannelFixture>,
+  { canBeCut = true } = {},
+): void {
   describe(`SecureChannel: ${name}`, () => {
     let fixture: ChannelFixture;
     let a: SecureChannel;
@@ -93,8 +96,10 @@ export function describeChannel(name: string, make: () => Promise<ChannelFixture
       await b.close();
     });
 
-    it('tells both ends of a cut', async function () {
-      if (fixture.cut === null) return skip(this, 'there is no line to cut');
+    if (!canBeCut) return;
+
+    it('tells both ends of a cut', async () => {
+      assert.ok(fixture.cut !== null);
       const [atA, atB] = [drain(a), drain(b)];
       const [heardA, heardB] = [rejects(atA, 'unreachable', 'a'), rejects(atB, 'unreachable', 'b')];
       fixture.cut();
@@ -102,11 +107,10 @@ export function describeChannel(name: string, make: () => Promise<ChannelFixture
       await rejects(a.send(bytes('x')), 'unreachable', 'send from a');
       await rejects(b.send(bytes('x')), 'unreachable', 'send from b');
       await Promise.all([a.close(), b.close()]);
-      return undefined;
     });
 
-    it('frees a sender that waits when the line is cut', async function () {
-      if (fixture.cut === null) return skip(this, 'there is no line to cut');
+    it('frees a sender that waits when the line is cut', async () => {
+      assert.ok(fixture.cut !== null);
       const frame = new Uint8Array(FRAME_BYTES);
       const sending = (async () => {
         for (let index = 0; index < 1_000; index++) await a.send(frame);
@@ -114,7 +118,6 @@ export function describeChannel(name: string, make: () => Promise<ChannelFixture
       const freed = rejects(sending, 'unreachable');
       fixture.cut();
       await freed;
-      return undefined;
     });
   });
 }

@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { TextDocument } from '../../src/crdt/text/document.js';
 import { opsOf } from '../crdt/text/traceops.js';
-import { skip } from '../support/skip.js';
+import { NO_REFERENCE_DATA, skip } from '../support/skip.js';
 import { isConcurrent, loadTrace, traceNames, type Trace } from '../support/traces.js';
 import { atOnce, replay } from './replay.js';
 import { planOf } from './replayplan.js';
@@ -29,7 +29,7 @@ function beginningOf(trace: Trace, count: number): Trace {
 describe('editing traces through repositories', function () {
   this.timeout(REPLAY_TEST_MS);
   before(function () {
-    if (traceNames().length === 0) skip(this, 'the editing traces are not on this machine');
+    if (traceNames().length === 0) skip(this, NO_REFERENCE_DATA);
   });
 
   for (const name of traceNames()) {

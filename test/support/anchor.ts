@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { createInterface } from 'node:readline';
-import { startWn, type RunOptions } from '../cli/program.js';
-import type { Device } from '../product/device.js';
+import { startWn, type RunOptions } from './program.js';
+import type { Device } from './device.js';
 import { descriptorsOf, rssOf } from './usage.js';
 
 export type LogLine = Readonly<Record<string, unknown>> & { readonly event: string };

@@ -4,6 +4,9 @@
  */
 import { spawnSync } from 'node:child_process';
 
+/** The only reason for a skip that `scripts/test.mjs --no-skips` accepts. */
+export const NO_REFERENCE_DATA = 'no reference data beside this checkout';
+
 /** The reason why a test can't run `program`, or null if it can. `argument` makes it end at once. */
 export function whyNo(program: string, argument: string, source: string): string | null {
   const { error } = spawnSync(program, [argument], { stdio: 'ignore' });

@@ -9,7 +9,7 @@ import type { DiamondTypes } from '../../../src/crdt/text/diamond.js';
 import { TextDocument } from '../../../src/crdt/text/document.js';
 import { MergedText } from '../../../src/crdt/text/merged.js';
 import type { TextOp } from '../../../src/crdt/text/op.js';
-import { skip } from '../../support/skip.js';
+import { NO_REFERENCE_DATA, skip } from '../../support/skip.js';
 import { loadTrace, traceNames } from '../../support/traces.js';
 import { logOf, opsOf } from './traceops.js';
 
@@ -51,7 +51,7 @@ describe('editing traces', function () {
   this.timeout(120_000);
 
   before(function () {
-    if (traceNames().length === 0) skip(this, 'the editing traces are not on this machine');
+    if (traceNames().length === 0) skip(this, NO_REFERENCE_DATA);
   });
 
   describe('friendsforever, two people at once', () => {

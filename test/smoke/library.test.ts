@@ -1,0 +1,127 @@
+/** The library that the package exports, used by the program of docs/reference/library.md and by this one. */
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import type { OpenWorkspace, Workspace } from '../../src/library/api.js';
+import { openWorkspace as openFromSource } from '../../src/library/openWorkspace.js';
+import { openPrivateKeyValue } from '../../src/node/disk/keyValue.js';
+import { WorkCopy } from '../../src/tree/commit/workCopy.js';
+import { type Device, discard, PRODUCT_TEST_MS, scratch, twoDevices } from '../support/device.js';
+
+const ROOT = join(import.meta.dirname, '../..');
+
+describe('the library', function () {
+  this.timeout(PRODUCT_TEST_MS);
+  let folder: string;
+  let a: Device;
+  let b: Device;
+  let workspace: Workspace;
+  before(async () => {
+    folder = scratch();
+    [a, b] = await twoDevices(folder);
+    const { openWorkspace } = createRequire(import.meta.url)(join(ROOT, 'dist/library.cjs')) as {
+      openWorkspace: OpenWorkspace;
+    };
+    workspace = await openWorkspace(b.root, { env: { ...process.env, WN_HOME: b.home } });
+  });
+  after(async () => {
+    await workspace.close();
+    discard(folder);
+  });
+
+  it('runs the program of its page until Ctrl-C', async () => {
+    const page = readFileSync(join(ROOT, 'docs/reference/library.md'), 'utf8');
+    const program = /```js\n([^]*?)```/.exec(page)?.[1];
+    assert.ok(program !== undefined);
+    mkdirSync(join(folder, 'node_modules/@wn-sync'), { recursive: true });
+    symlinkSync(ROOT, join(folder, 'node_modules/@wn-sync/wn'));
+    writeFileSync(join(folder, 'program.mjs'), program);
+    const env = { ...process.env, WN_HOME: a.home };
+    const running = spawn(process.execPath, ['../program.mjs'], { cwd: a.root, env });
+    let said = '';
+    running.stdout.on('data', (bytes: Buffer) => {
+      said += bytes.toString();
+      if (said.includes('{ status')) running.kill('SIGINT');
+    });
+    const exit = await new Promise((resolve) => running.once('close', resolve));
+    assert.match(said, /^committed \w+\n(.*\n)*hello\.md \{ status: 'todo' \}\n/);
+    assert.equal(exit, 0);
+  });
+
+  it('commits, syncs, reads and finds files', async () => {
+    writeFileSync(join(b.root, 'plan.md'), '---\nstatus: doing\n---\nThe plan\n');
+    assert.deepEqual(await workspace.status(), [{ path: 'plan.md', change: 'added' }]);
+    const { commit, refused } = await workspace.commit({ message: 'plan', paths: ['plan.md'] });
+    assert.deepEqual([typeof commit, refused], ['string', []]);
+    assert.ok((await workspace.sync()).remotes.every(({ ok }) => ok));
+    assert.equal(readFileSync(join(a.root, 'plan.md'), 'utf8').includes('The plan'), true);
+    const { body, fields } = (await workspace.read('plan.md')) ?? {};
+    assert.deepEqual([body, fields], ['The plan\n', { status: 'doing' }]);
+    assert.equal(await workspace.read('nothing.md'), null);
+    const found = await workspace.list('status=doing');
+    assert.deepEqual(
+      found.map(({ path }) => path),
+      ['plan.md'],
+    );
+  });
+
+  it('finds files below a folder, as wn list does', async () => {
+    b.write('my tasks/a.md', '---\nstatus: todo\n---\n');
+    await workspace.commit();
+    for (const query of ['my tasks/', 'my tasks/ status=todo', 'plan.md status=doing']) {
+      assert.equal((await workspace.list(query)).length, 1, query);
+    }
+    assert.deepEqual(await workspace.list('my tasks/ status=doing'), []);
+  });
+
+  it('tells what another process does, while other calls go on', async () => {
+    const stop = new AbortController();
+    const seen: string[] = [];
+    const watching = (async () => {
+      for await (const { path, change } of workspace.watch({ signal: stop.signal })) {
+        seen.push(`${path} ${change}`);
+        stop.abort();
+      }
+    })();
+    const commit = async (at: number): Promise<void> => {
+      b.write('news.md', `${at}\n`);
+      await b.json(['commit']);
+    };
+    // It tells what is done after it has begun.
+    for (let at = 0; !stop.signal.aborted; at++) await commit(at);
+    await watching;
+    assert.match(seen[0] ?? '', /^news\.md (added|modified)$/);
+    assert.deepEqual(await workspace.status(), []);
+  });
+
+  it('leaves a program’s own lmdb alone', async () => {
+    const own = await openPrivateKeyValue();
+    const [key, value] = [Buffer.from('key'), Buffer.from('value of the program')];
+    own.write([[key, value]]);
+    for (let at = 0; at < 2; at++) {
+      assert.notEqual(await workspace.read('plan.md'), null);
+      assert.deepEqual(Buffer.from(own.get(key) ?? []), value);
+    }
+    await own.close();
+  });
+
+  it('throws errors with a code', async () => {
+    await assert.rejects(workspace.sync(['nowhere']), { code: 'not_found' });
+    await assert.rejects(workspace.submitJob(['true']), { code: 'denied' });
+  });
+
+  it('tells each of several jobs why their commit failed, even by a bug', async () => {
+    const own = await openFromSource(a.root, { env: { ...process.env, WN_HOME: a.home } });
+    const { change } = WorkCopy.prototype;
+    WorkCopy.prototype.change = () => Promise.reject(new TypeError('nothing is undefined'));
+    try {
+      const ended = await Promise.allSettled(['a', 'b'].map((word) => own.submitJob([word])));
+      for (const one of ended) assert.match(String('reason' in one && one.reason), /TypeError/);
+    } finally {
+      WorkCopy.prototype.change = change;
+      await own.close();
+    }
+  });
+});

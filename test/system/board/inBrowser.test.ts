@@ -1,0 +1,373 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+import type { Browser, BrowserContextOptions, Locator, Page } from 'playwright-core';
+
+import { Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { eventually } from '../../support/anchor.js';
+import { dragByTouch, faultsOf, openBrowser } from '../support/chromium.js';
+import { BoardProcess } from '../../support/browser.js';
+
+/** Much longer than anything takes, since other tests may keep the machine busy. */
+const WAIT_MS = 10_000;
+const PHONE = { viewport: { width: 390, height: 780 }, hasTouch: true, isMobile: true };
+const SCHEMA = `types:
+  task:
+    match: tasks/*.md
+    fields:
+      status: { values: [todo, doing, done], default: todo }
+      priority: { values: [high, medium, low] }
+      owner: { type: string }
+      labels: { type: set }
+`;
+
+const JOB = {
+  name: 'release',
+  state: 'succeeded',
+  waits: null,
+  command: ['release.js'],
+  attempt: 1,
+  question: null,
+};
+const WORK = { claims: [], jobs: [{ ...JOB, question: 'Ship it?' }, JOB] };
+const MEMBER = { device: 'did:key:ann', name: 'ann', right: 'everything', valid: true };
+const PEOPLE = {
+  pending: [
+    { id: 'a', right: 'write below tasks', invitedBy: MEMBER, until: null, revocable: true },
+  ],
+  devices: [
+    { ...MEMBER, you: true, invitedBy: null, lastWrite: null, revocable: false },
+    { ...MEMBER, name: 'ben', you: false, invitedBy: MEMBER, lastWrite: null, revocable: true },
+  ],
+};
+
+describe('the board in a browser', function () {
+  this.timeout(PRODUCT_TEST_MS);
+  let folder: string;
+  let device: Device;
+  let board: BoardProcess | undefined;
+  let browser: Browser | undefined;
+  let session: NonNullable<BrowserContextOptions['storageState']>;
+  let base: string;
+  /** Errors on any page, and requests that leave it. */
+  const problems: string[] = [];
+
+  before(async function () {
+    browser = await openBrowser(this);
+    folder = scratch();
+    device = new Device(join(folder, 'a'), 'ann');
+    device.write('wn.yaml', SCHEMA);
+    for (const name of ['cake', 'lamps', 'music', 'map']) {
+      device.write(
+        `tasks/${name}.md`,
+        `---\nstatus: todo\npriority: medium\n---\n# Get the ${name}\n\nOne\n\nTwo\n`,
+      );
+    }
+    device.write('tasks/tickets.md', '---\nstatus: done\n---\n# Print tickets\n');
+    device.write(
+      'tasks/odd.md',
+      '---\nstatus: todo\ntitle: <b onclick=alert(1)>\u202eodd</b>\n---\n',
+    );
+    await device.json(['init']);
+    await device.json(['commit', '-m', 'import']);
+    board = await BoardProcess.start(device);
+    base = board.address.replace(/\?.*/, '');
+    const page = await browser.newPage();
+    await page.goto(board.address);
+    await page.getByRole('link', { name: 'Get the cake' }).waitFor();
+    session = await page.context().storageState();
+  });
+  afterEach(async () => {
+    const found = problems.splice(0);
+    for (const context of browser?.contexts() ?? []) await context.close();
+    problems.length = 0;
+    assert.deepEqual(found, []);
+  });
+  after(async () => {
+    await browser?.close();
+    await board?.stop();
+    if (folder !== undefined) discard(folder);
+  });
+
+  async function open(query = '', options: BrowserContextOptions = {}): Promise<Page> {
+    const context = await browser!.newContext({ storageState: session, ...options });
+    const page = await context.newPage();
+    page.setDefaultTimeout(WAIT_MS);
+    page.on('pageerror', (error) => problems.push(String(error)));
+    page.on('console', (line) => {
+      const isExpected = line.text().startsWith('Failed to load resource');
+      if (line.type() === 'error' && !isExpected) problems.push(line.text());
+    });
+    page.on('request', (request) => {
+      if (!request.url().startsWith(base)) problems.push(request.url());
+    });
+    await page.goto(base + query);
+    return page;
+  }
+
+  function card(page: Page, column: string, title: string): Locator {
+    return page
+      .getByRole('region', { name: column, exact: true })
+      .getByRole('link', { name: title });
+  }
+
+  function read(name: string): string {
+    return readFileSync(join(device.root, 'tasks', `${name}.md`), 'utf8');
+  }
+
+  async function isOnDisk(name: string, text: string): Promise<void> {
+    await eventually(`${text} in ${name}`, () => read(name).includes(text), WAIT_MS);
+  }
+
+  it('moves a card by mouse, by a finger and by the keyboard', async () => {
+    const page = await open();
+    const doing = page.getByRole('region', { name: 'doing', exact: true });
+    await card(page, 'todo', 'Get the map').dragTo(doing);
+    await card(page, 'doing', 'Get the map').waitFor();
+    await isOnDisk('map', 'status: doing');
+
+    await page.getByRole('button', { name: 'Move “Get the map” to' }).focus();
+    await page.keyboard.press('Enter');
+    await page.keyboard.press('ArrowDown');
+    await page.keyboard.press('Enter');
+    await card(page, 'done', 'Get the map').waitFor();
+    await isOnDisk('map', 'status: done');
+
+    const phone = await open('', PHONE);
+    const tab = phone.getByRole('navigation', { name: 'Columns' }).getByText('doing');
+    await dragByTouch(phone, card(phone, 'todo', 'Get the music'), tab);
+    await isOnDisk('music', 'status: doing');
+  });
+
+  it('merges what two browsers and an editor change in a card at the same time', async () => {
+    const [ann, ben] = [await open(), await open()];
+    for (const page of [ann, ben]) {
+      await card(page, 'todo', 'Get the cake').click();
+      await page.getByRole('button', { name: 'Edit text' }).click();
+    }
+    const text = (page: Page): Locator => page.getByRole('textbox', { name: 'Text' });
+    await text(ann).fill('# Get the cake\n\nOne, says Ann\n\nTwo\n');
+
+    await text(ben).fill('# Get the cake\n\nOne\n\nTwo, says Ben\n');
+    await ben.getByRole('button', { name: 'Save' }).click();
+    await isOnDisk('cake', 'Two, says Ben');
+    device.write('tasks/cake.md', `${read('cake')}\nThree, in an editor\n`);
+
+    // Ann sees that, and still has what she typed.
+    await ann.getByText('Somebody changed this text meanwhile').waitFor();
+    assert.match(await text(ann).inputValue(), /^# Get the cake\n\nOne, says Ann\n\nTwo\n$/);
+    await ben.getByText('Three, in an editor').waitFor();
+
+    await ann.getByRole('button', { name: 'Save' }).click();
+    await ben.getByText('One, says Ann').waitFor();
+    await isOnDisk('cake', 'One, says Ann\n\nTwo, says Ben\n\nThree, in an editor\n');
+  });
+
+  it('keeps changes while it is offline, and shows a conflict with both sides', async () => {
+    const [ann, ben] = [await open(), await open()];
+    for (const page of [ann, ben]) await card(page, 'todo', 'Get the lamps').click();
+    const priority = (page: Page): Locator => page.getByRole('combobox', { name: 'Priority' });
+    await ann.context().setOffline(true);
+    await priority(ann).selectOption('high');
+    await ann.getByText('Offline. 1 change kept here and sent later.').waitFor();
+    await priority(ben).selectOption('low');
+    await isOnDisk('lamps', 'priority: low');
+
+    await ann.context().setOffline(false);
+    await ann.getByText('two changes at the same time').waitFor();
+    await ben.getByText('two changes at the same time').waitFor();
+    await ben.getByRole('button', { name: 'Keep “high”' }).click();
+    await isOnDisk('lamps', 'priority: high');
+    await ann.getByText('two changes at the same time').waitFor({ state: 'detached' });
+
+    await priority(ann).selectOption('medium');
+    await ann.getByRole('button', { name: 'Undo: priority = "medium"' }).first().click();
+    await isOnDisk('lamps', 'priority: high');
+  });
+
+  it('orders the cards of a column by a field', async () => {
+    device.write('tasks/a.md', '---\nstatus: done\npriority: low\n---\n# Second\n');
+    device.write('tasks/b.md', '---\nstatus: done\npriority: high\n---\n# First\n');
+    const page = await open('?query=status%3Ddone');
+    await card(page, 'done', 'First').waitFor();
+    await page.getByRole('combobox', { name: 'Order' }).selectOption('Priority');
+    const titles = page.getByRole('region', { name: 'done' }).getByRole('link');
+    const shown = await titles.allInnerTexts();
+    assert.ok(shown.indexOf('First') < shown.indexOf('Second'), shown.join());
+  });
+
+  it('adds cards one after the other', async () => {
+    const page = await open();
+    await page.getByRole('button', { name: 'New card in doing' }).click();
+    for (const title of ['Sweep the yard', 'Hang the lamps']) {
+      await page.keyboard.type(title);
+      await page.keyboard.press('Enter');
+      await card(page, 'doing', title).waitFor();
+    }
+    await isOnDisk('sweep-the-yard', 'status: doing');
+  });
+
+  it('keeps a text that the server refuses', async () => {
+    const page = await open();
+    await card(page, 'todo', 'Get the lamps').click();
+    await page.getByRole('button', { name: 'Edit text' }).click();
+    const text = page.getByRole('textbox', { name: 'Text' });
+    await text.fill('# Get the lamps\n\nTen of them\n');
+    const error = { code: 'busy', message: 'another process holds the lock' };
+    await page.route('**/api/cards/*', (route) => route.fulfill({ status: 503, json: { error } }));
+    await page.getByRole('button', { name: 'Save' }).click();
+    await page.getByText('another process holds the lock').first().waitFor();
+    await page.unroute('**/api/cards/*');
+    await page.reload();
+    assert.match(await text.inputValue(), /Ten of them/);
+    await page.getByRole('button', { name: 'Save' }).click();
+    await isOnDisk('lamps', 'Ten of them');
+  });
+
+  it('shows text with markup and odd directions as text', async () => {
+    const page = await open();
+    const title = '<b onclick=alert(1)>\u202eodd</b>';
+    await card(page, 'todo', title).click();
+    const text =
+      '<img src=x onerror=alert(1)> [a](javascript:alert(1)) ![b](https://c.example/d.png)';
+    await page.getByRole('button', { name: 'Edit text' }).click();
+    await page.getByRole('textbox', { name: 'Text' }).fill(text);
+    await page.getByRole('button', { name: 'Save' }).click();
+    const shown = page.getByRole('region', { name: 'Text' });
+    await shown.getByText('<img src=x onerror=alert(1)>').waitFor();
+    assert.equal(await page.getByRole('heading', { name: title }).count(), 1);
+    assert.equal(await shown.locator('img, b, script').count(), 0);
+    assert.deepEqual(await shown.locator('a').evaluateAll((links) => links.map(String)), [
+      'https://c.example/d.png',
+    ]);
+  });
+
+  it('filters in the language of wn list, and keeps the view in its address', async () => {
+    const page = await open();
+    const filter = page.getByRole('combobox', { name: 'Filter' });
+    await filter.fill('Print');
+    await page.getByRole('link', { name: 'Get the map' }).waitFor({ state: 'detached' });
+    assert.equal(await card(page, 'done', 'Print tickets').count(), 1);
+    await filter.fill('status=');
+    await page.getByText('expected').waitFor();
+    await filter.fill('status=done');
+    await page.waitForURL(/done/);
+    await page.getByRole('link', { name: 'Get the cake' }).waitFor({ state: 'detached' });
+    const sent = await open(new URL(page.url()).search);
+    await card(sent, 'done', 'Print tickets').waitFor();
+    assert.equal(await card(sent, 'todo', 'Get').count(), 0);
+  });
+
+  it('shows the output and the question of a job, and answers it', async () => {
+    const page = await open('?view=work');
+    device.write(
+      'release.js',
+      `export default async (job) => {
+        await job.run(['echo', 'built']);
+        return job.ask('Ship it?');
+      }`,
+    );
+    await device.json(['job', 'submit', '--name', 'release', 'release.js']);
+    await device.run(['worker', '--once']);
+    await page.getByRole('button', { name: /^Waiting/ }).click();
+    await page.getByRole('button', { name: 'Yes' }).click();
+    await page.getByText('Ship it?', { exact: true }).waitFor({ state: 'detached' });
+    await device.run(['worker', '--once']);
+    await page.getByRole('button', { name: /^Succeeded/ }).waitFor();
+    await page.getByLabel('Output of release').getByText('built').waitFor();
+  });
+
+  for (const [name, options] of [
+    ['a desktop in light', { colorScheme: 'light' }],
+    ['a phone in dark', { ...PHONE, colorScheme: 'dark' }],
+  ] as const) {
+    it(`has no serious fault of accessibility on ${name}`, async () => {
+      const page = await open('', options);
+      await page.route('**/api/work', (route) => route.fulfill({ json: WORK }));
+      await page.route('**/api/people', (route) => route.fulfill({ json: PEOPLE }));
+      await card(page, 'todo', 'Get the lamps').waitFor();
+      const found = await faultsOf(page);
+      await card(page, 'todo', 'Get the lamps').click();
+      await page.getByRole('button', { name: 'Edit text' }).click();
+      found.push(...(await faultsOf(page)));
+      assert.equal(await page.evaluate('document.documentElement.scrollWidth - innerWidth'), 0);
+      await page.getByRole('button', { name: 'Close the card' }).click();
+      for (const [view, text] of [
+        ['Work', 'Ship it?'],
+        ['People', 'this device'],
+      ] as const) {
+        await page.getByRole('link', { name: view }).click();
+        await page.getByText(text).waitFor();
+        found.push(...(await faultsOf(page)));
+      }
+      assert.deepEqual(found, []);
+    });
+  }
+
+  it('has targets of 44 pixels on a phone', async () => {
+    const page = await open('', PHONE);
+    await card(page, 'todo', 'Get the lamps').click();
+    await page.getByRole('button', { name: 'Edit text' }).waitFor();
+    const controls = page.locator('.panel').locator('button, select, input');
+    const sizes = await controls.evaluateAll((elements) =>
+      elements.map((element) => [element.id || element.textContent, element.clientHeight] as const),
+    );
+    assert.deepEqual(
+      sizes.filter(([, height]) => height < 42),
+      [],
+    );
+  });
+
+  /** A page whose server has `count` cards, and the main thread's time so far. */
+  async function openWith(count: number): Promise<readonly [Page, () => Promise<number>]> {
+    const page = await open('?view=people');
+    const cards = Array.from({ length: count }, (_, index) => ({
+      id: String(index),
+      path: `tasks/${index}.md`,
+      title: `Card ${index} ${'with a long title '.repeat(index % 4)}`,
+      fields: { status: 'todo', owner: 'ann', labels: ['garden'] },
+    }));
+    const columns = ['todo', 'doing', 'done'].map((value, index) => ({
+      value,
+      cards: cards.filter((_, at) => at % 3 === index),
+    }));
+    await page.route('**/api/cards?*', (route) =>
+      route.fulfill({ json: { by: 'status', columns } }),
+    );
+    const session = await page.context().newCDPSession(page);
+    await session.send('Performance.enable', { timeDomain: 'threadTicks' });
+    const busyMs = async (): Promise<number> => {
+      const { metrics } = await session.send('Performance.getMetrics');
+      const value = (name: string): number => metrics.find((one) => one.name === name)!.value;
+      return (value('TaskDuration') - value('DevToolsCommandDuration')) * 1000;
+    };
+    await page.goto(base);
+    await page.getByRole('article').first().waitFor();
+    return [page, busyMs];
+  }
+
+  it('paints 1,000 cards with less than 200 ms of work', async () => {
+    const [, busyMs] = await openWith(1000);
+    const ms = await busyMs();
+    assert.ok(ms < 200, `${ms} ms`);
+  });
+
+  it('scrolls through 10,000 cards with less than 16 ms of work for a frame', async () => {
+    const [page, busyMs] = await openWith(10_000);
+    const before = await busyMs();
+    await page.evaluate(`new Promise((resolve) => {
+      const list = document.querySelector('.scroller');
+      const scroll = (frames) => {
+        list.scrollTop += 400;
+        if (frames === 0) resolve();
+        else requestAnimationFrame(() => scroll(frames - 1));
+      };
+      scroll(100);
+    })`);
+    const ms = ((await busyMs()) - before) / 100;
+    assert.ok(ms < 16, `${ms} ms`);
+    assert.ok((await page.getByRole('article').count()) < 100);
+    assert.match(await page.getByRole('article').nth(10).innerText(), /^Card [1-9]\d{2,}/);
+  });
+});

@@ -1,0 +1,39 @@
+/** The cron file for jobs, run as crontab(5) describes it. */
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { ROOT } from '../../support/program.js';
+import { workspaceOfOne } from '../../commands/machine.js';
+import { PRODUCT_TEST_MS } from '../../support/device.js';
+
+const TEXT = readFileSync(join(ROOT, 'deploy/cron/wn-jobs'), 'utf8');
+/** The commands behind five times and the user. */
+const COMMANDS = [...TEXT.matchAll(/^(?:[\d*]+ ){5}wn (.*)$/gm)].map(([, command = '']) => command);
+
+describe('deploy/cron', function () {
+  this.timeout(PRODUCT_TEST_MS);
+
+  it('submits one job a day, runs it, and prints only errors', async () => {
+    const { desk, dispose } = await workspaceOfOne({});
+    try {
+      const bin = join(desk.root, 'bin');
+      mkdirSync(bin);
+      symlinkSync(join(ROOT, 'bin/wn.js'), join(bin, 'wn'));
+      writeFileSync(join(bin, 'make'), '#!/bin/sh\necho "$@" >> ../made\n', { mode: 0o755 });
+      const env = { PATH: `${bin}:${dirname(process.execPath)}:/usr/bin:/bin`, WN_HOME: desk.home };
+      const run = (command: string, folder = desk.folder): string => {
+        assert.doesNotMatch(command, /[^\\]%/, 'cron ends the command there');
+        const line = command.replaceAll('\\%', '%').replaceAll('/srv/notes', folder);
+        const { stdout, stderr } = spawnSync('/bin/sh', ['-c', line], { env, encoding: 'utf8' });
+        return stdout + stderr;
+      };
+      const [submit = '', work = ''] = COMMANDS;
+      assert.deepEqual([run(submit), run(submit), run(work), run(work)], ['', '', '', '']);
+      assert.equal(readFileSync(join(desk.root, 'made'), 'utf8'), 'report\n');
+      assert.match(run(work, bin), /^wn: /);
+    } finally {
+      dispose();
+    }
+  });
+});

@@ -1,0 +1,297 @@
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Socket } from 'node:net';
+import { join } from 'node:path';
+import { WnError } from '../../../src/core/errors.js';
+import type { CacheFile, FileStorage } from '../../../src/core/ports.js';
+import { openFileStorage } from '../../../src/node/storage/openFileStorage.js';
+import { bytes, rejects, text } from '../../conform/expect.js';
+import { describeFileStorage } from '../../conform/filestorage.js';
+import { removeFolder, tempFolder } from '../../conform/tempdir.js';
+import {
+  GIT_LOGIN,
+  gitServer,
+  gitUser,
+  whyNoGitServer,
+  type GitServer,
+} from '../../support/gitserver.js';
+import { httpProxy } from '../../support/httpproxy.js';
+import { skip } from '../../support/skip.js';
+import { storageOptions } from '../support/storageoptions.js';
+
+function open(
+  url: string,
+  env: Record<string, string>,
+  cache: CacheFile | null = null,
+): FileStorage {
+  return openFileStorage({ kind: 'git-https', url }, { ...storageOptions(env), cache });
+}
+
+function memoryCache(): CacheFile {
+  let kept: Uint8Array | null = null;
+  return {
+    load: () => Promise.resolve(kept),
+    save(bytes) {
+      kept = bytes;
+      return Promise.resolve();
+    },
+  };
+}
+
+describe('Git by HTTP', () => {
+  let folder: string;
+  let server: GitServer;
+  let address: string;
+  let env: Record<string, string>;
+  let instead: ((request: IncomingMessage, response: ServerResponse) => boolean) | null;
+
+  before(function () {
+    const why = whyNoGitServer();
+    if (why !== null) skip(this, why);
+  });
+  beforeEach(async () => {
+    folder = tempFolder();
+    instead = null;
+    server = await gitServer(join(folder, 'server'), {
+      login: GIT_LOGIN,
+      instead: (request, response) => instead?.(request, response) ?? false,
+    });
+    address = server.create('notes.git');
+    env = gitUser(folder, server.url);
+  });
+  afterEach(async () => {
+    await server.close();
+    removeFolder(folder);
+  });
+
+  const git = (...args: string[]): string =>
+    execFileSync('git', ['-C', join(folder, 'server/notes.git'), ...args], { encoding: 'utf8' });
+
+  const failure = async (promise: Promise<unknown>): Promise<WnError> => {
+    const error = await promise.then(
+      () => assert.fail('it succeeded'),
+      (error: unknown) => error,
+    );
+    assert(error instanceof WnError, String(error));
+    assert.doesNotMatch(
+      `${error.message} ${error.hint} ${JSON.stringify(error.details)}`,
+      /s3cret/,
+    );
+    return error;
+  };
+
+  describeFileStorage('a Git repository by HTTP', async () => ({
+    storage: open(address, env),
+    open: async () => open(address, env),
+    dispose: () => Promise.resolve(),
+  }));
+
+  it('makes one request if nothing changed, one more to fetch, and one to push', async () => {
+    const [ann, ben] = [memoryCache(), memoryCache()].map((cache) => ({
+      cache,
+      read: new Set<string>(),
+    }));
+    const visit = async (
+      { cache, read }: { cache: CacheFile; read: Set<string> },
+      put: string | null,
+    ): Promise<string[]> => {
+      server.requests.length = 0;
+      const storage = open(address, env, cache);
+      for (const { name } of await storage.list('w')) {
+        if (!read.has(name)) await storage.get(name);
+        read.add(name);
+      }
+      if (put !== null) read.add(put);
+      if (put !== null) await storage.put([[put, bytes(put)]]);
+      await storage.close();
+      return server.requests.map((line) => line.replace(/^(\w+) .*?(refs|pack)\b.*/, '$1 $2'));
+    };
+    await visit(ann!, 'w/a/1');
+    await visit(ben!, 'w/b/1');
+    await visit(ann!, null);
+    assert.deepEqual(await visit(ann!, null), ['GET refs']);
+    assert.deepEqual(await visit(ann!, 'w/a/2'), ['GET refs', 'POST pack']);
+    assert.deepEqual(await visit(ben!, 'w/b/2'), ['GET refs', 'POST pack', 'POST pack']);
+  });
+
+  it('leaves a sound repository, whose deleted files take no space', async () => {
+    const storage = open(address, env);
+    for (let index = 10; index < 40; index++) {
+      await storage.put([[`w/a/${index}`, bytes(`segment ${index}`)]]);
+    }
+    git('repack', '-adfq');
+    const other = open(address, env);
+    assert.equal((await other.list('w')).length, 30);
+    assert.equal(text(await other.get('w/a/39')), 'segment 39');
+    const old = (await storage.list('w')).map(({ name }) => name);
+    await storage.delete(old);
+    await storage.put([['w/a/merged', bytes('all')]]);
+    git('fsck', '--strict');
+    assert.equal(git('log', '--oneline', 'wn/w/a').trim().split('\n').length, 1);
+    assert.equal(git('ls-tree', '--name-only', 'wn/w/a').trim(), 'merged');
+    assert.deepEqual(
+      (await other.list('w')).map(({ name }) => name),
+      ['w/a/merged'],
+    );
+  });
+
+  it("doesn't send others a large file again once small ones are merged", async () => {
+    const sockets = new Set<Socket>();
+    instead = ({ socket }) => {
+      sockets.add(socket);
+      return false;
+    };
+    const [ann, ben] = [memoryCache(), memoryCache()];
+    const put = async (name: string, content: Uint8Array, spent: string[] = []): Promise<void> => {
+      const storage = open(address, env, ann);
+      await storage.list('w');
+      await storage.delete(spent);
+      await storage.put([[`w/a/${name}`, content]]);
+      await storage.close();
+    };
+    const fetched = async (): Promise<number> => {
+      sockets.clear();
+      const storage = open(address, env, ben);
+      await storage.list('w');
+      await storage.close();
+      return [...sockets].reduce((sum, { bytesWritten }) => sum + bytesWritten, 0);
+    };
+    await put('large', randomBytes(1_000_000));
+    for (const name of ['1', '2', '3']) await put(name, bytes(name));
+    assert((await fetched()) > 1_000_000);
+    await put('merged', bytes('1 2 3'));
+    await put('4', bytes('4'), ['w/a/1', 'w/a/2', 'w/a/3']);
+    assert((await fetched()) < 10_000);
+    git('reflog', 'expire', '--expire=now', '--all');
+    git('gc', '--quiet', '--prune=now');
+    assert.doesNotMatch(git('rev-list', '--objects', '--all'), / [123]$/m);
+    await put('5', bytes('5'));
+    assert((await fetched()) < 10_000);
+  });
+
+  it('fetches more than it holds in memory, through a temporary file', async () => {
+    git('config', 'pack.window', '0');
+    const files = ['1', '2', '3', '4'].map(
+      (name) => [`w/a/${name}`, randomBytes(5_000_000)] as const,
+    );
+    await open(address, env).put(files);
+    const { TMPDIR: before } = process.env;
+    const scratch = join(folder, 'tmp');
+    mkdirSync(scratch);
+    process.env['TMPDIR'] = scratch;
+    try {
+      const storage = open(address, env);
+      await storage.list('w');
+      assert.equal(readdirSync(scratch).length, 1);
+      for (const [name, content] of files) {
+        assert(content.equals((await storage.get(name)) ?? Buffer.of()), name);
+      }
+      await storage.close();
+      assert.deepEqual(readdirSync(scratch), []);
+    } finally {
+      if (before === undefined) delete process.env['TMPDIR'];
+      else process.env['TMPDIR'] = before;
+    }
+  });
+
+  it('deletes files where nobody may replace commits', async () => {
+    git('config', 'receive.denyNonFastForwards', 'true');
+    const storage = open(address, env);
+    await storage.put([['w/a/1', bytes('1')]]);
+    await storage.delete(['w/a/1']);
+    await storage.put([['w/a/2', bytes('2')]]);
+    assert.equal(git('ls-tree', '--name-only', 'wn/w/a').trim(), '2');
+  });
+
+  it('goes on after a push whose answer was lost', async () => {
+    const storage = open(address, env);
+    await storage.put([['w/a/1', bytes('1')]]);
+    instead = (request, response) => {
+      if (request.url?.endsWith('git-receive-pack') === true) {
+        response.write = () => response.destroy() === response;
+        response.end = () => response.destroy();
+      }
+      return false;
+    };
+    const lost = await failure(storage.put([['w/a/2', bytes('2')]]));
+    assert.equal(lost.code, 'unreachable');
+    instead = null;
+    await storage.put([['w/a/2', bytes('2')]]);
+    await storage.put([['w/a/3', bytes('3')]]);
+    assert.equal(git('ls-tree', '--name-only', 'wn/w/a').trim(), '1\n2\n3');
+  });
+
+  it('waits as long as the host asks, unless that is long', async () => {
+    let refusals = 2;
+    let seconds = 1;
+    instead = (_request, response) => {
+      if (refusals === 0) return false;
+      refusals--;
+      response.writeHead(429, { 'Retry-After': seconds }).end();
+      return true;
+    };
+    const storage = open(address, env);
+    assert.deepEqual(await storage.list('w'), []);
+    refusals = 1;
+    seconds = 1_800;
+    const error = await failure(storage.list('w'));
+    assert.equal(error.code, 'unreachable');
+    assert.match(error.message, /wait 30 min/);
+  });
+
+  it('says what is wrong with a login or an address, and tells no password', async () => {
+    env = gitUser(folder, server.url, 'ann:s3cret-old');
+    const refused = await failure(open(address, env).list('w'));
+    assert.equal(refused.code, 'denied');
+    assert.match(refused.hint ?? '', /git ls-remote/);
+    const strange = { ...env, HOME: folder };
+    assert.equal((await failure(open(address, strange).list('w'))).code, 'denied');
+    env = gitUser(folder, server.url);
+    const missing = await failure(open(address.replace('notes', 'note'), env).list('w'));
+    assert.equal(missing.code, 'not_found');
+    instead = (_request, response) => response.writeHead(403).end() === response;
+    assert.equal((await failure(open(address, env).list('w'))).code, 'denied');
+    instead = (_request, response) => response.writeHead(200).end('<html>') === response;
+    assert.equal((await failure(open(address, env).list('w'))).code, 'invalid');
+  });
+
+  it("finds a login in Git's file where there is no program git", async () => {
+    const storage = open(address, { ...env, PATH: folder });
+    await storage.put([['w/a/1', bytes('1')]]);
+    const file = join(env['HOME']!, '.git-credentials');
+    writeFileSync(file, `not a URL\n${readFileSync(file, 'utf8').replace(/:(?=\d+$)/m, '%3a')}`);
+    assert.equal((await open(address, { ...env, PATH: folder }).list('w')).length, 1);
+  });
+
+  it('follows a repository that was renamed, but to no other host', async () => {
+    let target = address;
+    instead = ({ url = '' }, response) => {
+      if (!url.startsWith('/old.git')) return false;
+      response.writeHead(301, { Location: url.replace(/^\/old.git/, target) }).end();
+      return true;
+    };
+    const old = address.replace('notes', 'old');
+    await open(old, env).put([['w/a/1', bytes('1')]]);
+    target = 'http://localhost:1/notes.git';
+    await rejects(open(old, env).list('w'), 'unreachable');
+  });
+
+  it('uses the proxy that the environment names', async () => {
+    const proxy = await httpProxy();
+    const { http_proxy: before } = process.env;
+    process.env['http_proxy'] = `http://127.0.0.1:${proxy.port}`;
+    try {
+      const storage = open(address, env);
+      await storage.list('w');
+      await storage.close();
+      assert.deepEqual(proxy.asked, [new URL(address).host]);
+    } finally {
+      if (before === undefined) delete process.env['http_proxy'];
+      else process.env['http_proxy'] = before;
+      proxy.close();
+    }
+  });
+});

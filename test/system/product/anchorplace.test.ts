@@ -1,0 +1,118 @@
+/** An anchor keeps its vote wherever its disk goes, and loses it with data that has forgotten votes. */
+import assert from 'node:assert/strict';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { cpSync, renameSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { AnchorProcess } from '../../support/anchor.js';
+import { eventually } from '../../support/anchor.js';
+import { AnchorGroup } from '../support/anchorgroup.js';
+import { skip } from '../../support/skip.js';
+import { PRODUCT_TEST_MS } from '../../support/device.js';
+
+const PATIENCE = ['--timeout', '20s'];
+
+describe('an anchor that votes', function () {
+  this.timeout(3 * PRODUCT_TEST_MS);
+  let group: AnchorGroup;
+  beforeEach(async () => {
+    group = await AnchorGroup.begin(0, 9);
+  });
+  afterEach(() => group.clear());
+
+  const claim = async (task: number): Promise<number> => {
+    const { result } = await group.desk.json(['claim', `tasks/${task}.md`, ...PATIENCE]);
+    return Number(result?.['token']);
+  };
+  const listen = ({ address }: AnchorProcess): string => address.slice(address.indexOf('@') + 1);
+  const deviceOf = ({ address }: AnchorProcess): string =>
+    `did:key:${address.slice('wn://'.length, address.indexOf('@'))}`;
+
+  /** Words that run a command under another host name and machine id, as a container does. */
+  function container(name: string): readonly string[] {
+    const id = join(group.folder, `${name}.id`);
+    writeFileSync(id, `${Buffer.from(name.padEnd(16)).toString('hex')}\n`);
+    const script = 'hostname "$1" && mount --bind "$2" /etc/machine-id && shift 2 && exec "$@"';
+    return ['unshare', '--mount', '--uts', 'sh', '-c', script, 'sh', name, id];
+  }
+
+  it('votes on in another container, also after it was killed', async function () {
+    const { status } = spawnSync('unshare', ['--mount', '--uts', 'true']);
+    if (status !== 0) skip(this, 'no namespaces for this user');
+    const root = join(group.folder, 'volume');
+    const first = await group.add(root, { launcher: container('one') });
+    await claim(1);
+    await first.stop('SIGKILL');
+    const second = await group.start(root, { launcher: container('two'), listen: listen(first) });
+    await claim(2);
+    assert.deepEqual(second.log('cannot_vote'), []);
+  });
+
+  /** Follows the advice of `wn anchors status`, then claims. */
+  async function expectAdvised(anchor: AnchorProcess, task: number): Promise<number> {
+    await eventually('its log', () => anchor.log('cannot_vote').length > 0);
+    const { desk } = group;
+    const { stdout } = await desk.run(['anchors', 'status']);
+    const advice = /to let it vote again: (wn anchors \S+(?: did:\S+)?), then wn anchors add/;
+    const [, line = ''] = advice.exec(stdout) ?? assert.fail(stdout);
+    assert.ok(stdout.includes(`${deviceOf(anchor)} answers, but can’t vote`), stdout);
+    await desk.json([...line.split(' ').slice(1), ...PATIENCE]);
+    await desk.json(['anchors', 'add', anchor.address, '--timeout', '30s']);
+    assert.doesNotMatch((await desk.run(['anchors', 'status'])).stdout, /can’t vote/);
+    return claim(task);
+  }
+
+  it('says so, and how to have it vote again, where a copy of its data took its place', async () => {
+    for (let count = 0; count < 3; count++) await group.add();
+    const [anchor] = group.anchors as [AnchorProcess];
+    await anchor.stop('SIGKILL');
+    cpSync(anchor.root, `${anchor.root}-copy`, { recursive: true });
+    renameSync(anchor.root, `${anchor.root}-lost`);
+    renameSync(`${anchor.root}-copy`, anchor.root);
+    await expectAdvised(await group.restart(anchor), 1);
+  });
+
+  it('notices by what others hold that it was set back in place', async () => {
+    const anchor = await group.add();
+    await claim(1);
+    await anchor.stop('SIGTERM');
+    const saved = `${anchor.root}-saved/`;
+    execFileSync('cp', ['-a', anchor.root, saved]);
+    const again = await group.restart(anchor);
+    const before = await claim(2);
+    await again.stop('SIGTERM');
+    // Into the same files: their inodes stay.
+    execFileSync('cp', ['-a', `${saved}/.`, again.root]);
+    const back = await group.restart(again);
+    await group.desk.run(['sync']);
+    assert.ok((await expectAdvised(back, 3)) > before);
+  });
+
+  it('stays the only one where the founder is set back to a time before it', async () => {
+    const data = join(group.desk.root, '.wn');
+    const saved = join(group.folder, 'saved');
+    await claim(1);
+    execFileSync('cp', ['-a', data, saved]);
+    const anchor = await group.add();
+    await claim(2);
+    await anchor.stop('SIGTERM');
+    execFileSync('cp', ['-a', `${saved}/.`, data]);
+    await group.desk.refuses(['claim', 'tasks/3.md', '--timeout', '2s'], 13, 'no_quorum');
+    await group.restart(anchor);
+    await group.desk.json(['remote', 'add', 'anchor', anchor.address]);
+    await claim(3);
+    await group.desk.refuses(['claim', 'tasks/2.md', ...PATIENCE], 14, 'conflict');
+  });
+
+  it('says so where a backup was unpacked over its data', async () => {
+    const anchor = await group.add();
+    await claim(1);
+    await anchor.stop('SIGTERM');
+    const saved = join(group.folder, 'saved.tar');
+    execFileSync('tar', ['-C', anchor.root, '-cf', saved, '.']);
+    const again = await group.restart(anchor);
+    await claim(2);
+    await again.stop('SIGTERM');
+    execFileSync('tar', ['-C', anchor.root, '-xf', saved]);
+    await expectAdvised(await group.restart(again), 3);
+  });
+});

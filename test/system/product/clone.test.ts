@@ -1,0 +1,47 @@
+/** A machine that was cloned with its disk, and its clone, work at the same time. */
+import assert from 'node:assert/strict';
+import { cpSync, mkdirSync, renameSync } from 'node:fs';
+import { join } from 'node:path';
+import { Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+
+const IMITATED = join(import.meta.dirname, '../support/clone.cjs');
+
+describe('a cloned machine', function () {
+  this.timeout(PRODUCT_TEST_MS);
+  let folder: string;
+  beforeEach(() => (folder = scratch()));
+  afterEach(() => discard(folder));
+
+  it('gives other tokens than its clone, and the clone can join the workspace again', async () => {
+    const [first, second] = [join(folder, '1'), join(folder, '2')];
+    const env = { NODE_OPTIONS: `--require ${IMITATED}`, CLONE_MS: String(Date.now()) };
+    const desk = new Device(join(first, 'desk'), 'desk', first, env);
+    mkdirSync(desk.root, { recursive: true });
+    desk.write('a.md', 'one\n');
+    await desk.json(['init']);
+    await desk.json(['commit']);
+    await desk.json(['set', 'a.md', 'k=1', '--strong']);
+    cpSync(first, second, { recursive: true, preserveTimestamps: true });
+    const clone = new Device(join(second, 'desk'), 'desk', second, env);
+    const tokens = [];
+    for (const device of [desk, clone]) {
+      tokens.push((await device.json(['claim', 'a.md'])).result?.['token']);
+      device.write(`${tokens.length}.md`, 'new\n');
+      await device.json(['commit']);
+    }
+    assert.notEqual(tokens[0], tokens[1]);
+    await desk.json(['remote', 'add', 'clone', clone.root]);
+    const { stdout, stderr } = await desk.run(['sync']);
+    assert.match(
+      stdout + stderr,
+      /its machine was cloned.*move its \.wn folder away, then: wn join/,
+    );
+    const ticket = join(folder, 'ticket');
+    await desk.json(['invite', '--act', 'write', '--via', desk.root, '--out', ticket]);
+    renameSync(join(clone.root, '.wn'), join(second, 'away'));
+    const again = new Device(clone.root, 'desk', second);
+    await again.in(second).json(['join', ticket, clone.root]);
+    await again.json(['sync', '--commit']);
+    assert.deepEqual((await desk.json(['list'])).result, (await again.json(['list'])).result);
+  });
+});

@@ -1,0 +1,106 @@
+/** The workspaces that an anchor hosts, changed by its operator beside the running process. */
+import assert from 'node:assert/strict';
+import { execFileSync, spawnSync } from 'node:child_process';
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { allowWorkspace } from '../../../src/app/servers/allow.js';
+import { realWorld } from '../../../src/node/world/world.js';
+import { Hosts } from '../../../src/app/servers/hosts.js';
+import { parseId } from '../../../src/core/model/ids.js';
+import { nodeClock } from '../../../src/node/clock.js';
+import { Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { skip } from '../../support/skip.js';
+import { memoryContext } from '../../cli/memory.js';
+import { ROOT } from '../../support/program.js';
+
+const NOBODY = 65_534;
+
+describe('a workspace that an anchor hosts', function () {
+  this.timeout(PRODUCT_TEST_MS);
+  let folder: string;
+  let root: string;
+  let desk: Device;
+  const context = memoryContext({ clock: nodeClock, lockTimeoutMs: 10_000 });
+
+  beforeEach(async () => {
+    folder = scratch();
+    root = join(folder, 'anchor');
+    desk = new Device(join(folder, 'desk'), 'desk');
+    for (const made of [root, desk.root]) fs.mkdirSync(made, { mode: 0o700 });
+    await desk.json(['init']);
+  });
+  afterEach(() => discard(folder));
+
+  const allow = async (expires: string): ReturnType<typeof allowWorkspace> => {
+    const ticket = join(folder, `for-${expires}`);
+    const asked = ['--act', 'read', '--via', '/nowhere', '--expires', expires, '--out', ticket];
+    await desk.json(['invite', ...asked]);
+    return allowWorkspace(context, root, fs.readFileSync(ticket, 'utf8').trim());
+  };
+
+  it('has its renewed right at once, also while somebody is connected', async () => {
+    const ws = parseId((await allow('1w')).workspace);
+    const hosts = new Hosts(memoryContext({ ...realWorld, lockTimeoutMs: 10_000 }), root);
+    const right = async (): Promise<string> => {
+      const hosted = await hosts.enter(ws);
+      assert(hosted !== null);
+      const shown = Buffer.from(hosted.shared.store().credential()).toString('hex');
+      hosted.leave();
+      return shown;
+    };
+    const staying = await hosts.enter(ws);
+    const old = await right();
+    assert.equal((await allow('52w')).renewed, true);
+    assert.notEqual(await right(), old);
+    staying?.leave();
+    await hosts.closeAll();
+  });
+
+  it('belongs to whom the root belongs to, when the superuser allows it', async function () {
+    if (process.getuid?.() !== 0) return skip(this, 'only the superuser can give a folder away');
+    fs.chmodSync(folder, 0o711);
+    fs.chownSync(root, NOBODY, NOBODY);
+    await allow('1w');
+    const all = fs.readdirSync(root, { recursive: true, encoding: 'utf8' });
+    assert.ok(all.length > 5);
+    for (const path of all) assert.equal(fs.statSync(join(root, path)).uid, NOBODY, path);
+    assert.equal(process.geteuid?.(), 0);
+    return undefined;
+  });
+
+  it('is not begun where the owner could not read the program', async function () {
+    if (process.getuid?.() !== 0) return skip(this, 'only the superuser can give a folder away');
+    fs.chmodSync(folder, 0o711);
+    fs.chownSync(root, NOBODY, NOBODY);
+    const program = join(folder, 'program');
+    fs.mkdirSync(program, { mode: 0o700 });
+    for (const part of ['bin', 'dist', 'package.json']) {
+      fs.cpSync(join(ROOT, part), join(program, part), { recursive: true });
+    }
+    fs.symlinkSync(join(ROOT, 'node_modules'), join(program, 'node_modules'));
+    const ticket = join(folder, 'ticket');
+    await desk.json(['invite', '--act', 'read', '--via', '/nowhere', '--out', ticket]);
+    const line = [join(program, 'bin/wn.js'), 'anchor', 'allow', ticket, '--root', root];
+    const { stderr } = spawnSync(process.execPath, line, { encoding: 'utf8' });
+    assert.match(stderr, /as the owner of .*\nhint: nothing was changed; install wn where/);
+    assert.deepEqual(fs.readdirSync(root), []);
+    // The copy borrows the checkout's modules, which may be closed to that user, too.
+    const modules = ['-r', join(ROOT, 'node_modules/yaml')];
+    if (spawnSync('test', modules, { uid: NOBODY, gid: NOBODY }).status !== 0) return undefined;
+    execFileSync('chmod', ['-R', 'a+rX', program]);
+    const again = spawnSync(process.execPath, line, { encoding: 'utf8' });
+    assert.match(again.stdout, /^hosted: /, again.stderr);
+    return undefined;
+  });
+
+  it('is not taken for one that isn’t there when it can’t be read', async () => {
+    const { workspace, path } = await allow('1w');
+    // Stands for another user's folder, even if the superuser runs the test.
+    const data = join(path, '.wn');
+    fs.rmSync(data, { recursive: true });
+    fs.symlinkSync(data, data);
+    const hosts = new Hosts(memoryContext({ ...realWorld, lockTimeoutMs: 10_000 }), root);
+    assert.deepEqual(hosts.all(), [parseId(workspace)]);
+    await assert.rejects(hosts.enter(parseId(workspace)), { code: 'unsafe_mode' });
+  });
+});

@@ -1,0 +1,40 @@
+/** Reads the ledgers of running anchors from their disks. */
+import { join } from 'node:path';
+import { placeOfWorkspace } from '../../../src/app/servers/hosts.js';
+import { realWorld } from '../../../src/node/world/world.js';
+import { portsOf } from '../../../src/app/workspace/repository.js';
+import { genesisOf } from '../../../src/consensus/strong/group.js';
+import { Ledger } from '../../../src/consensus/ledger/ledger.js';
+import type { Genesis } from '../../../src/consensus/strong/types.js';
+import type { WorkspaceId } from '../../../src/core/model/ids.js';
+import { openStorage } from '../../../src/node/disk/storage.js';
+import { Replica } from '../../../src/repo/replica.js';
+import type { Device } from '../../support/device.js';
+
+export class Ledgers {
+  private constructor(
+    private readonly workspace: WorkspaceId,
+    private readonly genesis: Genesis,
+  ) {}
+
+  /** Reads the workspace's genesis from a device's repository. */
+  static async of({ root }: Device): Promise<Ledgers> {
+    const replica = await Replica.open(portsOf(realWorld, { root, data: join(root, '.wn') }));
+    const { ws, genesis } = replica;
+    await replica.close();
+    if (genesis === null) throw new Error(`no history in ${root}`);
+    return new Ledgers(ws, genesisOf(genesis));
+  }
+
+  /** Returns all written values of the anchor at `root`, with their entries, in order. */
+  async written(root: string): Promise<readonly (readonly [value: unknown, index: number])[]> {
+    const storage = openStorage(placeOfWorkspace(root, this.workspace).data);
+    const ledger = await Ledger.open({ storage, genesis: this.genesis, writer: false });
+    return [...ledger.effects(0)].flatMap(({ index, outcome }) => {
+      const effects = outcome.outcome === 'accepted' ? outcome.effects : [];
+      return effects.flatMap((effect) =>
+        effect.effect === 'set' ? [[effect.value, index] as const] : [],
+      );
+    });
+  }
+}

@@ -1,0 +1,88 @@
+/**
+ * Short form of `npm run soak -- kill` and `damage`. The seeds in the test names repeat the
+ * actions; one of each is new every time.
+ */
+import { whyNoNamespaces } from '../support/namespaces.js';
+import { skip } from '../../support/skip.js';
+import { runClaims } from './claims.js';
+import { runDamageShare } from './damage.js';
+import { runJobs } from './jobs.js';
+import { runKills } from './kill.js';
+import { runRelayKills, runTenRelayed } from './relay.js';
+import { runScriptKills } from './scripts.js';
+import { runStrongProcs } from './strongprocs.js';
+
+const NEW = Math.floor(Math.random() * 2 ** 31);
+const KILLS = 10;
+/** The first run has a single repository as group, the second three anchors. */
+const CLAIMS = 2;
+const RELAY_KILLS = 2;
+/** Share of all bytes and lengths to try. */
+const SHARE = 0.005;
+
+describe('soak', function () {
+  this.timeout(120_000);
+
+  it(`processes killed at a random moment lose and break nothing (seeds from ${NEW})`, async () => {
+    const run = runKills();
+    try {
+      for (let seed = NEW; seed < NEW + KILLS; seed++) await run(seed);
+    } finally {
+      run.end();
+    }
+  });
+
+  it(`a script goes on where its workers are killed (seed ${NEW})`, async () => {
+    const run = runScriptKills();
+    try {
+      await run(NEW);
+    } finally {
+      await run.end();
+    }
+  });
+
+  it(`jobs end once while a worker is killed (seed ${NEW})`, async () => {
+    const run = runJobs({ seconds: 5, perSecond: 5 });
+    try {
+      await run(NEW);
+    } finally {
+      await run.end();
+    }
+  });
+
+  it(`of twenty who race for a task one has it, also with some killed (seed ${NEW})`, async function () {
+    this.timeout(240_000);
+    const run = runClaims();
+    try {
+      for (let seed = NEW; seed < NEW + CLAIMS; seed++) await run(seed);
+    } finally {
+      await run.end();
+    }
+  });
+
+  for (const seed of [1, NEW]) {
+    it(`damaged logs are named, shown to nobody and mended (seed ${seed})`, async () => {
+      await runDamageShare(seed, SHARE);
+    });
+  }
+
+  it(`a relay and its devices killed at a random moment lose nothing (seed ${NEW})`, async () => {
+    await runRelayKills(NEW, RELAY_KILLS);
+  });
+
+  it(`what is decided while anchors die fits one order (seed ${NEW})`, async function () {
+    this.timeout(240_000);
+    const why = whyNoNamespaces();
+    if (why !== null) skip(this, why);
+    const run = runStrongProcs({ clients: 3, seconds: 8 });
+    try {
+      await run(NEW);
+    } finally {
+      await run.end();
+    }
+  });
+
+  it('nodes that follow through a relay keep in step', async () => {
+    await runTenRelayed({ seconds: 2, nodes: 3, perSecond: 2 });
+  });
+});

@@ -1,0 +1,57 @@
+/** Debian's Chromium, driven by playwright-core. One process serves a whole test file. */
+import { spawnSync } from 'node:child_process';
+
+import axe, { type AxeResults } from 'axe-core';
+import { type Browser, chromium, type Locator, type Page } from 'playwright-core';
+
+import { skip } from '../../support/skip.js';
+
+const NAMES = ['chromium', 'chromium-browser', 'google-chrome'];
+
+/** Null if this machine has none. */
+export async function launchChromium(
+  env?: Readonly<Record<string, string>>,
+): Promise<Browser | null> {
+  const executablePath = NAMES.map((name) =>
+    spawnSync('sh', ['-c', `command -v ${name}`], { encoding: 'utf8' }).stdout?.trim(),
+  ).find((path) => path);
+  if (executablePath === undefined) return null;
+  return chromium.launch({ executablePath, ...(env && { env }) });
+}
+
+/** Call in a `before` hook. */
+export async function openBrowser(context: Mocha.Context): Promise<Browser> {
+  return (await launchChromium()) ?? skip(context, 'needs Chromium');
+}
+
+/** What axe finds serious or critical: the rule, and the first element. */
+export async function faultsOf(page: Page): Promise<string[]> {
+  await page.evaluate(axe.source);
+  const { violations } = await page.evaluate<AxeResults>('axe.run()');
+  return violations
+    .filter(({ impact }) => impact === 'serious' || impact === 'critical')
+    .map(({ id, nodes }) => `${id}: ${nodes[0]?.html}`);
+}
+
+/** A finger that rests on `from`, moves to `to` and lets go. */
+export async function dragByTouch(page: Page, from: Locator, to: Locator): Promise<void> {
+  const session = await page.context().newCDPSession(page);
+  const touch = async (type: 'touchStart' | 'touchMove' | 'touchEnd', x = 0, y = 0) =>
+    session.send('Input.dispatchTouchEvent', {
+      type,
+      touchPoints: type === 'touchEnd' ? [] : [{ x, y }],
+    });
+  const [start, end] = await Promise.all([centre(from), centre(to)]);
+  await touch('touchStart', ...start);
+  await page.waitForTimeout(400);
+  for (let step = 1; step <= 5; step++) {
+    const at = (index: 0 | 1): number => start[index] + ((end[index] - start[index]) * step) / 5;
+    await touch('touchMove', at(0), at(1));
+  }
+  await touch('touchEnd');
+}
+
+async function centre(locator: Locator): Promise<readonly [number, number]> {
+  const { x, y, width, height } = (await locator.boundingBox())!;
+  return [x + width / 2, y + height / 2];
+}

@@ -1,0 +1,11 @@
+/** Options for opening a storage as the user of this environment, who can't be asked. */
+import type { StorageOptions } from '../../../src/node/storage/openFileStorage.js';
+import { splitWords } from '../../../src/core/text/shellWords.js';
+
+export function storageOptions(
+  env: Readonly<Record<string, string>>,
+  sshCommand = 'ssh',
+): StorageOptions {
+  const ssh = { words: splitWords(sshCommand), unattended: true, keepSeconds: 0, env };
+  return { env, interactive: false, cache: null, ssh };
+}
