@@ -17,7 +17,7 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { signerFromSeed, type Signer } from '../src/core/model/crypto.js';
-import type { Run } from '../src/core/model/op.js';
+import type { TextRun } from '../src/core/model/op.js';
 import type { DiamondTypes } from '../src/crdt/text/diamond.js';
 import { nodeClock } from '../src/node/clock.js';
 import { nodeDeflate } from '../src/node/deflate.js';
@@ -163,7 +163,7 @@ async function typed(
     const node = first.create(replica.root, 'paper.txt', 'file');
     replica.author.commit(first);
     for (let at = 0; at < patches.length; at += 100) {
-      const runs: Run[] = [];
+      const runs: TextRun[] = [];
       for (const [pos, del, ins] of patches.slice(at, at + 100)) {
         if (del > 0) runs.push([pos, del]);
         if (ins !== '') runs.push([pos, ins]);

@@ -11,7 +11,7 @@ import { CAP_DEPTH_MAX, CAP_SIGNATURES_CACHED_MAX } from '../core/limits.js';
 import type { Rng } from '../core/ports.js';
 import { ACT, hasActs, showActs } from './acts.js';
 import { decodeCap, encodeCap, signCap, type Cap, type CarriedCap, type SignedCap } from './cap.js';
-import { DENY, deny, hold, type DenyReason, type Refusal } from './reasons.js';
+import { DENY, deny, hold, type DenyReason, type CapRefusal } from './reasons.js';
 
 /** The capabilities that a chain is looked up in. */
 export interface CapView {
@@ -36,7 +36,7 @@ export function leafOf(chain: Chain): SignedCap {
   return leaf;
 }
 
-export type ChainResult = { readonly ok: true; readonly chain: Chain } | Refusal;
+export type ChainResult = { readonly ok: true; readonly chain: Chain } | CapRefusal;
 
 /**
  * Checks that a worknode with home `home` lies at or below `limit`. Compares whole ids, so `/ab`
@@ -122,7 +122,7 @@ export function isSigned({ id, cap, sig }: SignedCap): boolean {
 }
 
 /** The terms that an issuer chooses. */
-export type Terms = Pick<Cap, 'aud' | 'home' | 'act' | 'nbf' | 'exp' | 'fields'>;
+export type CapTerms = Pick<Cap, 'aud' | 'home' | 'act' | 'nbf' | 'exp' | 'fields'>;
 
 /**
  * Issues a capability under `parent`. Throws `denied` if `parent` doesn't allow it, and `invalid`
@@ -130,7 +130,7 @@ export type Terms = Pick<Cap, 'aud' | 'home' | 'act' | 'nbf' | 'exp' | 'fields'>
  */
 export function delegate(
   parent: SignedCap,
-  terms: Terms,
+  terms: CapTerms,
   signer: Signer,
   rng: Rng,
   n = toHex(rng.bytes(16)),

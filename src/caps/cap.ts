@@ -27,7 +27,7 @@ import {
   uint,
   where,
 } from '../core/encoding/codec.js';
-import type { Codec, Decoded, Made } from '../core/encoding/codec.js';
+import type { Codec, Decoded, DecodedFields } from '../core/encoding/codec.js';
 import { fromHex, utf8 } from '../core/bytes.js';
 import { ALGORITHMS } from '../core/model/commit.js';
 import { badPublicKey, hashHex, type Signer } from '../core/model/crypto.js';
@@ -89,7 +89,7 @@ const PARTS = {
   /** The only fields that the holder may write, in byte order. Null means everything. */
   fields: nullable(FIELDS),
 };
-export type Cap = Made<typeof PARTS>;
+export type Cap = DecodedFields<typeof PARTS>;
 
 const CAP = record('capability', { version: uint('version'), alg: uint('algorithms'), ...PARTS });
 const ACT_PART = 6;

@@ -55,13 +55,13 @@ interface RefusedAs<Held extends boolean, Why> {
   /** The sentence for `why`, with the particulars. */
   readonly detail: string;
 }
-export type Refusal = RefusedAs<false, DenyReason> | RefusedAs<true, HeldReason>;
+export type CapRefusal = RefusedAs<false, DenyReason> | RefusedAs<true, HeldReason>;
 
-export function deny(why: DenyReason, particulars = ''): Refusal {
+export function deny(why: DenyReason, particulars = ''): CapRefusal {
   return { ok: false, held: false, why, detail: sentence(DENY[why], particulars) };
 }
 
-export function hold(why: HeldReason, particulars = ''): Refusal {
+export function hold(why: HeldReason, particulars = ''): CapRefusal {
   return { ok: false, held: true, why, detail: sentence(HELD[why], particulars) };
 }
 

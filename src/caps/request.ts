@@ -19,14 +19,14 @@ const REQUEST = record('request', {
   /** Untrusted text: escape it before printing. */
   name: plain(asName),
 });
-export type Request = Decoded<typeof REQUEST>;
+export type CapRequest = Decoded<typeof REQUEST>;
 
-export function encodeRequest(request: Request): string {
+export function encodeRequest(request: CapRequest): string {
   return encodeLine(LINE, encodeCanonical(REQUEST.encode(request)));
 }
 
 /** Parses a request and ignores changes by mail programs. Throws `invalid` and `unknown_format`. */
-export function decodeRequest(text: string): Request {
+export function decodeRequest(text: string): CapRequest {
   const payload = decodeLine(LINE, text);
   if (payload === 'other') throw invalid('is no request');
   if (payload === 'newer') {

@@ -13,7 +13,7 @@ import type { CutEntry } from '../core/model/op.js';
 import { ACT, hasActs } from './acts.js';
 import { isWithin, leafOf, type Chain } from './attenuate.js';
 import { isTicket } from './cap.js';
-import { deny, type Refusal } from './reasons.js';
+import { deny, type CapRefusal } from './reasons.js';
 
 /** A revocation from a commit, with the chain of the capability that the commit cites. */
 export interface Revocation {
@@ -54,7 +54,7 @@ export function rankOf(chain: Chain): number {
  * - The holder of a ticket's key may revoke nothing: everybody who joined with the ticket has that
  *   key.
  */
-export function revokingFault(by: Chain, of: Chain, hasCut: boolean): Refusal | null {
+export function revokingFault(by: Chain, of: Chain, hasCut: boolean): CapRefusal | null {
   const [revoker, ended] = [leafOf(by), leafOf(of)];
   if (isTicket(revoker.cap)) return deny('may_not_revoke');
   const isAdmin =

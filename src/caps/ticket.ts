@@ -32,7 +32,7 @@ import {
   leafOf,
   type CapView,
   type Chain,
-  type Terms,
+  type CapTerms,
 } from './attenuate.js';
 import { CARRIED, carried, decodeCap, rootCap, ticketNonce, type SignedCap } from './cap.js';
 
@@ -50,7 +50,7 @@ export interface Ticket {
   readonly caps: readonly SignedCap[];
 }
 
-export interface Invitation extends Omit<Terms, 'aud'> {
+export interface TicketTerms extends Omit<CapTerms, 'aud'> {
   readonly name: string;
   readonly addresses: readonly string[];
 }
@@ -62,7 +62,7 @@ const ASK_AGAIN = 'ask for a new one: wn invite';
  * Creates a ticket under the last capability of `chain`, whose holder signs. When the ticket
  * expires, so do the capabilities of all who joined with it. Throws `denied`.
  */
-export function invite(chain: Chain, terms: Invitation, signer: Signer, rng: Rng): Ticket {
+export function invite(chain: Chain, terms: TicketTerms, signer: Signer, rng: Rng): Ticket {
   const { name, addresses, ...rights } = terms;
   const parent = leafOf(chain);
   // The root is no delegation. The ticket's capability and the joining device's are two more.

@@ -36,7 +36,7 @@ import {
   type ChainResult,
 } from './attenuate.js';
 import { decodeCap, type Cap, type CarriedCap, type SignedCap } from './cap.js';
-import { deny, hold, type Refusal } from './reasons.js';
+import { deny, hold, type CapRefusal } from './reasons.js';
 import { revokingFault } from './revocation.js';
 
 /** A commit that passed `checkCommit`, with its groups. Detached and sealed groups are null. */
@@ -61,14 +61,14 @@ export interface AuthorityView extends AdmissionView {
   homeOf(node: NodeId): readonly NodeId[] | null;
 }
 
-export type Verdict = { readonly ok: true } | Refusal;
+export type CapVerdict = { readonly ok: true } | CapRefusal;
 
-const LIVE: Verdict = { ok: true };
+const LIVE: CapVerdict = { ok: true };
 
 /**
  * Judges a commit. A denial takes precedence over a hold, since no newer version would change it.
  */
-export function authorize(commit: CommitFacts, authority: AuthorityView): Verdict {
+export function authorize(commit: CommitFacts, authority: AuthorityView): CapVerdict {
   const judged = authorizeUnrevoked(commit, authority);
   if (!judged.ok || judged.chain === null) return judged;
   const { dev, epoch, seq } = commit.header;
@@ -82,7 +82,7 @@ export function authorize(commit: CommitFacts, authority: AuthorityView): Verdic
 export function authorizeUnrevoked(
   commit: CommitFacts,
   authority: Omit<AuthorityView, 'isRevoked'>,
-): { readonly ok: true; readonly chain: Chain | null } | Refusal {
+): { readonly ok: true; readonly chain: Chain | null } | CapRefusal {
   const { header, groups } = commit;
   if (header.kind === 'genesis') {
     const judged = authorizeGenesis(commit, authority.ws);
@@ -107,13 +107,13 @@ export function authorizeUnrevoked(
 }
 
 /** The first denial, or else the first hold. */
-function weightiest(refusals: readonly (Refusal | null)[]): Refusal | null {
+function weightiest(refusals: readonly (CapRefusal | null)[]): CapRefusal | null {
   const given = refusals.filter((refusal) => refusal !== null);
   return given.find((refusal) => !refusal.held) ?? given[0] ?? null;
 }
 
 /** The reason why the holder of `by` may not make the commit's revocations. */
-function revokingRefusal({ groups }: CommitFacts, by: Chain, view: CapView): Refusal | null {
+function revokingRefusal({ groups }: CommitFacts, by: Chain, view: CapView): CapRefusal | null {
   const ops = groups.flatMap((group) => group?.ops ?? []).filter((op) => op.op === 'revoke');
   if (ops.length > CAP_REVOCATIONS_PER_COMMIT_MAX) return deny('too_many_revocations');
   const refusals = ops.map(({ cap, cut }) => {
@@ -165,13 +165,13 @@ export function holderFault(
   { id, cap }: SignedCap,
   device: DeviceId,
   atMs: number,
-): Refusal | null {
+): CapRefusal | null {
   if (cap.aud !== device) return deny('not_holder', id);
   if (atMs < (cap.nbf ?? 0)) return deny('not_yet_valid', id);
   return atMs >= (cap.exp ?? Infinity) ? deny('expired', id) : null;
 }
 
-function authorizeGenesis({ id, header, groups }: CommitFacts, ws: WorkspaceId): Verdict {
+function authorizeGenesis({ id, header, groups }: CommitFacts, ws: WorkspaceId): CapVerdict {
   if (id !== ws || header.ws !== NO_WORKSPACE || header.prev !== null || header.deps.length > 0) {
     return deny('genesis_misplaced');
   }
@@ -188,7 +188,7 @@ function authorizeGenesis({ id, header, groups }: CommitFacts, ws: WorkspaceId):
  * Decodes the capabilities that a commit carries. Any member may carry any capability: only its own
  * chain matters.
  */
-function carriedCaps(groups: CommitFacts['groups']): readonly CarriedCap[] | Refusal {
+function carriedCaps(groups: CommitFacts['groups']): readonly CarriedCap[] | CapRefusal {
   const caps: CarriedCap[] = [];
   for (const group of groups) {
     for (const op of group?.ops ?? []) {
@@ -209,9 +209,9 @@ function authorizeOps(
   commit: CommitFacts,
   cap: Cap,
   authority: Pick<AuthorityView, 'ws' | 'homeOf'>,
-): Refusal | null {
+): CapRefusal | null {
   const homes = ownHomes(commit, authority);
-  let held: Refusal | null = null;
+  let held: CapRefusal | null = null;
   for (const group of commit.groups) {
     if (group === null) continue;
     const { scope, ops } = group;
@@ -273,7 +273,7 @@ interface Judge {
   readonly root: NodeId;
 }
 
-function judgeOp(op: Op, judge: Judge): Refusal | null {
+function judgeOp(op: Op, judge: Judge): CapRefusal | null {
   switch (op.op) {
     case 'grant':
     case 'revoke': // `revokingRefusal` judges these with their whole chains
@@ -299,13 +299,13 @@ function judgeOp(op: Op, judge: Judge): Refusal | null {
   }
 }
 
-function judgeCreate(parent: NodeId, judge: Judge): Refusal | null {
+function judgeCreate(parent: NodeId, judge: Judge): CapRefusal | null {
   const home = judge.homes(parent);
   if (home !== null && home.length >= HOME_IDS_MAX) return deny('home_too_deep');
   return demand('create', home, judge);
 }
 
-function judgePlace(node: NodeId, parent: NodeId, judge: Judge): Refusal | null {
+function judgePlace(node: NodeId, parent: NodeId, judge: Judge): CapRefusal | null {
   if (node === judge.root) return deny('root_fixed');
   const home = judge.homes(node);
   return weightiest([
@@ -321,7 +321,7 @@ export function demand(
   home: readonly NodeId[] | null,
   { cap, scope }: Pick<Judge, 'cap' | 'scope'>,
   field?: string | number,
-): Refusal | null {
+): CapRefusal | null {
   if (!hasActs(cap.act, ACT[act])) return deny('right_missing', act);
   if (cap.fields !== null && !cap.fields.some((name) => name === field)) {
     return deny('outside_fields', cap.fields.join(', '));

@@ -13,7 +13,12 @@ import type { CommandClass } from './command.js';
 import { closeSession, type UnprintedTicket } from '../app/workspace/context.js';
 import type { CommandContext } from './context.js';
 import { toFailure } from '../app/workspace/failure.js';
-import { documentOf, encodeJson, endingOfError, type Ending } from '../app/workspace/outcome.js';
+import {
+  documentOf,
+  encodeJson,
+  endingOfError,
+  type CommandEnding,
+} from '../app/workspace/outcome.js';
 import { LineEnds } from './lineEnds.js';
 import { printFailure } from './present.js';
 import { prepare } from './run.js';
@@ -159,7 +164,11 @@ async function runGroup(
   return revokeFailed(context, answers);
 }
 
-function answerWithTickets(context: CommandContext, { number }: Line, ending: Ending): Answer {
+function answerWithTickets(
+  context: CommandContext,
+  { number }: Line,
+  ending: CommandEnding,
+): Answer {
   const answer = answerOf(number, ending);
   if (!hasUnprinted(context)) return answer;
   const tickets = context.shared.unprinted?.splice(0) ?? [];
@@ -198,13 +207,13 @@ async function withdraw(
 }
 
 /** `{"ok":…,"line":7,"result"|"error":…,"exit":0}`. */
-function answerOf(line: number, ending: Ending): Answer {
+function answerOf(line: number, ending: CommandEnding): Answer {
   const { ok, error, result } = documentOf(ending);
   const { exit } = ending;
   return { line, exit, text: encodeJson({ ok, line, error, result, exit }) };
 }
 
-async function runLine(context: CommandContext, argv: readonly string[]): Promise<Ending> {
+async function runLine(context: CommandContext, argv: readonly string[]): Promise<CommandEnding> {
   try {
     const preparing = prepare(argv, context);
     // Avoids needless awaits: each takes as long as a hash, and a line computes only a few.

@@ -41,12 +41,12 @@ import { openRepository, type Repository } from '../app/workspace/repository.js'
 import { withGlobalFlags, type CommandContext } from './context.js';
 import { toFailure } from '../app/workspace/failure.js';
 import { globalFlags, type GlobalFlags } from './flags.js';
-import type { Purpose } from './purposes.js';
+import type { CommandPurpose } from './purposes.js';
 import {
   encodeJson,
   endingOf,
   endingOfError,
-  type Ending,
+  type CommandEnding,
   type Outcome,
 } from '../app/workspace/outcome.js';
 import { TextOutput } from './output.js';
@@ -74,7 +74,7 @@ export abstract class WnCommand<Class extends Declared, Result> extends Command 
   static override readonly baseFlags = globalFlags;
   static override readonly examples: Command.Example[] = [];
   /** The group in `wn help`. Hidden commands have none. */
-  static readonly purpose: Purpose | undefined = undefined;
+  static readonly purpose: CommandPurpose | undefined = undefined;
   /** The shape of `result` with `--json`, for the manual. */
   static readonly result: string | undefined = undefined;
   /**
@@ -118,7 +118,7 @@ export abstract class WnCommand<Class extends Declared, Result> extends Command 
    * Parses the arguments and executes the command. Never throws, because a failure is also an
    * ending.
    */
-  override async run(): Promise<Ending<Result>> {
+  override async run(): Promise<CommandEnding<Result>> {
     try {
       const parsed = this.#parse();
       this.#take(parsed instanceof Promise ? await parsed : parsed);
@@ -126,7 +126,7 @@ export abstract class WnCommand<Class extends Declared, Result> extends Command 
       return returned === undefined ? { exit: 0 } : endingOf<Result>(returned);
     } catch (error) {
       const failure = withArgumentHint(toFailure(error), this.argv, this.context.shared.session);
-      return endingOfError(failure) as Ending<Result>;
+      return endingOfError(failure) as CommandEnding<Result>;
     }
   }
 
@@ -136,7 +136,7 @@ export abstract class WnCommand<Class extends Declared, Result> extends Command 
   }
 
   /** The text for people. Empty if there is no result. */
-  text(ending: Ending<Result>): TextOutput {
+  text(ending: CommandEnding<Result>): TextOutput {
     const out = new TextOutput(this.context.style);
     const { reports } = this.constructor as unknown as CommandClass;
     const isSilent = reports && this.context.quiet && ending.exit === EXIT.done;
@@ -146,7 +146,7 @@ export abstract class WnCommand<Class extends Declared, Result> extends Command 
 
   /** Prints one item of a stream at once, as a line of JSON or as text. */
   protected async print(item: Result): Promise<void> {
-    const ending: Ending<Result> = { result: item, exit: 0 };
+    const ending: CommandEnding<Result> = { result: item, exit: 0 };
     await present(this.context, ending, () => this.text(ending));
   }
 

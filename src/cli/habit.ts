@@ -2,7 +2,7 @@
  * Makes commands that only Git has. Their answer is one sentence on what to do instead. Their
  * arguments aren't parsed, so that no flag of Git's causes another error.
  */
-import { endingOfError, type Ending } from '../app/workspace/outcome.js';
+import { endingOfError, type CommandEnding } from '../app/workspace/outcome.js';
 import { WnCommand, WnError, type CommandClass, type TextOutput } from './command.js';
 
 interface Habit {
@@ -21,10 +21,10 @@ export function habit({ summary, message, hint }: Habit): CommandClass {
     static override readonly summary = summary;
     static override readonly hidden = true;
 
-    override async run(): Promise<Ending<HabitResult>> {
+    override async run(): Promise<CommandEnding<HabitResult>> {
       this.parsed = true;
       if (hint === undefined) return { result: { message }, exit: 0 };
-      return endingOfError(new WnError('usage', message, { hint })) as Ending<HabitResult>;
+      return endingOfError(new WnError('usage', message, { hint })) as CommandEnding<HabitResult>;
     }
 
     protected async execute(): Promise<void> {}

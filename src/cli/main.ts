@@ -9,7 +9,7 @@ import { closeSession } from '../app/workspace/context.js';
 import type { CommandContext } from './context.js';
 import { interrupted, toFailure } from '../app/workspace/failure.js';
 import type { ProcessInterruption } from './interrupt.js';
-import { endingOfError, type Ending } from '../app/workspace/outcome.js';
+import { endingOfError, type CommandEnding } from '../app/workspace/outcome.js';
 import type { CommandTable } from './table.js';
 import { TextOutput } from './output.js';
 import { page } from './pager.js';
@@ -42,7 +42,7 @@ export async function main(
   const graceMs = (): number =>
     Math.max(prepared?.class.graceMs ?? 0, context.interruption.graceMs);
   listenToSignals(context.interruption, graceMs);
-  let ending: Ending;
+  let ending: CommandEnding;
   try {
     prepared = await find(argv, context);
     ending = await untilInterrupted(prepared.command.run(), context.interruption, graceMs);
@@ -68,7 +68,7 @@ export async function main(
 }
 
 /** Makes recorded changes durable before the result is printed. */
-async function settle(ending: Ending, context: ProcessContext): Promise<Ending> {
+async function settle(ending: CommandEnding, context: ProcessContext): Promise<CommandEnding> {
   const { interruption } = context;
   if (interruption.reason !== undefined) await interruption.cleanUp();
   try {
@@ -88,13 +88,13 @@ async function settle(ending: Ending, context: ProcessContext): Promise<Ending> 
  * `interrupted`.
  */
 async function untilInterrupted(
-  running: Promise<Ending>,
+  running: Promise<CommandEnding>,
   interruption: ProcessInterruption,
   graceMs: () => number,
-): Promise<Ending> {
+): Promise<CommandEnding> {
   const expired = interruption.happened.then(
     () =>
-      new Promise<Ending>((resolve) => {
+      new Promise<CommandEnding>((resolve) => {
         setTimeout(() => resolve(endingOfError(interrupted())), graceMs()).unref();
       }),
   );

@@ -5,7 +5,7 @@
 import { EXIT, type WnError } from '../core/errors.js';
 import type { CommandContext } from './context.js';
 import { isDebugging } from '../app/workspace/debugLog.js';
-import { documentOf, encodeJson, type Ending } from '../app/workspace/outcome.js';
+import { documentOf, encodeJson, type CommandEnding } from '../app/workspace/outcome.js';
 import type { TextOutput } from './output.js';
 import { escapeTerminal } from '../core/text/escapeTerminal.js';
 
@@ -20,7 +20,7 @@ const onStdout: Show = ({ stdout }, content) => stdout.write(content);
  */
 export async function present(
   context: CommandContext,
-  ending: Ending,
+  ending: CommandEnding,
   text: () => TextOutput,
   show: Show = onStdout,
 ): Promise<void> {

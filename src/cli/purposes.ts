@@ -18,12 +18,12 @@ const GROUPS = {
   care: { title: 'Care', usual: ['backup', 'restore-backup', 'recover', 'fsck', 'config'] },
 } as const satisfies Record<string, Group>;
 
-export type Purpose = keyof typeof GROUPS;
+export type CommandPurpose = keyof typeof GROUPS;
 
 interface Described {
   readonly id: string;
   readonly hidden: boolean;
-  readonly purpose?: Purpose | undefined;
+  readonly purpose?: CommandPurpose | undefined;
 }
 
 /** The visible commands in their groups. One without a purpose comes under the last. */

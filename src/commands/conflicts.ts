@@ -7,7 +7,7 @@ import {
   conflictFieldName,
   conflictShown,
   type ConflictResult,
-  type Lost,
+  type LosingValue,
   type PlaceResult,
 } from '../app/results/conflict.js';
 import { counted } from '../app/results/counted.js';
@@ -16,7 +16,7 @@ import type { Repository } from '../app/workspace/repository.js';
 import { committerOf } from '../app/strong/commitLevel.js';
 import { compareKeys, isSortKey, type SortKey } from '../app/rights/sorting.js';
 import { listConflicts, type Conflict } from '../tree/conflicts/conflicts.js';
-import { resolveConflicts, type Choice, type Resolution } from '../tree/conflicts/resolve.js';
+import { resolveConflicts, type Choice, type ResolveRequest } from '../tree/conflicts/resolve.js';
 import { levelFlags } from '../cli/options/groupFlags.js';
 import { renderCommitted } from '../cli/render/committed.js';
 import { pageFlags, renderMore } from '../cli/render/pages.js';
@@ -95,7 +95,7 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     }
     const choice: Choice =
       answer === 'mine' || answer === 'theirs' ? { take: answer } : { take: 'value', text: answer };
-    const wish: Resolution = {
+    const wish: ResolveRequest = {
       path: repository.path(this.args.path),
       matches: (conflict) => this.isMeant(conflict),
       choice,
@@ -159,7 +159,11 @@ function renderPlace(
   out: TextOutput,
 ): void {
   const { style } = out;
-  const show = (label: string, text: unknown, { by, byName, time }: Omit<Lost, 'value'>): void => {
+  const show = (
+    label: string,
+    text: unknown,
+    { by, byName, time }: Omit<LosingValue, 'value'>,
+  ): void => {
     const isMine = text === mine && label === 'lost' ? '  mine' : '';
     const author = style.dim(`${authorName(by, byName)} ${shortTime(time)}${isMine}`);
     const lines = text === '' ? ['nothing'] : String(text).trimEnd().split('\n');

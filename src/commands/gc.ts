@@ -2,9 +2,9 @@
 import { WnCommand, type TextOutput } from '../cli/command.js';
 import { packRepository } from '../app/copies/maintenance.js';
 import { counted } from '../app/results/counted.js';
-import type { Packed } from '../repo/upkeep/checkAndRepair.js';
+import type { CompactionResult } from '../repo/upkeep/checkAndRepair.js';
 
-export default class Gc extends WnCommand<typeof Gc, Packed> {
+export default class Gc extends WnCommand<typeof Gc, CompactionResult> {
   static override readonly summary = 'Compress the repository';
   static override readonly purpose = 'care';
   static override readonly description =
@@ -14,11 +14,11 @@ export default class Gc extends WnCommand<typeof Gc, Packed> {
   static override readonly reports = true;
   static override readonly result = '{sealed, bytesBefore, bytesAfter}';
 
-  protected async execute(): Promise<Packed> {
+  protected async execute(): Promise<CompactionResult> {
     return packRepository(this.context);
   }
 
-  protected render({ sealed, bytesBefore, bytesAfter }: Packed, out: TextOutput): void {
+  protected render({ sealed, bytesBefore, bytesAfter }: CompactionResult, out: TextOutput): void {
     out.line`${counted(sealed, 'segment')} sealed: ${bytesBefore} bytes are ${bytesAfter} now`;
   }
 }

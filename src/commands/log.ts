@@ -14,7 +14,7 @@ import {
   StrongMessages,
   type StrongLine,
 } from '../app/results/strongCommit.js';
-import { timeline, type Listed } from '../app/results/timeline.js';
+import { timeline, type TimelineCommit } from '../app/results/timeline.js';
 import type { StrongCommit } from '../app/results/strongCommits.js';
 import { showId } from '../core/model/ids.js';
 import { STRONG_LOG } from '../repo/fold/strong.js';
@@ -125,7 +125,11 @@ function strongText({ index, wrote, ops }: StrongLine, message: string): string 
 }
 
 /** The strong log has its own column. */
-function graphRow(replica: Replica, ref: Listed, oldest: StrongCommit | undefined): GraphRow {
+function graphRow(
+  replica: Replica,
+  ref: TimelineCommit,
+  oldest: StrongCommit | undefined,
+): GraphRow {
   if ('at' in ref) return { log: STRONG_LOG, parents: [], first: ref === oldest };
   const { history } = replica;
   const record = history.log(ref.log);

@@ -5,7 +5,7 @@ import { commitShown, type CommitJson } from '../app/results/commit.js';
 import { counted } from '../app/results/counted.js';
 import { opText } from '../app/results/operations.js';
 import type { Repository } from '../app/workspace/repository.js';
-import { lostIn, type Lost } from '../app/rights/quarantine.js';
+import { lostIn, type QuarantinedDiff } from '../app/rights/quarantine.js';
 import { resolveRevision, strongNamed } from '../app/results/revision.js';
 import { StrongMessages, strongShown, type StrongResult } from '../app/results/strongCommit.js';
 import { schemaForReading, worknodeShown, type WorknodeResult } from '../app/results/worknode.js';
@@ -21,7 +21,7 @@ import type { Schema } from '../tree/fields/schema.js';
 import { renderFileDiff } from '../cli/render/fileDiff.js';
 
 /** A commit in quarantine also shows what it changed in files. */
-type LostShown = CommitJson & Partial<Lost>;
+type LostShown = CommitJson & Partial<QuarantinedDiff>;
 type ShowResult = WorknodeResult | LostShown | StrongResult;
 
 export default class Show extends WnCommand<typeof Show, ShowResult> {

@@ -16,7 +16,7 @@ import { countConflicts } from '../tree/conflicts/conflicts.js';
 import { baseName, isWithin, joinPath, parentPath, isUnder } from '../tree/paths/names.js';
 import { isIncomplete, unwrittenPaths } from '../tree/write/inStep.js';
 import { dropping } from '../tree/commit/reach.js';
-import type { Change, TreeStatus } from '../tree/scan/uncommitted.js';
+import type { UncommittedChange, TreeStatus } from '../tree/scan/uncommitted.js';
 import { renderInvalid } from '../cli/render/committed.js';
 import { renderOverridden } from '../cli/render/overridden.js';
 
@@ -229,9 +229,9 @@ function lastEnd(rights: readonly SignedCap[]): string | null {
  * Combines the changes below a folder that was added, deleted or moved as a whole. Returns the
  * remaining changes, each with the number of others that it covers.
  */
-function byFolder(changes: readonly Change[]): ReadonlyMap<Change, number> {
+function byFolder(changes: readonly UncommittedChange[]): ReadonlyMap<UncommittedChange, number> {
   const byPath = new Map(changes.map((change) => [change.path, change]));
-  const counts = new Map<Change, number>();
+  const counts = new Map<UncommittedChange, number>();
   for (const each of changes) {
     let whole = each;
     for (let folder = above(whole); folder !== null; folder = above(folder)) whole = folder;
@@ -239,7 +239,7 @@ function byFolder(changes: readonly Change[]): ReadonlyMap<Change, number> {
   }
   return counts;
 
-  function above({ path, change, from }: Change): Change | null {
+  function above({ path, change, from }: UncommittedChange): UncommittedChange | null {
     const folder = byPath.get(parentPath(path));
     if (folder?.change !== change) return null;
     const follows = folder.from === undefined || joinPath(folder.from, baseName(path)) === from;

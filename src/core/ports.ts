@@ -25,7 +25,7 @@ export interface Rng {
 export type Path = string;
 
 /** Bytes to append to a file. */
-export interface Write {
+export interface FileAppend {
   readonly path: Path;
   readonly bytes: Uint8Array;
 }
@@ -52,7 +52,7 @@ export interface Storage {
    */
   append(path: Path, bytes: Uint8Array): Promise<void>;
   /** Several appends that become durable together. Resolves once all of them are. */
-  appendAll(writes: readonly Write[]): Promise<void>;
+  appendAll(writes: readonly FileAppend[]): Promise<void>;
   /** Cuts a file to `length` bytes; durable once resolved. */
   truncate(path: Path, length: number): Promise<void>;
   /**

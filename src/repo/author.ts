@@ -33,7 +33,7 @@ export function isChanging({ cap }: SignedCap): boolean {
   return CHANGING.some((act) => hasActs(cap.act, ACT[act]));
 }
 
-export class Author {
+export class CommitAuthor {
   /** Logs whose head moved since this copy's newest commit. Null if unknown. */
   private moved: Set<LogId> | null = null;
   /** The last commit that `noteWritten` noted. */

@@ -13,7 +13,7 @@ import { seenIn } from './fold/seen.js';
 import type { CommitRef } from './history/history.js';
 import { encodeSeq, type CommitState } from './index/records.js';
 import { key } from './index/tables.js';
-import type { Position } from './log/segment.js';
+import type { RecordPosition } from './log/segment.js';
 import type { ReplicaState } from './replicaState.js';
 
 export type Decision =
@@ -45,7 +45,7 @@ export class Intake {
    * Stores a commit that has its position in a log, and folds it unless it is pending. A refused
    * commit that is on disk already is void.
    */
-  take(commit: Commit, position: Position, decision: Decision): void {
+  take(commit: Commit, position: RecordPosition, decision: Decision): void {
     const { history, tables } = this.replica;
     const state = stateOf(decision);
     history.hold(commit, state ?? 'held', position);

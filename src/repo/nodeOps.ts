@@ -8,14 +8,14 @@ import type { CommitRef, History } from './history/history.js';
 import type { Tables } from './index/tables.js';
 import { touchesOf } from './index/touches.js';
 
-export interface OpPlace {
+export interface OpLocation {
   readonly ref: CommitRef;
   /** The op's index in the commit. */
   readonly index: number;
   readonly at: Stamp;
 }
 
-export interface NodeOp extends OpPlace {
+export interface NodeOp extends OpLocation {
   readonly op: Op;
 }
 
@@ -32,7 +32,7 @@ export function* placesOn(
   { tables, history }: Source,
   node: NodeId,
   order: Order = 'oldest first',
-): Iterable<OpPlace> {
+): Iterable<OpLocation> {
   const touches = touchesOf(tables, node);
   for (const { time, log, seq } of order === 'oldest first' ? touches : touches.toReversed()) {
     const ref = { log: history.logOfNumber(log), seq };

@@ -7,7 +7,7 @@ import type { Signer } from '../core/model/crypto.js';
 import { assert } from '../core/errors.js';
 import type { NodeId } from '../core/model/ids.js';
 import { LOCK_TIMEOUT_MS } from '../core/limits.js';
-import { Author } from './author.js';
+import { CommitAuthor } from './author.js';
 import {
   readConfig,
   readJoining,
@@ -23,7 +23,7 @@ import { encodeSeq, PRESENT } from './index/records.js';
 import { INDEX_VERSION, key, RENEWING, TABLE_NAMES, Tables, versionOf } from './index/tables.js';
 import { Intake } from './intake.js';
 import { locked, SharedLock } from './lock.js';
-import type { Write } from './log/append.js';
+import type { FileAppend } from './log/append.js';
 import { foldLedger, rebuild, recover } from './rebuild.js';
 import { ReplicaState, type StatePorts } from './replicaState.js';
 import type { StrongBatch, StrongTaken } from './strongLog.js';
@@ -53,7 +53,7 @@ export interface ReplicaPorts extends StatePorts {
 
 export class Replica extends ReplicaState {
   readonly intake: Intake;
-  readonly author: Author;
+  readonly author: CommitAuthor;
   private readonly lock: SharedLock;
   private grouped = false;
   private generation = '';
@@ -70,7 +70,7 @@ export class Replica extends ReplicaState {
     this.intake = new Intake(this, (log) => {
       this.author.noteFolded(log);
     });
-    this.author = new Author(this, this.intake, place, joining);
+    this.author = new CommitAuthor(this, this.intake, place, joining);
     this.generation = this.readGeneration();
   }
 
@@ -271,7 +271,7 @@ export class Replica extends ReplicaState {
    * Signs, writes and syncs all waiting commits, then writes the index. `extra` reaches the disk
    * before the commits and has no effect without them.
    */
-  async flush(signer: Signer | null, extra: readonly Write[] = []): Promise<void> {
+  async flush(signer: Signer | null, extra: readonly FileAppend[] = []): Promise<void> {
     if (this.unwritten) {
       await writeCommits(this, signer, extra);
       this.author.noteWritten();

@@ -12,11 +12,11 @@ import type { BlobRef } from './blobs/blobs.js';
 import { beyond, frontierNow, type Frontier } from './history/frontier.js';
 import type { History } from './history/history.js';
 import type { LogRecord } from './index/records.js';
-import type { Position } from './log/segment.js';
+import type { RecordPosition } from './log/segment.js';
 import { checkLogCount, PendingQuota } from './rights/quota.js';
 import type { Replica } from './replica.js';
 import type { ReplicaState } from './replicaState.js';
-import type { HaveEntry, Ingested, Rejection, Run, TimedRun } from './history/travel.js';
+import type { HaveEntry, Ingested, Rejection, CommitRun, TimedRun } from './history/travel.js';
 import { blobsIn, chunksIn, strongBlobsIn } from './blobs/wanted.js';
 import { beginAppending } from './writer.js';
 import { merged } from '../core/collections.js';
@@ -41,7 +41,7 @@ interface Unit {
   readonly record: LogRecord;
   readonly from: number;
   /** Positions of its commits on disk. */
-  readonly positions: Position[];
+  readonly positions: RecordPosition[];
   bytes: number;
   lastTime: bigint;
 }
@@ -73,7 +73,7 @@ export function* since(replica: ReplicaState, theirs: readonly HaveEntry[]): Ite
 }
 
 /** Yields the held commits that aren't folded because they are pending, log by log. */
-export function* waiting(replica: ReplicaState): Iterable<Run> {
+export function* waiting(replica: ReplicaState): Iterable<CommitRun> {
   for (const record of replica.history.allLogs()) {
     const all = { ...record, folded: record.stored.seq };
     for (const unit of unitsOf(replica.history, all, record.folded + 1)) {
@@ -156,7 +156,7 @@ export async function settleDue(replica: Replica): Promise<boolean> {
 }
 
 /** Verifies, judges, stores and folds received runs. Durable once resolved. */
-export function ingest(replica: Replica, runs: readonly Run[]): Promise<Ingested> {
+export function ingest(replica: Replica, runs: readonly CommitRun[]): Promise<Ingested> {
   return replica.transact(async () => {
     const counts = { added: 0, pending: 0, forks: 0 };
     const rejected: Rejection[] = [];
@@ -198,7 +198,7 @@ interface Checked {
 }
 
 /** Decodes the run's new commits up to the last valid signature. Doesn't store them. */
-function decodeRun(replica: ReplicaState, run: Run, counts: Counts): readonly Checked[] {
+function decodeRun(replica: ReplicaState, run: CommitRun, counts: Counts): readonly Checked[] {
   const { dev, epoch } = run;
   const held = replica.history.log(logId(dev, epoch));
   let prev: CommitId | null = null;
@@ -243,7 +243,7 @@ function unsigned(checked: Checked): Checked {
 /**
  * Checks whether an overlapping run differs from the held commits. Returns 1 for a fork, else 0.
  */
-function forked(replica: ReplicaState, run: Run, next: number): number {
+function forked(replica: ReplicaState, run: CommitRun, next: number): number {
   const log = logId(run.dev, run.epoch);
   const last = Math.min(next, run.firstSeq + run.payloads.length) - 1;
   for (let seq = run.firstSeq; seq <= last; seq++) {

@@ -10,7 +10,7 @@ import { SYNC_RUN_BYTES_TARGET } from '../core/limits.js';
 import { checkOwn } from './rights/denied.js';
 import type { Placed } from './history/history.js';
 import { key } from './index/tables.js';
-import type { Appending, Write } from './log/append.js';
+import type { Appending, FileAppend } from './log/append.js';
 import { placeAfter } from './log/segment.js';
 import type { ReplicaState } from './replicaState.js';
 
@@ -18,7 +18,7 @@ import type { ReplicaState } from './replicaState.js';
 export async function writeCommits(
   replica: ReplicaState,
   signer: Signer | null,
-  extra: readonly Write[],
+  extra: readonly FileAppend[],
 ): Promise<void> {
   const { store, tables } = replica;
   await encodeOwn(replica, signer);

@@ -19,7 +19,7 @@ import {
 import { continued } from './session/readHello.js';
 import { cutShort, refusedByPeer } from './session/refusal.js';
 
-export interface Asked {
+export interface DiscoveredWorkspace {
   readonly workspace: WorkspaceId;
   /** The HELLO message that the peer has received, for a pull. */
   readonly hello: Uint8Array;
@@ -33,7 +33,7 @@ export async function askWorkspace(
   device: DeviceId,
   { clock, rng }: SyncPorts,
   timeoutMs: number,
-): Promise<Asked> {
+): Promise<DiscoveredWorkspace> {
   const cancel = clock.after(timeoutMs, () => void channel.close());
   const hello = encodeMessage({
     type: 'hello',

@@ -28,7 +28,7 @@ import {
   magicOf,
 } from './bundle.js';
 import { ReplicaStore } from './replicaStore.js';
-import type { BundleSource, HaveEntry, Run } from './session/store.js';
+import type { BundleSource, HaveEntry, CommitRun } from './session/store.js';
 import { resumed } from '../core/channels.js';
 import { commitsIn } from './session/pack.js';
 
@@ -71,7 +71,7 @@ function everythingOf(replica: Replica): BundleSource {
     strong: store.strong,
     readBlob: (hash) => store.readBlob(hash),
     blobsSince: (have) => store.blobsSince(have),
-    *since(have: readonly HaveEntry[]): Iterable<Run> {
+    *since(have: readonly HaveEntry[]): Iterable<CommitRun> {
       yield* store.since(have);
       let commits = 0;
       for (const run of waiting(replica)) {

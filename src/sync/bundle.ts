@@ -19,14 +19,14 @@ import {
   encodeMessage,
   type Done,
   type Have,
-  type Message,
+  type SyncMessage,
 } from './session/frames.js';
 import { compare, vectorOf } from './session/have.js';
 import { HaveReader, havePages } from './session/havePages.js';
 import { strongFrames } from './session/strong.js';
-import { packBlobs, packRuns, type Packed } from './session/pack.js';
+import { packBlobs, packRuns, type PackedFrame } from './session/pack.js';
 import type { BundleSource, HaveEntry, SyncStore } from './session/store.js';
-import { Intake, Parts } from './intake.js';
+import { SessionIntake, Parts } from './intake.js';
 
 /** The first line of a file of ours. */
 export function magicOf(kind: 'bundle' | 'backup'): Uint8Array {
@@ -59,7 +59,7 @@ export async function* writeBundle(
 async function* bundleFrames(
   source: BundleSource,
   since: readonly HaveEntry[],
-): AsyncGenerator<Packed, void, undefined> {
+): AsyncGenerator<PackedFrame, void, undefined> {
   const opening = encodeMessage({ type: 'bundle', workspace: source.workspace });
   for (const frame of [opening, ...havePages(vectorOf(since), null)]) {
     yield { frame, commits: 0, blobs: 0 };
@@ -72,7 +72,7 @@ async function* bundleFrames(
 }
 
 export type Unbundled = Pick<
-  Intake,
+  SessionIntake,
   'commits' | 'added' | 'pending' | 'forks' | 'blobs' | 'rejected'
 >;
 
@@ -177,14 +177,14 @@ function damaged(why: string): WnError {
 
 /** The reading side: checks the order of the frames, and their digest. */
 class Reader {
-  readonly intake: Intake;
+  readonly intake: SessionIntake;
   private readonly parts = new Parts();
   private readonly haveReader = new HaveReader();
   stage: 'opening' | 'have' | 'content' | 'done' = 'opening';
   private digest = NO_FRAMES;
 
   constructor(private readonly target: BundleTarget) {
-    this.intake = new Intake(target);
+    this.intake = new SessionIntake(target);
   }
 
   async take(frame: Uint8Array): Promise<void> {
@@ -202,7 +202,7 @@ class Reader {
     this.checkStored();
   }
 
-  private gather(message: Message, { byteLength }: Uint8Array): boolean {
+  private gather(message: SyncMessage, { byteLength }: Uint8Array): boolean {
     return asDamage(() => this.intake.gather(message, this.parts, byteLength));
   }
 

@@ -4,9 +4,9 @@
  * certify those.
  */
 import { SYNC_CREDIT_BYTES } from '../core/limits.js';
-import type { Message } from './session/frames.js';
+import type { SyncMessage } from './session/frames.js';
 import { Assembly, commitsIn } from './session/pack.js';
-import type { Chunk, Rejection, Run, SyncStore } from './session/store.js';
+import type { Chunk, Rejection, CommitRun, SyncStore } from './session/store.js';
 import { RecordAssembly } from './session/strong.js';
 
 /** Unfinished messages of one writer. */
@@ -15,7 +15,7 @@ export class Parts {
   readonly records = new RecordAssembly();
 }
 
-export class Intake {
+export class SessionIntake {
   /** Commits that were read, and those that were new. */
   commits = 0;
   added = 0;
@@ -26,7 +26,7 @@ export class Intake {
   readonly chunks = new Set<string>();
   blobs = 0;
   falseBlobs = 0;
-  private runs: Run[] = [];
+  private runs: CommitRun[] = [];
   private unstored: Chunk[] = [];
   private entries: { readonly after: number; readonly records: readonly Uint8Array[] }[] = [];
   private bytes = 0;
@@ -34,7 +34,7 @@ export class Intake {
   constructor(private readonly store: Pick<SyncStore, 'ingest' | 'writeBlobs' | 'strong'>) {}
 
   /** Returns false if a message of this type has no content. Throws `invalid` for a malformed one. */
-  gather(message: Message, parts: Parts, bytes: number): boolean {
+  gather(message: SyncMessage, parts: Parts, bytes: number): boolean {
     this.bytes += bytes;
     if (message.type === 'runs' || message.type === 'part') {
       const runs = message.type === 'runs' ? message.runs : (parts.runs.add(message) ?? []);

@@ -21,7 +21,7 @@ import type {
   Chunk,
   HaveEntry,
   Ingested,
-  Run,
+  CommitRun,
   StrongExchange,
   SyncStore,
 } from './session/store.js';
@@ -89,7 +89,7 @@ export class ReplicaStore implements SyncStore, BundleSource {
     return since(this.replica, theirs);
   }
 
-  ingest(runs: readonly Run[]): Promise<Ingested> {
+  ingest(runs: readonly CommitRun[]): Promise<Ingested> {
     return ingest(this.replica, runs);
   }
 

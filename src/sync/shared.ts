@@ -11,7 +11,7 @@ import { settleDue } from '../repo/runs.js';
 import type { Replica } from '../repo/replica.js';
 import type { KeptCheckpoints } from './checkpointStore.js';
 import { ReplicaStore } from './replicaStore.js';
-import type { Chunk, Ingested, Run } from './session/store.js';
+import type { Chunk, Ingested, CommitRun } from './session/store.js';
 import { ReadWriteLock } from './readWriteLock.js';
 import { wrapped } from '../core/channels.js';
 import { commitsIn } from './session/pack.js';
@@ -136,7 +136,7 @@ class SharedStore extends ReplicaStore {
     return caps.length === 0 ? null : viewUnderRootOf(caps);
   }
 
-  override async ingest(runs: readonly Run[]): Promise<Ingested> {
+  override async ingest(runs: readonly CommitRun[]): Promise<Ingested> {
     await this.toll.signatures(runs.length);
     const taken = await this.turns.write(() => super.ingest(runs));
     // A run that fails verification has cost a check of each of its signatures.

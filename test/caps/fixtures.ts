@@ -14,7 +14,7 @@ import type { Op } from '../../src/core/model/op.js';
 import { isControl } from '../../src/core/model/op.js';
 import type { Rng } from '../../src/core/ports.js';
 import { parseActs } from '../../src/caps/acts.js';
-import type { CapView, Terms } from '../../src/caps/attenuate.js';
+import type { CapView, CapTerms } from '../../src/caps/attenuate.js';
 import {
   capId,
   encodeCap,
@@ -96,7 +96,7 @@ export const TREE: readonly string[] = ['', 'a', 'a/x', 'a/x/1', 'a/y', 'ab', 'a
 const HOMES = new Map(TREE.map((path) => [node(path), home(path)]));
 
 /** Unlimited terms with all rights of `--act write,delegate`. */
-export function terms(aud: Signer, change: Partial<Terms> = {}): Terms {
+export function terms(aud: Signer, change: Partial<CapTerms> = {}): CapTerms {
   return {
     aud: aud.publicKey,
     home: [ROOT],

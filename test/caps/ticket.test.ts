@@ -18,7 +18,7 @@ import {
   encodeTicket,
   invite,
   redeem,
-  type Invitation,
+  type TicketTerms,
   type Ticket,
 } from '../../src/caps/ticket.js';
 import {
@@ -40,7 +40,7 @@ import {
 const DAY_MS = 86_400_000;
 const rng = fixedRng('tickets');
 
-const offer: Invitation = {
+const offer: TicketTerms = {
   name: 'runbooks',
   addresses: ['ssh://me@desk/~/runbooks'],
   act: parseActs('write'),

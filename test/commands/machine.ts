@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 
-import type { Ending } from '../../src/app/workspace/outcome.js';
+import type { CommandEnding } from '../../src/app/workspace/outcome.js';
 import type { WnError } from '../../src/core/errors.js';
 import { nodeClock } from '../../src/node/clock.js';
 import { memoryContext, memorySink, type MemoryContext } from '../cli/memory.js';
@@ -104,7 +104,7 @@ export class Machine {
   private async answer(argv: readonly string[], given: MemoryContext): Promise<Answer> {
     const { closeSession, endingOfError, PLAIN_STYLE, prepare, toFailure } = await program();
     const context = { ...given, style: PLAIN_STYLE };
-    let ending: Ending;
+    let ending: CommandEnding;
     let text = '';
     try {
       const { command } = await prepare(argv, context);

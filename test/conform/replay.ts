@@ -9,7 +9,7 @@ import { portsOf } from '../../src/app/workspace/repository.js';
 import { realWorld } from '../../src/node/world/world.js';
 import { signerFromSeed, type Signer } from '../../src/core/model/crypto.js';
 import type { NodeId } from '../../src/core/model/ids.js';
-import type { Run } from '../../src/core/model/op.js';
+import type { TextRun } from '../../src/core/model/op.js';
 import { loadOrCreateDeviceKey } from '../../src/node/home.js';
 import { openWorkDir } from '../../src/node/workDir/workDir.js';
 import { have } from '../../src/repo/runs.js';
@@ -89,7 +89,7 @@ class Site {
     return portsOf(realWorld, { root: folder, data: join(folder, '.wn') });
   }
 
-  async commit(node: NodeId, runs: readonly Run[]): Promise<void> {
+  async commit(node: NodeId, runs: readonly TextRun[]): Promise<void> {
     const { replica } = this;
     await replica.transact(async () => {
       const draft = await replica.author.draft(null);

@@ -9,7 +9,7 @@ import {
 import type { Op } from '../../src/core/model/op.js';
 import { ingest } from '../../src/repo/runs.js';
 import { checkLogCount } from '../../src/repo/rights/quota.js';
-import type { Ingested, Run } from '../../src/repo/history/travel.js';
+import type { Ingested, CommitRun } from '../../src/repo/history/travel.js';
 import { Hostile, worksOn } from '../simulation/hostile.js';
 import { World } from '../simulation/world.js';
 
@@ -25,7 +25,8 @@ describe('repo, flooded by a member', function () {
   });
   afterEach(() => worksOn(hostile.victim));
 
-  const take = (runs: readonly Run[]): Promise<Ingested> => ingest(hostile.victim.replica, runs);
+  const take = (runs: readonly CommitRun[]): Promise<Ingested> =>
+    ingest(hostile.victim.replica, runs);
   const later = (): bigint => hlcFromMs(hostile.victim.clock.wallMs() + HOUR_MS);
 
   it(`lets ${PENDING_COMMITS_MAX} commits of a device wait, over all its logs, and no more`, async () => {

@@ -12,7 +12,7 @@ import { WnError } from '../../src/core/errors.js';
 import type { Op } from '../../src/core/model/op.js';
 import { have, ingest, since } from '../../src/repo/runs.js';
 import { ReplicaStore } from '../../src/sync/replicaStore.js';
-import type { Admission, Run } from '../../src/sync/session/store.js';
+import type { Admission, CommitRun } from '../../src/sync/session/store.js';
 import type { Device } from '../simulation/device.js';
 import { World } from '../simulation/world.js';
 import { Forger, type Wish } from '../support/forger.js';
@@ -60,7 +60,12 @@ function newRight(by: Device, of: Device): Op {
 }
 
 /** A manually written log of a device, whose first commit has these deps. */
-function byHand(of: Device, as: Device, deps: readonly CommitId[], wishes: readonly Wish[]): Run {
+function byHand(
+  of: Device,
+  as: Device,
+  deps: readonly CommitId[],
+  wishes: readonly Wish[],
+): CommitRun {
   const { device: dev, ws } = of.replica;
   const place = { ws, dev, epoch: 'aa'.repeat(8), seq: 0, prev: null, cap: null };
   const hlc = hlcFromMs(of.clock.wallMs() + 30_000);

@@ -14,7 +14,7 @@ import { encodePayload, type FramePosition } from '../../src/core/model/frame.js
 import type { Hlc } from '../../src/core/model/hlc.js';
 import type { CapId, CommitId } from '../../src/core/model/ids.js';
 import type { Op } from '../../src/core/model/op.js';
-import type { Run } from '../../src/sync/session/store.js';
+import type { CommitRun } from '../../src/sync/session/store.js';
 
 export interface Wish {
   readonly header?: Partial<Header>;
@@ -35,7 +35,7 @@ export class Forger {
     readonly salt = new Uint8Array(16),
   ) {}
 
-  run(wishes: readonly Wish[]): Run {
+  run(wishes: readonly Wish[]): CommitRun {
     const { dev, epoch, seq, prev, cap } = this.at;
     const payloads = wishes.map((wish) => this.payload(wish));
     return { dev, epoch, firstSeq: seq, prev, cap, payloads };

@@ -19,7 +19,7 @@ import type { FramePosition } from '../../src/core/model/frame.js';
 import { parseDevice } from '../../src/core/model/ids.js';
 import type { SecureChannel } from '../../src/core/ports.js';
 import { continued } from '../../src/sync/session/readHello.js';
-import type { Run } from '../../src/sync/session/store.js';
+import type { CommitRun } from '../../src/sync/session/store.js';
 import type { Device } from './device.js';
 import { eventually } from './anchor.js';
 import { Forger } from './forger.js';
@@ -95,14 +95,14 @@ export class Member {
     return continued(channel, [], frames);
   }
 
-  async push(target: Target, runs: readonly Run[]): Promise<void> {
+  async push(target: Target, runs: readonly CommitRun[]): Promise<void> {
     await this.say(await this.call(target), runs);
   }
 
   /**
    * Pushes runs in an otherwise correct session. Resolves when the other side has processed them.
    */
-  async say(speaker: Speaker, runs: readonly Run[]): Promise<void> {
+  async say(speaker: Speaker, runs: readonly CommitRun[]): Promise<void> {
     const heard = (type: string): boolean => speaker.heard.some((message) => message.type === type);
     speaker.hello({ mode: 'push' });
     speaker.send({ type: 'have', basis: null, logs: [], last: true });

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { runSync, type SyncReport } from '../../src/sync/driver.js';
 import type { SyncMode } from '../../src/sync/session/frames.js';
 import { joinedChannels } from '../../src/sync/path.js';
-import type { Run } from '../../src/sync/session/store.js';
+import type { CommitRun } from '../../src/sync/session/store.js';
 import { seededRng, settle, TestClock } from './channels.js';
 import type { MemoryStore } from './memory-store.js';
 import { Speaker } from './speaker.js';
@@ -58,7 +58,7 @@ export function attack(): Attacker {
   return new Attacker(a, b);
 }
 
-export function runsOf(store: MemoryStore): readonly Run[] {
+export function runsOf(store: MemoryStore): readonly CommitRun[] {
   return [...store.since([])];
 }
 

@@ -8,7 +8,7 @@ import {
   SYNC_REJECTED_MAX,
 } from '../../src/core/limits.js';
 import { readBundle, writeBundle } from '../../src/sync/bundle.js';
-import { encodeMessage, type Message } from '../../src/sync/session/frames.js';
+import { encodeMessage, type SyncMessage } from '../../src/sync/session/frames.js';
 import type { HaveEntry } from '../../src/sync/session/store.js';
 import { seededRng } from './channels.js';
 import type { MemoryStore } from './memory-store.js';
@@ -44,7 +44,7 @@ function fails(bytes: Uint8Array, into: MemoryStore, code: string, why: RegExp):
 }
 
 /** Builds a bundle from messages. */
-function made(...messages: readonly Message[]): Uint8Array {
+function made(...messages: readonly SyncMessage[]): Uint8Array {
   return concat([MAGIC, ...messages.map((message) => encodeRecord(encodeMessage(message)))]);
 }
 
@@ -191,16 +191,16 @@ describe('a bundle', () => {
   it('made by hand with records out of place, empty or forged is refused', async () => {
     const [a] = trio();
     const { workspace } = a;
-    const have: Message = { type: 'have', basis: null, logs: [], last: true };
-    const done: Message = {
+    const have: SyncMessage = { type: 'have', basis: null, logs: [], last: true };
+    const done: SyncMessage = {
       type: 'done',
       commits: 0,
       blobs: 0,
       heldBack: 0,
       digest: new Uint8Array(32),
     };
-    const blob: Message = { type: 'blob', hash: '00'.repeat(32), bytes: new Uint8Array(3) };
-    const bundle: Message = { type: 'bundle', workspace };
+    const blob: SyncMessage = { type: 'blob', hash: '00'.repeat(32), bytes: new Uint8Array(3) };
+    const bundle: SyncMessage = { type: 'bundle', workspace };
     await fails(made(have), a, 'damage', /out of place: have/);
     await fails(made(bundle, bundle), a, 'damage', /out of place: bundle/);
     await fails(made(bundle, done), a, 'damage', /out of place: done/);

@@ -2,7 +2,7 @@
 import { WnError } from '../../src/core/errors.js';
 import type { Clock, Rng, SecureChannel } from '../../src/core/ports.js';
 import { runSync, type SyncOptions, type SyncReport } from '../../src/sync/driver.js';
-import { decodeMessage, type Message } from '../../src/sync/session/frames.js';
+import { decodeMessage, type SyncMessage } from '../../src/sync/session/frames.js';
 import { joinedChannels } from '../../src/sync/path.js';
 import type { SyncStore } from '../../src/sync/session/store.js';
 
@@ -63,7 +63,7 @@ export type Side = 'near' | 'far';
 export interface Passed {
   readonly from: Side;
   readonly frame: Uint8Array;
-  readonly message: Message | null;
+  readonly message: SyncMessage | null;
 }
 
 export interface Link {

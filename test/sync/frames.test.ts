@@ -22,10 +22,10 @@ import {
   decodeMessage,
   ADVISORY_FROM,
   encodeMessage,
-  type Message,
+  type SyncMessage,
 } from '../../src/sync/session/frames.js';
 import { compareHeads, type LogHeads } from '../../src/sync/session/have.js';
-import type { Run } from '../../src/sync/session/store.js';
+import type { CommitRun } from '../../src/sync/session/store.js';
 
 const bytesOf = (length: number) => fc.uint8Array({ minLength: length, maxLength: length });
 const hexOf = (length: number) => bytesOf(length).map(toHex);
@@ -37,7 +37,7 @@ const logHeads: fc.Arbitrary<LogHeads> = fc.record({
     .uniqueArray(head, { maxLength: 4, selector: ({ seq, head: id }) => `${seq}/${id}` })
     .map((heads) => heads.sort(compareHeads)),
 });
-const run: fc.Arbitrary<Run> = fc.record({
+const run: fc.Arbitrary<CommitRun> = fc.record({
   dev: hexOf(32),
   epoch: hexOf(8),
   firstSeq: fc.nat(),
@@ -48,7 +48,7 @@ const run: fc.Arbitrary<Run> = fc.record({
     maxLength: 5,
   }),
 });
-const message: fc.Arbitrary<Message> = fc.oneof(
+const message: fc.Arbitrary<SyncMessage> = fc.oneof(
   fc.record({
     type: fc.constant('hello' as const),
     versions: fc.array(fc.nat(), { maxLength: SYNC_VERSIONS_MAX }),
@@ -149,7 +149,7 @@ const NUMBER = {
   ledger: 128,
   records: 129,
   recovered: 130,
-} as const satisfies Record<Message['type'], number>;
+} as const satisfies Record<SyncMessage['type'], number>;
 
 /** Encodes a message of `type` without the product's encoder. */
 function raw(type: keyof typeof NUMBER, ...fields: readonly Canonical[]): Uint8Array {

@@ -11,7 +11,7 @@ import {
   SYNC_REJECTED_MAX,
 } from '../../src/core/limits.js';
 import { runSync } from '../../src/sync/driver.js';
-import type { Message } from '../../src/sync/session/frames.js';
+import type { SyncMessage } from '../../src/sync/session/frames.js';
 import { attack, NOBODY, runsOf } from './attacker.js';
 import { exchange, linked, seededRng, settle, TestClock } from './channels.js';
 import { workspaceOf } from './workspace.js';
@@ -158,7 +158,7 @@ describe('a hostile peer', () => {
   });
 
   it('wants chunks out of turn, or in a direction where it takes nothing', async () => {
-    const want: Message = { type: 'want', hashes: ['00'.repeat(32)] };
+    const want: SyncMessage = { type: 'want', hashes: ['00'.repeat(32)] };
     const early = attack();
     await early.greet();
     early.send(want);

@@ -10,7 +10,7 @@ import {
 } from '../../src/core/limits.js';
 import { bound, NO_FRAMES } from '../../src/sync/session/digest.js';
 import type { SyncEffect } from '../../src/sync/session/effects.js';
-import { decodeMessage, encodeMessage, type Message } from '../../src/sync/session/frames.js';
+import { decodeMessage, encodeMessage, type SyncMessage } from '../../src/sync/session/frames.js';
 import { Incoming } from '../../src/sync/session/incoming.js';
 import { exchange } from './channels.js';
 import { workspaceOf } from './workspace.js';
@@ -18,14 +18,14 @@ import { workspaceOf } from './workspace.js';
 const hashOf = (n: number): string => n.toString(16).padStart(64, '0');
 const nothing = { blobsWanted: () => [] };
 
-function sent(effects: readonly SyncEffect[]): readonly Message[] {
+function sent(effects: readonly SyncEffect[]): readonly SyncMessage[] {
   return effects.flatMap((effect) => {
     const message = effect.do === 'send' ? decodeMessage(effect.frame) : null;
     return message === null ? [] : [message];
   });
 }
 
-function runsOf(bytes: number): Extract<Message, { type: 'runs' }> {
+function runsOf(bytes: number): Extract<SyncMessage, { type: 'runs' }> {
   const payloads = [new Uint8Array(bytes)];
   const dev = '11'.repeat(32);
   const run = { dev, epoch: '22'.repeat(8), firstSeq: 0, prev: null, cap: null, payloads };

@@ -6,7 +6,7 @@ import {
   SYNC_IDLE_MS,
 } from '../../src/core/limits.js';
 import { runSync, type SyncOptions, type SyncReport } from '../../src/sync/driver.js';
-import { encodeMessage, type Message } from '../../src/sync/session/frames.js';
+import { encodeMessage, type SyncMessage } from '../../src/sync/session/frames.js';
 import { linked, said, seededRng, settle, TestClock, type Link } from './channels.js';
 import type { MemoryStore } from './memory-store.js';
 import { workspaceOf } from './workspace.js';
@@ -196,7 +196,7 @@ describe('a session that stays', () => {
     assert.equal(a.contents().length, 0);
   });
 
-  const lies: readonly (readonly [string, Message, RegExp])[] = [
+  const lies: readonly (readonly [string, SyncMessage, RegExp])[] = [
     ['a receipt for what was never sent', { type: 'stored', commits: 9 }, /never sent/],
     ['an end', { type: 'end', commits: 0, satisfied: true, digest: new Uint8Array(32) }, /place/],
     ['credit beyond what was sent', { type: 'credit', bytes: SYNC_CHUNK_CREDIT_BYTES }, /credit/],

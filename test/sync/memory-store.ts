@@ -33,7 +33,7 @@ import type {
   HaveEntry,
   Ingested,
   Rejection,
-  Run,
+  CommitRun,
   StrongExchange,
   SyncStore,
 } from '../../src/sync/session/store.js';
@@ -68,7 +68,7 @@ export class MemoryStore implements SyncStore, BundleSource {
   readonly checkpoints = new Map<DeviceId, Checkpoint>();
   /** Payload size of each `ingest` call. */
   readonly batches: number[] = [];
-  pendingRuns: Run[] = [];
+  pendingRuns: CommitRun[] = [];
   /** Error for the next write to throw. */
   failure: Error | null = null;
   private readonly order: CommitId[] = [];
@@ -184,7 +184,7 @@ export class MemoryStore implements SyncStore, BundleSource {
     return this.logs.get(dev + epoch)?.at.get(seq) ?? [];
   }
 
-  since(have: readonly HaveEntry[]): Iterable<Run> {
+  since(have: readonly HaveEntry[]): Iterable<CommitRun> {
     return this.runs(this.coveredBy(have), this.order.length);
   }
 
@@ -208,7 +208,7 @@ export class MemoryStore implements SyncStore, BundleSource {
     return ({ commit, key }) => commit.header.seq <= (upTo.get(key) ?? -1) || ids.has(commit.id);
   }
 
-  private *runs(covered: (held: Held) => boolean, end: number): Generator<Run> {
+  private *runs(covered: (held: Held) => boolean, end: number): Generator<CommitRun> {
     let run: Held[] = [];
     let bytes = 0;
     for (const id of this.order.slice(0, end)) {
@@ -228,7 +228,7 @@ export class MemoryStore implements SyncStore, BundleSource {
     if (run.length > 0) yield runOf(run);
   }
 
-  async ingest(runs: readonly Run[]): Promise<Ingested> {
+  async ingest(runs: readonly CommitRun[]): Promise<Ingested> {
     await Promise.resolve();
     this.throwFailure();
     const bytes = runs.flatMap((run) => run.payloads).reduce((sum, each) => sum + each.length, 0);
@@ -257,7 +257,7 @@ export class MemoryStore implements SyncStore, BundleSource {
   }
 
   /** Stores a whole run. Returns false if it must wait for others. Throws `invalid` for a bad one. */
-  private takeRun(run: Run, counts: { added: number; forks: number }): boolean {
+  private takeRun(run: CommitRun, counts: { added: number; forks: number }): boolean {
     const decoded: Held[] = [];
     let [prev, cap] = [run.prev, run.cap];
     run.payloads.forEach((payload, at) => {
@@ -386,7 +386,7 @@ export class MemoryStore implements SyncStore, BundleSource {
   }
 }
 
-function runOf(run: readonly Held[]): Run {
+function runOf(run: readonly Held[]): CommitRun {
   const first = run[0];
   if (first === undefined) throw new Error('bug: an empty run');
   const { dev, epoch, seq } = first.commit.header;

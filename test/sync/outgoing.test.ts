@@ -1,9 +1,13 @@
 import assert from 'node:assert/strict';
 import { SYNC_CREDIT_BYTES } from '../../src/core/limits.js';
 import { Outgoing } from '../../src/sync/session/outgoing.js';
-import type { Packed } from '../../src/sync/session/pack.js';
+import type { PackedFrame } from '../../src/sync/session/pack.js';
 
-const frameOf = (size: number): Packed => ({ frame: new Uint8Array(size), commits: 1, blobs: 0 });
+const frameOf = (size: number): PackedFrame => ({
+  frame: new Uint8Array(size),
+  commits: 1,
+  blobs: 0,
+});
 
 describe('the sending half', () => {
   it('sends as far as credit goes, to the byte, and on when more is given', () => {
@@ -30,7 +34,7 @@ describe('the sending half', () => {
 
   it('reads its sources one after the other, and lets go of those it does not finish', () => {
     const released: string[] = [];
-    function* source(name: string, frames: number): Generator<Packed> {
+    function* source(name: string, frames: number): Generator<PackedFrame> {
       try {
         for (let at = 0; at < frames; at++) yield frameOf(SYNC_CREDIT_BYTES / 2);
       } finally {

@@ -15,10 +15,10 @@ import { decodeMessage, encodeMessage } from '../../src/sync/session/frames.js';
 import { vectorOf } from '../../src/sync/session/have.js';
 import { HaveReader, havePages } from '../../src/sync/session/havePages.js';
 import { Assembly, packBlobs, packRuns } from '../../src/sync/session/pack.js';
-import type { Run } from '../../src/sync/session/store.js';
+import type { CommitRun } from '../../src/sync/session/store.js';
 
 const id = (fill: number, length = 32): Uint8Array => new Uint8Array(length).fill(fill);
-const aRun = (payloads: readonly Uint8Array[], firstSeq = 0): Run => ({
+const aRun = (payloads: readonly Uint8Array[], firstSeq = 0): CommitRun => ({
   dev: toHex(id(1)),
   epoch: toHex(id(2, 8)),
   firstSeq,
@@ -28,9 +28,9 @@ const aRun = (payloads: readonly Uint8Array[], firstSeq = 0): Run => ({
 });
 
 describe('packing runs', () => {
-  const reassembled = (frames: Iterable<{ readonly frame: Uint8Array }>): readonly Run[] => {
+  const reassembled = (frames: Iterable<{ readonly frame: Uint8Array }>): readonly CommitRun[] => {
     const assembly = new Assembly();
-    const runs: Run[] = [];
+    const runs: CommitRun[] = [];
     for (const { frame } of frames) {
       assert.ok(frame.byteLength <= SYNC_FRAME_BYTES_MAX, 'a frame over its bound');
       const decoded = decodeMessage(frame);
@@ -74,7 +74,7 @@ describe('packing runs', () => {
 
   it('is lazy: nothing is read beyond the frame that was taken', () => {
     let read = 0;
-    function* source(): Generator<Run> {
+    function* source(): Generator<CommitRun> {
       for (;;) {
         read += 1;
         yield aRun([id(1, 50_000)]);

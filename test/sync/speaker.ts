@@ -9,14 +9,14 @@ import {
   encodeMessage,
   SYNC_VERSIONS,
   type Hello,
-  type Message,
+  type SyncMessage,
 } from '../../src/sync/session/frames.js';
 
 /** The sender's identity and credential. */
 export type Identity = Pick<Hello, 'workspace' | 'device' | 'credential'>;
 
 export class Speaker {
-  readonly heard: Message[] = [];
+  readonly heard: SyncMessage[] = [];
   /** Resolves when the other side has hung up. */
   readonly listening: Promise<void>;
   private readonly greetings: Uint8Array[] = [];
@@ -45,7 +45,7 @@ export class Speaker {
     void this.channel.send(frame).catch(() => undefined);
   }
 
-  send(message: Message): void {
+  send(message: SyncMessage): void {
     const frame = encodeMessage(message);
     if (message.type === 'blob') {
       this.stream = chained(this.stream, blobMark(message.hash, message.bytes));

@@ -7,7 +7,7 @@ import {
   YAML_INDICATORS_MAX,
 } from '../../src/core/limits.js';
 import type { FieldValue } from '../../src/tree/fields/field.js';
-import { parseFrontMatter, type Entry } from '../../src/tree/fields/frontMatter.js';
+import { parseFrontMatter, type FrontMatterEntry } from '../../src/tree/fields/frontMatter.js';
 import { simpleEntries } from '../../src/tree/fields/simpleFrontMatter.js';
 import { documents } from './gen.js';
 
@@ -218,7 +218,7 @@ describe('tree/frontmatter: what it holds', () => {
 
 describe('tree/frontmatter: the plain spelling, read without the library', () => {
   /** A quoted key makes the library read the whole. */
-  function byLibrary(content: string): readonly Entry[] | string {
+  function byLibrary(content: string): readonly FrontMatterEntry[] | string {
     const text = `---\n${content}"last": 1\n---\n`;
     const matter = parseFrontMatter(text);
     if (!matter.ok) return matter.why;

@@ -14,7 +14,12 @@ import { NONCE_BYTES, SYNC_VERSIONS } from '../../sync/session/frames.js';
 import { makeHello } from '../../sync/session/hello.js';
 import { ReplicaStore } from '../../sync/replicaStore.js';
 import { isJoint, membersOf } from '../../consensus/strong/configuration.js';
-import type { Change, Configuration, Member, Seat } from '../../consensus/strong/types.js';
+import type {
+  MembershipChange,
+  Configuration,
+  Member,
+  Seat,
+} from '../../consensus/strong/types.js';
 import { askToHost } from '../remotes/hosting.js';
 import {
   checkCallable,
@@ -229,7 +234,7 @@ async function join(
   const learner = state.configuration.learners.find(isIt);
   if (learner === undefined) return state.configuration;
   const founder = state.configuration.voters.find(({ address }) => address === '');
-  const changes: Change[] = [{ change: 'promote', id: learner.id }];
+  const changes: MembershipChange[] = [{ change: 'promote', id: learner.id }];
   if (founder !== undefined && !keepFounder) changes.push({ change: 'remove', id: founder.id });
   const configuration = await configure(group, changes, timeoutMs);
   // Waits until the remaining members know of the change. Without the leaving voter they couldn't
@@ -251,7 +256,7 @@ function replaced(device: DeviceId): WnError {
 /** Resolves once the change is complete, including the end of the joint configuration. */
 async function configure(
   group: ConsensusClient,
-  changes: readonly Change[],
+  changes: readonly MembershipChange[],
   timeoutMs: number,
 ): Promise<Configuration> {
   const actions = [{ action: 'configure', changes } as const];

@@ -7,7 +7,7 @@ import { assert, WnError } from '../../core/errors.js';
 import { hlcFromMs, showTime } from '../../core/model/hlc.js';
 import { showDevice, type NodeId } from '../../core/model/ids.js';
 import { STRONG_CANDIDATES_MAX } from '../../consensus/limits.js';
-import type { Claim } from '../../repo/fold/strong.js';
+import type { FoldedClaim } from '../../repo/fold/strong.js';
 import type { Replica } from '../../repo/replica.js';
 import { lastPath } from '../../tree/paths/lastPath.js';
 import { nodeAt } from '../../tree/commit/workCopy.js';
@@ -201,7 +201,7 @@ function tokenAt(repository: Repository, argument: string): number {
   throw unclaimed(argument, held);
 }
 
-function unclaimed(path: string, held: Claim | null): WnError {
+function unclaimed(path: string, held: FoldedClaim | null): WnError {
   const hint =
     held === null
       ? 'nothing was changed; claim it: wn claim PATH'

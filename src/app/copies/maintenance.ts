@@ -2,8 +2,8 @@
 import { showId } from '../../core/model/ids.js';
 import { WnError } from '../../core/errors.js';
 import { SAVED_KEPT_MS } from '../../core/limits.js';
-import { fsck, gc, type Packed } from '../../repo/upkeep/checkAndRepair.js';
-import type { Problem } from '../../repo/log/check.js';
+import { fsck, gc, type CompactionResult } from '../../repo/upkeep/checkAndRepair.js';
+import type { LogProblem } from '../../repo/log/check.js';
 import { Replica, type ReplicaPorts } from '../../repo/replica.js';
 import { checkFormat } from '../../repo/config/settings.js';
 import { beginTakingIn, endTakingIn } from '../../tree/commit/takeIn.js';
@@ -21,7 +21,7 @@ export interface Checked extends Mending {
   readonly commits: number;
   readonly viewHash: string;
   readonly frontier: readonly string[];
-  readonly problems: readonly Problem[];
+  readonly problems: readonly LogProblem[];
   /** The files here compared with the workspace's, if their record was made anew. */
   readonly folder?: TakenInResult;
 }
@@ -80,7 +80,7 @@ async function strongProblems(
   replica: Replica,
   full: boolean,
   areLogsWhole: boolean,
-): Promise<readonly Problem[]> {
+): Promise<readonly LogProblem[]> {
   try {
     return await checkLedger(replica, full);
   } catch (error) {
@@ -129,7 +129,7 @@ async function freePorts(context: Context, location: Location): Promise<ReplicaP
 /** Logs with fewer unsealed bytes aren't worth sealing. */
 const SEAL_BYTES_MIN = 16 * 1024;
 
-export async function packRepository(context: Context): Promise<Packed> {
+export async function packRepository(context: Context): Promise<CompactionResult> {
   const repository = await openRepository(context);
   const { replica, work } = repository;
   await sweepMending(repository);
@@ -140,9 +140,9 @@ export async function packRepository(context: Context): Promise<Packed> {
 /** No remote has this record, but the files and the workspace are enough to make it anew. */
 const TREE_DAMAGED = 'the record of the working directory is damaged';
 
-const isTreeProblem = ({ what }: Problem): boolean => what === TREE_DAMAGED;
+const isTreeProblem = ({ what }: LogProblem): boolean => what === TREE_DAMAGED;
 
-async function treeProblems({ ports, history }: Replica): Promise<readonly Problem[]> {
+async function treeProblems({ ports, history }: Replica): Promise<readonly LogProblem[]> {
   try {
     await TreeState.load(ports.storage, (id) => history.find(id) !== null);
     return [];

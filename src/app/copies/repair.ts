@@ -10,7 +10,7 @@ import { createRoot } from '../../node/disk/trustedRoot.js';
 import { adoptWorkspace } from '../../repo/birth.js';
 import { isMendable, repairFrom } from '../../repo/upkeep/checkAndRepair.js';
 import { changedHere } from '../../repo/trustedCommands.js';
-import type { Problem } from '../../repo/log/check.js';
+import type { LogProblem } from '../../repo/log/check.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Remote } from '../../repo/config/settings.js';
 import { SharedReplica } from '../../sync/shared.js';
@@ -43,7 +43,7 @@ export async function mendFromRemotes(
   context: Context,
   location: Location,
   replica: Replica,
-  problems: readonly Problem[],
+  problems: readonly LogProblem[],
 ): Promise<Mending> {
   const mended = new Set<string>();
   const failed: Mending['failed'][number][] = [];

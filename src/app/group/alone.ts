@@ -6,7 +6,7 @@
 import type { Signer } from '../../core/model/crypto.js';
 import { STRONG_ACTIONS_MAX } from '../../consensus/limits.js';
 import type { GroupStatus } from '../../consensus/driver/end.js';
-import { Member } from '../../consensus/driver/member.js';
+import { RunningMember } from '../../consensus/driver/member.js';
 import type { MemberOptions } from '../../consensus/driver/options.js';
 import { isConfiguring } from '../../consensus/driver/proposals.js';
 import { WriteAheadLog } from '../../consensus/driver/wal.js';
@@ -182,7 +182,7 @@ async function decideByRaft(
 ): Promise<readonly Settled[]> {
   const { storage, clock, rng } = ports;
   let failure: unknown = null;
-  const member = await Member.start({
+  const member = await RunningMember.start({
     ...{ ...voter, ledger, storage, clock, rng, tickMs: TICK_MS },
     send: () => undefined,
     admits: () => true,

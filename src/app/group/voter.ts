@@ -8,7 +8,7 @@ import type { Signer } from '../../core/model/crypto.js';
 import { STRONG_AGAIN_MS, STRONG_HANDOVER_MS, STRONG_TICK_MS } from '../../consensus/limits.js';
 import type { Clock, SecureChannel } from '../../core/ports.js';
 import { checkAdmissible } from '../../consensus/driver/proposals.js';
-import { Member } from '../../consensus/driver/member.js';
+import { RunningMember } from '../../consensus/driver/member.js';
 import type { MemberOptions } from '../../consensus/driver/options.js';
 import type { GroupHost, GroupStatus, MemberStatus, Terms } from '../../consensus/driver/end.js';
 import { Links, type Call } from '../../consensus/driver/links.js';
@@ -59,7 +59,7 @@ export interface VoterOptions {
 }
 
 export class Voter implements GroupHost {
-  private member: Member | null = null;
+  private member: RunningMember | null = null;
   private stopping: Promise<void> | null = null;
   /** False for a member that was just added, and has yet to receive its own configuration. */
   private wasIn: boolean;
@@ -121,7 +121,7 @@ export class Voter implements GroupHost {
       received: (frame, from) => voter.member?.receive(frame, from),
     });
     const voter: Voter = new Voter(options, ledger, self, links, release);
-    voter.member = await Member.start({
+    voter.member = await RunningMember.start({
       ...{ id: self.id, ledger, storage, clock, rng, signer, tickMs: STRONG_TICK_MS },
       send: (to, frame) => links.send(to, frame),
       admits: (signed) => !isRevoked(shared.replica, ledger, signed),
@@ -293,14 +293,14 @@ export class Voter implements GroupHost {
   }
 
   /** The voter whose log is closest to the leader's. Undefined if this voter doesn't lead. */
-  private heirOf({ progress }: Member): MemberId | undefined {
+  private heirOf({ progress }: RunningMember): MemberId | undefined {
     const able = [...progress].filter(
       ([id, { isLearner, recentActive }]) => id !== this.self.id && !isLearner && recentActive,
     );
     return able.sort(([, a], [, b]) => b.match - a.match)[0]?.[0];
   }
 
-  private running(): Member {
+  private running(): RunningMember {
     assert(this.member !== null, 'a voter that was never started');
     return this.member;
   }

@@ -19,16 +19,16 @@ export function authorship(replica: Replica, at: Stamp, author?: DeviceId): Auth
   return { by: device, byName: deviceName, hlc: showHlc(time), time: showTime(time) };
 }
 
-export interface Author {
+export interface AuthorResult {
   readonly device: string;
   readonly deviceName: string | null;
 }
 
-export function authorOf(replica: Replica, log: LogId): Author {
+export function authorOf(replica: Replica, log: LogId): AuthorResult {
   return deviceShown(replica, replica.history.log(log)?.dev ?? '');
 }
 
-export function deviceShown({ authority }: Replica, device: DeviceId): Author {
+export function deviceShown({ authority }: Replica, device: DeviceId): AuthorResult {
   return { device: showDevice(device), deviceName: authority.deviceOf(device).name };
 }
 

@@ -2,7 +2,7 @@
 import { ALL_ACTS, countActs, showActs } from '../../caps/acts.js';
 import { verifyChain, withCaps } from '../../caps/attenuate.js';
 import type { SignedCap } from '../../caps/cap.js';
-import { DENY, HELD, type Refusal } from '../../caps/reasons.js';
+import { DENY, HELD, type CapRefusal } from '../../caps/reasons.js';
 import { holderFault } from '../../caps/verdict.js';
 import { hlcFromMs, showTime } from '../../core/model/hlc.js';
 import type { DeviceId } from '../../core/model/ids.js';
@@ -75,7 +75,7 @@ export function whyNotInForce(replica: Replica, signed: SignedCap): string | nul
 }
 
 /** Leaves out the refusal's details, which are internal ids. */
-export function reasonOf(refusal: Refusal): string {
+export function reasonOf(refusal: CapRefusal): string {
   return refusal.held ? HELD[refusal.why] : DENY[refusal.why];
 }
 

@@ -3,10 +3,10 @@ import { showHlc, showTime } from '../../core/model/hlc.js';
 import { showId, type CommitId } from '../../core/model/ids.js';
 import type { CommitRef } from '../../repo/history/history.js';
 import type { Replica } from '../../repo/replica.js';
-import { authorOf, type Author } from './authorship.js';
+import { authorOf, type AuthorResult } from './authorship.js';
 import { opsShown, type OpResult } from './operations.js';
 
-interface Common extends Author {
+interface Common extends AuthorResult {
   readonly commit: string;
   readonly seq: number;
   readonly hlc: string;

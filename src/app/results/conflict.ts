@@ -15,7 +15,7 @@ import { versionOf } from '../../tree/conflicts/textClashes.js';
 import { authorship, type Authorship } from './authorship.js';
 import { fieldName, valueShown } from './operations.js';
 
-export interface Lost extends Authorship {
+export interface LosingValue extends Authorship {
   /**
    * A field's value, `{size, hash}` of a file's content, a path, or `deleted`. Null for no value.
    */
@@ -37,7 +37,7 @@ export interface ConflictResult {
   /** The values that `--resolve mine` and `--resolve theirs` would keep. */
   readonly mine: unknown;
   readonly theirs: unknown;
-  readonly lost: readonly Lost[];
+  readonly lost: readonly LosingValue[];
   /** For overlapping edits of a text: their position, and the author of the version that shows. */
   readonly place?: PlaceResult;
 }
@@ -47,7 +47,7 @@ export interface PlaceResult {
   /** The lines around it. Null at the start or end of the text. */
   readonly before: string | null;
   readonly after: string | null;
-  readonly keptBy: Omit<Lost, 'value'>;
+  readonly keptBy: Omit<LosingValue, 'value'>;
 }
 
 /** The field's name as `--field` takes it. */
@@ -121,7 +121,7 @@ function sides(replica: Replica, conflict: Conflict): Sides {
 }
 
 /** For conflicts without values: `mine` is the side that shows, even if somebody else wrote it. */
-function keepingShown(kept: string, lost: readonly Lost[]): Sides {
+function keepingShown(kept: string, lost: readonly LosingValue[]): Sides {
   return { kept, mine: kept, theirs: lost[0]?.value ?? null, lost };
 }
 
@@ -129,7 +129,7 @@ function shown(value: Value | undefined): unknown {
   return value === undefined ? null : valueShown(value);
 }
 
-function lostSide(replica: Replica, value: unknown, at: Stamp): Lost {
+function lostSide(replica: Replica, value: unknown, at: Stamp): LosingValue {
   return { value, ...authorship(replica, at), commit: commitShown(replica, at) };
 }
 

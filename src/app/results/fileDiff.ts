@@ -1,9 +1,9 @@
 /** The differences in one file, as `--json` shows them. */
-import type { Changed, FileDiff } from '../../tree/history/compare.js';
+import type { BeforeAndAfter, FileDiff } from '../../tree/history/compare.js';
 import { toJson } from '../../tree/fields/field.js';
 
 export type FileDiffResult = Omit<FileDiff, 'fields'> & {
-  readonly fields: readonly (Changed<unknown> & { readonly field: string })[];
+  readonly fields: readonly (BeforeAndAfter<unknown> & { readonly field: string })[];
 };
 
 export function fileDiffShown(file: FileDiff): FileDiffResult {

@@ -12,11 +12,11 @@ import type { Replica } from '../../repo/replica.js';
 import { lastPath } from '../../tree/paths/lastPath.js';
 import { joinPath } from '../../tree/paths/names.js';
 import type { StrongCommit, Writing } from './strongCommits.js';
-import { deviceShown, type Author } from './authorship.js';
+import { deviceShown, type AuthorResult } from './authorship.js';
 import { messageOf } from './commit.js';
 import { fieldName, valueShown, type OpResult } from './operations.js';
 
-export interface StrongResult extends Author {
+export interface StrongResult extends AuthorResult {
   /** The id of its request. */
   readonly commit: string;
   /** Its index in the strong log, which the whole group shares. */

@@ -38,7 +38,7 @@ export interface TimelineOptions {
   readonly after?: string | undefined;
 }
 
-export type Listed = CommitRef | StrongCommit;
+export type TimelineCommit = CommitRef | StrongCommit;
 
 const isStamp = (value: unknown): value is Stamp =>
   typeof value === 'string' && /^[0-9a-f]{48}$/.test(value);
@@ -51,7 +51,7 @@ export function timeline(
   replica: Replica,
   messages: StrongMessages,
   options: TimelineOptions,
-): Page<Listed> {
+): Page<TimelineCommit> {
   const { history } = replica;
   const { path, limit } = options;
   const since: Frontier = options.since?.frontier ?? new Map<LogId, number>();
@@ -101,7 +101,7 @@ function* merged(
   history: History,
   commits: Iterable<CommitRef>,
   strong: readonly StrongCommit[],
-): Iterable<Listed> {
+): Iterable<TimelineCommit> {
   let next = 0;
   for (const { log, seq } of commits) {
     const at = stampOf(history, { log, seq });
@@ -114,10 +114,10 @@ function* merged(
   yield* strong.slice(next);
 }
 
-type Items = Omit<Page<Listed>, 'total'>;
+type Items = Omit<Page<TimelineCommit>, 'total'>;
 
-function takePage(history: History, commits: Iterable<Listed>, limit: number): Items {
-  const items: Listed[] = [];
+function takePage(history: History, commits: Iterable<TimelineCommit>, limit: number): Items {
+  const items: TimelineCommit[] = [];
   for (const commit of commits) {
     const last = items.at(-1);
     if (limit > 0 && items.length === limit && last !== undefined) {

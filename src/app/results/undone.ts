@@ -2,7 +2,7 @@
 import { EXIT } from '../../core/errors.js';
 import { showId } from '../../core/model/ids.js';
 import type { NotUndone } from '../../tree/history/inverse.js';
-import type { Undone } from '../../tree/history/undo.js';
+import type { UndoCommit } from '../../tree/history/undo.js';
 import { committedResult, type CommittedResult } from './committed.js';
 import { fieldName } from './operations.js';
 import { Outcome } from '../workspace/outcome.js';
@@ -16,7 +16,7 @@ export interface UndoneResult extends CommittedResult {
 export type NotUndoneResult = Omit<NotUndone, 'field'> & { readonly field?: string };
 
 /** Exit code 3 if some changes couldn't be undone. */
-export function undoneResult(undone: Undone): UndoneResult | Outcome<UndoneResult> {
+export function undoneResult(undone: UndoCommit): UndoneResult | Outcome<UndoneResult> {
   const answered = committedResult(undone);
   const committed = answered instanceof Outcome ? answered.result : answered;
   const result: UndoneResult = {

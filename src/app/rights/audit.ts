@@ -25,13 +25,13 @@ export interface Event {
   readonly msg: string | null;
 }
 
-export interface Given extends Event {
+export interface GrantEvent extends Event {
   readonly what: 'given';
   readonly right: CapResult;
 }
 
 /** A revocation. Commits that the device made earlier under the capability still count. */
-export interface Ended extends Event {
+export interface RevocationEvent extends Event {
   readonly what: 'ended';
   readonly right: CapResult;
 }
@@ -46,7 +46,7 @@ export interface Voided extends Event {
   readonly ops: number;
 }
 
-export type AuditItem = Given | Ended | Voided;
+export type AuditItem = GrantEvent | RevocationEvent | Voided;
 
 interface Found {
   readonly key: SortKey;
@@ -100,7 +100,7 @@ function findAll(replica: Replica): Iterable<Found> {
   return [...found, ...carried.values()];
 }
 
-function given(replica: Replica, holders: Holders, ref: CommitRef, cap: SignedCap): Given {
+function given(replica: Replica, holders: Holders, ref: CommitRef, cap: SignedCap): GrantEvent {
   const right = capShown(replica, holders, cap);
   const event = eventOf(replica, ref);
   // The workspace's first capability has no giver, so its author counts.
@@ -108,7 +108,12 @@ function given(replica: Replica, holders: Holders, ref: CommitRef, cap: SignedCa
   return { what: 'given', ...event, by, byName, right };
 }
 
-function ended(replica: Replica, holders: Holders, ref: CommitRef, cap: SignedCap): Ended {
+function ended(
+  replica: Replica,
+  holders: Holders,
+  ref: CommitRef,
+  cap: SignedCap,
+): RevocationEvent {
   return { what: 'ended', ...eventOf(replica, ref), right: capShown(replica, holders, cap) };
 }
 

@@ -1,6 +1,12 @@
 /** Finds the capability from which this device can grant a new one, and the new one's terms. */
 import { ACT, hasActs, parseActs } from '../../caps/acts.js';
-import { isWithin, verifyChain, withCaps, type Chain, type Terms } from '../../caps/attenuate.js';
+import {
+  isWithin,
+  verifyChain,
+  withCaps,
+  type Chain,
+  type CapTerms,
+} from '../../caps/attenuate.js';
 import { WnError } from '../../core/errors.js';
 import type { Replica } from '../../repo/replica.js';
 import { nodeAt } from '../../tree/commit/workCopy.js';
@@ -17,7 +23,7 @@ export interface RightOptions {
 export interface Delegable {
   /** The chain of the capability that grants the new one. */
   readonly chain: Chain;
-  readonly terms: Omit<Terms, 'aud'>;
+  readonly terms: Omit<CapTerms, 'aud'>;
 }
 
 /** Throws `denied` if this device has no right, `usage` for unknown acts, or `not_found`. */

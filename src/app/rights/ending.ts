@@ -17,7 +17,7 @@ import { whyNotInForce } from '../results/capabilities.js';
 import { allCaps } from './chains.js';
 import type { Holders } from './holders.js';
 
-export class Ending {
+export class RevocationPlan {
   private readonly made: Revoking[] = [];
   private readonly all: readonly SignedCap[];
   private readonly givenBy = new Map<CapId, SignedCap[]>();

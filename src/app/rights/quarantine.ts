@@ -7,7 +7,7 @@ import { timeDigits } from '../../core/model/hlc.js';
 import { showId, type DeviceId } from '../../core/model/ids.js';
 import type { CommitRef } from '../../repo/history/history.js';
 import { presentIf, touches } from '../../repo/past.js';
-import { commitsOf, type Revoked } from '../../repo/upkeep/quarantine.js';
+import { commitsOf, type RevokedChange } from '../../repo/upkeep/quarantine.js';
 import type { Replica } from '../../repo/replica.js';
 import { adopt, type Adopted } from '../../tree/history/adopt.js';
 import { quarantineOf, type Quarantine } from '../../tree/history/adoptions.js';
@@ -29,13 +29,13 @@ export interface Quarantined extends Event {
 
 /** Newest first. */
 export function listQuarantine(replica: Replica, options: PageOptions): Page<Quarantined> {
-  const keyOf = ({ hlc, id }: Revoked): SortKey => [timeDigits(hlc), id];
+  const keyOf = ({ hlc, id }: RevokedChange): SortKey => [timeDigits(hlc), id];
   const newest = (a: SortKey, b: SortKey): number => compareKeys(b, a);
   const page = pageOf(quarantineOf(replica).waiting, keyOf, newest, isSortKey, options);
   return { ...page, items: page.items.map((change) => shown(replica, change)) };
 }
 
-function shown(replica: Replica, change: Revoked): Quarantined {
+function shown(replica: Replica, change: RevokedChange): Quarantined {
   const nodes = new Set([...touches(replica, commitsOf(change))].map(({ node }) => node));
   const paths = [...nodes].map((node) => lastPath(replica.view, node));
   return {
@@ -44,7 +44,7 @@ function shown(replica: Replica, change: Revoked): Quarantined {
   };
 }
 
-export interface Lost {
+export interface QuarantinedDiff {
   readonly files: readonly FileDiffResult[];
   readonly adopted: boolean;
 }
@@ -54,7 +54,7 @@ export interface Lost {
  * adopted commits. Null if the commit isn't in quarantine. The caller must flush its own commits
  * first.
  */
-export function lostIn(replica: Replica, ref: CommitRef): Lost | null {
+export function lostIn(replica: Replica, ref: CommitRef): QuarantinedDiff | null {
   const { waiting, adopted, standIns } = quarantineOf(replica);
   const all = [...waiting, ...adopted];
   const change = all.find((each) => holds(each, ref));
@@ -72,7 +72,7 @@ export function lostIn(replica: Replica, ref: CommitRef): Lost | null {
   return { files, adopted: adopted.includes(change) };
 }
 
-function holds({ log, first, last }: Revoked, ref: CommitRef): boolean {
+function holds({ log, first, last }: RevokedChange, ref: CommitRef): boolean {
   return log === ref.log && first <= ref.seq && ref.seq <= last;
 }
 
@@ -98,7 +98,11 @@ export async function adoptWanted(
   return adoptedResult(done);
 }
 
-function chosen(replica: Replica, quarantine: Quarantine, wanted: Wanted): readonly Revoked[] {
+function chosen(
+  replica: Replica,
+  quarantine: Quarantine,
+  wanted: Wanted,
+): readonly RevokedChange[] {
   const { waiting } = quarantine;
   if ('commits' in wanted) {
     return [...new Set(wanted.commits.map((ref) => changeOf(replica, quarantine, ref)))];
@@ -108,8 +112,12 @@ function chosen(replica: Replica, quarantine: Quarantine, wanted: Wanted): reado
 }
 
 /** Throws `invalid` for a commit that isn't in quarantine. */
-function changeOf({ history }: Replica, { waiting, adopted }: Quarantine, ref: CommitRef): Revoked {
-  const isIn = (change: Revoked): boolean => holds(change, ref);
+function changeOf(
+  { history }: Replica,
+  { waiting, adopted }: Quarantine,
+  ref: CommitRef,
+): RevokedChange {
+  const isIn = (change: RevokedChange): boolean => holds(change, ref);
   const found = waiting.find(isIn);
   if (found !== undefined) return found;
   const record = history.record(ref);

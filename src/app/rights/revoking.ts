@@ -31,7 +31,7 @@ import {
   type Undecided,
   type VoterLeft,
 } from './effectsOnGroup.js';
-import { Ending } from './ending.js';
+import { RevocationPlan } from './ending.js';
 import { Holders, holderText, type Holder } from './holders.js';
 
 export interface RevokeOptions {
@@ -56,7 +56,7 @@ export interface Since {
   readonly time: Hlc;
 }
 
-export interface Revoked {
+export interface RevokeResult {
   /**
    * The last commit of the revocation. There are several if it needs several of this device's
    * capabilities.
@@ -96,7 +96,7 @@ export async function revoke(
   caps: readonly SignedCap[],
   what: string,
   options: RevokeOptions,
-): Promise<Revoked> {
+): Promise<RevokeResult> {
   const ending = await plan(context, repository.replica, caps, what, options);
   const revoked = await carryOut(repository, ending, caps, what, options);
   const devices = new Set([...caps, ...ending.ended].map(({ cap }) => cap.aud));
@@ -110,8 +110,13 @@ async function plan(
   caps: readonly SignedCap[],
   what: string,
   options: RevokeOptions,
-): Promise<Ending> {
-  const ending = new Ending(replica, new Holders(replica), caps, options.since?.frontier ?? null);
+): Promise<RevocationPlan> {
+  const ending = new RevocationPlan(
+    replica,
+    new Holders(replica),
+    caps,
+    options.since?.frontier ?? null,
+  );
   const left = notEndable(replica, ending, caps);
   const [first] = left;
   if (first !== undefined && left.length === caps.length) {
@@ -149,7 +154,7 @@ async function plan(
  */
 function notEndable(
   replica: Replica,
-  ending: Ending,
+  ending: RevocationPlan,
   caps: readonly SignedCap[],
 ): readonly SignedCap[] {
   return caps.filter(
@@ -168,11 +173,11 @@ function withRight(
 
 async function carryOut(
   { replica, own }: Repository,
-  ending: Ending,
+  ending: RevocationPlan,
   caps: readonly SignedCap[],
   what: string,
   { since }: RevokeOptions,
-): Promise<Revoked> {
+): Promise<RevokeResult> {
   const holders = new Holders(replica);
   const { ended } = ending;
   const revoked = ended.map((signed) => capShown(replica, holders, signed));
@@ -208,7 +213,7 @@ export async function retire(
   context: Context,
   repository: Repository,
   force: boolean,
-): Promise<Revoked> {
+): Promise<RevokeResult> {
   const { replica, own } = repository;
   const { changes, denied } = force ? { changes: [], denied: [] } : await own.status();
   // Changes that this device may not commit anyway don't count.
@@ -232,7 +237,12 @@ export async function retire(
   return revoked;
 }
 
-function notAllowed(replica: Replica, ending: Ending, signed: SignedCap, what: string): WnError {
+function notAllowed(
+  replica: Replica,
+  ending: RevocationPlan,
+  signed: SignedCap,
+  what: string,
+): WnError {
   const holders = new Holders(replica);
   const able = allCaps(replica).filter(
     (by) =>
@@ -256,7 +266,11 @@ function notAllowed(replica: Replica, ending: Ending, signed: SignedCap, what: s
  * Throws `invalid` if no administrator would be left. Then nobody could invite others, or revoke a
  * stolen device. The hint also has the steps of `undecided`, so that the user sees all at once.
  */
-function checkSomebodyStays(replica: Replica, ending: Ending, undecided: Undecided | null): void {
+function checkSomebodyStays(
+  replica: Replica,
+  ending: RevocationPlan,
+  undecided: Undecided | null,
+): void {
   const recovery = replica.authority.genesis()?.recovery;
   const administrators = allCaps(replica).filter(
     (signed) =>

@@ -10,7 +10,7 @@ import type { Replica } from '../../repo/replica.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import { writeNew } from '../workspace/secretFile.js';
-import { readGiven, type Given } from '../workspace/given.js';
+import { readGiven, type GivenText } from '../workspace/given.js';
 import { showMs } from '../results/capabilities.js';
 import { delegable, type Delegable, type RightOptions } from './delegating.js';
 
@@ -111,7 +111,7 @@ const READS_ALL =
   'anybody who joins with this ticket can read the whole workspace; --path limits only changes';
 
 /** Reads a ticket from a file, from standard input for `-`, or from the argument itself. */
-export function readTicketArgument(context: Context, argument: string): Promise<Given> {
+export function readTicketArgument(context: Context, argument: string): Promise<GivenText> {
   const hint =
     'nothing was changed; give the file that wn invite --out wrote, or - for standard input';
   return readGiven(context, argument, 'wn-ticket-', hint);

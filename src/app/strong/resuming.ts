@@ -5,7 +5,7 @@ import {
   documentOf,
   endingOf,
   endingOfError,
-  type Ending,
+  type CommandEnding,
   type Outcome,
 } from '../workspace/outcome.js';
 import { committedResult, type CommittedResult } from '../results/committed.js';
@@ -44,7 +44,7 @@ export async function resume(
   if (all.length === 1) return settleOne(group, only, timeoutMs);
   const { clock } = group.repository.replica.ports;
   const untilMs = clock.monotonicMs() + timeoutMs;
-  const endings: Ending[] = [];
+  const endings: CommandEnding[] = [];
   for (const kept of all) {
     const leftMs = untilMs - clock.monotonicMs();
     // If nobody answered for the last request, nobody will answer for this one.
@@ -83,7 +83,7 @@ function badness({ code }: WnError): number {
   return exit === EXIT.noQuorum ? EXIT.damage - 0.5 : exit;
 }
 
-function asEnding(error: unknown): Ending {
+function asEnding(error: unknown): CommandEnding {
   if (!(error instanceof WnError)) throw error;
   return endingOfError(error);
 }

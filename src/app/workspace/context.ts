@@ -32,7 +32,7 @@ export interface Session {
 }
 
 /** The only state that commands of one process share. */
-export interface Shared {
+export interface ProcessState {
   session: Session | undefined;
   /** Committed tickets whose only copy has yet to be written to standard output. */
   unprinted?: UnprintedTicket[];
@@ -44,13 +44,13 @@ export interface UnprintedTicket {
 }
 
 /** Asks the user at the terminal. Both methods throw `usage` if there is none. */
-export interface Asking {
+export interface Prompter {
   /** Hides what the user types. */
   secret(context: Context, text: string): Promise<string>;
-  confirm(context: Context, question: Question): Promise<boolean>;
+  confirm(context: Context, question: Confirmation): Promise<boolean>;
 }
 
-export interface Question {
+export interface Confirmation {
   /** Without a question mark at the end: `Push to 3 remotes`. */
   readonly text: string;
   /** The flag that answers in advance: `--yes`. */
@@ -76,12 +76,12 @@ export interface Context extends World {
   readonly stderr: Sink;
   /** True if there is a user at a terminal. Always false with `--json` or `CI=true`. */
   readonly interactive: boolean;
-  readonly asking: Asking;
+  readonly asking: Prompter;
   /** Aborted by Ctrl-C, SIGTERM and SIGHUP, and when the reader of standard output goes away. */
   readonly interruption: Interruption;
   /** The login that `connect/earlyLogin.ts` started before the program was loaded. */
   readonly earlyLogin?: EarlyLogin | null;
-  readonly shared: Shared;
+  readonly shared: ProcessState;
 }
 
 /** Flushes and closes the open repository. Can be called twice. */

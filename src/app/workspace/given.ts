@@ -6,7 +6,7 @@ import { WnError } from '../../core/errors.js';
 import type { Context } from './context.js';
 import { readStdin } from './stdin.js';
 
-export interface Given {
+export interface GivenText {
   readonly text: string;
   /** True if the argument itself was the text. The shell's history then contains it. */
   readonly literal: boolean;
@@ -21,7 +21,7 @@ const KINDS = {
 
 /**
  * Reads the file that `argument` names, or standard input for `-`. If `argument` begins with
- * `prefix`, returns it as it is. Throws `not_found` with `hint`, and `invalid` for a line of
+ * `prefix`, returns it is. Throws `not_found` with `hint`, and `invalid` for a line of
  * another kind.
  */
 export async function readGiven(
@@ -29,7 +29,7 @@ export async function readGiven(
   argument: string,
   prefix: keyof typeof KINDS,
   hint: string,
-): Promise<Given> {
+): Promise<GivenText> {
   const given = await read(context, argument, prefix, hint);
   const begin = mailedWord(given.text.slice(0, BEGIN_CHARS));
   for (const [kind, [name, use]] of Object.entries(KINDS)) {
@@ -46,7 +46,7 @@ async function read(
   argument: string,
   prefix: string,
   hint: string,
-): Promise<Given> {
+): Promise<GivenText> {
   if (argument === '-') {
     return { text: Buffer.from(await readStdin(context)).toString('utf8'), literal: false };
   }

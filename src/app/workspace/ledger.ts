@@ -24,7 +24,7 @@ import { decodeLedgerRecord, LOG } from '../../consensus/ledger/records.js';
 import { configurationBehind } from '../../consensus/ledger/step.js';
 import { bringsRecovery, successorIn } from '../../consensus/ledger/succession.js';
 import type { Configuration, Effect } from '../../consensus/strong/types.js';
-import type { Problem } from '../../repo/log/check.js';
+import type { LogProblem } from '../../repo/log/check.js';
 import { waitForLock } from '../../repo/lock.js';
 import type { Replica } from '../../repo/replica.js';
 import { giveUpSeat, keepingSeat } from '../../repo/seat.js';
@@ -275,7 +275,7 @@ export async function writeLedger<T>(
  * Finds damage in this copy's strong log. With `full`, evaluates the whole log again, and reads the
  * outcomes that are stored beside it.
  */
-export async function checkLedger(replica: Replica, full: boolean): Promise<readonly Problem[]> {
+export async function checkLedger(replica: Replica, full: boolean): Promise<readonly LogProblem[]> {
   const { storage } = replica.ports;
   const { genesis } = replica;
   if (genesis === null || (await storage.size(LOG)) === null) return [];

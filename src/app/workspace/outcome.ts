@@ -20,7 +20,7 @@ export class Outcome<Result> {
 }
 
 /** The end of a command. `result` is undefined if the command has already printed everything. */
-export interface Ending<Result = unknown> {
+export interface CommandEnding<Result = unknown> {
   readonly result?: Result;
   readonly failure?: WnError;
   readonly exit: ExitCode;
@@ -37,7 +37,7 @@ function codeOf(exit: ExitCode): ErrorCode {
   return (entry?.[0] ?? 'failed') as ErrorCode;
 }
 
-export function endingOf<Result>(returned: Result | Outcome<Result>): Ending<Result> {
+export function endingOf<Result>(returned: Result | Outcome<Result>): CommandEnding<Result> {
   if (!(returned instanceof Outcome)) return { result: returned, exit: EXIT.done };
   const { result, exit, code } = returned;
   if (result === undefined) return { exit };
@@ -46,7 +46,7 @@ export function endingOf<Result>(returned: Result | Outcome<Result>): Ending<Res
   return { result, exit, failure: new WnError(code, message) };
 }
 
-export function endingOfError(error: WnError): Ending {
+export function endingOfError(error: WnError): CommandEnding {
   return error.result === undefined
     ? { failure: error, exit: error.exit }
     : { failure: error, exit: error.exit, result: error.result };
@@ -87,7 +87,7 @@ export function encodeJson(value: unknown): string {
 }
 
 /** `{"ok":true,"result":…}` or `{"ok":false,"error":{code,message,hint?,…},"result"?:…}`. */
-export function documentOf(ending: Ending): Record<string, unknown> {
+export function documentOf(ending: CommandEnding): Record<string, unknown> {
   const { failure, result } = ending;
   if (failure === undefined) return { ok: true, result: result ?? {} };
   const { code, message, hint, details } = failure;

@@ -9,7 +9,7 @@ import { packBase } from '../../tree/snapshot/entry.js';
 import { currentBase } from '../../tree/text/renderFile.js';
 import { authorship } from '../../app/results/authorship.js';
 import { commitShown } from '../../app/results/commit.js';
-import { conflictFieldName, conflictShown, type Lost } from '../../app/results/conflict.js';
+import { conflictFieldName, conflictShown, type LosingValue } from '../../app/results/conflict.js';
 import { itemAt } from '../../app/results/finding.js';
 import { opText, type OpResult } from '../../app/results/operations.js';
 import { StrongMessages, strongShown } from '../../app/results/strongCommit.js';
@@ -116,7 +116,7 @@ function conflictOf(replica: Replica, found: Found): Conflict {
 function side(
   keep: Side['keep'],
   value: unknown,
-  by: Pick<Lost, 'by' | 'byName' | 'time'> | null,
+  by: Pick<LosingValue, 'by' | 'byName' | 'time'> | null,
 ): Side {
   return {
     keep,

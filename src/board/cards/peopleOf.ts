@@ -5,7 +5,7 @@ import type { Replica } from '../../repo/replica.js';
 import { rightShown, rightText, showMs, whyNotInForce } from '../../app/results/capabilities.js';
 import { allCaps, capByPrefix } from '../../app/rights/chains.js';
 import { listDevices } from '../../app/rights/devices.js';
-import { Ending } from '../../app/rights/ending.js';
+import { RevocationPlan } from '../../app/rights/ending.js';
 import { Holders } from '../../app/rights/holders.js';
 import { revoke, rightsOf } from '../../app/rights/revoking.js';
 import type { Context } from '../../app/workspace/context.js';
@@ -48,7 +48,7 @@ function pendingIn(replica: Replica, holders: Holders): readonly Invitation[] {
 }
 
 function mayEnd(replica: Replica, caps: readonly SignedCap[]): boolean {
-  const ending = new Ending(replica, new Holders(replica), caps, null);
+  const ending = new RevocationPlan(replica, new Holders(replica), caps, null);
   return caps.some((signed) => ending.mayEnd(signed));
 }
 

@@ -4,7 +4,7 @@
  */
 import type { CommandClass } from '../command.js';
 import type { CommandTable } from '../table.js';
-import type { Purpose } from '../purposes.js';
+import type { CommandPurpose } from '../purposes.js';
 
 export interface ArgDescription {
   readonly name: string;
@@ -32,7 +32,7 @@ export interface CommandDescription {
   readonly id: string;
   readonly summary: string;
   /** The group in `wn help`. Hidden commands have none. */
-  readonly purpose?: Purpose | undefined;
+  readonly purpose?: CommandPurpose | undefined;
   readonly description?: string | undefined;
   readonly args: readonly ArgDescription[];
   readonly flags: readonly FlagDescription[];

@@ -13,7 +13,7 @@ import { quarantineText } from '../../app/results/quarantined.js';
 import { resolveRevision } from '../../app/results/revision.js';
 import { everGiven, rightText } from '../../app/results/capabilities.js';
 import { holderText } from '../../app/rights/holders.js';
-import { revoke, type Revoked, type Since } from '../../app/rights/revoking.js';
+import { revoke, type RevokeResult, type Since } from '../../app/rights/revoking.js';
 import type { Repository } from '../../app/workspace/repository.js';
 
 export const revokeFlags = {
@@ -30,7 +30,7 @@ export const revokeFlags = {
 };
 
 /** `needsRecovery` is present if the remaining voters are too few to remove the revoked ones. */
-type RevokedShown = Revoked & { readonly needsRecovery?: true };
+type RevokedShown = RevokeResult & { readonly needsRecovery?: true };
 
 /** `what` names the capabilities in messages. */
 export async function revokeBy(
@@ -124,7 +124,7 @@ function renderRevoked(result: RevokedShown, out: TextOutput, isOwn: boolean): v
 const SAME_HANDS =
   'if the same person has those, such as agents on its disk, run this again with --with-invited';
 
-export abstract class RevokeCommand<Class extends Declared> extends WnCommand<Class, Revoked> {
+export abstract class RevokeCommand<Class extends Declared> extends WnCommand<Class, RevokeResult> {
   static override readonly reports = true;
   static override readonly result =
     '{commit, hlc, revoked: [as in wn cap list], kept: [{device, deviceName, kind}], left?: [as in wn cap list], quarantined?, strong?: [{commit, time, paths}], claims?: [{path, token}], voters?: [{device, votes}], needsRecovery?, hasRemotes}';
@@ -132,7 +132,7 @@ export abstract class RevokeCommand<Class extends Declared> extends WnCommand<Cl
   /** True if this device gives up its own rights. */
   protected readonly isOwn: boolean = false;
 
-  protected render(result: Revoked, out: TextOutput): void {
+  protected render(result: RevokeResult, out: TextOutput): void {
     renderRevoked(result, out, this.isOwn);
   }
 }

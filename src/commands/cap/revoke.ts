@@ -2,7 +2,7 @@
 import { Args } from '../../cli/command.js';
 import { capByPrefix } from '../../app/rights/chains.js';
 import { RevokeCommand, revokeBy, revokeFlags } from '../../cli/options/revokeCommand.js';
-import type { Revoked } from '../../app/rights/revoking.js';
+import type { RevokeResult } from '../../app/rights/revoking.js';
 
 export default class CapRevoke extends RevokeCommand<typeof CapRevoke> {
   static override readonly summary = 'End a single right or a ticket';
@@ -23,7 +23,7 @@ export default class CapRevoke extends RevokeCommand<typeof CapRevoke> {
   static override readonly flags = revokeFlags;
   static override readonly examples = ['wn cap revoke 7k2m9xq4c1 && wn sync'];
 
-  protected async execute(): Promise<Revoked> {
+  protected async execute(): Promise<RevokeResult> {
     const repository = await this.repository();
     const { capability } = this.args;
     const rights = [capByPrefix(repository.replica, capability)];

@@ -1,7 +1,7 @@
 /** Revokes this device's own rights. */
 import { Flags } from '../../cli/command.js';
 import { RevokeCommand } from '../../cli/options/revokeCommand.js';
-import { retire, type Revoked } from '../../app/rights/revoking.js';
+import { retire, type RevokeResult } from '../../app/rights/revoking.js';
 
 export default class DeviceRetire extends RevokeCommand<typeof DeviceRetire> {
   static override readonly summary = 'Give up this device’s rights';
@@ -22,7 +22,7 @@ export default class DeviceRetire extends RevokeCommand<typeof DeviceRetire> {
 
   protected override readonly isOwn = true;
 
-  protected async execute(): Promise<Revoked> {
+  protected async execute(): Promise<RevokeResult> {
     return retire(this.context, await this.repository(), this.flags.force);
   }
 }

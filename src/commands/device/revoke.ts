@@ -1,7 +1,7 @@
 /** Revokes the rights of a device. */
 import { Args } from '../../cli/command.js';
 import { RevokeCommand, revokeBy, revokeFlags } from '../../cli/options/revokeCommand.js';
-import { deviceNamed, rightsOf, type Revoked } from '../../app/rights/revoking.js';
+import { deviceNamed, rightsOf, type RevokeResult } from '../../app/rights/revoking.js';
 
 export default class DeviceRevoke extends RevokeCommand<typeof DeviceRevoke> {
   static override readonly summary = 'End the rights of a lost or untrusted device';
@@ -24,7 +24,7 @@ export default class DeviceRevoke extends RevokeCommand<typeof DeviceRevoke> {
   static override readonly flags = revokeFlags;
   static override readonly examples = ['wn device revoke laptop && wn sync'];
 
-  protected async execute(): Promise<Revoked> {
+  protected async execute(): Promise<RevokeResult> {
     const repository = await this.repository();
     const { replica } = repository;
     const rights = rightsOf(replica, deviceNamed(replica, this.args.device));

@@ -15,8 +15,8 @@ import type { Settled } from '../ledger/ledgerIndex.js';
 import type { CertifiedRun } from '../ledger/step.js';
 import type { Certificate, Effect, Member, Vote } from '../strong/types.js';
 import type { MemberOptions } from './options.js';
-import type { Evaluated, Overlay } from './overlay.js';
-import type { Reads } from './reads.js';
+import type { EvaluatedEntry, Overlay } from './overlay.js';
+import type { PendingReads } from './reads.js';
 import type { Voting } from './voting.js';
 import type { Waiters } from './waiters.js';
 import type { Frame } from './wire.js';
@@ -34,7 +34,7 @@ export interface CertifierOptions extends Pick<
   readonly overlay: Overlay;
   readonly voting: Voting;
   readonly waiters: Waiters;
-  readonly reads: Reads;
+  readonly reads: PendingReads;
   readonly send: (to: Member, frame: Frame) => void;
   /** The group's members except this one. */
   readonly others: () => readonly Member[];
@@ -253,7 +253,7 @@ function refusal(error: unknown): readonly Settled[] {
   throw error;
 }
 
-function settledOf({ entry, evaluation }: Pick<Evaluated, 'entry' | 'evaluation'>): Settled {
+function settledOf({ entry, evaluation }: Pick<EvaluatedEntry, 'entry' | 'evaluation'>): Settled {
   const { asked, outcome, state } = evaluation;
   return {
     index: entry.index,

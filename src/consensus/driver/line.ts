@@ -7,7 +7,7 @@ import type { Clock, SecureChannel } from '../../core/ports.js';
 
 const SIGN_OF_LIFE = new Uint8Array();
 
-export class Line {
+export class MemberConnection {
   private readonly queue: Uint8Array[] = [];
   private queuedBytes = 0;
   private sending = false;

@@ -13,7 +13,7 @@ import { STRONG_REDIAL_MS_MAX, STRONG_REDIAL_MS_MIN } from '../limits.js';
 import type { Clock, Rng, SecureChannel } from '../../core/ports.js';
 import { MEMBER } from '../strong/configuration.js';
 import type { Member, MemberId, Seat } from '../strong/types.js';
-import { Line } from './line.js';
+import { MemberConnection } from './line.js';
 import { inPieces } from './pieces.js';
 
 export interface LinksOptions {
@@ -80,7 +80,7 @@ export class Links {
 }
 
 class Link {
-  private line: Line | null = null;
+  private line: MemberConnection | null = null;
   private dialling = false;
   private failures = 0;
   private closed = false;
@@ -137,7 +137,7 @@ class Link {
   ): Promise<void> {
     const { self, clock, received } = this.options;
     const isLower = self.id < this.member.id;
-    const line = new Line(channel, clock, mine === isLower);
+    const line = new MemberConnection(channel, clock, mine === isLower);
     const old = this.line;
     if (this.closed || (old?.byLower === true && !line.byLower && !old.isSilent)) {
       line.close();

@@ -9,7 +9,7 @@ import { RAFT_ELECTION_TICKS, RAFT_HEARTBEAT_TICKS, STRONG_WAITING_MAX } from '.
 import { mayPrecedePersistence, newMessage } from '../raft/messages.js';
 import { RaftNode } from '../raft/node.js';
 import type { Progress } from '../raft/progress.js';
-import type { Entry, Index, Message, Ready } from '../raft/types.js';
+import type { RaftEntry, Index, Message, Ready } from '../raft/types.js';
 import { configurationMade } from '../strong/receipt.js';
 import { membersOf, raftConfState } from '../strong/configuration.js';
 import { openRequest } from '../strong/request.js';
@@ -29,19 +29,19 @@ import { Overlay } from './overlay.js';
 import { Peers } from './peers.js';
 import { isTooFarAhead } from './proposals.js';
 import { Proposer } from './proposer.js';
-import { noQuorum, Reads } from './reads.js';
+import { noQuorum, PendingReads } from './reads.js';
 import { confChangeIn } from './translate.js';
 import { Voting } from './voting.js';
 import { WriteAheadLog, type WalBatch } from './wal.js';
 import { crowded, Waiters } from './waiters.js';
 import { decodeFrames, type Frame } from './wire.js';
 
-export class Member {
+export class RunningMember {
   private readonly raft: RaftNode;
   private readonly overlay: Overlay;
   private readonly voting: Voting;
   private readonly waiters = new Waiters();
-  private readonly reads: Reads;
+  private readonly reads: PendingReads;
   private readonly peers: Peers;
   private readonly certifier: Certifier;
   private readonly inbox: Message[] = [];
@@ -67,7 +67,7 @@ export class Member {
     this.expiring = new Expiring(options.clock, this.overlay);
     this.voting = new Voting(id, signer, this.overlay);
     this.outbox = new Outbox(options.clock, send, this.voting);
-    this.reads = new Reads(rng);
+    this.reads = new PendingReads(rng);
     this.peers = new Peers(id, this.overlay);
     this.certifier = this.newCertifier();
     this.raft = new RaftNode({
@@ -103,9 +103,9 @@ export class Member {
   }
 
   /** Opens the stored log and starts the member. Throws `damage`. */
-  static async start(options: MemberOptions): Promise<Member> {
+  static async start(options: MemberOptions): Promise<RunningMember> {
     const log = await WriteAheadLog.open(options.storage, options.ledger);
-    const member = new Member(options, log);
+    const member = new RunningMember(options, log);
     const { voters, outgoing } = options.ledger.state.configuration;
     // A single voter can lead at once, without waiting for an election timeout.
     if (voters.length === 1 && voters[0]?.id === options.id && outgoing.length === 0) {
@@ -392,7 +392,7 @@ export class Member {
   }
 
   /** Applies configuration changes to Raft. Any other entry takes effect when certified. */
-  private apply(entry: Entry): void {
+  private apply(entry: RaftEntry): void {
     if (entry.type !== 'confChange') return;
     const outcome =
       this.overlay.at(entry.index)?.evaluation.outcome ??

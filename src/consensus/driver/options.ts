@@ -1,7 +1,7 @@
 /** Everything that a group member needs from its caller. */
 import type { Signer } from '../../core/model/crypto.js';
 import type { Clock, Rng, Storage } from '../../core/ports.js';
-import type { Config } from '../raft/types.js';
+import type { RaftConfig } from '../raft/types.js';
 import type { Settled } from '../ledger/ledgerIndex.js';
 import type { Expired } from '../strong/leases.js';
 import type { Ledger } from '../ledger/ledger.js';
@@ -31,5 +31,5 @@ export interface MemberOptions {
    */
   readonly failed: (error: unknown) => void;
   /** Changes Raft's limits, or follows its steps. For simulations. */
-  readonly raft?: Pick<Config, 'maxSizePerMsg' | 'maxInflightMsgs' | 'onStep'>;
+  readonly raft?: Pick<RaftConfig, 'maxSizePerMsg' | 'maxInflightMsgs' | 'onStep'>;
 }

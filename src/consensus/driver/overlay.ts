@@ -3,13 +3,13 @@
  * so replacing the tail of the log drops both.
  */
 import { assert } from '../../core/errors.js';
-import type { Entry, Index } from '../raft/types.js';
+import type { RaftEntry, Index } from '../raft/types.js';
 import { evaluate, type Evaluation } from '../strong/evaluate.js';
 import type { StrongState } from '../strong/state.js';
 import type { Configuration, StrongEntry } from '../strong/types.js';
 import { toStrong } from './translate.js';
 
-export interface Evaluated {
+export interface EvaluatedEntry {
   readonly entry: StrongEntry;
   /** The state before this entry. */
   readonly before: StrongState;
@@ -17,13 +17,13 @@ export interface Evaluated {
 }
 
 export class Overlay {
-  private evaluated: Evaluated[] = [];
+  private evaluated: EvaluatedEntry[] = [];
 
   /** `head` is the ledger's state. */
   constructor(private head: StrongState) {}
 
   /** Evaluates entries and replaces any stored at or after the first one's index. */
-  append(entries: readonly Entry[]): void {
+  append(entries: readonly RaftEntry[]): void {
     for (const entry of entries) {
       if (entry.index <= this.head.index) continue;
       this.evaluated.length = entry.index - this.head.index - 1;
@@ -45,7 +45,7 @@ export class Overlay {
   }
 
   /** Returns undefined if the entry is in the ledger or doesn't exist. */
-  at(index: Index): Evaluated | undefined {
+  at(index: Index): EvaluatedEntry | undefined {
     return this.evaluated[index - this.head.index - 1];
   }
 
@@ -70,7 +70,7 @@ export class Overlay {
   }
 
   /** Removes and returns the entries up to and including `index`, for the ledger. */
-  settle(index: Index): readonly Evaluated[] {
+  settle(index: Index): readonly EvaluatedEntry[] {
     const settled = this.evaluated.slice(0, index - this.head.index);
     assert(settled.at(-1)?.entry.index === index, 'entries that were not evaluated');
     this.evaluated = this.evaluated.slice(settled.length);

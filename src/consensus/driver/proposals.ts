@@ -1,7 +1,7 @@
 /** Decides which requests, and which entries of a leader, may enter the log. */
 import { WnError } from '../../core/errors.js';
 import { STRONG_LEADER_AHEAD_MS } from '../limits.js';
-import type { Entry, Message } from '../raft/types.js';
+import type { RaftEntry, Message } from '../raft/types.js';
 import { decodeEntryData } from '../strong/entry.js';
 import { inadmissible } from '../strong/evaluate.js';
 import { configures, openRequest, readOrNull } from '../strong/request.js';
@@ -37,7 +37,7 @@ export function isTooFarAhead(
 }
 
 /** Returns an entry's time, or 0 if its data is unreadable; the evaluation judges such entries. */
-function timeOf({ type, data }: Entry): number {
+function timeOf({ type, data }: RaftEntry): number {
   if (type !== 'normal' || data.byteLength === 0) return 0;
   return readOrNull(() => decodeEntryData(data))?.timeMs ?? 0;
 }

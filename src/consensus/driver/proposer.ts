@@ -6,7 +6,7 @@
 import { STRONG_FORWARDED_TOGETHER_MAX, STRONG_GATHER_MS, STRONG_WAITING_MAX } from '../limits.js';
 import { LEAVE_JOINT } from '../raft/confCodec.js';
 import type { RaftNode } from '../raft/node.js';
-import type { MemberId } from '../raft/types.js';
+import type { RaftId } from '../raft/types.js';
 import { isJoint } from '../strong/configuration.js';
 import { encodeEntryData } from '../strong/entry.js';
 import { openRequest } from '../strong/request.js';
@@ -20,7 +20,7 @@ export interface ProposerOptions extends Pick<MemberOptions, 'clock' | 'admits'>
   readonly raft: RaftNode;
   readonly overlay: Overlay;
   /** Sends requests to the leader; they may get lost. */
-  readonly forward: (leader: MemberId, requests: readonly SignedRequest[]) => void;
+  readonly forward: (leader: RaftId, requests: readonly SignedRequest[]) => void;
   /** Called when waiting requests should be proposed. */
   readonly wake: () => void;
 }

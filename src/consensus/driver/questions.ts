@@ -31,7 +31,7 @@ import {
   union,
   type Codec,
   type Decoded,
-  type Made,
+  type DecodedFields,
 } from '../../core/encoding/codec.js';
 import { boundItems } from '../../core/encoding/itemLimit.js';
 import { SYNC_REASON_CHARS_MAX } from '../../core/limits.js';
@@ -82,7 +82,7 @@ const STATUS = {
   commit: uint('index'),
   members: list('members', MEMBER, 3 * STRONG_MEMBERS_MAX),
 };
-export type GroupStatus = Made<typeof STATUS>;
+export type GroupStatus = DecodedFields<typeof STATUS>;
 
 const ANSWER = union(
   'answer',

@@ -6,7 +6,7 @@ import { fromHex, toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import type { Clock, Rng } from '../../core/ports.js';
 import { RAFT_ELECTION_TICKS } from '../limits.js';
-import { NONE, type Index, type MemberId } from '../raft/types.js';
+import { NONE, type Index, type RaftId } from '../raft/types.js';
 
 interface Read {
   readonly resolve: () => void;
@@ -19,11 +19,11 @@ interface Read {
 const CONTEXT_BYTES = 16;
 type ContextKey = string;
 
-export class Reads {
+export class PendingReads {
   private readonly open = new Map<ContextKey, Read>();
   /** Raft hasn't heard of them yet. */
   private fresh: ContextKey[] = [];
-  private leader: MemberId = NONE;
+  private leader: RaftId = NONE;
   private ticks = 0;
 
   constructor(private readonly rng: Rng) {}
@@ -38,7 +38,7 @@ export class Reads {
   }
 
   /** Contexts to ask Raft about now, `ticks` after the last call. Old ones wait for a leader. */
-  due(leader: MemberId, ticks: number): readonly Uint8Array[] {
+  due(leader: RaftId, ticks: number): readonly Uint8Array[] {
     const { fresh } = this;
     this.fresh = [];
     this.ticks += ticks;

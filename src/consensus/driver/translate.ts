@@ -5,20 +5,20 @@
 import { assert } from '../../core/errors.js';
 import { decodeConfChange, encodeConfChange, LEAVE_JOINT } from '../raft/confCodec.js';
 import { NO_BYTES } from '../raft/messages.js';
-import { NONE, type ConfChange, type Entry } from '../raft/types.js';
+import { NONE, type ConfChange, type RaftEntry } from '../raft/types.js';
 import { raftChanges } from '../strong/configuration.js';
 import { decodeEntryData } from '../strong/entry.js';
 import { decodeRequest } from '../strong/request.js';
 import type { StrongEntry } from '../strong/types.js';
 
-export function toRaft({ type, ...entry }: StrongEntry): Entry {
+export function toRaft({ type, ...entry }: StrongEntry): RaftEntry {
   assert(type !== 'recovery', 'a recovery is no entry of Raft’s');
   if (type === 'normal' || entry.data.byteLength === 0) return { type, ...entry };
   return { type, ...entry, data: encodeConfChange(confChangeOf(entry.data)) };
 }
 
 /** Throws `invalid` if the change isn't in the form that members propose. */
-export function toStrong(entry: Entry): StrongEntry {
+export function toStrong(entry: RaftEntry): StrongEntry {
   if (entry.type === 'normal' || entry.data.byteLength === 0) return entry;
   return { ...entry, data: decodeConfChange(entry.data).context };
 }
@@ -29,7 +29,7 @@ export function confChangeOf(data: Uint8Array): ConfChange {
 }
 
 /** Returns the change that Raft applies for an accepted entry. */
-export function confChangeIn(entry: Entry): ConfChange {
+export function confChangeIn(entry: RaftEntry): ConfChange {
   const { data } = toStrong(entry);
   if (data.byteLength === 0) return LEAVE_JOINT;
   const [action] = decodeRequest(decodeEntryData(data).signed.bytes).actions;

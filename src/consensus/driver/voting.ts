@@ -9,14 +9,14 @@ import { equalBytes } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import { STRONG_BALLOTS_PER_BATCH_MAX, STRONG_TALLIES_MAX } from '../limits.js';
 import { REPLACE_VOTER } from '../raft/log.js';
-import type { Entry, Index, Term } from '../raft/types.js';
+import type { RaftEntry, Index, Term } from '../raft/types.js';
 import { castVote, certificateFault, mayVoteFor, type Ballot } from '../strong/certificate.js';
 import { sameConfiguration, voterOf } from '../strong/configuration.js';
 import type { Evidence } from '../ledger/evidence.js';
 import { rootOf } from '../strong/merkle.js';
 import { Tally } from '../ledger/tally.js';
 import type { Certificate, GroupId, MemberId, Vote } from '../strong/types.js';
-import type { Evaluated, Overlay } from './overlay.js';
+import type { EvaluatedEntry, Overlay } from './overlay.js';
 
 export class Voting {
   /** Ends of batches that this member hasn't voted for yet. */
@@ -66,7 +66,7 @@ export class Voting {
    * Returns this member's votes after the last batch, `entries`. Send them only once these entries
    * are durable.
    */
-  votes(entries: readonly Entry[], term: Term, committed: Index): readonly Vote[] {
+  votes(entries: readonly RaftEntry[], term: Term, committed: Index): readonly Vote[] {
     for (const { index } of entries.filter(isEnd(entries))) this.ends.add(index);
     const ballots: Ballot[] = [];
     for (const end of [...this.ends].sort((a, b) => a - b)) {
@@ -156,7 +156,7 @@ export class Voting {
   }
 }
 
-function agrees({ evaluation }: Evaluated, { root }: Certificate): boolean {
+function agrees({ evaluation }: EvaluatedEntry, { root }: Certificate): boolean {
   return equalBytes(rootOf(evaluation.state.tree), root);
 }
 
@@ -172,7 +172,7 @@ function disagreement(index: Index): WnError {
 }
 
 /** Returns a filter for the entries to vote at: the last one and each configuration change. */
-function isEnd(entries: readonly Entry[]): (entry: Entry) => boolean {
+function isEnd(entries: readonly RaftEntry[]): (entry: RaftEntry) => boolean {
   const last = entries.at(-1);
   return (entry) => entry === last || entry.type === 'confChange';
 }

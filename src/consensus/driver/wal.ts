@@ -29,7 +29,7 @@ import type { Path } from '../../core/ports.js';
 import { isUnfinished } from '../../core/model/tornTail.js';
 import { limitSize } from '../raft/entries.js';
 import { REPLACE_VOTER } from '../raft/log.js';
-import type { ConfState, Entry, HardState, Index, LogStorage, Term } from '../raft/types.js';
+import type { ConfState, RaftEntry, HardState, Index, LogStorage, Term } from '../raft/types.js';
 import { raftConfState } from '../strong/configuration.js';
 import { RAFT_ENTRY, typeNumber } from '../strong/entry.js';
 import { groupId } from '../strong/group.js';
@@ -45,12 +45,12 @@ const ENTRY = record('entry', RAFT_ENTRY);
 /** The data that one batch makes durable. */
 export interface WalBatch {
   readonly hardState: HardState | null;
-  readonly entries: readonly Entry[];
+  readonly entries: readonly RaftEntry[];
 }
 
 export class WriteAheadLog implements LogStorage {
   /** Entries after `base`, as stored. */
-  private tail: Entry[] = [];
+  private tail: RaftEntry[] = [];
   private base: Index;
   private hard: HardState = { term: 0, vote: 0, commit: 0 };
   /** The group that the records belong to; the original group if the file names none. */
@@ -102,7 +102,7 @@ export class WriteAheadLog implements LogStorage {
   private load(bytes: Uint8Array): void {
     let at = MAGIC.byteLength;
     if (!equalBytes(bytes.subarray(0, at), MAGIC)) throw damaged(0);
-    const entries: Entry[] = [];
+    const entries: RaftEntry[] = [];
     for (;;) {
       const read = readRecord(bytes, at, RAFT_RECORD_BYTES_MAX);
       if (!read.ok) break;
@@ -116,7 +116,7 @@ export class WriteAheadLog implements LogStorage {
   }
 
   /** Applies a record. Returns its entry, or null for other kinds; the last record of those counts. */
-  private take(payload: Uint8Array): Entry | null {
+  private take(payload: Uint8Array): RaftEntry | null {
     const parts = asArray(decodeCanonical(payload, RAFT_RECORD_BYTES_MAX), 'record of Raft');
     if (parts[0] === 0) {
       const [, term, vote, commit] = parts.map((part) => asUint(part, 'hard state'));
@@ -130,7 +130,7 @@ export class WriteAheadLog implements LogStorage {
   }
 
   /** Keeps the entries that continue the ledger. The ledger may have overtaken them with others. */
-  private follow(entries: readonly Entry[]): void {
+  private follow(entries: readonly RaftEntry[]): void {
     const [first] = entries;
     if (first === undefined) return;
     const { base } = this;
@@ -155,7 +155,7 @@ export class WriteAheadLog implements LogStorage {
   }
 
   /** Removes these entries and all after them. Durable when resolved. */
-  async takeBack([first]: readonly Entry[]): Promise<void> {
+  async takeBack([first]: readonly RaftEntry[]): Promise<void> {
     if (first === undefined) return;
     this.tail.length = Math.min(this.tail.length, first.index - this.base - 1);
     await this.rewrite();
@@ -223,7 +223,7 @@ export class WriteAheadLog implements LogStorage {
     return this.ledger.entries(index, index + 1, 1)[0]?.term ?? null;
   }
 
-  entries(lo: Index, hi: Index, maxBytes: number): readonly Entry[] {
+  entries(lo: Index, hi: Index, maxBytes: number): readonly RaftEntry[] {
     assert(hi <= this.lastIndex() + 1, `no entries up to ${hi} are stored`);
     if (lo > this.base) {
       const stored = this.tail.slice(lo - this.base - 1, hi - this.base - 1);
@@ -239,7 +239,11 @@ export class WriteAheadLog implements LogStorage {
 }
 
 /** Inserts an entry and drops any stored at or after its index. Returns false if it leaves a gap. */
-function placed(entries: Entry[], entry: Entry, first = entries[0]?.index ?? entry.index): boolean {
+function placed(
+  entries: RaftEntry[],
+  entry: RaftEntry,
+  first = entries[0]?.index ?? entry.index,
+): boolean {
   const place = entry.index - first;
   if (place < 0 || place > entries.length) return false;
   entries.length = place;
@@ -251,7 +255,7 @@ function hardRecord({ term, vote, commit }: HardState): Canonical {
   return [0, term, vote, commit];
 }
 
-function entryRecord({ index, term, type, data }: Entry): Canonical {
+function entryRecord({ index, term, type, data }: RaftEntry): Canonical {
   return [1, index, term, typeNumber(type), data];
 }
 

@@ -11,7 +11,7 @@ import { STRONG_TAKEN_BYTES_MAX } from '../../core/limits.js';
 import { STRONG_CHECKPOINT_BYTES, STRONG_CHECKPOINT_ENTRIES } from '../limits.js';
 import { hlcMs } from '../../core/model/hlc.js';
 import type { Storage } from '../../core/ports.js';
-import { Aside, type Head, type Settled } from './ledgerIndex.js';
+import { Aside, type LedgerHead, type Settled } from './ledgerIndex.js';
 import { certificateFault } from '../strong/certificate.js';
 import { encodeEvidence, type Evidence } from './evidence.js';
 import { groupOf } from '../strong/group.js';
@@ -29,7 +29,7 @@ import {
   readRecordAt,
   readRecords,
 } from './records.js';
-import { IF_FORKED, refused, Step, type CertifiedRun } from './step.js';
+import { IF_FORKED, refused, LedgerStep, type CertifiedRun } from './step.js';
 import type { StrongState } from '../strong/state.js';
 import type {
   Certificate,
@@ -66,7 +66,7 @@ export class Ledger {
     private readonly group: Group,
     private readonly aside: Aside,
     private current: StrongState,
-    private certified: Head,
+    private certified: LedgerHead,
     private checkpointed: number,
   ) {
     this.checkpointedEnd = certified.logEnd;
@@ -156,7 +156,7 @@ export class Ledger {
     if (after > this.current.index) throw refused('the records before them are missing');
     const size = payloads.reduce((sum, { byteLength }) => sum + byteLength, 0);
     if (size > STRONG_TAKEN_BYTES_MAX) throw refused('there are too many at once');
-    const step = new Step(this.current, this.certified.logEnd, after);
+    const step = new LedgerStep(this.current, this.certified.logEnd, after);
     for (const payload of payloads) {
       const certificate = step.take(payload);
       if (certificate !== null) await this.checkAgainst(certificate);
@@ -315,8 +315,8 @@ export class Ledger {
     }
   }
 
-  private stepHere(): Step {
-    return new Step(this.current, this.certified.logEnd, this.current.index);
+  private stepHere(): LedgerStep {
+    return new LedgerStep(this.current, this.certified.logEnd, this.current.index);
   }
 
   /**
@@ -335,7 +335,7 @@ export class Ledger {
     if (size > this.certified.logEnd) await storage.truncate(LOG, this.certified.logEnd);
   }
 
-  private async append(step: Step): Promise<readonly Settled[]> {
+  private async append(step: LedgerStep): Promise<readonly Settled[]> {
     const result = step.result();
     if (result === null) return [];
     const from = this.current.index;

@@ -26,7 +26,7 @@ import { decodeOutcome, encodeOutcome } from '../strong/outcome.js';
 import { SideFile } from './sideFile.js';
 import { decodeState, encodeState } from './snapshot.js';
 import type { StrongState } from '../strong/state.js';
-import type { Certificate, Group, Outcome, RequestId } from '../strong/types.js';
+import type { Certificate, Group, EntryOutcome, RequestId } from '../strong/types.js';
 import type { DeviceId } from '../../core/model/ids.js';
 
 const PLACES: Path = 'strong/places';
@@ -48,11 +48,11 @@ export interface Settled {
   readonly author: DeviceId | null;
   /** The request's timestamp; null without a request, and for a repeat. */
   readonly hlc: Hlc | null;
-  readonly outcome: Outcome;
+  readonly outcome: EntryOutcome;
 }
 
 /** The ledger's last certificate, and the offset after its record. */
-export interface Head {
+export interface LedgerHead {
   readonly certificate: Certificate | null;
   readonly logEnd: number;
 }
@@ -77,7 +77,7 @@ export class Aside {
   static async open(
     storage: Storage,
     group: Group,
-  ): Promise<{ readonly aside: Aside; readonly state: StrongState; readonly head: Head }> {
+  ): Promise<{ readonly aside: Aside; readonly state: StrongState; readonly head: LedgerHead }> {
     const kept = await readCheckpoint(storage, group);
     const files = (places: number, hashes: number, outcomes: number): Aside =>
       new Aside(
@@ -155,7 +155,7 @@ export class Aside {
    * Writes a checkpoint. The state is written last, so it never refers to missing data. Returns the
    * same state with less in memory: most of it stays encoded.
    */
-  async checkpoint(state: StrongState, { certificate, logEnd }: Head): Promise<StrongState> {
+  async checkpoint(state: StrongState, { certificate, logEnd }: LedgerHead): Promise<StrongState> {
     assert(state.index === this.count, 'a state of another index');
     for (const file of [this.places, this.hashes, this.outcomes]) await file.write();
     const certified = certificate === null ? null : encodeCertificate(certificate);
@@ -248,7 +248,7 @@ function idHead(request: RequestId): Uint8Array {
 
 interface Checkpoint {
   readonly state: StrongState;
-  readonly head: Head;
+  readonly head: LedgerHead;
   readonly outcomeBytes: number;
 }
 

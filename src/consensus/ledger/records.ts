@@ -19,7 +19,7 @@ import type { Path, Storage } from '../../core/ports.js';
 import { isUnfinished } from '../../core/model/tornTail.js';
 import { decodeCertificate, encodeCertificate } from '../strong/certificate.js';
 import { asEntryType, typeNumber } from '../strong/entry.js';
-import type { Certificate, EntryType, LedgerRecord } from '../strong/types.js';
+import type { Certificate, StrongEntryType, LedgerRecord } from '../strong/types.js';
 
 export const LOG: Path = 'strong/log';
 
@@ -28,7 +28,7 @@ export type PlacedRecord =
   | {
       readonly record: 'entry';
       readonly term: number;
-      readonly type: EntryType;
+      readonly type: StrongEntryType;
       readonly data: Uint8Array;
     }
   | { readonly record: 'certificate'; readonly certificate: Certificate };

@@ -12,7 +12,7 @@ import { decodeLedgerRecord, type PlacedRecord } from './records.js';
 import type { StrongState } from '../strong/state.js';
 import type { Certificate, Configuration, StrongEntry } from '../strong/types.js';
 
-export interface Evaluated {
+export interface StagedEvaluation {
   /** The state before the entry. */
   readonly before: StrongState;
   readonly evaluation: Evaluation;
@@ -29,8 +29,8 @@ export interface CertifiedRun {
   readonly certificate: Certificate;
 }
 
-export class Step {
-  private readonly evaluated: Evaluated[] = [];
+export class LedgerStep {
+  private readonly evaluated: StagedEvaluation[] = [];
   private readonly frames: Uint8Array[] = [];
   /** Numbers of entries and frames that the last certificate covers. */
   private covered = { entries: 0, frames: 0 };
@@ -84,7 +84,7 @@ export class Step {
   /** Returns the certified entries; null without a certificate. */
   result(): {
     readonly certificate: Certificate;
-    readonly evaluated: readonly Evaluated[];
+    readonly evaluated: readonly StagedEvaluation[];
     /** The frames to append to the log. */
     readonly frames: Uint8Array;
   } | null {
@@ -169,7 +169,7 @@ export function configurationBehind(
   after: number,
   records: readonly Uint8Array[],
 ): Configuration {
-  const step = new Step(head, 0, after);
+  const step = new LedgerStep(head, 0, after);
   for (const payload of records) step.take(payload);
   const last = step.result()?.evaluated.at(-1);
   return (last?.evaluation.state ?? head).configuration;

@@ -11,7 +11,7 @@ import { isMajority, voterOf } from '../strong/configuration.js';
 import type { Evidence } from './evidence.js';
 import type { Certificate, Configuration, GroupId, MemberId, Vote } from '../strong/types.js';
 
-export type Taken =
+export type TallyResult =
   | { readonly taken: 'counted' }
   /** The certificate settles all entries up to its index. */
   | { readonly taken: 'certified'; readonly certificate: Certificate }
@@ -31,7 +31,7 @@ export class Tally {
   ) {}
 
   /** `isOwn` means that this member has just signed the vote. */
-  take(vote: Vote, isOwn = false): Taken {
+  take(vote: Vote, isOwn = false): TallyResult {
     if (vote.configuration !== this.configuration.index) {
       return { taken: 'refused', why: 'configuration' };
     }
@@ -55,7 +55,7 @@ export class Tally {
     return this.certify(vote);
   }
 
-  private certify(vote: Vote): Taken {
+  private certify(vote: Vote): TallyResult {
     const votes = [...this.votes.values()].flat();
     const agreeing = votes.filter((one) => isSameBallot(one, vote));
     const members = new Set(agreeing.map(({ member }) => member));

@@ -9,7 +9,7 @@ import {
   type ConfChange,
   type ConfChangeSingle,
   type ConfState,
-  type MemberId,
+  type RaftId,
 } from './types.js';
 
 export const EMPTY_CONF: ConfState = {
@@ -20,10 +20,10 @@ export const EMPTY_CONF: ConfState = {
   autoLeave: false,
 };
 
-export interface Changed {
+export interface ChangedConf {
   readonly conf: ConfState;
   /** Members present before and after the change; their known progress stays valid. */
-  readonly kept: ReadonlySet<MemberId>;
+  readonly kept: ReadonlySet<RaftId>;
 }
 
 export function isJoint(conf: ConfState): boolean {
@@ -31,16 +31,16 @@ export function isJoint(conf: ConfState): boolean {
 }
 
 /** Ids of all members, ascending. */
-export function membersOf(conf: ConfState): readonly MemberId[] {
+export function membersOf(conf: ConfState): readonly RaftId[] {
   return ascending([...conf.voters, ...conf.votersOutgoing, ...conf.learners]);
 }
 
 /** Ids of the voters in both halves, ascending. */
-export function votersOf(conf: ConfState): readonly MemberId[] {
+export function votersOf(conf: ConfState): readonly RaftId[] {
   return ascending([...conf.voters, ...conf.votersOutgoing]);
 }
 
-function ascending(ids: Iterable<MemberId>): readonly MemberId[] {
+function ascending(ids: Iterable<RaftId>): readonly RaftId[] {
   return [...new Set(ids)].sort((a, b) => a - b);
 }
 
@@ -50,7 +50,7 @@ export function leavesJoint(change: ConfChange): boolean {
 }
 
 /** Applies a change with the transition that it asks for. */
-export function changeConf(conf: ConfState, change: ConfChange): Changed {
+export function changeConf(conf: ConfState, change: ConfChange): ChangedConf {
   if (leavesJoint(change)) return leaveJoint(conf);
   if (change.transition === 'auto' && change.changes.length === 1) {
     return changeSimply(conf, change.changes);
@@ -59,7 +59,7 @@ export function changeConf(conf: ConfState, change: ConfChange): Changed {
 }
 
 /** Changes at most one voter, and any number of learners, without a joint configuration. */
-export function changeSimply(conf: ConfState, changes: readonly ConfChangeSingle[]): Changed {
+export function changeSimply(conf: ConfState, changes: readonly ConfChangeSingle[]): ChangedConf {
   if (isJoint(conf)) throw invalid("can't apply simple config change in joint config");
   const changed = apply(conf, [], changes);
   if (difference(conf.voters, changed.conf.voters) > 1) {
@@ -72,14 +72,14 @@ export function enterJoint(
   conf: ConfState,
   changes: readonly ConfChangeSingle[],
   autoLeave: boolean,
-): Changed {
+): ChangedConf {
   if (isJoint(conf)) throw invalid('config is already joint');
   if (conf.voters.length === 0) throw invalid("can't make a zero-voter config joint");
   const { conf: next, kept } = apply(conf, conf.voters, changes);
   return { conf: { ...next, autoLeave }, kept };
 }
 
-export function leaveJoint(conf: ConfState): Changed {
+export function leaveJoint(conf: ConfState): ChangedConf {
   if (!isJoint(conf)) throw invalid("can't leave a non-joint config");
   const next: ConfState = {
     voters: conf.voters,
@@ -111,7 +111,7 @@ function invalid(why: string): WnError {
 }
 
 /** Counts the ids that are in only one of the lists. */
-function difference(a: readonly MemberId[], b: readonly MemberId[]): number {
+function difference(a: readonly RaftId[], b: readonly RaftId[]): number {
   const shared = a.filter((id) => b.includes(id)).length;
   return a.length + b.length - 2 * shared;
 }
@@ -119,9 +119,9 @@ function difference(a: readonly MemberId[], b: readonly MemberId[]): number {
 /** `outgoing` are the voters of the half that is left later; empty for a simple change. */
 function apply(
   conf: ConfState,
-  outgoing: readonly MemberId[],
+  outgoing: readonly RaftId[],
   changes: readonly ConfChangeSingle[],
-): Changed {
+): ChangedConf {
   const voters = new Set(conf.voters);
   const learners = new Set(conf.learners);
   const learnersNext = new Set(conf.learnersNext);

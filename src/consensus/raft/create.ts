@@ -14,13 +14,13 @@ import { startFrom } from './reconfigure.js';
 import { becomeFollower } from './roles.js';
 import type { Raft, Settings } from './state.js';
 import { Tracker } from './tracker.js';
-import { APPLY_THREAD, NONE, type Config, type HardState } from './types.js';
+import { APPLY_THREAD, NONE, type RaftConfig, type HardState } from './types.js';
 
 /**
  * Returns a follower with its stored state and no known leader. Throws `damage` if hard state and
  * log contradict each other, `invalid` for a bad configuration.
  */
-export function createRaft(config: Config): Raft {
+export function createRaft(config: RaftConfig): Raft {
   const settings = settingsOf(config);
   const { hardState, confState } = settings.storage.initialState();
   checkConfState(confState);
@@ -58,7 +58,7 @@ export function createRaft(config: Config): Raft {
   return r;
 }
 
-function settingsOf(config: Config): Settings {
+function settingsOf(config: RaftConfig): Settings {
   const settings: Settings = {
     asyncStorageWrites: false,
     maxSizePerMsg: RAFT_MSG_BYTES_MAX,

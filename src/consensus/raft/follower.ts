@@ -3,7 +3,7 @@ import { hup } from './election.js';
 import { restore } from './reconfigure.js';
 import { send } from './send.js';
 import type { Raft } from './state.js';
-import { NONE, type MemberId, type Message, type StepResult } from './types.js';
+import { NONE, type RaftId, type Message, type StepResult } from './types.js';
 
 export function stepFollower(r: Raft, m: Message): StepResult {
   switch (m.type) {
@@ -47,7 +47,7 @@ export function stepFollower(r: Raft, m: Message): StepResult {
   return 'ok';
 }
 
-function follow(r: Raft, lead: MemberId): void {
+function follow(r: Raft, lead: RaftId): void {
   r.electionElapsed = 0;
   r.lead = lead;
 }

@@ -4,7 +4,7 @@
  */
 import { assert, WnError } from '../../core/errors.js';
 import { entriesSize, entrySize, limitSize, type EntryId } from './entries.js';
-import type { Entry, Index, LogStorage, Snapshot, Term } from './types.js';
+import type { RaftEntry, Index, LogStorage, Snapshot, Term } from './types.js';
 import { Unstable } from './unstable.js';
 
 /** An anchor whose data is damaged doesn't vote again, even if it is added again. */
@@ -77,7 +77,7 @@ export class RaftLog {
    * Returns entries from `from` on that fit `maxBytes`, but at least one. Returns null if they were
    * compacted.
    */
-  entries(from: Index, maxBytes: number): readonly Entry[] | null {
+  entries(from: Index, maxBytes: number): readonly RaftEntry[] | null {
     const last = this.lastIndex();
     return from > last ? [] : this.slice(from, last + 1, maxBytes);
   }
@@ -86,7 +86,7 @@ export class RaftLog {
    * Returns entries of [lo, hi) that fit `maxBytes`, but at least one. Returns null if `lo` was
    * compacted.
    */
-  slice(lo: Index, hi: Index, maxBytes: number): readonly Entry[] | null {
+  slice(lo: Index, hi: Index, maxBytes: number): readonly RaftEntry[] | null {
     assert(lo <= hi && hi <= this.lastIndex() + 1, `no slice [${lo}, ${hi}) of this log`);
     if (lo < this.firstIndex()) return null;
     if (lo === hi) return [];
@@ -105,7 +105,7 @@ export class RaftLog {
    * Appends a leader's entries after `prev`, replacing any that conflict. Returns the index of the
    * last one, or null if this log doesn't contain `prev`.
    */
-  maybeAppend(prev: EntryId, entries: readonly Entry[], committed: Index): Index | null {
+  maybeAppend(prev: EntryId, entries: readonly RaftEntry[], committed: Index): Index | null {
     if (!this.matches(prev)) return null;
     const news = entries.findIndex((entry) => !this.matches(entry));
     if (news >= 0) this.append(entries.slice(news));
@@ -115,7 +115,7 @@ export class RaftLog {
   }
 
   /** Throws `damage` if committed entries would be replaced. */
-  append(entries: readonly Entry[]): Index {
+  append(entries: readonly RaftEntry[]): Index {
     const [first] = entries;
     if (first === undefined) return this.lastIndex();
     if (first.index <= this.committed) {
@@ -175,7 +175,7 @@ export class RaftLog {
   }
 
   /** Returns committed entries to apply; only stored ones unless `allowUnstable`. */
-  nextCommitted(allowUnstable: boolean): readonly Entry[] {
+  nextCommitted(allowUnstable: boolean): readonly RaftEntry[] {
     if (!this.hasNextCommitted(allowUnstable)) return [];
     const room = this.#applyingBytesMax - this.#applyingBytes;
     assert(room > 0, 'applying was not paused at its bound');
@@ -198,7 +198,7 @@ export class RaftLog {
    * Records that `entries` from `nextCommitted` were handed out. Pauses if the size limit cut them
    * short.
    */
-  acceptApplying(entries: readonly Entry[], allowUnstable: boolean): void {
+  acceptApplying(entries: readonly RaftEntry[], allowUnstable: boolean): void {
     const last = entries.at(-1)?.index ?? this.#applying;
     this.#applying = last;
     this.#applyingBytes += entriesSize(entries);

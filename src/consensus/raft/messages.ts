@@ -4,7 +4,7 @@ import {
   APPEND_THREAD,
   APPLY_THREAD,
   NONE,
-  type MemberId,
+  type RaftId,
   type Message,
   type MessageType,
 } from './types.js';
@@ -67,7 +67,7 @@ export function isResponse(type: MessageType): boolean {
   return RESPONSES.has(type);
 }
 
-export function isStorageThread(id: MemberId): boolean {
+export function isStorageThread(id: RaftId): boolean {
   return id === APPEND_THREAD || id === APPLY_THREAD;
 }
 

@@ -14,7 +14,7 @@ import { isSettled } from './propose.js';
 import { applyConfChange } from './reconfigure.js';
 import { hardStateOf, softStateOf, type Raft } from './state.js';
 import { step, tick } from './step.js';
-import type { Config, ConfChange, ConfState, EntryType, HardState } from './types.js';
+import type { RaftConfig, ConfChange, ConfState, EntryType, HardState } from './types.js';
 import type { Message, Ready, SoftState, StepResult } from './types.js';
 
 export class RaftNode {
@@ -26,7 +26,7 @@ export class RaftNode {
   #onAdvance: readonly Message[] | null = null;
 
   /** Throws `WnError('damage')` if the stored state contradicts itself. */
-  constructor(config: Config) {
+  constructor(config: RaftConfig) {
     this.raft = createRaft(config);
     this.#softState = softStateOf(this.raft);
     this.#hardState = hardStateOf(this.raft);

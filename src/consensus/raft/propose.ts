@@ -7,10 +7,10 @@ import { NO_BYTES } from './messages.js';
 import { broadcastAppend } from './replicate.js';
 import { send } from './send.js';
 import type { Raft } from './state.js';
-import { NONE, type ConfChange, type Entry, type StepResult } from './types.js';
+import { NONE, type ConfChange, type RaftEntry, type StepResult } from './types.js';
 
 /** Throws `WnError('invalid')` for a configuration change that can't be decoded. */
-export function handleProposal(r: Raft, proposed: readonly Entry[]): StepResult {
+export function handleProposal(r: Raft, proposed: readonly RaftEntry[]): StepResult {
   if (!r.tracker.progress.has(r.id)) return 'notMember';
   if (r.leadTransferee !== NONE) return 'transferring';
   if (!fits(r, payloadsSize(proposed))) {
@@ -39,7 +39,7 @@ function fits(r: Raft, size: number): boolean {
 }
 
 /** Replaces a refused configuration change, so that its proposer sees it fail. */
-const EMPTY: Entry = { term: 0, index: 0, type: 'normal', data: NO_BYTES };
+const EMPTY: RaftEntry = { term: 0, index: 0, type: 'normal', data: NO_BYTES };
 
 function admitsChange(r: Raft, change: ConfChange, at: number): boolean {
   const reason = refusal(r, change);
@@ -76,7 +76,7 @@ function refusal(r: Raft, change: ConfChange): string | null {
 }
 
 /** Appends entries of the current term to the leader's own log. */
-export function appendEntries(r: Raft, entries: readonly Pick<Entry, 'type' | 'data'>[]): void {
+export function appendEntries(r: Raft, entries: readonly Pick<RaftEntry, 'type' | 'data'>[]): void {
   const first = r.log.lastIndex() + 1;
   const own = entries.map(({ type, data }, at) => ({
     term: r.term,
@@ -91,6 +91,6 @@ export function appendEntries(r: Raft, entries: readonly Pick<Entry, 'type' | 'd
 }
 
 /** Subtracts applied entries. The sum may be lower than the true uncommitted size, but never higher. */
-export function reduceUncommittedSize(r: Raft, entries: readonly Entry[]): void {
+export function reduceUncommittedSize(r: Raft, entries: readonly RaftEntry[]): void {
   r.uncommittedSize = Math.max(0, r.uncommittedSize - payloadsSize(entries));
 }

@@ -2,11 +2,11 @@
  * Majorities, and pairs of them for joint consensus (thesis §4.3). An empty set of voters agrees to
  * everything, so the empty outgoing half of a simple configuration has no effect.
  */
-import type { Index, MemberId } from './types.js';
+import type { Index, RaftId } from './types.js';
 
-type Voters = readonly MemberId[];
+type Voters = readonly RaftId[];
 /** Returns the last index that a member has acknowledged; undefined if unknown. */
-export type Acked = (id: MemberId) => Index | undefined;
+export type Acked = (id: RaftId) => Index | undefined;
 
 /** Incoming and outgoing voters. The outgoing list is empty unless the configuration is joint. */
 export interface Quorum {
@@ -28,7 +28,7 @@ export function quorumCommitted({ voters, votersOutgoing }: Quorum, acked: Acked
   return Math.min(majorityCommitted(voters, acked), majorityCommitted(votersOutgoing, acked));
 }
 
-export function majorityVote(voters: Voters, votes: ReadonlyMap<MemberId, boolean>): VoteResult {
+export function majorityVote(voters: Voters, votes: ReadonlyMap<RaftId, boolean>): VoteResult {
   if (voters.length === 0) return 'won';
   const needed = Math.floor(voters.length / 2) + 1;
   const granted = voters.filter((id) => votes.get(id) === true).length;
@@ -37,7 +37,7 @@ export function majorityVote(voters: Voters, votes: ReadonlyMap<MemberId, boolea
   return granted + missing >= needed ? 'pending' : 'lost';
 }
 
-export function quorumVote(quorum: Quorum, votes: ReadonlyMap<MemberId, boolean>): VoteResult {
+export function quorumVote(quorum: Quorum, votes: ReadonlyMap<RaftId, boolean>): VoteResult {
   const incoming = majorityVote(quorum.voters, votes);
   const outgoing = majorityVote(quorum.votersOutgoing, votes);
   if (incoming === outgoing) return incoming;

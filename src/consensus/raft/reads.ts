@@ -8,7 +8,7 @@ import { quorumCommitted, type Quorum } from './quorum.js';
 import { broadcastHeartbeat } from './replicate.js';
 import { send } from './send.js';
 import type { Raft } from './state.js';
-import type { Index, MemberId, Message, StepResult } from './types.js';
+import type { Index, RaftId, Message, StepResult } from './types.js';
 
 export interface WaitingRead {
   readonly request: Message;
@@ -22,7 +22,7 @@ export interface WaitingRead {
  * one.
  */
 export class Reads {
-  readonly #acks = new Map<MemberId, number>();
+  readonly #acks = new Map<RaftId, number>();
   #waiting: WaitingRead[] = [];
   #confirmed = 0;
 
@@ -44,7 +44,7 @@ export class Reads {
   }
 
   /** Records that a member confirms reads up to number `reads`. */
-  acknowledge(from: MemberId, reads: number): void {
+  acknowledge(from: RaftId, reads: number): void {
     this.#acks.set(from, Math.max(this.#acks.get(from) ?? 0, Math.min(reads, this.#last)));
   }
 
@@ -93,7 +93,7 @@ function begin(r: Raft, request: Message): void {
 }
 
 /** Records a heartbeat's answer: the member still follows and confirms reads up to number `reads`. */
-export function confirmReads(r: Raft, from: MemberId, reads: number): void {
+export function confirmReads(r: Raft, from: RaftId, reads: number): void {
   if (reads === 0) return;
   r.reads.acknowledge(from, reads);
   for (const { request, index } of r.reads.takeConfirmed(r.tracker.conf)) {

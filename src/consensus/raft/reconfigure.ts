@@ -6,7 +6,7 @@ import { becomeFollower } from './roles.js';
 import type { Raft } from './state.js';
 import { releaseEarlyReads } from './reads.js';
 import { Tracker } from './tracker.js';
-import { NONE, type ConfChange, type ConfState, type MemberId, type Snapshot } from './types.js';
+import { NONE, type ConfChange, type ConfState, type RaftId, type Snapshot } from './types.js';
 
 /** Throws `WnError('invalid')` if the active configuration doesn't allow the change. */
 export function applyConfChange(r: Raft, change: ConfChange): ConfState {
@@ -45,7 +45,7 @@ export function startFrom(r: Raft, conf: ConfState): void {
   switchTo(r, conf, new Set());
 }
 
-function switchTo(r: Raft, conf: ConfState, kept: ReadonlySet<MemberId>): void {
+function switchTo(r: Raft, conf: ConfState, kept: ReadonlySet<RaftId>): void {
   r.settings.onStep?.(r, { activated: conf });
   r.tracker.switchTo(conf, kept, r.log.lastIndex());
   const own = r.tracker.progress.get(r.id);

@@ -4,14 +4,14 @@ import { payloadsSize } from './entries.js';
 import type { Progress } from './progress.js';
 import { send } from './send.js';
 import type { Raft } from './state.js';
-import type { MemberId } from './types.js';
+import type { RaftId } from './types.js';
 
 /**
  * Sends the member's next entries, or a snapshot if they were compacted. Returns false if nothing
  * was sent. An append without entries still carries the commit index; `sendIfEmpty = false`
  * suppresses it.
  */
-export function sendAppend(r: Raft, to: MemberId, sendIfEmpty = true): boolean {
+export function sendAppend(r: Raft, to: RaftId, sendIfEmpty = true): boolean {
   const progress = r.tracker.progress.get(to);
   assert(progress !== undefined, `an append to ${to}, which is no member`);
   if (progress.paused) return false;
@@ -32,7 +32,7 @@ export function sendAppend(r: Raft, to: MemberId, sendIfEmpty = true): boolean {
 }
 
 /** Sends a snapshot, unless the member seems to be down. */
-function sendSnapshot(r: Raft, to: MemberId, progress: Progress): boolean {
+function sendSnapshot(r: Raft, to: RaftId, progress: Progress): boolean {
   if (!progress.recentActive) return false;
   const snapshot = r.log.snapshot();
   if (snapshot === null) return false;

@@ -4,9 +4,9 @@ import { NO_BYTES } from './messages.js';
 import { appendEntries } from './propose.js';
 import { Reads } from './reads.js';
 import type { Raft } from './state.js';
-import { NONE, type MemberId, type Term } from './types.js';
+import { NONE, type RaftId, type Term } from './types.js';
 
-export function becomeFollower(r: Raft, term: Term, lead: MemberId): void {
+export function becomeFollower(r: Raft, term: Term, lead: RaftId): void {
   reset(r, term);
   r.lead = lead;
   r.role = 'follower';

@@ -2,18 +2,13 @@
 import { assert } from '../../core/errors.js';
 import { newMessage, promisesDurability } from './messages.js';
 import type { Raft } from './state.js';
-import type { MemberId, Message, MessageType } from './types.js';
+import type { RaftId, Message, MessageType } from './types.js';
 
 /**
  * Sends a message. Votes carry the term of their election, proposals and read requests none, and
  * other messages this member's term.
  */
-export function send(
-  r: Raft,
-  type: MessageType,
-  to: MemberId,
-  fields: Partial<Message> = {},
-): void {
+export function send(r: Raft, type: MessageType, to: RaftId, fields: Partial<Message> = {}): void {
   const message = newMessage(type, { from: r.id, term: termOf(r, type), ...fields, to });
   const termless = type === 'MsgProp' || type === 'MsgReadIndex';
   assert(termless === (message.term === 0), `${type} of term ${message.term}`);

@@ -5,22 +5,22 @@
 import type { RaftLog } from './log.js';
 import type { Reads } from './reads.js';
 import type { Tracker } from './tracker.js';
-import type { Config, HardState, Index, LogStorage, MemberId, Message } from './types.js';
+import type { RaftConfig, HardState, Index, LogStorage, RaftId, Message } from './types.js';
 import type { ReadState, Role, SoftState, Term } from './types.js';
 
 /** The configuration with defaults filled in. */
-export type Settings = Readonly<Required<Omit<Config, 'storage' | 'applied' | 'onStep'>>> &
-  Pick<Config, 'onStep'> & { readonly storage: LogStorage };
+export type Settings = Readonly<Required<Omit<RaftConfig, 'storage' | 'applied' | 'onStep'>>> &
+  Pick<RaftConfig, 'onStep'> & { readonly storage: LogStorage };
 
 export interface Raft {
-  readonly id: MemberId;
+  readonly id: RaftId;
   readonly settings: Settings;
   readonly log: RaftLog;
 
   term: Term;
-  vote: MemberId;
+  vote: RaftId;
   role: Role;
-  lead: MemberId;
+  lead: RaftId;
   isLearner: boolean;
   tracker: Tracker;
 
@@ -40,7 +40,7 @@ export interface Raft {
   randomizedElectionTimeout: number;
 
   /** Leader only: the member that leadership is being transferred to (thesis §3.10). */
-  leadTransferee: MemberId;
+  leadTransferee: RaftId;
   /**
    * Leader only: any unapplied configuration change is at or before this index. Only one may be
    * pending.

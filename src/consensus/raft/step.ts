@@ -9,7 +9,7 @@ import { handleProposal, reduceUncommittedSize } from './propose.js';
 import { becomeFollower } from './roles.js';
 import { send } from './send.js';
 import { isPromotable, type Raft } from './state.js';
-import { NONE, type Entry, type Index, type Message } from './types.js';
+import { NONE, type RaftEntry, type Index, type Message } from './types.js';
 import type { Snapshot, StepResult } from './types.js';
 
 export function tick(r: Raft): void {
@@ -107,7 +107,7 @@ function stepStale(r: Raft, m: Message): void {
   }
 }
 
-function appliedEntries(r: Raft, entries: readonly Entry[]): void {
+function appliedEntries(r: Raft, entries: readonly RaftEntry[]): void {
   const last = entries.at(-1);
   if (last === undefined) return;
   appliedTo(r, last.index, entriesSize(entries));

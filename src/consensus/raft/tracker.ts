@@ -5,13 +5,13 @@
 import { EMPTY_CONF, membersOf } from './confChange.js';
 import { Inflights, Progress } from './progress.js';
 import { quorumCommitted, quorumVote, type VoteResult } from './quorum.js';
-import type { ConfState, Index, MemberId } from './types.js';
+import type { ConfState, Index, RaftId } from './types.js';
 
 export class Tracker {
   conf: ConfState = EMPTY_CONF;
   /** Progress of every member, ascending by id. */
-  progress: ReadonlyMap<MemberId, Progress> = new Map();
-  readonly #votes = new Map<MemberId, boolean>();
+  progress: ReadonlyMap<RaftId, Progress> = new Map();
+  readonly #votes = new Map<RaftId, boolean>();
   readonly #maxInflightMsgs: number;
   readonly #maxInflightBytes: number;
 
@@ -21,9 +21,9 @@ export class Tracker {
   }
 
   /** Activates `conf`. Members in `kept` keep their progress. */
-  switchTo(conf: ConfState, kept: ReadonlySet<MemberId>, lastIndex: Index): void {
+  switchTo(conf: ConfState, kept: ReadonlySet<RaftId>, lastIndex: Index): void {
     const learners = new Set(conf.learners);
-    const progress = new Map<MemberId, Progress>();
+    const progress = new Map<RaftId, Progress>();
     for (const id of membersOf(conf)) {
       const known = kept.has(id) ? this.progress.get(id) : undefined;
       const member = known ?? this.#newProgress(lastIndex);
@@ -58,7 +58,7 @@ export class Tracker {
 
   /** Returns true if a quorum was heard from since the last check. */
   quorumActive(): boolean {
-    const active = new Map<MemberId, boolean>();
+    const active = new Map<RaftId, boolean>();
     for (const [id, { isLearner, recentActive }] of this.progress) {
       if (!isLearner) active.set(id, recentActive);
     }
@@ -70,7 +70,7 @@ export class Tracker {
   }
 
   /** Records a vote. Only a member's first answer counts. */
-  recordVote(id: MemberId, granted: boolean): void {
+  recordVote(id: RaftId, granted: boolean): void {
     if (!this.#votes.has(id)) this.#votes.set(id, granted);
   }
 

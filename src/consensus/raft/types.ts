@@ -6,25 +6,25 @@
 import type { Raft } from './state.js';
 
 /** A member's number within Raft, from 1 to 2^53 - 3. The caller maps it to a device. */
-export type MemberId = number;
+export type RaftId = number;
 /** Counts from 1; 0 before the first election. */
 export type Term = number;
 /** Counts from 1; 0 is before the first entry. */
 export type Index = number;
 
 /** No member, as in "no leader known" or "no vote cast". */
-export const NONE: MemberId = 0;
+export const NONE: RaftId = 0;
 /**
  * Receivers of storage work with `asyncStorageWrites`: the driver's two storage threads, not
  * members.
  */
-export const APPEND_THREAD: MemberId = Number.MAX_SAFE_INTEGER;
-export const APPLY_THREAD: MemberId = Number.MAX_SAFE_INTEGER - 1;
+export const APPEND_THREAD: RaftId = Number.MAX_SAFE_INTEGER;
+export const APPLY_THREAD: RaftId = Number.MAX_SAFE_INTEGER - 1;
 
 /** The data of a `confChange` entry is an encoded `ConfChange` (`confCodec.ts`), or empty. */
 export type EntryType = 'normal' | 'confChange';
 
-export interface Entry {
+export interface RaftEntry {
   readonly term: Term;
   readonly index: Index;
   readonly type: EntryType;
@@ -36,7 +36,7 @@ export interface Entry {
 export interface HardState {
   readonly term: Term;
   /** The member voted for in `term`; `NONE` without a vote. */
-  readonly vote: MemberId;
+  readonly vote: RaftId;
   readonly commit: Index;
 }
 
@@ -47,10 +47,10 @@ export interface HardState {
  * left.
  */
 export interface ConfState {
-  readonly voters: readonly MemberId[];
-  readonly votersOutgoing: readonly MemberId[];
-  readonly learners: readonly MemberId[];
-  readonly learnersNext: readonly MemberId[];
+  readonly voters: readonly RaftId[];
+  readonly votersOutgoing: readonly RaftId[];
+  readonly learners: readonly RaftId[];
+  readonly learnersNext: readonly RaftId[];
   /** The leader leaves the joint configuration automatically once it is applied. */
   readonly autoLeave: boolean;
 }
@@ -62,7 +62,7 @@ export interface ConfChangeSingle {
    */
   readonly type: 'voter' | 'learner' | 'remove' | 'update';
   /** `NONE` changes nothing. */
-  readonly id: MemberId;
+  readonly id: RaftId;
 }
 
 /**
@@ -120,21 +120,21 @@ export type MessageType =
 /** A message of any type. Fields that a type doesn't use are 0, empty, null or false. */
 export interface Message {
   readonly type: MessageType;
-  readonly to: MemberId;
-  readonly from: MemberId;
+  readonly to: RaftId;
+  readonly from: RaftId;
   /** 0 for local messages, proposals and read requests. */
   readonly term: Term;
   /** MsgApp: term of the entry before `entries`. Votes: term of the candidate's last entry. */
   readonly logTerm: Term;
   /** MsgApp: index of the entry before `entries`. MsgAppResp: last stored index, or the refused one. */
   readonly index: Index;
-  readonly entries: readonly Entry[];
+  readonly entries: readonly RaftEntry[];
   readonly commit: Index;
   /**
    * Only in MsgStorageAppend. Together with `term` and `commit`, the hard state to store, unless
    * `term` is 0.
    */
-  readonly vote: MemberId;
+  readonly vote: RaftId;
   readonly snapshot: Snapshot | null;
   readonly reject: boolean;
   /** Refused MsgAppResp: the largest index at which the logs may match, of term `logTerm`. */
@@ -153,7 +153,7 @@ export type Role = 'follower' | 'candidate' | 'leader' | 'preCandidate';
 
 /** State that may be lost in a crash. */
 export interface SoftState {
-  readonly lead: MemberId;
+  readonly lead: RaftId;
   readonly role: Role;
 }
 
@@ -184,9 +184,9 @@ export interface Ready {
   /** Null unless changed. */
   readonly hardState: HardState | null;
   readonly readStates: readonly ReadState[];
-  readonly entries: readonly Entry[];
+  readonly entries: readonly RaftEntry[];
   readonly snapshot: Snapshot | null;
-  readonly committedEntries: readonly Entry[];
+  readonly committedEntries: readonly RaftEntry[];
   readonly messages: readonly Message[];
   /** If false, a crash may lose this `hardState`, which then differs only in the commit index. */
   readonly mustSync: boolean;
@@ -203,7 +203,7 @@ export interface LogStorage {
    * Returns entries of [lo, hi) that fit `maxBytes` (see `entrySize`), but at least one. Returns
    * null if `lo` was compacted. Raft never asks beyond `lastIndex`.
    */
-  entries(lo: Index, hi: Index, maxBytes: number): readonly Entry[] | null;
+  entries(lo: Index, hi: Index, maxBytes: number): readonly RaftEntry[] | null;
   /** Returns the term for indexes in [firstIndex - 1, lastIndex], null for others. */
   term(index: Index): Term | null;
   /** First index that `entries` can return; without entries, the index after the snapshot. */
@@ -216,8 +216,8 @@ export interface LogStorage {
   snapshot(): Snapshot | null;
 }
 
-export interface Config {
-  readonly id: MemberId;
+export interface RaftConfig {
+  readonly id: RaftId;
   /**
    * Ticks without a leader before an election. The actual time is 1 to 2 times as long, chosen by
    * `random`.
@@ -254,13 +254,13 @@ export interface Config {
   /** Only for callers that check changes themselves: applying an invalid one stops the member. */
   readonly disableConfChangeValidation?: boolean;
   /** Receives events that may interest an operator. */
-  readonly onNotice?: (notice: Notice) => void;
+  readonly onNotice?: (notice: RaftNotice) => void;
   /** Receives each step of the machine, for tests that compare it with a specification. */
   readonly onStep?: (raft: Raft, step: RaftStep) => void;
 }
 
 /** An unusual event that isn't the caller's error. */
-export type Notice =
+export type RaftNotice =
   | { readonly kind: 'unpromotable' }
   | { readonly kind: 'confChangePending' }
   | { readonly kind: 'quorumInactive' }
@@ -284,7 +284,7 @@ export type RaftStep =
   | 'Ready'
   | { readonly sent: Message }
   | { readonly received: Message }
-  | { readonly appended: readonly Entry[] }
+  | { readonly appended: readonly RaftEntry[] }
   | { readonly proposed: ConfChange }
   /** The configuration that is about to become active. */
   | { readonly activated: ConfState };

@@ -4,13 +4,13 @@
  */
 import { assert } from '../../core/errors.js';
 import type { EntryId } from './entries.js';
-import type { Entry, Index, Snapshot, Term } from './types.js';
+import type { RaftEntry, Index, Snapshot, Term } from './types.js';
 
 export class Unstable {
   snapshot: Snapshot | null = null;
   /** Index of the first unstable entry, or of the next one if there are none. */
   offset: Index;
-  #entries: Entry[] = [];
+  #entries: RaftEntry[] = [];
   #snapshotInProgress = false;
   /** Entries before this index are being stored; at least `offset`. */
   #offsetInProgress: Index;
@@ -38,7 +38,7 @@ export class Unstable {
   }
 
   /** Returns entries whose storing hasn't started. */
-  nextEntries(): readonly Entry[] {
+  nextEntries(): readonly RaftEntry[] {
     return this.#entries.slice(this.#offsetInProgress - this.offset);
   }
 
@@ -84,7 +84,7 @@ export class Unstable {
   }
 
   /** Appends entries and replaces any at or after the first one's index. */
-  truncateAndAppend(entries: readonly Entry[]): void {
+  truncateAndAppend(entries: readonly RaftEntry[]): void {
     const from = entries[0]?.index ?? 0;
     const end = this.offset + this.#entries.length;
     assert(from > 0 && from <= end, `entries at ${from} leave a gap behind ${end - 1}`);
@@ -101,7 +101,7 @@ export class Unstable {
   }
 
   /** Returns the unstable entries of [lo, hi); all of them must exist. */
-  slice(lo: Index, hi: Index): readonly Entry[] {
+  slice(lo: Index, hi: Index): readonly RaftEntry[] {
     const end = this.offset + this.#entries.length;
     assert(lo >= this.offset && lo <= hi && hi <= end, `no entries [${lo}, ${hi}) in memory`);
     return this.#entries.slice(lo - this.offset, hi - this.offset);

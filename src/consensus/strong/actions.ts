@@ -58,7 +58,7 @@ const CHANGE = union('change of the configuration', 'change', {
   promote: { id: uint('id of a member') },
   remove: { id: uint('id of a member') },
 });
-export type Change = Decoded<typeof CHANGE>;
+export type MembershipChange = Decoded<typeof CHANGE>;
 
 const ACTION = union('action', 'action', {
   set: { node: NODE, path: PATH, type: FIELD_TYPE, value: VALUE },

@@ -30,7 +30,7 @@ const ANSWERED = record('answer', {
   author: id('author'),
   hlcMs: uint('stamp of a request'),
 });
-export type Answered = Decoded<typeof ANSWERED>;
+export type AnsweredRequest = Decoded<typeof ANSWERED>;
 
 /** Where a record has its request's id: after the heads of the array and of the id. */
 export const ANSWER_KEY_AT = 3;
@@ -42,7 +42,7 @@ interface Queue {
 }
 
 interface Cell {
-  readonly item: Answered;
+  readonly item: AnsweredRequest;
   readonly next: Cell | null;
 }
 
@@ -54,7 +54,7 @@ export class Answers {
     private readonly kept: StoredRecords | null,
     /** The number of stored answers that were dropped. */
     private readonly dropped: number,
-    private readonly later: Trie<Answered>,
+    private readonly later: Trie<AnsweredRequest>,
     private readonly queue: Queue,
   ) {}
 
@@ -70,18 +70,18 @@ export class Answers {
     return (this.kept?.count ?? 0) - this.dropped;
   }
 
-  get(request: RequestId): Answered | undefined {
+  get(request: RequestId): AnsweredRequest | undefined {
     const later = this.later.get(request);
     if (later !== undefined || this.left === 0) return later;
     const place = this.kept?.find(fromHex(request)) ?? -1;
     return place < this.dropped ? undefined : this.decoded(place);
   }
 
-  get oldest(): Answered | undefined {
+  get oldest(): AnsweredRequest | undefined {
     return this.left > 0 ? this.decoded(this.dropped) : this.queue.front?.item;
   }
 
-  with(item: Answered): Answers {
+  with(item: AnsweredRequest): Answers {
     const { kept, dropped, later, queue } = this;
     return new Answers(kept, dropped, later.with(item.key, item), pushed(queue, item));
   }
@@ -93,7 +93,7 @@ export class Answers {
     return new Answers(null, 0, later.without(oldest.key), shifted(queue));
   }
 
-  *[Symbol.iterator](): Generator<Answered> {
+  *[Symbol.iterator](): Generator<AnsweredRequest> {
     for (let place = this.dropped; place < (this.kept?.count ?? 0); place++) {
       yield this.decoded(place);
     }
@@ -109,14 +109,18 @@ export class Answers {
     }
   }
 
-  private decoded(place: number): Answered {
+  private decoded(place: number): AnsweredRequest {
     assert(this.kept !== null, 'a place without records');
     return ANSWERED.decode(decodeCanonical(this.kept.payload(place)));
   }
 }
 
 /** Adds an answer to `memory` and drops answers that are too old or too many. */
-export function remember(memory: Memory, item: Answered, most = STRONG_ANSWERED_MAX): Memory {
+export function remember(
+  memory: Memory,
+  item: AnsweredRequest,
+  most = STRONG_ANSWERED_MAX,
+): Memory {
   let answered = memory.answered.with(item);
   let { floors } = memory;
   for (let { oldest } = answered; oldest !== undefined; { oldest } = answered) {
@@ -150,13 +154,13 @@ function raised(floors: Trie<number>, author: DeviceId, hlcMs: number): Trie<num
   return hlcMs <= (floors.get(author) ?? -1) ? floors : floors.with(author, hlcMs);
 }
 
-function* inOrder({ front, back }: Queue): Generator<Answered> {
+function* inOrder({ front, back }: Queue): Generator<AnsweredRequest> {
   for (let cell = front; cell !== null; cell = cell.next) yield cell.item;
   for (let cell = reversed(back); cell !== null; cell = cell.next) yield cell.item;
 }
 
 /** Invariant: `front` is empty only if the whole queue is, so the oldest item is always available. */
-function pushed({ front, back }: Queue, item: Answered): Queue {
+function pushed({ front, back }: Queue, item: AnsweredRequest): Queue {
   if (front === null) return { front: { item, next: null }, back: null };
   return { front, back: { item, next: back } };
 }

@@ -13,7 +13,15 @@ import { nodeId, type CapId, type DeviceId, type NodeId } from '../../core/model
 import { HOME_IDS_MAX } from '../../core/limits.js';
 import { STRONG_CHAINS_CACHED_MAX, STRONG_STEPS_CACHED_MAX } from '../limits.js';
 import { createdId } from './request.js';
-import type { Action, CarriedBytes, Change, Group, HomeStep, Reason, Request } from './types.js';
+import type {
+  Action,
+  CarriedBytes,
+  MembershipChange,
+  Group,
+  HomeStep,
+  Reason,
+  Request,
+} from './types.js';
 
 /** The worknodes from the root down to each worknode, itself included. */
 export type Homes = ReadonlyMap<NodeId, readonly NodeId[]>;
@@ -22,7 +30,7 @@ export type Homes = ReadonlyMap<NodeId, readonly NodeId[]>;
 export type Unsigned = Omit<Request, 'cap' | 'caps'>;
 
 /** The author's capability, and the locations of the worknodes in the request. */
-export interface Rights {
+export interface RequestRights {
   readonly cap: Cap;
   readonly homes: Homes;
 }
@@ -128,7 +136,7 @@ function stepDown(step: HomeStep, parent: NodeId): NodeId {
 /** Returns the reason why the author may not do this, or null. */
 export function rightsFault(
   group: Group,
-  rights: Rights,
+  rights: RequestRights,
   { actions }: Pick<Request, 'actions'>,
 ): Reason | null {
   for (const action of actions) {
@@ -138,7 +146,7 @@ export function rightsFault(
   return null;
 }
 
-function actionFault(group: Group, rights: Rights, action: Action): Reason | null {
+function actionFault(group: Group, rights: RequestRights, action: Action): Reason | null {
   // Needs no `strong` right: any voter may end expired claims.
   if (action.action === 'expire') return null;
   if (!hasActs(rights.cap.act, ACT.strong)) return 'right';
@@ -163,7 +171,7 @@ function actionFault(group: Group, rights: Rights, action: Action): Reason | nul
 }
 
 function lacks(
-  { cap, homes }: Rights,
+  { cap, homes }: RequestRights,
   act: Act,
   node: NodeId,
   field?: string | number,
@@ -177,13 +185,17 @@ function lacks(
  * Returns true if the author is an admin at the worknode's location. Without proof of the location,
  * returns false.
  */
-export function isAdminOf({ cap, homes }: Rights, node: NodeId): boolean {
+export function isAdminOf({ cap, homes }: RequestRights, node: NodeId): boolean {
   const home = homes.get(node);
   return home !== undefined && hasActs(cap.act, ACT.admin) && isWithin(home, cap.home);
 }
 
 /** Returns true if every new member proves its device's right to vote in this group. */
-export function mayVote(group: Group, changes: readonly Change[], timeMs: number): boolean {
+export function mayVote(
+  group: Group,
+  changes: readonly MembershipChange[],
+  timeMs: number,
+): boolean {
   return changes.every((change) => {
     if (change.change !== 'add') return true;
     const { member, caps } = change;

@@ -6,16 +6,16 @@
  */
 import type { NodeId } from '../../core/model/ids.js';
 import { isAdminOf } from './authority.js';
-import type { Claim } from './state.js';
+import type { LedgerClaim } from './state.js';
 import type { Action, Configuration, Effect, Winner } from './types.js';
 import type { Nodes } from './nodes.js';
-import { changedNode, nodeOf, reject, type Acting, type Step } from './worknodes.js';
+import { changedNode, nodeOf, reject, type Acting, type ActionResult } from './worknodes.js';
 
 type ActionOf<Kind extends Action['action']> = Extract<Action, { readonly action: Kind }>;
 
 /** Claims the first free worknode. If all are taken, the rejection names the first one's owner. */
-export function claim(nodes: Nodes, action: ActionOf<'claim'>, acting: Acting): Step {
-  let taken: Step | null = null;
+export function claim(nodes: Nodes, action: ActionOf<'claim'>, acting: Acting): ActionResult {
+  let taken: ActionResult | null = null;
   for (const node of action.nodes) {
     const state = nodeOf(nodes, node);
     if (state.deleted !== null) {
@@ -32,7 +32,7 @@ export function claim(nodes: Nodes, action: ActionOf<'claim'>, acting: Acting): 
   return taken ?? reject('claimed');
 }
 
-export function renew(nodes: Nodes, action: ActionOf<'renew'>, { request }: Acting): Step {
+export function renew(nodes: Nodes, action: ActionOf<'renew'>, { request }: Acting): ActionResult {
   const { node, token, leaseMs } = action;
   const current = nodeOf(nodes, node).claim;
   if (current?.token !== token) return reject('fenced', claimant(current));
@@ -42,7 +42,11 @@ export function renew(nodes: Nodes, action: ActionOf<'renew'>, { request }: Acti
   return changedNode(nodes, node, state, [claimed(node, renewed)]);
 }
 
-export function unclaim(nodes: Nodes, { node, token }: ActionOf<'unclaim'>, acting: Acting): Step {
+export function unclaim(
+  nodes: Nodes,
+  { node, token }: ActionOf<'unclaim'>,
+  acting: Acting,
+): ActionResult {
   const current = nodeOf(nodes, node).claim;
   if (current?.token !== token) return reject('fenced', claimant(current));
   const mayEnd = current.owner === acting.request.author || isAdminOf(acting.rights, node);
@@ -54,7 +58,7 @@ export function expire(
   { node, token, renewal }: ActionOf<'expire'>,
   { request }: Acting,
   { voters, outgoing }: Configuration,
-): Step {
+): ActionResult {
   const current = nodeOf(nodes, node).claim;
   if (current?.token !== token || current.renewal !== renewal) {
     return reject('fenced', claimant(current));
@@ -63,17 +67,17 @@ export function expire(
   return votes ? ended(nodes, node, token) : reject('owner', claimant(current));
 }
 
-function ended(nodes: Nodes, node: NodeId, token: number): Step {
+function ended(nodes: Nodes, node: NodeId, token: number): ActionResult {
   const state = { ...nodeOf(nodes, node), claim: null };
   return changedNode(nodes, node, state, [{ effect: 'ended', node, token }]);
 }
 
-function claimed(node: NodeId, { token, owner, leaseMs, renewal }: Claim): Effect {
+function claimed(node: NodeId, { token, owner, leaseMs, renewal }: LedgerClaim): Effect {
   return { effect: 'claimed', node, token, owner, leaseMs, renewal };
 }
 
 /** Returns the claim's owner in the form used by rejections. */
-export function claimant(claim: Claim | null): Winner | null {
+export function claimant(claim: LedgerClaim | null): Winner | null {
   if (claim === null) return null;
   const { token, owner, timeMs } = claim;
   return { index: token, author: owner, value: null, timeMs };

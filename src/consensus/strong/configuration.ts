@@ -10,7 +10,7 @@ import { hash } from '../../core/model/crypto.js';
 import { assert } from '../../core/errors.js';
 import { STRONG_ADDRESS_BYTES_MAX, STRONG_MEMBERS_MAX } from '../limits.js';
 import type { ConfChangeSingle, ConfState } from '../raft/types.js';
-import type { Change, MemberId } from './types.js';
+import type { MembershipChange, MemberId } from './types.js';
 
 export const MEMBER = where(
   record('member', {
@@ -95,7 +95,7 @@ export function isMajority({ voters, outgoing }: Configuration, has: HasMember):
  */
 export function changed(
   configuration: Configuration,
-  changes: readonly Change[],
+  changes: readonly MembershipChange[],
   index: number,
   nextMember: MemberId,
 ): { readonly configuration: Configuration; readonly nextMember: MemberId } | null {
@@ -142,7 +142,7 @@ export function left(configuration: Configuration, index: number): Configuration
 }
 
 /** Converts the changes to Raft's format, for an explicit transition. */
-export function raftChanges(changes: readonly Change[]): readonly ConfChangeSingle[] {
+export function raftChanges(changes: readonly MembershipChange[]): readonly ConfChangeSingle[] {
   return changes.map((change) => {
     if (change.change === 'add') return { type: 'learner', id: change.member.id };
     return { type: change.change === 'promote' ? 'voter' : 'remove', id: change.id };

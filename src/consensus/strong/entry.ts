@@ -4,13 +4,13 @@
  */
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
 import { bytes, record, uint, where, word } from '../../core/encoding/codec.js';
-import type { Codec, Decoded, Made } from '../../core/encoding/codec.js';
+import type { Codec, Decoded, DecodedFields } from '../../core/encoding/codec.js';
 import { concat, fromHex, idBytes } from '../../core/bytes.js';
 import { hashEncoded } from '../../core/model/crypto.js';
 import { STRONG_ENTRY_BYTES_MAX } from '../limits.js';
 import { leafHash } from './merkle.js';
 import { decodeSigned, encodeSigned } from './request.js';
-import type { EntryType, GroupId, SignedRequest } from './types.js';
+import type { StrongEntryType, GroupId, SignedRequest } from './types.js';
 
 export const SIGNED: Codec<SignedRequest> = { encode: encodeSigned, decode: decodeSigned };
 
@@ -40,7 +40,11 @@ export function decodeEntryData(data: Uint8Array): EntryData {
   return read;
 }
 
-const ENTRY_TYPE: Codec<EntryType> = word('type of entry', ['normal', 'confChange', 'recovery']);
+const ENTRY_TYPE: Codec<StrongEntryType> = word('type of entry', [
+  'normal',
+  'confChange',
+  'recovery',
+]);
 export const { encode: typeNumber, decode: asEntryType } = ENTRY_TYPE;
 
 /** An entry of the log. `data` is empty, or `CBOR [time, signed]`, or a recovery (`recovery.ts`). */
@@ -50,7 +54,7 @@ export const ENTRY = {
   type: ENTRY_TYPE,
   data: bytes('data of an entry'),
 };
-export type StrongEntry = Made<typeof ENTRY>;
+export type StrongEntry = DecodedFields<typeof ENTRY>;
 
 /** The parts of an entry from Raft, which never carries a recovery. */
 export const RAFT_ENTRY = { ...ENTRY, type: word('type of entry', ['normal', 'confChange']) };

@@ -10,7 +10,7 @@ import type { DeviceId } from '../../core/model/ids.js';
 import { CLOCK_AHEAD_MAX_MS } from '../../core/limits.js';
 import { STRONG_STAMP_AGE_MAX_MS } from '../limits.js';
 import { Answers, isForgotten, remember } from './answered.js';
-import { heldCap, homesOf, mayVote, rightsFault, type Rights } from './authority.js';
+import { heldCap, homesOf, mayVote, rightsFault, type RequestRights } from './authority.js';
 import { claim, expire, renew, unclaim } from './claims.js';
 import { changed, isJoint, left } from './configuration.js';
 import { decodeEntryData, entryHash, firstHash, treeLeaf, type Leaf } from './entry.js';
@@ -23,15 +23,15 @@ import { Nodes } from './nodes.js';
 import { Trie } from './trie.js';
 import type { StrongState } from './state.js';
 import type {
-  Change,
+  MembershipChange,
   Configuration,
   Effect,
-  EntryType,
-  Extent,
+  StrongEntryType,
+  TransactionSize,
   Group,
-  Outcome,
+  EntryOutcome,
   Reason,
-  Refused,
+  RefusedOutcome,
   Request,
   RequestId,
   SignedRequest,
@@ -44,22 +44,22 @@ import {
   remove,
   write,
   type Acting,
-  type Rejection,
-  type Step,
+  type ActionRejection,
+  type ActionResult,
 } from './worknodes.js';
 
 export interface Evaluation {
   readonly state: StrongState;
-  readonly outcome: Outcome;
+  readonly outcome: EntryOutcome;
   /** The entry's leaf in the Merkle tree. */
   readonly leaf: Leaf;
   /** New hashes of the tree, as returned by `appended` in `merkle.ts`. */
   readonly hashes: readonly Uint8Array[];
-  readonly asked: Asked | null;
+  readonly asked: EntryRequest | null;
 }
 
 /** The entry's request; null if there is none or its signature is invalid. */
-export interface Asked {
+export interface EntryRequest {
   readonly request: RequestId;
   readonly author: DeviceId;
   /** Null for a repeat, whose request isn't decoded. */
@@ -98,15 +98,15 @@ export function evaluate(state: StrongState, entry: StrongEntry): Evaluation {
 
 interface Judged {
   readonly state: StrongState;
-  readonly outcome: Outcome;
-  readonly asked?: Asked;
+  readonly outcome: EntryOutcome;
+  readonly asked?: EntryRequest;
 }
 
 function accepted(state: StrongState, effects: readonly Effect[]): Judged {
   return { state, outcome: { outcome: 'accepted', effects } };
 }
 
-function rejected(state: StrongState, { reason, winner }: Rejection): Judged {
+function rejected(state: StrongState, { reason, winner }: ActionRejection): Judged {
   return { state, outcome: { outcome: 'rejected', reason, winner } };
 }
 
@@ -127,7 +127,7 @@ function judge(state: StrongState, entry: StrongEntry): Judged {
  */
 export function inadmissible(
   state: StrongState,
-  type: EntryType,
+  type: StrongEntryType,
   timeMs: number,
   signed: SignedRequest,
 ): Reason | null {
@@ -203,7 +203,7 @@ function judgeSigned(
 }
 
 /** Returns the reason why the request isn't valid in an entry of this type, or null. */
-function unfit(type: EntryType, request: Request, isSigned: boolean): Reason | null {
+function unfit(type: StrongEntryType, request: Request, isSigned: boolean): Reason | null {
   if ((type === 'confChange') !== configures(request)) return 'type';
   return isSigned ? null : 'signature';
 }
@@ -218,7 +218,7 @@ function untimely(state: StrongState, { group, author, hlc }: Request): Reason |
 }
 
 /** Returns the author's rights, or the reason why they don't suffice. */
-function rightsOf({ group, timeMs }: StrongState, request: Request): Rights | Reason {
+function rightsOf({ group, timeMs }: StrongState, request: Request): RequestRights | Reason {
   const cap = heldCap(group, request.author, request.cap, request.caps, timeMs);
   if (cap === null) return 'capability';
   const rights = { cap, homes: homesOf(group, request) };
@@ -239,12 +239,16 @@ function judgeRequest(state: StrongState, index: number, request: Request): Judg
 }
 
 /** Evaluates transactions in order. A failed one has no effect and doesn't stop the others. */
-function several(state: StrongState, acting: Acting, transactions: readonly Extent[]): Judged {
+function several(
+  state: StrongState,
+  acting: Acting,
+  transactions: readonly TransactionSize[],
+): Judged {
   const { configuration } = state;
   let { nodes } = state;
   let [action, expect] = [0, 0];
   const effects: Effect[] = [];
-  const refused: Refused[] = [];
+  const refused: RefusedOutcome[] = [];
   for (const [place, { actions, expects }] of transactions.entries()) {
     const expected = acting.request.expects.slice(expect, expect + expects);
     const step =
@@ -264,7 +268,11 @@ function several(state: StrongState, acting: Acting, transactions: readonly Exte
   return { state: { ...state, nodes }, outcome: isWhole ? outcome : { ...outcome, refused } };
 }
 
-function configure(state: StrongState, index: number, changes: readonly Change[]): Judged {
+function configure(
+  state: StrongState,
+  index: number,
+  changes: readonly MembershipChange[],
+): Judged {
   if (isJoint(state.configuration)) return rejected(state, reject('joint'));
   if (!mayVote(state.group, changes, state.timeMs)) return rejected(state, reject('capability'));
   const change = changed(state.configuration, changes, index, state.nextMember);
@@ -280,7 +288,7 @@ function act(
   acting: Acting,
   from: number,
   to: number,
-): Step {
+): ActionResult {
   let nodes = before;
   const effects: Effect[] = [];
   for (let place = from; place < to; place++) {
@@ -292,7 +300,7 @@ function act(
   return { ok: true, nodes, effects };
 }
 
-function stepOf({ nodes, configuration }: Acted, place: number, acting: Acting): Step {
+function stepOf({ nodes, configuration }: Acted, place: number, acting: Acting): ActionResult {
   const action = acting.request.actions[place];
   assert(action !== undefined, 'an action that is not there');
   switch (action.action) {

@@ -9,14 +9,17 @@ import {
   reject,
   sameValue,
   winnerOf,
-  type Rejection,
+  type ActionRejection,
 } from './worknodes.js';
 
 /**
  * Returns the rejection for the first expectation that fails, with the conflicting write; null if
  * all hold.
  */
-export function failedExpectation(nodes: Nodes, expects: readonly Expectation[]): Rejection | null {
+export function failedExpectation(
+  nodes: Nodes,
+  expects: readonly Expectation[],
+): ActionRejection | null {
   for (const expectation of expects) {
     const failed = failure(nodes, expectation);
     if (failed !== null) return failed;
@@ -24,7 +27,7 @@ export function failedExpectation(nodes: Nodes, expects: readonly Expectation[])
   return null;
 }
 
-function failure(nodes: Nodes, expectation: Expectation): Rejection | null {
+function failure(nodes: Nodes, expectation: Expectation): ActionRejection | null {
   const { deleted, claim } = nodeOf(nodes, expectation.node);
   if (deleted !== null) return reject('deleted', deleted);
   if (expectation.expect === 'token') {

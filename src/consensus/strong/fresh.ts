@@ -15,7 +15,7 @@ import {
   uint,
   where,
   type Decoded,
-  type Made,
+  type DecodedFields,
 } from '../../core/encoding/codec.js';
 import { idBytes, utf8 } from '../../core/bytes.js';
 import { hash, verify, type Signer } from '../../core/model/crypto.js';
@@ -99,7 +99,7 @@ export const INQUIRY = {
   node: NODE,
 };
 
-export type Inquiry = Made<typeof INQUIRY>;
+export type Inquiry = DecodedFields<typeof INQUIRY>;
 
 /** Voters' signed answers, given after the inquiry arrived. */
 export const ATTESTATIONS = list(

@@ -13,13 +13,13 @@ import { assert } from '../../core/errors.js';
 export const HASH_BYTES = 32;
 
 /** A tree of `size` leaves, given by the roots of its complete subtrees, largest first. */
-export interface Frontier {
+export interface MerkleFrontier {
   readonly size: number;
   /** One root for each 1 bit in `size`. */
   readonly peaks: readonly Uint8Array[];
 }
 
-export const EMPTY_TREE: Frontier = { size: 0, peaks: [] };
+export const EMPTY_TREE: MerkleFrontier = { size: 0, peaks: [] };
 
 const LEAF = Uint8Array.of(0);
 
@@ -41,9 +41,9 @@ function nodeHash(left: Uint8Array, right: Uint8Array): Uint8Array {
  * subtree that it completes.
  */
 export function appended(
-  { size, peaks }: Frontier,
+  { size, peaks }: MerkleFrontier,
   leaf: Uint8Array,
-): { readonly tree: Frontier; readonly hashes: readonly Uint8Array[] } {
+): { readonly tree: MerkleFrontier; readonly hashes: readonly Uint8Array[] } {
   const hashes = [leaf];
   let hash = leaf;
   let kept = peaks.length;
@@ -55,7 +55,7 @@ export function appended(
 }
 
 /** Returns the root; for an empty tree, the hash of no bytes. */
-export function rootOf({ peaks }: Frontier): Uint8Array {
+export function rootOf({ peaks }: MerkleFrontier): Uint8Array {
   const last = peaks[peaks.length - 1];
   if (last === undefined) return sha256(new Uint8Array(0));
   let root = last;
@@ -80,7 +80,7 @@ function hashAt(first: number, level: number): number {
 }
 
 /** Returns the frontier of the tree over leaves [first, first + size), which its parts must fit. */
-export function frontierOf(size: number, read: ReadHash, first = 0): Frontier {
+export function frontierOf(size: number, read: ReadHash, first = 0): MerkleFrontier {
   let at = first;
   const peaks = levelsOf(size).map((level) => {
     const peak = read(hashAt(at, level));

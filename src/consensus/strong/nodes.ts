@@ -67,7 +67,7 @@ const CLAIM = record('claim', {
   /** Time of the entry that made the claim. */
   timeMs: uint('time of a claim'),
 });
-export type Claim = Decoded<typeof CLAIM>;
+export type LedgerClaim = Decoded<typeof CLAIM>;
 
 const WORKNODE = record('worknode', {
   id: NODE,
@@ -89,7 +89,7 @@ export class Nodes {
     private readonly changed: Trie<NodeState | null>,
     readonly size: number,
     /** All claims. Null until somebody asks for them. */
-    private claimed: Trie<Claim> | null,
+    private claimed: Trie<LedgerClaim> | null,
   ) {}
 
   static stored(records: StoredRecords): Nodes {
@@ -137,13 +137,13 @@ export class Nodes {
   }
 
   /** Yields claims in the order of their worknodes' ids. */
-  claims(): Generator<readonly [id: NodeId, claim: Claim]> {
+  claims(): Generator<readonly [id: NodeId, claim: LedgerClaim]> {
     this.claimed ??= this.findClaims();
     return this.claimed.entries();
   }
 
-  private findClaims(): Trie<Claim> {
-    let found = Trie.empty<Claim>();
+  private findClaims(): Trie<LedgerClaim> {
+    let found = Trie.empty<LedgerClaim>();
     for (const part of this.parts()) {
       if (typeof part === 'number' && !mayHaveClaim(this.stored!.payload(part))) continue;
       const [id, { claim }] = typeof part === 'number' ? this.decoded(part) : part;

@@ -39,7 +39,7 @@ const REFUSED = record('refused transaction', {
   reason: named('reason', REASONS),
   winner: nullable(WINNER),
 });
-export type Refused = Decoded<typeof REFUSED>;
+export type RefusedOutcome = Decoded<typeof REFUSED>;
 
 /**
  * A change made by an accepted entry, effective from that entry's index. `core/model/strong.ts` explains
@@ -71,9 +71,9 @@ export const OUTCOME = union('outcome', 'outcome', {
   /** The request was answered before, by entry `first`. */
   repeat: { first: uint('index') },
 });
-export type Outcome = Decoded<typeof OUTCOME>;
+export type EntryOutcome = Decoded<typeof OUTCOME>;
 export const { encode: encodeOutcome, decode: decodeOutcome } = OUTCOME;
 
-export function outcomeHash(outcome: Outcome): Uint8Array {
+export function outcomeHash(outcome: EntryOutcome): Uint8Array {
   return hashEncoded('wn/outcome/1', encodeOutcome(outcome));
 }

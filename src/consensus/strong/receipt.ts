@@ -21,7 +21,7 @@ import { isIncluded, leafHash } from './merkle.js';
 import { outcomeHash } from './outcome.js';
 import { decodeRecovery, isSignedRecovery, recovererIn } from './recovery.js';
 import { readOrNull } from './request.js';
-import type { Configuration, GroupId, MemberId, Outcome, Proof, Receipt } from './types.js';
+import type { Configuration, GroupId, MemberId, EntryOutcome, Proof, Receipt } from './types.js';
 
 /** The verifier's starting point of trust. */
 export type Trust =
@@ -49,7 +49,7 @@ export type ReceiptFault =
   /** A configuration change doesn't follow from the one before. */
   | 'broken_history';
 
-export type Verdict =
+export type ReceiptVerdict =
   | {
       readonly ok: true;
       /** The configuration that certified the entry. Pin it to verify later receipts. */
@@ -60,7 +60,7 @@ export type Verdict =
   | { readonly ok: false; readonly fault: ReceiptFault };
 
 /** Returns whether the receipt is valid for a verifier that trusts only `trust`. */
-export function verifyReceipt(receipt: Receipt, trust: Trust): Verdict {
+export function verifyReceipt(receipt: Receipt, trust: Trust): ReceiptVerdict {
   const walk = trusted(receipt, trust);
   if (typeof walk === 'string') return { ok: false, fault: walk };
   const { proof, history, fresh, group } = receipt;
@@ -122,7 +122,7 @@ function devicesIn(configuration: Configuration): readonly (readonly [MemberId, 
 }
 
 /** Returns the configuration that an outcome created, or null. */
-export function configurationMade(outcome: Outcome): Configuration | null {
+export function configurationMade(outcome: EntryOutcome): Configuration | null {
   if (outcome.outcome !== 'accepted') return null;
   const effect = outcome.effects.find((one) => one.effect === 'configured');
   return effect?.configuration ?? null;

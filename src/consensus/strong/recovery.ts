@@ -40,14 +40,14 @@ const RECOVERY = record('recovery', {
 export type Recovery = Decoded<typeof RECOVERY>;
 
 /** The position of the recovery entry. */
-export interface Place {
+export interface RecoveryPosition {
   readonly ws: WorkspaceId;
   readonly index: number;
   /** The previous entry's hash. */
   readonly prev: Uint8Array;
 }
 
-function signedHash(place: Place, recovery: Omit<Recovery, 'sig'>): Uint8Array {
+function signedHash(place: RecoveryPosition, recovery: Omit<Recovery, 'sig'>): Uint8Array {
   const { timeMs, predecessor, member } = recovery;
   const of = [idBytes(place.ws), idBytes(predecessor), place.index, place.prev];
   return hash('wn/recovery/1', encodeCanonical([...of, timeMs, MEMBER.encode(member)]));
@@ -55,7 +55,7 @@ function signedHash(place: Place, recovery: Omit<Recovery, 'sig'>): Uint8Array {
 
 /** Returns the entry's data. */
 export function encodeRecovery(
-  place: Place,
+  place: RecoveryPosition,
   recovery: Omit<Recovery, 'sig'>,
   signer: Signer,
 ): Uint8Array {
@@ -68,12 +68,16 @@ export function decodeRecovery(data: Uint8Array): Recovery {
   return RECOVERY.decode(decodeCanonical(data, STRONG_ENTRY_BYTES_MAX));
 }
 
-export function isSignedRecovery(by: DeviceId, place: Place, recovery: Recovery): boolean {
+export function isSignedRecovery(
+  by: DeviceId,
+  place: RecoveryPosition,
+  recovery: Recovery,
+): boolean {
   return verify(by, signedHash(place, recovery), recovery.sig);
 }
 
 /** Returns true if the creator or the recovery key signed the recovery. */
-export function isRightful({ roots }: Group, place: Place, recovery: Recovery): boolean {
+export function isRightful({ roots }: Group, place: RecoveryPosition, recovery: Recovery): boolean {
   const by = roots[recovery.control === null ? 0 : 1]?.cap.aud;
   return by !== undefined && isSignedRecovery(by, place, recovery);
 }

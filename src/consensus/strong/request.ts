@@ -34,7 +34,7 @@ import {
   encodeExpectation,
 } from './actions.js';
 import { HASH_BYTES, leafHash, treeOf, wayUp, type PathStep } from './merkle.js';
-import type { Extent, HomeStep, Request, RequestId, SignedRequest } from './types.js';
+import type { TransactionSize, HomeStep, Request, RequestId, SignedRequest } from './types.js';
 
 /** Format versions: a request with one transaction, and with several. */
 const [ONE, SEVERAL] = [1, 2];
@@ -118,7 +118,7 @@ export function configures({ actions }: Pick<Request, 'actions'>): boolean {
   return actions.some(({ action }) => action === 'configure');
 }
 
-function encodeExtent({ actions, expects }: Extent): Canonical {
+function encodeExtent({ actions, expects }: TransactionSize): Canonical {
   return [actions, expects];
 }
 
@@ -127,7 +127,7 @@ function decodeExtents(
   value: Canonical | undefined,
   actions: readonly Canonical[],
   expects: readonly Canonical[],
-): readonly Extent[] {
+): readonly TransactionSize[] {
   const extents = asArray(value, 'transactions').map((extent) => {
     const [acting, expecting] = asArray(extent, 'transaction', 2);
     return {
@@ -135,7 +135,8 @@ function decodeExtents(
       expects: asUint(expecting, 'count of expectations'),
     };
   });
-  const sum = (of: keyof Extent): number => extents.reduce((count, one) => count + one[of], 0);
+  const sum = (of: keyof TransactionSize): number =>
+    extents.reduce((count, one) => count + one[of], 0);
   const isWhole = sum('actions') === actions.length && sum('expects') === expects.length;
   if (!isWhole || extents.some((extent) => extent.actions === 0)) {
     throw new WnError('invalid', 'transactions that don’t match the request');
@@ -170,7 +171,7 @@ export function requestId(bytes: Uint8Array): RequestId {
 }
 
 /** A decoded request. */
-export interface Opened {
+export interface OpenedRequest {
   readonly id: RequestId;
   /** Null if the bytes are malformed. */
   readonly request: Request | null;
@@ -179,9 +180,9 @@ export interface Opened {
 }
 
 /** Caches decoded requests: admission, proposal and evaluation all use the same object. */
-const opened = new WeakMap<SignedRequest, Opened>();
+const opened = new WeakMap<SignedRequest, OpenedRequest>();
 
-export function openRequest(signed: SignedRequest): Opened {
+export function openRequest(signed: SignedRequest): OpenedRequest {
   const known = opened.get(signed);
   if (known !== undefined) return known;
   const id = requestIdBytes(signed.bytes);

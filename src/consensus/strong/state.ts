@@ -3,13 +3,13 @@
  * and cost little. `evaluate.ts` computes the next state.
  */
 import type { Succession } from '../../core/model/successions.js';
-import type { Frontier } from './merkle.js';
-import type { Answered, Answers } from './answered.js';
-import type { Claim, KeptValue, Nodes, Owned } from './nodes.js';
+import type { MerkleFrontier } from './merkle.js';
+import type { AnsweredRequest, Answers } from './answered.js';
+import type { LedgerClaim, KeptValue, Nodes, Owned } from './nodes.js';
 import type { Trie } from './trie.js';
 import type { Configuration, Group, MemberId, Winner } from './types.js';
 
-export type { Answered, Claim, KeptValue, Owned };
+export type { AnsweredRequest, LedgerClaim, KeptValue, Owned };
 
 export interface NodeState {
   /** Index of the entry that created it; null if it was created outside the strong log. */
@@ -17,7 +17,7 @@ export interface NodeState {
   readonly deleted: Winner | null;
   /** Keyed by `fieldKey`. */
   readonly fields: ReadonlyMap<string, Owned>;
-  readonly claim: Claim | null;
+  readonly claim: LedgerClaim | null;
 }
 
 /** The result of evaluating the log up to `index`. Equal states have equal bytes (`ledger/snapshot.ts`). */
@@ -30,7 +30,7 @@ export interface StrongState {
   /** The last entry's time, which never goes back. */
   readonly timeMs: number;
   /** Merkle tree over the leaves of all entries up to `index`. */
-  readonly tree: Frontier;
+  readonly tree: MerkleFrontier;
   /** The configuration that certifies the next entry. */
   readonly configuration: Configuration;
   /** Indexes of all configuration changes, ascending. */

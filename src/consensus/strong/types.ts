@@ -6,16 +6,33 @@
 import type { CarriedBytes, SignedCap } from '../../caps/cap.js';
 import type { Hlc } from '../../core/model/hlc.js';
 import type { CapId, DeviceId, NodeId, WorkspaceId } from '../../core/model/ids.js';
-import type { Action, Change, Expectation } from './actions.js';
+import type { Action, MembershipChange, Expectation } from './actions.js';
 import type { Certificate, Vote } from './certificate.js';
 import type { Configuration, Member } from './configuration.js';
 import type { Leaf, StrongEntry } from './entry.js';
 import type { Attestation, Inquiry } from './fresh.js';
-import type { Effect, Outcome, Refused, Winner } from './outcome.js';
+import type { Effect, EntryOutcome, RefusedOutcome, Winner } from './outcome.js';
 
 // These types follow from their formats.
-export type { Action, Attestation, CarriedBytes, Certificate, Change, Configuration, Effect };
-export type { Expectation, Inquiry, Member, Outcome, Refused, StrongEntry, Vote, Winner };
+export type {
+  Action,
+  Attestation,
+  CarriedBytes,
+  Certificate,
+  MembershipChange,
+  Configuration,
+  Effect,
+};
+export type {
+  Expectation,
+  Inquiry,
+  Member,
+  EntryOutcome,
+  RefusedOutcome,
+  StrongEntry,
+  Vote,
+  Winner,
+};
 
 /** 32 bytes, hex: `H("wn/strong/1", ws)`. */
 export type GroupId = string;
@@ -74,14 +91,14 @@ export interface Request {
   readonly actions: readonly Action[];
   readonly expects: readonly Expectation[];
   /** The transactions, decided separately and in order; missing if the request is a single one. */
-  readonly transactions?: readonly Extent[];
+  readonly transactions?: readonly TransactionSize[];
 }
 
 /**
  * The number of actions and expectations in one transaction, counted from the end of the previous
  * one.
  */
-export interface Extent {
+export interface TransactionSize {
   readonly actions: number;
   readonly expects: number;
 }
@@ -97,7 +114,7 @@ export interface SignedRequest {
 }
 
 /** A `recovery` is only in the ledger, never in Raft's log. */
-export type EntryType = 'normal' | 'confChange' | 'recovery';
+export type StrongEntryType = 'normal' | 'confChange' | 'recovery';
 
 /** Reasons for a rejection. The names are hashed (format), so never rename one or change its meaning. */
 export const REASONS = [
@@ -153,7 +170,7 @@ export interface Proof {
   readonly entry: StrongEntry;
   /** The previous entry's hash. */
   readonly prev: Uint8Array;
-  readonly outcome: Outcome;
+  readonly outcome: EntryOutcome;
   /** The hashes of the entry and its outcome, which form the tree's leaf. */
   readonly leaf: Leaf;
   /** Inclusion path in the tree of `certificate.index` leaves. */

@@ -10,7 +10,7 @@ import { WORKNODES_MAX } from '../../core/limits.js';
 import { STRONG_FIELDS_PER_NODE_MAX, STRONG_VALUE_KEPT_BYTES } from '../limits.js';
 import type { FieldPath } from '../../core/model/op.js';
 import { withEntry } from '../../core/persistentMap.js';
-import type { Rights } from './authority.js';
+import type { RequestRights } from './authority.js';
 import { createdId } from './request.js';
 import type { Nodes } from './nodes.js';
 import type { KeptValue, NodeState, Owned } from './state.js';
@@ -21,18 +21,19 @@ export interface Acting {
   readonly index: number;
   readonly timeMs: number;
   readonly request: Request;
-  readonly rights: Rights;
+  readonly rights: RequestRights;
 }
 
-export interface Rejection {
+export interface ActionRejection {
   readonly ok: false;
   readonly reason: Reason;
   readonly winner: Winner | null;
 }
 
 /** Result of one action. */
-export type Step =
-  { readonly ok: true; readonly nodes: Nodes; readonly effects: readonly Effect[] } | Rejection;
+export type ActionResult =
+  | { readonly ok: true; readonly nodes: Nodes; readonly effects: readonly Effect[] }
+  | ActionRejection;
 
 type ActionOf<Kind extends Action['action']> = Extract<Action, { readonly action: Kind }>;
 
@@ -43,7 +44,7 @@ export const UNTOUCHED: NodeState = {
   claim: null,
 };
 
-export function reject(reason: Reason, winner: Winner | null = null): Rejection {
+export function reject(reason: Reason, winner: Winner | null = null): ActionRejection {
   return { ok: false, reason, winner };
 }
 
@@ -61,7 +62,7 @@ export function changedNode(
   state: NodeState,
   effects: readonly Effect[],
   most = WORKNODES_MAX,
-): Step {
+): ActionResult {
   if (nodes.size >= most && !nodes.has(node)) return reject('full');
   const { created, deleted, fields, claim } = state;
   const isBlank = created === null && deleted === null && fields.size === 0 && claim === null;
@@ -78,7 +79,7 @@ export function ownedField(nodes: Nodes, node: NodeId, path: FieldPath): Owned |
   return nodes.get(node)?.fields.get(fieldKey(path)) ?? null;
 }
 
-export function write(nodes: Nodes, action: ActionOf<'set'>, acting: Acting): Step {
+export function write(nodes: Nodes, action: ActionOf<'set'>, acting: Acting): ActionResult {
   const { node, path, type, value } = action;
   const state = nodeOf(nodes, node);
   if (state.deleted !== null) return reject('deleted', state.deleted);
@@ -95,7 +96,7 @@ export function write(nodes: Nodes, action: ActionOf<'set'>, acting: Acting): St
   ]);
 }
 
-export function release(nodes: Nodes, { node, path }: ActionOf<'release'>): Step {
+export function release(nodes: Nodes, { node, path }: ActionOf<'release'>): ActionResult {
   const state = nodeOf(nodes, node);
   if (state.deleted !== null) return reject('deleted', state.deleted);
   const key = fieldKey(path);
@@ -111,7 +112,7 @@ export function create(
   { parent, name, type }: ActionOf<'create'>,
   place: number,
   acting: Acting,
-): Step {
+): ActionResult {
   const above = nodeOf(nodes, parent);
   if (above.deleted !== null) return reject('deleted', above.deleted);
   const node = createdId(acting.request, place, parent);
@@ -124,7 +125,7 @@ export function create(
 }
 
 /** Deletes a worknode for good, with its fields and claim. */
-export function remove(nodes: Nodes, { node }: ActionOf<'delete'>, acting: Acting): Step {
+export function remove(nodes: Nodes, { node }: ActionOf<'delete'>, acting: Acting): ActionResult {
   const state = nodeOf(nodes, node);
   if (state.deleted !== null) return reject('deleted', state.deleted);
   const { index, timeMs, request } = acting;

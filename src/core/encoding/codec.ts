@@ -26,7 +26,7 @@ interface LeftOut {
 
 /** The type that a codec, or a table of fields, stands for. */
 export type Decoded<Of extends AnyCodec> = ReturnType<Of['decode']>;
-export type Made<Of extends Fields> = Flat<
+export type DecodedFields<Of extends Fields> = Flat<
   {
     readonly [Name in keyof Of as Of[Name] extends LeftOut ? never : Name]: Decoded<Of[Name]>;
   } & {
@@ -116,17 +116,20 @@ export interface RecordCodec<T> extends Codec<T> {
   readonly encode: (value: T) => readonly Canonical[];
 }
 
-export function record<Of extends Fields>(what: string, fields: Of): RecordCodec<Made<Of>> {
+export function record<Of extends Fields>(
+  what: string,
+  fields: Of,
+): RecordCodec<DecodedFields<Of>> {
   const list = places(what, fields, {});
   return {
     encode: (value) => list.put([], value),
-    decode: (value) => list.take(value) as Made<Of>,
+    decode: (value) => list.take(value) as DecodedFields<Of>,
   };
 }
 
 type Variants = Readonly<Record<string, Fields>>;
 type Tagged<Tag extends string, Of extends Variants> = {
-  [Kind in keyof Of]: Flat<{ readonly [Name in Tag]: Kind } & Made<Of[Kind]>>;
+  [Kind in keyof Of]: Flat<{ readonly [Name in Tag]: Kind } & DecodedFields<Of[Kind]>>;
 }[keyof Of];
 
 /**

@@ -52,7 +52,7 @@ export const ATTRIBUTE = {
 } as const;
 
 /** One run inserts text, or deletes `count` code points, at a position in code points. */
-export type Run = readonly [pos: number, text: string] | readonly [pos: number, count: number];
+export type TextRun = readonly [pos: number, text: string] | readonly [pos: number, count: number];
 
 /** The last op on a document in commit `seq` of `log`. A null log is the op's own. */
 const BASE = record('base', {
@@ -80,7 +80,7 @@ interface TextOp {
   readonly node: NodeId;
   /** Null means the author's previous run on this document, or its beginning if there is none. */
   readonly base: readonly BaseRef[] | null;
-  readonly runs: readonly Run[];
+  readonly runs: readonly TextRun[];
   /**
    * Positions also count code points that ops in this op's past deleted; see `crdt/text/translate`.
    */
@@ -224,7 +224,7 @@ export function decodeOp(value: Canonical | undefined): Op {
   return FORMATS[name].decode(parts);
 }
 
-function decodeRun(value: Canonical): Run {
+function decodeRun(value: Canonical): TextRun {
   const [pos, change] = asArray(value, 'run', 2);
   const at = asUint(pos, 'position of a run');
   return typeof change === 'string' ? [at, change] : [at, asUint(change, 'length of a run')];

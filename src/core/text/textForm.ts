@@ -18,7 +18,7 @@ export interface TextForm {
   readonly bom: boolean;
 }
 
-export type Decoded =
+export type DecodedText =
   | ({ readonly ok: true; readonly text: string } & TextForm)
   | { readonly ok: false; readonly why: 'invalid-utf8' | 'binary' | 'too-large' };
 
@@ -27,7 +27,7 @@ const LONE_CR = /\r(?!\n)/;
 const BARE_LF = /(?<!\r)\n/;
 const UTF8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-export function decodeText(bytes: Uint8Array): Decoded {
+export function decodeText(bytes: Uint8Array): DecodedText {
   if (bytes.byteLength > TEXT_BYTES_MAX) return { ok: false, why: 'too-large' };
   if (bytes.includes(0)) return { ok: false, why: 'binary' };
   let text: string;

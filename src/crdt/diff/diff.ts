@@ -7,19 +7,19 @@ import { DIFF_CONTEXT_LINES } from '../../core/limits.js';
 import { countCodePoints, toCodePoints } from './codepoints.js';
 import { widenToClusters } from './graphemes.js';
 import { diffByLine, linesOf, withLineEnd, type LineDiff } from './lines.js';
-import { editScript, newEffort, shiftEdit, slide, type Edit, type Passes } from './myers.js';
-import type { Run } from '../../core/model/op.js';
+import { editScript, newEffort, shiftEdit, slide, type DiffEdit, type Passes } from './myers.js';
+import type { TextRun } from '../../core/model/op.js';
 
 /**
  * Runs that turn `before` into `after`, in ascending order. No run splits a grapheme of either
  * text.
  */
-export function diffText(before: string, after: string): Run[] {
+export function diffText(before: string, after: string): TextRun[] {
   return toRuns(before, after, editsBetween(before, after));
 }
 
 /** The same edits as ranges of code units in both texts. */
-export function editsBetween(before: string, after: string): readonly Edit[] {
+export function editsBetween(before: string, after: string): readonly DiffEdit[] {
   return before === after ? [] : widenToClusters(before, after, unitEdits(before, after));
 }
 
@@ -38,7 +38,7 @@ export interface Hunk {
 
 export function diffLines(before: string, after: string): Hunk[] {
   const diff = diffByLine(before, after);
-  const groups: Edit[][] = [];
+  const groups: DiffEdit[][] = [];
   for (const edit of diff.edits) {
     const group = groups.at(-1);
     const isNear = group && edit.aStart - group.at(-1)!.aEnd <= 2 * DIFF_CONTEXT_LINES;
@@ -53,7 +53,7 @@ function hunkOf(
   before: string,
   after: string,
   { aStarts, bStarts }: LineDiff,
-  edits: readonly Edit[],
+  edits: readonly DiffEdit[],
 ): Hunk {
   const [first, last] = [edits[0]!, edits.at(-1)!];
   const lead = Math.min(DIFF_CONTEXT_LINES, first.aStart);
@@ -126,11 +126,11 @@ function sharedBytes(a: string, b: string): number {
 }
 
 /** Edits as ranges of code units. */
-function unitEdits(before: string, after: string): Edit[] {
+function unitEdits(before: string, after: string): DiffEdit[] {
   const effort = newEffort();
   const { edits, aStarts, bStarts } = diffByLine(before, after, effort);
   /** Works on code points, because two halves of surrogate pairs have nothing in common. */
-  const within = (hunk: Edit) => {
+  const within = (hunk: DiffEdit) => {
     const a = toCodePoints(before.slice(aStarts[hunk.aStart], aStarts[hunk.aEnd]));
     const b = toCodePoints(after.slice(bStarts[hunk.bStart], bStarts[hunk.bEnd]));
     const { edits, isShortest } = editScript(a, b, effort);
@@ -150,7 +150,7 @@ function unitEdits(before: string, after: string): Edit[] {
  * Pairs the lines of a hunk if both sides have the same number, because all of them may have been
  * indented.
  */
-function linePairs({ aStart, aEnd, bStart, bEnd }: Edit): Edit[] {
+function linePairs({ aStart, aEnd, bStart, bEnd }: DiffEdit): DiffEdit[] {
   const count = aEnd - aStart;
   if (count === 1 || count !== bEnd - bStart) return [];
   return Array.from({ length: count }, (_, line) =>
@@ -165,7 +165,7 @@ function linePairs({ aStart, aEnd, bStart, bEnd }: Edit): Edit[] {
 function unitsFrom(a: Uint32Array, b: Uint32Array, aStart: number, bStart: number) {
   const aUnits = unitCounter(a, aStart);
   const bUnits = unitCounter(b, bStart);
-  return (edit: Edit): Edit => ({
+  return (edit: DiffEdit): DiffEdit => ({
     aStart: aUnits(edit.aStart),
     aEnd: aUnits(edit.aEnd),
     bStart: bUnits(edit.bStart),
@@ -189,8 +189,8 @@ function unitCounter(points: Uint32Array, start: number): (upTo: number) => numb
  * of `a` are never joined in: deleting and inserting a line again on two devices would duplicate
  * it.
  */
-function absorb(edits: readonly Edit[], a: Uint32Array): Edit[] {
-  const joined: Edit[] = [];
+function absorb(edits: readonly DiffEdit[], a: Uint32Array): DiffEdit[] {
+  const joined: DiffEdit[] = [];
   for (let edit of edits) {
     for (let last = joined.at(-1); last !== undefined; last = joined.at(-1)) {
       if (edit.aStart - last.aEnd > Math.min(sizeOf(last), sizeOf(edit))) break;
@@ -203,7 +203,7 @@ function absorb(edits: readonly Edit[], a: Uint32Array): Edit[] {
   return joined;
 }
 
-function sizeOf({ aStart, aEnd, bStart, bEnd }: Edit): number {
+function sizeOf({ aStart, aEnd, bStart, bEnd }: DiffEdit): number {
   return Math.max(aEnd - aStart, bEnd - bStart);
 }
 
@@ -220,7 +220,7 @@ function inLine(points: Uint32Array): Passes {
  * two three" it deletes "two " and not "wo t". A concurrent change of the next word would otherwise
  * leave fragments.
  */
-function toWord(edit: Edit, previousEnd: number, a: Uint32Array, b: Uint32Array): Edit {
+function toWord(edit: DiffEdit, previousEnd: number, a: Uint32Array, b: Uint32Array): DiffEdit {
   const { aStart, aEnd, bStart, bEnd } = edit;
   if (aStart < aEnd && bStart < bEnd) return edit;
   const [points, start, end] = aStart === aEnd ? [b, bStart, bEnd] : [a, aStart, aEnd];
@@ -254,8 +254,8 @@ function holdsLine(points: Uint32Array, from: number, to: number): boolean {
  * Converts edits to runs. Runs apply in sequence, so each position refers to the text after the
  * previous runs.
  */
-function toRuns(before: string, after: string, edits: readonly Edit[]): Run[] {
-  const runs: Run[] = [];
+function toRuns(before: string, after: string, edits: readonly DiffEdit[]): TextRun[] {
+  const runs: TextRun[] = [];
   let pos = 0;
   let bAt = 0;
   for (const { aStart, aEnd, bStart, bEnd } of edits) {

@@ -4,7 +4,7 @@
  * only the boundaries of edits are checked.
  */
 import { GRAPHEME_LOOKAROUND_MAX } from '../../core/limits.js';
-import type { Edit } from './myers.js';
+import type { DiffEdit } from './myers.js';
 
 /** Code units from `start` up to but excluding `end`. */
 export interface Cluster {
@@ -50,8 +50,12 @@ function isAlone(unit: number): boolean {
 }
 
 /** Widens edits to whole clusters in both texts. Edits that then touch are joined. */
-export function widenToClusters(before: string, after: string, edits: readonly Edit[]): Edit[] {
-  const wide: Edit[] = [];
+export function widenToClusters(
+  before: string,
+  after: string,
+  edits: readonly DiffEdit[],
+): DiffEdit[] {
+  const wide: DiffEdit[] = [];
   const rest = [...edits].reverse();
   for (let edit = rest.pop(); edit !== undefined; edit = rest.pop()) {
     let { aStart, aEnd, bStart, bEnd } = edit;

@@ -5,11 +5,11 @@
  */
 import { firstFrom, numberOf } from '../../core/collections.js';
 import { DIFF_LINES_MAX } from '../../core/limits.js';
-import { editScript, newEffort, shiftEdit, slide, type Edit, type Passes } from './myers.js';
+import { editScript, newEffort, shiftEdit, slide, type DiffEdit, type Passes } from './myers.js';
 
 /** The result of a line diff. */
 export interface LineDiff {
-  readonly edits: readonly Edit[];
+  readonly edits: readonly DiffEdit[];
   /** The start of each line, followed by the end of the text. */
   readonly aStarts: Int32Array;
   readonly bStarts: Int32Array;
@@ -41,10 +41,14 @@ function equalLines(text: string, starts: Int32Array): Passes {
   return (one, other) => line(one) === line(other);
 }
 
-export function sequenceEdits(a: Int32Array, b: Int32Array, effort = newEffort()): readonly Edit[] {
+export function sequenceEdits(
+  a: Int32Array,
+  b: Int32Array,
+  effort = newEffort(),
+): readonly DiffEdit[] {
   const script = editScript(a, b, effort);
   if (script.isShortest) return script.edits;
-  const edits: Edit[] = [];
+  const edits: DiffEdit[] = [];
   let aFrom = 0;
   let bFrom = 0;
   for (const [aTo, bTo] of [...anchors(a, b), [a.length, b.length] as const]) {
@@ -79,7 +83,7 @@ function lineStarts(text: string): Int32Array {
 }
 
 /** The lines between the common beginning and the common end. */
-function commonEnds(a: string, b: string, aStarts: Int32Array, bStarts: Int32Array): Edit {
+function commonEnds(a: string, b: string, aStarts: Int32Array, bStarts: Int32Array): DiffEdit {
   const max = Math.min(a.length, b.length);
   let prefix = 0;
   while (prefix < max && a.charCodeAt(prefix) === b.charCodeAt(prefix)) prefix += 1;

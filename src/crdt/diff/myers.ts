@@ -3,7 +3,7 @@ import { numberOf } from '../../core/collections.js';
 import { DIFF_EDITS_MAX, DIFF_STEPS_MAX } from '../../core/limits.js';
 
 /** Replaces `[aStart, aEnd)` of one sequence by `[bStart, bEnd)` of the other. */
-export interface Edit {
+export interface DiffEdit {
   readonly aStart: number;
   readonly aEnd: number;
   readonly bStart: number;
@@ -23,7 +23,7 @@ export function newEffort(): Effort {
 
 export interface EditScript {
   /** In ascending order, with equal elements between any two. */
-  readonly edits: readonly Edit[];
+  readonly edits: readonly DiffEdit[];
   /** False if the search was given up. Then one edit covers everything between the common ends. */
   readonly isShortest: boolean;
 }
@@ -40,13 +40,16 @@ export function editScript(a: Sequence, b: Sequence, effort = newEffort()): Edit
 }
 
 /** The edits between two lists of texts. */
-export function diffTexts(before: readonly string[], after: readonly string[]): readonly Edit[] {
+export function diffTexts(
+  before: readonly string[],
+  after: readonly string[],
+): readonly DiffEdit[] {
   const numbers = new Map<string, number>();
   const number = (text: string): number => numberOf(text, numbers);
   return editScript(Int32Array.from(before, number), Int32Array.from(after, number)).edits;
 }
 
-function shortestEdits(a: Sequence, b: Sequence, effort: Effort): Edit[] | undefined {
+function shortestEdits(a: Sequence, b: Sequence, effort: Effort): DiffEdit[] | undefined {
   const max = Math.min(a.length + b.length, DIFF_EDITS_MAX);
   // The furthest position in `a` on each diagonal. Diagonal 0 is at index `zero`.
   const zero = max + 1;
@@ -75,8 +78,8 @@ function goesDown(diagonal: number, edits: number, left: number, right: number):
 }
 
 /** Walks back from the ends of both sequences through the positions saved before each round. */
-function trace(rounds: readonly Int32Array[], aLength: number, bLength: number): Edit[] {
-  const edits: Edit[] = [];
+function trace(rounds: readonly Int32Array[], aLength: number, bLength: number): DiffEdit[] {
+  const edits: DiffEdit[] = [];
   let x = aLength;
   let y = bLength;
   for (let round = rounds.length - 1; round > 0; round -= 1) {
@@ -96,7 +99,7 @@ function trace(rounds: readonly Int32Array[], aLength: number, bLength: number):
 }
 
 /** One edit for everything between the common ends. Undefined if the sequences are equal. */
-function trimEnds(a: Sequence, b: Sequence): Edit | undefined {
+function trimEnds(a: Sequence, b: Sequence): DiffEdit | undefined {
   const max = Math.min(a.length, b.length);
   let start = 0;
   while (start < max && a[start] === b[start]) start += 1;
@@ -114,7 +117,12 @@ export type Passes = (one: number, other: number) => boolean;
  * the last one is deleted. So two authors who make the same change, among others, edit the same
  * position.
  */
-export function slide(edits: readonly Edit[], a: Passes, b: Passes, aLength: number): Edit[] {
+export function slide(
+  edits: readonly DiffEdit[],
+  a: Passes,
+  b: Passes,
+  aLength: number,
+): DiffEdit[] {
   let limit = aLength + 1;
   const slid = edits.toReversed().map((edit) => {
     let { aStart, aEnd, bStart, bEnd } = edit;
@@ -129,7 +137,7 @@ export function slide(edits: readonly Edit[], a: Passes, b: Passes, aLength: num
 }
 
 /** Converts an edit of a part to positions in the whole. */
-export function shiftEdit(edit: Edit, a: number, b: number): Edit {
+export function shiftEdit(edit: DiffEdit, a: number, b: number): DiffEdit {
   return {
     aStart: edit.aStart + a,
     aEnd: edit.aEnd + a,

@@ -2,7 +2,7 @@
  * Matches the units of a text with those of its next version. Equal units match first. Two other
  * units match if they share most of their words; then one is an edited version of the other.
  */
-import { diffTexts, type Edit } from '../diff/myers.js';
+import { diffTexts, type DiffEdit } from '../diff/myers.js';
 import { bestPairs } from './bestPairs.js';
 import { keyOf, likeness } from './units.js';
 
@@ -11,12 +11,19 @@ const LIKE = 0.5;
 const PAIRS_MAX = 4_096;
 
 /** Edits in ascending order, each for a single unit if possible. */
-export function alignUnits(before: readonly string[], after: readonly string[]): readonly Edit[] {
+export function alignUnits(
+  before: readonly string[],
+  after: readonly string[],
+): readonly DiffEdit[] {
   const edits = diffTexts(before.map(keyOf), after.map(keyOf));
   return edits.flatMap((edit) => pairUp(edit, before, after));
 }
 
-function pairUp(edit: Edit, before: readonly string[], after: readonly string[]): readonly Edit[] {
+function pairUp(
+  edit: DiffEdit,
+  before: readonly string[],
+  after: readonly string[],
+): readonly DiffEdit[] {
   const { aStart, aEnd, bStart, bEnd } = edit;
   const [rows, columns] = [aEnd - aStart, bEnd - bStart];
   if (rows === 0 || columns === 0 || rows * columns > PAIRS_MAX) return [edit];
@@ -26,7 +33,7 @@ function pairUp(edit: Edit, before: readonly string[], after: readonly string[])
     return alike < LIKE ? 0 : alike;
   });
   if (pairs.length === 0) return [edit];
-  const edits: Edit[] = [];
+  const edits: DiffEdit[] = [];
   let [a, b] = [aStart, bStart];
   const add = (aTo: number, bTo: number): void => {
     if (a < aTo || b < bTo) edits.push({ aStart: a, aEnd: aTo, bStart: b, bEnd: bTo });

@@ -7,14 +7,14 @@ import { numberOf } from '../../core/collections.js';
 import type { Collection, Item } from './dataTree.js';
 import { labelItems, type Labels } from './labelItems.js';
 import { equalPairs, Match } from './matchItems.js';
-import type { Side, Versions } from './merged.js';
+import type { MergeSide, ThreeWay } from './merged.js';
 import { sortingOf, type Compare } from './sorting.js';
 
 /** One item in its three versions. Undefined in a version that lacks it. */
-export type Unit = Versions<Item | undefined>;
+export type AlignedItem = ThreeWay<Item | undefined>;
 
 /** The side that has the item if it wins. Undefined if neither has it. */
-export function shownBy({ base, earlier, later }: Unit): Side | 'both' | undefined {
+export function shownBy({ base, earlier, later }: AlignedItem): MergeSide | 'both' | undefined {
   if (base === undefined || (earlier !== undefined && later !== undefined)) return 'both';
   if (earlier !== undefined && isEdited(base, earlier)) return 'earlier';
   return later !== undefined && isEdited(base, later) ? 'later' : undefined;
@@ -29,13 +29,13 @@ function commentsOf({ above, middle, tail }: Item): string {
 }
 
 export interface Alignment {
-  readonly units: readonly Unit[];
+  readonly units: readonly AlignedItem[];
   /** The order if the earlier side wins. Undefined if that is the same. */
-  readonly earlierOrder: readonly Unit[] | undefined;
+  readonly earlierOrder: readonly AlignedItem[] | undefined;
 }
 
 /** Undefined if it is unclear which items correspond. */
-export function alignItems(versions: Versions<Collection>): Alignment | undefined {
+export function alignItems(versions: ThreeWay<Collection>): Alignment | undefined {
   const order = new Order(versions);
   if (!order.isClear) return undefined;
   const units = order.wonBy('later');
@@ -45,7 +45,7 @@ export function alignItems(versions: Versions<Collection>): Alignment | undefine
   return { units, earlierOrder: isSame ? undefined : others };
 }
 
-export function itemOf({ earlier, later }: Unit): Item {
+export function itemOf({ earlier, later }: AlignedItem): Item {
   return (later ?? earlier)!;
 }
 
@@ -59,7 +59,7 @@ function isTable({ key, name }: Item): boolean {
  * it, that side's item is taken as if it were new. A changed value takes precedence over a changed
  * form. Undefined if both sides changed the value.
  */
-function inOneForm(unit: Unit): Unit | undefined {
+function inOneForm(unit: AlignedItem): AlignedItem | undefined {
   const { base, earlier, later } = unit;
   if (earlier === undefined || later === undefined) return unit;
   if (isTable(earlier) === isTable(later)) return unit;
@@ -72,22 +72,22 @@ function inOneForm(unit: Unit): Unit | undefined {
 
 class Order {
   private readonly labels: Labels;
-  private readonly matches: Readonly<Record<Side, Match>>;
+  private readonly matches: Readonly<Record<MergeSide, Match>>;
   /** The items of the common version. */
-  private readonly units: readonly Unit[];
+  private readonly units: readonly AlignedItem[];
   /** The items that nobody moved, by index, with their order. */
   private readonly anchors = new Map<number, number>();
   /**
    * New items of both sides, by label. If no version has duplicates, equal new items count as one
    * even at different positions.
    */
-  private readonly newLabels: Readonly<Record<Side, ReadonlyMap<number, Item>>>;
+  private readonly newLabels: Readonly<Record<MergeSide, ReadonlyMap<number, Item>>>;
   private sorting: Compare | undefined;
   /** True if both sides moved the same item. */
   readonly isContested: boolean;
   readonly isClear: boolean;
 
-  constructor(private readonly versions: Versions<Collection>) {
+  constructor(private readonly versions: ThreeWay<Collection>) {
     const { base, earlier, later } = versions;
     const labels = labelItems([base, earlier, later]);
     const one = new Match(base.items, earlier.items, labels);
@@ -118,9 +118,9 @@ class Order {
     this.newLabels = { earlier: newLabels(earlier, one), later: newLabels(later, other) };
   }
 
-  wonBy(winner: Side): readonly Unit[] {
+  wonBy(winner: MergeSide): readonly AlignedItem[] {
     const [earlier, later] = [this.slots('earlier', winner), this.slots('later', winner)];
-    const order: Unit[] = [];
+    const order: AlignedItem[] = [];
     let slot = 0;
     for (const anchor of this.anchors.keys()) {
       this.join(earlier[slot]!, later[slot]!, order);
@@ -129,16 +129,16 @@ class Order {
     }
     this.join(earlier[slot]!, later[slot]!, order);
     // TOML requires keys before tables.
-    const isLast = (unit: Unit): boolean => isTable(itemOf(unit));
+    const isLast = (unit: AlignedItem): boolean => isTable(itemOf(unit));
     return order.some(isLast)
       ? [...order.filter((unit) => !isLast(unit)), ...order.filter(isLast)]
       : order;
   }
 
   /** The items that this side puts before each anchor, and after the last one. */
-  private slots(side: Side, winner: Side): readonly (readonly Unit[])[] {
+  private slots(side: MergeSide, winner: MergeSide): readonly (readonly AlignedItem[])[] {
     const { origins } = this.matches[side];
-    const slots: Unit[][] = Array.from({ length: this.anchors.size + 1 }, () => []);
+    const slots: AlignedItem[][] = Array.from({ length: this.anchors.size + 1 }, () => []);
     let slot = this.anchors.size;
     for (let at = origins.length - 1; at >= 0; at -= 1) {
       const origin = origins[at]!;
@@ -151,7 +151,7 @@ class Order {
   }
 
   /** The side that decides the position of an item that isn't an anchor. */
-  private placedBy(origin: number, winner: Side): Side | undefined {
+  private placedBy(origin: number, winner: MergeSide): MergeSide | undefined {
     if (shownBy(this.units[origin]!) === undefined) return undefined;
     const isMovedEarlier = this.matches.earlier.moved.has(origin);
     if (isMovedEarlier === this.matches.later.moved.has(origin)) return winner;
@@ -159,10 +159,14 @@ class Order {
   }
 
   /** Adds the items that both sides put at one position. An item that both added appears once. */
-  private join(earlier: readonly Unit[], later: readonly Unit[], order: Unit[]): void {
+  private join(
+    earlier: readonly AlignedItem[],
+    later: readonly AlignedItem[],
+    order: AlignedItem[],
+  ): void {
     if (earlier.length + later.length === 0) return;
-    const numbers = new Map<number | Unit, number>();
-    const number = (unit: Unit): number => numberOf(this.newLabel(unit) ?? unit, numbers);
+    const numbers = new Map<number | AlignedItem, number>();
+    const number = (unit: AlignedItem): number => numberOf(this.newLabel(unit) ?? unit, numbers);
     const pairs = equalPairs(Int32Array.from(earlier, number), Int32Array.from(later, number));
     let [from, to] = [0, 0];
     for (const [nextFrom, nextTo] of [...pairs, [earlier.length, later.length] as const]) {
@@ -175,23 +179,26 @@ class Order {
     }
   }
 
-  private newLabel(unit: Unit): number | undefined {
+  private newLabel(unit: AlignedItem): number | undefined {
     return unit.base === undefined ? this.labels.of(itemOf(unit)) : undefined;
   }
 
   /** For an item that both sides added, the later side's position counts. */
-  private readonly isOnlyHere = (unit: Unit): boolean => {
+  private readonly isOnlyHere = (unit: AlignedItem): boolean => {
     const label = this.newLabel(unit);
     return label === undefined || !this.newLabels.later.has(label);
   };
 
-  private readonly withTwin = (unit: Unit): Unit => {
+  private readonly withTwin = (unit: AlignedItem): AlignedItem => {
     const label = this.newLabel(unit);
     const twin = label === undefined ? undefined : this.newLabels.earlier.get(label);
     return twin === undefined ? unit : { ...unit, earlier: twin };
   };
 
-  private inOrder(earlier: readonly Unit[], later: readonly Unit[]): readonly Unit[] {
+  private inOrder(
+    earlier: readonly AlignedItem[],
+    later: readonly AlignedItem[],
+  ): readonly AlignedItem[] {
     const units = [...later, ...earlier];
     if (earlier.length === 0 || later.length === 0) return units;
     const compare = (this.sorting ??= sortingOf(Object.values(this.versions), this.labels.nameOf));
@@ -199,6 +206,6 @@ class Order {
   }
 }
 
-function newUnit(side: Side, item: Item): Unit {
+function newUnit(side: MergeSide, item: Item): AlignedItem {
   return { base: undefined, earlier: undefined, later: undefined, [side]: item };
 }

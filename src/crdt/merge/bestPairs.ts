@@ -1,12 +1,16 @@
 /** Pairs the items of two lists by their similarity. */
 
-export type Pair = readonly [before: number, after: number];
+export type IndexPair = readonly [before: number, after: number];
 
 /** The similarity of two items; 0 if they don't match. */
 export type Comparison = (row: number, column: number) => number;
 
 /** Selects pairs in ascending order with the greatest total similarity. */
-export function bestPairs(rows: number, columns: number, likeness: Comparison): readonly Pair[] {
+export function bestPairs(
+  rows: number,
+  columns: number,
+  likeness: Comparison,
+): readonly IndexPair[] {
   const width = columns + 1;
   const like = new Float64Array((rows + 1) * width);
   /** The greatest total similarity for the rest of both lists. */
@@ -19,7 +23,7 @@ export function bestPairs(rows: number, columns: number, likeness: Comparison): 
       best[at] = Math.max(paired, best[at + width]!, best[at + 1]!);
     }
   }
-  const pairs: Pair[] = [];
+  const pairs: IndexPair[] = [];
   for (let row = 0, column = 0; row < rows && column < columns;) {
     const at = row * width + column;
     if (like[at]! > 0 && best[at] === like[at]! + best[at + width + 1]!) {

@@ -6,9 +6,9 @@
 
 import { numberOf } from '../../core/collections.js';
 
-export type DataNode = Scalar | Collection;
+export type DataNode = ScalarNode | Collection;
 
-export interface Scalar {
+export interface ScalarNode {
   readonly kind: 'scalar';
   /** Equal values have equal ids, regardless of their notation. */
   readonly id: number;
@@ -85,7 +85,7 @@ export function readOrNull(read: () => DataDocument): DataDocument | null {
 }
 
 /** The parts of an item that determine a value's id. */
-export interface Entry {
+export interface KeyedValue {
   readonly key: string | undefined;
   readonly value: { readonly id: number };
 }
@@ -96,12 +96,12 @@ export interface Entry {
  */
 export class Ids {
   readonly collections = new Map<string, Collection>();
-  private readonly scalars = new Map<string, Scalar>();
+  private readonly scalars = new Map<string, ScalarNode>();
   private readonly ids = new Map<string, number>();
   private readonly keys = new Map<string, number>();
 
   /** `valueOf` returns the value as text. Only strings are in quotes. */
-  scalar(text: string, valueOf: () => string): Scalar {
+  scalar(text: string, valueOf: () => string): ScalarNode {
     let scalar = this.scalars.get(text);
     if (scalar === undefined) {
       scalar = { kind: 'scalar', id: numberOf(valueOf(), this.ids), text };
@@ -111,7 +111,7 @@ export class Ids {
   }
 
   /** Ignores the order of a map's keys. A key may occur twice. */
-  collection(kind: 'map' | 'list', mark: string, entries: readonly Entry[]): number {
+  collection(kind: 'map' | 'list', mark: string, entries: readonly KeyedValue[]): number {
     const parts = entries.map(({ key = '', value }) =>
       kind === 'map' ? `${numberOf(key, this.keys)}:${value.id}` : `${value.id}`,
     );

@@ -2,26 +2,26 @@
  * The text between the values of a merged list or map: separators, white space and comments. If one
  * side changed the formatting and the other one a value, both changes are kept.
  */
-import type { Unit } from './alignItems.js';
+import type { AlignedItem } from './alignItems.js';
 import type { Collection } from './dataTree.js';
 import { indentationOf, reindent, type Indentation } from './indentation.js';
-import type { Side, Versions } from './merged.js';
+import type { MergeSide, ThreeWay } from './merged.js';
 
 export class Layout {
   /** True if both sides changed a requested comment. Then the winner's comment was returned. */
   isContested = false;
   /** The versions that have items. Empty ones show no formatting. */
-  private readonly filled: Versions<Collection | undefined>;
+  private readonly filled: ThreeWay<Collection | undefined>;
   private readonly separator: string;
   private readonly isTrailed: boolean;
   /** The usual text between two items. */
   private readonly gap: string | undefined;
   private readonly indentation: Indentation | undefined;
-  private readonly indentations: Readonly<Record<Side, Indentation | undefined>>;
+  private readonly indentations: Readonly<Record<MergeSide, Indentation | undefined>>;
 
   /** `outer` is the layout of the surrounding list or map. */
   constructor(
-    private readonly versions: Versions<Collection>,
+    private readonly versions: ThreeWay<Collection>,
     outer: Layout | undefined,
   ) {
     const { base, earlier, later } = versions;
@@ -32,7 +32,7 @@ export class Layout {
     this.isTrailed = trailed[sideOf(trailed)] === 'true';
     const gaps = textsOf(versions, ({ gap }) => gap);
     const ends = textsOf(this.filled, ({ end }) => end);
-    const merged = (texts: Versions<string | undefined>): string | undefined => {
+    const merged = (texts: ThreeWay<string | undefined>): string | undefined => {
       const text = texts[sideOf(texts)];
       return text === undefined ? undefined : (outer?.place(text, sideOf(texts)) ?? text);
     };
@@ -45,19 +45,23 @@ export class Layout {
   }
 
   /** Adapts one side's text to the indentation of the merged version. */
-  place(text: string, side: Side): string {
+  place(text: string, side: MergeSide): string {
     return reindent(text, this.indentations[side], this.indentation);
   }
 
   /** The key as written, with everything up to the value. */
-  name(unit: Unit): string {
+  name(unit: AlignedItem): string {
     const names = textsOf(unit, ({ name }) => name);
     const side = sideOf(names);
     return this.place(names[side]!, side);
   }
 
   /** The text from a value or the opening bracket up to the next key, value or closing bracket. */
-  between(previous: Unit | undefined, next: Unit | undefined, winner: Side): string {
+  between(
+    previous: AlignedItem | undefined,
+    next: AlignedItem | undefined,
+    winner: MergeSide,
+  ): string {
     const above = next && this.comment(next, (item) => item.above, winner);
     const end = next === undefined ? this.comment(this.filled, (item) => item.end, winner) : '';
     if (previous === undefined) {
@@ -79,7 +83,7 @@ export class Layout {
     return behind + newline + gap + above;
   }
 
-  private gapBefore(unit: Unit): string {
+  private gapBefore(unit: AlignedItem): string {
     const gaps = textsOf(unit, ({ gap }) => gap);
     const side = sideOf(gaps);
     const gap = gaps[side] ?? this.gap ?? (this.separator === '' ? '\n' : ' ');
@@ -94,9 +98,9 @@ export class Layout {
    * Merges white space with comments. A changed comment takes precedence over changed white space.
    */
   private comment<Piece>(
-    pieces: Versions<Piece | undefined>,
+    pieces: ThreeWay<Piece | undefined>,
     textOf: (piece: Piece) => string,
-    winner: Side,
+    winner: MergeSide,
   ): string {
     const texts = textsOf(pieces, textOf);
     let side = sideOf(texts);
@@ -115,15 +119,15 @@ export class Layout {
 }
 
 function textsOf<Piece>(
-  pieces: Versions<Piece | undefined>,
+  pieces: ThreeWay<Piece | undefined>,
   textOf: (piece: Piece) => string | undefined,
-): Versions<string | undefined> {
+): ThreeWay<string | undefined> {
   const text = (piece: Piece | undefined) => (piece === undefined ? undefined : textOf(piece));
   return { base: text(pieces.base), earlier: text(pieces.earlier), later: text(pieces.later) };
 }
 
 /** Selects the later side, unless only the earlier one changed the text. */
-export function sideOf({ base, earlier, later }: Versions<string | undefined>): Side {
+export function sideOf({ base, earlier, later }: ThreeWay<string | undefined>): MergeSide {
   if (later === undefined) return 'earlier';
   return earlier !== undefined && later === base ? 'earlier' : 'later';
 }

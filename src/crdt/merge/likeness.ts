@@ -1,6 +1,6 @@
 /** Matches edited values of a list by their common content. */
 import { DATA_COMPARISONS_MAX } from '../../core/limits.js';
-import { bestPairs, type Comparison, type Pair } from './bestPairs.js';
+import { bestPairs, type Comparison, type IndexPair } from './bestPairs.js';
 import type { DataNode } from './dataTree.js';
 
 /** Values with a smaller share of common content don't match. */
@@ -13,7 +13,7 @@ const LIKE = 0.5;
 export function likelyPairs(
   before: readonly DataNode[],
   after: readonly DataNode[],
-): readonly Pair[] | undefined {
+): readonly IndexPair[] | undefined {
   const isOneByOne = before.length === after.length;
   if (isOneByOne && before.every((node, at) => isSuccessor(node, after[at]!))) {
     return before.map((_, at) => [at, at]);
@@ -25,7 +25,7 @@ export function likelyPairs(
 export function likelyMoves(
   before: readonly DataNode[],
   after: readonly DataNode[],
-): readonly Pair[] | undefined {
+): readonly IndexPair[] | undefined {
   return pairComparable(before, after, bestPairsInAnyOrder);
 }
 
@@ -51,7 +51,7 @@ function pairComparable(
   before: readonly DataNode[],
   after: readonly DataNode[],
   find: typeof bestPairs,
-): readonly Pair[] | undefined {
+): readonly IndexPair[] | undefined {
   const [rows, columns] = [before, after].map((nodes) =>
     [...nodes.keys()].filter((at) => isComparable(nodes[at]!)),
   ) as [number[], number[]];
@@ -66,9 +66,13 @@ function pairComparable(
   return pairs.map(([row, column]) => [rows[row]!, columns[column]!]);
 }
 
-function bestPairsInAnyOrder(rows: number, columns: number, likeness: Comparison): readonly Pair[] {
+function bestPairsInAnyOrder(
+  rows: number,
+  columns: number,
+  likeness: Comparison,
+): readonly IndexPair[] {
   const free = new Set(Array(columns).keys());
-  return [...Array(rows).keys()].flatMap((row): readonly Pair[] => {
+  return [...Array(rows).keys()].flatMap((row): readonly IndexPair[] => {
     let [best, most] = [-1, 0];
     for (const column of free) {
       const alike = likeness(row, column);

@@ -1,6 +1,6 @@
 /** The items of a list or map that one side kept, and those that it moved. */
 import { placesOfUnique, sequenceEdits } from '../diff/lines.js';
-import type { Pair } from './bestPairs.js';
+import type { IndexPair } from './bestPairs.js';
 import type { DataNode, Item } from './dataTree.js';
 import type { Labels } from './labelItems.js';
 import { likelyMoves, likelyPairs } from './likeness.js';
@@ -42,7 +42,7 @@ export class Match {
       if (to !== undefined) this.add(from, to, true);
     }
     const ends = [before.length, after.length] as const;
-    let start: Pair = [0, 0];
+    let start: IndexPair = [0, 0];
     for (const end of [...inPlace, ends]) {
       this.pairLikely(start, end, likelyPairs);
       start = [end[0] + 1, end[1] + 1];
@@ -59,7 +59,11 @@ export class Match {
   /**
    * Matches the remaining items between two positions. Returns their indices in the common version.
    */
-  private pairLikely(start: Pair, end: Pair, find: typeof likelyPairs): readonly number[] {
+  private pairLikely(
+    start: IndexPair,
+    end: IndexPair,
+    find: typeof likelyPairs,
+  ): readonly number[] {
     const left = (items: readonly Item[], partners: Int32Array, from: number, to: number) => {
       const found: number[] = [];
       for (let at = from; at < to; at += 1) {
@@ -86,8 +90,8 @@ export class Match {
  * Pairs of indices with equal numbers, ascending in both lists. Finds as many as possible in
  * limited time.
  */
-export function equalPairs(before: Int32Array, after: Int32Array): readonly Pair[] {
-  const pairs: Pair[] = [];
+export function equalPairs(before: Int32Array, after: Int32Array): readonly IndexPair[] {
+  const pairs: IndexPair[] = [];
   let [from, to] = [0, 0];
   const keepUpTo = (end: number): void => {
     for (; from < end; from += 1, to += 1) pairs.push([from, to]);

@@ -4,12 +4,12 @@
  * a clash.
  */
 import { diffByLine, linesOf, withLineEnd } from '../diff/lines.js';
-import type { Edit } from '../diff/myers.js';
+import type { DiffEdit } from '../diff/myers.js';
 import { alignUnits } from './align.js';
-import type { Clash, Merged, Versions } from './merged.js';
+import type { Clash, Merged, ThreeWay } from './merged.js';
 import { mergeUnit } from './mergeUnit.js';
 import { followMoves } from './moves.js';
-import { blocksOf, isHeading, isOpening, rankOf, textOf, type Block } from './outline.js';
+import { blocksOf, isHeading, isOpening, rankOf, textOf, type OutlineBlock } from './outline.js';
 import { isProse, keyOf, unitsOf } from './units.js';
 
 /** The path determines the kind of units. */
@@ -51,7 +51,7 @@ interface Region {
 type Span = readonly [start: number, end: number];
 
 /** Combines edits of both sides that overlap or touch. */
-function* regionsOf(earlier: readonly Edit[], later: readonly Edit[]): Iterable<Region> {
+function* regionsOf(earlier: readonly DiffEdit[], later: readonly DiffEdit[]): Iterable<Region> {
   const [one, other] = [new Shifting(earlier), new Shifting(later)];
   for (;;) {
     const start = Math.min(one.next, other.next);
@@ -76,7 +76,7 @@ class Shifting {
   /** Number of lines that this side has added so far, minus those that it deleted. */
   shift = 0;
 
-  constructor(private readonly edits: readonly Edit[]) {}
+  constructor(private readonly edits: readonly DiffEdit[]) {}
 
   get next(): number {
     return this.edits[this.at]?.aStart ?? Infinity;
@@ -106,7 +106,7 @@ class Merging {
     this.isList = this.prose || LIST.test(path);
   }
 
-  merge(versions: Versions<string>, isMoved = false): void {
+  merge(versions: ThreeWay<string>, isMoved = false): void {
     const { base, earlier, later } = versions;
     const one = diffByLine(base, earlier);
     const other = diffByLine(base, later);
@@ -168,8 +168,8 @@ class Merging {
    * Merges insertions at the same position. Additions to the block above come first, so that they
    * stay in it if the other side added a new block.
    */
-  private mergeInserted(earlier: readonly Block[], later: readonly Block[]): void {
-    const rank = ({ unit }: Block): number =>
+  private mergeInserted(earlier: readonly OutlineBlock[], later: readonly OutlineBlock[]): void {
+    const rank = ({ unit }: OutlineBlock): number =>
       unit.trim() === '' ? Infinity : rankOf(unit, this.prose);
     const top = [...earlier, ...later].reduce(
       (least, block) => Math.min(least, rank(block)),
@@ -189,7 +189,7 @@ class Merging {
    * All blocks are kept, with the later side's first: people chose that order more often in real
    * merges. A block that both sides inserted appears once.
    */
-  private mergeAlike(earlier: readonly Block[], later: readonly Block[]): void {
+  private mergeAlike(earlier: readonly OutlineBlock[], later: readonly OutlineBlock[]): void {
     const [one, other] = [earlier, later].map((blocks) => blocks.map(textOf).join(''));
     if (holds(other!, one!)) return this.keep(other!);
     if (holds(one!, other!)) return this.keep(one!);
@@ -206,7 +206,7 @@ class Merging {
     for (const block of rest) this.keep(textOf(block));
   }
 
-  private mergeBlocks(earlier: Block, later: Block): void {
+  private mergeBlocks(earlier: OutlineBlock, later: OutlineBlock): void {
     const [one, other] = [textOf(earlier), textOf(later)];
     if (holds(other, one)) return this.keep(other);
     if (holds(one, other)) return this.keep(one);
@@ -247,17 +247,17 @@ const LIST = /(?:^|\/)(?:\.\w*ignore|\.gitattributes|CODEOWNERS|hosts)$|\.(?:csv
 const IMPORT = /^\s*(?:import|from|use|using|require|include|#include|@import|@use)\b/;
 
 /** Checks whether a line of code or configuration is independent of those around it. */
-function isItem(block: Block): boolean {
+function isItem(block: OutlineBlock): boolean {
   return hasParts(block) || IMPORT.test(block.unit) || LABEL.test(block.unit);
 }
 
 /** Checks for indented lines or other contents. */
-function hasParts({ parts }: Block): boolean {
+function hasParts({ parts }: OutlineBlock): boolean {
   return parts.some(({ unit }) => unit.trim() !== '');
 }
 
 /** Checks whether both sides inserted one block, perhaps with different contents. */
-function isSameBlock(one: Block, other: Block): boolean {
+function isSameBlock(one: OutlineBlock, other: OutlineBlock): boolean {
   const [a, b] = [one, other].map((block) => (isOpening(block.unit) ? textOf(block) : block.unit));
   return holds(a!, b!) || holds(b!, a!) || isSameLabel(a!, b!);
 }
@@ -273,12 +273,12 @@ function isSameLabel(one: string, other: string): boolean {
 
 /** One side's version of the units in the common text. */
 class Side {
-  private readonly inserts = new Map<number, Edit>();
+  private readonly inserts = new Map<number, DiffEdit>();
   /**
    * For each unit of the common text: the edit that changed it, or the unchanged unit as written on
    * this side.
    */
-  private readonly changes: (Edit | string)[] = [];
+  private readonly changes: (DiffEdit | string)[] = [];
 
   constructor(
     base: readonly string[],

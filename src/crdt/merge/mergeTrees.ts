@@ -2,10 +2,10 @@
  * Merges two versions of structured data with a common base. Builds the result from pieces of their
  * texts.
  */
-import { alignItems, itemOf, shownBy, type Unit } from './alignItems.js';
-import type { Collection, DataNode, Entry, Ids } from './dataTree.js';
+import { alignItems, itemOf, shownBy, type AlignedItem } from './alignItems.js';
+import type { Collection, DataNode, KeyedValue, Ids } from './dataTree.js';
 import { Layout, sideOf } from './layout.js';
-import type { Clash, Merged, Side, Versions } from './merged.js';
+import type { Clash, Merged, MergeSide, ThreeWay } from './merged.js';
 
 export interface MergedTree extends Merged {
   /** Id of the value that the merged text must have. */
@@ -13,7 +13,7 @@ export interface MergedTree extends Merged {
 }
 
 /** Null if it is unclear which of several documents correspond. */
-export function mergeTrees(versions: Versions<Collection>, ids: Ids): MergedTree | null {
+export function mergeTrees(versions: ThreeWay<Collection>, ids: Ids): MergedTree | null {
   const writer = new TreeWriter('later', ids);
   const id = writer.writeRoot(versions);
   return id === undefined ? null : { text: writer.text, clashes: writer.clashes, id };
@@ -28,7 +28,7 @@ class TreeWriter {
   private length = 0;
 
   constructor(
-    private readonly winner: Side,
+    private readonly winner: MergeSide,
     private readonly ids: Ids,
   ) {}
 
@@ -37,7 +37,7 @@ class TreeWriter {
   }
 
   /** Returns the id of the merged value. Undefined if nothing was written. */
-  writeRoot(versions: Versions<Collection>): number | undefined {
+  writeRoot(versions: ThreeWay<Collection>): number | undefined {
     const [base, earlier, later] = [versions.base, versions.earlier, versions.later].map(
       ({ items }) => (items.length === 1 ? items[0] : undefined),
     );
@@ -48,13 +48,13 @@ class TreeWriter {
     return this.writeUnits([{ base, earlier, later }], versions, undefined);
   }
 
-  private writeCollection(versions: Versions<Collection>, outer?: Layout): number | undefined {
+  private writeCollection(versions: ThreeWay<Collection>, outer?: Layout): number | undefined {
     const alignment = alignItems(versions);
     if (alignment === undefined) return undefined;
     const { units, earlierOrder } = alignment;
     if (earlierOrder === undefined) return this.writeUnits(units, versions, outer);
     // Both sides moved an item to different positions, so the whole list is a conflict.
-    const write = (winner: Side, order: readonly Unit[]) => {
+    const write = (winner: MergeSide, order: readonly AlignedItem[]) => {
       const writer = new TreeWriter(winner, this.ids);
       return { id: writer.writeUnits(order, versions, outer), text: writer.text };
     };
@@ -65,18 +65,18 @@ class TreeWriter {
   }
 
   private writeUnits(
-    units: readonly Unit[],
-    versions: Versions<Collection>,
+    units: readonly AlignedItem[],
+    versions: ThreeWay<Collection>,
     outer: Layout | undefined,
   ): number {
     const layout = new Layout(versions, outer);
-    const entries: Entry[] = [];
+    const entries: KeyedValue[] = [];
     const { base, earlier, later } = versions;
     const markedBy = sideOf({ base: base.mark, earlier: earlier.mark, later: later.mark });
     const { mark, open } = versions[markedBy];
     this.write(open);
-    let previous: Unit | undefined;
-    let disputed: Unit[] = [];
+    let previous: AlignedItem | undefined;
+    let disputed: AlignedItem[] = [];
     for (const unit of [...units, undefined]) {
       if (unit !== undefined && shownBy(unit) !== 'both') {
         disputed.push(unit);
@@ -100,11 +100,11 @@ class TreeWriter {
    */
   private writeBetween(
     layout: Layout,
-    previous: Unit | undefined,
-    disputed: readonly Unit[],
-    next: Unit | undefined,
+    previous: AlignedItem | undefined,
+    disputed: readonly AlignedItem[],
+    next: AlignedItem | undefined,
   ): void {
-    const textIfWon = (winner: Side): string => {
+    const textIfWon = (winner: MergeSide): string => {
       let text = '';
       let last = previous;
       for (const unit of disputed) {
@@ -128,7 +128,7 @@ class TreeWriter {
     this.write(later.slice(later.length - end));
   }
 
-  private writeItem(unit: Unit, layout: Layout): number {
+  private writeItem(unit: AlignedItem, layout: Layout): number {
     const { base, earlier, later } = unit;
     this.write(layout.name(unit));
     if (earlier !== undefined && later !== undefined) {
@@ -140,9 +140,9 @@ class TreeWriter {
     return value.id;
   }
 
-  private writeValue(versions: Versions<DataNode | undefined>, outer: Layout): number {
-    const { base, earlier, later } = versions as Versions<DataNode>;
-    const keep = (side: Side): number => {
+  private writeValue(versions: ThreeWay<DataNode | undefined>, outer: Layout): number {
+    const { base, earlier, later } = versions as ThreeWay<DataNode>;
+    const keep = (side: MergeSide): number => {
       const { text, id } = side === 'later' ? later : earlier;
       this.write(outer.place(text, side));
       return id;

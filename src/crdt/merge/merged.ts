@@ -1,8 +1,8 @@
 /** Types for merging two versions with a common base, and the result for a text. */
 
-export type Side = 'earlier' | 'later';
+export type MergeSide = 'earlier' | 'later';
 
-export type Versions<Piece> = Readonly<Record<'base' | Side, Piece>>;
+export type ThreeWay<Piece> = Readonly<Record<'base' | MergeSide, Piece>>;
 
 /** A conflict: a place that both sides changed. The merged text has the later version there. */
 export interface Clash {

@@ -5,9 +5,9 @@
  * a line, the later move counts.
  */
 import { linesOf } from '../diff/lines.js';
-import type { Edit } from '../diff/myers.js';
+import type { DiffEdit } from '../diff/myers.js';
 import { alignUnits } from './align.js';
-import type { Versions } from './merged.js';
+import type { ThreeWay } from './merged.js';
 import { keyOf, likeness } from './units.js';
 
 /**
@@ -21,7 +21,7 @@ const PAIRS_MAX = 4_096;
 /** One side's version of the lines. */
 interface Side {
   readonly lines: readonly string[];
-  readonly edits: readonly Edit[];
+  readonly edits: readonly DiffEdit[];
 }
 
 interface Move {
@@ -36,10 +36,10 @@ interface Move {
  * Returns null if no moved line was changed, as in most merges.
  */
 export function followMoves(
-  { base, earlier, later }: Versions<string>,
-  ofEarlier: readonly Edit[],
-  ofLater: readonly Edit[],
-): Versions<string> | null {
+  { base, earlier, later }: ThreeWay<string>,
+  ofEarlier: readonly DiffEdit[],
+  ofLater: readonly DiffEdit[],
+): ThreeWay<string> | null {
   const isContested = ofEarlier.some((edit) => ofLater.some((other) => overlap(edit, other)));
   if (!isContested || Math.max(ofEarlier.length, ofLater.length) < 2) return null;
   const lines = [...linesOf(base)];
@@ -57,7 +57,7 @@ export function followMoves(
   };
 }
 
-function overlap(one: Edit, other: Edit): boolean {
+function overlap(one: DiffEdit, other: DiffEdit): boolean {
   return one.aStart < other.aEnd && other.aStart < one.aEnd;
 }
 
@@ -90,12 +90,12 @@ function movesOf(base: readonly string[], mover: Side, other: Side): readonly Mo
 
 interface Candidate {
   readonly line: number;
-  readonly edit: Edit;
+  readonly edit: DiffEdit;
   readonly text: string;
 }
 
 function candidates(
-  edit: Edit,
+  edit: DiffEdit,
   start: number,
   end: number,
   lines: readonly string[],

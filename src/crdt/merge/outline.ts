@@ -4,15 +4,15 @@
  * above it.
  */
 
-export interface Block {
+export interface OutlineBlock {
   readonly unit: string;
-  readonly parts: readonly Block[];
+  readonly parts: readonly OutlineBlock[];
 }
 
 /** Groups units of prose, or lines of another text. */
-export function blocksOf(units: readonly string[], prose: boolean): readonly Block[] {
-  const parts: Block[][] = units.map(() => []);
-  const top: Block[] = [];
+export function blocksOf(units: readonly string[], prose: boolean): readonly OutlineBlock[] {
+  const parts: OutlineBlock[][] = units.map(() => []);
+  const top: OutlineBlock[] = [];
   ownersIn(units, prose).forEach((owner, at) => {
     const block = { unit: units[at]!, parts: parts[at]! };
     (owner < 0 ? top : parts[owner]!).push(block);
@@ -20,7 +20,7 @@ export function blocksOf(units: readonly string[], prose: boolean): readonly Blo
   return top;
 }
 
-export function textOf({ unit, parts }: Block): string {
+export function textOf({ unit, parts }: OutlineBlock): string {
   return unit + parts.map(textOf).join('');
 }
 

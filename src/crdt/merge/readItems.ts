@@ -2,7 +2,7 @@
 import type { Collection, DataNode, Ids, Item } from './dataTree.js';
 
 /** The position of an item in a text. */
-export interface Part {
+export interface ItemPosition {
   readonly key: string | undefined;
   /** Start of its key, or of its value if it has no key. */
   readonly start: number;
@@ -24,7 +24,7 @@ type Around = Pick<Collection, 'head' | 'items' | 'end' | 'isTrailed' | 'gap'>;
 export function readItems(
   text: string,
   start: number,
-  parts: readonly Part[],
+  parts: readonly ItemPosition[],
   end: number,
 ): Around {
   const items: Item[] = [];
@@ -53,7 +53,7 @@ export function readItems(
 }
 
 /** Reads the text around a file's value or values. */
-export function readRoot(text: string, parts: readonly Part[], ids: Ids): Collection {
+export function readRoot(text: string, parts: readonly ItemPosition[], ids: Ids): Collection {
   const around = readItems(text, 0, parts, text.length);
   const id = ids.collection('list', '', around.items);
   return { ...PLAIN, ...around, kind: 'list', id, text };

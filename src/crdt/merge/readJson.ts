@@ -9,7 +9,7 @@ import {
   type DataNode,
   type Ids,
 } from './dataTree.js';
-import { PLAIN, readItems, readRoot, type Part } from './readItems.js';
+import { PLAIN, readItems, readRoot, type ItemPosition } from './readItems.js';
 
 /** The scanner's token kinds. The package exports their names only as types. */
 const TOKEN = {
@@ -87,7 +87,7 @@ class JsonReader {
   }
 
   /** Reads the current value with its comma. Its key began at `start`. */
-  private part(key: string | undefined, start: number, depth: number): Part {
+  private part(key: string | undefined, start: number, depth: number): ItemPosition {
     const valueStart = this.start;
     const value = this.value(depth);
     const end = this.behind;
@@ -138,7 +138,7 @@ class JsonReader {
     this.isStrict = true;
     this.next();
     const inner = this.behind;
-    const parts: Part[] = [];
+    const parts: ItemPosition[] = [];
     while (this.token !== (isMap ? TOKEN.closeBrace : TOKEN.closeBracket)) {
       if (parts.length > 0 && parts.at(-1)!.comma === undefined) throw new Unreadable();
       const itemStart = this.start;

@@ -13,7 +13,14 @@ import {
   type DataNode,
   type Ids,
 } from './dataTree.js';
-import { endOfLine, endOfSpace, PLAIN, readItems, readRoot, type Part } from './readItems.js';
+import {
+  endOfLine,
+  endOfSpace,
+  PLAIN,
+  readItems,
+  readRoot,
+  type ItemPosition,
+} from './readItems.js';
 
 /** Strings, comments, brackets, and other tokens without white space. */
 const TOKENS =
@@ -73,8 +80,8 @@ class TomlReader {
    * Reads the tables of a file or an array element. The first `depth` parts of their names belong
    * to the surrounding table.
    */
-  private tables(tables: readonly AST.TOMLTable[], depth: number): readonly Part[] {
-    const parts: Part[] = [];
+  private tables(tables: readonly AST.TOMLTable[], depth: number): readonly ItemPosition[] {
+    const parts: ItemPosition[] = [];
     const arrays = new Set<string>();
     for (let at = 0; at < tables.length;) {
       const [table, name] = [tables[at]!, nameOf(tables[at]!, depth)];
@@ -94,11 +101,11 @@ class TomlReader {
     return parts;
   }
 
-  private array(tables: readonly AST.TOMLTable[], name: string, outer: number): Part {
+  private array(tables: readonly AST.TOMLTable[], name: string, outer: number): ItemPosition {
     const depth = tables[0]!.resolvedKey.findIndex(
       (part, at) => at >= outer && typeof part === 'number',
     );
-    const elements: Part[] = [];
+    const elements: ItemPosition[] = [];
     for (let at = 0; at < tables.length;) {
       const first = tables[at]!;
       let end = at + 1;
@@ -118,7 +125,11 @@ class TomlReader {
     };
   }
 
-  private table(table: AST.TOMLTable, key: string | undefined, inner: readonly Part[]): Part {
+  private table(
+    table: AST.TOMLTable,
+    key: string | undefined,
+    inner: readonly ItemPosition[],
+  ): ItemPosition {
     const bracket = this.text.indexOf(']', table.key.range[1]);
     const valueStart = bracket + (table.kind === 'array' ? 2 : 1);
     const parts = [...table.body.map((entry) => this.entry(entry)), ...inner];
@@ -126,12 +137,12 @@ class TomlReader {
     return { key, start: table.range[0], valueStart, comma: undefined, ...value };
   }
 
-  private entry({ key, value, range: [start] }: AST.TOMLKeyValue): Part {
+  private entry({ key, value, range: [start] }: AST.TOMLKeyValue): ItemPosition {
     const names = key.keys.map((part) => (part.type === 'TOMLBare' ? part.name : part.value));
     return this.part(keyOf(names), start, value);
   }
 
-  private part(key: string | undefined, start: number, node: AST.TOMLContentNode): Part {
+  private part(key: string | undefined, start: number, node: AST.TOMLContentNode): ItemPosition {
     const [valueStart, end] = node.range;
     return { key, start, valueStart, value: this.value(node), end, comma: undefined };
   }
@@ -154,7 +165,7 @@ class TomlReader {
   private inline(
     kind: 'map' | 'list',
     [start, end]: AST.Range,
-    items: readonly Part[],
+    items: readonly ItemPosition[],
   ): Collection {
     const parts = items.map((part) => ({ ...part, comma: this.commaBehind(part.end) }));
     const { gap, ...around } = readItems(this.text, start + 1, parts, end - 1);
@@ -186,8 +197,8 @@ class TomlReader {
   private lines(
     kind: 'map' | 'list',
     start: number,
-    parts: readonly Part[],
-  ): Pick<Part, 'value' | 'end'> {
+    parts: readonly ItemPosition[],
+  ): Pick<ItemPosition, 'value' | 'end'> {
     const end = endOfLine(this.text, parts.at(-1)?.end ?? start);
     const around = readItems(this.text, start, parts, end);
     const id = this.ids.collection(kind, '', around.items);

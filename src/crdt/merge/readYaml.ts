@@ -7,9 +7,9 @@ import {
   type Collection,
   type DataDocument,
   type Ids,
-  type Scalar,
+  type ScalarNode,
 } from './dataTree.js';
-import { endOfLine, endOfSpace, readItems, readRoot, type Part } from './readItems.js';
+import { endOfLine, endOfSpace, readItems, readRoot, type ItemPosition } from './readItems.js';
 
 /** Plain text that no YAML version reads as a number, date, boolean or null. */
 const TEXT = /^(?!(?:true|false|yes|no|on|off|y|n|null)$)(?:[a-z_/]|[^\0-\x7f])/i;
@@ -31,7 +31,7 @@ interface Place {
   readonly depth: number;
 }
 
-type Value = Pick<Part, 'value' | 'end'>;
+type Value = Pick<ItemPosition, 'value' | 'end'>;
 
 class YamlReader {
   private hasUniqueKeys = true;
@@ -79,13 +79,13 @@ class YamlReader {
   }
 
   /** A file that has only comments. */
-  private nothing(): Part {
+  private nothing(): ItemPosition {
     const place = { start: 0, marks: [] };
     const value = this.scalar('null', place, this.text.trimEnd().length);
     return { key: undefined, start: 0, valueStart: 0, comma: undefined, ...value };
   }
 
-  private documentPart({ start: before, value }: CST.Document): Part {
+  private documentPart({ start: before, value }: CST.Document): ItemPosition {
     const marker = before.find(({ type }) => type === 'doc-start');
     // Comments above the first key belong to that key.
     const isBlock = value?.type === 'block-map' || value?.type === 'block-seq';
@@ -134,7 +134,7 @@ class YamlReader {
 
   private block(token: CST.BlockMap | CST.BlockSequence, place: Place): Value {
     const kind = token.type === 'block-map' ? 'map' : 'list';
-    const parts: Part[] = [];
+    const parts: ItemPosition[] = [];
     let column = 0;
     for (const item of token.items) {
       // The parser may return comments as separate items.
@@ -151,7 +151,7 @@ class YamlReader {
 
   private flow(token: CST.FlowCollection, place: Place): Value {
     const kind = token.start.type === 'flow-map-start' ? 'map' : 'list';
-    const parts: Part[] = [];
+    const parts: ItemPosition[] = [];
     for (const item of token.items) {
       const comma = item.start.find(({ type }) => type === 'comma')?.offset;
       if (comma !== undefined) parts.push({ ...parts.pop()!, comma });
@@ -169,9 +169,9 @@ class YamlReader {
   }
 
   /** `[a: 1]` is a list that contains a map. The map merges as a single value. */
-  private pair(part: Part): Part {
+  private pair(part: ItemPosition): ItemPosition {
     const text = this.text.slice(part.start, part.end);
-    const value: Scalar = { kind: 'scalar', id: this.ids.collection('map', '', [part]), text };
+    const value: ScalarNode = { kind: 'scalar', id: this.ids.collection('map', '', [part]), text };
     return { ...part, key: undefined, valueStart: part.start, value };
   }
 
@@ -180,7 +180,7 @@ class YamlReader {
     kind: 'map' | 'list',
     start: number,
     place: Pick<Place, 'column' | 'depth'>,
-  ): Part {
+  ): ItemPosition {
     const around = kind === 'map' ? sep : before;
     const sign = around.findIndex(
       ({ type }) => type === 'map-value-ind' || type === 'seq-item-ind',
@@ -205,7 +205,7 @@ class YamlReader {
   /** `ends` has the end of the opening bracket, and the start and end of the closing one. */
   private collection(
     kind: 'map' | 'list',
-    parts: readonly Part[],
+    parts: readonly ItemPosition[],
     { start, marks }: Place,
     [opened, closed, end]: readonly [number, number, number],
     usualGap: string,

@@ -1,7 +1,7 @@
 /** A gap buffer of code points. Holds the text of a document while its history is linear. */
 import { WnError } from '../../core/errors.js';
 import { fromCodePoints, toCodePoints, writeCodePoints } from '../diff/codepoints.js';
-import type { Run } from './op.js';
+import type { TextRun } from './op.js';
 
 const GAP_MIN = 256;
 
@@ -36,7 +36,7 @@ export class TextBuffer {
     this.gapEnd += count;
   }
 
-  apply(run: Run): void {
+  apply(run: TextRun): void {
     if (typeof run[1] === 'string') this.insert(run[0], run[1]);
     else this.delete(run[0], run[1]);
   }
@@ -91,7 +91,7 @@ export class TextBuffer {
 }
 
 /** Applies runs to a text. Throws `invalid` if one doesn't fit. */
-export function applyRuns(before: string, runs: readonly Run[]): string {
+export function applyRuns(before: string, runs: readonly TextRun[]): string {
   const buffer = new TextBuffer(before);
   for (const run of runs) buffer.apply(run);
   return buffer.toString();

@@ -3,7 +3,7 @@
  * the edits that decide them.
  */
 import { editsBetween } from '../diff/diff.js';
-import type { Edit } from '../diff/myers.js';
+import type { DiffEdit } from '../diff/myers.js';
 import type { Clash } from '../merge/merged.js';
 import type { Head } from './op.js';
 
@@ -22,7 +22,7 @@ export interface TextState {
 /** The clashes that stay open after an author changed `before` to `after`. */
 export function openAfter(
   { text: before, clashes }: TextState,
-  edits: readonly Edit[],
+  edits: readonly DiffEdit[],
   after: string,
 ): readonly OpenClash[] {
   const isOpen = (clash: OpenClash): boolean =>
@@ -34,7 +34,7 @@ export function openAfter(
  * Checks whether an edit decides a clash. It does if it changes or confirms the version shown, or
  * adds the other version next to it. New lines above, below or within don't decide anything.
  */
-function decides(edit: Edit, { range, lost }: Clash, before: string, after: string): boolean {
+function decides(edit: DiffEdit, { range, lost }: Clash, before: string, after: string): boolean {
   const [start, end] = range;
   const { aStart, aEnd } = edit;
   if (aStart > end || aEnd < start) return false;
@@ -93,7 +93,7 @@ export function has(text: string, piece: string): boolean {
   return false;
 }
 
-function moved(clash: OpenClash, edits: readonly Edit[]): OpenClash {
+function moved(clash: OpenClash, edits: readonly DiffEdit[]): OpenClash {
   const [start, end] = clash.range;
   return { ...clash, range: [placeAfter(start, edits, 'bStart'), placeAfter(end, edits, 'bEnd')] };
 }
@@ -102,7 +102,7 @@ function moved(clash: OpenClash, edits: readonly Edit[]): OpenClash {
  * The new position of a place after edits. If an edit covers it, returns the start or end of that
  * edit.
  */
-function placeAfter(place: number, edits: readonly Edit[], within: 'bStart' | 'bEnd'): number {
+function placeAfter(place: number, edits: readonly DiffEdit[], within: 'bStart' | 'bEnd'): number {
   let shift = 0;
   for (const edit of edits) {
     if (edit.aStart >= place) break;

@@ -9,7 +9,7 @@ import { assert } from '../../core/errors.js';
 import { TextBuffer } from './buffer.js';
 import type { DiamondTypes } from './diamond.js';
 import { MALFORMED, MergedText, type Added, type Edited } from './merged.js';
-import { extentOf, sameHeads, type Head, type Run, type TextOp } from './op.js';
+import { extentOf, sameHeads, type Head, type TextRun, type TextOp } from './op.js';
 import type { OpenClash } from './clashes.js';
 
 /** The text at some heads. Only for a document without void ops. */
@@ -112,7 +112,7 @@ export class TextDocument {
    * Converts `runs`, typed on `textAt(heads)`, to the form that ops carry. If the document has void
    * ops, throws `invalid` for a run that doesn't fit and `not_found` for an unknown head.
    */
-  edited(heads: readonly Head[], runs: readonly Run[]): Edited {
+  edited(heads: readonly Head[], runs: readonly TextRun[]): Edited {
     if (this.#merged !== undefined) return this.#merged.edited(heads, runs);
     return { settling: [], merged: [], runs, tombstones: false };
   }

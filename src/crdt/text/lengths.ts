@@ -6,7 +6,7 @@
 import type { EventGraph, Version } from './graph.js';
 import type { RunsExtent } from './op.js';
 
-export interface Extent {
+export interface TextLengths {
   /** Minimum number of visible code points. The exact number if `isExact`. */
   readonly visible: number;
   readonly isExact: boolean;
@@ -14,7 +14,7 @@ export interface Extent {
   readonly inserted: number;
 }
 
-const EMPTY: Extent = { visible: 0, isExact: true, inserted: 0 };
+const EMPTY: TextLengths = { visible: 0, isExact: true, inserted: 0 };
 
 export class Lengths {
   /** The extent after each op. */
@@ -27,7 +27,7 @@ export class Lengths {
 
   constructor(private readonly graph: EventGraph) {}
 
-  at(version: Version): Extent {
+  at(version: Version): TextLengths {
     const [first, ...rest] = version;
     if (first === undefined) return EMPTY;
     let visible = this.visible[first]!;
@@ -44,7 +44,7 @@ export class Lengths {
    * Adds the next op, which was typed on a text of extent `base`. With tombstones, a code point can
    * be deleted twice.
    */
-  add(base: Extent, own: RunsExtent, tombstones: boolean): void {
+  add(base: TextLengths, own: RunsExtent, tombstones: boolean): void {
     this.ownInserted.push(own.inserted);
     this.ownDeleted.push(own.deleted);
     this.isExact.push(base.isExact && !(tombstones && own.deleted > 0));

@@ -6,12 +6,12 @@
 import { assert, WnError } from '../../core/errors.js';
 import { diffText } from '../diff/diff.js';
 import { EventGraph, sameVersion, type Version } from './graph.js';
-import { Lengths, type Extent } from './lengths.js';
-import { compareHeads, extentOf, type Head, type Run, type TextOp } from './op.js';
+import { Lengths, type TextLengths } from './lengths.js';
+import { compareHeads, extentOf, type Head, type TextRun, type TextOp } from './op.js';
 import { translateRuns, type FullRuns } from './translate.js';
 import { DiamondEngine, type DiamondTypes } from './diamond.js';
 import type { OpenClash } from './clashes.js';
-import { Versions } from './versions.js';
+import { TextVersions } from './versions.js';
 import { Walker } from './walker.js';
 
 /** Merges ops that are based on different versions. */
@@ -33,7 +33,7 @@ export interface MergeEngine {
  */
 export interface Edited extends FullRuns {
   /** Runs to write first. They change the plain merge of characters to the text that was shown. */
-  readonly settling: readonly Run[];
+  readonly settling: readonly TextRun[];
   /** The ops that the shown text was merged from. */
   readonly merged: readonly Head[];
 }
@@ -59,10 +59,10 @@ export class MergedText {
   readonly #malformed = new Map<number, Added>();
   readonly #times: bigint[] = [];
   /** Runs of ops that may decide a clash. */
-  readonly #runs: (readonly Run[] | undefined)[] = [];
+  readonly #runs: (readonly TextRun[] | undefined)[] = [];
   /** Ops from programs that merge by units. If there are none, texts merge by characters. */
   readonly #byUnits = new Set<number>();
-  readonly #versions: Versions;
+  readonly #versions: TextVersions;
   /** Cache of recently used texts, merged by characters. */
   readonly #texts = new Map<string, string>();
 
@@ -71,7 +71,7 @@ export class MergedText {
    * merge units.
    */
   constructor(diamondTypes: DiamondTypes | undefined, name: string) {
-    this.#versions = new Versions(
+    this.#versions = new TextVersions(
       {
         graph: this.#graph,
         letters: (version) => this.#letters(version),
@@ -181,7 +181,7 @@ export class MergedText {
   }
 
   /** Converts runs that were typed on the text shown at some heads. */
-  edited(heads: readonly Head[], runs: readonly Run[]): Edited {
+  edited(heads: readonly Head[], runs: readonly TextRun[]): Edited {
     const version = this.#versionAt(heads);
     const settling = diffText(this.#letters(version), this.#shown(version));
     if (!this.hasDead || !(this.#engine instanceof Walker)) {
@@ -234,6 +234,6 @@ export class MergedText {
   }
 }
 
-function fits(change: TextOp, needs: number, base: Extent): boolean {
+function fits(change: TextOp, needs: number, base: TextLengths): boolean {
   return needs <= (change.tombstones === true ? base.inserted : base.visible);
 }

@@ -3,10 +3,10 @@
  * depend on the text. Runs apply in sequence. `core/model/op.ts` encodes ops, and `merged.ts` merges
  * them.
  */
-import type { Run } from '../../core/model/op.js';
+import type { TextRun } from '../../core/model/op.js';
 import { countWellFormed } from '../diff/codepoints.js';
 
-export type { Run };
+export type { TextRun };
 
 /** Identifies a text op: its commit, by log (32 hex digits) and seq, and its index in there. */
 export interface Head {
@@ -18,7 +18,7 @@ export interface Head {
 export interface TextOp extends Head {
   /** The heads of this document that the op is based on. Empty for a document's first op. */
   readonly base: readonly Head[];
-  readonly runs: readonly Run[];
+  readonly runs: readonly TextRun[];
   /** False for a void op. It has no effect on the text, but later positions refer to it. */
   readonly live: boolean;
   /**
@@ -41,7 +41,7 @@ export interface RunsExtent {
 }
 
 /** Computes the extent of the runs. Undefined if they are malformed for any text. */
-export function extentOf(runs: readonly Run[], tombstones = false): RunsExtent | undefined {
+export function extentOf(runs: readonly TextRun[], tombstones = false): RunsExtent | undefined {
   let needs = 0;
   let inserted = 0;
   let deleted = 0;

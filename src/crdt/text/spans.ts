@@ -17,12 +17,12 @@ export const NOT_YET = 0;
 export const VISIBLE = 1;
 
 /** Positions count either visible items or all inserted ones, including deleted items. */
-export type Unit = 'visible' | 'inserted';
+export type PositionUnit = 'visible' | 'inserted';
 
 /**
  * Items with consecutive ids. Each except the first was inserted directly after the previous one.
  */
-export interface Span {
+export interface ItemSpan {
   id: number;
   length: number;
   /** The item after which the first one was inserted, or START. */
@@ -36,13 +36,13 @@ export interface Span {
 interface Block {
   /** Index among the blocks. */
   order: number;
-  readonly spans: Span[];
+  readonly spans: ItemSpan[];
   visible: number;
   inserted: number;
 }
 
-export interface Place {
-  readonly span: Span;
+export interface SpanPosition {
+  readonly span: ItemSpan;
   readonly offset: number;
 }
 
@@ -51,14 +51,14 @@ const BLOCK_SPANS_MAX = 256;
 export class SpanList {
   private readonly blocks: Block[] = [{ order: 0, spans: [], visible: 0, inserted: 0 }];
   /** The span of each item. */
-  private readonly spanOf: Span[] = [];
+  private readonly spanOf: ItemSpan[] = [];
 
-  *[Symbol.iterator](): Generator<Span> {
+  *[Symbol.iterator](): Generator<ItemSpan> {
     for (const block of this.blocks) yield* block.spans;
   }
 
   /** The item at a position. Undefined past the end. */
-  at(pos: number, unit: Unit): Place | undefined {
+  at(pos: number, unit: PositionUnit): SpanPosition | undefined {
     let left = pos;
     for (const block of this.blocks) {
       if (left >= block[unit]) {
@@ -74,13 +74,13 @@ export class SpanList {
     return undefined;
   }
 
-  item(id: number): Place {
+  item(id: number): SpanPosition {
     const span = this.spanOf[id]!;
     return { span, offset: id - span.id };
   }
 
   /** The span after this one. Without an argument, the first. */
-  next(span: Span | undefined): Span | undefined {
+  next(span: ItemSpan | undefined): ItemSpan | undefined {
     if (span === undefined) return this.blocks[0]?.spans[0];
     const { block } = span;
     const within = block.spans[block.spans.indexOf(span) + 1];
@@ -99,9 +99,9 @@ export class SpanList {
   }
 
   /** Inserts new visible items after a span, or at the beginning. */
-  insertAfter(left: Span | undefined, items: Omit<Span, 'state' | 'block'>): void {
+  insertAfter(left: ItemSpan | undefined, items: Omit<ItemSpan, 'state' | 'block'>): void {
     const block = left?.block ?? this.blocks[0]!;
-    const span: Span = { ...items, state: VISIBLE, block };
+    const span: ItemSpan = { ...items, state: VISIBLE, block };
     block.spans.splice(left === undefined ? 0 : block.spans.indexOf(left) + 1, 0, span);
     this.claim(span);
     this.count(span, 1);
@@ -109,7 +109,7 @@ export class SpanList {
   }
 
   /** Extends a visible span by items whose ids follow its own. */
-  extend(span: Span, length: number): void {
+  extend(span: ItemSpan, length: number): void {
     this.count(span, -1);
     span.length += length;
     this.count(span, 1);
@@ -147,14 +147,14 @@ export class SpanList {
   }
 
   /** Splits spans so that one begins at item `id` and has at most `length` items. Returns it. */
-  isolate(id: number, length: number): Span {
+  isolate(id: number, length: number): ItemSpan {
     const { span, offset } = this.item(id);
     const tail = offset === 0 ? span : this.split(span, offset)[1];
     return tail.length <= length ? tail : this.split(tail, length)[0];
   }
 
   /** Splits a span before its item `offset`, which must not be the first. */
-  split(span: Span, offset: number): [head: Span, tail: Span] {
+  split(span: ItemSpan, offset: number): [head: ItemSpan, tail: ItemSpan] {
     const { spans } = span.block;
     const at = spans.indexOf(span);
     const id = span.id + offset;
@@ -172,11 +172,11 @@ export class SpanList {
     return [head, tail];
   }
 
-  private claim(span: Span): void {
+  private claim(span: ItemSpan): void {
     for (let id = span.id; id < span.id + span.length; id += 1) this.spanOf[id] = span;
   }
 
-  private count(span: Span, sign: 1 | -1): void {
+  private count(span: ItemSpan, sign: 1 | -1): void {
     span.block.visible += sign * widthOf(span, 'visible');
     span.block.inserted += sign * widthOf(span, 'inserted');
   }
@@ -197,7 +197,7 @@ export class SpanList {
   }
 }
 
-function isContinued(head: Span, tail: Span): boolean {
+function isContinued(head: ItemSpan, tail: ItemSpan): boolean {
   return (
     head.id + head.length === tail.id &&
     tail.originLeft === tail.id - 1 &&
@@ -206,7 +206,7 @@ function isContinued(head: Span, tail: Span): boolean {
   );
 }
 
-function widthOf(span: Span, unit: Unit): number {
+function widthOf(span: ItemSpan, unit: PositionUnit): number {
   const counts = unit === 'visible' ? span.state === VISIBLE : span.state !== NOT_YET;
   return counts ? span.length : 0;
 }

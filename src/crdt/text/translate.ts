@@ -9,11 +9,11 @@
  */
 import { WnError } from '../../core/errors.js';
 import { countCodePoints } from '../diff/codepoints.js';
-import type { Run } from './op.js';
+import type { TextRun } from './op.js';
 import type { Stretch } from './walker.js';
 
 export interface FullRuns {
-  readonly runs: readonly Run[];
+  readonly runs: readonly TextRun[];
   /** Goes into the op together with the runs. Determines what their positions count. */
   readonly tombstones: boolean;
 }
@@ -22,7 +22,7 @@ export interface FullRuns {
  * Returns runs on the full text with the same effect as `runs` on the live text. Throws `invalid`
  * if a run doesn't fit the live text.
  */
-export function translateRuns(stretches: readonly Stretch[], runs: readonly Run[]): FullRuns {
+export function translateRuns(stretches: readonly Stretch[], runs: readonly TextRun[]): FullRuns {
   const tombstones = stretches.some(({ live, visible }) => live && !visible);
   const cursor = new Cursor(stretches, tombstones);
   for (const [pos, what] of runs) {
@@ -35,7 +35,7 @@ export function translateRuns(stretches: readonly Stretch[], runs: readonly Run[
 
 /** A position between two items. Runs mostly move forward, so moving is cheap. */
 class Cursor {
-  readonly runs: Run[] = [];
+  readonly runs: TextRun[] = [];
   private readonly before: Stretch[] = [];
   private readonly after: Stretch[];
   private livePos = 0;

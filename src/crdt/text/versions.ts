@@ -10,13 +10,13 @@
 import { editsBetween } from '../diff/diff.js';
 import type { EventGraph, Version } from './graph.js';
 import { has, openAfter, withOpen, type OpenClash, type TextState } from './clashes.js';
-import type { Run } from './op.js';
-import type { Edit } from '../diff/myers.js';
+import type { TextRun } from './op.js';
+import type { DiffEdit } from '../diff/myers.js';
 import type { Merged } from '../merge/merged.js';
 import { mergeFile } from '../merge/mergeFile.js';
 
 /** Information about each op, by its number. */
-export interface History {
+export interface OpHistory {
   readonly graph: EventGraph;
   /** The text at a version, merged by characters. */
   readonly letters: (version: Version) => string;
@@ -28,7 +28,7 @@ export interface History {
   /**
    * The runs that an op typed on the text at its parents. Null if void ops make that text differ.
    */
-  readonly runsOf: (op: number) => readonly Run[] | null;
+  readonly runsOf: (op: number) => readonly TextRun[] | null;
 }
 
 const STATES_MAX = 64;
@@ -38,13 +38,13 @@ const STATES_MAX = 64;
 const OPS_SEARCHED_MAX = 64;
 const EMPTY: TextState = { text: '', clashes: [] };
 
-export class Versions {
+export class TextVersions {
   private readonly states = new Map<string, TextState>();
   /** Open clashes after each op, computed as needed. */
   private readonly clashes: (readonly OpenClash[])[] = [];
 
   constructor(
-    private readonly history: History,
+    private readonly history: OpHistory,
     private readonly path: string,
   ) {}
 
@@ -76,7 +76,7 @@ export class Versions {
     const { text, clashes } = this.at(parents);
     if (clashes.length === 0) return [];
     const runs = parents.length === 1 ? this.history.runsOf(op) : null;
-    const edits: Edit[] = [];
+    const edits: DiffEdit[] = [];
     const after = runs === null ? this.history.letters([op]) : applied(text, runs, edits);
     if (runs === null) edits.push(...editsBetween(text, after));
     else this.history.know([op], after);
@@ -187,7 +187,7 @@ export class Versions {
  * Applies runs to a text. Adds them to `edits` as ranges of the original text. Includes text that
  * was typed again unchanged, because an author can confirm a version in this way.
  */
-function applied(text: string, runs: readonly Run[], edits: Edit[]): string {
+function applied(text: string, runs: readonly TextRun[], edits: DiffEdit[]): string {
   let now = text;
   for (const [pos, what] of runs) {
     const start = unitsBefore(now, pos);
@@ -207,16 +207,21 @@ function unitsBefore(text: string, points: number): number {
 }
 
 /** Adds an edit to a list. Its range refers to the text after the earlier edits. */
-function withEdit(edits: readonly Edit[], start: number, end: number, added: number): Edit[] {
+function withEdit(
+  edits: readonly DiffEdit[],
+  start: number,
+  end: number,
+  added: number,
+): DiffEdit[] {
   const grown = added - (end - start);
   const before = edits.filter(({ bEnd }) => bEnd < start);
   const behind = edits.filter(({ bStart }) => bStart > end);
   const near = edits.filter(({ bStart, bEnd }) => bEnd >= start && bStart <= end);
   const shiftBefore = before.at(-1);
-  const toBase = (place: number, last: Edit | undefined): number =>
+  const toBase = (place: number, last: DiffEdit | undefined): number =>
     place - (last === undefined ? 0 : last.bEnd - last.aEnd);
   const [first, last] = [near[0], near.at(-1)];
-  const joined: Edit = {
+  const joined: DiffEdit = {
     aStart: Math.min(first?.aStart ?? Infinity, toBase(start, shiftBefore)),
     bStart: Math.min(first?.bStart ?? Infinity, start),
     aEnd: Math.max(last?.aEnd ?? 0, toBase(end, last ?? shiftBefore)),

@@ -18,10 +18,18 @@ import { sameVersion, type EventGraph, type Version } from './graph.js';
 import type { MergeEngine } from './merged.js';
 import type { TextOp } from './op.js';
 import { replayOrder } from './order.js';
-import { END, NOT_YET, SpanList, START, VISIBLE, type Span, type Unit } from './spans.js';
+import {
+  END,
+  NOT_YET,
+  SpanList,
+  START,
+  VISIBLE,
+  type ItemSpan,
+  type PositionUnit,
+} from './spans.js';
 
 /** Decides by op number which ops count for a text. */
-export type Counts = (op: number) => boolean;
+export type OpFilter = (op: number) => boolean;
 
 /** Neighbouring items with the same visibility. */
 export interface Stretch {
@@ -34,7 +42,7 @@ export interface Stretch {
 
 export class Walker implements MergeEngine {
   readonly #graph: EventGraph;
-  readonly #isLive: Counts;
+  readonly #isLive: OpFilter;
   readonly #list = new SpanList();
   /** The code point of each item, and the op that inserted it. */
   #points: Uint32Array = new Uint32Array(1_024);
@@ -45,7 +53,7 @@ export class Walker implements MergeEngine {
   #waiting: TextOp[] = [];
   #version: Version = [];
 
-  constructor(graph: EventGraph, isLive: Counts) {
+  constructor(graph: EventGraph, isLive: OpFilter) {
     this.#graph = graph;
     this.#isLive = isLive;
   }
@@ -94,7 +102,7 @@ export class Walker implements MergeEngine {
     // Plain memory: nothing to release.
   }
 
-  #write(counts: Counts): string {
+  #write(counts: OpFilter): string {
     const shown = this.#shown(counts);
     const out = new Uint32Array(this.#items);
     let end = 0;
@@ -107,7 +115,7 @@ export class Walker implements MergeEngine {
   }
 
   /** For each item, 1 if a counted op inserted it and no counted op deleted it. */
-  #shown(counts: Counts): Uint8Array {
+  #shown(counts: OpFilter): Uint8Array {
     this.#replay();
     const shown = new Uint8Array(this.#items);
     for (const isInsert of [true, false]) {
@@ -154,7 +162,7 @@ export class Walker implements MergeEngine {
     }
   }
 
-  #delete(op: number, pos: number, count: number, unit: Unit): void {
+  #delete(op: number, pos: number, count: number, unit: PositionUnit): void {
     // A deleted item is no longer visible, so the next one moves to its position.
     for (let done = 0; done < count;) {
       const place = this.#list.at(unit === 'visible' ? pos : pos + done, unit);
@@ -168,10 +176,10 @@ export class Walker implements MergeEngine {
     }
   }
 
-  #insert(op: number, pos: number, text: string, unit: Unit): void {
+  #insert(op: number, pos: number, text: string, unit: PositionUnit): void {
     const id = this.#store(op, text);
     const length = this.#items - id;
-    let left: Span | undefined;
+    let left: ItemSpan | undefined;
     let originLeft = START;
     if (pos > 0) {
       const place = this.#list.at(pos - 1, unit);
@@ -197,7 +205,7 @@ export class Walker implements MergeEngine {
    * The span after which to insert a new item. Skips concurrent items at the same position that
    * come first.
    */
-  #integrate(op: number, left: Span | undefined, originLeft: number, originRight: number) {
+  #integrate(op: number, left: ItemSpan | undefined, originLeft: number, originRight: number) {
     let target = left;
     let isScanning = false;
     let other = this.#list.next(left);

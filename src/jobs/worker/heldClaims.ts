@@ -7,7 +7,7 @@
  * themselves.
  */
 import { utf8 } from '../../core/bytes.js';
-import type { Claim } from '../../repo/fold/strong.js';
+import type { FoldedClaim } from '../../repo/fold/strong.js';
 import { key, type Key } from '../../repo/index/tables.js';
 import type { Replica } from '../../repo/replica.js';
 import { endOfClaim } from '../../app/group/events.js';
@@ -19,7 +19,7 @@ import { openLedger } from '../../app/workspace/ledger.js';
 const FOLDER = 'workers';
 const WORKERS_MAX = 1_000;
 
-export type HeldClaim = Pick<Claim, 'token' | 'entry'>;
+export type HeldClaim = Pick<FoldedClaim, 'token' | 'entry'>;
 
 export class HeldClaims {
   private readonly claims = new Set<HeldClaim>();

@@ -5,7 +5,7 @@
  */
 import * as fs from 'node:fs';
 import { WnError } from '../../core/errors.js';
-import type { Path, Storage, Write } from '../../core/ports.js';
+import type { Path, Storage, FileAppend } from '../../core/ports.js';
 import * as durable from './durable.js';
 import { isMissing, worldFault } from './faults.js';
 import { Folders } from './folders.js';
@@ -88,7 +88,7 @@ class DiskStorage implements NodeStorage {
     return this.appendAll([{ path, bytes }]);
   }
 
-  async appendAll(writes: readonly Write[]): Promise<void> {
+  async appendAll(writes: readonly FileAppend[]): Promise<void> {
     const written = this.#writeAll(writes);
     const files = new Set(written.map(({ file }) => file));
     const synced = await Promise.allSettled(
@@ -166,7 +166,7 @@ class DiskStorage implements NodeStorage {
   }
 
   /** Writes appends to the page cache, in order, and takes them back if one fails. */
-  #writeAll(writes: readonly Write[]): readonly Written[] {
+  #writeAll(writes: readonly FileAppend[]): readonly Written[] {
     for (const { path } of writes) this.#folders.locate(path);
     this.#refusePoisoned();
     const written: Written[] = [];

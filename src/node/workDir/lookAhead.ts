@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { SHARE_ENV, Worker } from 'node:worker_threads';
 import { LOOK_AHEAD_FILES_MIN, LOOK_AHEAD_THREADS_MAX } from '../../core/limits.js';
 import type { LookAhead, PackedFiles } from '../../core/ports.js';
-import { Looker, STATE, type Shared } from './lookShared.js';
+import { Looker, STATE, type SharedScanBuffers } from './lookShared.js';
 
 /** Built beside the bundle. Sources use the built one, too, since a thread loads no TypeScript. */
 const THREAD = join(
@@ -35,7 +35,7 @@ export function startLookAhead(
   program = THREAD,
 ): LookingAhead {
   const count = files.offsets.length;
-  const shared: Shared = {
+  const shared: SharedScanBuffers = {
     root,
     files,
     states: new Uint8Array(new SharedArrayBuffer(count)),
@@ -48,7 +48,7 @@ export function startLookAhead(
   );
 }
 
-function startThread(shared: Shared, program: string): Promise<void> {
+function startThread(shared: SharedScanBuffers, program: string): Promise<void> {
   return new Promise((resolve) => {
     const thread = new Worker(program, {
       workerData: shared,
@@ -65,7 +65,7 @@ export class LookingAhead implements LookAhead {
   private readonly looker: Looker;
 
   constructor(
-    private readonly shared: Shared,
+    private readonly shared: SharedScanBuffers,
     private readonly threads: readonly Promise<void>[],
   ) {
     this.looker = new Looker(shared.root, shared.files);

@@ -11,7 +11,7 @@ import { toFileStat } from '../disk/entries.js';
 export const STATE = { open: 0, taken: 1, untouched: 2, touched: 3 } as const;
 
 /** Everything here is on SharedArrayBuffers. */
-export interface Shared {
+export interface SharedScanBuffers {
   readonly root: string;
   readonly files: PackedFiles;
   /** By number of the file. */

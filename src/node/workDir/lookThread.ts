@@ -1,11 +1,11 @@
 /** The whole program of a thread that looks ahead (`lookahead`). */
 import { workerData } from 'node:worker_threads';
-import { Looker, STATE, type Shared } from './lookShared.js';
+import { Looker, STATE, type SharedScanBuffers } from './lookShared.js';
 
 /** Number of files that a thread takes at a time. */
 const BLOCK = 64;
 
-const { root, files, states, rest } = workerData as Shared;
+const { root, files, states, rest } = workerData as SharedScanBuffers;
 const looker = new Looker(root, files);
 
 for (let end = rest[0] ?? 0; end > 0;) {

@@ -27,7 +27,7 @@ import { startLookAhead, threadsFor } from './lookAhead.js';
 import { checkName, checkPath, foldersAbove, parentOf } from '../disk/paths.js';
 import { readRange } from '../disk/readFile.js';
 import { keepsRights } from '../disk/fileModes.js';
-import { writeTogether, type Begun } from './writeFiles.js';
+import { writeTogether, type StagedWrite } from './writeFiles.js';
 import { probeTraits } from '../disk/traits.js';
 import type { Traits } from '../disk/traits.js';
 import {
@@ -243,7 +243,7 @@ class DiskWorkDir implements WorkDir {
   }
 
   /** Puts new content beside the file that it replaces; null if that file isn't there any more. */
-  #begin({ path, content, over, executable, saveAs }: FileWrite, slot: number): Begun | null {
+  #begin({ path, content, over, executable, saveAs }: FileWrite, slot: number): StagedWrite | null {
     return this.#change(path, (target) => {
       const there = workfile.statOf(target);
       if (!isSameFile(over, there === undefined ? null : this.#toFileStat(path, there)))
@@ -259,7 +259,7 @@ class DiskWorkDir implements WorkDir {
 
   /** Gives content that is on disk its name; null if somebody wrote there meanwhile. */
   #finish(
-    { path, over, old, folder, temp, saveAs }: Begun,
+    { path, over, old, folder, temp, saveAs }: StagedWrite,
     failure: Error | null,
   ): FileStat | null {
     let made: FileStat | null = null;

@@ -13,7 +13,7 @@ const FILES_AT_A_TIME = 64;
 const BYTES_AT_A_TIME = 32 * 1024 * 1024;
 
 /** A write whose new content is beside the file that it will replace. */
-export interface Begun extends Pick<FileWrite, 'path' | 'over'> {
+export interface StagedWrite extends Pick<FileWrite, 'path' | 'over'> {
   readonly saveAs: Path | undefined;
   readonly old: Stats | null;
   readonly folder: Stats | undefined;
@@ -23,9 +23,9 @@ export interface Begun extends Pick<FileWrite, 'path' | 'over'> {
 /** The steps of writing one file. Between them, the disk is synced. */
 interface Steps {
   /** Puts new content beside the file that it replaces; null if that file isn't there any more. */
-  begin(file: FileWrite, slot: number): Begun | null;
+  begin(file: FileWrite, slot: number): StagedWrite | null;
   /** Gives the content its name; null if somebody wrote there meanwhile. `failure`: of the sync. */
-  finish(begun: Begun, failure: Error | null): FileStat | null;
+  finish(begun: StagedWrite, failure: Error | null): FileStat | null;
   /** Puts the names of these files on disk. */
   syncNames(paths: readonly Path[]): void;
 }
@@ -73,8 +73,8 @@ function beginSome(
   steps: Steps,
   files: readonly FileWrite[],
   failures: Error[],
-): readonly (Begun | string | null)[] {
-  const begun: (Begun | string | null)[] = [];
+): readonly (StagedWrite | string | null)[] {
+  const begun: (StagedWrite | string | null)[] = [];
   let bytes = 0;
   for (const file of files) {
     if (begun.length === FILES_AT_A_TIME || bytes >= BYTES_AT_A_TIME) break;

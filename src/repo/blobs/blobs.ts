@@ -20,7 +20,7 @@ import {
   readPackTable,
   runsOf,
   writePack,
-  type Packed,
+  type PackedChunk,
 } from './packs.js';
 import type { Chunk } from '../history/travel.js';
 import { hex, list, record, uint, type Codec } from '../../core/encoding/codec.js';
@@ -54,7 +54,7 @@ export function decodeBlobRef(value: Canonical): BlobRef | null {
 /** Chunks on disk, and the positions of those in packs. */
 export interface StoredChunks {
   readonly hashes: readonly string[];
-  readonly packed: readonly Packed[];
+  readonly packed: readonly PackedChunk[];
 }
 
 export class Blobs {

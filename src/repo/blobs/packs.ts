@@ -29,7 +29,7 @@ interface Place {
 }
 
 /** The position of a chunk. */
-export interface Packed extends Place {
+export interface PackedChunk extends Place {
   readonly hash: string;
 }
 
@@ -42,7 +42,7 @@ const TABLE = list(
 export async function writePack(
   storage: Storage,
   chunks: readonly Chunk[],
-): Promise<readonly Packed[]> {
+): Promise<readonly PackedChunk[]> {
   const held = chunks.map(({ hash, bytes }) => ({ hash, length: bytes.byteLength }));
   const table = encodeCanonical(TABLE.encode(held));
   const file = `${PACKS_FOLDER}/${hashHex('wn/blob/1', table)}`;
@@ -51,7 +51,7 @@ export async function writePack(
 }
 
 /** Reads a pack's own list of chunks. Null if it is damaged. */
-export function readPackTable(storage: Storage, file: Path): readonly Packed[] | null {
+export function readPackTable(storage: Storage, file: Path): readonly PackedChunk[] | null {
   const head = storage.readSync(file, 0, RECORD_HEAD_BYTES);
   if (head?.byteLength !== RECORD_HEAD_BYTES) return null;
   const length = new DataView(head.buffer, head.byteOffset).getUint32(0, true);
@@ -62,7 +62,7 @@ export function readPackTable(storage: Storage, file: Path): readonly Packed[] |
   return read.ok ? orNull(() => placesIn(file, read.payload)) : null;
 }
 
-function placesIn(file: Path, table: Uint8Array): readonly Packed[] {
+function placesIn(file: Path, table: Uint8Array): readonly PackedChunk[] {
   let offset = RECORD_HEAD_BYTES + table.byteLength;
   return TABLE.decode(decodeCanonical(table)).map(({ hash, length }) => {
     offset += length;
@@ -79,7 +79,7 @@ export function readPacked(storage: Storage, { file, offset, length }: Place): U
 
 const NAME_BYTES = 32;
 
-export function notePacked(tables: Tables, packed: readonly Packed[]): void {
+export function notePacked(tables: Tables, packed: readonly PackedChunk[]): void {
   for (const { hash, file, offset, length } of packed) {
     const value = Buffer.allocUnsafe(NAME_BYTES + 8);
     value.set(fromHex(file.slice(PACKS_FOLDER.length + 1)));
@@ -89,7 +89,7 @@ export function notePacked(tables: Tables, packed: readonly Packed[]): void {
   }
 }
 
-export function findPacked(tables: Tables, hash: string): Packed | null {
+export function findPacked(tables: Tables, hash: string): PackedChunk | null {
   const value = tables.get(key.packed(hash));
   if (value === undefined) return null;
   const view = new DataView(value.buffer, value.byteOffset);

@@ -12,7 +12,7 @@ import { commitsOfChange, isOneChange } from '../history/change.js';
 import type { CommitRef, History } from '../history/history.js';
 import { touchesOf } from '../index/touches.js';
 import type { Tables } from '../index/tables.js';
-import { nodeWith, type Move, type NodeRecord } from './node.js';
+import { nodeWith, type PlaceOp, type NodeRecord } from './node.js';
 import { opAt, type Groups } from './ops.js';
 
 export class Deletes {
@@ -192,7 +192,7 @@ export class Deletes {
   }
 }
 
-function refOf({ at, seq }: Move): CommitRef {
+function refOf({ at, seq }: PlaceOp): CommitRef {
   return { log: stampLog(at), seq };
 }
 
@@ -212,6 +212,6 @@ function isFolder({ created }: NodeRecord): boolean {
 }
 
 /** Concurrent moves of a worknode that lost against another author's move. */
-export function lostMoves({ placed, moves }: NodeRecord): readonly Move[] {
+export function lostMoves({ placed, moves }: NodeRecord): readonly PlaceOp[] {
   return moves.filter(({ parent, name }) => parent !== placed?.parent || name !== placed.name);
 }

@@ -5,7 +5,7 @@
  */
 import { utf8 } from '../../core/bytes.js';
 import type { LogId, NodeId } from '../../core/model/ids.js';
-import type { BaseRef, Op, Run } from '../../core/model/op.js';
+import type { BaseRef, Op, TextRun } from '../../core/model/op.js';
 import type { DiamondTypes } from '../../crdt/text/diamond.js';
 import { TextDocument } from '../../crdt/text/document.js';
 import type { Edited } from '../../crdt/text/merged.js';
@@ -95,7 +95,7 @@ export class Documents {
     node: NodeId,
     heads: DocumentHeads | null,
     at: readonly Head[],
-    runs: readonly Run[],
+    runs: readonly TextRun[],
   ): Edited {
     if (heads === null || (!heads.whiteout && at.length < 2)) {
       return { settling: [], merged: [], runs, tombstones: false };

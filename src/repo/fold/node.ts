@@ -29,7 +29,7 @@ export interface DocumentHeads {
 }
 
 /** A live place op. Its stamp names the log. */
-export interface Move extends Placement {
+export interface PlaceOp extends Placement {
   readonly seq: number;
 }
 
@@ -38,7 +38,7 @@ export interface NodeRecord {
   readonly created: (Placement & { readonly type: NodeType }) | null;
   readonly placed: Placement | null;
   /** Concurrent moves. `placed` shows one of them. */
-  readonly moves: readonly Move[];
+  readonly moves: readonly PlaceOp[];
   /** Live deletes. */
   readonly deletes: readonly CommitRef[];
   /**

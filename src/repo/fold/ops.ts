@@ -36,7 +36,7 @@ export class Groups {
 }
 
 /** The position of an op within its commit. */
-export interface OpPlace {
+export interface OpInCommit {
   readonly op: Op;
   readonly group: OpGroup;
   readonly indexInGroup: number;
@@ -47,7 +47,7 @@ export function opAt(
   commit: Commit,
   groups: readonly (OpGroup | null)[],
   index: number,
-): OpPlace | null {
+): OpInCommit | null {
   let left = index;
   for (const [at, ref] of commit.header.groups.entries()) {
     if (left < ref.ops) {

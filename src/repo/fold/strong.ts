@@ -51,7 +51,7 @@ export interface StrongField {
   readonly ignored: boolean;
 }
 
-export interface Claim {
+export interface FoldedClaim {
   /** The fencing token. */
   readonly token: number;
   /** Index of the entry that made the claim, by which the group names it. */
@@ -76,7 +76,7 @@ export interface StrongNode {
   readonly created: StrongCreate | null;
   readonly deleted: boolean;
   readonly fields: ReadonlyMap<PathKey, StrongField>;
-  readonly claim: Claim | null;
+  readonly claim: FoldedClaim | null;
 }
 
 export const NO_STRONG: StrongNode = {
@@ -96,7 +96,7 @@ interface StrongDraft extends StrongNode {
   created: StrongCreate | null;
   deleted: boolean;
   readonly fields: Map<PathKey, StrongField>;
-  claim: Claim | null;
+  claim: FoldedClaim | null;
 }
 
 function draftOf(node: StrongNode | null): StrongDraft {
@@ -385,7 +385,7 @@ function fieldOf(part: Canonical): StrongField {
   };
 }
 
-function claimOf(value: Canonical): Claim {
+function claimOf(value: Canonical): FoldedClaim {
   const [token, entry, owner, leaseMs, renewal, sinceMs] = asArray(value, 'claim', 6);
   return {
     token: asUint(token, 'token'),

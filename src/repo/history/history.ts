@@ -21,7 +21,7 @@ import {
   type LogNumber,
   type LogRecord,
 } from '../index/records.js';
-import { endOf, type Position } from '../log/segment.js';
+import { endOf, type RecordPosition } from '../log/segment.js';
 import { key, type Tables } from '../index/tables.js';
 
 /** A commit's position: its log and seq. */
@@ -30,7 +30,7 @@ export interface CommitRef {
   readonly seq: number;
 }
 
-export type ReadPayload = (record: LogRecord, position: Position) => Uint8Array;
+export type ReadPayload = (record: LogRecord, position: RecordPosition) => Uint8Array;
 
 interface Unwritten {
   readonly commit: Commit;
@@ -40,7 +40,7 @@ interface Unwritten {
 /** A commit with its position on disk. */
 export interface Placed {
   readonly commit: Commit;
-  readonly position: Position;
+  readonly position: RecordPosition;
 }
 
 const COMMITS_CACHED_MAX = 256;
@@ -262,7 +262,7 @@ export class History {
    * Adds a commit with its id, its capability and its position. It isn't part of the frontier until
    * `learn`, so its deps may still be missing.
    */
-  hold(commit: Commit, state: CommitState, position: Position | null): void {
+  hold(commit: Commit, state: CommitState, position: RecordPosition | null): void {
     const { header } = commit;
     const log = this.log(commit.log);
     assert(log !== null, 'a commit of an unknown log');
@@ -376,14 +376,14 @@ export class History {
   }
 }
 
-const NOWHERE: Position = { segment: 0, offset: 0, length: 0 };
+const NOWHERE: RecordPosition = { segment: 0, offset: 0, length: 0 };
 
 /** Tells commits apart in sets and maps. */
 export function placeName({ log, seq }: CommitRef): string {
   return `${log}/${seq}`;
 }
 
-function recordOf(commit: Commit, state: CommitState, position: Position): CommitRecord {
+function recordOf(commit: Commit, state: CommitState, position: RecordPosition): CommitRecord {
   const { id, header, sig } = commit;
   const part = header.kind === 'part';
   const ops = header.groups.reduce((sum, group) => sum + group.ops, 0);

@@ -6,7 +6,7 @@ import type { CapId, CommitId, DeviceId, Epoch } from '../../core/model/ids.js';
  * (`core/model/frame.ts`), unchanged from disk. Those of a received run are views of a larger array, so
  * copy a payload before keeping it for long.
  */
-export interface Run {
+export interface CommitRun {
   readonly dev: DeviceId;
   readonly epoch: Epoch;
   readonly firstSeq: number;
@@ -17,7 +17,7 @@ export interface Run {
 }
 
 /** `until` is the time of the last commit. Runs in this order are in causal order. */
-export interface TimedRun extends Run {
+export interface TimedRun extends CommitRun {
   readonly until: bigint;
 }
 

@@ -11,7 +11,7 @@ import {
 } from '../../core/encoding/canonical.js';
 import { fromHex, toHex, uintAt, writeUint64 } from '../../core/bytes.js';
 import type { CommitId } from '../../core/model/ids.js';
-import type { Position } from '../log/segment.js';
+import type { RecordPosition } from '../log/segment.js';
 import {
   id,
   nullable,
@@ -31,7 +31,7 @@ export interface CommitRecord {
   readonly hlc: bigint;
   /** Number of ops in all groups. */
   readonly ops: number;
-  readonly position: Position;
+  readonly position: RecordPosition;
   readonly state: CommitState;
   /** True if the frame has a signature that was verified here. */
   readonly signed: boolean;

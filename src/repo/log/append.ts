@@ -11,16 +11,16 @@ import {
   type RecordRead,
 } from '../../core/model/frame.js';
 import { FRAME_BYTES_MAX, SEGMENT_BYTES_MAX } from '../../core/limits.js';
-import type { Write } from '../../core/ports.js';
+import type { FileAppend } from '../../core/ports.js';
 import {
   encodeSegmentHeader,
   segmentPath,
   type LogKey,
   type LogOffset,
-  type Position,
+  type RecordPosition,
 } from './segment.js';
 
-export type { Write };
+export type { FileAppend };
 
 /** Data for one segment: `used` bytes that go to offset `start`, in a growing buffer. */
 interface Part {
@@ -47,7 +47,7 @@ export class Appending {
   ) {}
 
   /** Appends a record. `place` is the commit's place in the log. */
-  add(payload: Uint8Array, place: FramePosition): Position {
+  add(payload: Uint8Array, place: FramePosition): RecordPosition {
     const inBounds = payload.byteLength > 0 && payload.byteLength <= FRAME_BYTES_MAX;
     assert(inBounds, 'a payload out of bounds');
     if (this.end.offset >= SEGMENT_BYTES_MAX) this.end = { segment: place.seq, offset: 0 };
@@ -85,7 +85,7 @@ export class Appending {
   }
 
   /** Reads a waiting record. Null if the position was already on disk. */
-  read({ segment, offset }: Position): RecordRead | null {
+  read({ segment, offset }: RecordPosition): RecordRead | null {
     const part = this.parts.find((each) => each.segment === segment && each.start <= offset);
     return part === undefined
       ? null
@@ -93,7 +93,7 @@ export class Appending {
   }
 
   /** The oldest data that isn't written yet. Null if everything is written. */
-  next(): Write | null {
+  next(): FileAppend | null {
     const part = this.parts[0];
     if (part === undefined) return null;
     const path = segmentPath(this.log, part.segment, 'tail');

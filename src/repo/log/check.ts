@@ -14,7 +14,7 @@ import type { CommitItem, Damage, SegmentItem, Torn } from './scan.js';
 import { placeAfter, type LogKey, type LogOffset } from './segment.js';
 import type { LogStore } from './store.js';
 
-export interface Problem {
+export interface LogProblem {
   readonly file: Path;
   /** Offset in the file. 0 if the problem concerns the whole file. */
   readonly offset: number;
@@ -31,7 +31,7 @@ export interface LogCheck {
   readonly logs: number;
   readonly commits: number;
   /** At most `LOG_PROBLEMS_MAX`. */
-  readonly problems: readonly Problem[];
+  readonly problems: readonly LogProblem[];
   readonly problemsTotal: number;
   /** Torn tails aren't problems: the next writer cuts them. */
   readonly torn: readonly Torn[];
@@ -62,7 +62,7 @@ export async function checkLogs(store: LogStore, options: CheckOptions): Promise
 class Check {
   private commits = 0;
   private problemsTotal = 0;
-  private readonly problems: Problem[] = [];
+  private readonly problems: LogProblem[] = [];
   private readonly torn: Torn[] = [];
   private readonly heads: Head[] = [];
   private file: Path = '';

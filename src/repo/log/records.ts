@@ -13,7 +13,7 @@ import {
 } from '../../core/limits.js';
 import type { Deflate, Path, Storage } from '../../core/ports.js';
 import { inflateBlock, readSealedHead, type SealedHead } from './sealed.js';
-import { segmentPath, STREAM_BYTES_MAX, type LogKey, type Position } from './segment.js';
+import { segmentPath, STREAM_BYTES_MAX, type LogKey, type RecordPosition } from './segment.js';
 
 const NONE = new Uint8Array(0);
 
@@ -29,7 +29,7 @@ export class RecordReader {
   ) {}
 
   /** A copy of the payload at `position`. Throws `damage`. */
-  payload(log: LogKey, position: Position): Uint8Array {
+  payload(log: LogKey, position: RecordPosition): Uint8Array {
     try {
       return this.read(log, position);
     } catch (error) {
@@ -45,7 +45,7 @@ export class RecordReader {
    * Payloads of several records. Reads adjacent records together. The payloads may be views of
    * cached memory. Throws `damage`.
    */
-  payloads(log: LogKey, positions: readonly Position[]): readonly Uint8Array[] {
+  payloads(log: LogKey, positions: readonly RecordPosition[]): readonly Uint8Array[] {
     const payloads: Uint8Array[] = [];
     while (payloads.length < positions.length) {
       const stretch = stretchFrom(positions, payloads.length);
@@ -54,7 +54,7 @@ export class RecordReader {
     return payloads;
   }
 
-  private stretch(log: LogKey, positions: readonly Position[]): readonly Uint8Array[] {
+  private stretch(log: LogKey, positions: readonly RecordPosition[]): readonly Uint8Array[] {
     const bytes = this.whole(log, positions);
     const [start] = positions;
     return positions.map((position) => {
@@ -68,7 +68,7 @@ export class RecordReader {
   }
 
   /** The stream's bytes from the first to the last position. Null if some are damaged. */
-  private whole(log: LogKey, positions: readonly Position[]): Uint8Array | null {
+  private whole(log: LogKey, positions: readonly RecordPosition[]): Uint8Array | null {
     const [first, last] = [positions[0], positions.at(-1)];
     const end = last === undefined ? Infinity : last.offset + last.length;
     if (first === undefined || end > STREAM_BYTES_MAX) return null;
@@ -88,7 +88,7 @@ export class RecordReader {
     return found;
   }
 
-  private read(log: LogKey, position: Position): Uint8Array {
+  private read(log: LogKey, position: RecordPosition): Uint8Array {
     const inBounds = position.offset + position.length <= STREAM_BYTES_MAX;
     const record = readRecord(inBounds ? this.range(log, position) : NONE, 0);
     if (!record.ok || record.next !== position.length) {
@@ -100,7 +100,7 @@ export class RecordReader {
   }
 
   /** The stream's bytes at `position`, or fewer at its end. */
-  private range(log: LogKey, { segment, offset, length }: Position): Uint8Array {
+  private range(log: LogKey, { segment, offset, length }: RecordPosition): Uint8Array {
     const file = segmentPath(log, segment, 'sealed');
     const end = offset + length;
     const parts: Uint8Array[] = [];
@@ -178,7 +178,10 @@ export class RecordReader {
 }
 
 /** The adjacent records from index `from` on, within one segment. */
-function stretchFrom(positions: readonly Position[], from: number): readonly Position[] {
+function stretchFrom(
+  positions: readonly RecordPosition[],
+  from: number,
+): readonly RecordPosition[] {
   let to = from + 1;
   for (let before = positions[from]; before !== undefined; to++) {
     const next = positions[to];

@@ -13,7 +13,7 @@ import {
   STREAM_BYTES_MAX,
   type LogKey,
   type LogOffset,
-  type Position,
+  type RecordPosition,
   type SegmentInfo,
 } from './segment.js';
 import { isTorn } from './torn.js';
@@ -30,7 +30,7 @@ export interface CommitItem {
   readonly seq: number;
   /** A copy, so that keeping it doesn't keep the whole segment in memory. */
   readonly payload: Uint8Array;
-  readonly position: Position;
+  readonly position: RecordPosition;
 }
 
 /** The rest of an append that never returned. The holder of the writer lock may cut it. */
@@ -59,24 +59,24 @@ interface Start extends LogOffset {
   readonly seq: number;
 }
 
-export interface ScanOptions {
+export interface LogScanOptions {
   /** Start here, at the record of commit `seq`. */
   readonly from?: Start | undefined;
   /** The end of the last acknowledged record. Null if unknown. */
   readonly acknowledged?: LogOffset | null | undefined;
 }
 
-export interface Source {
+export interface LogSource {
   readonly storage: Storage;
   readonly deflate: Deflate;
 }
 
 /** `list` returns the segments to read, in order. */
 export async function* scanSegments(
-  source: Source,
+  source: LogSource,
   log: LogKey,
   list: () => Promise<readonly SegmentInfo[]>,
-  { from, acknowledged = null }: ScanOptions,
+  { from, acknowledged = null }: LogScanOptions,
 ): AsyncGenerator<ScanItem, void, undefined> {
   const left = (await list()).filter((info) => info.first >= (from?.segment ?? 0));
   if (from !== undefined && from.offset > 0 && left[0]?.first !== from.segment) {
@@ -135,7 +135,7 @@ interface Part {
 }
 
 async function readPart(
-  source: Source,
+  source: LogSource,
   log: LogKey,
   info: SegmentInfo,
   offset: number,

@@ -35,7 +35,7 @@ export interface LogOffset {
 }
 
 /** The position of a commit's record, which has `length` bytes including its head. */
-export interface Position extends LogOffset {
+export interface RecordPosition extends LogOffset {
   readonly length: number;
 }
 
@@ -61,7 +61,7 @@ const HEADER: Codec<FramePosition> = record('segment header', {
 });
 
 /** The position of the next record. */
-export function endOf(position: Position): LogOffset {
+export function endOf(position: RecordPosition): LogOffset {
   return { segment: position.segment, offset: position.offset + position.length };
 }
 

@@ -8,9 +8,15 @@ import { assert, WnError } from '../../core/errors.js';
 import { readRecord, type FramePosition } from '../../core/model/frame.js';
 import { OPEN_FILES_MAX, SEALED_HEAD_BYTES_MAX, SEGMENT_BYTES_MAX } from '../../core/limits.js';
 import type { Deflate, Path, Storage } from '../../core/ports.js';
-import { Appending, type Write } from './append.js';
+import { Appending, type FileAppend } from './append.js';
 import { damage, RecordReader } from './records.js';
-import { scanSegments, type ScanItem, type ScanOptions, type Source, type Torn } from './scan.js';
+import {
+  scanSegments,
+  type ScanItem,
+  type LogScanOptions,
+  type LogSource,
+  type Torn,
+} from './scan.js';
 import { measure, sealTail, startsWith, type Sealed } from './seal.js';
 import { readSealedHead, unseal } from './sealed.js';
 import {
@@ -22,7 +28,7 @@ import {
   STREAM_BYTES_MAX,
   type LogKey,
   type LogOffset,
-  type Position,
+  type RecordPosition,
   type SegmentInfo,
 } from './segment.js';
 import { isTorn } from './torn.js';
@@ -31,9 +37,9 @@ const ROOM_BYTES_KEPT = 4 * 1024 * 1024;
 
 export class LogStore {
   /** Data to append together with the next records. Nothing depends on it. */
-  readonly beside: Write[] = [];
+  readonly beside: FileAppend[] = [];
   private readonly records: RecordReader;
-  private readonly source: Source;
+  private readonly source: LogSource;
   /** Unwritten records, by the log's folder. */
   private readonly appending = new Map<Path, Appending>();
   /** Buffer for reuse: touching new memory costs more than encoding the records. */
@@ -69,7 +75,7 @@ export class LogStore {
   /**
    * A copy of a payload, read synchronously. Throws `damage`, which names file, offset and remedy.
    */
-  payload(log: LogKey, position: Position): Uint8Array {
+  payload(log: LogKey, position: RecordPosition): Uint8Array {
     const waiting =
       this.appending.size === 0 ? null : this.appending.get(logFolder(log))?.read(position);
     return waiting?.ok === true
@@ -81,14 +87,14 @@ export class LogStore {
    * Payloads of several records, faster than one by one. Don't change the returned bytes. Throws
    * `damage`.
    */
-  payloads(log: LogKey, positions: readonly Position[]): readonly Uint8Array[] {
+  payloads(log: LogKey, positions: readonly RecordPosition[]): readonly Uint8Array[] {
     return this.appending.size === 0
       ? this.records.payloads(log, positions)
       : positions.map((position) => this.payload(log, position));
   }
 
   /** Yields all items from a given point on. Unreadable bytes are items and never throw. */
-  scan(log: LogKey, options: ScanOptions = {}): AsyncGenerator<ScanItem, void, undefined> {
+  scan(log: LogKey, options: LogScanOptions = {}): AsyncGenerator<ScanItem, void, undefined> {
     return scanSegments(this.source, log, () => this.segments(log), options);
   }
 

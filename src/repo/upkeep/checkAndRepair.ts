@@ -14,7 +14,7 @@ import {
 import { logId, showId, type CommitId } from '../../core/model/ids.js';
 import { SAVED_BYTES_MAX } from '../../core/limits.js';
 import type { Path } from '../../core/ports.js';
-import { checkLogs, type Problem } from '../log/check.js';
+import { checkLogs, type LogProblem } from '../log/check.js';
 import type { Damage } from '../log/scan.js';
 import { encodeSealed } from '../log/sealed.js';
 import {
@@ -33,7 +33,7 @@ export interface Check {
   readonly commits: number;
   readonly viewHash: string;
   readonly frontier: readonly CommitId[];
-  readonly problems: readonly Problem[];
+  readonly problems: readonly LogProblem[];
 }
 
 export interface InspectOptions {
@@ -105,8 +105,8 @@ function wrongWith(replica: Replica, commit: Commit): string | null {
     : 'its verdict is not what the index says';
 }
 
-async function checkBlobs(replica: Replica): Promise<readonly Problem[]> {
-  const problems: Problem[] = [];
+async function checkBlobs(replica: Replica): Promise<readonly LogProblem[]> {
+  const problems: LogProblem[] = [];
   const { storage } = replica.ports;
   const remedy = 'wn fsck --full --repair'; // without --full, chunks aren't checked
   for (const file of await storage.list('blobs')) {
@@ -136,7 +136,7 @@ function isGood(hash: string, bytes: Uint8Array | null): bytes is Uint8Array {
 }
 
 /** Checks whether a peer could supply the damaged part. Other problems have their own remedies. */
-export function isMendable({ file }: Problem): boolean {
+export function isMendable({ file }: LogProblem): boolean {
   return parseSegmentPath(file) !== null || file.startsWith('blobs/');
 }
 
@@ -147,7 +147,7 @@ export function isMendable({ file }: Problem): boolean {
 export async function repairFrom(
   replica: Replica,
   peer: Replica,
-  problems: readonly Problem[],
+  problems: readonly LogProblem[],
 ): Promise<readonly string[]> {
   const mended: string[] = [];
   for (const file of new Set(problems.map((problem) => problem.file))) {
@@ -258,7 +258,7 @@ async function recordsBehind({ ports }: Replica, { file, offset }: Damage): Prom
   return count;
 }
 
-export interface Packed {
+export interface CompactionResult {
   readonly sealed: number;
   readonly bytesBefore: number;
   readonly bytesAfter: number;
@@ -270,7 +270,7 @@ export async function gc(
   bytesMin: number,
   savedOlderThanMs: number,
   savedBytesMax = SAVED_BYTES_MAX,
-): Promise<Packed> {
+): Promise<CompactionResult> {
   return replica.transact(async () => {
     let [sealed, before, after] = [0, 0, 0];
     for (const log of await replica.store.logs()) {

@@ -13,7 +13,7 @@ import type { Replica } from '../replica.js';
 import type { ReplicaState } from '../replicaState.js';
 
 /** One change, which is usually a single commit. */
-export interface Revoked {
+export interface RevokedChange {
   readonly log: LogId;
   /** The first and last of its commits that are here. */
   readonly first: number;
@@ -24,7 +24,7 @@ export interface Revoked {
 }
 
 /** Newest first. Leaves out changes that only concern rights. */
-export function revokedChanges(replica: ReplicaState): readonly Revoked[] {
+export function revokedChanges(replica: ReplicaState): readonly RevokedChange[] {
   const { history, authority } = replica;
   if (authority.revocations.all.length === 0) return [];
   const changes = history.allLogs().flatMap((record) => [...revokedIn(replica, record)]);
@@ -33,7 +33,7 @@ export function revokedChanges(replica: ReplicaState): readonly Revoked[] {
     .sort((a, b) => (a.hlc === b.hlc ? (a.id < b.id ? 1 : -1) : a.hlc < b.hlc ? 1 : -1));
 }
 
-function* revokedIn(replica: ReplicaState, log: LogRecord): Iterable<Revoked> {
+function* revokedIn(replica: ReplicaState, log: LogRecord): Iterable<RevokedChange> {
   const { history } = replica;
   const name = history.logIdOf(log);
   let first: number | null = null;
@@ -57,7 +57,7 @@ function isRevoked({ history, fold, authority }: ReplicaState, ref: CommitRef): 
   return !verdict.ok && verdict.why === 'revoked';
 }
 
-export function commitsOf({ log, first, last }: Revoked): readonly CommitRef[] {
+export function commitsOf({ log, first, last }: RevokedChange): readonly CommitRef[] {
   return Array.from({ length: last - first + 1 }, (_, index) => ({ log, seq: first + index }));
 }
 

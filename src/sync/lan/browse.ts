@@ -28,7 +28,7 @@ export interface LookingFor {
   readonly patient: boolean;
 }
 
-export type Place = Pick<Sighting, 'host' | 'port'>;
+export type LanEndpoint = Pick<Sighting, 'host' | 'port'>;
 
 export interface Neighbour {
   readonly device: DeviceId;
@@ -36,7 +36,7 @@ export interface Neighbour {
    * Announced addresses, at least one. A device may be in several networks, and others may forge
    * addresses.
    */
-  readonly places: readonly Place[];
+  readonly places: readonly LanEndpoint[];
 }
 
 export interface Around {
@@ -62,7 +62,7 @@ export async function lookAround(
   looking: LookingFor,
   signal?: AbortSignal,
 ): Promise<Around> {
-  const look = new Look(looking);
+  const look = new LanSightings(looking);
   let settle = (): void => undefined;
   const settled = new Promise<void>((resolve) => (settle = resolve));
   const endMs = clock.monotonicMs() + LAN_LOOK_MS;
@@ -86,8 +86,8 @@ export async function lookAround(
 }
 
 /** The announcements seen so far. */
-export class Look {
-  private readonly places = new Map<DeviceId, Place[]>();
+export class LanSightings {
+  private readonly places = new Map<DeviceId, LanEndpoint[]>();
   private readonly known = new Set<string>();
   private readonly beyond = new Set<string>();
   private readonly unknown = new Set<string>();

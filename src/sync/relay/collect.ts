@@ -11,11 +11,11 @@ import { vectorHash, vectorOf } from '../session/have.js';
 import type { SyncReads } from '../session/store.js';
 import { look, type OpenMailbox, type OwnEnd } from './mailClient.js';
 import { sealReceipt } from './receipt.js';
-import { unseal, type Part } from './seal.js';
+import { unseal, type DepositPart } from './seal.js';
 
 interface Arriving {
   readonly ids: string[];
-  readonly parts: Part[];
+  readonly parts: DepositPart[];
 }
 
 /** Returns the number of new commits. */

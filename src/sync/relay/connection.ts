@@ -51,16 +51,16 @@ export interface LogEntry {
   readonly bytes?: number;
 }
 
-export type State =
+export type HubConnectionState =
   | { readonly at: 'unproven' }
   | { readonly at: 'listening'; readonly name: string }
   | { readonly at: 'called' }
-  | { readonly at: 'joining'; readonly pair: Pair }
-  | { readonly at: 'piped'; readonly pair: Pair }
+  | { readonly at: 'joining'; readonly pair: CallPair }
+  | { readonly at: 'piped'; readonly pair: CallPair }
   | { readonly at: 'box'; readonly key: Uint8Array; readonly box: string; busy: boolean }
   | { readonly at: 'closing' };
 
-export interface Connection {
+export interface HubConnection {
   readonly id: ConnectionId;
   readonly address: string;
   readonly source: string;
@@ -68,18 +68,18 @@ export interface Connection {
   channel: Channel;
   /** True once the magic was received and answered. */
   greeted: boolean;
-  state: State;
+  state: HubConnectionState;
   /** Time at which the connection is closed unless something happens before. */
   deadlineMs: number;
 }
 
 /** A caller and a listener that are about to be connected. */
-export interface Pair {
+export interface CallPair {
   readonly caller: string;
   readonly name: string;
   readonly tokens: readonly [string, string];
   readonly expiresMs: number;
-  readonly joined: (Connection | null)[];
+  readonly joined: (HubConnection | null)[];
   over: boolean;
 }
 
@@ -95,7 +95,7 @@ const LENGTHS: ReadonlyMap<number, number> = new Map([
 ]);
 
 /** Ends a connection, with a code for the client and a reason for the log. */
-export class Refusal extends Error {
+export class RelayRefusal extends Error {
   constructor(
     readonly code: NoCode,
     readonly why: string,
@@ -105,7 +105,7 @@ export class Refusal extends Error {
 }
 
 /** Returns the size of a record's body, which is its length. Throws `invalid`. */
-export function bodyBytes({ state }: Connection, kind: number, length: number): number {
+export function bodyBytes({ state }: HubConnection, kind: number, length: number): number {
   if (LENGTHS.get(kind) === length) return length;
   const item = kind === KIND.put && length > 0 && length <= MAILBOX_ITEM_BYTES_MAX;
   if (item && state.at === 'box' && !state.busy) return length;

@@ -1,7 +1,7 @@
 /** Counters by key. Keys with a count of zero take no memory. */
 import { assert } from '../../core/errors.js';
 
-export class Counts {
+export class KeyedCounter {
   private readonly counts = new Map<string, number>();
 
   of(what: string): number {

@@ -22,15 +22,15 @@ import type { Rng } from '../../core/ports.js';
 import type { MailAnswer } from './boxes.js';
 import {
   bodyBytes,
-  Refusal,
-  type Connection,
+  RelayRefusal,
+  type HubConnection,
   type ConnectionId,
   type HubEffect,
   type HubEvent,
   type LogEntry,
-  type Pair,
+  type CallPair,
 } from './connection.js';
-import { Counts } from './counts.js';
+import { KeyedCounter } from './counts.js';
 import { decodeRequest, encodeAnswer } from './mail.js';
 import { boxId, isProven, listenerName } from './proof.js';
 import { sourceOf } from './source.js';
@@ -49,16 +49,16 @@ import { StreamReader, type StreamRecord } from '../../core/recordStream.js';
 const DAY_MS = 24 * 3_600_000;
 
 export class RelayHub {
-  private readonly connections = new Map<ConnectionId, Connection>();
-  private readonly listeners = new Map<string, Connection>();
-  private readonly tokens = new Map<string, Pair>();
+  private readonly connections = new Map<ConnectionId, HubConnection>();
+  private readonly listeners = new Map<string, HubConnection>();
+  private readonly tokens = new Map<string, CallPair>();
   /** Number of pairs, connecting or connected, by the caller's key and by the listener's name. */
-  private readonly sessions = new Counts();
-  private readonly perSource = new Counts();
-  private readonly pending = new Counts();
+  private readonly sessions = new KeyedCounter();
+  private readonly perSource = new KeyedCounter();
+  private readonly pending = new KeyedCounter();
   private boxes = 0;
   /** Bytes that each address has put into mailboxes since `dayMs`. */
-  private put = new Counts();
+  private put = new KeyedCounter();
   private dayMs = 0;
   private draining = false;
   private effects: HubEffect[] = [];
@@ -89,7 +89,7 @@ export class RelayHub {
 
   private onOpened(id: ConnectionId, address: string, nowMs: number): void {
     const source = sourceOf(address);
-    const connection: Connection = {
+    const connection: HubConnection = {
       id,
       address,
       source,
@@ -105,7 +105,7 @@ export class RelayHub {
     this.connections.set(id, connection);
     this.perSource.add(source);
     this.pending.add(source);
-    if (why !== null) this.refuse(connection, new Refusal(NO.tooMuch, why));
+    if (why !== null) this.refuse(connection, new RelayRefusal(NO.tooMuch, why));
   }
 
   private overBound(source: string): string | null {
@@ -116,7 +116,7 @@ export class RelayHub {
     return null;
   }
 
-  private onBytes(connection: Connection, bytes: Uint8Array, nowMs: number): void {
+  private onBytes(connection: HubConnection, bytes: Uint8Array, nowMs: number): void {
     try {
       for (const record of connection.reader.take(bytes)) {
         if (connection.state.at === 'closing') return;
@@ -124,14 +124,14 @@ export class RelayHub {
         else this.onRecord(connection, record, nowMs);
       }
     } catch (error) {
-      if (error instanceof Refusal) this.refuse(connection, error);
+      if (error instanceof RelayRefusal) this.refuse(connection, error);
       else if (error instanceof WnError) {
-        this.refuse(connection, new Refusal(NO.malformed, error.message));
+        this.refuse(connection, new RelayRefusal(NO.malformed, error.message));
       } else throw error;
     }
   }
 
-  private challenge(connection: Connection): void {
+  private challenge(connection: HubConnection): void {
     const { exporter, nonce } = connection.channel;
     const binding = Uint8Array.of(exporter === null ? 0 : 1);
     connection.greeted = true;
@@ -139,7 +139,7 @@ export class RelayHub {
     this.send(connection, KIND.challenge, binding, nonce);
   }
 
-  private onRecord(connection: Connection, record: StreamRecord, nowMs: number): void {
+  private onRecord(connection: HubConnection, record: StreamRecord, nowMs: number): void {
     const { kind, body } = record;
     const { at } = connection.state;
     if (kind === KIND.listen && at === 'unproven') this.onListen(connection, body, nowMs);
@@ -151,16 +151,16 @@ export class RelayHub {
       this.send(connection, KIND.pong);
     } else if (kind === KIND.box && at === 'unproven') this.onBox(connection, body, nowMs);
     else if (at === 'box') this.onRequest(connection, record, nowMs);
-    else throw new Refusal(NO.malformed, `record ${kind} while ${at}`);
+    else throw new RelayRefusal(NO.malformed, `record ${kind} while ${at}`);
   }
 
-  private onListen(connection: Connection, body: Uint8Array, nowMs: number): void {
+  private onListen(connection: HubConnection, body: Uint8Array, nowMs: number): void {
     const key = body.subarray(0, KEY_BYTES);
     checkProof(connection, KIND.listen, key, body.subarray(KEY_BYTES));
     const name = listenerName(toHex(key));
     const before = this.listeners.get(name);
     // A listener that lost its connection can't say so, so the newest one counts.
-    if (before !== undefined) this.refuse(before, new Refusal(NO.replaced, 'replaced'));
+    if (before !== undefined) this.refuse(before, new RelayRefusal(NO.replaced, 'replaced'));
     this.pending.remove(connection.source);
     connection.state = { at: 'listening', name };
     connection.deadlineMs = nowMs + RELAY_IDLE_MS;
@@ -169,23 +169,23 @@ export class RelayHub {
     this.log('listening', connection);
   }
 
-  private onConnect(connection: Connection, body: Uint8Array, nowMs: number): void {
+  private onConnect(connection: HubConnection, body: Uint8Array, nowMs: number): void {
     const key = body.subarray(0, KEY_BYTES);
     const target = body.subarray(KEY_BYTES, 2 * KEY_BYTES);
     const signature = body.subarray(2 * KEY_BYTES);
     checkProof(connection, KIND.connect, key, signature, target);
     const [caller, name] = [toHex(key), toHex(target)];
     if (this.sessions.of(caller) >= RELAY_SESSIONS_PER_KEY_MAX) {
-      throw new Refusal(NO.tooMuch, 'sessions of a key');
+      throw new RelayRefusal(NO.tooMuch, 'sessions of a key');
     }
     const listener = this.listeners.get(name);
-    if (listener === undefined) throw new Refusal(NO.unavailable, 'nobody listens');
+    if (listener === undefined) throw new RelayRefusal(NO.unavailable, 'nobody listens');
     if (this.sessions.of(name) >= RELAY_SESSIONS_PER_LISTENER_MAX) {
-      throw new Refusal(NO.unavailable, 'sessions of a listener');
+      throw new RelayRefusal(NO.unavailable, 'sessions of a listener');
     }
     const tokens = [this.rng.bytes(TOKEN_BYTES), this.rng.bytes(TOKEN_BYTES)] as const;
     const [forCaller, forListener] = tokens;
-    const pair: Pair = {
+    const pair: CallPair = {
       caller,
       name,
       tokens: [toHex(forCaller), toHex(forListener)],
@@ -203,9 +203,9 @@ export class RelayHub {
   }
 
   /** A one-time key can be used only once, even if the call then fails. */
-  private onJoin(connection: Connection, token: string): void {
+  private onJoin(connection: HubConnection, token: string): void {
     const pair = this.tokens.get(token);
-    if (pair === undefined) throw new Refusal(NO.unavailable, 'no such token');
+    if (pair === undefined) throw new RelayRefusal(NO.unavailable, 'no such token');
     this.tokens.delete(token);
     pair.joined[pair.tokens.indexOf(token)] = connection;
     connection.state = { at: 'joining', pair };
@@ -214,7 +214,7 @@ export class RelayHub {
     if (!caller || !listener) return;
     const hasty = [caller, listener].find((end) => end.reader.partial);
     if (hasty !== undefined) {
-      this.refuse(hasty, new Refusal(NO.malformed, 'bytes before the pipe'));
+      this.refuse(hasty, new RelayRefusal(NO.malformed, 'bytes before the pipe'));
       return;
     }
     for (const end of [caller, listener]) {
@@ -227,10 +227,10 @@ export class RelayHub {
     this.effects.push({ type: 'pipe', ids: [caller.id, listener.id] });
   }
 
-  private onBox(connection: Connection, body: Uint8Array, nowMs: number): void {
+  private onBox(connection: HubConnection, body: Uint8Array, nowMs: number): void {
     const key = body.subarray(0, KEY_BYTES);
     checkProof(connection, KIND.box, key, body.subarray(KEY_BYTES));
-    if (this.boxes >= MAILBOX_CONNECTIONS_MAX) throw new Refusal(NO.tooMuch, 'mailboxes open');
+    if (this.boxes >= MAILBOX_CONNECTIONS_MAX) throw new RelayRefusal(NO.tooMuch, 'mailboxes open');
     this.boxes += 1;
     this.pending.remove(connection.source);
     connection.state = { at: 'box', key, box: boxId(toHex(key)), busy: false };
@@ -239,11 +239,11 @@ export class RelayHub {
   }
 
   /** Handles one request at a time. The client must wait for the answer. */
-  private onRequest(connection: Connection, record: StreamRecord, nowMs: number): void {
+  private onRequest(connection: HubConnection, record: StreamRecord, nowMs: number): void {
     const { id, state, source } = connection;
     assert(state.at === 'box', 'a request for a mailbox on another kind of connection');
     const request = decodeRequest(record);
-    if (request === null || state.busy) throw new Refusal(NO.malformed, 'out of turn');
+    if (request === null || state.busy) throw new RelayRefusal(NO.malformed, 'out of turn');
     if (request.type === 'ack') {
       const item = record.body.subarray(0, ITEM_ID_BYTES);
       checkProof(connection, KIND.ack, state.key, record.body.subarray(ITEM_ID_BYTES), item);
@@ -259,21 +259,21 @@ export class RelayHub {
   private countPut(source: string, bytes: number, nowMs: number): void {
     if (nowMs >= this.dayMs + DAY_MS) {
       this.dayMs = nowMs;
-      this.put = new Counts();
+      this.put = new KeyedCounter();
     }
     if (this.put.of(source) + bytes > MAILBOX_BYTES_PER_ADDRESS_PER_DAY) {
-      throw new Refusal(NO.full, 'mailbox bytes of an address');
+      throw new RelayRefusal(NO.full, 'mailbox bytes of an address');
     }
     this.put.add(source, bytes);
   }
 
-  private onMail(connection: Connection, answer: MailAnswer, nowMs: number): void {
+  private onMail(connection: HubConnection, answer: MailAnswer, nowMs: number): void {
     const { id, state } = connection;
     if (state.at !== 'box') return;
     state.busy = false;
-    if (answer.type === 'full') this.refuse(connection, new Refusal(NO.full, 'mailbox full'));
+    if (answer.type === 'full') this.refuse(connection, new RelayRefusal(NO.full, 'mailbox full'));
     else if (answer.type === 'failed') {
-      this.refuse(connection, new Refusal(NO.failed, 'the disk failed'));
+      this.refuse(connection, new RelayRefusal(NO.failed, 'the disk failed'));
     } else {
       connection.deadlineMs = nowMs + MAILBOX_REQUEST_MS;
       this.effects.push({ type: 'send', id, bytes: encodeAnswer(answer) });
@@ -284,10 +284,11 @@ export class RelayHub {
     for (const connection of this.connections.values()) {
       if (connection.deadlineMs > nowMs) continue;
       const { at } = connection.state;
-      if (at === 'unproven') this.refuse(connection, new Refusal(NO.tooSlow, 'no proof in time'));
+      if (at === 'unproven')
+        this.refuse(connection, new RelayRefusal(NO.tooSlow, 'no proof in time'));
       else if (at === 'listening' || at === 'box') {
-        this.refuse(connection, new Refusal(NO.tooSlow, 'idle'));
-      } else this.refuse(connection, new Refusal(NO.unavailable, 'nobody joined in time'));
+        this.refuse(connection, new RelayRefusal(NO.tooSlow, 'idle'));
+      } else this.refuse(connection, new RelayRefusal(NO.unavailable, 'nobody joined in time'));
     }
     for (const pair of new Set(this.tokens.values())) if (pair.expiresMs <= nowMs) this.drop(pair);
   }
@@ -296,17 +297,17 @@ export class RelayHub {
     this.draining = true;
     for (const connection of this.connections.values()) {
       if (connection.state.at === 'piped') continue;
-      this.refuse(connection, new Refusal(NO.draining, 'draining'));
+      this.refuse(connection, new RelayRefusal(NO.draining, 'draining'));
     }
   }
 
-  private onClosed(connection: Connection): void {
+  private onClosed(connection: HubConnection): void {
     this.leave(connection);
     this.connections.delete(connection.id);
     this.perSource.remove(connection.source);
   }
 
-  private refuse(connection: Connection, { code, why }: Refusal): void {
+  private refuse(connection: HubConnection, { code, why }: RelayRefusal): void {
     if (connection.state.at === 'closing') return;
     this.log('refused', connection, { why });
     this.leave(connection);
@@ -318,7 +319,7 @@ export class RelayHub {
   }
 
   /** Removes a connection from all registers except the count of open ones. */
-  private leave(connection: Connection): void {
+  private leave(connection: HubConnection): void {
     const { state, source } = connection;
     connection.state = { at: 'closing' };
     connection.deadlineMs = Infinity;
@@ -333,35 +334,35 @@ export class RelayHub {
     if (state.at === 'piped') this.endPipe(connection, state.pair);
   }
 
-  private endPipe(connection: Connection, pair: Pair): void {
+  private endPipe(connection: HubConnection, pair: CallPair): void {
     this.log('ended', connection);
     pair.joined[pair.joined.indexOf(connection)] = null;
     if (pair.joined.every((end) => end === null)) this.endSession(pair);
   }
 
   /** Ends a pair that never became a pipe. */
-  private drop(pair: Pair): void {
+  private drop(pair: CallPair): void {
     if (pair.over) return;
     this.endSession(pair);
     for (const token of pair.tokens) this.tokens.delete(token);
     for (const end of pair.joined) {
-      if (end) this.refuse(end, new Refusal(NO.unavailable, 'the other side never came'));
+      if (end) this.refuse(end, new RelayRefusal(NO.unavailable, 'the other side never came'));
     }
   }
 
-  private endSession(pair: Pair): void {
+  private endSession(pair: CallPair): void {
     pair.over = true;
     this.sessions.remove(pair.caller);
     this.sessions.remove(pair.name);
   }
 
-  private send({ id }: Connection, kind: number, ...parts: readonly Uint8Array[]): void {
+  private send({ id }: HubConnection, kind: number, ...parts: readonly Uint8Array[]): void {
     this.effects.push({ type: 'send', id, bytes: encodeRecord(kind, ...parts) });
   }
 
   private log(
     event: LogEntry['event'],
-    { id, address }: Connection,
+    { id, address }: HubConnection,
     more: Pick<LogEntry, 'why' | 'bytes'> = {},
   ): void {
     this.effects.push({ type: 'log', entry: { event, id, from: address, ...more } });
@@ -369,13 +370,13 @@ export class RelayHub {
 }
 
 function checkProof(
-  { channel }: Connection,
+  { channel }: HubConnection,
   kind: number,
   key: Uint8Array,
   signature: Uint8Array,
   ...fields: readonly Uint8Array[]
 ): void {
   if (!isProven(key, signature, kind, channel, ...fields)) {
-    throw new Refusal(NO.proof, 'bad proof');
+    throw new RelayRefusal(NO.proof, 'bad proof');
   }
 }

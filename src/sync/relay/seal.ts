@@ -28,7 +28,7 @@ import { MAILBOX_ITEM_BYTES_MAX, MAILBOX_ITEM_BYTES_MIN } from '../../core/limit
 import type { Rng } from '../../core/ports.js';
 
 /** A part of a deposit. */
-export interface Part {
+export interface DepositPart {
   /** 16 random bytes, the same for all parts. */
   readonly deposit: Uint8Array;
   readonly index: number;
@@ -71,7 +71,7 @@ export function mailboxOf(
  * Returns an item of at most `MAILBOX_ITEM_BYTES_MAX`. Padding to a few sizes hides the content's
  * length.
  */
-export function seal(mailbox: Mailbox, part: Part, rng: Rng): Uint8Array {
+export function seal(mailbox: Mailbox, part: DepositPart, rng: Rng): Uint8Array {
   const fresh = rng.bytes(FRESH_BYTES);
   const shown = exchangePublicOf(fresh);
   const reader = exchangePublic(mailbox.to);
@@ -88,7 +88,7 @@ export function seal(mailbox: Mailbox, part: Part, rng: Rng): Uint8Array {
 }
 
 /** Returns null if the item wasn't sealed for this mailbox. `seed` is the reader's. */
-export function unseal(mailbox: Mailbox, seed: Uint8Array, item: Uint8Array): Part | null {
+export function unseal(mailbox: Mailbox, seed: Uint8Array, item: Uint8Array): DepositPart | null {
   if (item.byteLength < OVERHEAD_BYTES || item.byteLength > MAILBOX_ITEM_BYTES_MAX) return null;
   const shown = item.subarray(0, FRESH_BYTES);
   const key = sealKey(mailbox, agree(exchangeSecret(seed), shown), shown);

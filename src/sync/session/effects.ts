@@ -6,7 +6,7 @@
 import type { WnError } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { ForkEvidence } from './have.js';
-import type { Checkpoint, Chunk, HaveEntry, Ingested, Rejection, Run } from './store.js';
+import type { Checkpoint, Chunk, HaveEntry, Ingested, Rejection, CommitRun } from './store.js';
 
 /** Events of the strong log's part of a session (`strong.ts`). */
 export type StrongEvent =
@@ -38,7 +38,7 @@ export type SyncEvent =
 export type SyncEffect =
   | { readonly do: 'send'; readonly frame: Uint8Array }
   /** Stores these runs. The next `ingest` comes only after the answer. */
-  | { readonly do: 'ingest'; readonly runs: readonly Run[] }
+  | { readonly do: 'ingest'; readonly runs: readonly CommitRun[] }
   | { readonly do: 'keep'; readonly chunks: readonly Chunk[] }
   /** Reads records of the strong log to send, or stores received ones. */
   | { readonly do: 'readStrong'; readonly after: number }

@@ -71,7 +71,7 @@ import {
   type Succession,
 } from '../../core/model/successions.js';
 import { EPOCH_BYTES, LOG_HEADS, logKey, weight, type LogHeads } from './have.js';
-import type { Run } from './store.js';
+import type { CommitRun } from './store.js';
 
 /**
  * Changes by version:
@@ -121,7 +121,7 @@ const REFUSALS = [
   'interrupted',
   'failed',
 ] as const;
-export type Refusal = (typeof REFUSALS)[number];
+export type RefusalCode = (typeof REFUSALS)[number];
 
 const DIGEST = bytes('digest', HASH_BYTES);
 const COMMITS = uint('commits');
@@ -175,7 +175,7 @@ const PACKED_RUN = record('run', {
   ),
 });
 
-const RUN: Codec<Run> = {
+const RUN: Codec<CommitRun> = {
   encode: ({ payloads, ...run }) => {
     const lengths = payloads.map(({ byteLength }) => byteLength);
     return PACKED_RUN.encode({ ...run, lengths, content: concat(payloads) });
@@ -196,7 +196,7 @@ const RUN: Codec<Run> = {
 };
 
 /** A reason that this version doesn't know counts as a failure. */
-const REFUSAL: Codec<Refusal> = plain(
+const REFUSAL: Codec<RefusalCode> = plain(
   (value) => REFUSALS.find((known) => known === asText(value, 'code')) ?? 'failed',
 );
 
@@ -254,19 +254,22 @@ const MESSAGE = union('message', 'type', MESSAGES);
 const ADVISORY = union('message', 'type', ADVISORIES, ADVISORY_FROM);
 
 export type OfStrongLog = Decoded<typeof ADVISORY>;
-export type Message = Decoded<typeof MESSAGE> | OfStrongLog;
-export type MessageOf<Type extends Message['type']> = Extract<Message, { readonly type: Type }>;
+export type SyncMessage = Decoded<typeof MESSAGE> | OfStrongLog;
+export type MessageOf<Type extends SyncMessage['type']> = Extract<
+  SyncMessage,
+  { readonly type: Type }
+>;
 export type Hello = MessageOf<'hello'>;
 export type Have = MessageOf<'have'>;
 export type End = MessageOf<'end'>;
-export type Blob = MessageOf<'blob'>;
+export type BlobMessage = MessageOf<'blob'>;
 export type Done = MessageOf<'done'>;
 
-export function isOfStrongLog(message: Message): message is OfStrongLog {
+export function isOfStrongLog(message: SyncMessage): message is OfStrongLog {
   return message.type in ADVISORIES;
 }
 
-export function encodeMessage(message: Message): Uint8Array {
+export function encodeMessage(message: SyncMessage): Uint8Array {
   if (message.type === 'blob' && message.bytes !== null && message.bytes.byteLength > 0xffff) {
     return encodeLongBlob(message.hash, message.bytes);
   }
@@ -293,7 +296,7 @@ function encodeLongBlob(hash: string, content: Uint8Array): Uint8Array {
 export function decodeMessage(
   encoded: Uint8Array,
   bytesMax: number = SYNC_MESSAGE_BYTES_MAX,
-): Message | null {
+): SyncMessage | null {
   if (encoded.byteLength > bytesMax) throw bad(`a message of ${encoded.byteLength} bytes`);
   boundItems(encoded, SYNC_MESSAGE_ITEMS_MAX);
   const value: Canonical = viewCanonical(encoded, bytesMax);

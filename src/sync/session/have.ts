@@ -14,7 +14,7 @@ import { groupBy } from '../../core/collections.js';
 export const EPOCH_BYTES = 8;
 const HEAD_BYTES = 8;
 
-export interface Head {
+export interface LogTip {
   readonly seq: number;
   /** Hex of the first 8 bytes of the commit's id. */
   readonly head: string;
@@ -27,7 +27,7 @@ export interface Head {
 export interface LogHeads {
   readonly dev: DeviceId;
   readonly epoch: Epoch;
-  readonly heads: readonly Head[];
+  readonly heads: readonly LogTip[];
 }
 
 /** Ascending by key. */
@@ -40,7 +40,7 @@ export function logKey(log: Pick<LogHeads, 'dev' | 'epoch'>): string {
 }
 
 /** Sorts descending, so that the newest heads survive the limit on branches. */
-export function compareHeads(a: Head, b: Head): number {
+export function compareHeads(a: LogTip, b: LogTip): number {
   return b.seq - a.seq || (a.head < b.head ? -1 : a.head > b.head ? 1 : 0);
 }
 
@@ -84,7 +84,7 @@ export function vectorHash(vector: Vector): Uint8Array {
   return hash('wn/frontier/1', encodeCanonical([...vector.values()].map(LOG_HEADS.encode)));
 }
 
-function sameHeads(a: readonly Head[], b: readonly Head[]): boolean {
+function sameHeads(a: readonly LogTip[], b: readonly LogTip[]): boolean {
   return (
     a.length === b.length &&
     a.every((head, at) => head.seq === b[at]?.seq && head.head === b[at]?.head)
@@ -118,7 +118,7 @@ export function without(vector: Vector, keys: ReadonlySet<string>): Vector {
 }
 
 /** Checks one log. If it is forked, only identical heads count. */
-function coversHeads(a: readonly Head[], b: readonly Head[]): boolean {
+function coversHeads(a: readonly LogTip[], b: readonly LogTip[]): boolean {
   const isSingle = a.length === 1 && b.length === 1;
   return b.length === 0 || sameHeads(a, b) || (isSingle && a[0]!.seq > b[0]!.seq);
 }

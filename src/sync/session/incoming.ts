@@ -16,11 +16,11 @@ import {
 } from '../../core/limits.js';
 import { blobMark, bound, chained, NO_FRAMES } from './digest.js';
 import type { SyncEffect } from './effects.js';
-import { encodeMessage, type Blob, type End, type MessageOf } from './frames.js';
+import { encodeMessage, type BlobMessage, type End, type MessageOf } from './frames.js';
 import { Assembly, commitsIn } from './pack.js';
 import { refusal } from './refusal.js';
-import type { Chunk, Ingested, Rejection, Run, SyncReads } from './store.js';
-import type { StrongPart } from './strong.js';
+import type { Chunk, Ingested, Rejection, CommitRun, SyncReads } from './store.js';
+import type { StrongLogTransfer } from './strong.js';
 
 export interface IncomingConfig {
   readonly store: Pick<SyncReads, 'blobsWanted'>;
@@ -34,7 +34,7 @@ export interface IncomingConfig {
    * The strong log's part. Its entries may refer to chunks, which are requested once the log is
    * complete.
    */
-  readonly strong?: Pick<StrongPart, 'growing' | 'keepsPeer'>;
+  readonly strong?: Pick<StrongLogTransfer, 'growing' | 'keepsPeer'>;
 }
 
 export class Incoming {
@@ -45,7 +45,7 @@ export class Incoming {
   private window = SYNC_CREDIT_BYTES;
   private credit = SYNC_CREDIT_BYTES;
   private owed = 0;
-  private runs: Run[] = [];
+  private runs: CommitRun[] = [];
   private chunks: Chunk[] = [];
   /** Sizes of frames that wait for the store, and of those being stored. */
   private runsWaiting = 0;
@@ -89,7 +89,7 @@ export class Incoming {
    * Handles RUNS, PART or BLOB. Returns the runs completed by it. Throws `invalid` for a violation
    * of the protocol.
    */
-  take(message: MessageOf<'runs' | 'part' | 'blob'>, frame: Uint8Array): readonly Run[] {
+  take(message: MessageOf<'runs' | 'part' | 'blob'>, frame: Uint8Array): readonly CommitRun[] {
     if (!this.config.receiving) throw new WnError('invalid', 'content in the wrong direction');
     if (frame.byteLength > this.window) throw new WnError('invalid', 'content beyond the credit');
     this.window -= frame.byteLength;
@@ -116,7 +116,7 @@ export class Incoming {
     return runs;
   }
 
-  private takeBlob(blob: Blob, bytes: number): void {
+  private takeBlob(blob: BlobMessage, bytes: number): void {
     if (!this.asked.delete(blob.hash)) throw new WnError('invalid', 'a blob that nobody asked for');
     if (blob.bytes === null) {
       this.absent.add(blob.hash);

@@ -11,14 +11,14 @@
  */
 import { WnError } from '../../core/errors.js';
 import type { SyncEffect, SyncOutcome } from './effects.js';
-import { creditMax, encodeMessage, type Message } from './frames.js';
+import { creditMax, encodeMessage, type SyncMessage } from './frames.js';
 import { entriesOf, logKey, type Vector } from './have.js';
 import type { Incoming } from './incoming.js';
 import type { Peer } from './opening.js';
 import type { Outgoing } from './outgoing.js';
-import { packBlobs, packRuns, type Packed } from './pack.js';
+import { packBlobs, packRuns, type PackedFrame } from './pack.js';
 import { refusal } from './refusal.js';
-import type { HaveEntry, Run, SyncReads } from './store.js';
+import type { HaveEntry, CommitRun, SyncReads } from './store.js';
 
 const RIGHT_ENDED = 'your right to this workspace has ended';
 
@@ -88,7 +88,7 @@ export class Live {
   }
 
   /** Throws `invalid` for a violation of the protocol. */
-  take(message: Message, frame: Uint8Array): void {
+  take(message: SyncMessage, frame: Uint8Array): void {
     const { incoming, out } = this.config;
     switch (message.type) {
       case 'runs':
@@ -167,7 +167,7 @@ export class Live {
     return true;
   }
 
-  private *trackSent(runs: Iterable<Run>): Generator<Run> {
+  private *trackSent(runs: Iterable<CommitRun>): Generator<CommitRun> {
     for (const run of runs) {
       const last = run.firstSeq + run.payloads.length - 1;
       const key = logKey(run);
@@ -178,14 +178,14 @@ export class Live {
     }
   }
 
-  private recordHeld({ dev, epoch, firstSeq, payloads }: Run, head: string): void {
+  private recordHeld({ dev, epoch, firstSeq, payloads }: CommitRun, head: string): void {
     const key = logKey({ dev, epoch });
     const seq = firstSeq + payloads.length - 1;
     if ((this.peerHolds.get(key)?.seq ?? -1) < seq)
       this.peerHolds.set(key, { dev, epoch, seq, head });
   }
 
-  private *answer(hashes: readonly string[]): Generator<Packed> {
+  private *answer(hashes: readonly string[]): Generator<PackedFrame> {
     this.answering = true;
     yield* packBlobs(this.config.store, hashes);
     this.answering = false;

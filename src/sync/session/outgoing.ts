@@ -5,11 +5,11 @@
 import { WnError } from '../../core/errors.js';
 import { SYNC_CREDIT_BYTES } from '../../core/limits.js';
 import { chained, NO_FRAMES } from './digest.js';
-import type { Packed } from './pack.js';
+import type { PackedFrame } from './pack.js';
 
 export class Outgoing {
-  private readonly sources: Iterator<Packed>[] = [];
-  private ready: Packed | null = null;
+  private readonly sources: Iterator<PackedFrame>[] = [];
+  private ready: PackedFrame | null = null;
   private credit = SYNC_CREDIT_BYTES;
 
   /** Digest of all frames sent, with marks in place of blobs. */
@@ -22,7 +22,7 @@ export class Outgoing {
   atOnce = Infinity;
 
   /** Queues a source after the existing ones. It is read as credit allows. */
-  add(frames: Iterable<Packed>): void {
+  add(frames: Iterable<PackedFrame>): void {
     this.sources.push(frames[Symbol.iterator]());
   }
 
@@ -68,7 +68,7 @@ export class Outgoing {
     this.ready = null;
   }
 
-  private peek(): Packed | null {
+  private peek(): PackedFrame | null {
     while (this.ready === null) {
       const source = this.sources[0];
       if (source === undefined) return null;

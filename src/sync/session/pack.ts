@@ -12,10 +12,10 @@ import {
 } from '../../core/limits.js';
 import { blobMark } from './digest.js';
 import { decodeMessage, encodeMessage } from './frames.js';
-import type { Run, SyncReads } from './store.js';
+import type { CommitRun, SyncReads } from './store.js';
 
 /** A frame that uses credit, with the number of commits and blobs that it completes. */
-export interface Packed {
+export interface PackedFrame {
   readonly frame: Uint8Array;
   readonly commits: number;
   readonly blobs: number;
@@ -23,7 +23,7 @@ export interface Packed {
   readonly mark?: Uint8Array;
 }
 
-export function commitsIn(runs: readonly Run[]): number {
+export function commitsIn(runs: readonly CommitRun[]): number {
   return runs.reduce((sum, run) => sum + run.payloads.length, 0);
 }
 
@@ -39,8 +39,8 @@ const FIRST_FRAME_BYTES = 32 * 1024;
  * Yields RUNS frames in order. Their size doubles up to the limit of a frame. A run that exceeds a
  * frame is split into PARTs.
  */
-export function* packRuns(runs: Iterable<Run>): Generator<Packed> {
-  let batch: Run[] = [];
+export function* packRuns(runs: Iterable<CommitRun>): Generator<PackedFrame> {
+  let batch: CommitRun[] = [];
   let frameBytes = FIRST_FRAME_BYTES;
   let room = frameBytes - PART_OVERHEAD_BYTES;
   for (const run of runs) {
@@ -57,7 +57,7 @@ export function* packRuns(runs: Iterable<Run>): Generator<Packed> {
   if (batch.length > 0) yield* framesOf(batch);
 }
 
-function sizeOf(run: Run): number {
+function sizeOf(run: CommitRun): number {
   const bytes = run.payloads.reduce((sum, payload) => sum + payload.byteLength, 0);
   const count = run.payloads.length;
   assert(count > 0 && count <= SYNC_RUN_COMMITS_MAX, `a run of ${count} commits`);
@@ -65,7 +65,7 @@ function sizeOf(run: Run): number {
   return RUN_OVERHEAD_BYTES + bytes + count * PAYLOAD_OVERHEAD_BYTES;
 }
 
-function* framesOf(runs: readonly Run[]): Generator<Packed> {
+function* framesOf(runs: readonly CommitRun[]): Generator<PackedFrame> {
   const commits = commitsIn(runs);
   const whole = encodeMessage({ type: 'runs', runs });
   if (whole.byteLength <= SYNC_FRAME_BYTES_MAX) {
@@ -84,7 +84,7 @@ function* framesOf(runs: readonly Run[]): Generator<Packed> {
 export function* packBlobs(
   store: Pick<SyncReads, 'readBlob'>,
   hashes: Iterable<string>,
-): Generator<Packed> {
+): Generator<PackedFrame> {
   for (const hash of hashes) {
     const bytes = store.readBlob(hash);
     const frame = encodeMessage({ type: 'blob', hash, bytes });
@@ -103,7 +103,7 @@ export class Assembly {
   }
 
   /** Adds a part. Returns the runs after the last part, null before. Throws `invalid`. */
-  add(part: { readonly last: boolean; readonly bytes: Uint8Array }): readonly Run[] | null {
+  add(part: { readonly last: boolean; readonly bytes: Uint8Array }): readonly CommitRun[] | null {
     this.bytes += part.bytes.byteLength;
     if (this.bytes > SYNC_MESSAGE_BYTES_MAX) {
       throw new WnError('invalid', `parts of over ${SYNC_MESSAGE_BYTES_MAX} bytes`);

@@ -3,7 +3,7 @@
  * kind. The exit code is 12 for a denial, 130 for an interruption and 15 otherwise.
  */
 import { WnError, type ErrorCode } from '../../core/errors.js';
-import type { Refusal } from './frames.js';
+import type { RefusalCode } from './frames.js';
 
 export const GO_ON = 'wn keeps what has arrived; to continue, run the command again';
 
@@ -14,13 +14,13 @@ const MEND = 'wn keeps what has arrived; fix this on the other side, then run th
 const TICKET =
   'ask a member for a ticket (wn invite) and use it here (wn join TICKET), or send that member the line that wn request prints';
 
-const CODE: Partial<Record<Refusal, ErrorCode>> = {
+const CODE: Partial<Record<RefusalCode, ErrorCode>> = {
   denied: 'denied',
   interrupted: 'interrupted',
 };
 
 /** Creates the error for a session that this side ends. */
-export function refusal(kind: Refusal, message: string, hint?: string): WnError {
+export function refusal(kind: RefusalCode, message: string, hint?: string): WnError {
   return new WnError(CODE[kind] ?? 'unreachable', message, {
     details: { refusal: kind },
     ...(hint === undefined ? {} : { hint }),
@@ -28,9 +28,9 @@ export function refusal(kind: Refusal, message: string, hint?: string): WnError 
 }
 
 /** Returns the kind of a refusal made here; `protocol` for a malformed frame. */
-export function refusalOf(error: WnError): Refusal {
+export function refusalOf(error: WnError): RefusalCode {
   const kind = error.details['refusal'];
-  return kind === undefined ? 'protocol' : (kind as Refusal);
+  return kind === undefined ? 'protocol' : (kind as RefusalCode);
 }
 
 /** Faults that the peer's user can help with. Other details of this machine aren't sent. */
@@ -55,7 +55,11 @@ export function tellable(error: WnError): WnError {
 }
 
 /** What to do after a refusal by the peer. By default, the next session goes on. */
-const AFTER: Partial<Record<Refusal, string>> = { denied: TICKET, failed: MEND, version: UPDATE };
+const AFTER: Partial<Record<RefusalCode, string>> = {
+  denied: TICKET,
+  failed: MEND,
+  version: UPDATE,
+};
 
 /** The protocol has no kind for this refusal, so only its text tells. */
 const OF_STRONG_LOG = 'wn refused records of the strong log';
@@ -65,7 +69,7 @@ const FORKED =
   'if it has none, stop wn on the other side, move its folder .wn/strong away (on an anchor: ROOT/WORKSPACE/.wn/strong), and try again';
 
 /** Creates the error for a session that the peer ended, with the peer's text. */
-export function refusedByPeer(kind: Refusal, text: string): WnError {
+export function refusedByPeer(kind: RefusalCode, text: string): WnError {
   const hint = text.startsWith(OF_STRONG_LOG) ? FORKED : (AFTER[kind] ?? GO_ON);
   return new WnError(
     kind === 'denied' ? 'denied' : 'unreachable',

@@ -27,7 +27,7 @@ import {
   type Done,
   type Have,
   type Hello,
-  type Message,
+  type SyncMessage,
   isOfStrongLog,
 } from './frames.js';
 import { covers, entriesOf, merged, vectorOf, type Vector } from './have.js';
@@ -46,7 +46,7 @@ import {
   tellable,
 } from './refusal.js';
 import type { HaveEntry } from './store.js';
-import { StrongPart } from './strong.js';
+import { StrongLogTransfer } from './strong.js';
 
 export interface SessionConfig extends OpeningConfig {
   /** If false, chunks are fetched only when needed. */
@@ -70,7 +70,7 @@ export class SyncSession {
   private endSent = false;
   private receipt: Done | null = null;
   private live: Live | null = null;
-  private readonly strong: StrongPart;
+  private readonly strong: StrongLogTransfer;
   private ignored = 0;
   /** Reason for an early end, kept while the store finishes. */
   private failure: WnError | null = null;
@@ -80,7 +80,7 @@ export class SyncSession {
 
   constructor(private readonly config: SessionConfig) {
     this.opening = new Opening(config);
-    this.strong = new StrongPart(config.store.strong);
+    this.strong = new StrongLogTransfer(config.store.strong);
   }
 
   /** True once the peer was admitted. Before that, it has stricter limits on time and size. */
@@ -204,7 +204,7 @@ export class SyncSession {
 
   private onMessage(
     { peer, incoming }: Halves,
-    message: Message,
+    message: SyncMessage,
     frame: Uint8Array,
   ): readonly SyncEffect[] {
     switch (message.type) {

@@ -5,9 +5,15 @@
 import type { CommitId, DeviceId, Epoch, WorkspaceId } from '../../core/model/ids.js';
 import type { Succession } from '../../core/model/successions.js';
 import type { StrongBatch } from '../../repo/strongLog.js';
-import type { Chunk, HaveEntry, Ingested, Rejection, Run } from '../../repo/history/travel.js';
+import type {
+  Chunk,
+  HaveEntry,
+  Ingested,
+  Rejection,
+  CommitRun,
+} from '../../repo/history/travel.js';
 
-export type { StrongBatch, Chunk, HaveEntry, Ingested, Rejection, Run };
+export type { StrongBatch, Chunk, HaveEntry, Ingested, Rejection, CommitRun };
 
 /**
  * Sync checkpoint: saved after a successful session, so that the next one exchanges only
@@ -62,7 +68,7 @@ export interface SyncReads {
    * `SYNC_RUN_BYTES_MAX` or `SYNC_RUN_COMMITS_MAX`. An entry of `have` with an unknown head beyond
    * the log's end covers the whole log.
    */
-  since(have: readonly HaveEntry[]): Iterable<Run>;
+  since(have: readonly HaveEntry[]): Iterable<CommitRun>;
   /**
    * Returns up to `limit` hashes (hex, 32 bytes) of chunks that current content refers to and that
    * are missing.
@@ -82,7 +88,7 @@ export interface SyncStore extends SyncReads {
    * Verifies and stores runs; durable when resolved. Throws only for faults of this side, such as a
    * full disk.
    */
-  ingest(runs: readonly Run[]): Promise<Ingested>;
+  ingest(runs: readonly CommitRun[]): Promise<Ingested>;
   /**
    * Stores chunks that match their hash; durable when resolved. Returns the number of chunks that
    * don't.

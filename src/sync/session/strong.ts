@@ -15,7 +15,7 @@ import type { StrongExchange } from './store.js';
 /** Upper bound of the bytes that a RECORDS message adds. */
 const OVERHEAD_BYTES = 32;
 
-export class StrongPart {
+export class StrongLogTransfer {
   /** The index that this side has sent; null before that. */
   private told: number | null = null;
   /** True if records arrived and the peer waits for the new index. */

@@ -11,8 +11,8 @@ import { Keyring } from './keyring.js';
 import type { KnownSegment } from './memory.js';
 import { isSame, partsIn, spans, type ListedPart } from './names.js';
 import { publish } from './publish.js';
-import { readSegments, type Opened, type Read } from './reading.js';
-import { Intake } from '../intake.js';
+import { readSegments, type OpenedSegment, type Read } from './reading.js';
+import { SessionIntake } from '../intake.js';
 import type { SegmentHeader } from './segment.js';
 import { StorageSession, type StorageExchange } from './session.js';
 import { covered, survey } from './survey.js';
@@ -33,7 +33,7 @@ export interface Troubles {
 }
 
 export interface StorageOutcome extends Pick<
-  Intake,
+  SessionIntake,
   'added' | 'pending' | 'forks' | 'chunks' | 'rejected'
 > {
   /** The storage's own, such as `unreachable`. What was done before it is kept. */
@@ -56,12 +56,12 @@ export async function exchangeFiles(
 }
 
 class Exchange {
-  private readonly intake: Intake;
+  private readonly intake: SessionIntake;
   private readonly troubles = { gone: 0, damaged: 0, late: 0, locked: 0 };
   private sent = 0;
 
   constructor(private readonly session: StorageSession) {
-    this.intake = new Intake(session.given.store);
+    this.intake = new SessionIntake(session.given.store);
   }
 
   async run(mode: StorageMode): Promise<StorageOutcome> {
@@ -122,7 +122,7 @@ class Exchange {
   private async take(unread: readonly ListedPart[]): Promise<void> {
     const { session } = this;
     const { store } = session.given;
-    const fetch = (part: ListedPart): Promise<Opened> => session.fetch(part);
+    const fetch = (part: ListedPart): Promise<OpenedSegment> => session.fetch(part);
     const { read, fault } = await readSegments(unread, fetch, this.intake);
     const held = heldBy(store);
     await this.note(read, (header) => (holds(store, header) ? undefined : held));

@@ -5,15 +5,15 @@
  */
 import type { CacheFile, Path, Storage } from '../../core/ports.js';
 import type { StorageKey } from './keys.js';
-import type { Part } from './names.js';
-import type { Span, StrongSpan } from './segment.js';
+import type { SegmentRange } from './names.js';
+import type { CommitSpan, StrongSpan } from './segment.js';
 import { recall, remember, remoteFile } from '../remoteFiles.js';
 
-export interface KnownSegment extends Part {
+export interface KnownSegment extends SegmentRange {
   /** Null for a segment that was just written. */
   readonly tag: string | null;
   readonly size: number;
-  readonly spans: readonly Span[];
+  readonly spans: readonly CommitSpan[];
   readonly strong: StrongSpan | null;
   /**
    * Set if not everything in it could be stored here: what was held at that time. It is read again

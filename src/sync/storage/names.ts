@@ -12,13 +12,13 @@ const SEGMENT = /^([0-9a-f]{32})\/([0-9a-f]{32})\/(\d{8})-(\d{8})$/;
 const KEYS = /^([0-9a-f]{32})\/([0-9a-f]{32})\/keys$/;
 
 /** A range of a writer's segment numbers. */
-export interface Part {
+export interface SegmentRange {
   readonly writer: string;
   readonly first: number;
   readonly last: number;
 }
 
-export interface ListedPart extends Part {
+export interface ListedPart extends SegmentRange {
   readonly size: number;
   readonly tag: string;
 }
@@ -33,7 +33,7 @@ export function writerOf(ws: WorkspaceId, device: DeviceId, mark: string): strin
   return toHex(hash('wn/storage-writer/1', ...parts).subarray(0, 16));
 }
 
-export function segmentName(folder: string, { writer, first, last }: Part): string {
+export function segmentName(folder: string, { writer, first, last }: SegmentRange): string {
   const digits = (number: number): string => String(number).padStart(8, '0');
   return `${folder}/${writer}/${digits(first)}-${digits(last)}`;
 }
@@ -66,10 +66,10 @@ export function keyFilesIn(files: readonly StoredFile[]): readonly ListedKeys[] 
 }
 
 /** True if `a` has all numbers of `b`. */
-export function spans(a: Part, b: Part): boolean {
+export function spans(a: SegmentRange, b: SegmentRange): boolean {
   return a.writer === b.writer && a.first <= b.first && a.last >= b.last;
 }
 
-export function isSame(a: Part, b: Part): boolean {
+export function isSame(a: SegmentRange, b: SegmentRange): boolean {
   return a.writer === b.writer && a.first === b.first && a.last === b.last;
 }

@@ -4,7 +4,7 @@ import { hash } from '../../core/model/crypto.js';
 import { STORED_BATCH_BYTES } from '../../core/limits.js';
 import type { Keyring } from './keyring.js';
 import type { KnownSegment } from './memory.js';
-import { isSame, spans, type ListedPart, type Part } from './names.js';
+import { isSame, spans, type ListedPart, type SegmentRange } from './names.js';
 import { sealSegment, type Segment } from './segment.js';
 import type { StorageSession } from './session.js';
 import { covered, coveredStrong } from './survey.js';
@@ -89,7 +89,7 @@ class Publisher {
 
   private async seal(
     segment: Segment,
-    part: Part,
+    part: SegmentRange,
   ): Promise<{ readonly file: readonly [string, Uint8Array]; readonly known: KnownSegment }> {
     const { session } = this;
     const key = Buffer.from((await this.keyring.current()).key, 'hex');
@@ -136,7 +136,7 @@ class Publisher {
   }
 
   /** Null if a segment can't be read any more. Its commits are then stored again the next time. */
-  private async reread(parts: readonly Part[]): Promise<readonly Segment[] | null> {
+  private async reread(parts: readonly SegmentRange[]): Promise<readonly Segment[] | null> {
     const { session } = this;
     const opened = await Promise.all(parts.map((part) => session.fetchOwn(part)));
     const bad = parts.filter((_, at) => typeof opened[at] === 'string');
@@ -152,7 +152,7 @@ class Publisher {
   private async removeMerged(): Promise<void> {
     const { memory } = this.session;
     const seen = memory.segments.filter(({ tag }) => tag !== null);
-    const isSpent = (part: Part): boolean =>
+    const isSpent = (part: SegmentRange): boolean =>
       seen.some((each) => spans(each, part) && !isSame(each, part));
     const names = this.listed.filter(isSpent).map((part) => this.session.nameOf(part));
     if (names.length > 0) await this.session.request((storage) => storage.delete(names));

@@ -7,18 +7,18 @@ import type { Deflate, FileStorage } from '../../core/ports.js';
 import { decodeMessage } from '../session/frames.js';
 import type { ListedPart } from './names.js';
 import { openSegment, type Segment, type SegmentHeader, type TimedFrame } from './segment.js';
-import { type Intake, Parts } from '../intake.js';
+import { type SessionIntake, Parts } from '../intake.js';
 import { groupBy } from '../../core/collections.js';
 
 /** `missing` if the storage lists the file but doesn't have it yet. */
-export type Opened = Segment | 'missing' | 'locked' | 'damaged';
+export type OpenedSegment = Segment | 'missing' | 'locked' | 'damaged';
 
 export async function fetchSegment(
   storage: FileStorage,
   name: string,
   keys: readonly Uint8Array[],
   deflate: Deflate,
-): Promise<Opened> {
+): Promise<OpenedSegment> {
   try {
     const bytes = await storage.get(name);
     return bytes === null ? 'missing' : openSegment(bytes, name, keys, deflate);
@@ -29,7 +29,7 @@ export async function fetchSegment(
 }
 
 /** What became of a segment. */
-export type Read = readonly [ListedPart, SegmentHeader | Exclude<Opened, Segment>];
+export type Read = readonly [ListedPart, SegmentHeader | Exclude<OpenedSegment, Segment>];
 
 /**
  * Stores the content of these segments, which are in the order of their numbers. Fetches the next
@@ -37,8 +37,8 @@ export type Read = readonly [ListedPart, SegmentHeader | Exclude<Opened, Segment
  */
 export async function readSegments(
   parts: readonly ListedPart[],
-  fetch: (part: ListedPart) => Promise<Opened>,
-  intake: Intake,
+  fetch: (part: ListedPart) => Promise<OpenedSegment>,
+  intake: SessionIntake,
 ): Promise<{ readonly read: readonly Read[]; readonly fault: Error | null }> {
   const read: Read[] = [];
   const lanes = [...groupBy(parts, ({ writer }) => writer).values()].map((own): Lane => {
@@ -81,10 +81,10 @@ async function advance(lane: Lane): Promise<void> {
 
 async function* framesOf(
   parts: readonly ListedPart[],
-  fetch: (part: ListedPart) => Promise<Opened>,
+  fetch: (part: ListedPart) => Promise<OpenedSegment>,
   read: Read[],
 ): AsyncGenerator<TimedFrame, void, undefined> {
-  let ahead: Promise<Opened> | null = null;
+  let ahead: Promise<OpenedSegment> | null = null;
   for (const [at, part] of parts.entries()) {
     const opened = await (ahead ?? fetch(part));
     const following = parts[at + 1];
@@ -104,7 +104,7 @@ async function* framesOf(
 const FAULTS_OF_WRITER: ReadonlySet<string> = new Set(['invalid', 'damage', 'unknown_format']);
 
 /** A member's program may be newer, or lie. What it wrote then is left out. */
-async function take({ parts }: Lane, frame: Uint8Array, intake: Intake): Promise<void> {
+async function take({ parts }: Lane, frame: Uint8Array, intake: SessionIntake): Promise<void> {
   try {
     const message = decodeMessage(frame);
     if (message !== null) intake.gather(message, parts, frame.byteLength);

@@ -40,7 +40,7 @@ const SPAN = record('span', {
   from: uint('seq'),
   to: uint('seq'),
 });
-export type Span = Decoded<typeof SPAN>;
+export type CommitSpan = Decoded<typeof SPAN>;
 
 /** Entries of the strong log. `branch` differs once its group was recovered. */
 const STRONG_SPAN = record('strong log', {

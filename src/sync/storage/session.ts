@@ -5,9 +5,9 @@ import type { DeviceId } from '../../core/model/ids.js';
 import { STORAGE_REQUESTS_AT_ONCE_MAX, STORED_FILE_TRIES_MAX } from '../../core/limits.js';
 import type { CacheFile, Clock, Deflate, FileStorage, Rng, StoredFile } from '../../core/ports.js';
 import type { StorageMemory } from './memory.js';
-import { folderOf, segmentName, writerOf, type Part } from './names.js';
+import { folderOf, segmentName, writerOf, type SegmentRange } from './names.js';
 import { OwnSegments } from './ownSegments.js';
-import { fetchSegment, type Opened } from './reading.js';
+import { fetchSegment, type OpenedSegment } from './reading.js';
 import { openSegment } from './segment.js';
 import type { StorageStore } from './writing.js';
 import { semaphore } from '../../core/pool.js';
@@ -74,18 +74,18 @@ export class StorageSession {
     await this.given.keep(this.memory);
   }
 
-  nameOf(part: Part): string {
+  nameOf(part: SegmentRange): string {
     return segmentName(this.folder, part);
   }
 
-  fetch(part: Part): Promise<Opened> {
+  fetch(part: SegmentRange): Promise<OpenedSegment> {
     return this.request((storage) =>
       fetchSegment(storage, this.nameOf(part), this.keys(), this.given.deflate),
     );
   }
 
   /** The same for a segment that this copy wrote. */
-  async fetchOwn(part: Part): Promise<Opened> {
+  async fetchOwn(part: SegmentRange): Promise<OpenedSegment> {
     const name = this.nameOf(part);
     const bytes = await this.own.get(name);
     const opened = bytes && openSegment(bytes, name, this.keys(), this.given.deflate);

@@ -6,8 +6,8 @@ import { logId, type DeviceId, type Epoch, type LogId } from '../../core/model/i
 import { STORED_FILE_GONE_MS } from '../../core/limits.js';
 import type { HaveEntry, SyncReads } from '../session/store.js';
 import type { KnownSegment } from './memory.js';
-import { spans, type ListedPart, type Part } from './names.js';
-import type { Span, SegmentHeader } from './segment.js';
+import { spans, type ListedPart, type SegmentRange } from './names.js';
+import type { CommitSpan, SegmentHeader } from './segment.js';
 
 export interface Survey {
   readonly known: readonly KnownSegment[];
@@ -71,7 +71,7 @@ function isUnchanged(known: KnownSegment, listed: ListedPart): boolean {
 }
 
 /** True if these segments, all read completely, have every number of `part`. */
-function hasAll(within: readonly KnownSegment[], part: Part): boolean {
+function hasAll(within: readonly KnownSegment[], part: SegmentRange): boolean {
   let next = part.first;
   for (const { first, last, tried } of [...within].sort((a, b) => a.first - b.first)) {
     if (tried !== undefined || first > next) return false;
@@ -98,12 +98,12 @@ export function contentOf(
 }
 
 /** Joins spans of one log that overlap or touch. */
-export function joined(all: readonly Span[]): readonly Span[] {
+export function joined(all: readonly CommitSpan[]): readonly CommitSpan[] {
   const sorted = [...all].sort((a, b) => {
     const [logA, logB] = [a.dev + a.epoch, b.dev + b.epoch];
     return logA < logB ? -1 : logA > logB ? 1 : a.from - b.from;
   });
-  const result: Span[] = [];
+  const result: CommitSpan[] = [];
   for (const span of sorted) {
     const last = result.at(-1);
     const isSame = last?.dev === span.dev && last.epoch === span.epoch;

@@ -10,7 +10,7 @@ import type { TimedRun } from '../../repo/history/travel.js';
 import { packBlobs, packRuns } from '../session/pack.js';
 import { strongFrames } from '../session/strong.js';
 import type { HaveEntry, SyncStore } from '../session/store.js';
-import type { Segment, Span, StrongSpan, TimedFrame } from './segment.js';
+import type { Segment, CommitSpan, StrongSpan, TimedFrame } from './segment.js';
 import { joined, contentOf } from './survey.js';
 
 export interface StorageStore extends SyncStore {
@@ -19,7 +19,7 @@ export interface StorageStore extends SyncStore {
 }
 
 /** The parts of the workspace that the storage holds. */
-export interface Covered {
+export interface StorageCoverage {
   readonly have: readonly HaveEntry[];
   readonly strong: number;
   readonly absent: readonly string[];
@@ -27,7 +27,7 @@ export interface Covered {
 
 /** Yields segments with everything that the storage lacks, as far as this copy holds it. */
 export async function* segmentsBeyond(
-  covered: Covered,
+  covered: StorageCoverage,
   store: StorageStore,
   branch: string,
 ): AsyncGenerator<Segment, void, undefined> {
@@ -51,7 +51,7 @@ export async function* segmentsBeyond(
   if (draft.hasContent) yield draft.finish(absent);
 }
 
-async function* chunksBeyond(covered: Covered, store: StorageStore): AsyncIterable<string> {
+async function* chunksBeyond(covered: StorageCoverage, store: StorageStore): AsyncIterable<string> {
   const sent = new Set<string>();
   for (const hash of covered.absent) {
     if (store.readBlob(hash) === null) continue;
@@ -65,7 +65,7 @@ async function* chunksBeyond(covered: Covered, store: StorageStore): AsyncIterab
 
 interface Batch {
   readonly frames: readonly TimedFrame[];
-  readonly spans: readonly Span[];
+  readonly spans: readonly CommitSpan[];
 }
 
 /** Packs runs into frames. A batch can't be divided between segments. */
@@ -94,7 +94,7 @@ function batchOf(runs: readonly TimedRun[]): Batch {
 }
 
 class Draft {
-  spans: Span[] = [];
+  spans: CommitSpan[] = [];
   strong: StrongSpan | null = null;
   lastTime = 0n;
   private frames: TimedFrame[] = [];

@@ -105,7 +105,7 @@ function foldersFor(work: WorkFolder, draft: Edits, path: string): NodeId {
   return draft.create(foldersFor(work, draft, parentPath(path)), baseName(path), 'folder');
 }
 
-export interface Move {
+export interface MoveRequest {
   readonly from: string;
   readonly to: string;
   readonly message: string | null;
@@ -114,7 +114,7 @@ export interface Move {
 /** Throws `not_found`, `exists`, `invalid`. */
 export function moveWorknode<Done>(
   work: WorkFolder,
-  { from, to, message }: Move,
+  { from, to, message }: MoveRequest,
   by: Committing<Done>,
 ): Done | Promise<Done> {
   const { view, root } = work.replica;

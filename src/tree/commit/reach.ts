@@ -5,7 +5,7 @@
 import { WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { pathWord } from '../../core/text/shellWord.js';
-import { CHANGING, type Author } from '../../repo/author.js';
+import { CHANGING, type CommitAuthor } from '../../repo/author.js';
 import { denied } from '../../repo/rights/denied.js';
 import type { Replica } from '../../repo/replica.js';
 import type { TreeEntry } from '../snapshot/entry.js';
@@ -34,7 +34,7 @@ export function withinReach(places: Places, found: Scan, moves: Moves, leavesAll
   };
 }
 
-function nothingTaken(author: Author, refused: ReadonlyMap<string, Refused>): WnError {
+function nothingTaken(author: CommitAuthor, refused: ReadonlyMap<string, Refused>): WnError {
   const { code, message, hint } = denied(whyNone(author));
   return new WnError(code, message, {
     hint: `${hint}; to drop a change: wn restore PATH --at @`,
@@ -117,7 +117,7 @@ function whyNowhere({ author }: Replica): string | null {
   return `${whyNone(author)}; to commit it, ask for the right: wn request`;
 }
 
-function whyNone({ held }: Author): string {
+function whyNone({ held }: CommitAuthor): string {
   return held.length > 0 ? 'this device may only read here' : 'the right of this device has ended';
 }
 

@@ -31,10 +31,10 @@ import { declaredStrong, whyKept, whyOwned } from '../fields/owned.js';
 import { supportsFields } from '../text/renderFields.js';
 import { currentBase, EMPTY_BASE, isTextOf, project, shownAs, textAt } from '../text/renderFile.js';
 import { readBack } from '../text/parseFile.js';
-import { isOneValue, readContent, type FileContent } from '../scan/readContent.js';
+import { isOneValue, readContent, type ScannedContent } from '../scan/readContent.js';
 import type { Found, Scan } from '../scan/scan.js';
 import type { Schema } from '../fields/schema.js';
-import type { Changes, TreeState } from '../snapshot/state.js';
+import type { SnapshotChanges, TreeState } from '../snapshot/state.js';
 import { textOps, textOpsAfter } from '../text/textOps.js';
 
 export interface RecordInput {
@@ -49,7 +49,7 @@ export interface RecordInput {
 }
 
 /** The entries to record after the draft's commit, which then sets the bases of texts. */
-export interface Recorded extends Changes {
+export interface RecordedEntries extends SnapshotChanges {
   readonly refused: readonly Refused[];
   /** Files whose editor was opened before changes arrived; the files keep those changes. */
   readonly late: readonly string[];
@@ -76,7 +76,11 @@ function begin(input: RecordInput, replaced: Replaced, refused: readonly Refused
 const STRONGLY = 'commit that with: wn commit --strong';
 
 /** Adds the operations of a scan to a draft, and stores new blobs. */
-export async function record(input: RecordInput, found: Scan, moves: Moves): Promise<Recorded> {
+export async function record(
+  input: RecordInput,
+  found: Scan,
+  moves: Moves,
+): Promise<RecordedEntries> {
   const { storage } = input.replica.ports;
   const mayBeLate = !input.literal && !input.draft.whole && found.modified.length > 0;
   const replaced = mayBeLate ? await readReplaced(storage, input.nowMs) : new Map();
@@ -255,7 +259,7 @@ async function writeContent(
   recording: Recording,
   node: NodeId,
   item: Found,
-  content: FileContent,
+  content: ScannedContent,
   from: TreeEntry | null,
 ): Promise<void> {
   const { executable } = item.stat;
@@ -283,7 +287,7 @@ function writeText(
   recording: Recording,
   node: NodeId,
   item: Found,
-  content: Extract<FileContent, { kind: 'text' }>,
+  content: Extract<ScannedContent, { kind: 'text' }>,
   from: TreeEntry | null,
 ): void {
   const { replica, schema, draft } = recording;

@@ -12,7 +12,7 @@ import { shownAs } from '../text/renderFile.js';
 import type { TreeState } from '../snapshot/state.js';
 
 /** Files that a restore has written. Text that they lack counts as deleted on purpose. */
-export interface Restored {
+export interface RestoredFiles {
   /** Committed even if the files look unintended. */
   readonly paths: ReadonlySet<string>;
   readonly deleted: readonly TreeEntry[];

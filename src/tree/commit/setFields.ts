@@ -22,7 +22,7 @@ import { nodeAt } from './workCopy.js';
 
 const SET_STRONGLY = 'nothing was changed; let the group decide: wn set --strong';
 
-export interface FieldChange {
+export interface SetFieldsRequest {
   readonly path: string;
   readonly assignments: readonly Assignment[];
   readonly message: string | null;
@@ -33,7 +33,7 @@ export interface FieldChange {
 /** Throws `not_found`, or `invalid` for a value that the schema refuses. */
 export function setFields<Done>(
   work: WorkFolder,
-  change: FieldChange,
+  change: SetFieldsRequest,
   by: Committing<Done>,
 ): Done | Promise<Done> {
   return by.change(change.message, (draft) => {
@@ -80,7 +80,7 @@ export function quoteLater(
 function refuseUnseen(
   { replica }: WorkFolder,
   node: NodeId,
-  { path, assignments, seen }: FieldChange,
+  { path, assignments, seen }: SetFieldsRequest,
 ): void {
   const changed = assignments.find(
     ({ key }) => seen !== undefined && !equalShown(seen.get(key), fieldShown(replica, node, key)),
@@ -98,7 +98,7 @@ function refuseUnseen(
 function assignedFields(
   { replica }: WorkFolder,
   node: NodeId,
-  { assignments, seen }: FieldChange,
+  { assignments, seen }: SetFieldsRequest,
 ): ReadonlyMap<string, FieldResult> {
   const fields = new Map<string, FieldResult>();
   const unclaimed: string[] = [];

@@ -22,9 +22,9 @@ import { materialise, since, type Materialised } from '../write/materialise.js';
 import { findMoves, type Moves } from '../scan/moves.js';
 import { beyondReach, withinReach } from './reach.js';
 import { rebased, textOfEntry } from '../text/editedBase.js';
-import { record, type Recorded } from './record.js';
+import { record, type RecordedEntries } from './record.js';
 import { recoverIntents } from '../write/recover.js';
-import { revive, type Restored } from './revival.js';
+import { revive, type RestoredFiles } from './revival.js';
 import { withoutCaseCollisions } from '../write/rivals.js';
 import { scan, type Scan } from '../scan/scan.js';
 import type { Schema } from '../fields/schema.js';
@@ -40,7 +40,7 @@ export interface CommitOptions {
   /** Only these paths and what is below them; everything if left out. */
   readonly under?: readonly string[];
   readonly force?: boolean;
-  readonly restored?: Restored;
+  readonly restored?: RestoredFiles;
   /** Missing files whose deletion stays uncommitted, unless others have changed one since. */
   readonly undeleted?: ReadonlySet<string>;
   /** If this device may change nothing, leaves out all changes instead of throwing `denied`. */
@@ -269,7 +269,11 @@ export class WorkCopy {
   }
 
   /** Adds changes on disk to a draft. */
-  private async record(state: TreeState, draft: Edits, options: CommitOptions): Promise<Recorded> {
+  private async record(
+    state: TreeState,
+    draft: Edits,
+    options: CommitOptions,
+  ): Promise<RecordedEntries> {
     const { replica, dir } = this;
     const { force = false, restored, undeleted = NONE, unattended = false } = options;
     const found = this.scan(state, options.under, options.progress);

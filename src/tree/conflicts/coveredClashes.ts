@@ -14,7 +14,7 @@ import { readFieldOf } from '../fields/latestDate.js';
 import { supportsFields } from '../text/renderFields.js';
 import { stampOf, textClashes, type TextClash } from './textClashes.js';
 
-export interface Covered {
+export interface CoveredClashes {
   readonly losers: readonly FieldLoser[];
   /** Text clashes that are settled together with the field. */
   readonly places: readonly TextClash[];
@@ -28,8 +28,8 @@ export function clashesIn(
   replica: Replica,
   node: NodeId,
   path: string,
-): { readonly open: readonly TextClash[]; readonly covered: ReadonlyMap<string, Covered> } {
-  const covered = new Map<string, Covered>();
+): { readonly open: readonly TextClash[]; readonly covered: ReadonlyMap<string, CoveredClashes> } {
+  const covered = new Map<string, CoveredClashes>();
   const all = textClashes(replica, node);
   const matter =
     all.length > 0 && supportsFields(path) ? parseFields(replica.view.text(node)) : null;

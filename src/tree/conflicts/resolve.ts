@@ -33,7 +33,7 @@ export type Choice =
   /** As typed; the schema decides how to read it. */
   | { readonly take: 'value'; readonly text: string };
 
-export interface Resolution {
+export interface ResolveRequest {
   readonly path: string;
   /** Selects among the conflicts at the path. */
   readonly matches: (conflict: Conflict) => boolean;
@@ -51,7 +51,7 @@ const ROUNDS_MAX = 3;
 /** Throws `not_found` if there is nothing to settle; `usage`, `invalid`, `exists`, `conflict`. */
 export async function resolveConflicts(
   work: WorkFolder,
-  options: Resolution,
+  options: ResolveRequest,
   by: Committing<Committed>,
   rounds = ROUNDS_MAX,
 ): Promise<Resolved> {

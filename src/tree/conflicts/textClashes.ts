@@ -4,7 +4,7 @@
  */
 import { stamp, type Stamp } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
-import type { Op, Run } from '../../core/model/op.js';
+import type { Op, TextRun } from '../../core/model/op.js';
 import { countCodePoints } from '../../crdt/diff/codepoints.js';
 import type { Head } from '../../crdt/text/op.js';
 import type { OpenClash } from '../../crdt/text/clashes.js';
@@ -89,7 +89,7 @@ export function settleClashes(
   // Goes backwards, so that no edit moves the clashes still to come.
   const runs = chosen
     .toSorted((a, b) => b.place.clash.range[0] - a.place.clash.range[0])
-    .flatMap(({ place: { clash, kept }, version }): readonly Run[] => {
+    .flatMap(({ place: { clash, kept }, version }): readonly TextRun[] => {
       const at = countCodePoints(text.slice(0, clash.range[0]));
       const length = countCodePoints(kept);
       if (kept === '' && version === '') {

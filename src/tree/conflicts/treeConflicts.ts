@@ -7,7 +7,7 @@ import type { NodeId } from '../../core/model/ids.js';
 import type { Placement } from '../../crdt/tree.js';
 import { isOneChange } from '../../repo/history/change.js';
 import { lostMoves } from '../../repo/fold/deletes.js';
-import type { Move, NodeRecord } from '../../repo/fold/node.js';
+import type { PlaceOp, NodeRecord } from '../../repo/fold/node.js';
 import { commitOf } from '../../repo/history/frontier.js';
 import type { CommitRef } from '../../repo/history/history.js';
 import { key, parseChild } from '../../repo/index/tables.js';
@@ -72,8 +72,8 @@ export function movesBeside(replica: Replica, node: NodeId): readonly Placement[
 function firstMoveTo(
   replica: Replica,
   node: NodeId,
-  move: Move,
-  others: readonly Move[],
+  move: PlaceOp,
+  others: readonly PlaceOp[],
 ): Placement {
   const ref = refOf(move);
   const isRepeated = others.some(
@@ -87,6 +87,6 @@ function firstMoveTo(
   return first;
 }
 
-function refOf({ at, seq }: Move): CommitRef {
+function refOf({ at, seq }: PlaceOp): CommitRef {
   return { log: stampLog(at), seq };
 }

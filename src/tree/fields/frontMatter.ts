@@ -11,14 +11,14 @@ import { keyText, nodeValue, parseYaml } from './yaml.js';
 export type Range = readonly [start: number, end: number];
 
 /** Spelling of a value: a scalar's style, `flow` for `[…]` and `{…}`, or `block`. */
-export type Style = 'plain' | 'single' | 'double' | 'literal' | 'folded' | 'flow' | 'block';
+export type YamlStyle = 'plain' | 'single' | 'double' | 'literal' | 'folded' | 'flow' | 'block';
 
 /** A `key: value` on lines of its own. */
-export interface Entry {
+export interface FrontMatterEntry {
   readonly key: string;
   /** Undefined if a field can't hold or replace the value: anchors, aliases, tags. */
   readonly value: FieldValue | undefined;
-  readonly style: Style;
+  readonly style: YamlStyle;
   readonly scalar: boolean;
   /**
    * From after the colon to the end of the value, like ` todo`. Rendering a field replaces this
@@ -32,7 +32,7 @@ export interface Entry {
 }
 
 /** `---`, lines, `---`. */
-export interface Block {
+export interface FrontMatterBlock {
   /** The lines between the fences. */
   readonly content: Range;
   /** After the closing fence. */
@@ -47,13 +47,13 @@ export type FrontMatter =
   | {
       readonly ok: true;
       /** Null if the text has no YAML front matter. */
-      readonly block: Block | null;
+      readonly block: FrontMatterBlock | null;
       /** Language of other front matter, as Hugo accepts it. `wn` leaves it alone. */
       readonly foreign?: string;
       /** The first entry of each key, in the order of the text. */
-      readonly entries: readonly Entry[];
+      readonly entries: readonly FrontMatterEntry[];
       /** Repeated entries of a key, as concurrent additions can leave them behind. */
-      readonly repeated: readonly Entry[];
+      readonly repeated: readonly FrontMatterEntry[];
     }
   | {
       readonly ok: false;
@@ -120,7 +120,12 @@ export function parseFrontMatter(text: string): FrontMatter {
   }
   const newline = opening[1] === '\r\n' ? '\r\n' : '\n';
   const [contentEnd, bodyStart] = closing;
-  const block: Block = { content: [contentStart, contentEnd], bodyStart, indent: 0, newline };
+  const block: FrontMatterBlock = {
+    content: [contentStart, contentEnd],
+    bodyStart,
+    indent: 0,
+    newline,
+  };
   const simple = simpleEntries(text, block.content);
   return simple === null ? parseContent(text, block) : withEntries(block, simple);
 }
@@ -179,7 +184,7 @@ function findClosing(text: string, from: number): Range | null {
 const COMMENTS = /(?:(?:[ \t]*\r?\n)*[ \t]+#.*\n)*/y;
 const HALF_TYPED = /^\s*\S*\s*$/;
 
-function parseContent(text: string, block: Block): FrontMatter {
+function parseContent(text: string, block: FrontMatterBlock): FrontMatter {
   const [start, end] = block.content;
   const source = text.slice(start, end);
   const bad = (at: number, why: string): FrontMatter => invalid(text, block.bodyStart, at, why);
@@ -212,14 +217,14 @@ export function lineAt(text: string, at: number): number {
   return text.slice(0, at).split('\n').length;
 }
 
-function withEntries(block: Block, all: readonly Entry[]): FrontMatter {
-  const first = new Map<string, Entry>();
+function withEntries(block: FrontMatterBlock, all: readonly FrontMatterEntry[]): FrontMatter {
+  const first = new Map<string, FrontMatterEntry>();
   for (const entry of all) if (!first.has(entry.key)) first.set(entry.key, entry);
   const repeated = all.filter((entry) => first.get(entry.key) !== entry);
   return { ok: true, block, entries: [...first.values()], repeated };
 }
 
-function indentOf(text: string, block: Block, map: YAMLMap<unknown, unknown>): number {
+function indentOf(text: string, block: FrontMatterBlock, map: YAMLMap<unknown, unknown>): number {
   const mapStart = block.content[0] + (map.range?.[0] ?? 0);
   return /^ */.exec(text.slice(text.lastIndexOf('\n', mapStart - 1) + 1))?.[0].length ?? 0;
 }
@@ -228,7 +233,11 @@ function indentOf(text: string, block: Block, map: YAMLMap<unknown, unknown>): n
  * Null if the key isn't text. An entry that isn't `key: value` at the start of a line (`? key`, `&a
  * key: value`) has no value that could be replaced.
  */
-function readEntry(text: string, base: number, pair: Pair<unknown, unknown>): Entry | null {
+function readEntry(
+  text: string,
+  base: number,
+  pair: Pair<unknown, unknown>,
+): FrontMatterEntry | null {
   if (!isScalar(pair.key) || !isFieldKey(String(pair.key.value))) return null;
   const key = String(pair.key.value);
   const keyStart = base + (pair.key.range?.[0] ?? 0);
@@ -246,7 +255,7 @@ function readEntry(text: string, base: number, pair: Pair<unknown, unknown>): En
   const valueEnd = isEmpty ? slotStart : endOfValue(text, base + to);
   COMMENTS.lastIndex = text.indexOf('\n', valueEnd) + 1;
   const lineEnd = COMMENTS.lastIndex + (COMMENTS.exec(text)?.[0].length ?? 0);
-  const entry: Entry = {
+  const entry: FrontMatterEntry = {
     key,
     value: isPlainPair ? nodeValue(pair.value) : undefined,
     style: styleOf(pair.value),
@@ -270,7 +279,7 @@ function isKept(text: string, base: number, node: unknown): boolean {
  * This happens when two people insert a key and an item in the same place. Rendering a field there
  * would delete the item.
  */
-export function itemBelow(text: string, { style, valueRange }: Entry): number | null {
+export function itemBelow(text: string, { style, valueRange }: FrontMatterEntry): number | null {
   const item = style === 'plain' ? /\n\s*- /.exec(text.slice(...valueRange)) : null;
   return item === null ? null : valueRange[0] + item.index + 1;
 }
@@ -289,7 +298,7 @@ const STYLES = {
   BLOCK_FOLDED: 'folded',
 } as const;
 
-function styleOf(node: unknown): Style {
+function styleOf(node: unknown): YamlStyle {
   if (!isScalar(node)) return (node as { flow?: boolean } | null)?.flow === true ? 'flow' : 'block';
   return STYLES[node.type ?? 'PLAIN'];
 }

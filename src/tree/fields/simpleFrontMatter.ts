@@ -4,7 +4,7 @@
  * times faster. Any other line makes it give up, and the library reads the whole. A test compares
  * both.
  */
-import type { Entry, Range, Style } from './frontMatter.js';
+import type { FrontMatterEntry, Range, YamlStyle } from './frontMatter.js';
 import type { FieldValue } from './field.js';
 import { plainValue } from './yaml.js';
 
@@ -29,8 +29,8 @@ let unicodePattern: RegExp | undefined;
 const SKIPPED = /^(?:#[^\r]*)?$/;
 
 /** Every entry of the lines in `content`, even repeated ones; null if the library must read it. */
-export function simpleEntries(text: string, content: Range): readonly Entry[] | null {
-  const entries: Entry[] = [];
+export function simpleEntries(text: string, content: Range): readonly FrontMatterEntry[] | null {
+  const entries: FrontMatterEntry[] = [];
   let [at] = content;
   while (at < content[1]) {
     const next = text.indexOf('\n', at) + 1;
@@ -50,13 +50,13 @@ function patternFor(line: string): RegExp {
   return (unicodePattern ??= new RegExp(LINE, 'u'));
 }
 
-function entryOf(match: RegExpExecArray, lineRange: Range): Entry {
+function entryOf(match: RegExpExecArray, lineRange: Range): FrontMatterEntry {
   const [, key = '', lead = '', spelled = '', double, single, list] = match;
   const slotStart = lineRange[0] + key.length + 1;
   const valueStart = slotStart + lead.length;
   const valueEnd = valueStart + spelled.length;
   let value: FieldValue;
-  let style: Style = 'plain';
+  let style: YamlStyle = 'plain';
   if (double !== undefined) [value, style] = [double, 'double'];
   else if (single !== undefined) [value, style] = [single, 'single'];
   else if (list !== undefined) [value, style] = [list.split(', ').map(plainValue), 'flow'];

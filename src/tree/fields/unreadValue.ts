@@ -5,7 +5,7 @@
  */
 import { visit } from 'yaml';
 import { WnError } from '../../core/errors.js';
-import { closingDots, itemBelow, parseFrontMatter, type Entry } from './frontMatter.js';
+import { closingDots, itemBelow, parseFrontMatter, type FrontMatterEntry } from './frontMatter.js';
 import type { Assignment } from './assignments.js';
 import { parseYaml } from './yaml.js';
 import type { FieldEdits } from './field.js';
@@ -76,14 +76,14 @@ function without(text: string, key: string, part: 'slot' | 'lineRange'): string 
   throw refusal(key, 'its line isn’t a plain `key: value`', 'edit the file, and commit that');
 }
 
-function unreadEntry(text: string, key: string): Entry | undefined {
+function unreadEntry(text: string, key: string): FrontMatterEntry | undefined {
   const matter = parseFrontMatter(text);
   const entry = matter.ok ? matter.entries.find((each) => each.key === key) : undefined;
   return entry !== undefined && isUnread(text, entry) ? entry : undefined;
 }
 
 /** A word with a list item below it is another matter: `wn status` reports it, and both stay. */
-function isUnread(text: string, entry: Entry): boolean {
+function isUnread(text: string, entry: FrontMatterEntry): boolean {
   return entry.value === undefined && itemBelow(text, entry) === null;
 }
 
@@ -94,7 +94,10 @@ function refusal(key: string, why: string, hint: string): WnError {
 }
 
 /** An anchor (`&name`) in the entry, if an alias outside the entry refers to it. */
-function anchorUsedElsewhere(text: string, { slot: [start, end] }: Entry): string | null {
+function anchorUsedElsewhere(
+  text: string,
+  { slot: [start, end] }: FrontMatterEntry,
+): string | null {
   const matter = parseFrontMatter(text);
   const [from, to] = matter.ok && matter.block !== null ? matter.block.content : [0, 0];
   const parsed = parseYaml(text.slice(from, to));

@@ -17,7 +17,7 @@ import type { Draft } from '../../repo/draft.js';
 import { commitOf } from '../../repo/history/frontier.js';
 import { placeName, type CommitRef } from '../../repo/history/history.js';
 import { presentIf, touches, type Folded } from '../../repo/past.js';
-import { commitsOf, whyDenied, type Revoked } from '../../repo/upkeep/quarantine.js';
+import { commitsOf, whyDenied, type RevokedChange } from '../../repo/upkeep/quarantine.js';
 import type { Replica } from '../../repo/replica.js';
 import { blobsIn } from '../../repo/blobs/wanted.js';
 import { adoptField } from './adoptField.js';
@@ -30,11 +30,11 @@ import { nameOf } from './undo.js';
 import type { Committed, WorkCopy } from '../commit/workCopy.js';
 
 export interface Adopted extends Committed {
-  readonly adopted: readonly Revoked[];
+  readonly adopted: readonly RevokedChange[];
   /** Parts that others have changed meanwhile; those stay as they are. */
   readonly notAdopted: readonly NotUndone[];
   /** Changes that can't be adopted here; they stay where they are. */
-  readonly left: readonly { readonly change: Revoked; readonly why: string }[];
+  readonly left: readonly { readonly change: RevokedChange; readonly why: string }[];
 }
 
 export interface Adopting {
@@ -57,7 +57,7 @@ export interface Adopting {
  */
 export async function adopt(
   work: WorkCopy,
-  choose: (quarantine: Quarantine) => readonly Revoked[],
+  choose: (quarantine: Quarantine) => readonly RevokedChange[],
 ): Promise<Adopted> {
   await restampFutureCommits(work);
   return work.transact(async () => {
@@ -92,14 +92,14 @@ export async function adopt(
 }
 
 interface Sorted {
-  readonly adopted: readonly Revoked[];
-  readonly left: readonly { readonly change: Revoked; readonly error: WnError }[];
+  readonly adopted: readonly RevokedChange[];
+  readonly left: readonly { readonly change: RevokedChange; readonly error: WnError }[];
 }
 
 /** Oldest first, since a change may depend on earlier ones. */
-function sort(replica: Replica, before: Folded, chosen: readonly Revoked[]): Sorted {
-  const adopted: Revoked[] = [];
-  const left: { change: Revoked; error: WnError }[] = [];
+function sort(replica: Replica, before: Folded, chosen: readonly RevokedChange[]): Sorted {
+  const adopted: RevokedChange[] = [];
+  const left: { change: RevokedChange; error: WnError }[] = [];
   const names = new Set<string>();
   for (const change of chosen.toSorted((a, b) => (a.hlc < b.hlc ? -1 : 1))) {
     const commits = commitsOf(change).map(placeName);
@@ -118,7 +118,7 @@ function sort(replica: Replica, before: Folded, chosen: readonly Revoked[]): Sor
 function whyLeft(
   replica: Replica,
   before: Folded,
-  change: Revoked,
+  change: RevokedChange,
   adopted: ReadonlySet<string>,
 ): WnError | null {
   const { history, view, fold } = replica;
@@ -146,7 +146,7 @@ function whyLeft(
   return null;
 }
 
-function fill(draft: Draft, adopting: Adopting, adopted: readonly Revoked[]): void {
+function fill(draft: Draft, adopting: Adopting, adopted: readonly RevokedChange[]): void {
   const changes = touches(adopting.replica, adopted.flatMap(commitsOf));
   // From the top down: a folder moved before the one that it goes into could end up in itself.
   const { view } = adopting.after;

@@ -5,14 +5,14 @@
 import { commitsOfChange } from '../../repo/history/change.js';
 import { frontierNow, newestFirst } from '../../repo/history/frontier.js';
 import type { CommitRef } from '../../repo/history/history.js';
-import { revokedChanges, type Revoked } from '../../repo/upkeep/quarantine.js';
+import { revokedChanges, type RevokedChange } from '../../repo/upkeep/quarantine.js';
 import type { Replica } from '../../repo/replica.js';
 import { messageOf, nameOf, undoneBy, withoutUndos } from './undo.js';
 
 export interface Quarantine {
   /** Newest first. */
-  readonly waiting: readonly Revoked[];
-  readonly adopted: readonly Revoked[];
+  readonly waiting: readonly RevokedChange[];
+  readonly adopted: readonly RevokedChange[];
   /** Commits that adopted changes, undid an adoption, or redid one. */
   readonly standIns: readonly CommitRef[];
 }
@@ -22,7 +22,7 @@ export function quarantineOf(replica: Replica): Quarantine {
   const changes = revokedChanges(replica);
   const oldest = changes.at(-1)?.hlc;
   const undone = new Set<string>();
-  const adopted = new Set<Revoked>();
+  const adopted = new Set<RevokedChange>();
   const standIns: CommitRef[] = [];
   for (const commit of oldest === undefined ? [] : newestFirst(history, frontierNow(history))) {
     // A commit that adopts a change is later than that change.
@@ -51,8 +51,8 @@ const RUN = `${ID}(?:\\.\\.${ID})?`;
 const MESSAGE = new RegExp(`^adopt (${RUN}(?: ${RUN})*)(?:: |$)`);
 
 /** Names changes that follow each other in a log by the first and the last. */
-export function adoptionMessage(replica: Replica, changes: readonly Revoked[]): string {
-  const runs: { readonly first: Revoked; last: Revoked }[] = [];
+export function adoptionMessage(replica: Replica, changes: readonly RevokedChange[]): string {
+  const runs: { readonly first: RevokedChange; last: RevokedChange }[] = [];
   const inOrder = changes.toSorted((a, b) =>
     a.log === b.log ? a.first - b.first : a.log < b.log ? -1 : 1,
   );
@@ -69,11 +69,11 @@ export function adoptionMessage(replica: Replica, changes: readonly Revoked[]): 
   return `adopt ${names.join(' ')}${about === '' ? '' : `: ${about}`}`;
 }
 
-function aboutOf(replica: Replica, { log, last }: Revoked): string {
+function aboutOf(replica: Replica, { log, last }: RevokedChange): string {
   return messageOf(replica, { log, seq: last }).split('\n', 1)[0] ?? '';
 }
 
-function namedBy(changes: readonly Revoked[], run: string): readonly Revoked[] {
+function namedBy(changes: readonly RevokedChange[], run: string): readonly RevokedChange[] {
   const [first, last] = run
     .split('..')
     .map((name) => changes.find(({ id }) => nameOf(id) === name))

@@ -6,7 +6,7 @@ import { utf8 } from '../../core/bytes.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE } from '../../core/model/op.js';
 import type { Folded } from '../../repo/past.js';
-import { compareFiles, type FileDiff, type Side } from './compare.js';
+import { compareFiles, type FileDiff, type ComparedFile } from './compare.js';
 import type { FieldResult } from '../fields/field.js';
 import type { WorkFolder } from '../commit/edit.js';
 import { fileOf, fileOfBytes, type FileContent } from '../text/readFile.js';
@@ -66,10 +66,14 @@ export async function compareWorking(
 }
 
 /** Reports a folder only if it moved; its files show all other changes. */
-function compareSides(before: Side | null, after: Side | null, under: Paths): FileDiff | null {
+function compareSides(
+  before: ComparedFile | null,
+  after: ComparedFile | null,
+  under: Paths,
+): FileDiff | null {
   const inside = [before, after].some((side) => side !== null && isUnder(side.path, under));
   if (!inside) return null;
-  const isFolder = (side: Side | null): boolean => side === null || side.type === 'folder';
+  const isFolder = (side: ComparedFile | null): boolean => side === null || side.type === 'folder';
   if (isFolder(before) && isFolder(after) && (before === null || after === null)) return null;
   return compareFiles(before, after);
 }
@@ -79,7 +83,7 @@ function sorted(diffs: readonly FileDiff[]): readonly FileDiff[] {
 }
 
 /** A worknode as a view shows it. Null if it is hidden, or if another worknode represents it. */
-function sideIn(folded: Folded, node: NodeId): Side | null {
+function sideIn(folded: Folded, node: NodeId): ComparedFile | null {
   const { view } = folded;
   const entry = view.entryOf(node);
   if (entry === null || entry.node !== node) return null;
@@ -98,8 +102,8 @@ function sideOnDisk(
   { dir }: WorkFolder,
   schema: Schema,
   path: string,
-  was: Side | null,
-): Side | null {
+  was: ComparedFile | null,
+): ComparedFile | null {
   const stat = dir.stat(path);
   if (stat === null || stat.kind === 'other') return null;
   const type = stat.kind;
@@ -114,7 +118,7 @@ function sideOnDisk(
 function fieldsIn(
   path: string,
   file: FileContent | null,
-  was: Side | null,
+  was: ComparedFile | null,
   schema: Schema,
 ): ReadonlyMap<string, FieldResult> {
   if (file?.text == null) return new Map();

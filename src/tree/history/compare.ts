@@ -5,7 +5,7 @@ import { equalShown, type FieldResult, type FieldValue } from '../fields/field.j
 import type { FileContent } from '../text/readFile.js';
 
 /** A file on one side of a comparison. */
-export interface Side {
+export interface ComparedFile {
   readonly path: string;
   readonly type: NodeType;
   readonly executable: boolean;
@@ -15,20 +15,20 @@ export interface Side {
 }
 
 /** A value before and after; null if there was none. */
-export interface Changed<T> {
+export interface BeforeAndAfter<T> {
   readonly from: T | null;
   readonly to: T | null;
 }
 
-export interface FieldChange extends Changed<FieldValue> {
+export interface FieldDifference extends BeforeAndAfter<FieldValue> {
   readonly field: string;
 }
 
-export interface AttributeChange extends Changed<string | boolean> {
+export interface AttributeChange extends BeforeAndAfter<string | boolean> {
   readonly attribute: 'type' | 'executable' | 'eol' | 'bom';
 }
 
-export interface Blob {
+export interface BlobSummary {
   readonly size: number;
   readonly hash: string;
 }
@@ -38,15 +38,18 @@ export interface FileDiff {
   readonly change: 'added' | 'modified' | 'deleted' | 'moved';
   /** The former path, if it differs. */
   readonly from?: string;
-  readonly fields: readonly FieldChange[];
+  readonly fields: readonly FieldDifference[];
   readonly attributes: readonly AttributeChange[];
   readonly hunks: readonly Hunk[];
   /** A side isn't text, or lacks some of its chunks: no lines are compared. */
-  readonly binary?: Changed<Blob>;
+  readonly binary?: BeforeAndAfter<BlobSummary>;
 }
 
 /** Null if nothing differs. A missing side is null. */
-export function compareFiles(before: Side | null, after: Side | null): FileDiff | null {
+export function compareFiles(
+  before: ComparedFile | null,
+  after: ComparedFile | null,
+): FileDiff | null {
   const there = after ?? before;
   if (there === null) return null;
   const moved = before !== null && after !== null && before.path !== after.path;
@@ -67,7 +70,10 @@ export function compareFiles(before: Side | null, after: Side | null): FileDiff 
   };
 }
 
-function compareFields(before: Side | null, after: Side | null): readonly FieldChange[] {
+function compareFields(
+  before: ComparedFile | null,
+  after: ComparedFile | null,
+): readonly FieldDifference[] {
   const names = new Set([...(before?.fields.keys() ?? []), ...(after?.fields.keys() ?? [])]);
   return [...names].sort().flatMap((field) => {
     const [was, is] = [before?.fields.get(field) ?? 'unset', after?.fields.get(field) ?? 'unset'];
@@ -81,7 +87,10 @@ function valueOf(field: FieldResult): FieldValue {
 }
 
 /** For a new or deleted file, reports only attributes that differ from the defaults. */
-function compareAttributes(before: Side | null, after: Side | null): readonly AttributeChange[] {
+function compareAttributes(
+  before: ComparedFile | null,
+  after: ComparedFile | null,
+): readonly AttributeChange[] {
   const [was, is] = [attributesOf(before), attributesOf(after)];
   return ATTRIBUTES.flatMap((attribute) => {
     const [from, to] = [was?.[attribute] ?? null, is?.[attribute] ?? null];
@@ -95,7 +104,7 @@ const ATTRIBUTES = ['type', 'executable', 'eol', 'bom'] as const;
 type Attributes = Readonly<Record<(typeof ATTRIBUTES)[number], string | boolean>>;
 const ORDINARY: Attributes = { type: 'file', executable: false, eol: 'lf', bom: false };
 
-function attributesOf(side: Side | null): Attributes | null {
+function attributesOf(side: ComparedFile | null): Attributes | null {
   if (side === null) return null;
   const { eol, bom } = side.file?.form ?? { eol: 'lf', bom: false };
   return { type: side.type, executable: side.executable, eol, bom };
@@ -111,6 +120,6 @@ function compareContents(before: FileContent | null, after: FileContent | null):
   return { hunks: diffLines(before?.text ?? '', after?.text ?? '') };
 }
 
-function blobOf(file: FileContent | null): Blob | null {
+function blobOf(file: FileContent | null): BlobSummary | null {
   return file === null ? null : { size: file.size, hash: file.hash };
 }

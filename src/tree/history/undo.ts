@@ -16,7 +16,7 @@ import { restampFutureCommits } from '../commit/clockAhead.js';
 import { inverseOf, type NotUndone } from './inverse.js';
 import type { Committed, WorkCopy } from '../commit/workCopy.js';
 
-export interface Undone extends Committed {
+export interface UndoCommit extends Committed {
   readonly undone: CommitId;
   /** Parts that were changed again since; those stay as they are. */
   readonly notUndone: readonly NotUndone[];
@@ -26,7 +26,7 @@ export interface Undone extends Committed {
  * Undoes `wished`, or the newest change of this device if that is null. Throws `not_found` if there
  * is none, `invalid` for a commit that is undone or never counted.
  */
-export function undo(work: WorkCopy, wished: CommitRef | null): Promise<Undone> {
+export function undo(work: WorkCopy, wished: CommitRef | null): Promise<UndoCommit> {
   const { replica } = work;
   const whole =
     wished === null ? null : (commitsOfChange(replica.history, wished).at(-1) ?? wished);
@@ -34,7 +34,7 @@ export function undo(work: WorkCopy, wished: CommitRef | null): Promise<Undone> 
 }
 
 /** Undoes the newest undo of this device. Throws `not_found`. */
-export function redo(work: WorkCopy): Promise<Undone> {
+export function redo(work: WorkCopy): Promise<UndoCommit> {
   return takeBack(work, () => targetOf(work.replica, null, 'undo'));
 }
 
@@ -50,7 +50,7 @@ interface Target {
   readonly neutral: ReadonlySet<string>;
 }
 
-async function takeBack(work: WorkCopy, find: () => Target): Promise<Undone> {
+async function takeBack(work: WorkCopy, find: () => Target): Promise<UndoCommit> {
   const { replica } = work;
   await restampFutureCommits(work);
   const { ref } = find();

@@ -11,14 +11,14 @@
 import { groupBy } from '../../core/collections.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { TreeEntries } from '../snapshot/entries.js';
-import type { Stamp, TreeEntry } from '../snapshot/entry.js';
+import type { StatSignature, TreeEntry } from '../snapshot/entry.js';
 import { parentPath } from '../paths/names.js';
 
 /** A folder in which a scan found only tracked, ignored and new names. */
-export interface Listed {
+export interface ListedFolder {
   readonly path: string;
   /** Taken before the folder was listed. */
-  readonly stamp: Stamp;
+  readonly stamp: StatSignature;
   /** `IgnoreRules.digest` */
   readonly rules: string;
   /** Number of new names in it. */
@@ -30,7 +30,7 @@ export interface Listed {
  * folders whose recorded entry says so already.
  */
 export function listedEntries(
-  listed: readonly Listed[],
+  listed: readonly ListedFolder[],
   put: readonly TreeEntry[],
   entries: TreeEntries,
   nodeOf: (folder: string) => NodeId | null,

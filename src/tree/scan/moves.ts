@@ -6,7 +6,7 @@
 import { groupBy } from '../../core/collections.js';
 import { SIMILARITY_CANDIDATES_MAX } from '../../core/limits.js';
 import { keptShare, similarity } from '../../crdt/diff/diff.js';
-import type { Stamp, TreeEntry } from '../snapshot/entry.js';
+import type { StatSignature, TreeEntry } from '../snapshot/entry.js';
 import { baseName, joinPath, parentPath } from '../paths/names.js';
 import type { Found, Scan } from './scan.js';
 
@@ -47,7 +47,7 @@ export function findMoves({ added, vanished }: Scan, texts: Texts): Moves {
 type Take = (found: Found, entry: TreeEntry) => void;
 
 /** An item's key, for comparing what vanished with what is new. Null if it has none. */
-type KeyOf = (item: Pick<Found, 'type' | 'hash'>, stat: Stamp | null) => string | null;
+type KeyOf = (item: Pick<Found, 'type' | 'hash'>, stat: StatSignature | null) => string | null;
 
 /**
  * Pairs items whose key occurs once on each side. Returns the new paths whose keys occur more

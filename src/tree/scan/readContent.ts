@@ -25,7 +25,7 @@ interface Reading {
   readonly refused: Refused[];
 }
 
-export type FileContent =
+export type ScannedContent =
   | { readonly kind: 'text'; readonly text: string; readonly form: TextForm }
   | { readonly kind: 'whole'; readonly value: Canonical }
   | { readonly kind: 'link'; readonly target: string };
@@ -35,7 +35,7 @@ export async function readContent(
   reading: Reading,
   item: Found,
   node: NodeId | null,
-): Promise<FileContent | null> {
+): Promise<ScannedContent | null> {
   const { dir, replica, schema } = reading;
   if (item.type === 'symlink') {
     const target = dir.readLink(item.path);

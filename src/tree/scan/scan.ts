@@ -11,7 +11,7 @@ import type { DirEntry, FileStat, WorkDir } from '../../core/ports.js';
 import { stampOf, type TreeEntry } from '../snapshot/entry.js';
 import { settingsText } from '../../core/text/textForm.js';
 import { IgnoreRules } from './ignore.js';
-import type { Listed } from './listedFolders.js';
+import type { ListedFolder } from './listedFolders.js';
 import {
   badName,
   foldName,
@@ -51,7 +51,7 @@ export interface Scan {
   readonly refused: readonly Refused[];
   readonly skippedPatterns: readonly SkippedPatterns[];
   /** Folders that need no listing any more once their new names are tracked. */
-  readonly listed: readonly Listed[];
+  readonly listed: readonly ListedFolder[];
 }
 
 export interface ScanOptions {
@@ -80,7 +80,7 @@ function begin(dir: WorkDir, state: TreeState, options: ScanOptions) {
     restamped: [] as TreeEntry[],
     refused: [] as Refused[],
     skippedPatterns: new Map<string, SkippedPatterns>(),
-    listed: [] as Listed[],
+    listed: [] as ListedFolder[],
     files: 0,
   };
 }

@@ -4,14 +4,14 @@ import type { Moves } from './moves.js';
 import type { Scan, SkippedPatterns } from './scan.js';
 import type { Refused } from '../paths/names.js';
 
-export interface Change {
+export interface UncommittedChange {
   readonly path: string;
   readonly change: 'added' | 'modified' | 'deleted' | 'moved';
   readonly from?: string;
 }
 
 export interface TreeStatus {
-  readonly changes: readonly Change[];
+  readonly changes: readonly UncommittedChange[];
   readonly refused: readonly Refused[];
   /** Changes that no right of this device allows, each with a way to resolve it. */
   readonly denied: readonly Refused[];
@@ -26,8 +26,8 @@ export interface TreeStatus {
   readonly bytes: number;
 }
 
-export function changesOf(found: Scan, { moved }: Moves): readonly Change[] {
-  const changes: Change[] = [];
+export function changesOf(found: Scan, { moved }: Moves): readonly UncommittedChange[] {
+  const changes: UncommittedChange[] = [];
   const sources = new Set([...moved.values()].map((entry) => entry.path));
   for (const item of found.added) {
     const from = moved.get(item.path);

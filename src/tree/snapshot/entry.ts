@@ -29,7 +29,7 @@ import type { Eol, TextForm } from '../../core/text/textForm.js';
 import type { Crdt, Field, FieldResult, FieldValue } from '../fields/field.js';
 
 /** Attributes that must be equal for a file to count as untouched. */
-export type Stamp = Pick<
+export type StatSignature = Pick<
   FileStat,
   'size' | 'mtimeMs' | 'ctimeMs' | 'birthtimeMs' | 'ino' | 'executable'
 >;
@@ -43,7 +43,7 @@ const FAT_STEP_MS = 2_000;
  * The stamp to record. If a file changed so recently that another change could leave the same stamp
  * ("racy Git"), its time becomes -1. No file has that time, so the next scan reads the file again.
  */
-export function stampOf(stat: FileStat, nowMs: number): Stamp {
+export function stampOf(stat: FileStat, nowMs: number): StatSignature {
   const { size, ctimeMs, birthtimeMs, ino, executable } = stat;
   const stepMs = stat.mtimeMs % 1_000 === 0 ? FAT_STEP_MS : 0;
   const racy = Math.max(stat.mtimeMs, ctimeMs) >= nowMs - stepMs - RACY_MS;
@@ -67,7 +67,7 @@ export interface TreeEntry {
   readonly node: NodeId;
   readonly type: NodeType;
   /** Null if the file must be read again, and for folders that no scan has met. */
-  readonly stamp: Stamp | null;
+  readonly stamp: StatSignature | null;
   /**
    * Tagged hash of the file's bytes when it last matched its worknode. For a folder: digest of its
    * ignore rules, if everything in it was tracked or ignored when stamped; else '' (`listed`).

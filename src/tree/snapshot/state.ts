@@ -25,7 +25,7 @@ import { encodeRecord, readRecord, RECORD_HEAD_BYTES } from '../../core/model/fr
 import type { CommitId, NodeId } from '../../core/model/ids.js';
 import { TREE_JOURNAL_BYTES_MAX, TREE_RECORD_BYTES_MAX } from '../../core/limits.js';
 import type { Storage } from '../../core/ports.js';
-import type { Write } from '../../repo/log/append.js';
+import type { FileAppend } from '../../repo/log/append.js';
 import { TreeEntries } from './entries.js';
 import { packEntry, unpackEntry, type TreeEntry } from './entry.js';
 import { PackedEntries } from './packedEntries.js';
@@ -39,7 +39,7 @@ export interface Intent {
   readonly hash: string;
 }
 
-export interface Changes {
+export interface SnapshotChanges {
   readonly put: readonly TreeEntry[];
   readonly removed: readonly string[];
 }
@@ -118,7 +118,7 @@ export class TreeState {
     return this.whereabouts.leftovers;
   }
 
-  private apply({ put, removed }: Changes): void {
+  private apply({ put, removed }: SnapshotChanges): void {
     this.entries.unlist([
       ...removed,
       ...put.map(({ path }) => path).filter((path) => !this.entries.has(path)),
@@ -147,7 +147,7 @@ export class TreeState {
    * Applies changes and returns their journal record. `commit` is the commit that the record goes
    * with; null for none.
    */
-  record(changes: Changes, commit: CommitId | null): Write {
+  record(changes: SnapshotChanges, commit: CommitId | null): FileAppend {
     this.apply(changes);
     return this.journaled([
       0,
@@ -158,7 +158,7 @@ export class TreeState {
   }
 
   /** Returns a record that announces changes of files, until the next record of changes. */
-  intentRecord(writes: readonly Intent[], removals: readonly string[]): Write {
+  intentRecord(writes: readonly Intent[], removals: readonly string[]): FileAppend {
     this.plan(writes, removals);
     const intents = writes.map(({ entry, hash }) => [packEntry(entry), fromHex(hash)]);
     return this.journaled([1, intents, removals]);
@@ -169,7 +169,7 @@ export class TreeState {
     for (const path of removals) this.removals.add(path);
   }
 
-  private journaled(record: Canonical): Write {
+  private journaled(record: Canonical): FileAppend {
     const bytes = encodeRecord(encodeCanonical(record));
     this.journalBytes += bytes.byteLength;
     this.goodBytes = this.journalBytes;

@@ -7,9 +7,9 @@ import type { NodeId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
 import { packBase, unpackBase, type Base, type TreeEntry } from '../snapshot/entry.js';
 import { bodyText } from './readFile.js';
-import { baseVersionOf, type Opening, type Replaced } from './staleSave.js';
+import { baseVersionOf, type SaveVersions, type Replaced } from './staleSave.js';
 import { currentBase, project, textAt } from './renderFile.js';
-import type { Changes } from '../snapshot/state.js';
+import type { SnapshotChanges } from '../snapshot/state.js';
 
 /** Whether a version rests on pending commits. */
 function isWaiting({ history }: Replica, { heads }: Pick<Base, 'heads'>): boolean {
@@ -63,7 +63,7 @@ export function openedBase(
     project(textAt(replica, node, heads), path, fields).text;
   const now = textOf(current);
   const body = (text: string): string => bodyText(path, text);
-  const openings = earlier.map(({ base, isRecent }): Opening => {
+  const openings = earlier.map(({ base, isRecent }): SaveVersions => {
     const text = textOf(base);
     // A field set back to its old value was most likely meant. But if the text was edited, too, and
     // the field has only just changed, the editor most likely hasn't seen that.
@@ -85,8 +85,8 @@ interface Opened {
 /** After a commit, bases each changed text on the author's own last op. */
 export function rebased(
   { author, view }: Replica,
-  { put, removed, texts }: Changes & { readonly texts: ReadonlySet<NodeId> },
-): Changes {
+  { put, removed, texts }: SnapshotChanges & { readonly texts: ReadonlySet<NodeId> },
+): SnapshotChanges {
   const own = author.writingLog();
   const entries = put.map((entry) => {
     if (entry.base === null || !texts.has(entry.node)) return entry;

@@ -6,7 +6,7 @@
  */
 import { WnError } from '../../core/errors.js';
 import type { WorkDir } from '../../core/ports.js';
-import { decodeText, type Decoded, type Eol } from '../../core/text/textForm.js';
+import { decodeText, type DecodedText, type Eol } from '../../core/text/textForm.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { refusal } from '../fields/fieldSpec.js';
 import {
@@ -44,7 +44,7 @@ export function invalidFields(
 
 const AS_A_WHOLE =
   'so it has no fields, and of two edits at the same time only the later one stays';
-const WHY_NO_TEXT: Readonly<Record<Extract<Decoded, { ok: false }>['why'], string>> = {
+const WHY_NO_TEXT: Readonly<Record<Extract<DecodedText, { ok: false }>['why'], string>> = {
   'invalid-utf8': `not UTF-8, ${AS_A_WHOLE}; save it as UTF-8`,
   binary: `not UTF-8 but UTF-16 or no text, ${AS_A_WHOLE}; save it as UTF-8`,
   'too-large': `too large for a text, ${AS_A_WHOLE}; split it`,

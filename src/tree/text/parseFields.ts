@@ -4,30 +4,34 @@
  * value may be moved and its line edited. `parseFile.ts` finds the changed fields.
  */
 import type { Field, FieldResult } from '../fields/field.js';
-import { parseFields, type Block, type Entry } from '../fields/frontMatter.js';
+import {
+  parseFields,
+  type FrontMatterBlock,
+  type FrontMatterEntry,
+} from '../fields/frontMatter.js';
 import {
   applyEdits,
   lineText,
   render,
   slotText,
-  type Edit,
+  type RangeEdit,
   type Projection,
 } from './renderFields.js';
 
 /** A text with front matter that parses. */
-export interface Source {
+export interface ParsedFrontMatter {
   readonly text: string;
-  readonly block: Block;
-  readonly entries: readonly Entry[];
-  readonly repeated: readonly Entry[];
+  readonly block: FrontMatterBlock;
+  readonly entries: readonly FrontMatterEntry[];
+  readonly repeated: readonly FrontMatterEntry[];
 }
 
 /** A file that was written as `projection` of `docText`, and then saved. */
 export interface Save {
   readonly docText: string;
   readonly projection: Projection;
-  readonly written: Source;
-  readonly saved: Source;
+  readonly written: ParsedFrontMatter;
+  readonly saved: ParsedFrontMatter;
   /** Every field as the saved file has it. */
   readonly shown: ReadonlyMap<string, FieldResult>;
 }
@@ -49,12 +53,12 @@ export function documentOf(save: Save): string {
   return showsSaved(front + body) ? front + body : saved.text;
 }
 
-function frontOf({ text, block }: Source): string {
+function frontOf({ text, block }: ParsedFrontMatter): string {
   return text.slice(0, block.bodyStart);
 }
 
 /** The saved front matter as text of the document, still without lines that don't show. */
-function withoutOverlay(save: Save, doc: Source): string {
+function withoutOverlay(save: Save, doc: ParsedFrontMatter): string {
   const edits = [...ownSpellings(save, doc), ...appendedLines(save, doc)];
   return applyEdits(
     frontOf(save.saved),
@@ -63,7 +67,10 @@ function withoutOverlay(save: Save, doc: Source): string {
 }
 
 /** Keeps the document's own spelling if rendering the field over it gives the saved text. */
-function ownSpellings({ projection, saved, shown }: Save, doc: Source): readonly Edit[] {
+function ownSpellings(
+  { projection, saved, shown }: Save,
+  doc: ParsedFrontMatter,
+): readonly RangeEdit[] {
   const own = new Map(doc.entries.map((entry) => [entry.key, entry]));
   return saved.entries.flatMap((entry) => {
     const docEntry = own.get(entry.key);
@@ -76,9 +83,12 @@ function ownSpellings({ projection, saved, shown }: Save, doc: Source): readonly
 }
 
 /** Removes lines at the end that rendering would append again in the same order. */
-function appendedLines({ projection, saved, shown }: Save, doc: Source): readonly Edit[] {
+function appendedLines(
+  { projection, saved, shown }: Save,
+  doc: ParsedFrontMatter,
+): readonly RangeEdit[] {
   const own = new Set(doc.entries.map((entry) => entry.key));
-  const edits: Edit[] = [];
+  const edits: RangeEdit[] = [];
   let [, end] = saved.block.content;
   let keyBelow: string | null = null;
   for (const { key, lineRange } of saved.entries.toReversed()) {
@@ -109,12 +119,12 @@ function shownBefore(
  * Puts back lines of the document that don't show: those of unset fields, and repeated ones. Such a
  * line stays if the lines around it are unchanged, and goes if they were edited.
  */
-function withHiddenLines({ projection }: Save, doc: Source, front: string): string {
+function withHiddenLines({ projection }: Save, doc: ParsedFrontMatter, front: string): string {
   const hidden = projection.segments.filter(({ out }) => out[0] === out[1]);
-  const removals = hidden.map(({ doc: range }): Edit => ({ range, text: '' }));
+  const removals = hidden.map(({ doc: range }): RangeEdit => ({ range, text: '' }));
   const { text: before, segments } = applyEdits(frontOf(doc), removals);
   const [prefix, suffix] = commonEnds(before, front);
-  const insertions = segments.flatMap(({ doc: range, out: [point] }): readonly Edit[] => {
+  const insertions = segments.flatMap(({ doc: range, out: [point] }): readonly RangeEdit[] => {
     if (point > prefix && point < before.length - suffix) return [];
     const at = point > prefix ? point + front.length - before.length : point;
     if (front[at - 1] !== '\n') return [];

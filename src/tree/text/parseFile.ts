@@ -13,7 +13,7 @@ import {
   type FieldResult,
   type FieldEdits,
 } from '../fields/field.js';
-import { parseFields, type Entry, type FrontMatter } from '../fields/frontMatter.js';
+import { parseFields, type FrontMatterEntry, type FrontMatter } from '../fields/frontMatter.js';
 import type { Schema } from '../fields/schema.js';
 import { render, supportsFields, type Projection } from './renderFields.js';
 import { documentOf } from './parseFields.js';
@@ -76,7 +76,7 @@ export function readBack(
  * The fields among entries: scalars, keys that a schema declares, and keys that are fields already.
  */
 function fieldsIn(
-  entries: readonly Entry[],
+  entries: readonly FrontMatterEntry[],
   crdtOf: CrdtOf,
   known: Fields,
 ): ReadonlyMap<string, Field> {
@@ -94,8 +94,8 @@ function knownCrdt(shown: FieldResult | undefined): Crdt | undefined {
 }
 
 function fieldEdits(
-  before: readonly Entry[],
-  after: readonly Entry[],
+  before: readonly FrontMatterEntry[],
+  after: readonly FrontMatterEntry[],
   crdtOf: CrdtOf,
   known: Fields,
 ): FieldEdits {
@@ -124,7 +124,7 @@ function valued(shown: FieldResult | undefined): Field | null {
  * Entries whose value differs from the old text's. While the new text doesn't parse, only keys that
  * are fields count; the others count as new when it parses again.
  */
-function changedEntries(before: Source, after: Source, known: Fields): readonly Entry[] {
+function changedEntries(before: Source, after: Source, known: Fields): readonly FrontMatterEntry[] {
   const was = new Map(entriesOf(before).map(({ key, value }) => [key, value]));
   return entriesOf(after).filter(({ key, value }) => {
     const isHalfTyped = !after.matter.ok && (value === null || value === '');
@@ -150,7 +150,7 @@ interface Source {
 }
 
 /** The entries of a source. If it doesn't parse, only those that parse alone. */
-function entriesOf(source: Source): readonly Entry[] {
+function entriesOf(source: Source): readonly FrontMatterEntry[] {
   return source.matter.ok ? source.matter.entries : partsOf(source).flatMap(readAlone);
 }
 
@@ -162,7 +162,7 @@ function partsOf({ text, matter }: Source): readonly string[] {
 
 const KEY = /^[^:\n]+:(?=\s|$)/;
 
-function readAlone(part: string): readonly Entry[] {
+function readAlone(part: string): readonly FrontMatterEntry[] {
   const matter = parseFields(`---\n${part.trimEnd()}\n---\n`);
   return matter.ok ? matter.entries : [];
 }

@@ -19,8 +19,8 @@ import {
 } from '../fields/field.js';
 import {
   parseFields,
-  type Block,
-  type Entry,
+  type FrontMatterBlock,
+  type FrontMatterEntry,
   type FrontMatter,
   type Range,
 } from '../fields/frontMatter.js';
@@ -29,7 +29,7 @@ import { numeral } from '../fields/yaml.js';
 import { blockListText, flowText, keySpelling, literalText } from '../fields/yamlText.js';
 
 /** A range of the document and the range of the file that shows it. Offsets are in UTF-16 units. */
-export interface Segment {
+export interface RenderedRange {
   readonly doc: Range;
   readonly out: Range;
 }
@@ -39,7 +39,7 @@ export interface Projection {
   /** The text of the file. */
   readonly text: string;
   /** Ranges in which the file differs from the document, in order. */
-  readonly segments: readonly Segment[];
+  readonly segments: readonly RenderedRange[];
   /** The fields that were rendered. */
   readonly fields: ReadonlyMap<string, FieldResult>;
 }
@@ -61,7 +61,7 @@ export function render(docText: string, fields: ReadonlyMap<string, FieldResult>
   return { ...applyEdits(docText, overlayEdits(docText, matter, fields)), fields };
 }
 
-export interface Edit {
+export interface RangeEdit {
   readonly range: Range;
   readonly text: string;
 }
@@ -70,14 +70,14 @@ function overlayEdits(
   docText: string,
   matter: FrontMatter & { ok: true },
   fields: ReadonlyMap<string, FieldResult>,
-): readonly Edit[] {
+): readonly RangeEdit[] {
   const { block, entries, repeated } = matter;
   if (matter.foreign !== undefined) return [];
   if (block === null) {
     const added = newBlockText(fields);
     return added === '' ? [] : [{ range: [0, 0], text: added }];
   }
-  const edits: Edit[] = [];
+  const edits: RangeEdit[] = [];
   const byKey = new Map(entries.map((entry) => [entry.key, entry]));
   for (const entry of entries) {
     const shown = fields.get(entry.key);
@@ -105,9 +105,9 @@ function overlayEdits(
 /** Applies edits that are in order and don't overlap. */
 export function applyEdits(
   before: string,
-  edits: readonly Edit[],
-): { readonly text: string; readonly segments: readonly Segment[] } {
-  const segments: Segment[] = [];
+  edits: readonly RangeEdit[],
+): { readonly text: string; readonly segments: readonly RenderedRange[] } {
+  const segments: RenderedRange[] = [];
   let text = '';
   let done = 0;
   for (const { range, text: replacement } of edits) {
@@ -141,7 +141,7 @@ function newBlockText(fields: ReadonlyMap<string, FieldResult>): string {
 export function lineText(
   key: string,
   field: Field,
-  { indent, newline }: Pick<Block, 'indent' | 'newline'>,
+  { indent, newline }: Pick<FrontMatterBlock, 'indent' | 'newline'>,
 ): string {
   const value = field.crdt === 'set' ? sortedSet(field.value) : field.value;
   return `${' '.repeat(indent)}${keySpelling(key)}: ${flowText(value)}${newline}`;
@@ -151,7 +151,12 @@ export function lineText(
  * Spells a field's value for an existing line of the document. Keeps the document's own spelling if
  * it means the same; else uses the style that the document has there.
  */
-export function slotText(text: string, entry: Entry, field: Field, block: Block): string {
+export function slotText(
+  text: string,
+  entry: FrontMatterEntry,
+  field: Field,
+  block: FrontMatterBlock,
+): string {
   const own = text.slice(...entry.slot);
   if (entry.value === undefined) return own;
   if (means(entry.value, field)) return own;

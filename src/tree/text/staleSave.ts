@@ -21,7 +21,7 @@ import {
 } from '../../core/limits.js';
 import type { Storage } from '../../core/ports.js';
 import { diffText } from '../../crdt/diff/diff.js';
-import type { Write } from '../../repo/log/append.js';
+import type { FileAppend } from '../../repo/log/append.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 
 const REPLACED = 'tree/replaced';
@@ -51,7 +51,7 @@ export async function noteReplaced(
   storage: Storage,
   entries: readonly TreeEntry[],
   nowMs: number,
-): Promise<readonly Write[]> {
+): Promise<readonly FileAppend[]> {
   const texts = entries.flatMap(({ node, base }) => (base === null ? [] : [[fromHex(node), base]]));
   if (texts.length === 0) return [];
   if (((await storage.size(REPLACED)) ?? 0) > REPLACED_BYTES_MAX) await storage.remove(REPLACED);
@@ -84,7 +84,7 @@ export async function readReplaced(storage: Storage, nowMs: number): Promise<Rep
 }
 
 /** Three states of a text: as an editor may have opened it, as it was on disk, and as saved. */
-export interface Opening {
+export interface SaveVersions {
   readonly opened: string;
   readonly current: string;
   readonly saved: string;
@@ -95,7 +95,7 @@ export interface Opening {
  * The index of the version that was edited; -1 for the current one. A save that equals an earlier
  * version exactly was meant, so it gives -1, too.
  */
-export function baseVersionOf(openings: readonly Opening[]): number {
+export function baseVersionOf(openings: readonly SaveVersions[]): number {
   if (openings.some(({ opened, saved }) => opened === saved)) return -1;
   let [best, least] = [-1, Infinity];
   for (const [index, { opened, current, saved, isRecent }] of openings.entries()) {

@@ -1,7 +1,7 @@
 /** Turns edits of a text into operations, each small enough for a group. */
 import type { NodeId } from '../../core/model/ids.js';
 import { TEXT_OP_BYTES_TARGET } from '../../core/limits.js';
-import type { BaseRef, Op, Run } from '../../core/model/op.js';
+import type { BaseRef, Op, TextRun } from '../../core/model/op.js';
 import { diffText } from '../../crdt/diff/diff.js';
 import { sameHeads, type Head } from '../../crdt/text/op.js';
 import type { Replica } from '../../repo/replica.js';
@@ -17,7 +17,7 @@ export function textOps(
   replica: Replica,
   node: NodeId,
   heads: readonly Head[],
-  runs: readonly Run[],
+  runs: readonly TextRun[],
 ): readonly Op[] {
   const { document } = replica.view.record(node);
   const full = replica.fold.documents.edited(node, document, heads, runs);
@@ -57,9 +57,9 @@ export function textOpsAfter(
 }
 
 /** Splits runs into parts of bounded size, and a long insertion between code points. */
-function cutRuns(runs: readonly Run[]): readonly (readonly Run[])[] {
-  const parts: Run[][] = [];
-  let part: Run[] = [];
+function cutRuns(runs: readonly TextRun[]): readonly (readonly TextRun[])[] {
+  const parts: TextRun[][] = [];
+  let part: TextRun[] = [];
   let size = 0;
   for (const run of runs.flatMap(cutRun)) {
     const [, what] = run;
@@ -74,10 +74,10 @@ function cutRuns(runs: readonly Run[]): readonly (readonly Run[])[] {
   return part.length > 0 ? [...parts, part] : parts;
 }
 
-function cutRun(run: Run): readonly Run[] {
+function cutRun(run: TextRun): readonly TextRun[] {
   const [pos, what] = run;
   if (typeof what === 'number' || what.length * 3 <= TEXT_OP_BYTES_TARGET) return [run];
-  const cut: Run[] = [];
+  const cut: TextRun[] = [];
   const step = Math.floor(TEXT_OP_BYTES_TARGET / 4);
   const points = [...what];
   for (let at = 0; at < points.length; at += step) {

@@ -5,7 +5,7 @@
 import type { NodeId } from '../../core/model/ids.js';
 import type { Folded } from '../../repo/past.js';
 import { fromValue, type FieldValue } from '../fields/field.js';
-import { parseFields, type Entry } from '../fields/frontMatter.js';
+import { parseFields, type FrontMatterEntry } from '../fields/frontMatter.js';
 import { readFieldsOf } from '../fields/latestDate.js';
 import { supportsFields } from './renderFields.js';
 
@@ -23,7 +23,7 @@ export function valuesInText(
   return values;
 }
 
-function entriesInText({ view }: Folded, node: NodeId): readonly Entry[] {
+function entriesInText({ view }: Folded, node: NodeId): readonly FrontMatterEntry[] {
   const matter = parseFields(view.text(node));
   return matter.ok ? matter.entries : [];
 }

@@ -15,16 +15,16 @@ import { assert, WnError } from '../../core/errors.js';
 import { isSameFile } from '../../core/fileStat.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { FileStat, FileWrite, WorkDir } from '../../core/ports.js';
-import { stampOf, type Stamp, type TreeEntry } from '../snapshot/entry.js';
+import { stampOf, type StatSignature, type TreeEntry } from '../snapshot/entry.js';
 import { noteReplaced } from '../text/staleSave.js';
 import { attempt, look, obstacle, statOf, strayAt } from './onDisk.js';
 import {
   isRespelled,
   makePlan,
   type Crossing,
-  type Plan,
+  type WritePlan,
   type PlanInput,
-  type Step,
+  type WriteStep,
 } from './plan.js';
 import { fileHash } from '../text/renderFile.js';
 import { removeFile, removeFolder } from './removal.js';
@@ -66,7 +66,7 @@ export const NOTHING: Materialised = {
 /** A plan and what was done of it. */
 type Pass = ReturnType<typeof begin>;
 
-function begin(input: MaterialiseInput, plan: Plan) {
+function begin(input: MaterialiseInput, plan: WritePlan) {
   return {
     ...input,
     ...plan,
@@ -139,7 +139,7 @@ async function materialiseOnce(input: MaterialiseInput): Promise<Pass | null> {
 
 // Writing
 
-async function writeAll(pass: Pass, steps: readonly Step[]): Promise<void> {
+async function writeAll(pass: Pass, steps: readonly WriteStep[]): Promise<void> {
   for (let at = 0; at < steps.length; at += FILES_PER_ROUND) {
     const round = steps.slice(at, at + FILES_PER_ROUND);
     const done = await writeRound(pass, round);
@@ -151,7 +151,7 @@ async function writeAll(pass: Pass, steps: readonly Step[]): Promise<void> {
 }
 
 /** Returns the completed steps: all except those whose files somebody changed meanwhile. */
-async function writeRound(pass: Pass, steps: readonly Step[]): Promise<readonly Step[]> {
+async function writeRound(pass: Pass, steps: readonly WriteStep[]): Promise<readonly WriteStep[]> {
   const { replica, state, dir, nowMs } = pass;
   const writes = steps.filter((step) => step.writes);
   if (writes.length > 0) {
@@ -183,7 +183,7 @@ async function writeRound(pass: Pass, steps: readonly Step[]): Promise<readonly 
   return done;
 }
 
-function intentOf({ entry, shown, mine }: Step): Intent {
+function intentOf({ entry, shown, mine }: WriteStep): Intent {
   if (mine !== null) return { entry, hash: fileHash(mine) };
   return { entry, hash: shown.type === 'folder' ? '' : shown.hash };
 }
@@ -195,9 +195,9 @@ function intentOf({ entry, shown, mine }: Step): Intent {
  */
 function stampAfter(
   { dir, nowMs }: MaterialiseInput,
-  { entry, shown, mine }: Step,
+  { entry, shown, mine }: WriteStep,
   then: FileStat | null,
-): Stamp | null {
+): StatSignature | null {
   const now = dir.stat(entry.path);
   // If the file has vanished since it was written, the user removed it.
   const stat = now ?? then;
@@ -212,11 +212,14 @@ function stampAfter(
 /** The state of each step's file right after writing; null if nothing was made. */
 async function write(
   pass: Pass,
-  steps: readonly Step[],
-): Promise<{ readonly made: ReadonlyMap<Step, FileStat | null>; readonly failure: Error | null }> {
+  steps: readonly WriteStep[],
+): Promise<{
+  readonly made: ReadonlyMap<WriteStep, FileStat | null>;
+  readonly failure: Error | null;
+}> {
   const { dir, faults } = pass;
-  const made = new Map<Step, FileStat | null>();
-  const files: Step[] = [];
+  const made = new Map<WriteStep, FileStat | null>();
+  const files: WriteStep[] = [];
   for (const step of steps) {
     const now = attempt(faults, step.entry.path, () => make(dir, step));
     if (now === 'file') files.push(step);
@@ -237,7 +240,7 @@ async function write(
  */
 function make(
   dir: WorkDir,
-  { entry, shown, from, over }: Step,
+  { entry, shown, from, over }: WriteStep,
 ): FileStat | 'file' | 'folder' | null {
   const { path, type } = entry;
   const isOtherwise = from !== null && isRespelled(dir, from.path, path);
@@ -271,7 +274,7 @@ function link(dir: WorkDir, path: string, target: string): FileStat | null {
   }
 }
 
-function fileOf({ replica, nowMs }: MaterialiseInput, step: Step): FileWrite {
+function fileOf({ replica, nowMs }: MaterialiseInput, step: WriteStep): FileWrite {
   const { entry, shown, over, mine, merged, executable } = step;
   const { path, node } = entry;
   const saved = merged ? { saveAs: savedPath(replica.ports.storage, nowMs(), node) } : {};
@@ -302,7 +305,7 @@ export function savedPath(
  * Updates a step with the file that it replaces; null if the step must wait. Reads the disk again:
  * a folder may hold unknown files, or the user may have been quicker.
  */
-function withRoom({ dir, state, waiting }: Pass, step: Step): Step | null {
+function withRoom({ dir, state, waiting }: Pass, step: WriteStep): WriteStep | null {
   const { entry, from } = step;
   const { path, type } = entry;
   const at = obstacle(dir, path, type);

@@ -18,7 +18,7 @@ import { currentBase, fieldsShown, isWhole, project, textOnDisk } from '../text/
 import { namedBase } from '../text/editedBase.js';
 import { isInStep } from './inStep.js';
 import { readBack } from '../text/parseFile.js';
-import type { FileContent } from '../scan/readContent.js';
+import type { ScannedContent } from '../scan/readContent.js';
 import type { Schema } from '../fields/schema.js';
 import { readSent, textSent, type Sent } from '../text/sent.js';
 
@@ -92,8 +92,8 @@ export async function mergeMoved(
   replica: Replica,
   schema: Schema,
   known: TreeEntry,
-  content: FileContent,
-): Promise<{ readonly content: FileContent; readonly from: TreeEntry }> {
+  content: ScannedContent,
+): Promise<{ readonly content: ScannedContent; readonly from: TreeEntry }> {
   const asFound = { content, from: known };
   if (content.kind !== 'text' || isInStep(replica, known)) return asFound;
   const sent = await readSent(replica.ports.storage);

@@ -10,16 +10,16 @@ import { leadsInside } from '../paths/names.js';
 import { fileHash } from '../text/renderFile.js';
 
 /** A file compared with its recorded entry. */
-export type Look =
+export type FileState =
   | { readonly is: 'same' }
   | { readonly is: 'edited'; readonly bytes: Uint8Array; readonly executable: boolean }
   /** There is nothing to merge: the file is gone, of another kind, or a link to elsewhere. */
   | { readonly is: 'replaced' };
 
-const SAME: Look = { is: 'same' };
-const REPLACED: Look = { is: 'replaced' };
+const SAME: FileState = { is: 'same' };
+const REPLACED: FileState = { is: 'replaced' };
 
-export function look(dir: WorkDir, known: TreeEntry): Look {
+export function look(dir: WorkDir, known: TreeEntry): FileState {
   const stat = statOf(dir, known.path);
   if (stat === null || stat.kind !== known.type) return REPLACED;
   if (known.type === 'folder') return SAME;

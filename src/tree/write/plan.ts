@@ -12,7 +12,7 @@ import type { TreeEntry } from '../snapshot/entry.js';
 import { whyInvalid } from '../text/invalid.js';
 import { keepUnseen, mergeEdits } from './mergeEdits.js';
 import { badPath, badTarget, foldName, isWithin, leadsInside } from '../paths/names.js';
-import { attempt, look, obstacle, statOf, type Look } from './onDisk.js';
+import { attempt, look, obstacle, statOf, type FileState } from './onDisk.js';
 import { isInStep } from './inStep.js';
 import { fileHash, shownAs, type Shown, type ShownFile } from '../text/renderFile.js';
 import { isToBeRemade } from '../text/editedBase.js';
@@ -31,7 +31,7 @@ export interface PlanInput {
 }
 
 /** Puts a worknode at the path where it shows. */
-export interface Step {
+export interface WriteStep {
   /** The entry to record afterwards. If its stamp is null, the stamp is taken then. */
   readonly entry: TreeEntry;
   readonly shown: Shown;
@@ -63,7 +63,7 @@ export interface Crossing {
   readonly denied?: true;
 }
 
-export type Plan = ReturnType<typeof makePlan>;
+export type WritePlan = ReturnType<typeof makePlan>;
 
 type Planning = ReturnType<typeof begin>;
 
@@ -75,7 +75,7 @@ function begin(input: PlanInput, dirty: readonly NodeId[], sent: Sent) {
     sent,
     faults,
     targets: targetsOf(input.replica, input.state, dirty),
-    steps: new Map<NodeId, Step>(),
+    steps: new Map<NodeId, WriteStep>(),
     /** Entries whose files show nowhere any more, by worknode. */
     hiding: new Map<NodeId, TreeEntry>(),
     /** Worknodes without a step that match the disk once the plan is carried out. */
@@ -249,8 +249,8 @@ function stepTo(
   entry: TreeEntry,
   shown: Shown,
   known: TreeEntry | null,
-  seen: Look | null,
-): Omit<Step, 'over'> {
+  seen: FileState | null,
+): Omit<WriteStep, 'over'> {
   const { replica, dir, schema, sent } = planning;
   const step = {
     entry,
@@ -351,7 +351,7 @@ function isUnowned({ replica, state, staying }: Planning, path: string): boolean
 }
 
 /** Whether an unknown file of the user's already has the bytes that this step would write. */
-function isThere({ dir }: Planning, { entry, shown, mine }: Step): boolean {
+function isThere({ dir }: Planning, { entry, shown, mine }: WriteStep): boolean {
   if (shown.type !== 'file' || mine !== null) return false;
   const bytes = dir.read(entry.path);
   return bytes !== null && fileHash(bytes) === shown.hash;

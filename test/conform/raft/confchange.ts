@@ -3,7 +3,7 @@ import {
   changeSimply,
   enterJoint,
   leaveJoint,
-  type Changed,
+  type ChangedConf,
 } from '../../../src/consensus/raft/confChange.js';
 import { Tracker } from '../../../src/consensus/raft/tracker.js';
 import type { ConfChangeSingle } from '../../../src/consensus/raft/types.js';
@@ -42,7 +42,7 @@ export function confChangeRunner(): (directive: Directive) => string {
   };
 }
 
-function change({ conf }: Tracker, directive: Directive): Changed {
+function change({ conf }: Tracker, directive: Directive): ChangedConf {
   const changes = parseChanges(directive.input.replaceAll('\n', ' '));
   switch (directive.command) {
     case 'simple':

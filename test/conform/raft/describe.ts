@@ -7,9 +7,9 @@ import {
   NONE,
   type ConfChangeSingle,
   type ConfState,
-  type Entry,
+  type RaftEntry,
   type HardState,
-  type MemberId,
+  type RaftId,
   type Message,
   type Ready,
   type Role,
@@ -42,7 +42,7 @@ export function describeHardState({ term, vote, commit }: HardState): string {
 }
 
 function describeSnapshot({ metadata: { index, term, confState } }: Snapshot): string {
-  const list = (ids: readonly MemberId[]): string => `[${ids.join(' ')}]`;
+  const list = (ids: readonly RaftId[]): string => `[${ids.join(' ')}]`;
   return (
     `Index:${index} Term:${term} ConfState:Voters:${list(confState.voters)} ` +
     `VotersOutgoing:${list(confState.votersOutgoing)} Learners:${list(confState.learners)} ` +
@@ -55,7 +55,7 @@ export function quoted(data: Uint8Array): string {
   return JSON.stringify(Buffer.from(data).toString('utf8')).replaceAll('\\u00', '\\x');
 }
 
-export function describeEntry({ term, index, type, data }: Entry): string {
+export function describeEntry({ term, index, type, data }: RaftEntry): string {
   if (type === 'normal') return `${term}/${index} EntryNormal ${quoted(data)}`;
   const { changes, context } = decodeConfChange(data);
   const name = context.byteLength > 0 ? 'EntryConfChange' : 'EntryConfChangeV2';
@@ -66,11 +66,11 @@ function describeChange({ type, id }: ConfChangeSingle): string {
   return `${CHANGE_LETTERS[type]}${id}`;
 }
 
-export function describeEntries(entries: readonly Entry[]): string {
+export function describeEntries(entries: readonly RaftEntry[]): string {
   return entries.map((entry) => `${describeEntry(entry)}\n`).join('');
 }
 
-function describeTarget(id: MemberId): string {
+function describeTarget(id: RaftId): string {
   if (id === NONE) return 'None';
   if (id === APPEND_THREAD) return 'AppendThread';
   return id === APPLY_THREAD ? 'ApplyThread' : id.toString(16);
@@ -91,7 +91,7 @@ export function describeMessage(m: Message, indent = ''): string {
   ].join('');
 }
 
-function describeCarried(entries: readonly Entry[], indent: string): string {
+function describeCarried(entries: readonly RaftEntry[], indent: string): string {
   const [first] = entries;
   if (first === undefined) return '';
   if (entries.length === 1) return ` Entries:[${describeEntry(first)}]`;
@@ -123,13 +123,13 @@ export function describeReady(ready: Ready): string {
   return parts === '' ? '<empty Ready>' : `Ready MustSync=${ready.mustSync}:\n${parts}`;
 }
 
-function describeIds(ids: readonly MemberId[]): string {
+function describeIds(ids: readonly RaftId[]): string {
   return `(${ids.map((id) => id.toString(16)).join(' ')})`;
 }
 
 export function describeConf(conf: ConfState): string {
   const joint = conf.votersOutgoing.length === 0 ? '' : `&&${describeIds(conf.votersOutgoing)}`;
-  const named = (name: string, ids: readonly MemberId[]): string =>
+  const named = (name: string, ids: readonly RaftId[]): string =>
     ids.length === 0 ? '' : ` ${name}=${describeIds(ids)}`;
   return (
     `voters=${describeIds(conf.voters)}${joint}${named('learners', conf.learners)}` +
@@ -137,7 +137,7 @@ export function describeConf(conf: ConfState): string {
   );
 }
 
-export function describeProgress(progress: ReadonlyMap<MemberId, Progress>): string {
+export function describeProgress(progress: ReadonlyMap<RaftId, Progress>): string {
   return [...progress].map(([id, status]) => `${id}: ${describeOne(status)}\n`).join('');
 }
 

@@ -9,13 +9,13 @@ import { isStorageThread, NO_BYTES } from '../../../src/consensus/raft/messages.
 import { RaftNode } from '../../../src/consensus/raft/node.js';
 import {
   APPEND_THREAD,
-  type Config,
-  type Entry,
+  type RaftConfig,
+  type RaftEntry,
   type HardState,
-  type MemberId,
+  type RaftId,
   type Message,
   type MessageType,
-  type Notice,
+  type RaftNotice,
   type Snapshot,
   type StepResult,
 } from '../../../src/consensus/raft/types.js';
@@ -42,13 +42,13 @@ export const EMPTY_SNAPSHOT: Snapshot = {
   data: NO_BYTES,
 };
 
-export type Options = Partial<Omit<Config, 'id' | 'storage' | 'random'>>;
+export type Options = Partial<Omit<RaftConfig, 'id' | 'storage' | 'random'>>;
 
 /** Thrown if a case needs a feature that this Raft doesn't have. */
 export class Unsupported extends Error {}
 
 export interface Member {
-  readonly id: MemberId;
+  readonly id: RaftId;
   readonly node: RaftNode;
   readonly storage: MemoryStorage;
   readonly options: Options;
@@ -59,7 +59,7 @@ export interface Member {
 }
 
 export interface Recipient {
-  readonly id: MemberId;
+  readonly id: RaftId;
   readonly drop: boolean;
 }
 
@@ -68,7 +68,7 @@ export class Group {
   readonly members: Member[] = [];
   messages: Message[] = [];
 
-  member(id: MemberId): Member {
+  member(id: RaftId): Member {
     const member = this.members[id - 1];
     if (member === undefined) throw new Error(`no member ${id}`);
     return member;
@@ -92,7 +92,7 @@ export class Group {
     this.members.push(member);
   }
 
-  #notice({ id, node }: Member, notice: Notice): void {
+  #notice({ id, node }: Member, notice: RaftNotice): void {
     const text = noticeText(id, node, notice);
     if (text !== null) this.output.log('WARN', text);
   }
@@ -240,7 +240,7 @@ export function refusalOf(result: StepResult): string | null {
   }
 }
 
-function noticeText(id: MemberId, { raft }: RaftNode, notice: Notice): string | null {
+function noticeText(id: RaftId, { raft }: RaftNode, notice: RaftNotice): string | null {
   const who = id.toString(16);
   switch (notice.kind) {
     case 'unpromotable':
@@ -261,7 +261,7 @@ function noticeText(id: MemberId, { raft }: RaftNode, notice: Notice): string | 
 function storeWork(
   { storage }: Member,
   hardState: HardState | null,
-  entries: readonly Entry[],
+  entries: readonly RaftEntry[],
   snapshot: Snapshot | null,
 ): void {
   if (hardState !== null) storage.setHardState(hardState);
@@ -269,7 +269,7 @@ function storeWork(
   else storage.append(entries);
 }
 
-function applyWork({ node, history }: Member, entries: readonly Entry[]): void {
+function applyWork({ node, history }: Member, entries: readonly RaftEntry[]): void {
   for (const { index, term, type, data } of entries) {
     const before = history.at(-1) ?? EMPTY_SNAPSHOT;
     const change = type === 'confChange' ? decodeConfChange(data) : null;

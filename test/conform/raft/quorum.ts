@@ -7,7 +7,7 @@ import {
   type Acked,
   type Quorum,
 } from '../../../src/consensus/raft/quorum.js';
-import type { Index, MemberId } from '../../../src/consensus/raft/types.js';
+import type { Index, RaftId } from '../../../src/consensus/raft/types.js';
 import { toNumber, valuesNamed, type Directive } from './datadriven.js';
 
 const RESULTS = { pending: 'VotePending', lost: 'VoteLost', won: 'VoteWon' } as const;
@@ -33,12 +33,12 @@ export function runQuorum(directive: Directive): string {
   }
 }
 
-function idsNamed(directive: Directive, name: string): readonly MemberId[] {
+function idsNamed(directive: Directive, name: string): readonly RaftId[] {
   const values = valuesNamed(directive, name).filter((value) => value !== 'zero' && value !== '');
   return [...new Set(values.map(toNumber))];
 }
 
-function committed(quorum: Quorum, isJoint: boolean, given: ReadonlyMap<MemberId, string>): string {
+function committed(quorum: Quorum, isJoint: boolean, given: ReadonlyMap<RaftId, string>): string {
   const indexes = new Map(
     [...given].flatMap(([id, text]) => (text === '_' ? [] : [[id, toNumber(text)] as const])),
   );
@@ -57,7 +57,7 @@ function jointChecks({ voters, votersOutgoing }: Quorum, acked: Acked, index: In
   return swapped === index ? [] : [`${showIndex(swapped)} <-- via symmetry\n`];
 }
 
-function majorityChecks(voters: readonly MemberId[], acked: Acked, index: Index): string[] {
+function majorityChecks(voters: readonly RaftId[], acked: Acked, index: Index): string[] {
   const lines: string[] = [];
   const check = (other: Index, how: string): void => {
     if (other !== index) lines.push(`${showIndex(other)} <-- ${how}\n`);
@@ -76,7 +76,7 @@ function majorityChecks(voters: readonly MemberId[], acked: Acked, index: Index)
   return lines;
 }
 
-function vote(quorum: Quorum, isJoint: boolean, given: ReadonlyMap<MemberId, string>): string {
+function vote(quorum: Quorum, isJoint: boolean, given: ReadonlyMap<RaftId, string>): string {
   const { voters, votersOutgoing } = quorum;
   const votes = new Map(
     [...given].flatMap(([id, text]) => (text === '_' ? [] : [[id, text === 'y'] as const])),
@@ -92,7 +92,7 @@ function showIndex(index: Index): string {
 }
 
 /** Draws a bar for each member, as long as the number of members with lower indexes. */
-function describeAcked(members: readonly MemberId[], acked: Acked): string {
+function describeAcked(members: readonly RaftId[], acked: Acked): string {
   if (members.length === 0) return '<empty majority quorum>';
   const n = members.length;
   const indexes = members.map((id) => acked(id) ?? 0);

@@ -3,7 +3,7 @@
  * it after every event. `faults.ts` has the faults.
  */
 import { hlcFromMs } from '../../../src/core/model/hlc.js';
-import type { Member } from '../../../src/consensus/driver/member.js';
+import type { RunningMember } from '../../../src/consensus/driver/member.js';
 import type { Settled } from '../../../src/consensus/ledger/ledgerIndex.js';
 import type { Expired } from '../../../src/consensus/strong/leases.js';
 import { encodeRequest, signRequests } from '../../../src/consensus/strong/request.js';
@@ -13,7 +13,7 @@ import type {
   Request,
   SignedRequest,
 } from '../../../src/consensus/strong/types.js';
-import type { Config } from '../../../src/consensus/raft/types.js';
+import type { RaftConfig } from '../../../src/consensus/raft/types.js';
 import { SimClock } from '../../sim/clock.js';
 import { Seeded, SimRng } from '../../sim/random.js';
 import { add, CREATOR, memberOf, request, voter, type Who } from '../strong/fixtures.js';
@@ -24,7 +24,7 @@ import { Watcher } from './watcher.js';
 export interface ClusterOptions {
   readonly nature?: Nature;
   readonly mutant?: Mutant;
-  readonly onStep?: Config['onStep'];
+  readonly onStep?: RaftConfig['onStep'];
   /** Returns false to drop a frame that has arrived. */
   readonly passes?: (frame: Uint8Array, to: Machine) => boolean;
 }
@@ -76,7 +76,7 @@ export class Cluster {
     return machine;
   }
 
-  member(id: MemberId): Member {
+  member(id: MemberId): RunningMember {
     const { member } = this.machine(id);
     if (member === null) throw new Error(`member ${id} is down`);
     return member;
@@ -152,12 +152,12 @@ export class Cluster {
   }
 
   /** Waits for a leader and returns it. */
-  async leader(limitMs?: number): Promise<Member> {
-    const find = (): Member | undefined =>
+  async leader(limitMs?: number): Promise<RunningMember> {
+    const find = (): RunningMember | undefined =>
       [...this.machines.values()]
         .map(({ member }) => member)
         .find((one) => one?.isLeader === true) ?? undefined;
     await this.clock.runUntil(() => find() !== undefined, limitMs);
-    return find() as Member;
+    return find() as RunningMember;
   }
 }

@@ -7,9 +7,9 @@ import { WnError } from '../../../src/core/errors.js';
 import { RAFT_INFLIGHT_MSGS_MAX, RAFT_MSG_BYTES_MAX } from '../../../src/consensus/limits.js';
 import { STRONG_REPLAYED_MAX } from '../../../src/consensus/limits.js';
 import type { Clock, Storage } from '../../../src/core/ports.js';
-import { Member } from '../../../src/consensus/driver/member.js';
+import { RunningMember } from '../../../src/consensus/driver/member.js';
 import type { MemberOptions } from '../../../src/consensus/driver/options.js';
-import type { Config } from '../../../src/consensus/raft/types.js';
+import type { RaftConfig } from '../../../src/consensus/raft/types.js';
 import type { Settled } from '../../../src/consensus/ledger/ledgerIndex.js';
 import { Ledger } from '../../../src/consensus/ledger/ledger.js';
 import type { MemberId } from '../../../src/consensus/strong/types.js';
@@ -26,7 +26,7 @@ export interface Mutant {
   /** Wraps the member's disk. */
   readonly storage?: (storage: Storage) => Storage;
   /** Changes the member before it starts working. */
-  readonly member?: (member: Member) => void;
+  readonly member?: (member: RunningMember) => void;
 }
 
 /** Properties of healthy machines and links. */
@@ -48,15 +48,15 @@ export const USUAL: Nature = {
 export interface Surroundings extends Pick<MemberOptions, 'send' | 'expire' | 'rng'> {
   readonly nature: Nature;
   readonly mutant: Mutant;
-  readonly onStep?: Config['onStep'];
+  readonly onStep?: RaftConfig['onStep'];
   /** Called before the member starts working. */
-  readonly started: (machine: Machine, member: Member) => void;
+  readonly started: (machine: Machine, member: RunningMember) => void;
   readonly settled: (machine: Machine, settled: readonly Settled[]) => void;
 }
 
 export class Machine {
   readonly disk: SimDisk;
-  member: Member | null = null;
+  member: RunningMember | null = null;
   ledger: Ledger | null = null;
   /** The error that made it stop by itself. */
   error: unknown = null;
@@ -99,7 +99,7 @@ export class Machine {
       const ledger = await Ledger.open({ storage: port, genesis: GENESIS, writer: true });
       // Every earlier command with the ledger open would have done this, too.
       if (ledger.unsaved > STRONG_REPLAYED_MAX) await ledger.checkpoint();
-      const member = await Member.start(this.options(ledger, port));
+      const member = await RunningMember.start(this.options(ledger, port));
       around.mutant.member?.(member);
       around.started(this, member);
       this.ledger = ledger;

@@ -2,7 +2,11 @@
  * Manages a group's members through ordinary requests: adds, promotes and removes members, and
  * replaces those with damaged disks.
  */
-import type { Change, Configuration, MemberId } from '../../../src/consensus/strong/types.js';
+import type {
+  MembershipChange,
+  Configuration,
+  MemberId,
+} from '../../../src/consensus/strong/types.js';
 import { isJoint } from '../../../src/consensus/strong/configuration.js';
 import type { Seeded } from '../../sim/random.js';
 import { add, CREATOR } from '../strong/fixtures.js';
@@ -68,7 +72,7 @@ export class Membership {
     return `is asked to add ${id}`;
   }
 
-  private next(): Change | null {
+  private next(): MembershipChange | null {
     const { configuration, random } = this;
     if (configuration === null || isJoint(configuration)) return null;
     const { voters, learners } = configuration;

@@ -3,9 +3,9 @@
  * prove nothing.
  */
 import assert from 'node:assert/strict';
-import type { Member } from '../../../src/consensus/driver/member.js';
+import type { RunningMember } from '../../../src/consensus/driver/member.js';
 import { decodeFrames } from '../../../src/consensus/driver/wire.js';
-import type { Change } from '../../../src/consensus/strong/types.js';
+import type { MembershipChange } from '../../../src/consensus/strong/types.js';
 import { A, add, CREATOR, memberOf, set } from '../strong/fixtures.js';
 import { Cluster } from './cluster.js';
 import { runHistory } from './history.js';
@@ -68,8 +68,10 @@ async function figure8(mutant: Mutant): Promise<void> {
 }
 
 /** Replaces most members while two of the three old ones still use the old configuration. */
-async function replaceMost(plant: (isLate: (member: Member) => boolean) => Mutant): Promise<void> {
-  const late = new Set<Member>();
+async function replaceMost(
+  plant: (isLate: (member: RunningMember) => boolean) => Mutant,
+): Promise<void> {
+  const late = new Set<RunningMember>();
   const cluster = await Cluster.begin(2, 3, { mutant: plant((member) => late.has(member)) });
   await cluster.clock.advance(2_000);
   const [second, third] = [cluster.member(2), cluster.member(3)];
@@ -77,7 +79,7 @@ async function replaceMost(plant: (isLate: (member: Member) => boolean) => Mutan
   // The two know each other, as after an election.
   second['peers'].met(memberOf(3));
   third['peers'].met(memberOf(2));
-  const change = async (...changes: readonly Change[]): Promise<void> => {
+  const change = async (...changes: readonly MembershipChange[]): Promise<void> => {
     await cluster.done(1, [{ action: 'configure', changes }]);
     await cluster.clock.advance(2_000);
   };

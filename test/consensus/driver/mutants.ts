@@ -3,7 +3,7 @@
  * detect each of them.
  */
 import type { Storage } from '../../../src/core/ports.js';
-import type { Member } from '../../../src/consensus/driver/member.js';
+import type { RunningMember } from '../../../src/consensus/driver/member.js';
 import type { Mutant } from './machine.js';
 
 const WAL = 'strong/raft';
@@ -72,7 +72,7 @@ const skipVoteSync: Mutant = {
 };
 
 /** Applies configuration changes too late while `isLate` returns true. */
-export function applyLate(isLate: (member: Member) => boolean): Mutant {
+export function applyLate(isLate: (member: RunningMember) => boolean): Mutant {
   return {
     member: (member) => {
       const raft = member['raft'];
@@ -84,7 +84,7 @@ export function applyLate(isLate: (member: Member) => boolean): Mutant {
 
 /** Sends the signature of a root before the entries are on disk. */
 const signBeforeSync: Mutant = {
-  member: (member: Member) => {
+  member: (member: RunningMember) => {
     const [voting, certifier] = [member['voting'], member['certifier']];
     const sign = voting.sign.bind(voting);
     voting.sign = (ballot) => {

@@ -10,8 +10,8 @@
  */
 import assert from 'node:assert/strict';
 import { toHex } from '../../../src/core/bytes.js';
-import type { Member } from '../../../src/consensus/driver/member.js';
-import type { Evaluated } from '../../../src/consensus/driver/overlay.js';
+import type { RunningMember } from '../../../src/consensus/driver/member.js';
+import type { EvaluatedEntry } from '../../../src/consensus/driver/overlay.js';
 import type { Raft } from '../../../src/consensus/raft/state.js';
 import type { Index, Term } from '../../../src/consensus/raft/types.js';
 import type { Settled } from '../../../src/consensus/ledger/ledgerIndex.js';
@@ -26,7 +26,7 @@ import type { Machine } from './machine.js';
 /** State of a member at the last check. */
 interface Seen {
   readonly machine: Machine;
-  readonly member: Member;
+  readonly member: RunningMember;
   readonly raft: Raft;
   ledTerm: Term;
   committed: Index;
@@ -61,7 +61,7 @@ export class Watcher {
   }
 
   /** Starts to watch a member that has just started. */
-  watch(machine: Machine, member: Member): void {
+  watch(machine: Machine, member: RunningMember): void {
     const { raft } = member['raft'];
     const { overlay, voting } = { overlay: member['overlay'], voting: member['voting'] };
     for (const evaluated of overlay['evaluated']) this.held(machine.id, evaluated);
@@ -83,14 +83,14 @@ export class Watcher {
   }
 
   /** Checks log matching: entries with the same index and term have the same history. */
-  private held(id: MemberId, { entry, evaluation }: Evaluated): void {
+  private held(id: MemberId, { entry, evaluation }: EvaluatedEntry): void {
     const place = `${entry.index} of term ${entry.term}`;
     const hash = toHex(evaluation.state.entryHash);
     assert.equal(hash, this.chains.get(place) ?? hash, `member ${id} has another entry ${place}`);
     this.chains.set(place, hash);
   }
 
-  private voted(id: MemberId, { entry, before, evaluation }: Evaluated, ballot: Ballot): void {
+  private voted(id: MemberId, { entry, before, evaluation }: EvaluatedEntry, ballot: Ballot): void {
     const { configuration } = before;
     const root = toHex(ballot.root);
     assert.equal(root, toHex(rootOf(evaluation.state.tree)));

@@ -10,7 +10,7 @@ import {
 } from '../../../src/consensus/raft/confChange.js';
 import { decodeConfChange, encodeConfChange } from '../../../src/consensus/raft/confCodec.js';
 import { NO_BYTES } from '../../../src/consensus/raft/messages.js';
-import type { ConfChange, ConfChangeSingle, MemberId } from '../../../src/consensus/raft/types.js';
+import type { ConfChange, ConfChangeSingle, RaftId } from '../../../src/consensus/raft/types.js';
 import { encodeCanonical } from '../../../src/core/encoding/canonical.js';
 import { WnError } from '../../../src/core/errors.js';
 import { RAFT_CONF_CHANGES_MAX } from '../../../src/consensus/limits.js';
@@ -32,8 +32,8 @@ const change: fc.Arbitrary<ConfChange> = fc.record(
 );
 
 /** Applies the changes one after the other and returns the resulting voters and learners. */
-function naive(voters: readonly MemberId[], changes: readonly ConfChangeSingle[]) {
-  const roles = new Map<MemberId, 'voter' | 'learner'>(voters.map((voter) => [voter, 'voter']));
+function naive(voters: readonly RaftId[], changes: readonly ConfChangeSingle[]) {
+  const roles = new Map<RaftId, 'voter' | 'learner'>(voters.map((voter) => [voter, 'voter']));
   for (const { type, id } of changes) {
     if (type === 'remove') roles.delete(id);
     else if (type !== 'update') roles.set(id, type);

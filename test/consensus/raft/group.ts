@@ -13,11 +13,11 @@ import { RaftNode } from '../../../src/consensus/raft/node.js';
 import {
   APPEND_THREAD,
   APPLY_THREAD,
-  type Config,
+  type RaftConfig,
   type ConfState,
-  type Entry,
+  type RaftEntry,
   type Index,
-  type MemberId,
+  type RaftId,
   type Message,
   type Ready,
   type Snapshot,
@@ -26,7 +26,7 @@ import {
 import { toHex, utf8 } from '../../../src/core/bytes.js';
 import { Seeded } from '../../sim/random.js';
 
-export type Options = Partial<Omit<Config, 'id' | 'storage' | 'random'>>;
+export type Options = Partial<Omit<RaftConfig, 'id' | 'storage' | 'random'>>;
 
 /** The points in the handling of a `Ready` at which a member can crash. */
 export type Stage = 'taken' | 'sent early' | 'stored' | 'sent' | 'applied';
@@ -39,7 +39,7 @@ interface Write {
 }
 
 export class Member {
-  readonly id: MemberId;
+  readonly id: RaftId;
   readonly storage = new MemoryStorage();
   node: RaftNode;
   writes: Write[] = [];
@@ -47,7 +47,7 @@ export class Member {
   applied: Index;
   #confState: ConfState;
 
-  constructor(id: MemberId, start: Snapshot, options: Options, random: Seeded) {
+  constructor(id: RaftId, start: Snapshot, options: Options, random: Seeded) {
     this.id = id;
     if (start.metadata.index > 0) this.storage.applySnapshot(start);
     this.applied = start.metadata.index;
@@ -110,7 +110,7 @@ export class Member {
     }
   }
 
-  apply(entries: readonly Entry[]): void {
+  apply(entries: readonly RaftEntry[]): void {
     for (const { index, type, data } of entries) {
       assert.equal(index, this.applied + 1, `member ${this.id} applies in order`);
       if (type === 'confChange') {
@@ -121,25 +121,25 @@ export class Member {
   }
 }
 
-function shown({ term, type, data }: Entry): string {
+function shown({ term, type, data }: RaftEntry): string {
   return `${term}:${type === 'confChange' ? toHex(data) : Buffer.from(data).toString()}`;
 }
 
-export function conf(voters: readonly MemberId[], learners: readonly MemberId[] = []): ConfState {
+export function conf(voters: readonly RaftId[], learners: readonly RaftId[] = []): ConfState {
   return { ...EMPTY_CONF, voters, learners };
 }
 
 export class Group {
-  readonly members = new Map<MemberId, Member>();
+  readonly members = new Map<RaftId, Member>();
   readonly random: Seeded;
   wire: Message[] = [];
   /** Delivers, changes or drops (null) a message. */
   carry: (message: Message) => Message | null = (message) => message;
   readonly #options: Options;
-  readonly #leaders = new Map<Term, MemberId>();
+  readonly #leaders = new Map<Term, RaftId>();
   readonly #committed = new Map<Index, string>();
   #committedTo: Index = 1;
-  readonly #checkedTo = new Map<MemberId, Index>();
+  readonly #checkedTo = new Map<RaftId, Index>();
   /** By context: the commit index when the read was requested. */
   readonly #reads = new Map<string, Index>();
   readsServed = 0;
@@ -152,14 +152,14 @@ export class Group {
   }
 
   /** Adds a member. Without `start`, it knows nothing, not even its group. */
-  add(id: MemberId, start?: Snapshot): Member {
+  add(id: RaftId, start?: Snapshot): Member {
     const nothing = { metadata: { index: 0, term: 0, confState: EMPTY_CONF }, data: NO_BYTES };
     const member = new Member(id, start ?? nothing, this.#options, this.random);
     this.members.set(id, member);
     return member;
   }
 
-  member(id: MemberId): Member {
+  member(id: RaftId): Member {
     const member = this.members.get(id);
     assert.ok(member, `no member ${id}`);
     return member;
@@ -268,12 +268,12 @@ export class Group {
   }
 
   /** Blocks all links for which `link` returns false. */
-  cut(link: (from: MemberId, to: MemberId) => boolean): void {
+  cut(link: (from: RaftId, to: RaftId) => boolean): void {
     this.carry = (message) => (link(message.from, message.to) ? message : null);
   }
 
   /** Blocks all messages from and to `id`. */
-  isolate(id: MemberId): void {
+  isolate(id: RaftId): void {
     this.cut((from, to) => from !== id && to !== id);
   }
 
@@ -312,7 +312,7 @@ export class Group {
     }
   }
 
-  elect(id: MemberId): Member {
+  elect(id: RaftId): Member {
     const member = this.member(id);
     member.node.campaign();
     this.settle();

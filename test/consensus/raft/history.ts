@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { NO_BYTES } from '../../../src/consensus/raft/messages.js';
-import type { ConfChange, ConfChangeSingle, MemberId } from '../../../src/consensus/raft/types.js';
+import type { ConfChange, ConfChangeSingle, RaftId } from '../../../src/consensus/raft/types.js';
 import { utf8 } from '../../../src/core/bytes.js';
 import { WnError } from '../../../src/core/errors.js';
 import type { Seeded } from '../../sim/random.js';
@@ -165,7 +165,7 @@ function reportSnapshots({ node }: Member): void {
   }
 }
 
-function assertCaughtUp(group: Group, id: MemberId, leader: Member): void {
+function assertCaughtUp(group: Group, id: RaftId, leader: Member): void {
   assert.equal(group.member(id).applied, leader.applied, `member ${id} has caught up`);
 }
 

@@ -3,14 +3,14 @@ import fc from 'fast-check';
 import { entrySize, limitSize } from '../../../src/consensus/raft/entries.js';
 import { RaftLog } from '../../../src/consensus/raft/log.js';
 import { MemoryStorage } from './memory.js';
-import type { Entry, Index, Term } from '../../../src/consensus/raft/types.js';
+import type { RaftEntry, Index, Term } from '../../../src/consensus/raft/types.js';
 import { Unstable } from '../../../src/consensus/raft/unstable.js';
 
-function entry(index: Index, term: Term, size = 0): Entry {
+function entry(index: Index, term: Term, size = 0): RaftEntry {
   return { index, term, type: 'normal', data: new Uint8Array(size) };
 }
 
-function terms(entries: readonly Entry[]): readonly Term[] {
+function terms(entries: readonly RaftEntry[]): readonly Term[] {
   return entries.map(({ term }) => term);
 }
 
@@ -20,7 +20,7 @@ describe('raft: entries within a size', () => {
       fc.property(fc.array(fc.nat(300), { maxLength: 8 }), fc.nat(900), (sizes, maxBytes) => {
         const all = sizes.map((size, at) => entry(at + 1, 1, size));
         const taken = limitSize(all, maxBytes);
-        const bytes = (entries: readonly Entry[]): number =>
+        const bytes = (entries: readonly RaftEntry[]): number =>
           entries.reduce((sum, each) => sum + entrySize(each), 0);
         assert.deepEqual(taken, all.slice(0, taken.length));
         assert.ok(taken.length <= 1 || bytes(taken) <= maxBytes);

@@ -5,7 +5,7 @@ import { limitSize } from '../../../src/consensus/raft/entries.js';
 import { NO_BYTES } from '../../../src/consensus/raft/messages.js';
 import {
   NONE,
-  type Entry,
+  type RaftEntry,
   type HardState,
   type Index,
   type LogStorage,
@@ -25,7 +25,7 @@ export class MemoryStorage implements LogStorage {
   };
   /** The last compacted entry; the log begins after it. The snapshot may be older or the same. */
   #compacted = { index: 0, term: 0 };
-  #entries: Entry[] = [];
+  #entries: RaftEntry[] = [];
 
   initialState(): { hardState: HardState; confState: ConfState } {
     return { hardState: this.#hardState, confState: this.#snapshot.metadata.confState };
@@ -44,7 +44,7 @@ export class MemoryStorage implements LogStorage {
     return this.#entries[index - this.firstIndex()]?.term ?? null;
   }
 
-  entries(lo: Index, hi: Index, maxBytes: number): readonly Entry[] | null {
+  entries(lo: Index, hi: Index, maxBytes: number): readonly RaftEntry[] | null {
     const first = this.firstIndex();
     assert(hi <= this.lastIndex() + 1, `no entries up to ${hi} are stored`);
     if (lo < first) return null;
@@ -60,7 +60,7 @@ export class MemoryStorage implements LogStorage {
   }
 
   /** Appends entries and replaces any stored at or after the first one's index. */
-  append(entries: readonly Entry[]): void {
+  append(entries: readonly RaftEntry[]): void {
     const first = this.firstIndex();
     const news = entries.filter(({ index }) => index >= first);
     const [next] = news;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { newMessage, NO_BYTES } from '../../../src/consensus/raft/messages.js';
 import { Reads } from '../../../src/consensus/raft/reads.js';
-import type { ConfChange, Entry, Notice } from '../../../src/consensus/raft/types.js';
+import type { ConfChange, RaftEntry, RaftNotice } from '../../../src/consensus/raft/types.js';
 import { utf8 } from '../../../src/core/bytes.js';
 import { WnError } from '../../../src/core/errors.js';
 import { RAFT_READS_MAX } from '../../../src/consensus/limits.js';
@@ -17,7 +17,7 @@ function mute(group: Group, id: number): void {
   group.cut((from) => from !== id);
 }
 
-function lastEntry({ node }: Member): Entry | undefined {
+function lastEntry({ node }: Member): RaftEntry | undefined {
   const { log } = node.raft;
   return log.entries(log.lastIndex(), Infinity)?.at(-1);
 }
@@ -50,7 +50,7 @@ describe('raft: one change of configuration at a time', () => {
   });
 
   it('one that no configuration would admit never gets into the log', () => {
-    const notices: Notice[] = [];
+    const notices: RaftNotice[] = [];
     const group = new Group(conf([1]), { onNotice: (notice) => notices.push(notice) });
     const leader = group.elect(1);
     const refused: readonly ConfChange[] = [
@@ -77,10 +77,10 @@ describe('raft: one change of configuration at a time', () => {
   });
 
   it('a member with a committed one that it has not applied asks for no votes', () => {
-    const notices: Notice[] = [];
+    const notices: RaftNotice[] = [];
     const options = {
       asyncStorageWrites: true,
-      onNotice: (notice: Notice) => notices.push(notice),
+      onNotice: (notice: RaftNotice) => notices.push(notice),
     };
     const group = new Group(conf([1, 2, 3]), options);
     const leader = group.elect(1);
@@ -256,7 +256,7 @@ describe('raft: what must not be', () => {
 
   it('entries stored in an earlier term are not taken for stored', () => {
     const { node } = new Group(conf([1, 2, 3]), { asyncStorageWrites: true }).member(1);
-    const entry: Entry = { term: 1, index: 2, type: 'normal', data: utf8('x') };
+    const entry: RaftEntry = { term: 1, index: 2, type: 'normal', data: utf8('x') };
     const head = { from: 2, to: 1, term: 1 };
     node.step(newMessage('MsgApp', { ...head, index: 1, logTerm: 1, entries: [entry] }));
     const [append] = node.ready().messages;

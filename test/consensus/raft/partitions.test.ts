@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { MemberId } from '../../../src/consensus/raft/types.js';
+import type { RaftId } from '../../../src/consensus/raft/types.js';
 import { utf8 } from '../../../src/core/bytes.js';
 import { Seeded } from '../../sim/random.js';
 import { conf, Group } from './group.js';
@@ -13,19 +13,19 @@ const RECOVERY_TICKS = 15 * ELECTION_TICKS;
 /** The working links, by direction. */
 type Graph = ReadonlySet<string>;
 
-function linksOf(members: readonly MemberId[]): readonly string[] {
+function linksOf(members: readonly RaftId[]): readonly string[] {
   return members.flatMap((from) => members.flatMap((to) => (from === to ? [] : [`${from}>${to}`])));
 }
 
 /** Returns the members that `id` can exchange messages with, itself included. */
-function peersOf(id: MemberId, members: readonly MemberId[], graph: Graph): readonly MemberId[] {
+function peersOf(id: RaftId, members: readonly RaftId[], graph: Graph): readonly RaftId[] {
   return members.filter(
     (other) => other === id || (graph.has(`${id}>${other}`) && graph.has(`${other}>${id}`)),
   );
 }
 
 /** Returns true if some majority is fully connected in both directions. */
-function hasConnectedQuorum(members: readonly MemberId[], graph: Graph): boolean {
+function hasConnectedQuorum(members: readonly RaftId[], graph: Graph): boolean {
   return [...Array(1 << members.length).keys()]
     .map((bits) => members.filter((_, at) => (bits & (1 << at)) !== 0))
     .filter((set) => set.length * 2 > members.length)
@@ -33,7 +33,7 @@ function hasConnectedQuorum(members: readonly MemberId[], graph: Graph): boolean
 }
 
 /** Reduces the links of a working group to `graph`, then restores them. */
-function run(members: readonly MemberId[], graph: Graph, seed: number): void {
+function run(members: readonly RaftId[], graph: Graph, seed: number): void {
   const group = new Group(conf(members), { electionTick: ELECTION_TICKS }, seed);
   const leader = group.elect(1);
   const { term } = leader;

@@ -8,18 +8,18 @@ import {
   type Quorum,
   type VoteResult,
 } from '../../../src/consensus/raft/quorum.js';
-import type { MemberId } from '../../../src/consensus/raft/types.js';
+import type { RaftId } from '../../../src/consensus/raft/types.js';
 
 const ids = fc.uniqueArray(fc.integer({ min: 1, max: 9 }), { maxLength: 7 });
 const acks = fc.dictionary(fc.integer({ min: 1, max: 9 }).map(String), fc.nat(20));
 const votes = fc.dictionary(fc.integer({ min: 1, max: 9 }).map(String), fc.boolean());
 
-function byId<T>(record: Record<string, T>): Map<MemberId, T> {
+function byId<T>(record: Record<string, T>): Map<RaftId, T> {
   return new Map(Object.entries(record).map(([id, value]) => [Number(id), value]));
 }
 
 /** Returns all majorities, found by counting. */
-function majorities(voters: readonly MemberId[]): readonly (readonly MemberId[])[] {
+function majorities(voters: readonly RaftId[]): readonly (readonly RaftId[])[] {
   const sets = [...Array(1 << voters.length).keys()].map((bits) =>
     voters.filter((_, at) => (bits & (1 << at)) !== 0),
   );
@@ -30,7 +30,7 @@ function majorities(voters: readonly MemberId[]): readonly (readonly MemberId[])
  * Returns the best commit index of all majorities. A majority's commit index is that of its last
  * member.
  */
-function naiveCommitted(voters: readonly MemberId[], acked: ReadonlyMap<MemberId, number>): number {
+function naiveCommitted(voters: readonly RaftId[], acked: ReadonlyMap<RaftId, number>): number {
   if (voters.length === 0) return Infinity;
   return Math.max(
     ...majorities(voters).map((set) => Math.min(...set.map((id) => acked.get(id) ?? 0))),
@@ -40,9 +40,9 @@ function naiveCommitted(voters: readonly MemberId[], acked: ReadonlyMap<MemberId
 /** The vote is won if some majority agrees. It is lost if no further votes could win it. */
 function naiveVote(
   { voters, votersOutgoing }: Quorum,
-  cast: ReadonlyMap<MemberId, boolean>,
+  cast: ReadonlyMap<RaftId, boolean>,
 ): VoteResult {
-  const wins = (of: readonly MemberId[], missing: boolean): boolean =>
+  const wins = (of: readonly RaftId[], missing: boolean): boolean =>
     of.length === 0 || majorities(of).some((set) => set.every((id) => cast.get(id) ?? missing));
   const winsBoth = (missing: boolean): boolean =>
     wins(voters, missing) && wins(votersOutgoing, missing);

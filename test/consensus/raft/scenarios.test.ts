@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Entry, MemberId, Message, Term } from '../../../src/consensus/raft/types.js';
+import type { RaftEntry, RaftId, Message, Term } from '../../../src/consensus/raft/types.js';
 import { NO_BYTES } from '../../../src/consensus/raft/messages.js';
 import { utf8 } from '../../../src/core/bytes.js';
 import { conf, Group, type Member, type Options } from './group.js';
@@ -9,7 +9,7 @@ import { transferLeader } from './events.js';
 const PLAIN: Options = { preVote: false, checkQuorum: false };
 
 /** Returns one entry for each term, after the start (index 1, term 1). */
-function entriesOf(terms: readonly Term[]): readonly Entry[] {
+function entriesOf(terms: readonly Term[]): readonly RaftEntry[] {
   return terms.map((term, at) => ({ term, index: at + 2, type: 'normal', data: utf8(`${term}`) }));
 }
 
@@ -47,7 +47,7 @@ describe('raft: Figure 7 of the paper', () => {
     // A former leader of term 7 has restarted, so the new term is 8.
     leader.storage.setHardState({ term: 7, vote: 0, commit: 1 });
     group.crash(leader);
-    const refusals = new Map<MemberId, number>();
+    const refusals = new Map<RaftId, number>();
     group.carry = (message) => {
       const { type, reject, from } = message;
       if (type === 'MsgAppResp' && reject) refusals.set(from, (refusals.get(from) ?? 0) + 1);
@@ -77,7 +77,7 @@ describe('raft: Figure 8 of the paper', () => {
    */
   function upToC(): Group {
     const group = groupWith([[], [], [], [], []], { ...PLAIN, maxSizePerMsg: 0 });
-    const only = (to: MemberId) => (m: Message) => (m.type !== 'MsgApp' || m.to === to ? m : null);
+    const only = (to: RaftId) => (m: Message) => (m.type !== 'MsgApp' || m.to === to ? m : null);
     group.carry = only(2);
     assert.equal(group.elect(1).term, 2);
     assert.deepEqual(termsOf(group.member(2)), [2]);

@@ -4,7 +4,7 @@
  * pre-votes, so a pre-candidate is reported in its previous role.
  */
 import { hardStateOf, type Raft } from '../../../src/consensus/raft/state.js';
-import type { Config, Index, Message, MessageType } from '../../../src/consensus/raft/types.js';
+import type { RaftConfig, Index, Message, MessageType } from '../../../src/consensus/raft/types.js';
 import type { RaftStep, Term } from '../../../src/consensus/raft/types.js';
 
 /** A step of the machine in the format of `Traceetcdraft.tla`, with ids as decimal text. */
@@ -35,7 +35,7 @@ const MESSAGES: Readonly<Partial<Record<MessageType, string>>> = {
 const ACTIONS = { voter: 'AddNewServer', learner: 'AddLearner', remove: 'RemoveServer' } as const;
 
 /** Returns a listener for Raft that passes on its steps as events. */
-export function tracer(write: (event: TraceEvent) => void): NonNullable<Config['onStep']> {
+export function tracer(write: (event: TraceEvent) => void): NonNullable<RaftConfig['onStep']> {
   /** The last role and term reported for each machine; missing before its `InitState`. */
   const told = new WeakMap<Raft, { role: TracedRole; term: Term }>();
   return (r, step) => {

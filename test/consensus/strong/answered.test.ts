@@ -6,7 +6,7 @@ import {
   remember,
   type Memory,
 } from '../../../src/consensus/strong/answered.js';
-import type { Answered } from '../../../src/consensus/strong/state.js';
+import type { AnsweredRequest } from '../../../src/consensus/strong/state.js';
 import { CLOCK_AHEAD_MAX_MS } from '../../../src/core/limits.js';
 import { STRONG_STAMP_AGE_MAX_MS } from '../../../src/consensus/limits.js';
 import { Trie } from '../../../src/consensus/strong/trie.js';
@@ -16,7 +16,11 @@ const NO_MEMORY: Memory = { answered: Answers.none, floors: Trie.empty() };
 
 const key = (at: number): string => at.toString(16).padStart(4, '0').split('').reverse().join('');
 
-function item(index: number, timeMs: number, change: Partial<Answered> = {}): Answered {
+function item(
+  index: number,
+  timeMs: number,
+  change: Partial<AnsweredRequest> = {},
+): AnsweredRequest {
   return { key: key(index), index, timeMs, author: alice.publicKey, hlcMs: timeMs, ...change };
 }
 
@@ -29,7 +33,7 @@ describe('answers remembered', () => {
         fc.integer({ min: 1, max: 40 }),
         (steps, most) => {
           let memory: Memory = NO_MEMORY;
-          let model: Answered[] = [];
+          let model: AnsweredRequest[] = [];
           let timeMs = 0;
           steps.forEach((step, index) => {
             timeMs += step;

@@ -10,7 +10,7 @@ import {
   type Ballot,
 } from '../../../src/consensus/strong/certificate.js';
 import { encodeEvidence, type Evidence } from '../../../src/consensus/ledger/evidence.js';
-import { Tally, type Taken } from '../../../src/consensus/ledger/tally.js';
+import { Tally, type TallyResult } from '../../../src/consensus/ledger/tally.js';
 import type { Configuration, MemberId, Vote } from '../../../src/consensus/strong/types.js';
 import { decodeEvidence, liarOf, proves } from './evidence.js';
 import { GROUP, memberKey, memberOf } from './fixtures.js';
@@ -41,7 +41,7 @@ const certificate = (...votes: readonly Vote[]): Parameters<typeof encodeCertifi
   return { configuration, term, index, root, signatures };
 };
 
-const kind = (taken: Taken): string => (taken.taken === 'refused' ? taken.why : taken.taken);
+const kind = (taken: TallyResult): string => (taken.taken === 'refused' ? taken.why : taken.taken);
 
 describe('what a voter may sign', () => {
   const last = { configuration: 4, term: 2, index: 9, root: ROOT };

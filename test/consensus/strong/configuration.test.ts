@@ -11,7 +11,7 @@ import {
 } from '../../../src/consensus/strong/configuration.js';
 import { follows } from '../../../src/consensus/strong/receipt.js';
 import { STRONG_MEMBERS_MAX } from '../../../src/consensus/limits.js';
-import type { Change, Member, MemberId } from '../../../src/consensus/strong/types.js';
+import type { MembershipChange, Member, MemberId } from '../../../src/consensus/strong/types.js';
 import { GROUP, memberOf } from './fixtures.js';
 
 /** Number of new members, and bit masks of the learners to promote and the members to remove. */
@@ -30,7 +30,7 @@ describe('configurations', () => {
           const { voters, learners } = configuration;
           const promoted = chosen(learners, picks.promoted);
           const gone = chosen([...voters, ...learners.slice(2)], picks.removed & 0b0110_1011);
-          const changes: Change[] = [
+          const changes: MembershipChange[] = [
             ...Array.from({ length: added }, (_, at) => ({
               change: 'add' as const,
               member: memberOf(next + at),
@@ -67,7 +67,7 @@ describe('configurations', () => {
   });
 
   it(`have at most ${STRONG_MEMBERS_MAX} learners`, () => {
-    const add = (count: number): Change[] =>
+    const add = (count: number): MembershipChange[] =>
       Array.from({ length: count }, (_, at) => ({
         change: 'add',
         member: memberOf(2 + at),

@@ -8,7 +8,7 @@ import {
 import { parseActs } from '../../../src/caps/acts.js';
 import { encodeEntryData } from '../../../src/consensus/strong/entry.js';
 import { encodeRequest, signRequests } from '../../../src/consensus/strong/request.js';
-import type { Change, Outcome } from '../../../src/consensus/strong/types.js';
+import type { MembershipChange, EntryOutcome } from '../../../src/consensus/strong/types.js';
 import { forge, mallory } from '../../caps/fixtures.js';
 import {
   A,
@@ -30,7 +30,7 @@ import {
   word,
 } from './fixtures.js';
 
-function effectsOf(outcome: Outcome): unknown {
+function effectsOf(outcome: EntryOutcome): unknown {
   assert.equal(outcome.outcome, 'accepted', word(outcome));
   return outcome.outcome === 'accepted' ? outcome.effects : null;
 }
@@ -131,7 +131,7 @@ describe('evaluation: the log', () => {
 });
 
 describe('evaluation: the configuration', () => {
-  const configure = (log: TestLog, ...changes: readonly Change[]): string =>
+  const configure = (log: TestLog, ...changes: readonly MembershipChange[]): string =>
     word(log.ask(CREATOR, [{ action: 'configure', changes }]));
   const ids = ({ state }: TestLog): unknown =>
     [state.configuration.voters, state.configuration.outgoing, state.configuration.learners].map(

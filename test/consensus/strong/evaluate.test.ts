@@ -5,7 +5,7 @@ import {
 } from '../../../src/consensus/limits.js';
 import { parseActs } from '../../../src/caps/acts.js';
 import { createdId } from '../../../src/consensus/strong/request.js';
-import type { Action, Outcome } from '../../../src/consensus/strong/types.js';
+import type { Action, EntryOutcome } from '../../../src/consensus/strong/types.js';
 import { changedNode, UNTOUCHED } from '../../../src/consensus/strong/worknodes.js';
 import { forge, home, node } from '../../caps/fixtures.js';
 import {
@@ -35,12 +35,12 @@ import {
 
 const STATUS = ['status'];
 
-function effectsOf(outcome: Outcome): unknown {
+function effectsOf(outcome: EntryOutcome): unknown {
   assert.equal(outcome.outcome, 'accepted', word(outcome));
   return outcome.outcome === 'accepted' ? outcome.effects : null;
 }
 
-function winnerOf(outcome: Outcome): unknown {
+function winnerOf(outcome: EntryOutcome): unknown {
   return outcome.outcome === 'rejected' ? outcome.winner : null;
 }
 

@@ -20,13 +20,13 @@ import type {
   Action,
   CarriedBytes,
   Certificate,
-  Change,
-  EntryType,
+  MembershipChange,
+  StrongEntryType,
   Expectation,
   HomeStep,
   Member,
   MemberId,
-  Outcome,
+  EntryOutcome,
   Request,
   StrongEntry,
 } from '../../../src/consensus/strong/types.js';
@@ -89,7 +89,7 @@ export function voter(id: MemberId): Who {
 }
 
 /** Returns the change that adds a member. */
-export function add(id: MemberId): Change {
+export function add(id: MemberId): MembershipChange {
   return { change: 'add', member: memberOf(id), caps: carried(voter(id).cap) };
 }
 
@@ -166,7 +166,7 @@ export class TestLog {
   }
 
   /** Appends an entry with any data. */
-  append(data: Uint8Array, type: EntryType = 'normal'): Evaluation {
+  append(data: Uint8Array, type: StrongEntryType = 'normal'): Evaluation {
     const entry = { index: this.state.index + 1, term: this.term, type, data };
     this.voters = this.state.configuration;
     const evaluation = evaluate(this.state, entry);
@@ -182,24 +182,28 @@ export class TestLog {
   }
 
   /** Appends an entry with one request. */
-  ask(who: Who, actions: readonly Action[], change: Partial<Request> = {}): Outcome {
+  ask(who: Who, actions: readonly Action[], change: Partial<Request> = {}): EntryOutcome {
     const group = this.state.group.id;
     const made = request(who, actions, { group, hlc: hlcFromMs(this.timeMs), ...change });
     const type = actions.some(({ action }) => action === 'configure') ? 'confChange' : 'normal';
     return this.append(this.data(who, made), type).outcome;
   }
 
-  expecting(who: Who, actions: readonly Action[], ...expects: readonly Expectation[]): Outcome {
+  expecting(
+    who: Who,
+    actions: readonly Action[],
+    ...expects: readonly Expectation[]
+  ): EntryOutcome {
     return this.ask(who, actions, { expects });
   }
 
   /** Changes the configuration through a joint one, like Raft. */
-  configure(...changes: readonly Change[]): void {
+  configure(...changes: readonly MembershipChange[]): void {
     this.beginChange(...changes);
     this.endChange();
   }
 
-  beginChange(...changes: readonly Change[]): void {
+  beginChange(...changes: readonly MembershipChange[]): void {
     this.ask(CREATOR, [{ action: 'configure', changes }]);
   }
 
@@ -256,7 +260,7 @@ export function payloads(log: TestLog, from = 0, certificate = log.certificate()
 }
 
 /** Returns an outcome as one word. */
-export function word(outcome: Outcome): string {
+export function word(outcome: EntryOutcome): string {
   if (outcome.outcome === 'rejected') return outcome.reason;
   return outcome.outcome;
 }

@@ -17,7 +17,7 @@ import { verifyReceipt } from '../../../src/consensus/strong/receipt.js';
 import { decodeReceipt, encodeReceipt } from '../../../src/consensus/strong/receiptText.js';
 import { decodeRequest, encodeRequest, requestId } from '../../../src/consensus/strong/request.js';
 import { decodeState, encodeState } from '../../../src/consensus/ledger/snapshot.js';
-import type { EntryType } from '../../../src/consensus/strong/types.js';
+import type { StrongEntryType } from '../../../src/consensus/strong/types.js';
 
 interface Vectors {
   readonly genesis: {
@@ -33,7 +33,7 @@ interface Vectors {
   readonly entries: readonly {
     readonly index: number;
     readonly term: number;
-    readonly type: EntryType;
+    readonly type: StrongEntryType;
     readonly data: string;
     readonly hash: string;
     readonly outcome: string;

@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { DIFF_EDITS_MAX, DIFF_LINES_MAX } from '../../../src/core/limits.js';
 import { applyRuns } from '../../../src/crdt/text/buffer.js';
 import { diffLines, diffText, keptShare, similarity } from '../../../src/crdt/diff/diff.js';
-import type { Run } from '../../../src/crdt/text/op.js';
+import type { TextRun } from '../../../src/crdt/text/op.js';
 import { FUZZ_RUNS } from '../text/histories.js';
 
 const TOKENS = [
@@ -113,7 +113,7 @@ describe('diffText', () => {
   });
 
   it('changes only what differs', () => {
-    const cases: [string, string, Run[]][] = [
+    const cases: [string, string, TextRun[]][] = [
       ['same', 'same', []],
       [
         'one\ntwo\nthree\n',

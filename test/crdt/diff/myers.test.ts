@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { DIFF_EDITS_MAX } from '../../../src/core/limits.js';
-import { editScript, newEffort, type Edit } from '../../../src/crdt/diff/myers.js';
+import { editScript, newEffort, type DiffEdit } from '../../../src/crdt/diff/myers.js';
 import { FUZZ_RUNS } from '../text/histories.js';
 
 const sequence = fc.array(fc.nat(3), { maxLength: 25 }).map((items) => Int32Array.from(items));
 
-function cost(edits: readonly Edit[]): number {
+function cost(edits: readonly DiffEdit[]): number {
   return edits.reduce((sum, edit) => sum + edit.aEnd - edit.aStart + edit.bEnd - edit.bStart, 0);
 }
 

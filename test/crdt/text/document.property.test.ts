@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import { applyRuns } from '../../../src/crdt/text/buffer.js';
 import type { DiamondTypes } from '../../../src/crdt/text/diamond.js';
 import { TextDocument } from '../../../src/crdt/text/document.js';
-import type { Run, TextOp } from '../../../src/crdt/text/op.js';
+import type { TextRun, TextOp } from '../../../src/crdt/text/op.js';
 import { arrivals, FUZZ_RUNS, headsOf, histories, type History } from './histories.js';
 
 const require = createRequire(import.meta.url);
@@ -119,7 +119,7 @@ describe('text documents, random histories', function () {
         const document = merged(history.ops, {});
         const before = document.text();
         let length = [...before].length;
-        const onLive = typed.flatMap(([place, size, text]): Run[] => {
+        const onLive = typed.flatMap(([place, size, text]): TextRun[] => {
           const at = place % (length + 1);
           const count = Math.min(size, length - at);
           length += [...text].length - count;

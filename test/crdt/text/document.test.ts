@@ -5,7 +5,7 @@ import { WnError } from '../../../src/core/errors.js';
 import type { DiamondTypes } from '../../../src/crdt/text/diamond.js';
 import { TextDocument } from '../../../src/crdt/text/document.js';
 import { MALFORMED } from '../../../src/crdt/text/merged.js';
-import type { Head, Run, TextOp } from '../../../src/crdt/text/op.js';
+import type { Head, TextRun, TextOp } from '../../../src/crdt/text/op.js';
 
 const require = createRequire(import.meta.url);
 const diamondTypes = () => require('diamond-types-node') as DiamondTypes;
@@ -15,7 +15,7 @@ const A = 'a'.repeat(32);
 const B = 'b'.repeat(32);
 const C = 'c'.repeat(32);
 
-function op(log: string, seq: number, base: readonly Head[], ...runs: Run[]): TextOp {
+function op(log: string, seq: number, base: readonly Head[], ...runs: TextRun[]): TextOp {
   return { log, seq, index: 0, base, runs, live: true };
 }
 
@@ -336,7 +336,7 @@ describe('TextDocument, dead ops', () => {
   it('leaves positions of a document without dead ops as they are', () => {
     const document = TextDocument.open({ diamondTypes: never });
     document.add(root);
-    const runs: Run[] = [[3, '+']];
+    const runs: TextRun[] = [[3, '+']];
     const edited = document.edited([root], runs);
     assert.deepEqual(edited, { runs, tombstones: false, settling: [], merged: [] });
   });

@@ -4,7 +4,7 @@
  */
 import fc from 'fast-check';
 import { keyOf, NaiveText } from './naive.js';
-import type { Head, Run, TextOp } from '../../../src/crdt/text/op.js';
+import type { Head, TextRun, TextOp } from '../../../src/crdt/text/op.js';
 
 export const FUZZ_RUNS = Number(process.env['FUZZ'] ?? 40);
 
@@ -159,14 +159,14 @@ function draft(
   return { ...name, base, runs, live, ...(tombstones ? { tombstones } : {}) };
 }
 
-function runsOf(action: Action, a: number, b: number, text: string, length: number): Run[] {
+function runsOf(action: Action, a: number, b: number, text: string, length: number): TextRun[] {
   const at = a % (length + 1);
   const count = Math.min(1 + (b % 4), length - at);
   const size = [...text].length;
   if (action === 'empty') return [];
   if (action === 'malformed') {
     const grown = length + size;
-    const kinds: Run[] = [
+    const kinds: TextRun[] = [
       [grown + 1, text],
       [0, grown + 1],
       [grown, 1],

@@ -1,5 +1,5 @@
 /** Recorded editing sessions, converted to ops of one document without commits. */
-import type { Head, Run, TextOp } from '../../../src/crdt/text/op.js';
+import type { Head, TextRun, TextOp } from '../../../src/crdt/text/op.js';
 import type { Trace, Transaction } from '../../support/traces.js';
 
 /** In the order of agents: if two insert at the same position, the smaller one comes first. */
@@ -28,8 +28,8 @@ export function opsOf(trace: Trace): TextOp[] {
 }
 
 /** Deletions and insertions in their original order. */
-export function runsOf({ patches }: Transaction): readonly Run[] {
-  return patches.flatMap(([pos, deleted, inserted]): Run[] => [
+export function runsOf({ patches }: Transaction): readonly TextRun[] {
+  return patches.flatMap(([pos, deleted, inserted]): TextRun[] => [
     ...(deleted > 0 ? [[pos, deleted] as const] : []),
     ...(inserted === '' ? [] : [[pos, inserted] as const]),
   ]);

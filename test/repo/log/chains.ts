@@ -10,13 +10,13 @@ import { signerFromSeed } from '../../../src/core/model/crypto.js';
 import { decodePayload, encodePayload, type FramePosition } from '../../../src/core/model/frame.js';
 import type { Op } from '../../../src/core/model/op.js';
 import type { LogStore } from '../../../src/repo/log/store.js';
-import type { ScanItem, ScanOptions } from '../../../src/repo/log/scan.js';
+import type { ScanItem, LogScanOptions } from '../../../src/repo/log/scan.js';
 import {
   endOf,
   placeAfter,
   type LogKey,
   type LogOffset,
-  type Position,
+  type RecordPosition,
 } from '../../../src/repo/log/segment.js';
 
 export const WORKSPACE = 'a1'.repeat(32);
@@ -81,7 +81,7 @@ export async function write(
   count: number,
   after: LogOffset | null,
   text?: string,
-): Promise<readonly Position[]> {
+): Promise<readonly RecordPosition[]> {
   const [positions = []] = await append(store, [{ ...chain.grow(count, text), after }]);
   return positions;
 }
@@ -96,11 +96,11 @@ export interface Batch {
 export async function append(
   store: LogStore,
   batches: readonly Batch[],
-): Promise<readonly (readonly Position[])[]> {
-  const positions: Position[][] = [];
+): Promise<readonly (readonly RecordPosition[])[]> {
+  const positions: RecordPosition[][] = [];
   for (const { place, after, payloads } of batches) {
     const log = await store.begin(place, after);
-    const own: Position[] = [];
+    const own: RecordPosition[] = [];
     let next = place;
     for (const payload of payloads) {
       own.push(log.add(payload, next));
@@ -113,7 +113,7 @@ export async function append(
 }
 
 /** The end of the last position, which an index would store as acknowledged. */
-export function lastEnd(positions: readonly Position[]): LogOffset {
+export function lastEnd(positions: readonly RecordPosition[]): LogOffset {
   const last = positions.at(-1);
   if (last === undefined) throw new Error('no positions');
   return endOf(last);
@@ -122,7 +122,7 @@ export function lastEnd(positions: readonly Position[]): LogOffset {
 export async function scanAll(
   store: LogStore,
   log: LogKey,
-  options?: ScanOptions,
+  options?: LogScanOptions,
 ): Promise<ScanItem[]> {
   const items: ScanItem[] = [];
   for await (const item of store.scan(log, options)) items.push(item);

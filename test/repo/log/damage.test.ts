@@ -13,7 +13,7 @@ import {
   segmentPath,
   STREAM_BYTES_MAX,
   type LogOffset,
-  type Position,
+  type RecordPosition,
 } from '../../../src/repo/log/segment.js';
 import { LogStore } from '../../../src/repo/log/store.js';
 import { brief, Chain, lastEnd, scanAll, WORKSPACE, write } from './chains.js';
@@ -26,7 +26,7 @@ interface Log {
   readonly chain: Chain;
   readonly file: string;
   readonly bytes: Buffer;
-  readonly positions: readonly Position[];
+  readonly positions: readonly RecordPosition[];
 }
 
 /** Three commits in a tail. The last one was appended separately. */

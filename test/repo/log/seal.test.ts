@@ -10,7 +10,7 @@ import {
   encodeSegment,
   segmentPath,
   STREAM_BYTES_MAX,
-  type Position,
+  type RecordPosition,
 } from '../../../src/repo/log/segment.js';
 import { LogStore } from '../../../src/repo/log/store.js';
 import { brief, Chain, lastEnd, scanAll, write } from './chains.js';
@@ -22,7 +22,7 @@ const TEXT = 'some text '.repeat(3_000);
 interface Log {
   readonly storage: MemoryStorage;
   readonly chain: Chain;
-  readonly positions: readonly Position[];
+  readonly positions: readonly RecordPosition[];
   readonly tail: string;
   readonly sealed: string;
 }

@@ -17,7 +17,7 @@ import {
   placeAfter,
   readSegmentHeader,
   segmentPath,
-  type Position,
+  type RecordPosition,
 } from '../../../src/repo/log/segment.js';
 import { LogStore } from '../../../src/repo/log/store.js';
 import { append, brief, Chain, lastEnd, scanAll, write } from './chains.js';
@@ -202,7 +202,7 @@ describe('log store: the end of a log', () => {
   async function written(): Promise<{
     storage: MemoryStorage;
     chain: Chain;
-    positions: readonly Position[];
+    positions: readonly RecordPosition[];
     file: string;
   }> {
     const storage = new MemoryStorage();
@@ -383,7 +383,7 @@ describe('log store: bounds', () => {
       }),
     );
     const store = open(storage);
-    const at = (name: number, index: number, chain: Chain): Position => {
+    const at = (name: number, index: number, chain: Chain): RecordPosition => {
       const ends = [0, 1, 2].map(
         (count) => encodeSegment(chain.start, chain.payloads.slice(0, count)).byteLength,
       );

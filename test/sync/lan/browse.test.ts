@@ -9,7 +9,12 @@ import {
 } from '../../../src/core/limits.js';
 import type { LocalNetwork, Sighting } from '../../../src/core/ports.js';
 import { announcementOf, lanKey } from '../../../src/sync/lan/announcement.js';
-import { Look, lookAround, type Around, type LookingFor } from '../../../src/sync/lan/browse.js';
+import {
+  LanSightings,
+  lookAround,
+  type Around,
+  type LookingFor,
+} from '../../../src/sync/lan/browse.js';
 import { SimClock } from '../../sim/clock.js';
 import { SimLan } from '../../sim/lan.js';
 import { SimRng } from '../../sim/random.js';
@@ -111,7 +116,7 @@ describe('a look around', () => {
   });
 
   it('keeps nothing of strangers, and counts members that are not known', () => {
-    const seen = new Look({ key: KEY, members: [desk], wanted: null, patient: false });
+    const seen = new LanSightings({ key: KEY, members: [desk], wanted: null, patient: false });
     const other = lanKey(Buffer.from('another'));
     assert.equal(seen.handleSighting(sighting(desk, 4_000, '192.0.2.9', other)), false);
     assert.equal(seen.handleSighting(sighting(own)), false);
@@ -125,14 +130,14 @@ describe('bounds of a look', () => {
   const looking = { key: KEY, members: many, wanted: null, patient: false };
 
   it('of a hundred peers 32 are used, and the rest is told', () => {
-    const look = new Look(looking);
+    const look = new LanSightings(looking);
     for (const device of many) look.handleSighting(sighting(device));
     const { neighbours, used, left } = look.result;
     assert.deepEqual([neighbours.length, used, left], [PEERS_MAX, PEERS_MAX, 100 - PEERS_MAX]);
   });
 
   it('exactly 32 are all used, and one more is told', () => {
-    const look = new Look(looking);
+    const look = new LanSightings(looking);
     for (const device of many.slice(0, PEERS_MAX)) look.handleSighting(sighting(device));
     assert.equal(look.result.left, 0);
     look.handleSighting(sighting(many[PEERS_MAX] ?? ''));
@@ -140,7 +145,7 @@ describe('bounds of a look', () => {
   });
 
   it('one member that announces itself a hundred times is one, in 32 places', () => {
-    const look = new Look(looking);
+    const look = new LanSightings(looking);
     for (let port = 1; port <= 100; port++) look.handleSighting(sighting(many[0] ?? '', port));
     const { neighbours, used, left } = look.result;
     assert.deepEqual([neighbours.length, used, left], [1, PEERS_MAX, 68]);
@@ -148,14 +153,14 @@ describe('bounds of a look', () => {
   });
 
   it('what is repeated counts once, and costs nothing', () => {
-    const look = new Look(looking);
+    const look = new LanSightings(looking);
     const told = sighting(many[0] ?? '');
     for (let i = 0; i < 2 * LAN_SIGHTINGS_MAX; i++) look.handleSighting(told);
     assert.deepEqual([look.result.used, look.result.flooded], [1, false]);
   });
 
   it('of a flood only so many are examined, and that is told', () => {
-    const look = new Look(looking);
+    const look = new LanSightings(looking);
     const flood = { instance: 'f'.repeat(32), tag: 'f'.repeat(32), host: '192.0.2.7' };
     for (let i = 1; i < LAN_SIGHTINGS_MAX; i++)
       look.handleSighting({ ...flood, port: (i % 65_535) + 1 });
@@ -167,12 +172,12 @@ describe('bounds of a look', () => {
 
   it('what is beyond is counted only so far', () => {
     const one = [many[0] ?? ''];
-    const look = new Look({ ...looking, members: one });
+    const look = new LanSightings({ ...looking, members: one });
     for (let port = 1; port <= PEERS_MAX + LAN_COUNTED_MAX + 5; port++) {
       look.handleSighting(sighting(one[0] ?? '', port));
     }
     assert.equal(look.result.left, LAN_COUNTED_MAX);
-    const none = new Look({ ...looking, members: [] });
+    const none = new LanSightings({ ...looking, members: [] });
     for (let port = 1; port <= LAN_COUNTED_MAX + 5; port++) {
       none.handleSighting(sighting(one[0] ?? '', port));
     }

@@ -6,7 +6,7 @@ import { HLC_MAX, hlcFromMs } from '../../../src/core/model/hlc.js';
 import { nodeId, rootNode } from '../../../src/core/model/ids.js';
 import { COMMIT_OPS_MAX, DEPS_MAX, PENDING_COMMITS_MAX } from '../../../src/core/limits.js';
 import type { Op } from '../../../src/core/model/op.js';
-import type { Run } from '../../../src/sync/session/store.js';
+import type { CommitRun } from '../../../src/sync/session/store.js';
 import { PRODUCT_TEST_MS } from '../../support/device.js';
 import type { Member } from '../../support/hostileMember.js';
 import { MEMORY_MAX, Stage } from './stage.js';
@@ -40,7 +40,7 @@ function deepFolders({ next }: Member): readonly Op[] {
 
 const COMMITS: readonly (readonly [
   what: string,
-  make: (by: Member) => readonly Run[],
+  make: (by: Member) => readonly CommitRun[],
   why: RegExp,
 ])[] = [
   [

@@ -3,17 +3,17 @@ import type { Settled } from '../../../consensus/ledger/ledgerIndex.js';
 import type { Effect } from '../../../consensus/strong/types.js';
 import { WnError } from '../../../core/errors.js';
 import type { NodeId } from '../../../core/model/ids.js';
-import type { Claim } from '../../../repo/fold/strong.js';
+import type { FoldedClaim } from '../../../repo/fold/strong.js';
 import { key } from '../../../repo/index/tables.js';
 import type { Replica } from '../../../repo/replica.js';
 
 /** A claim that is in force here. */
 export interface ClaimHere {
   readonly node: NodeId;
-  readonly claim: Claim;
+  readonly claim: FoldedClaim;
 }
 
-export function claimOn({ view }: Replica, node: NodeId): Claim | null {
+export function claimOn({ view }: Replica, node: NodeId): FoldedClaim | null {
   return view.record(node).strong?.claim ?? null;
 }
 
@@ -21,7 +21,7 @@ export function claimOn({ view }: Replica, node: NodeId): Claim | null {
  * True if the token is this claim's. Earlier versions gave the entry's index as the token, and such
  * claims may still be in force.
  */
-export function hasToken(claim: Claim | null, token: number): claim is Claim {
+export function hasToken(claim: FoldedClaim | null, token: number): claim is FoldedClaim {
   return claim !== null && (claim.token === token || claim.entry === token);
 }
 
@@ -56,7 +56,7 @@ function isClaim(effect: Effect): effect is Extract<Effect, { readonly effect: '
   return effect.effect === 'claimed';
 }
 
-function findClaim(replica: Replica, isIt: (claim: Claim) => boolean): ClaimHere | null {
+function findClaim(replica: Replica, isIt: (claim: FoldedClaim) => boolean): ClaimHere | null {
   for (const one of claimsHere(replica)) if (isIt(one.claim)) return one;
   return null;
 }

@@ -14,7 +14,7 @@ import {
 import type { Connection } from '../../../node/net/connection.js';
 import type { Replica } from '../../../repo/replica.js';
 import { lanVeilKey } from '../../../sync/lan/announcement.js';
-import { lookAround, type Around, type Place } from '../../../sync/lan/browse.js';
+import { lookAround, type Around, type LanEndpoint } from '../../../sync/lan/browse.js';
 import { lanKeyOf, lanMembersOf } from '../../../sync/lan/members.js';
 import { authorName } from '../../results/authorship.js';
 import type { Context } from '../../workspace/context.js';
@@ -23,7 +23,7 @@ import { semaphore } from '../../../core/pool.js';
 import { deviceKey } from '../../workspace/repository.js';
 
 export class LanDiscovery {
-  private readonly places = new Map<DeviceId, readonly Place[]>();
+  private readonly places = new Map<DeviceId, readonly LanEndpoint[]>();
   private readonly told = new Set<string>();
   private readonly dialling = semaphore(LAN_DIALS_AT_ONCE_MAX);
 
@@ -126,7 +126,7 @@ export class LanDiscovery {
     return null;
   }
 
-  private async dial(device: DeviceId, place: Place): Promise<Connection> {
+  private async dial(device: DeviceId, place: LanEndpoint): Promise<Connection> {
     const key = lanKeyOf(this.replica);
     const { seed } = await deviceKey(this.context);
     const sharedKey = lanVeilKey(key ?? new Uint8Array(), device);
