@@ -6,6 +6,7 @@ import { readFileSync } from 'node:fs';
 import { RemoteEngine } from '../src/jobs/engine/remote/remoteEngine.js';
 import type { Execution, Recorded } from '../src/jobs/engine/types.js';
 import { nodeClock } from '../src/node/clock.js';
+import { nodeRng } from '../src/node/rng.js';
 import { startEngineProcess, type EngineProcess } from '../src/jobs/node/engineProcess.js';
 import { median, type Row } from './measure.js';
 import { writeSection } from './results.js';
@@ -25,6 +26,7 @@ const SCRIPT = `export default async function (job, { steps }) {
 let engineProcess: EngineProcess | undefined;
 const engine = new RemoteEngine([() => Promise.resolve((engineProcess = startEngineProcess()))], {
   clock: nodeClock,
+  rng: nodeRng,
 });
 let count = 0;
 

@@ -20,7 +20,6 @@ import { documentOf, encodeJson } from '../app/workspace/outcome.js';
 import { toFailure } from '../app/workspace/failure.js';
 import type { BoardSession } from './cards/live.js';
 import { WnError, type ErrorCode } from '../core/errors.js';
-import { every } from '../core/every.js';
 import {
   BOARD_BODY_BYTES_MAX,
   BOARD_CONNECTIONS_MAX,
@@ -29,6 +28,7 @@ import {
   HTTP_REQUEST_MS,
 } from '../core/limits.js';
 import type { Clock } from '../core/ports.js';
+import { every } from '../core/retry.js';
 import { listenAt } from '../node/net/listen.js';
 import { readCertificate } from '../node/net/tlsLine.js';
 import { isFromPage, protect } from './guard.js';

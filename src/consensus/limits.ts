@@ -148,5 +148,4 @@ export const STRONG_QUEUE_BYTES_MAX = 16 * MIB;
 export const STRONG_SIGN_MS = 1_000;
 export const STRONG_SILENT_MS = 4_000;
 /** Delay between attempts to reach a member: doubles each time, with jitter. */
-export const STRONG_REDIAL_MS_MIN = 100;
-export const STRONG_REDIAL_MS_MAX = 2_000;
+export const REDIAL = { firstMs: 100, maxMs: 2_000 };

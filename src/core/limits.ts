@@ -280,11 +280,6 @@ export const ACCEPTED_UNPROVEN_MAX = 64;
 export const SSH_LOGIN_MS = 120_000;
 /** Time limit for SSH_ASKPASS to answer when no user is at a terminal. */
 export const ASKPASS_MS = 20_000;
-/**
- * Pause between logins that a host refuses. Tools that ban callers allow about five in ten minutes.
- */
-export const REFUSED_LOGIN_PAUSE_MS_MIN = 60_000;
-export const REFUSED_LOGIN_PAUSE_MS_MAX = 3_600_000;
 /** An SSH login stays open for this long after its last exchange by default. At most a day. */
 export const SSH_PERSIST_SECONDS = 30;
 export const SSH_PERSIST_SECONDS_MAX = 86_400;
@@ -329,12 +324,6 @@ export const RELAY_UNPROVEN_BYTES_MAX = 256;
 export const RELAY_DRAIN_MS = 10_000;
 /** Log lines of one kind in a second. Further ones are only counted. */
 export const RELAY_LOG_LINES_PER_SECOND = 20;
-/**
- * A device that serves through a relay reconnects after the first delay, which doubles up to the
- * second.
- */
-export const RELAY_RETRY_MS_MIN = 500;
-export const RELAY_RETRY_MS_MAX = 60_000;
 
 // Daemons with an HTTP status page, and the anchor (src/app/servers)
 export const HTTP_CONNECTIONS_MAX = 32;
@@ -414,13 +403,6 @@ export const FOLLOW_MAIL_MS = 1_000;
 export const REMOTES_AT_ONCE_MAX = 8;
 /** Time that received changes wait for those of other remotes before all are written to files. */
 export const ARRIVALS_MS = 2_000;
-/**
- * Upper limits of the first delay and of all others. The actual delay is a random share of the
- * limit.
- */
-export const RETRY_MS_MIN = 500;
-export const RETRY_MS_MAX = 30_000;
-export const RETRIES_MAX = 64;
 
 // Mailboxes at a relay
 export const MAILBOX_ITEM_BYTES_MAX = 256 * KIB;

@@ -4,6 +4,7 @@
  */
 import { WnError } from '../core/errors.js';
 import type { Path } from '../core/ports.js';
+import { sleep } from '../core/retry.js';
 import type { StatePorts } from './replicaState.js';
 
 type Ports = Pick<StatePorts, 'storage' | 'clock'>;
@@ -39,7 +40,7 @@ export async function waitForLock(
         hint: 'nothing was changed; run the command again, or wait longer: --lock-timeout 30s',
       });
     }
-    await new Promise<void>((resolve) => clock.after(pauseMs, resolve));
+    await sleep(clock, pauseMs);
   }
 }
 

@@ -5,6 +5,7 @@
  */
 import type { Clock } from '../core/ports.js';
 import { semaphore } from '../core/pool.js';
+import { sleep } from '../core/retry.js';
 
 export class ReadWriteLock {
   private readonly oneAtATime = semaphore(1);
@@ -16,7 +17,7 @@ export class ReadWriteLock {
   /** Runs `work` after all earlier writers. */
   write<T>(work: () => Promise<T>): Promise<T> {
     return this.oneAtATime(async () => {
-      await new Promise<void>((resolve) => this.clock.after(0, resolve));
+      await sleep(this.clock, 0);
       this.writing = true;
       try {
         return await work();

@@ -1,5 +1,6 @@
 /** Token buckets: callers that exceed the rate have to wait. */
 import type { Clock } from '../core/ports.js';
+import { sleep } from '../core/retry.js';
 
 export interface Rate {
   readonly perSecond: number;
@@ -48,7 +49,7 @@ export class Bucket {
     this.tokens -= amount;
     if (this.tokens >= 0) return;
     const waitMs = (-this.tokens / this.rate.perSecond) * 1000;
-    await new Promise<void>((resolve) => this.clock.after(waitMs, resolve));
+    await sleep(this.clock, waitMs);
   }
 
   private fill(): void {

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { askAnyone } from '../../src/app/group/askMembers.js';
 import { WnError, type ErrorCode } from '../../src/core/errors.js';
-import { STRONG_REDIAL_MS_MAX } from '../../src/consensus/limits.js';
+import { REDIAL } from '../../src/consensus/limits.js';
 import type { GroupEnd } from '../../src/consensus/driver/end.js';
 import { SimClock } from '../sim/clock.js';
+import { SimRng } from '../sim/random.js';
 
 const end = { close: () => Promise.resolve() } as unknown as GroupEnd;
 
@@ -27,7 +28,13 @@ async function asked(
   const reach = (): Promise<GroupEnd> =>
     isReached ? Promise.resolve(end) : next().then(() => end);
   let answer: string | null = null;
-  const question = { clock, timeoutMs, ends: () => Promise.resolve([[reach, reach]]), ask: next };
+  const question = {
+    clock,
+    rng: new SimRng(1),
+    timeoutMs,
+    ends: () => Promise.resolve([[reach, reach]]),
+    ask: next,
+  };
   askAnyone(question).then(
     (value) => (answer = value),
     (error: unknown) => (answer = (error as WnError).code),
@@ -47,7 +54,7 @@ describe('asking the group', () => {
     assert.equal(answer, 'no_quorum');
     const last = atMs.at(-1) ?? 0;
     assert.ok(last > 59_000 && last <= 60_000, `${last} ms`);
-    assert.ok(atMs.length < (4 * 60_000) / STRONG_REDIAL_MS_MAX, `${atMs.length} times`);
+    assert.ok(atMs.length < (4 * 60_000) / REDIAL.maxMs, `${atMs.length} times`);
   });
 
   it('hears out who was reached in time: what was decided may take longer to come', async () => {
@@ -60,9 +67,13 @@ describe('asking the group', () => {
     const ask = (): Promise<boolean> =>
       new Promise((resolve) => void clock.after(20_000, () => resolve(line?.aborted === false)));
     let isHeard = false;
-    void askAnyone({ clock, timeoutMs: 10_000, ends: () => Promise.resolve([[reach]]), ask }).then(
-      (heard) => (isHeard = heard),
-    );
+    void askAnyone({
+      clock,
+      rng: new SimRng(1),
+      timeoutMs: 10_000,
+      ends: () => Promise.resolve([[reach]]),
+      ask,
+    }).then((heard) => (isHeard = heard));
     await clock.runUntil(() => isHeard, 30_000);
     assert.ok(isHeard);
   });
@@ -74,7 +85,12 @@ describe('asking the group', () => {
   it('is over at once where all say no, or nobody is there to be asked', async () => {
     assert.deepEqual(await asked(['denied']), { answer: 'denied', atMs: [0, 0] });
     const clock = new SimClock();
-    const question = { clock, timeoutMs: 10_000, ends: () => Promise.resolve([]) };
+    const question = {
+      clock,
+      rng: new SimRng(1),
+      timeoutMs: 10_000,
+      ends: () => Promise.resolve([]),
+    };
     await assert.rejects(askAnyone({ ...question, ask: () => Promise.resolve() }), {
       code: 'no_quorum',
       message: 'no remote leads to the consensus group',
@@ -94,7 +110,12 @@ describe('asking the group', () => {
   it('tells silence from having nobody to ask', async () => {
     const clock = new SimClock();
     const reach = (): Promise<GroupEnd> => new Promise(() => undefined);
-    const question = { clock, timeoutMs: 10_000, ends: () => Promise.resolve([[reach]]) };
+    const question = {
+      clock,
+      rng: new SimRng(1),
+      timeoutMs: 10_000,
+      ends: () => Promise.resolve([[reach]]),
+    };
     let said: WnError | null = null;
     askAnyone({ ...question, ask: () => Promise.resolve() }).catch(
       (error: unknown) => (said = error as WnError),

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { embeddedEngine } from '../../src/jobs/engineServer/embedded.js';
 import type { Engine, Program, Turn } from '../../src/jobs/engine/types.js';
 import { nodeClock } from '../../src/node/clock.js';
+import { nodeRng } from '../../src/node/rng.js';
 import { moduleOf } from './modules.js';
 import { answer, fault, play, stepsOf } from './scripts.js';
 
@@ -27,7 +28,7 @@ describe('a compiled module', function () {
     engine.start({ program, seed: 'a seed', startMs: 1_000, records: [], ...more });
 
   before(() => {
-    engine = embeddedEngine(nodeClock);
+    engine = embeddedEngine({ clock: nodeClock, rng: nodeRng });
   });
 
   after(() => engine.close());

@@ -4,6 +4,7 @@ import { embeddedEngine } from '../../src/jobs/engineServer/embedded.js';
 import { scriptEngine } from '../../src/jobs/engineServer/serveScripts.js';
 import type { Engine, Recorded, Turn } from '../../src/jobs/engine/types.js';
 import { nodeClock } from '../../src/node/clock.js';
+import { nodeRng } from '../../src/node/rng.js';
 import { answer, play, startOf, stepsOf } from './scripts.js';
 
 const source = `
@@ -37,7 +38,7 @@ describe('a snapshot', function () {
   });
 
   it('spares a long script its replay, unless the record is another', async () => {
-    const engine: Engine = embeddedEngine(nodeClock);
+    const engine: Engine = embeddedEngine({ clock: nodeClock, rng: nodeRng });
     const long = `for (let i = 0; i < 1500; i++) await job.run([i]); return Math.random()`;
     const execution = await engine.start(startOf(long));
     const records: Recorded[] = [];

@@ -7,7 +7,7 @@ import {
   JOB_LOST_MAX,
   JOB_OUTPUT_HEAD_MAX,
   JOB_OUTPUT_TAIL_MAX,
-  JOB_RETRY_MS_MAX,
+  JOB_RETRY,
 } from '../../src/jobs/model/limits.js';
 import { again, cancelling, ended, retryMs, taken, type Job } from '../../src/jobs/model/job.js';
 import { mixed, takeable, waitOf } from '../../src/jobs/model/next.js';
@@ -41,7 +41,7 @@ describe('a job that ends', () => {
     const first = ended(job({ retries: 1 }), exit(1), NOW_MS);
     assert.deepEqual([first['state'], first['due']], ['queued', '2026-11-20T00:00:01.000Z']);
     assert.equal(ended(job({ retries: 1, failures: 1 }), exit(1), NOW_MS)['state'], 'failed');
-    assert.deepEqual([1, 2, 3, 99].map(retryMs), [1_000, 4_000, 16_000, JOB_RETRY_MS_MAX]);
+    assert.deepEqual([1, 2, 3, 99].map(retryMs), [1_000, 4_000, 16_000, JOB_RETRY.maxMs]);
   });
 
   it('has succeeded only where nobody stopped it', () => {

@@ -18,7 +18,7 @@ export const INTERFACES: Readonly<Record<string, string>> = {
   'app/live': 'backgroundSync sharedWorkspace watch',
   'app/remotes':
     'adviceFor arrivals catchUp exchange exchanges follow follower gitBranch hosting lag lan ' +
-    'mailbox remoteEnd remotes retry shareKeys',
+    'mailbox remoteEnd remotes shareKeys',
   'app/remotes/connect':
     'address dial dialRelay earlyLogin lanMembers loginQueue openStorage prepareStorage ' +
     'refusedLogins storageAddress',

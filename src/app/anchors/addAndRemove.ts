@@ -8,6 +8,7 @@ import { ACT } from '../../caps/acts.js';
 import { delegate, leafOf, verifyChain, type Chain } from '../../caps/attenuate.js';
 import { carried } from '../../caps/cap.js';
 import { WnError } from '../../core/errors.js';
+import { sleep } from '../../core/retry.js';
 import { showDevice, type DeviceId } from '../../core/model/ids.js';
 import { STRONG_TICK_MS } from '../../consensus/limits.js';
 import { NONCE_BYTES, SYNC_VERSIONS } from '../../sync/session/frames.js';
@@ -267,7 +268,7 @@ async function configure(
     const { configuration } = (await group.ledger()).state;
     if (!isJoint(configuration)) return configuration;
     if (clock.monotonicMs() > untilMs) throw unfinished();
-    await new Promise<void>((resolve) => void clock.after(STRONG_TICK_MS, resolve));
+    await sleep(clock, STRONG_TICK_MS);
     await group.follow(timeoutMs);
   }
 }
@@ -288,7 +289,7 @@ async function untilThere(
     const there = (await Promise.all(asked)).filter((status) => (status?.commit ?? -1) >= index);
     if (there.length > anchors.length / 2) return;
     if (clock.monotonicMs() > untilMs) throw unfinished();
-    await new Promise<void>((resolve) => void clock.after(STRONG_TICK_MS, resolve));
+    await sleep(clock, STRONG_TICK_MS);
     // A founder elsewhere votes, and so tells the anchors, only while somebody asks it.
     await group.follow(timeoutMs).catch(rethrowIfBug);
   }

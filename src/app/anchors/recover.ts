@@ -6,6 +6,7 @@
 import { toHex } from '../../core/bytes.js';
 import { decodeGroup } from '../../core/model/commit.js';
 import { assert, WnError } from '../../core/errors.js';
+import { isUnanswered } from '../../core/retry.js';
 import { showId } from '../../core/model/ids.js';
 import type { RecoveryOptions } from '../../consensus/ledger/succession.js';
 import type { Context } from '../workspace/context.js';
@@ -71,15 +72,13 @@ async function checkLost(group: ConsensusClient, timeoutMs: number): Promise<voi
     // Asks in any case, because the group may have other voters by now.
     const fault = await group.refresh(timeoutMs).then(() => null, rethrowIfBug);
     if (await isRevokedAway(group)) return;
-    if (fault !== null && SILENT.has(fault.code)) return;
+    if (isUnanswered(fault)) return;
     if (fault !== null) throw fault;
   }
   throw new WnError('conflict', 'the group still decides: there is nothing to recover', {
     hint: 'nothing was changed; to replace a member: wn anchors add, then wn anchors remove',
   });
 }
-
-const SILENT: ReadonlySet<string> = new Set(['no_quorum', 'unknown_outcome', 'unreachable']);
 
 /**
  * True if no majority is left without revoked voters. Their answers don't count: a stolen anchor

@@ -8,6 +8,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { closeSync, openSync, readdirSync, readFileSync } from 'node:fs';
 import { constants } from 'node:os';
 import { WnError, type ExitCode } from '../../core/errors.js';
+import { sleep } from '../../core/retry.js';
 import type { Context } from '../workspace/context.js';
 
 const LOOK_MS = 50;
@@ -61,7 +62,7 @@ export class Running {
     try {
       const exit = await this.exit;
       while (this.cancels.length > 0 && !this.isKilled && this.isLeft()) {
-        await new Promise<void>((resolve) => void this.context.clock.after(LOOK_MS, resolve));
+        await sleep(this.context.clock, LOOK_MS);
       }
       return exit;
     } catch (cause) {

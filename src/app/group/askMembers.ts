@@ -4,8 +4,9 @@
  * lengthening intervals, since a restarting member is soon back. `contacts.ts` selects the members.
  */
 import { WnError } from '../../core/errors.js';
-import { STRONG_REDIAL_MS_MAX, STRONG_REDIAL_MS_MIN } from '../../consensus/limits.js';
-import type { Clock } from '../../core/ports.js';
+import { REDIAL } from '../../consensus/limits.js';
+import type { Clock, Rng } from '../../core/ports.js';
+import { backOffMs, isDeviceRefused, isRetryable, sleep } from '../../core/retry.js';
 import type { GroupEnd } from '../../consensus/driver/end.js';
 import { IF_FORKED, isRefusedRecords } from '../../consensus/ledger/step.js';
 import type { PooledConnection } from './pooledConnection.js';
@@ -13,6 +14,7 @@ import { reachAll, type Dialer, type Reached } from './connectMembers.js';
 
 export interface Questioning<T> {
   readonly clock: Clock;
+  readonly rng: Rng;
   readonly timeoutMs: number;
   /**
    * The members that are known now, in groups. A group's turn comes once all before it have failed.
@@ -30,17 +32,13 @@ export interface Questioning<T> {
  * avoid.
  */
 export async function askAnyone<T>(questioning: Questioning<T>): Promise<T> {
-  const { clock, timeoutMs, ends, storages = [] } = questioning;
+  const { clock, rng, timeoutMs, ends, storages = [] } = questioning;
   const untilMs = clock.monotonicMs() + timeoutMs;
   const failures = new Failures();
   const end = questioning.kept?.take() ?? null;
   const quick = end && (await answerOf(questioning, { end, isLast: false }, untilMs, failures));
   if (quick !== null) return quick.answer;
-  for (
-    let pauseMs = STRONG_REDIAL_MS_MIN;
-    ;
-    pauseMs = Math.min(2 * pauseMs, STRONG_REDIAL_MS_MAX)
-  ) {
+  for (let rounds = 1; ; rounds++) {
     const known = await ends();
     failures.isAnyoneKnown ||= known.some(({ length }) => length > 0);
     for await (const one of reachAll(clock, known, untilMs - clock.monotonicMs())) {
@@ -48,8 +46,8 @@ export async function askAnyone<T>(questioning: Questioning<T>): Promise<T> {
       if (answer !== null) return answer.answer;
     }
     const leftMs = untilMs - clock.monotonicMs();
-    if (!failures.mayPass || leftMs < STRONG_REDIAL_MS_MIN) throw failures.toTell(storages);
-    await new Promise<void>((resolve) => void clock.after(Math.min(pauseMs, leftMs / 2), resolve));
+    if (!failures.mayPass || leftMs < REDIAL.firstMs) throw failures.toTell(storages);
+    await sleep(clock, Math.min(backOffMs(REDIAL, rounds, rng), leftMs / 2));
   }
 }
 
@@ -68,7 +66,7 @@ async function answerOf<T>(
     keeper = kept;
     return { answer };
   } catch (error) {
-    if (!(error instanceof WnError) || !TRIED_ELSEWHERE.has(error.code)) throw error;
+    if (!(error instanceof WnError) || !isWorthAskingAnother(error)) throw error;
     failures.add(error, 'end' in one);
     return null;
   } finally {
@@ -76,26 +74,9 @@ async function answerOf<T>(
   }
 }
 
-const TRIED_ELSEWHERE: ReadonlySet<string> = new Set([
-  'unreachable',
-  'no_quorum',
-  'unknown_outcome',
-  'busy',
-  'denied',
-  'clock',
-  'invalid',
-]);
-
-/** Errors that can pass by themselves. */
-const PASSING: ReadonlySet<string> = new Set([
-  'unreachable',
-  'no_quorum',
-  'unknown_outcome',
-  'busy',
-]);
-
-/** Errors that users see as they are, unless another member gives a better answer. */
-const TOLD: ReadonlySet<string> = new Set(['unknown_outcome', 'denied', 'clock']);
+function isWorthAskingAnother(error: WnError): boolean {
+  return isRetryable(error) || isDeviceRefused(error) || error.code === 'invalid';
+}
 
 class Failures {
   mayPass = false;
@@ -105,8 +86,10 @@ class Failures {
 
   /** `wasAsked` is true if a member answered with this error, false if it couldn't be reached. */
   add(error: WnError, wasAsked: boolean): void {
-    this.mayPass ||= PASSING.has(error.code);
-    if (!wasAsked || !TOLD.has(error.code)) this.fault = error;
+    this.mayPass ||= isRetryable(error);
+    // Users see these errors as they are, unless another member gives a better answer.
+    const isConclusive = error.code === 'unknown_outcome' || isDeviceRefused(error);
+    if (!wasAsked || !isConclusive) this.fault = error;
     else if (this.answer?.code !== 'unknown_outcome') this.answer = error;
   }
 

@@ -2,7 +2,7 @@
  * Applies new entries of a ledger to the replica, in the replica's turns. If the replica can't be
  * written now, tries again later; the ledger keeps the entries.
  */
-import { WnError } from '../../core/errors.js';
+import { isWriteBlocked, sleep } from '../../core/retry.js';
 import { STRONG_FOLD_AGAIN_MS } from '../../consensus/limits.js';
 import type { Ledger } from '../../consensus/ledger/ledger.js';
 import type { SharedReplica } from '../../sync/shared.js';
@@ -51,14 +51,12 @@ export class Folding {
         });
         shared.announce();
       } catch (error) {
-        if (!(error instanceof WnError) || !PASSING.has(error.code)) throw error;
+        if (!isWriteBlocked(error)) throw error;
         if (this.ended) return;
         this.unfolded = true;
         const { clock } = replica.ports;
-        await new Promise<void>((resolve) => void clock.after(STRONG_FOLD_AGAIN_MS, resolve));
+        await sleep(clock, STRONG_FOLD_AGAIN_MS);
       }
     }
   }
 }
-
-const PASSING: ReadonlySet<string> = new Set(['busy', 'disk_full']);

@@ -5,6 +5,7 @@
 import { STRONG_HANDOVER_MS, STRONG_TICK_MS } from '../../consensus/limits.js';
 import { isJoint, membersOf } from '../../consensus/strong/configuration.js';
 import type { Replica } from '../../repo/replica.js';
+import { sleep } from '../../core/retry.js';
 import type { Context } from '../workspace/context.js';
 import { hearMember } from './callMember.js';
 import type { Voter } from './voter.js';
@@ -32,6 +33,6 @@ export async function linger(
     );
     const heard = (await Promise.all(asked).finally(cancel)).filter((one) => one !== null);
     if (isOver && heard.every((one) => one !== 'voteless' && one.commit >= index)) return;
-    await new Promise<void>((resolve) => void clock.after(STRONG_TICK_MS, resolve));
+    await sleep(clock, STRONG_TICK_MS);
   }
 }

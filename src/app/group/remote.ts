@@ -16,6 +16,7 @@ import type {
   SignedRequest,
 } from '../../consensus/strong/types.js';
 import { WnError } from '../../core/errors.js';
+import { isDeviceRefused } from '../../core/retry.js';
 import { storagesOf } from '../remotes/connect/address.js';
 import type { Context } from '../workspace/context.js';
 import type { GroupAccess, ReadOptions } from './access.js';
@@ -64,7 +65,7 @@ export class RemoteAccess implements GroupAccess {
    * with an outdated time. The ledger tells, so this fetches it.
    */
   private async explained(error: unknown, end: GroupEnd, timeoutMs: number): Promise<never> {
-    if (!(error instanceof WnError) || !['denied', 'clock'].includes(error.code)) throw error;
+    if (!isDeviceRefused(error)) throw error;
     const asked = (await this.copy.open()).state.group.id;
     try {
       await this.copy.takeFrom(end, await end.refresh(timeoutMs), timeoutMs);
@@ -145,13 +146,21 @@ export class RemoteAccess implements GroupAccess {
     timeoutMs: number,
     ask: (end: GroupEnd, leftMs: number) => Promise<T>,
   ): Promise<T> {
-    const { clock } = this.context;
+    const { clock, rng } = this.context;
     const { repository } = this.copy;
     const ends = (): Promise<readonly (readonly Dialer[])[]> =>
       this.ends(this.options.hops, timeoutMs);
     try {
       const storages = storagesOf(repository).map(({ name }) => name);
-      return await askAnyone({ clock, timeoutMs, ends, ask, storages, kept: this.options.kept });
+      return await askAnyone({
+        clock,
+        rng,
+        timeoutMs,
+        ends,
+        ask,
+        storages,
+        kept: this.options.kept,
+      });
     } catch (error) {
       const { replica } = repository;
       if (!(error instanceof WnError)) throw error;

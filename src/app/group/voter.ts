@@ -6,7 +6,8 @@
 import { assert, WnError } from '../../core/errors.js';
 import type { Signer } from '../../core/model/crypto.js';
 import { STRONG_AGAIN_MS, STRONG_HANDOVER_MS, STRONG_TICK_MS } from '../../consensus/limits.js';
-import type { Clock, SecureChannel } from '../../core/ports.js';
+import type { SecureChannel } from '../../core/ports.js';
+import { sleep } from '../../core/retry.js';
 import { checkAdmissible } from '../../consensus/driver/proposals.js';
 import { RunningMember } from '../../consensus/driver/member.js';
 import type { MemberOptions } from '../../consensus/driver/options.js';
@@ -217,7 +218,7 @@ export class Voter implements GroupHost {
       } catch (error) {
         if (leftMs <= STRONG_TICK_MS || this.stopping !== null) throw error;
       }
-      await pause(clock, STRONG_TICK_MS);
+      await sleep(clock, STRONG_TICK_MS);
     }
   }
 
@@ -287,7 +288,7 @@ export class Voter implements GroupHost {
     if (member !== null && heir !== undefined) {
       const untilMs = clock.monotonicMs() + STRONG_HANDOVER_MS;
       member.handOver(heir);
-      while (member.isLeader && clock.monotonicMs() < untilMs) await pause(clock, STRONG_TICK_MS);
+      while (member.isLeader && clock.monotonicMs() < untilMs) await sleep(clock, STRONG_TICK_MS);
     }
     await this.letGo();
   }
@@ -373,7 +374,3 @@ function lastOf(settled: readonly Settled[]): number {
 }
 
 type MemberState = MemberStatus['state'];
-
-function pause(clock: Clock, ms: number): Promise<void> {
-  return new Promise((resolve) => void clock.after(ms, resolve));
-}

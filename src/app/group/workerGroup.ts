@@ -5,8 +5,8 @@
  * steps of several jobs even share a request, with a transaction for each.
  */
 import { WATCH_GROUP_MS } from '../../core/limits.js';
-import type { WnError } from '../../core/errors.js';
 import { semaphore } from '../../core/pool.js';
+import { isRetryable, sleep } from '../../core/retry.js';
 import type { Settled } from '../../consensus/ledger/ledgerIndex.js';
 import type { SignedRequest } from '../../consensus/strong/types.js';
 import { rethrowIfBug } from '../workspace/failure.js';
@@ -89,9 +89,9 @@ export class WorkerGroup extends ConsensusClient {
         return await this.inTurn(asked);
       } catch (error) {
         isOpen ||= rethrowIfBug(error).code === 'unknown_outcome';
-        if (!isOpen || !isRetryable(rethrowIfBug(error))) throw error;
+        if (!isOpen || !isRetryable(error)) throw error;
       }
-      await new Promise<void>((resolve) => void clock.after(WATCH_GROUP_MS, resolve));
+      await sleep(clock, WATCH_GROUP_MS);
     }
   }
 
@@ -105,7 +105,7 @@ export class WorkerGroup extends ConsensusClient {
   private async settleWaiting(): Promise<void> {
     // Lets those join who are about to ask, such as the jobs of one message from the engine.
     const { clock } = this.repository.replica.ports;
-    await new Promise<void>((resolve) => void clock.after(0, resolve));
+    await sleep(clock, 0);
     const waiting = this.waiting.splice(0);
     try {
       await this.sign(partsOf(waiting.filter(({ asked }) => asked.signed === null)));
@@ -182,15 +182,3 @@ function joined(wishes: readonly Transaction[]): Omit<Proposal, 'nonce'> {
     ...(wishes.length > 1 && { transactions }),
   };
 }
-
-/** True for errors that can pass without anybody's help. */
-export function isRetryable({ code }: WnError): boolean {
-  return PASSING.has(code);
-}
-
-const PASSING: ReadonlySet<string> = new Set([
-  'unknown_outcome',
-  'no_quorum',
-  'unreachable',
-  'busy',
-]);

@@ -4,6 +4,7 @@
  * go to the consensus group.
  */
 import { WnError } from '../../core/errors.js';
+import { sleep } from '../../core/retry.js';
 import type { Remote } from '../../repo/config/settings.js';
 import { interruptedBy, type Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
@@ -11,7 +12,6 @@ import { isWholeLan, parseAddress } from '../remotes/connect/address.js';
 import { exchange } from '../remotes/exchanges.js';
 import { follow } from '../remotes/follow.js';
 import { remotesNow } from '../remotes/remotes.js';
-import { pause } from '../remotes/retry.js';
 import type { SharedWorkspace } from './sharedWorkspace.js';
 
 /** The interval of exchanges with a remote that is a folder. */
@@ -80,7 +80,7 @@ export class BackgroundSync {
       const folders = remotes.filter((remote) => this.isFolder(remote));
       if (folders.length < remotes.length) staying ??= this.stay();
       await this.meet(folders, 'sync', signal);
-      await pause(this.place.context.clock, JOB_FOLDER_SYNC_MS, signal);
+      await sleep(this.place.context.clock, JOB_FOLDER_SYNC_MS, signal);
     }
     await staying;
   }

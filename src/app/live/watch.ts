@@ -13,6 +13,7 @@ import {
   WATCH_LOOK_MS,
   WATCH_REMOTES_MS,
 } from '../../core/limits.js';
+import { sleep } from '../../core/retry.js';
 import { isControl, type Op } from '../../core/model/op.js';
 import { nodeOf } from '../../repo/fold/fold.js';
 import { beyond, frontierNow, liveAfter, type Frontier } from '../../repo/history/frontier.js';
@@ -24,7 +25,6 @@ import type { Context } from '../workspace/context.js';
 import { rethrowIfBug, interrupted } from '../workspace/failure.js';
 import { fetchMissingFolder, warnOfMissingTasks, type Warn } from '../claims/findCurrent.js';
 import { catchUpWithRemotes } from '../remotes/catchUp.js';
-import { pause } from '../remotes/retry.js';
 import { findItems, questionOf, topAt } from '../results/finding.js';
 import { openLedger } from '../workspace/ledger.js';
 import type { Repository } from '../workspace/repository.js';
@@ -100,7 +100,7 @@ export async function watch(
         hint: 'wait longer: --timeout 15m',
       });
     }
-    await pause(clock, Math.min(WATCH_LOOK_MS, endMs - nowMs), interruption.signal);
+    await sleep(clock, Math.min(WATCH_LOOK_MS, endMs - nowMs), interruption.signal);
     if (interruption.signal.aborted) throw interrupted();
   }
 }

@@ -22,14 +22,20 @@ import { Logins } from './connect/loginQueue.js';
 import { mailAfter, mailBefore } from './mailbox.js';
 import { LanDiscovery } from './connect/lanMembers.js';
 import { mapConcurrent } from '../../core/pool.js';
+import { isTransient, retry, type RetryPolicy } from '../../core/retry.js';
 import { NOTHING, together, type RemoteEnd } from './remoteEnd.js';
 import { beyond } from './remotes.js';
 import type { Repository } from '../workspace/repository.js';
 import { tellEarly, waitingForTime } from '../results/clocks.js';
 import { quarantinedSince, quarantineText } from '../results/quarantined.js';
 import { checkPause, noteLogin } from './connect/refusedLogins.js';
-import { withRetries } from './retry.js';
 import { doubtful } from './adviceFor.js';
+
+export const EXCHANGE_RETRIES: RetryPolicy = {
+  backOff: { firstMs: 500, maxMs: 30_000 },
+  retryIf: isTransient,
+  retriesMax: 64,
+};
 
 export interface Exchanged extends WrittenOut {
   /** In the order of the remotes. */
@@ -208,7 +214,12 @@ async function one(
     (all = together(all, failed() ?? (await tryOne(exchanging, remote, mode))));
   try {
     if (exchanging.backOffAfterRefusedLogin === true) await checkPause(storage, clock, remote.name);
-    const end = await withRetries(attempt, { clock, rng, signal, forMs: retryMs });
+    const policy = { ...EXCHANGE_RETRIES, forMs: retryMs, signal };
+    await retry({ clock, rng }, policy, async () => {
+      const { error } = await attempt();
+      if (error !== null) throw error;
+    }).catch(rethrowIfBug);
+    const end = all;
     await noteLogin(storage, clock, remote.name, end.error);
     const mailbox = await mailAfter(exchanging, remote, mode, end.error);
     // The device may have connected after looking into its mailbox, so this tries once more.

@@ -4,6 +4,7 @@
  */
 import { WnError } from '../../core/errors.js';
 import { FOLLOW_LOOK_MS, FOLLOW_TEND_MS } from '../../core/limits.js';
+import { sleep } from '../../core/retry.js';
 import type { Remote } from '../../repo/config/settings.js';
 import { SharedReplica } from '../../sync/shared.js';
 import type { Context } from '../workspace/context.js';
@@ -11,7 +12,6 @@ import { rethrowIfBug, toFailure } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import { Follower, type Followed } from './follower.js';
 import { forgetRemote } from './remotes.js';
-import { pause } from './retry.js';
 
 /**
  * Runs until it is interrupted or all remotes have refused. `remotes` returns the remotes to follow
@@ -53,7 +53,7 @@ class Following {
           tendedMs = clock.monotonicMs();
           await this.refresh();
         }
-        await pause(clock, FOLLOW_LOOK_MS, interruption.signal);
+        await sleep(clock, FOLLOW_LOOK_MS, interruption.signal);
       }
       // Followers leave mail when they stop. This makes sure that it includes the last commit.
       await this.shared.look();

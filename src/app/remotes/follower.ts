@@ -4,6 +4,7 @@
  */
 import { WnError } from '../../core/errors.js';
 import { FOLLOW_MAIL_MS, FOLLOW_RETRY_MS_MAX, FOLLOW_RETRY_MS_MIN } from '../../core/limits.js';
+import { sleep } from '../../core/retry.js';
 import type { Remote } from '../../repo/config/settings.js';
 import type { HaveEntry } from '../../repo/history/travel.js';
 import { runSync } from '../../sync/driver.js';
@@ -22,7 +23,6 @@ import { MAILED, mailAfter, mailBefore, relayOf } from './mailbox.js';
 import { rememberMet, rememberRefusal, rememberRemote } from './remotes.js';
 import type { Repository } from '../workspace/repository.js';
 import { isRefusedLogin, pauseAfter } from './connect/refusedLogins.js';
-import { pause } from './retry.js';
 import type { Refused } from '../../tree/paths/names.js';
 
 /** A report after each change. */
@@ -110,8 +110,8 @@ export class Follower {
     for (let leftMs = this.retryMs; leftMs > 0 && !signal.aborted;) {
       await this.tellError(await this.leaveMail(error));
       const news = isUnavailable(error) ? [this.news.signal] : [];
-      await pause(clock, leftMs, AbortSignal.any([signal, ...news]));
-      if (news.some(({ aborted }) => aborted)) await pause(clock, FOLLOW_MAIL_MS, signal);
+      await sleep(clock, leftMs, AbortSignal.any([signal, ...news]));
+      if (news.some(({ aborted }) => aborted)) await sleep(clock, FOLLOW_MAIL_MS, signal);
       leftMs = untilMs - clock.monotonicMs();
     }
   }

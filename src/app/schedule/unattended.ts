@@ -6,6 +6,7 @@ import { utf8 } from '../../core/bytes.js';
 import { EXIT, WnError } from '../../core/errors.js';
 import { SCHEDULE_RUN_MS } from '../../core/limits.js';
 import type { Clock, Storage } from '../../core/ports.js';
+import { randomBelow, sleep } from '../../core/retry.js';
 import type { Context } from '../workspace/context.js';
 import { interrupted } from '../workspace/failure.js';
 import { findRepository } from '../workspace/location.js';
@@ -15,7 +16,6 @@ import { ago } from '../results/ago.js';
 import { synchronise, type SyncResult, type SynchroniseOptions } from '../sync/synchronise.js';
 import { isTolerated } from '../remotes/lag.js';
 import { recallLocked } from '../remotes/remotes.js';
-import { pause, randomBelow } from '../remotes/retry.js';
 
 const LOCK_PATH = 'schedule.lock';
 /** The start time of the run that holds the lock. */
@@ -51,7 +51,7 @@ export async function runUnattended(
     const waitMs = randomBelow(context.rng, jitterMs);
     await storage.replace(BEGUN_PATH, utf8(`${context.clock.wallMs() + waitMs}\n`), false);
     const { signal } = context.interruption;
-    if (waitMs > 0) await pause(context.clock, waitMs, signal);
+    if (waitMs > 0) await sleep(context.clock, waitMs, signal);
     if (signal.aborted) throw interrupted();
     const options: SynchroniseOptions = {
       mode: 'sync',

@@ -2,8 +2,8 @@
 import { join, resolve } from 'node:path';
 import type { SecureContext } from 'node:tls';
 import { WnError } from '../../core/errors.js';
-import { every } from '../../core/every.js';
 import { RELAY_DRAIN_MS, RELAY_LOG_LINES_PER_SECOND } from '../../core/limits.js';
+import { every } from '../../core/retry.js';
 import { ensureFolder } from '../../node/disk/durable.js';
 import { worldFault } from '../../node/disk/faults.js';
 import { homeFolder } from '../../node/home.js';

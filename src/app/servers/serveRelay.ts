@@ -5,15 +5,13 @@
 import { toHex } from '../../core/bytes.js';
 import type { Signer } from '../../core/model/crypto.js';
 import { WnError } from '../../core/errors.js';
-import { every } from '../../core/every.js';
 import {
   RELAY_IDLE_MS,
   RELAY_PING_MS,
-  RELAY_RETRY_MS_MAX,
-  RELAY_RETRY_MS_MIN,
   RELAY_SESSIONS_PER_LISTENER_MAX,
   SERVE_DRAIN_MS,
 } from '../../core/limits.js';
+import { backOffMs, every, sleep, type BackOff } from '../../core/retry.js';
 import type { SocketLine } from '../../node/relay/relayLine.js';
 import { acceptSecure } from '../../node/ssh/secureSsh.js';
 import { wrapTlsPsk } from '../../node/relay/tlsPsk.js';
@@ -24,9 +22,10 @@ import type { RelayPlace } from '../../node/relay/relayLine.js';
 import { parseRelayPlace, showRelayAddress } from '../remotes/connect/address.js';
 import type { Context } from '../workspace/context.js';
 import { greetRelay, overRelay } from '../remotes/connect/dialRelay.js';
-import { pause } from '../remotes/retry.js';
 import { deviceKey, portsOf } from '../workspace/repository.js';
 import { locationOf, servedAt, teller } from './serve.js';
+
+const RELAY_BACK_OFF: BackOff = { firstMs: 500, maxMs: 60_000 };
 
 /** Throws `unreachable` if the first connection to the relay fails. Retries later ones. */
 export async function serveRelayed(
@@ -71,7 +70,7 @@ export async function serveRelayed(
     return line;
   });
   const { clock } = context;
-  const expired = new Promise<void>((resolve) => clock.after(SERVE_DRAIN_MS, resolve));
+  const expired = sleep(clock, SERVE_DRAIN_MS);
   if (working.size > 0) await Promise.race([Promise.all(working), expired]);
 }
 
@@ -97,8 +96,9 @@ async function stayRegistered(
 ): Promise<void> {
   const { signal } = context.interruption;
   let line: SocketLine | null = first;
-  let retryMs = RELAY_RETRY_MS_MIN;
+  let failures = 0;
   while (!signal.aborted) {
+    let fault: WnError | null = null;
     try {
       line ??= await registerAgain();
       const sinceMs = context.clock.monotonicMs();
@@ -106,16 +106,18 @@ async function stayRegistered(
         // Two copies that displace each other at the relay must slow down, not reconnect at once
         // for ever.
         const stayedMs = context.clock.monotonicMs() - sinceMs;
-        if (stayedMs > 4 * retryMs) retryMs = RELAY_RETRY_MS_MIN;
+        if (stayedMs > 4 * backOffMs(RELAY_BACK_OFF, failures + 1, null)) failures = 0;
       });
     } catch (error) {
       if (!(error instanceof WnError)) throw error;
       if (signal.aborted) return;
-      await context.stderr.write(`${error.message}; trying again in ${retryMs} ms\n`);
+      fault = error;
     }
     line = null;
-    await pause(context.clock, retryMs, signal);
-    retryMs = Math.min(2 * retryMs, RELAY_RETRY_MS_MAX);
+    const retryMs = Math.round(backOffMs(RELAY_BACK_OFF, ++failures, context.rng));
+    if (fault !== null)
+      await context.stderr.write(`${fault.message}; trying again in ${retryMs} ms\n`);
+    await sleep(context.clock, retryMs, signal);
   }
 }
 

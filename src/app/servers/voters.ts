@@ -8,6 +8,7 @@ import type { Signer } from '../../core/model/crypto.js';
 import { showId, type WorkspaceId } from '../../core/model/ids.js';
 import { STRONG_LINGER_MS } from '../../consensus/limits.js';
 import type { SecureChannel } from '../../core/ports.js';
+import { isWriteBlocked, sleep } from '../../core/retry.js';
 import type { AnchorMetrics, GroupGauges } from '../../node/net/metrics.js';
 import type { Replica } from '../../repo/replica.js';
 import { membersOf } from '../../consensus/strong/configuration.js';
@@ -16,7 +17,6 @@ import type { Context } from '../workspace/context.js';
 import { callMember } from '../group/callMember.js';
 import { readCall, type Call } from '../../consensus/driver/links.js';
 import { toVoteAgain } from '../anchors/groupStatus.js';
-import { pause } from '../remotes/retry.js';
 import { openLedger } from '../workspace/ledger.js';
 import { giveUpSeat, noteReached, readSeat, writeAnchorSeat } from '../../repo/seat.js';
 import { rightlessMembers } from '../group/membership.js';
@@ -158,7 +158,7 @@ export class Voters {
     if (this.isStopping || voter === null) return;
     const lingering = new AbortController();
     this.lingering.set(workspace, lingering);
-    await pause(context.clock, STRONG_LINGER_MS, lingering.signal);
+    await sleep(context.clock, STRONG_LINGER_MS, lingering.signal);
     this.lingering.delete(workspace);
     if (this.isStopping || voter !== this.live.get(workspace)) return;
     await voter.stop();
@@ -190,7 +190,9 @@ export class Voters {
   }
 
   private failed(workspace: WorkspaceId, error: unknown): void {
-    if (!(error instanceof WnError) || !PASSING.has(error.code)) this.out.add(workspace);
+    // A later call may start the voter after a recovery without this anchor, or after a full disk.
+    const isConflict = error instanceof WnError && error.code === 'conflict';
+    if (!isConflict && !isWriteBlocked(error)) this.out.add(workspace);
     const why = error instanceof WnError ? error.message : String(error);
     const next = error instanceof WnError ? error.hint : undefined;
     const facts = { workspace: showId(workspace), why, ...(next !== undefined && { next }) };
@@ -215,12 +217,6 @@ export class Voters {
     await Promise.all([...this.live.values()].map((voter) => voter.stop()));
   }
 }
-
-/**
- * Errors after which a later call may start the voter again, such as a recovery without this anchor
- * or a full disk.
- */
-const PASSING: ReadonlySet<string> = new Set(['conflict', 'busy', 'disk_full']);
 
 /**
  * A short id for metrics, which distinguishes the anchor's workspaces but can't be used as an

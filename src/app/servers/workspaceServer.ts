@@ -19,6 +19,7 @@ import type { Location } from '../workspace/location.js';
 import { openAt, type Repository } from '../workspace/repository.js';
 import { wrongWith } from '../remotes/adviceFor.js';
 import { wrapped } from '../../core/channels.js';
+import { sleep } from '../../core/retry.js';
 
 export class WorkspaceServer {
   private opened: Promise<OpenWorkspace> | null = null;
@@ -206,7 +207,7 @@ class OpenWorkspace {
     try {
       while (this.followers > 0) {
         await this.shared.look();
-        await new Promise<void>((resolve) => this.context.clock.after(FOLLOW_LOOK_MS, resolve));
+        await sleep(this.context.clock, FOLLOW_LOOK_MS);
       }
     } finally {
       this.looking = null;

@@ -6,7 +6,8 @@ import type { Settled } from '../../consensus/ledger/ledgerIndex.js';
 import { encodeReceipt } from '../../consensus/strong/receiptText.js';
 import { openRequest, requestId } from '../../consensus/strong/request.js';
 import type { SignedRequest, Expectation } from '../../consensus/strong/types.js';
-import { orNull, WnError } from '../../core/errors.js';
+import { orNull } from '../../core/errors.js';
+import { isDeviceRefused } from '../../core/retry.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { type FieldPath, BODY } from '../../core/model/op.js';
 import { nameHolder, type StrongWrite } from '../../core/model/strong.js';
@@ -156,7 +157,7 @@ async function commitAfter(
   } catch (error) {
     // The strong commit counts already. This commit can fail while the log waits for its time, or
     // because this device's right has ended.
-    if (!(error instanceof WnError) || !['clock', 'denied'].includes(error.code)) throw error;
+    if (!isDeviceRefused(error)) throw error;
   }
 }
 

@@ -3,6 +3,7 @@
  * result.
  */
 import { EXIT, WnError } from '../../core/errors.js';
+import { isRetryable } from '../../core/retry.js';
 import type { CapId } from '../../core/model/ids.js';
 import { settingOf } from '../../repo/config/setting.js';
 import type { Remote } from '../../repo/config/settings.js';
@@ -306,13 +307,10 @@ async function resultOf(
   if (error === null) return { name, ok: true, ...counts, ...(mailbox && { mailbox }) };
   const { code, message, hint } = error;
   const shown = { code, message, ...(hint !== undefined && { hint }) };
-  const sinceMs = AWAY.has(code) ? await sinceInStep(repository, name) : null;
+  const sinceMs = isRetryable(error) ? await sinceInStep(repository, name) : null;
   const tolerated = sinceMs !== null && sinceMs <= tolerateMs;
   return { name, ok: false, ...counts, error: shown, ...(tolerated && { toleratedMs: sinceMs }) };
 }
-
-/** Errors that can be tolerated for a while. Refusals and damage can't. */
-const AWAY: ReadonlySet<string> = new Set(['unreachable', 'busy']);
 
 /** The time since the last successful exchange. Null if there was none. */
 async function sinceInStep({ replica }: Repository, name: string): Promise<number | null> {

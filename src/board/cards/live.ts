@@ -11,6 +11,7 @@ import {
   WATCH_LOOK_MS,
 } from '../../core/limits.js';
 import type { WnError } from '../../core/errors.js';
+import { sleep } from '../../core/retry.js';
 import type { FolderWatch } from '../../node/workDir/folderWatch.js';
 import { JOBS_FOLDER } from '../../jobs/model/job.js';
 import { isUnder } from '../../tree/paths/names.js';
@@ -19,7 +20,6 @@ import { BackgroundSync } from '../../app/live/backgroundSync.js';
 import { SharedWorkspace } from '../../app/live/sharedWorkspace.js';
 import { commitOnBranch } from '../../app/remotes/gitBranch.js';
 import { sendRest } from '../../app/remotes/catchUp.js';
-import { pause } from '../../app/remotes/retry.js';
 import type { SharedReplica } from '../../sync/shared.js';
 import { eventsSince, hasNewRights, positionNow, type Position } from '../../app/live/watch.js';
 import type { Context } from '../../app/workspace/context.js';
@@ -102,7 +102,7 @@ export class LiveWorkspace implements BoardSession {
       // Decisions that `askGroup` has fetched notify no listener.
       const hasDecisions = this.repository.replica.strong.index > this.position.strong;
       if (this.hasNews || hasDecisions) await this.tellNews();
-      await pause(clock, WATCH_LOOK_MS, signal);
+      await sleep(clock, WATCH_LOOK_MS, signal);
     }
     this.watch.close();
     if (this.syncing === null) return;

@@ -30,7 +30,7 @@ export default class JobReplay extends WnCommand<typeof JobReplay, Replayed> {
     const found = jobNamed(repository.replica, job);
     const { root } = repository.location;
     const edited = script === undefined ? null : await packProgram(root, repository.path(script));
-    const engine = embeddedEngine(this.context.clock);
+    const engine = embeddedEngine(this.context);
     try {
       return await replayJob(group, engine, found, edited);
     } finally {

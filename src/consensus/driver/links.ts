@@ -9,8 +9,9 @@ import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.
 import { id, record, uint } from '../../core/encoding/codec.js';
 import { WnError } from '../../core/errors.js';
 import { SYNC_ADMISSION_MS } from '../../core/limits.js';
-import { STRONG_REDIAL_MS_MAX, STRONG_REDIAL_MS_MIN } from '../limits.js';
+import { REDIAL } from '../limits.js';
 import type { Clock, Rng, SecureChannel } from '../../core/ports.js';
+import { backOffMs } from '../../core/retry.js';
 import { MEMBER } from '../strong/configuration.js';
 import type { Member, MemberId, Seat } from '../strong/types.js';
 import { MemberConnection } from './line.js';
@@ -109,9 +110,7 @@ class Link {
   }
 
   private pauseMs(): number {
-    if (this.failures === 0) return 0;
-    const boundMs = Math.min(STRONG_REDIAL_MS_MAX, STRONG_REDIAL_MS_MIN * 2 ** this.failures);
-    return ((1 + Buffer.from(this.options.rng.bytes(1)).readUInt8() / 256) * boundMs) / 2;
+    return this.failures === 0 ? 0 : backOffMs(REDIAL, this.failures + 1, this.options.rng);
   }
 
   private async dial(): Promise<void> {

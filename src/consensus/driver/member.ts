@@ -5,6 +5,7 @@
  * stops the member.
  */
 import { WnError } from '../../core/errors.js';
+import { sleep } from '../../core/retry.js';
 import { RAFT_ELECTION_TICKS, RAFT_HEARTBEAT_TICKS, STRONG_WAITING_MAX } from '../limits.js';
 import { mayPrecedePersistence, newMessage } from '../raft/messages.js';
 import { RaftNode } from '../raft/node.js';
@@ -275,7 +276,7 @@ export class RunningMember {
         const isFull = error instanceof WnError && error.code === 'disk_full';
         if (!isFull || this.stopped) throw error;
       }
-      await new Promise<void>((resolve) => void clock.after(tickMs, resolve));
+      await sleep(clock, tickMs);
     }
   }
 

@@ -4,11 +4,11 @@
  */
 import { WATCH_GROUP_MS, WATCH_LOOK_MS } from '../../core/limits.js';
 import { EXIT, type ExitCode } from '../../core/errors.js';
+import { sleep } from '../../core/retry.js';
 import { isOver } from '../model/job.js';
 import { JOB_OUTPUT_WAIT_MS } from '../model/limits.js';
 import type { Context } from '../../app/workspace/context.js';
 import { rethrowIfBug, interrupted } from '../../app/workspace/failure.js';
-import { pause } from '../../app/remotes/retry.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import { isCut } from './logs.js';
 import { fieldOf, jobNamed, type FoundJob } from './load.js';
@@ -52,7 +52,7 @@ export async function watchJob(
       await place.shared.look();
       const found = await place.shared.read(() => jobNamed(repository.replica, name));
       if (await done(found)) return found;
-      await pause(context.clock, WATCH_LOOK_MS, signal);
+      await sleep(context.clock, WATCH_LOOK_MS, signal);
     }
     throw interrupted();
   } finally {

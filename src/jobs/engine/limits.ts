@@ -35,7 +35,7 @@ export const ENGINE_ENDS_MAX = 2;
 /** All that a message holds: a program, or the records of a long job. */
 export const ENGINE_MESSAGE_BYTES_MAX = 256 * MIB;
 /** Pauses between attempts to reach an engine grow from the first, until the last has passed. */
-export const ENGINE_DIAL_PAUSE_MS = 100;
+export const ENGINE_DIAL_BACK_OFF = { firstMs: 100, maxMs: 30_000 };
 export const ENGINE_DIAL_MS_MAX = 60_000;
 /** An engine without scripts is ended after so long. */
 export const ENGINE_IDLE_MS = 30_000;

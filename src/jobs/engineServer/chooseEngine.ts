@@ -13,10 +13,9 @@ const EMBEDDED = 'embedded';
 
 /** `addresses`: `embedded`, or addresses that `wn engine` prints, with commas. Throws `usage`. */
 export function chooseEngine(context: Context, addresses: string = EMBEDDED): Engine {
-  const { clock } = context;
-  if (addresses === EMBEDDED) return embeddedEngine(clock);
+  if (addresses === EMBEDDED) return embeddedEngine(context);
   const dials = addresses.split(',').map((address) => dialOf(context, address.trim()));
-  return new RemoteEngine(dials, { clock });
+  return new RemoteEngine(dials, context);
 }
 
 function dialOf(context: Context, address: string): Dial {

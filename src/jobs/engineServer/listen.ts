@@ -42,7 +42,7 @@ export async function serveWorkers(
     { length: availableParallelism() },
     () => () => Promise.resolve(startEngineProcess()),
   );
-  const pool = new RemoteEngine(processes, { clock: context.clock });
+  const pool = new RemoteEngine(processes, context);
   const engine = new MeasuredEngine(pool, context.clock);
   const status = http === undefined ? null : await serveMetrics(context, engine, placeOf(http));
   const tell = (address: string): Promise<void> => ready(address, status?.place ?? null);

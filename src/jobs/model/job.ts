@@ -5,7 +5,8 @@
  */
 import { hlcFromMs, showTime } from '../../core/model/hlc.js';
 import type { Value } from '../../core/encoding/value.js';
-import { JOB_LOST_MAX, JOB_RETRY_FACTOR, JOB_RETRY_MS_MAX, JOB_RETRY_MS_MIN } from './limits.js';
+import { backOffMs } from '../../core/retry.js';
+import { JOB_LOST_MAX, JOB_RETRY } from './limits.js';
 
 /** The top-level folder for jobs. */
 export const JOBS_FOLDER = 'jobs';
@@ -222,7 +223,7 @@ function reasonOf({ exit, stop }: Pick<Ending, 'exit' | 'stop'>): string {
 
 /** Delay before the next attempt after `failures` failures. */
 export function retryMs(failures: number): number {
-  return Math.min(JOB_RETRY_MS_MAX, JOB_RETRY_MS_MIN * JOB_RETRY_FACTOR ** (failures - 1));
+  return backOffMs(JOB_RETRY, failures, null);
 }
 
 /** The changes for a cancellation. If a job is running, its worker ends it. */

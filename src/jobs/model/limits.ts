@@ -6,9 +6,7 @@ export const JOB_LOST_MAX = 3;
 /** Limits the search for output files: a member could write any number of attempts into a job. */
 export const JOB_ATTEMPTS_MAX = 100_000;
 /** The first and longest delay between failed attempts, and the factor between delays. */
-export const JOB_RETRY_MS_MIN = 1_000;
-export const JOB_RETRY_MS_MAX = 3_600_000;
-export const JOB_RETRY_FACTOR = 4;
+export const JOB_RETRY = { firstMs: 1_000, maxMs: 3_600_000, factor: 4 };
 /** Characters of an attempt's output that are kept from its beginning and from its end. */
 export const JOB_OUTPUT_HEAD_MAX = 128 * KIB;
 export const JOB_OUTPUT_TAIL_MAX = 128 * KIB;

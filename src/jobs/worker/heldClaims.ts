@@ -8,6 +8,7 @@
  */
 import { utf8 } from '../../core/bytes.js';
 import type { FoldedClaim } from '../../repo/fold/strong.js';
+import { sleep } from '../../core/retry.js';
 import { key, type Key } from '../../repo/index/tables.js';
 import type { Replica } from '../../repo/replica.js';
 import { endOfClaim } from '../../app/group/events.js';
@@ -88,7 +89,7 @@ export class HeldClaims {
 
   /** Jobs that begin or end together share one write. A failed write must not stop a job. */
   private save(): Promise<void> {
-    this.saving ??= new Promise<void>((resolve) => void this.replica.ports.clock.after(0, resolve))
+    this.saving ??= sleep(this.replica.ports.clock, 0)
       .then(() => {
         this.saving = null;
         write(this.replica, this.place, [...this.claims, ...this.inherited]);

@@ -1,5 +1,6 @@
 /** The jobs of a worker's queue: follows the changes in the repository, and tells which jobs are due. */
 import type { NodeId } from '../../core/model/ids.js';
+import { randomBelow } from '../../core/retry.js';
 import { isOver, type Job } from '../model/job.js';
 import {
   JOB_CHOICES_PER_SLOT,
@@ -11,7 +12,6 @@ import { mixed, takeable } from '../model/next.js';
 import { JobList } from '../client/jobList.js';
 import { isOutdated, nameOfJob, type FoundJob } from '../client/load.js';
 import type { SharedWorkspace } from '../../app/live/sharedWorkspace.js';
-import { randomBelow } from '../../app/remotes/retry.js';
 import { changedSince, hasNewRights, positionNow, type Position } from '../../app/live/watch.js';
 import { listFiles } from './steps.js';
 

@@ -5,6 +5,7 @@
 import { WATCH_GROUP_MS } from '../../core/limits.js';
 import { JOB_DRAIN_MS_MAX, JOB_IDLE_ASK_MS, JOB_LOOK_MS, JOB_TIDY_MS } from '../model/limits.js';
 import { WnError } from '../../core/errors.js';
+import { isRetryable } from '../../core/retry.js';
 import { taken, type Job, type State } from '../model/job.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { Engine } from '../engine/types.js';
@@ -27,7 +28,6 @@ import { firstLink } from '../client/recorder.js';
 import { ScriptRun } from './scriptRun.js';
 import { WakeUp } from './wakeUp.js';
 import { BackgroundSync } from '../../app/live/backgroundSync.js';
-import { isRetryable } from '../../app/group/workerGroup.js';
 import { SharedWorkspace, type Confine } from '../../app/live/sharedWorkspace.js';
 
 export interface WorkerOptions extends LeaseOptions {

@@ -4,9 +4,10 @@
  */
 import { request, STATUS_CODES } from 'node:http';
 import { isIP, type Socket } from 'node:net';
-import { setTimeout as pause } from 'node:timers/promises';
 import { WnError } from '../../core/errors.js';
 import { CONNECT_MS, DIRECT_MS, HTTP_HEAD_BYTES_MAX } from '../../core/limits.js';
+import { sleep } from '../../core/retry.js';
+import { nodeClock } from '../clock.js';
 import { proxyNamedFor } from './proxyChoice.js';
 import { connectTcp, dialTcp, reasonOf, type DialOptions, type HostPort } from './tcp.js';
 import { overTls } from './tlsLine.js';
@@ -35,7 +36,9 @@ export async function reachDevice(place: HostPort, patience: DialOptions = {}): 
   const direct = dialTcp(place, patience);
   const named = proxyNamedFor(place, true, process.env);
   if (named === null) return direct;
-  const soon = await Promise.race([direct, pause(DIRECT_MS, null)]).catch(() => null);
+  const soon = await Promise.race([direct, sleep(nodeClock, DIRECT_MS).then(() => null)]).catch(
+    () => null,
+  );
   return soon ?? firstOf(direct, connectThrough(named, place, patience));
 }
 

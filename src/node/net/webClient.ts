@@ -6,9 +6,10 @@ import { Agent as HttpAgent, request as httpRequest, STATUS_CODES } from 'node:h
 import type { ClientRequest, IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
 import type { Socket } from 'node:net';
-import { setTimeout as pause } from 'node:timers/promises';
 import { WnError } from '../../core/errors.js';
 import { HTTP_HEAD_BYTES_MAX, RETRY_AFTER_MS_MAX, WEB_IDLE_MS } from '../../core/limits.js';
+import { sleep } from '../../core/retry.js';
+import { nodeClock } from '../clock.js';
 import { reachServer } from './proxy.js';
 import { overTls } from './tlsLine.js';
 
@@ -43,7 +44,7 @@ export class WebClient {
       if (waitMs === null && !BUSY.has(answer.status)) return answer;
       if (waitMs === null || waitMs > leftMs) throw overloaded(request.url, answer.status, waitMs);
       leftMs -= Math.max(waitMs, PAUSE_MS_MIN);
-      await pause(waitMs);
+      await sleep(nodeClock, waitMs);
     }
   }
 

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { utf8 } from '../../../src/core/bytes.js';
 import { WnError } from '../../../src/core/errors.js';
 import {
+  REDIAL,
   STRONG_FRAME_BYTES_MAX,
   STRONG_QUEUE_BYTES_MAX,
-  STRONG_REDIAL_MS_MAX,
   STRONG_SILENT_MS,
 } from '../../../src/consensus/limits.js';
 import { Links, readCall } from '../../../src/consensus/driver/links.js';
@@ -105,7 +105,7 @@ describe('lines between members', () => {
     await street.clock.advance(1_000);
     assert.ok(street.isJoined(1, 2), 'after a break');
     for (const line of street.lines) line.stall();
-    await street.clock.advance(STRONG_SILENT_MS + 2 * STRONG_REDIAL_MS_MAX);
+    await street.clock.advance(STRONG_SILENT_MS + 2 * REDIAL.maxMs);
     assert.ok(street.isJoined(1, 2), 'after a silence');
   });
 
@@ -118,7 +118,7 @@ describe('lines between members', () => {
     assert.ok(!isConnected(one, 2));
     street.away.delete(2);
     street.open(2);
-    await street.clock.advance(STRONG_REDIAL_MS_MAX + 1_000);
+    await street.clock.advance(REDIAL.maxMs + 1_000);
     assert.ok(isConnected(one, 2));
   });
 

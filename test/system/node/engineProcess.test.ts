@@ -5,6 +5,7 @@ import { scriptEngine } from '../../../src/jobs/engineServer/serveScripts.js';
 import { RemoteEngine } from '../../../src/jobs/engine/remote/remoteEngine.js';
 import { serveEngine } from '../../../src/jobs/engine/remote/serveEngine.js';
 import { nodeClock } from '../../../src/node/clock.js';
+import { nodeRng } from '../../../src/node/rng.js';
 import { startEngineProcess, type EngineProcess } from '../../../src/jobs/node/engineProcess.js';
 import { FramedChannel } from '../../../src/node/net/framing.js';
 import { skip } from '../../support/skip.js';
@@ -21,7 +22,11 @@ describe('an engine process', function () {
       processes.push(started);
       return Promise.resolve(started);
     };
-    return new RemoteEngine([dial], { clock: nodeClock, ...(silentMsMax && { silentMsMax }) });
+    return new RemoteEngine([dial], {
+      clock: nodeClock,
+      rng: nodeRng,
+      ...(silentMsMax && { silentMsMax }),
+    });
   };
 
   beforeEach(() => {
@@ -105,6 +110,7 @@ describe('an engine with little memory', () => {
     const channel = new FramedChannel({ readable: back, writable: there }, { peer: null });
     const engine = new RemoteEngine([() => Promise.resolve({ channel, end: () => undefined })], {
       clock: nodeClock,
+      rng: nodeRng,
     });
     const source = `const all = []; for (let i = 0; i < 3; i++) all.push(await job.run([i])); return all`;
     const executions = await Promise.all([1, 2, 3].map(() => engine.start(startOf(source))));

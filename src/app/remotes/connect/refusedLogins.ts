@@ -3,10 +3,12 @@
  * for hours after five failures in ten minutes.
  */
 import { WnError } from '../../../core/errors.js';
-import { REFUSED_LOGIN_PAUSE_MS_MAX, REFUSED_LOGIN_PAUSE_MS_MIN } from '../../../core/limits.js';
 import type { Clock, Storage } from '../../../core/ports.js';
+import { backOffMs, type BackOff } from '../../../core/retry.js';
 import { REFUSED_LOGIN } from '../../../node/ssh/remoteCommand.js';
 import { recall, remember, remoteFile } from '../../../sync/remoteFiles.js';
+
+const REFUSED_LOGIN_BACK_OFF: BackOff = { firstMs: 60_000, maxMs: 3_600_000 };
 
 interface Refusals {
   /** The number of consecutive refusals. */
@@ -21,7 +23,7 @@ export function isRefusedLogin(error: WnError | null): error is WnError {
 
 /** The pause after so many consecutive refusals, in milliseconds. */
 export function pauseAfter(refusals: number): number {
-  return Math.min(REFUSED_LOGIN_PAUSE_MS_MAX, REFUSED_LOGIN_PAUSE_MS_MIN * 2 ** (refusals - 1));
+  return backOffMs(REFUSED_LOGIN_BACK_OFF, refusals, null);
 }
 
 /** Throws the host's last error if it is too early for another login. */
@@ -30,7 +32,7 @@ export async function checkPause(storage: Storage, clock: Clock, remote: string)
   if (refusals === null) return;
   const leftMs = refusals.lastMs + pauseAfter(refusals.count) - clock.wallMs();
   // Ignores an impossible pause, which comes from a clock that was set back.
-  if (leftMs <= 0 || leftMs > REFUSED_LOGIN_PAUSE_MS_MAX) return;
+  if (leftMs <= 0 || leftMs > REFUSED_LOGIN_BACK_OFF.maxMs) return;
   const minutes = Math.ceil(leftMs / 60_000);
   throw new WnError('unreachable', refusals.message, {
     hint: `wn waits ${minutes} min before it tries again, so that the host doesn’t block this machine; to try now: wn sync ${remote}`,

@@ -3,11 +3,12 @@
  * again from their records on the next one, and the worker doesn't notice.
  */
 import { WnError } from '../../../core/errors.js';
-import type { SecureChannel } from '../../../core/ports.js';
+import type { Rng, SecureChannel } from '../../../core/ports.js';
+import { retry } from '../../../core/retry.js';
 import { EngineEnded, EngineLine, type LineOptions } from './engineLine.js';
 import {
   ENGINE_DIAL_MS_MAX,
-  ENGINE_DIAL_PAUSE_MS,
+  ENGINE_DIAL_BACK_OFF,
   ENGINE_ENDS_MAX,
   ENGINE_IDLE_MS,
   SNAPSHOT_RECORDS_MIN,
@@ -31,7 +32,7 @@ export class RemoteEngine implements Engine {
   /** Scripts are spread over the engines of all `dials`. Each is dialled when it is needed. */
   constructor(
     private readonly dials: readonly Dial[],
-    private readonly options: LineOptions,
+    private readonly options: LineOptions & { readonly rng: Rng },
   ) {}
 
   async start(start: Start, signal?: AbortSignal): Promise<Execution> {
@@ -56,9 +57,13 @@ export class RemoteEngine implements Engine {
   /** Returns the engine with the fewest scripts. Throws `unreachable` if there is none for long. */
   async pick(): Promise<EngineLine> {
     this.stopIdling();
-    const { clock } = this.options;
-    const untilMs = clock.monotonicMs() + ENGINE_DIAL_MS_MAX;
-    for (let pauseMs = ENGINE_DIAL_PAUSE_MS; ; pauseMs *= 2) {
+    const retryIf = (): boolean => !this.isClosed;
+    const policy = { backOff: ENGINE_DIAL_BACK_OFF, forMs: ENGINE_DIAL_MS_MAX, retryIf };
+    return retry(this.options, policy, () => this.pickOrDial());
+  }
+
+  private async pickOrDial(): Promise<EngineLine> {
+    for (;;) {
       const dialling = this.dials.flatMap((dial) => this.dialled(dial) ?? []);
       const best = this.leastLoaded();
       if (best !== undefined) return best;
@@ -66,9 +71,7 @@ export class RemoteEngine implements Engine {
         () => null,
         (error: AggregateError) => error.errors[0] as unknown,
       );
-      if (fault === null) continue;
-      if (this.isClosed || clock.monotonicMs() + pauseMs > untilMs) throw unreachable(fault);
-      await new Promise<void>((resolve) => clock.after(pauseMs, resolve));
+      if (fault !== null) throw unreachable(fault);
     }
   }
 

@@ -1,8 +1,17 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { isTransient, withRetries } from '../../src/app/remotes/retry.js';
-import { WnError, type ErrorCode } from '../../src/core/errors.js';
-import { RETRIES_MAX, RETRY_MS_MAX, RETRY_MS_MIN } from '../../src/core/limits.js';
+import { EXCHANGE_RETRIES } from '../../src/app/remotes/exchanges.js';
+import { ERROR_EXIT, WnError, type ErrorCode } from '../../src/core/errors.js';
+import {
+  backOffMs,
+  isDeviceRefused,
+  isRetryable,
+  isTransient,
+  isUnanswered,
+  isWriteBlocked,
+  retry,
+  sleep,
+} from '../../src/core/retry.js';
 import { cutShort, refusal, refusedByPeer } from '../../src/sync/session/refusal.js';
 import { SimClock } from '../sim/clock.js';
 import { SimRng } from '../sim/random.js';
@@ -25,14 +34,16 @@ async function tried(
 ): Promise<Tried> {
   const clock = new SimClock();
   const atMs: number[] = [];
-  const attempt = (): Promise<{ readonly error: WnError | null }> => {
+  const attempt = (): Promise<void> => {
     const error = errors[Math.min(atMs.length, errors.length - 1)] ?? null;
     atMs.push(clock.monotonicMs());
-    return Promise.resolve({ error });
+    return error === null ? Promise.resolve() : Promise.reject(error);
   };
   let ended: { readonly error: WnError | null } | null = null;
-  const patience = { clock, rng: new SimRng(seed), signal, forMs };
-  void withRetries(attempt, patience).then((end) => (ended = end));
+  retry({ clock, rng: new SimRng(seed) }, { ...EXCHANGE_RETRIES, signal, forMs }, attempt).then(
+    () => (ended = { error: null }),
+    (error: WnError) => (ended = { error }),
+  );
   await clock.runUntil(() => ended !== null, Number.MAX_SAFE_INTEGER);
   return { error: (ended as unknown as Tried).error, atMs };
 }
@@ -50,22 +61,23 @@ describe('trying again', () => {
     assert.deepEqual([error, atMs.length], [null, 3]);
   });
 
-  it('is not done for what somebody has to mend', async () => {
+  it('is not done for what somebody has to repair', async () => {
     for (const error of [fault('denied'), fault('damage'), fault('unreachable', 'disk_full')]) {
       assert.deepEqual(await tried([error, null], 3_600_000), { error, atMs: [0] });
     }
   });
 
-  it('waits a random part of a time that doubles up to a bound', async () => {
+  it('waits between half and all of a time that doubles up to a bound', async () => {
     await fc.assert(
       fc.asyncProperty(fc.integer(), async (seed) => {
         const waits = gaps(await tried([away], 3_600_000, { seed }));
         waits.forEach((waitMs, i) => {
-          assert.ok(waitMs < Math.min(RETRY_MS_MAX, RETRY_MS_MIN * 2 ** i), `wait ${i}: ${waitMs}`);
+          const fullMs = Math.min(30_000, 500 * 2 ** i);
+          assert.ok(waitMs >= fullMs / 2 && waitMs <= fullMs, `wait ${i}: ${waitMs}`);
         });
-        assert.ok(Math.max(...waits) > RETRY_MS_MAX / 2, 'it never waits long');
+        assert.ok(Math.max(...waits) > 15_000, 'it never waits long');
       }),
-      { numRuns: 20 },
+      { numRuns: 20, seed: 1 },
     );
   });
 
@@ -86,7 +98,7 @@ describe('trying again', () => {
   });
 
   it('ends after so many times however long there would be', async () => {
-    assert.equal((await tried([away], Number.MAX_SAFE_INTEGER)).atMs.length, 1 + RETRIES_MAX);
+    assert.equal((await tried([away], Number.MAX_SAFE_INTEGER)).atMs.length, 1 + 64);
   });
 
   it('ends when it is interrupted, also in the midst of a wait', async () => {
@@ -96,21 +108,21 @@ describe('trying again', () => {
     const clock = new SimClock();
     const going = new AbortController();
     let attempts = 0;
-    const ended = withRetries(() => ((attempts += 1), Promise.resolve({ error: away })), {
-      clock,
-      rng: new SimRng(1),
-      signal: going.signal,
-      forMs: 60_000,
-    });
+    const policy = { ...EXCHANGE_RETRIES, signal: going.signal };
+    const ended = retry(
+      { clock, rng: new SimRng(1) },
+      policy,
+      () => ((attempts += 1), Promise.reject(away)),
+    );
     await new Promise((resolve) => setImmediate(resolve));
     going.abort();
-    assert.equal((await ended).error, away);
+    await assert.rejects(ended, away);
     assert.equal(attempts, 1);
   });
 });
 
 describe('what may go well a moment later', () => {
-  it('is a lock, a line that broke, silence, and a relay that has no room or nobody there', () => {
+  it('is a lock, a connection that broke, silence, and a relay that has no room or nobody there', () => {
     const passing = [
       fault('busy'),
       cutShort(null),
@@ -134,5 +146,41 @@ describe('what may go well a moment later', () => {
       fault('failed', 'no_connection'),
     ];
     for (const error of lasting) assert.ok(!isTransient(error), JSON.stringify(error.details));
+  });
+});
+
+describe('the classes of errors', () => {
+  const codesWhere = (test: (error: unknown) => boolean): string =>
+    (Object.keys(ERROR_EXIT) as ErrorCode[]).filter((code) => test(fault(code))).join(' ');
+
+  it('hold these codes, and no bug of ours', () => {
+    assert.equal(codesWhere(isUnanswered), 'no_quorum unknown_outcome unreachable');
+    assert.equal(codesWhere(isRetryable), 'busy no_quorum unknown_outcome unreachable');
+    assert.equal(codesWhere(isWriteBlocked), 'busy disk_full');
+    assert.equal(codesWhere(isDeviceRefused), 'denied clock');
+    assert.ok(!isRetryable(Object.assign(new Error('a bug'), { code: 'busy' })));
+  });
+});
+
+describe('back-off without jitter', () => {
+  it('grows by its factor and stays at its limit', () => {
+    const backOff = { firstMs: 10, maxMs: 100, factor: 3 };
+    const delays = [1, 2, 3, 4, 5_000].map((failures) => backOffMs(backOff, failures, null));
+    assert.deepEqual(delays, [10, 30, 90, 100, 100]);
+  });
+});
+
+describe('sleeping', () => {
+  it('lasts its time, unless the signal is aborted before or meanwhile', async () => {
+    const clock = new SimClock();
+    const stop = new AbortController();
+    const wokeAtMs: number[] = [];
+    const note = (): number => wokeAtMs.push(clock.monotonicMs());
+    for (const signal of [undefined, stop.signal, AbortSignal.abort()]) {
+      void sleep(clock, 1_000, signal).then(note);
+    }
+    clock.after(300, () => stop.abort());
+    await clock.runUntil(() => wokeAtMs.length === 3, 2_000);
+    assert.deepEqual(wokeAtMs, [0, 300, 1_000]);
   });
 });

@@ -1,0 +1,160 @@
+/**
+ * Sleeping, back-off, retries, and which errors are worth a retry.
+ *
+ * Half of each delay is random, so that devices that lost their connections together don't all
+ * return together ("equal jitter" in M. Brooker, "Exponential Backoff And Jitter", AWS Architecture
+ * Blog, 2015). The other half is fixed, so that every failure slows the caller down.
+ */
+import { WnError, type ErrorCode } from './errors.js';
+import type { Clock, Rng } from './ports.js';
+
+/** Waits for `ms`, or until `signal` is aborted. Never rejects. */
+export function sleep(
+  clock: Pick<Clock, 'after'>,
+  ms: number,
+  signal?: AbortSignal,
+): Promise<void> {
+  return new Promise((resolve) => {
+    // A signal that is already aborted fires no event.
+    if (signal?.aborted) return resolve();
+    const wake = (): void => {
+      cancel();
+      signal?.removeEventListener('abort', wake);
+      resolve();
+    };
+    const cancel = clock.after(ms, wake);
+    signal?.addEventListener('abort', wake);
+  });
+}
+
+/** Calls `run` every `everyMs` milliseconds, until the returned function is called. */
+export function every(clock: Clock, everyMs: number, run: () => void): () => void {
+  const next = (): (() => void) =>
+    clock.after(everyMs, () => {
+      cancel = next();
+      run();
+    });
+  let cancel = next();
+  return () => cancel();
+}
+
+/** A random whole number from 0 to `bound - 1`. */
+export function randomBelow(rng: Rng, bound: number): number {
+  const value = rng.bytes(4).reduce((sum, byte) => sum * 256 + byte, 0);
+  return Math.floor((value / 2 ** 32) * bound);
+}
+
+/** How the delay grows with consecutive failures. */
+export interface BackOff {
+  /** The delay after the first failure. */
+  readonly firstMs: number;
+  readonly maxMs: number;
+  /** Each further failure multiplies the delay by this. Default: 2. */
+  readonly factor?: number;
+}
+
+/**
+ * The delay after `failures` consecutive failures (1 or more). With `rng`, jitter shortens it by up
+ * to half. Pass null only if another process must be able to compute the same delay.
+ */
+export function backOffMs(backOff: BackOff, failures: number, rng: Rng | null): number {
+  const { firstMs, maxMs, factor = 2 } = backOff;
+  const fullMs = Math.min(maxMs, firstMs * factor ** (failures - 1));
+  if (rng === null) return fullMs;
+  const [byte = 0] = rng.bytes(1);
+  return ((1 + byte / 256) * fullMs) / 2;
+}
+
+export interface RetryPolicy {
+  readonly backOff: BackOff;
+  /** Other errors are thrown at once. */
+  readonly retryIf: (error: WnError) => boolean;
+  /** No retry starts later than this after the first attempt started. Default: no limit. */
+  readonly forMs?: number;
+  readonly retriesMax?: number;
+  /** Ends the delay before a retry, and prevents that retry. */
+  readonly signal?: AbortSignal;
+  /** Called before each delay, such as for the debug log. */
+  readonly onRetry?: (error: WnError, delayMs: number) => void;
+}
+
+/** Calls `attempt` until it succeeds or `policy` allows no more retries. Throws its last error. */
+export async function retry<T>(
+  { clock, rng }: { readonly clock: Clock; readonly rng: Rng },
+  policy: RetryPolicy,
+  attempt: () => Promise<T>,
+): Promise<T> {
+  const { backOff, retryIf, forMs = Infinity, retriesMax = Infinity, signal, onRetry } = policy;
+  const untilMs = clock.monotonicMs() + forMs;
+  for (let failures = 1; ; failures++) {
+    try {
+      return await attempt();
+    } catch (error) {
+      if (!(error instanceof WnError) || !retryIf(error) || failures > retriesMax) throw error;
+      const delayMs = backOffMs(backOff, failures, rng);
+      if (signal?.aborted || clock.monotonicMs() + delayMs >= untilMs) throw error;
+      onRetry?.(error, delayMs);
+      await sleep(clock, delayMs, signal);
+      if (signal?.aborted) throw error;
+    }
+  }
+}
+
+/** What stood in the way of a request. The `is…` functions below are the ways to ask for it. */
+type Obstacle = 'no_answer' | 'lock' | 'space' | 'refusal';
+
+const OBSTACLES: Partial<Record<ErrorCode, Obstacle>> = {
+  unreachable: 'no_answer',
+  no_quorum: 'no_answer',
+  unknown_outcome: 'no_answer',
+  busy: 'lock',
+  disk_full: 'space',
+  denied: 'refusal',
+  clock: 'refusal',
+};
+
+/** Values of `details.reason` for a connection that failed or broke. Relays send the last five. */
+const CONNECTION_FAULTS: ReadonlySet<unknown> = new Set([
+  'no_connection',
+  'cut_short',
+  'no_answer',
+  'hung_up',
+  'unavailable',
+  'too_much',
+  'draining',
+]);
+
+function hasObstacle(error: unknown, ...obstacles: readonly Obstacle[]): boolean {
+  return error instanceof WnError && obstacles.some((each) => each === OBSTACLES[error.code]);
+}
+
+/** A remote or the group gave no usable answer. */
+export function isUnanswered(error: unknown): boolean {
+  return hasObstacle(error, 'no_answer');
+}
+
+/** The same request may succeed later: it got no answer, or another process held a lock. */
+export function isRetryable(error: unknown): boolean {
+  return hasObstacle(error, 'no_answer', 'lock');
+}
+
+/**
+ * Retryable, and likely to end without anybody's help. This leaves out an `unreachable` whose
+ * reason a person must fix, such as a changed host key or the remote's full disk.
+ */
+export function isTransient(error: WnError): boolean {
+  if (error.code !== 'unreachable') return isRetryable(error);
+  return CONNECTION_FAULTS.has(error.details['reason']) || error.details['refusal'] === 'timeout';
+}
+
+/** This copy can't be written for now: another process holds its lock, or the disk is full. */
+export function isWriteBlocked(error: unknown): boolean {
+  return hasObstacle(error, 'lock', 'space');
+}
+
+/** The other side refuses this device, for its rights or its clock. A retry can't help. */
+export function isDeviceRefused(
+  error: unknown,
+): error is WnError & { readonly code: 'denied' | 'clock' } {
+  return hasObstacle(error, 'refusal');
+}
