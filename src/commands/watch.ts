@@ -3,9 +3,9 @@ import { spawn } from 'node:child_process';
 import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command.js';
 import { authorName } from '../app/results/authorship.js';
 import { resolveRevision } from '../app/results/revision.js';
-import { watch, type Seen } from '../app/live/watch.js';
+import { watch, type WatchEvent } from '../app/live/watch.js';
 
-export default class Watch extends WnCommand<typeof Watch, Seen> {
+export default class Watch extends WnCommand<typeof Watch, WatchEvent> {
   static override readonly summary = 'Wait for changes and print each';
   static override readonly purpose = 'tasks';
   static override readonly description =
@@ -68,7 +68,7 @@ export default class Watch extends WnCommand<typeof Watch, Seen> {
    * Runs the user's command for one change, with its output on stderr. Returns null if it
    * succeeded.
    */
-  private async runFor(command: string, { path, change }: Seen): Promise<WnError | null> {
+  private async runFor(command: string, { path, change }: WatchEvent): Promise<WnError | null> {
     const env = { ...this.context.env, WN_PATH: path, WN_CHANGE: change };
     const { cwd } = this.context;
     const child = spawn(command, { shell: true, cwd, env, stdio: ['ignore', 2, 2] });
@@ -83,7 +83,7 @@ export default class Watch extends WnCommand<typeof Watch, Seen> {
     });
   }
 
-  protected render({ path, change, by, byName }: Seen, out: TextOutput): void {
+  protected render({ path, change, by, byName }: WatchEvent, out: TextOutput): void {
     const who = by === null ? '' : out.style.dim(` (${authorName(by, byName)})`);
     out.line`${out.style.bold(path)}: ${change}${who}`;
   }

@@ -383,8 +383,6 @@ export const FOLLOW_TEND_MS = 500;
 /** Intervals at which `wn watch` checks this copy and asks the consensus group. */
 export const WATCH_LOOK_MS = 200;
 export const WATCH_GROUP_MS = 1_000;
-/** Interval at which `wn watch` fetches from remotes if its query asks for ready tasks. */
-export const WATCH_REMOTES_MS = 30_000;
 
 /** While the system reports saved files, `wn board` also looks for them at this interval. */
 export const SAVES_LOOK_MS = 30_000;

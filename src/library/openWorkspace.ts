@@ -23,7 +23,7 @@ import {
 } from '../jobs/client/submit.js';
 import { commitOnBranch } from '../app/remotes/gitBranch.js';
 import { synchronise } from '../app/sync/synchronise.js';
-import { watch, type Seen } from '../app/live/watch.js';
+import { watch, type WatchEvent } from '../app/live/watch.js';
 import { closeSession, type Context } from '../app/workspace/context.js';
 import { Outcome } from '../app/workspace/outcome.js';
 import { openRepository, type Repository } from '../app/workspace/repository.js';
@@ -130,7 +130,7 @@ class OpenedWorkspace implements api.Workspace {
     signal?.addEventListener('abort', stop);
     if (signal?.aborted === true) stop();
     const context = contextIn(this.root, this.#context.env, ended.signal);
-    const seen: Seen[] = [];
+    const seen: WatchEvent[] = [];
     let wake = (): void => undefined;
     const wish = { words: wordsOf(query), free: false };
     const watching = (async () => {

@@ -6,7 +6,7 @@ import { take } from '../../src/jobs/client/transitions.js';
 import { jobNamed } from '../../src/jobs/client/load.js';
 import { firstLink, Recorder, recordOn } from '../../src/jobs/client/recorder.js';
 import { SharedWorkspace } from '../../src/app/live/sharedWorkspace.js';
-import { eventsSince, positionNow } from '../../src/app/live/watch.js';
+import { eventsSince, positionNow } from '../../src/app/live/changes.js';
 import { closeSession } from '../../src/app/workspace/context.js';
 import { openRepository } from '../../src/app/workspace/repository.js';
 import type { WnError } from '../../src/core/errors.js';

@@ -15,7 +15,7 @@ export const INTERFACES: Readonly<Record<string, string>> = {
     'alone callMember events group host hostAccess ledgerCopy membership pendingRequests ' +
     'pooledConnection rollback send summary voter workerGroup',
   'app/group/requests': 'claimsHere refusals requests rights',
-  'app/live': 'backgroundSync sharedWorkspace watch',
+  'app/live': 'backgroundSync changes sharedWorkspace wakeUp watch',
   'app/remotes':
     'adviceFor arrivals catchUp exchange exchanges follow follower gitBranch hosting lag lan ' +
     'mailbox remoteEnd remotes shareKeys',
@@ -34,8 +34,8 @@ export const INTERFACES: Readonly<Record<string, string>> = {
   'app/strong': 'commitLevel committing makeReceipt resuming undoHint verifyReceipt',
   'app/sync': 'synchronise',
   'app/workspace':
-    'context debugLog failure given guest interruption ledger location outcome recoveryKey ' +
-    'repository secretFile sink stdin voting worktree',
+    'context debugLog failure fileUpdater given guest interruption ledger location outcome ' +
+    'recoveryKey repository secretFile sink stdin voting worktree',
   board: 'anchorBoard api qrCode serveBoard server',
   'board/cards': 'boardOf cardLine cardOf editCard fieldInfo guests live peopleOf types workOf',
   'board/page/board': 'boardView',

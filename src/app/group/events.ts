@@ -34,10 +34,13 @@ export interface FileEvent {
 
 /**
  * The events from accepted entries of the strong log, in order. Begins after the entry with index
- * `after`, and ends with the last one that the replica has now.
+ * `after`, and ends with the entry `last`.
  */
-export async function strongEvents(replica: Replica, after: number): Promise<readonly FileEvent[]> {
-  const last = replica.strong.index;
+export async function strongEvents(
+  replica: Replica,
+  after: number,
+  last: number,
+): Promise<readonly FileEvent[]> {
   const ledger = await openLedger(replica);
   const events: FileEvent[] = [];
   for (const { index, author, hlc, outcome } of ledger.effects(after)) {

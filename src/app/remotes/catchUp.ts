@@ -16,8 +16,9 @@ export function catchUpWithRemotes(
   context: Context,
   repository: Repository,
   withinMs: number,
+  shared?: SharedReplica,
 ): Promise<readonly string[]> {
-  return exchangeWithAll(context, repository, 'pull', withinMs);
+  return exchangeWithAll(context, repository, 'pull', withinMs, shared && { shared });
 }
 
 /** Returns true if a remote has all changes to this file, or if there is no remote. */

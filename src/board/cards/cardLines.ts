@@ -4,7 +4,12 @@ import type { Replica } from '../../repo/replica.js';
 import type { Entry } from '../../repo/view.js';
 import { listConflicts } from '../../tree/conflicts/conflicts.js';
 import type { ListedItem } from '../../app/results/listing.js';
-import { committedSince, hasNewRights, positionNow, type Position } from '../../app/live/watch.js';
+import {
+  committedSince,
+  hasNewRights,
+  positionNow,
+  type Position,
+} from '../../app/live/changes.js';
 import { cardLine } from './cardLine.js';
 import type { CardLine } from './types.js';
 

@@ -21,7 +21,7 @@ import { SharedWorkspace } from '../../app/live/sharedWorkspace.js';
 import { commitOnBranch } from '../../app/remotes/gitBranch.js';
 import { sendRest } from '../../app/remotes/catchUp.js';
 import type { SharedReplica } from '../../sync/shared.js';
-import { eventsSince, hasNewRights, positionNow, type Position } from '../../app/live/watch.js';
+import { eventsSince, hasNewRights, positionNow, type Position } from '../../app/live/changes.js';
 import type { Context } from '../../app/workspace/context.js';
 import { rethrowIfBug } from '../../app/workspace/failure.js';
 import type { Repository } from '../../app/workspace/repository.js';

@@ -1,6 +1,7 @@
 /** The jobs of a worker's queue: follows the changes in the repository, and tells which jobs are due. */
 import type { NodeId } from '../../core/model/ids.js';
 import { randomBelow } from '../../core/retry.js';
+import type { Replica } from '../../repo/replica.js';
 import { isOver, type Job } from '../model/job.js';
 import {
   JOB_CHOICES_PER_SLOT,
@@ -12,7 +13,13 @@ import { mixed, takeable } from '../model/next.js';
 import { JobList } from '../client/jobList.js';
 import { isOutdated, nameOfJob, type FoundJob } from '../client/load.js';
 import type { SharedWorkspace } from '../../app/live/sharedWorkspace.js';
-import { changedSince, hasNewRights, positionNow, type Position } from '../../app/live/watch.js';
+import {
+  committedSince,
+  hasNewRights,
+  positionNow,
+  type Position,
+} from '../../app/live/changes.js';
+import { openLedger } from '../../app/workspace/ledger.js';
 import { listFiles } from './steps.js';
 
 /** The worknodes that have changed; `all` after a change that may concern any job. */
@@ -218,4 +225,15 @@ export class JobQueue {
     const { author } = this.place.repository.replica;
     return fault ?? (author.reaches([node], 'strong') ? null : 'this device has no right to it');
   }
+}
+
+/** The worknodes that have changed since then. */
+async function changedSince(replica: Replica, before: Position): Promise<Set<NodeId>> {
+  const nodes = new Set(Array.from(committedSince(replica, before.frontier), ({ node }) => node));
+  if (replica.strong.index <= before.strong) return nodes;
+  for (const { outcome } of (await openLedger(replica)).effects(before.strong)) {
+    if (outcome.outcome !== 'accepted') continue;
+    for (const effect of outcome.effects) if ('node' in effect) nodes.add(effect.node);
+  }
+  return nodes;
 }

@@ -23,7 +23,7 @@ import type { SharedWorkspace } from '../../app/live/sharedWorkspace.js';
 import { programOf } from '../client/program.js';
 import { emptyRecord, Recorder, recordOn } from '../client/recorder.js';
 import { failureOf, mayRepeat, stepNamed, type StepPlace } from './steps.js';
-import { WakeUp } from './wakeUp.js';
+import { WakeUp } from '../../app/live/wakeUp.js';
 import { clearAnswer, overNow, waitOf, type Waiting } from './waits.js';
 
 export interface ScriptTerms {

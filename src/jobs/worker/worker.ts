@@ -26,7 +26,7 @@ import { JobQueue } from './jobQueue.js';
 import { fieldOf, type FoundJob } from '../client/load.js';
 import { firstLink } from '../client/recorder.js';
 import { ScriptRun } from './scriptRun.js';
-import { WakeUp } from './wakeUp.js';
+import { WakeUp } from '../../app/live/wakeUp.js';
 import { BackgroundSync } from '../../app/live/backgroundSync.js';
 import { SharedWorkspace, type Confine } from '../../app/live/sharedWorkspace.js';
 

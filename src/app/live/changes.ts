@@ -1,0 +1,66 @@
+/** Finds out what has changed in a replica since an earlier position. */
+import { stampedOps } from '../../core/model/commit.js';
+import type { NodeId } from '../../core/model/ids.js';
+import { isControl, type Op } from '../../core/model/op.js';
+import { nodeOf } from '../../repo/fold/fold.js';
+import { beyond, frontierNow, liveAfter, type Frontier } from '../../repo/history/frontier.js';
+import type { Replica } from '../../repo/replica.js';
+import type { Change, FileEvent } from '../group/events.js';
+
+/** A point in what this copy has received. */
+export interface Position {
+  readonly frontier: Frontier;
+  /** The index of the last entry of the strong log. */
+  readonly strong: number;
+}
+
+export function positionNow({ history, strong }: Replica): Position {
+  return { frontier: frontierNow(history), strong: strong.index };
+}
+
+/** What commits and decisions of the group have done to files since then, unordered. */
+export async function eventsSince(
+  replica: Replica,
+  { frontier, strong }: Position,
+): Promise<readonly FileEvent[]> {
+  const events = [...committedSince(replica, frontier)];
+  const last = replica.strong.index;
+  if (last <= strong) return events;
+  const { strongEvents } = await import('../group/events.js');
+  return [...events, ...(await strongEvents(replica, strong, last))];
+}
+
+/** True if a commit since then was about devices and their rights. */
+export function hasNewRights({ history, fold }: Replica, { frontier }: Position): boolean {
+  for (const ref of beyond(history, frontierNow(history), frontier)) {
+    const commit = history.commit(ref);
+    const ops = stampedOps(commit, fold.groups.of(commit));
+    // A mark of seen decisions is a control op, too, and changes no right.
+    if (ops.some(({ op }) => isControl(op) && op.op !== 'seen')) return true;
+  }
+  return false;
+}
+
+/** What later commits did to files, without decisions of the group. */
+export function* committedSince({ history, fold }: Replica, before: Frontier): Iterable<FileEvent> {
+  for (const commit of liveAfter(history, before)) {
+    const changes = new Map<NodeId, Change>();
+    for (const stamped of stampedOps(commit, fold.groups.of(commit))) {
+      const node = nodeOf(commit, stamped);
+      const change = CHANGE_BY_OP[stamped.op.op];
+      if (node === null || change === undefined) continue;
+      if (!changes.has(node) || change === 'deleted') changes.set(node, change);
+    }
+    const { dev: by, hlc } = commit.header;
+    for (const [node, change] of changes) yield { node, change, by, hlc };
+  }
+}
+
+const CHANGE_BY_OP: Partial<Record<Op['op'], Change>> = {
+  create: 'added',
+  place: 'moved',
+  delete: 'deleted',
+  revive: 'added',
+  field: 'modified',
+  text: 'modified',
+};

@@ -1,0 +1,45 @@
+/**
+ * The consensus group of a live workspace. It is apart from `LiveWorkspace`, so that commands that
+ * only sync don't load the consensus code.
+ */
+import type { BackgroundTask } from '../../core/backgroundTask.js';
+import { WATCH_GROUP_MS } from '../../core/limits.js';
+import type { PooledConnection } from '../group/pooledConnection.js';
+import { WorkerGroup } from '../group/workerGroup.js';
+import { rethrowIfBug } from '../workspace/failure.js';
+import type { LiveWorkspace } from './liveWorkspace.js';
+
+/** Shortest interval at which decisions are written to files. A busy worker makes hundreds a second. */
+const FILES_INTERVAL_MS = 2_000;
+/** Lets whoever asked for a decision act on it before the update of the files takes the lock. */
+const FILES_DELAY_MS = 20;
+
+/** Returns a client that all users of `live` can share. The caller closes `kept`. */
+export function openGroup(live: LiveWorkspace, kept?: PooledConnection): WorkerGroup {
+  return new WorkerGroup(live.context, live.repository, {
+    write: (work) => live.commit(work),
+    kept,
+  });
+}
+
+/**
+ * Calls `refresh` now and once a second, until the workspace closes. `refresh` fetches the group's
+ * decisions. Its failures are ignored, because decisions also arrive from remotes.
+ */
+export function followGroup(live: LiveWorkspace, refresh: () => Promise<void>): BackgroundTask {
+  const { replica } = live.repository;
+  return live.start(async () => {
+    const before = replica.strong.index;
+    await refresh().catch(rethrowIfBug);
+    if (replica.strong.index !== before) {
+      live.shared.announce();
+      scheduleDecidedFiles(live);
+    }
+    return WATCH_GROUP_MS;
+  });
+}
+
+/** Call this after the group has decided something, so that the files on disk follow. */
+export function scheduleDecidedFiles({ files }: LiveWorkspace): void {
+  files.schedule(Math.max(FILES_DELAY_MS, FILES_INTERVAL_MS - files.ageMs));
+}

@@ -1,0 +1,233 @@
+/**
+ * A workspace that stays open while it changes. It notices changes by this process and by others,
+ * and passes them on to its subscribers: `wn watch`, the board, a worker, connected remotes.
+ *
+ * All users share one replica through `read`, `write` and `commit`, and never wait for another
+ * machine within these. The other files of this folder add what only some users need: `liveGroup.ts`
+ * the consensus group, `remoteSync.ts` and `follow.ts` the remotes, `saves.ts` automatic commits.
+ */
+import { BackgroundTask, type BackgroundWork } from '../../core/backgroundTask.js';
+import { WnError } from '../../core/errors.js';
+import type { FolderWatch } from '../../node/workDir/folderWatch.js';
+import { SharedReplica } from '../../sync/shared.js';
+import type { Context } from '../workspace/context.js';
+import { debug } from '../workspace/debugLog.js';
+import { FileUpdater, type UpdateFiles } from '../workspace/fileUpdater.js';
+import type { Repository } from '../workspace/repository.js';
+import { positionNow, type Position } from './changes.js';
+import { WakeUp } from './wakeUp.js';
+
+/**
+ * Interval for checking the index for writes by other processes. Notifications are usually faster,
+ * but some file systems send none, without saying so. A check reads one key.
+ */
+const POLL_MS = 100;
+/** Shortest time between two checks. One commit causes many notifications. */
+const POLL_GAP_MS = 5;
+/** Shortest time between two changes that `changes` yields, so that a burst is handled in one go. */
+const CHANGES_GAP_MS = 100;
+/** Pause before files are updated again after a failure. */
+const FILES_RETRY_MS = 2_000;
+
+export interface LiveOptions {
+  /** Set if others in this process use the replica, too. */
+  readonly shared?: SharedReplica | undefined;
+  /** Replaces the usual update of the files on disk, for a copy that has none or may refuse it. */
+  readonly updateFiles?: UpdateFiles | undefined;
+  /**
+   * Receives the errors of background work, for a server that must keep running. Without it, the
+   * first error aborts `signal`, and `changes` and `close` throw that error.
+   */
+  readonly onError?: (error: unknown) => void;
+}
+
+export interface ChangesOptions {
+  /** Ends the iteration. */
+  readonly signal?: AbortSignal;
+  /** Where the first step begins. By default, at the present. */
+  readonly since?: Position;
+  /** The longest wait for a change, for callers whose result also depends on the time. */
+  readonly maxWaitMs?: () => number;
+}
+
+export class LiveWorkspace {
+  readonly shared: SharedReplica;
+  readonly files: FileUpdater;
+  private readonly closing = new AbortController();
+  private readonly tasks = new Set<BackgroundTask>();
+  private readonly poller: BackgroundTask;
+  private indexWatch: FolderWatch | null = null;
+  private subscribers = 0;
+  private lastPollMs = -Infinity;
+  private failure: { readonly error: unknown } | null = null;
+
+  constructor(
+    readonly context: Context,
+    readonly repository: Repository,
+    private readonly options: LiveOptions = {},
+  ) {
+    const { clock } = context;
+    const { updateFiles = () => repository.own.updateFiles() } = options;
+    this.shared = options.shared ?? new SharedReplica(repository.replica, clock);
+    this.files = new FileUpdater(this.shared, clock, updateFiles, (error) =>
+      this.retryFiles(error),
+    );
+    this.poller = this.addTask(async () => {
+      if (this.subscribers === 0) return undefined;
+      await this.poll();
+      return this.subscribers === 0 ? undefined : POLL_MS;
+    });
+  }
+
+  /** Aborted by `close`, and by an error in background work. */
+  get signal(): AbortSignal {
+    return this.closing.signal;
+  }
+
+  /** Runs `work` between two writes. Until its first `await`, it sees one durable state. */
+  read<T>(work: () => T): Promise<T> {
+    return this.shared.read(work);
+  }
+
+  /** Changes the replica or the files on disk, while nobody else in this process uses them. */
+  write<T>(work: () => Promise<T>): Promise<T> {
+    return this.shared.write(work);
+  }
+
+  /** Like `write`, and then notifies the subscribers. */
+  async commit<T>(work: () => Promise<T>): Promise<T> {
+    const result = await this.write(work);
+    this.shared.announce();
+    return result;
+  }
+
+  /** Checks now for changes by other processes, and notifies the subscribers of them. */
+  async poll(): Promise<void> {
+    this.lastPollMs = this.context.clock.monotonicMs();
+    await this.shared.look();
+  }
+
+  /**
+   * Calls `listener` after changes to the replica, whoever made them. Several changes may share a
+   * call. Returns a function that unsubscribes. A workspace without subscribers doesn't poll.
+   */
+  subscribe(listener: () => void): () => void {
+    const stopListening = this.shared.listen(listener);
+    let isSubscribed = true;
+    this.subscribers += 1;
+    this.watchIndex();
+    this.poller.schedule();
+    return () => {
+      if (!isSubscribed) return;
+      isSubscribed = false;
+      stopListening();
+      this.subscribers -= 1;
+      if (this.subscribers === 0) this.unwatchIndex();
+    };
+  }
+
+  /**
+   * Yields what `select` reads: once at the start, and again after changes. `select` runs as in
+   * `read`, and gets the position of its previous call. So a slow caller misses nothing.
+   */
+  async *changes<T>(
+    select: (since: Position) => T,
+    { signal = this.signal, since, maxWaitMs = () => Infinity }: ChangesOptions = {},
+  ): AsyncGenerator<Awaited<T>> {
+    const { clock } = this.context;
+    const { replica } = this.repository;
+    const ended = AbortSignal.any([signal, this.signal]);
+    const wakeUp = new WakeUp(clock);
+    const wake = (): void => wakeUp.ring();
+    let quietUntilMs = -Infinity;
+    let cancelWake: (() => void) | undefined;
+    const unsubscribe = this.subscribe(() => {
+      cancelWake ??= clock.after(Math.max(0, quietUntilMs - clock.monotonicMs()), () => {
+        cancelWake = undefined;
+        quietUntilMs = clock.monotonicMs() + CHANGES_GAP_MS;
+        wake();
+      });
+    });
+    ended.addEventListener('abort', wake);
+    let position = since;
+    try {
+      while (!ended.aborted) {
+        yield await this.read(() => {
+          const previous = position;
+          position = positionNow(replica);
+          return select(previous ?? position);
+        });
+        await wakeUp.sleep(Math.max(0, maxWaitMs()));
+      }
+      if (this.failure !== null) throw this.failure.error;
+    } finally {
+      ended.removeEventListener('abort', wake);
+      cancelWake?.();
+      unsubscribe();
+    }
+  }
+
+  /** Starts background work, which `close` stops. Work that waits for long must heed `signal`. */
+  start(work: BackgroundWork): BackgroundTask {
+    const task = this.addTask(work);
+    if (!this.signal.aborted) task.schedule();
+    return task;
+  }
+
+  /** Takes an error that background work can't handle. See `LiveOptions.onError`. */
+  fail(error: unknown): void {
+    if (this.options.onError !== undefined) return this.options.onError(error);
+    this.failure ??= { error };
+    this.closing.abort();
+  }
+
+  /** Stops the background work and writes pending files. Leaves the repository open. */
+  async close(): Promise<void> {
+    this.closing.abort();
+    await Promise.all([...this.tasks].map((task) => task.stop()));
+    this.unwatchIndex();
+    await this.files.close();
+    if (this.failure !== null) throw this.failure.error;
+  }
+
+  private addTask(work: BackgroundWork): BackgroundTask {
+    const task = new BackgroundTask(this.context.clock, work, (error) => this.fail(error));
+    this.tasks.add(task);
+    return task;
+  }
+
+  /** Usually another process holds the lock. The changes are safe in the replica meanwhile. */
+  private retryFiles(error: unknown): void {
+    if (!(error instanceof WnError) || this.options.onError !== undefined) return this.fail(error);
+    debug(this.context, 'retry', () => `updating files in ${FILES_RETRY_MS} ms: ${error.message}`);
+    this.files.schedule(FILES_RETRY_MS);
+  }
+
+  private watchIndex(): void {
+    if (this.indexWatch !== null || this.signal.aborted) return;
+    const { clock, watchFolders } = this.context;
+    this.indexWatch = watchFolders(this.repository.location.data, () => {
+      this.poller.schedule(Math.max(0, this.lastPollMs + POLL_GAP_MS - clock.monotonicMs()));
+    });
+    this.indexWatch.follow(new Set(['index']));
+  }
+
+  private unwatchIndex(): void {
+    this.indexWatch?.close();
+    this.indexWatch = null;
+  }
+}
+
+/** Runs `work` in a live workspace, and closes that workspace afterwards. */
+export async function withLiveWorkspace<T>(
+  context: Context,
+  repository: Repository,
+  work: (live: LiveWorkspace) => Promise<T>,
+): Promise<T> {
+  const live = new LiveWorkspace(context, repository);
+  try {
+    return await work(live);
+  } finally {
+    await live.close();
+  }
+}

@@ -1,0 +1,86 @@
+/**
+ * Brings the files on disk up to date with the replica, in the background. Changes that arrive close
+ * together share one update, because each update takes the repository's lock and syncs the disk.
+ */
+import { BackgroundTask } from '../../core/backgroundTask.js';
+import type { Clock } from '../../core/ports.js';
+import type { SharedReplica } from '../../sync/shared.js';
+import type { Refused } from '../../tree/paths/names.js';
+import type { Materialised } from '../../tree/write/materialise.js';
+import type { Crossing } from '../../tree/write/plan.js';
+
+export interface WrittenOut {
+  /** The number of files written or removed here. */
+  readonly applied: number;
+  /** Paths with uncommitted edits that were merged with remote changes. */
+  readonly merged: readonly string[];
+  /**
+   * Paths that aren't written yet because uncommitted work is in the way. The user runs `wn commit`
+   * to get them.
+   */
+  readonly waiting: readonly string[];
+  /** The part of `waiting` where both sides changed the file. Absent if there are none. */
+  readonly crossings?: readonly Crossing[];
+  /** Paths that can't be written or removed on this machine, each with the reason. */
+  readonly unwritten: readonly Refused[];
+}
+
+/** Returns nothing if this copy keeps no files, or its owner has turned their updates off. */
+export type UpdateFiles = () => Promise<Materialised | void>;
+
+export class FileUpdater {
+  private readonly task: BackgroundTask;
+  private applied = 0;
+  private readonly merged = new Set<string>();
+  private lastUpdateMs = -Infinity;
+
+  constructor(
+    private readonly shared: SharedReplica,
+    private readonly clock: Clock,
+    private readonly updateFiles: UpdateFiles,
+    /** Receives the errors of scheduled updates. `flush` throws its own. */
+    onError: (error: unknown) => void,
+  ) {
+    this.task = new BackgroundTask(clock, async () => void (await this.update()), onError);
+  }
+
+  /** The time since the last update began. */
+  get ageMs(): number {
+    return this.clock.monotonicMs() - this.lastUpdateMs;
+  }
+
+  /** Updates the files after `delayMs` at the latest. */
+  schedule(delayMs = 0): void {
+    this.task.schedule(delayMs);
+  }
+
+  /** Finishes the scheduled update now. Does nothing if there is none. */
+  drain(): Promise<void> {
+    return this.task.drain();
+  }
+
+  /** Updates the files now. Returns the totals of all updates since the last call. */
+  async flush(): Promise<WrittenOut> {
+    await this.task.cancel();
+    const { waiting = [], crossings = [], unwritten = [] } = (await this.update()) ?? {};
+    const totals = { applied: this.applied, merged: [...this.merged], waiting, unwritten };
+    this.applied = 0;
+    this.merged.clear();
+    return { ...totals, ...(crossings.length > 0 && { crossings }) };
+  }
+
+  /** Finishes the scheduled update, and ignores `schedule` from then on. */
+  async close(): Promise<void> {
+    await this.task.drain();
+    await this.task.stop();
+  }
+
+  private async update(): Promise<Materialised | null> {
+    this.lastUpdateMs = this.clock.monotonicMs();
+    const result = await this.shared.write(this.updateFiles);
+    if (!result) return null;
+    this.applied += result.written + result.removed;
+    for (const path of result.merged) this.merged.add(path);
+    return result;
+  }
+}
