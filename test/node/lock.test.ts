@@ -2,6 +2,9 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import * as fs from 'node:fs';
+import { mock } from 'node:test';
+import native from 'fs-native-extensions';
+import { openKeyValue } from '../../src/node/disk/keyValue.js';
 import { isLocalFuse, networkFileSystem } from '../../src/node/disk/lock.js';
 import { openStorage } from '../../src/node/disk/storage.js';
 import { skip } from '../support/skip.js';
@@ -14,6 +17,26 @@ describe('lock of a real disk', () => {
     root = tempFolder();
   });
   afterEach(() => removeFolder(root));
+
+  it('locks only whole files, since macOS refuses ranges', async () => {
+    const spies = (['tryLock', 'waitForLockSync', 'unlock'] as const).map(
+      (name) => mock.method(native, name).mock,
+    );
+    try {
+      (await openStorage(root).lock('lock'))!();
+      const index = await openKeyValue(`${root}/index`);
+      index.write([[Uint8Array.of(1), Uint8Array.of(2)]]);
+      await index.close();
+      for (const { calls } of spies) {
+        const ranges = calls.map(
+          ({ arguments: [, offset = 0, length = 0] }) => `${offset}+${length}`,
+        );
+        assert.deepEqual(new Set(ranges), new Set(['0+0']));
+      }
+    } finally {
+      for (const spy of spies) spy.restore();
+    }
+  });
 
   it('excludes another process, and is free the moment that one is killed', async () => {
     const holder = startChild('hold-lock', root);

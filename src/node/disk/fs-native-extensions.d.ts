@@ -3,7 +3,7 @@ declare module 'fs-native-extensions' {
   const native: {
     /** An exclusive lock on the whole file, or a part; false if another open file description has one. */
     tryLock(fd: number, offset?: number, length?: number): boolean;
-    /** Waits for an exclusive lock on `length` bytes from `offset`, which needn't exist; blocks the thread. */
+    /** Blocks the thread until it has an exclusive lock. Offset and length 0 mean the whole file. */
     waitForLockSync(fd: number, offset: number, length: number): void;
     unlock(fd: number, offset: number, length: number): void;
   };

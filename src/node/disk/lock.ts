@@ -1,6 +1,6 @@
 /**
  * A lock that the operating system ties to a living process: an open-file-description lock
- * (fcntl(2), F_OFD_SETLK; LockFileEx on Windows). The lock excludes other processes, containers
+ * (fcntl(2), F_OFD_SETLK; flock(2) on macOS, LockFileEx on Windows). The lock excludes other processes, containers
  * that share the volume, and a second holder within one process. When its holder dies, the lock
  * ends at once, whatever the cause. No process id is written anywhere. The lock file is never
  * deleted, since that would split the lock in two.
@@ -119,8 +119,13 @@ export function isLockless(error: unknown): boolean {
   return reason === 'network_file_system' || reason === 'no_locks';
 }
 
-/** Beyond any content of the file: on Windows, nobody else could read a locked byte. */
-const TURN_AT = Number.MAX_SAFE_INTEGER - 1;
+/**
+ * The bytes that a turn locks. macOS has only flock(2), and refuses any range but the whole file
+ * (length 0). On Windows nobody else can read a locked byte, so there the range lies beyond any
+ * content of the file.
+ */
+const TURN_RANGE: readonly [offset: number, length: number] =
+  process.platform === 'win32' ? [Number.MAX_SAFE_INTEGER - 1, 1] : [0, 0];
 const TURN_RETRY_MS = 5;
 
 /**
@@ -150,18 +155,18 @@ export class LockedFile {
 
   private isFree(): boolean {
     const { fd, extensions } = this;
-    const isFree = this.attempt(() => extensions.tryLock(fd, TURN_AT, 1));
-    if (isFree) extensions.unlock(fd, TURN_AT, 1);
+    const isFree = this.attempt(() => extensions.tryLock(fd, ...TURN_RANGE));
+    if (isFree) extensions.unlock(fd, ...TURN_RANGE);
     return isFree;
   }
 
   take<T>(work: () => T): T {
     const { fd, extensions } = this;
-    this.attempt(() => extensions.waitForLockSync(fd, TURN_AT, 1));
+    this.attempt(() => extensions.waitForLockSync(fd, ...TURN_RANGE));
     try {
       return work();
     } finally {
-      extensions.unlock(fd, TURN_AT, 1);
+      extensions.unlock(fd, ...TURN_RANGE);
     }
   }
 
