@@ -162,7 +162,7 @@ async function undo(desk: BoardSession, { parts: [id = ''], body }: Asked): Prom
   const commit = textOf(fieldsOf(body)['commit'], 'commit');
   const { place, repository, context } = desk;
   const nowMs = context.clock.wallMs();
-  const notUndone = await place.commit(() => undoChange(repository, commit, nowMs));
+  const notUndone = await place.commit(() => undoChange(repository, id, commit, nowMs));
   // Undoing the commit that made the file deletes it.
   const shown = await card(desk, id).catch((error: unknown) => {
     if (error instanceof WnError && error.code === 'not_found') return null;

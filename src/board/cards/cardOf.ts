@@ -1,7 +1,11 @@
 /** An open card: its form, text, history and conflicts. */
 import { isDeepStrictEqual } from 'node:util';
 import { WnError } from '../../core/errors.js';
-import { parseId, showId } from '../../core/model/ids.js';
+import { stampedOps } from '../../core/model/commit.js';
+import { parseId, showId, type NodeId } from '../../core/model/ids.js';
+import { nodeOf } from '../../repo/fold/fold.js';
+import { commitsOfChange } from '../../repo/history/change.js';
+import type { CommitRef } from '../../repo/history/history.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Entry } from '../../repo/view.js';
 import { listConflicts, type Conflict as Found } from '../../tree/conflicts/conflicts.js';
@@ -66,13 +70,29 @@ function historyOf(
   return items.map((listed): Change => {
     const shown =
       'at' in listed ? strongShown(replica, listed, messages) : commitShown(replica, listed);
-    const { commit, device, deviceName: name, time, msg: message, ops, level, valid } = shown;
+    const { commit, device, deviceName: name, time, msg: message, ops, valid } = shown;
     return {
       ...{ commit, by: { device, name }, time, message },
       what: ops.filter((op) => op['id'] === showId(node)).map(opText),
       files: new Set(ops.flatMap(fileOf)).size,
-      undoable: level === 'local' && valid,
+      undoable: !('at' in listed) && valid && changesOnly(replica, listed, node),
     };
+  });
+}
+
+/**
+ * Whether the change with this commit affects no file or folder but `card`. The board undoes only
+ * such changes, because a person who looks at one card doesn't see the others. New folders don't
+ * count: an undo removes a folder only if it is empty.
+ */
+export function changesOnly({ history, fold }: Replica, ref: CommitRef, card: NodeId): boolean {
+  return commitsOfChange(history, ref).every((part) => {
+    const commit = history.commit(part);
+    return stampedOps(commit, fold.groups.of(commit)).every((stamped) => {
+      const { op } = stamped;
+      if (op.op === 'create' && op.type === 'folder') return true;
+      return (nodeOf(commit, stamped) ?? card) === card;
+    });
   });
 }
 

@@ -23,7 +23,7 @@ import type { SharedWorkspace } from '../../app/live/sharedWorkspace.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import { boardOf } from './boardOf.js';
 import type { CardLines } from './cardLines.js';
-import { entryWith, keyOf } from './cardOf.js';
+import { changesOnly, entryWith, keyOf } from './cardOf.js';
 import { STATUS } from './fieldInfo.js';
 import type { Edit, Json, NewCard, Resolution } from './types.js';
 
@@ -124,16 +124,27 @@ function freePath({ replica, work }: Repository, folder: string, title: string):
   }
 }
 
-/** Takes back a whole commit. Returns the parts that stay, because somebody changed them since. */
+/**
+ * Undoes a change of the card `id`. Returns the parts that stay, because somebody changed them
+ * since. Throws `invalid` for a change that also affects other files.
+ */
 export async function undoChange(
-  { replica, own }: Repository,
+  repository: Repository,
+  id: string,
   commit: string,
   nowMs: number,
 ): Promise<readonly string[]> {
+  const { replica, own } = repository;
+  const { node } = entryWith(repository, id);
   const found = await resolveRevision(replica, commit, nowMs);
   if (found.commit === null) {
     throw new WnError('invalid', 'a decision of the consensus group can’t be undone here', {
       hint: `nothing was changed; to see how: wn undo ${commit.slice(0, 10)}`,
+    });
+  }
+  if (!changesOnly(replica, found.commit, node)) {
+    throw new WnError('invalid', 'this change affects other files, so the board doesn’t undo it', {
+      hint: `nothing was changed; to undo it in all files: wn undo ${commit.slice(0, 10)}`,
     });
   }
   const { notUndone } = await undo(own, found.commit);

@@ -116,9 +116,9 @@ export interface Change {
   readonly message: string | null;
   /** Such as `status = "doing"` or `text +12 -3`. */
   readonly what: readonly string[];
-  /** The number of files that it changed. An undo takes back all of it. */
+  /** The number of files that it changed. */
   readonly files: number;
-  /** False for changes that the board can't undo, such as those of the consensus group. */
+  /** False for changes of the consensus group, and for changes that also affect other files. */
   readonly undoable: boolean;
 }
 

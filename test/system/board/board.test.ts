@@ -124,6 +124,21 @@ describe('the board', function () {
     assert.equal(card.fields['status'], 'todo');
   });
 
+  it('undoes no change that affects other files than the open card', async () => {
+    const [keys, odd] = [await line('tasks/keys.md'), await line('tasks/odd.md')];
+    const { history } = await browser.get<Card>(`api/cards/${keys.id}`);
+    const { message, undoable, commit } = history.at(-1)!;
+    assert.deepEqual([message, undoable], ['import', false]);
+    const { version } = await browser.get<Card>(`api/cards/${odd.id}`);
+    const other = await browser.post(`api/cards/${odd.id}`, { version, set: { size: 'small' } });
+    for (const each of [commit, other.history[0]!.commit]) {
+      const undone = browser.post(`api/cards/${keys.id}/undo`, { commit: each });
+      await assert.rejects(undone, /affects other files/);
+    }
+    assert.equal(onDisk('notes.md'), 'no card\n');
+    assert.match(onDisk('tasks/odd.md'), /size: small/);
+  });
+
   it('keeps both values if two people set a field that had none', async () => {
     const { id, version } = await browser.get<Card>(
       `api/cards/${(await line('tasks/keys.md')).id}`,

@@ -2,8 +2,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 
 import type { Board, CardLine, Column as Cards } from '../../api.js';
-import { undo } from '../data/act.js';
-import { save } from '../data/edits.js';
+import { save, type PendingEdit } from '../data/edits.js';
 import { notify } from '../data/notices.js';
 import { showMenu } from '../parts/menu.js';
 import { Column, nameOf } from './column.js';
@@ -107,17 +106,15 @@ function move(board: Board, card: CardLine, column: Cards): void {
   const from = board.columns.find(({ cards }) => cards.includes(card));
   if (from === undefined || from === column) return;
   const { id, title } = card;
-  save({
-    card: id,
-    title,
-    edit: { set: { [board.by]: column.value }, seen: { [board.by]: from.value } },
-    onSaved: ({ history }) => {
-      const change = history.find(({ undoable }) => undoable);
-      const text = `“${title}” moved to ${nameOf(board, column)}.`;
-      const run = (): void => void undo(id, change!.commit);
-      notify({ text, ...(change && { action: { label: 'Undo', run } }) });
-    },
+  const edit = (source: Cards, target: Cards): PendingEdit['edit'] => ({
+    set: { [board.by]: target.value },
+    seen: { [board.by]: source.value },
   });
+  // Undo moves the card back. The newest commit in its history may be another change than this move.
+  const run = (): void => save({ card: id, title, edit: edit(column, from) });
+  const text = `“${title}” moved to ${nameOf(board, column)}.`;
+  const onSaved = (): void => notify({ text, action: { label: 'Undo', run } });
+  save({ card: id, title, edit: edit(from, column), onSaved });
 }
 
 /** The arrow keys lead from card to card. */

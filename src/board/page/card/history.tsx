@@ -1,4 +1,4 @@
-/** Who changed a card, when, and what. Most changes can be undone. */
+/** Who changed a card, when, and what. A change of this card alone can be undone. */
 import { useState } from 'preact/hooks';
 
 import type { Card, Change } from '../../api.js';
@@ -30,6 +30,7 @@ export function History({ card, isLocked }: { card: Card; isLocked: boolean }) {
               {change.message !== null && <p dir="auto">{change.message}</p>}
               <p class="soft" dir="auto">
                 {change.what.join(', ')}
+                {change.files > 1 && ` (part of a change to ${change.files} files)`}
               </p>
             </div>
             {change.undoable && !isLocked && <UndoButton card={card} change={change} />}
@@ -45,16 +46,14 @@ export function History({ card, isLocked }: { card: Card; isLocked: boolean }) {
   );
 }
 
-/** An undo takes back the whole change, also in other files. */
 function UndoButton({ card, change }: { card: Card; change: Change }) {
-  const words = change.files > 1 ? `Undo in ${change.files} files` : 'Undo';
   return (
     <button
       type="button"
-      aria-label={`${words}: ${change.what.join(', ')}`}
+      aria-label={`Undo: ${change.what.join(', ')}`}
       onClick={() => void undo(card.id, change.commit)}
     >
-      {words}
+      Undo
     </button>
   );
 }
