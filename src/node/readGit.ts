@@ -1,103 +1,83 @@
-/** Reads a Git repository without the program `git`, for imports on machines that lack it. */
+/** What an import reads from a Git repository, and a reader for machines without the program `git`. */
 import * as disk from 'node:fs';
-import { dirname, join } from 'node:path';
-import type * as Git from 'isomorphic-git';
+import { join } from 'node:path';
 import { WnError } from '../core/errors.js';
 
 export interface GitCommit {
   readonly id: string;
+  readonly tree: string;
   readonly message: string;
   readonly author: string;
   /** `2026-11-20` */
   readonly date: string;
 }
 
-/** What a tree has at a path. The mode tells links and executable files. */
-interface Blob {
+export interface GitEntry {
+  readonly name: string;
   readonly id: string;
-  readonly mode: string;
+  readonly kind: 'file' | 'executable' | 'link' | 'folder' | 'submodule';
 }
 
-const LINK = '120000';
-const EXECUTABLE = '100755';
-/** Names that Git never writes, and the folder with the workspace's own data. */
-const FORBIDDEN = /^(?:\.|\.\.|\.git|\.wn|)$|[/\\\0]/i;
+/** Read access to a repository's objects. Make one call at a time. */
+export interface GitSource {
+  /** The `.git` folder, or the bare repository. */
+  readonly gitFolder: string;
+  /** The path of the folder that the user named, from the top of the checkout. Empty for the top. */
+  readonly subfolder: string;
+  /** The current commit and its first parents, oldest first. */
+  commits(): Promise<readonly GitCommit[]>;
+  readTree(id: string): Promise<readonly GitEntry[]>;
+  readBlob(id: string, write: (piece: Uint8Array) => void): Promise<void>;
+  close(): void;
+}
 
-export class GitReader {
-  private readonly cache = {};
-  private files: ReadonlyMap<string, Blob> = new Map();
-
-  private constructor(
-    private readonly git: typeof Git,
-    private readonly gitdir: string,
-  ) {}
-
-  /** `folder` is a checkout or a bare repository. Throws `not_found`. */
-  static async open(folder: string): Promise<GitReader> {
-    const own = join(folder, '.git');
-    const gitdir =
-      disk.statSync(own, { throwIfNoEntry: false })?.isDirectory() === true ? own : folder;
-    if (!disk.existsSync(join(gitdir, 'HEAD'))) {
-      throw new WnError('not_found', `no Git repository can be read at ${folder}`, {
-        hint: 'nothing was changed; name the folder that has .git in it, or install Git',
-      });
-    }
-    return new GitReader(await import('isomorphic-git'), gitdir);
+/** `mode` is the octal number in a tree's entry. */
+export function kindOfMode(mode: string): GitEntry['kind'] {
+  const bits = parseInt(mode, 8);
+  switch (bits & 0o170000) {
+    case 0o040000:
+      return 'folder';
+    case 0o120000:
+      return 'link';
+    case 0o160000:
+      return 'submodule';
+    default:
+      return (bits & 0o100) === 0 ? 'file' : 'executable';
   }
+}
 
-  private get at() {
-    return { fs: disk, gitdir: this.gitdir, cache: this.cache };
+/** `folder` is the top of a checkout, or a bare repository. Throws `not_found`. */
+export async function openWithoutGit(folder: string): Promise<GitSource> {
+  const dotGit = join(folder, '.git');
+  const isCheckout = disk.statSync(dotGit, { throwIfNoEntry: false })?.isDirectory() === true;
+  const gitFolder = isCheckout ? dotGit : folder;
+  if (!disk.existsSync(join(gitFolder, 'HEAD'))) {
+    throw new WnError('not_found', `no Git repository can be read at ${folder}`, {
+      hint: 'nothing was changed; name the folder that has .git in it, or install Git',
+    });
   }
-
-  /** The commits on the way to the current one, the oldest first, without those of merged branches. */
-  async commits(): Promise<readonly GitCommit[]> {
-    const found: GitCommit[] = [];
-    let id: string | undefined = await this.git.resolveRef({ ...this.at, ref: 'HEAD' });
-    while (id !== undefined) {
-      const { commit } = await this.git.readCommit({ ...this.at, oid: id });
-      const { name, timestamp } = commit.author;
-      const date = new Date(timestamp * 1_000).toISOString().slice(0, 10);
-      found.push({ id, message: commit.message, author: name, date });
-      [id] = commit.parent;
-    }
-    return found.reverse();
-  }
-
-  /** Makes the files below `root` those of a commit. Only differences to the last one are written. */
-  async checkOut(id: string, root: string): Promise<void> {
-    const files = new Map<string, Blob>();
-    const { commit } = await this.git.readCommit({ ...this.at, oid: id });
-    await this.collect(commit.tree, '', files);
-    for (const path of this.files.keys()) {
-      if (!files.has(path)) disk.rmSync(join(root, path), { force: true });
-    }
-    for (const [path, { id: oid, mode }] of files) {
-      const known = this.files.get(path);
-      if (known?.id === oid && known.mode === mode) continue;
-      const { blob } = await this.git.readBlob({ ...this.at, oid });
-      const file = join(root, path);
-      disk.rmSync(file, { force: true, recursive: true });
-      disk.mkdirSync(dirname(file), { recursive: true });
-      if (mode === LINK) disk.symlinkSync(Buffer.from(blob).toString(), file);
-      else disk.writeFileSync(file, blob, { mode: mode === EXECUTABLE ? 0o755 : 0o644 });
-    }
-    this.files = files;
-  }
-
-  private async collect(oid: string, prefix: string, files: Map<string, Blob>): Promise<void> {
-    const { tree } = await this.git.readTree({ ...this.at, oid });
-    for (const { path, mode, oid: id, type } of tree) {
-      if (FORBIDDEN.test(path)) {
-        throw new WnError(
-          'invalid',
-          `the Git repository has a file that can't be written: ${path}`,
-          {
-            hint: 'nothing was imported; rename it in the history first, or copy the files alone',
-          },
-        );
+  const git = await import('isomorphic-git');
+  const repository = { fs: disk, gitdir: gitFolder, cache: {} };
+  return {
+    gitFolder,
+    subfolder: '',
+    async commits() {
+      const commits: GitCommit[] = [];
+      let id: string | undefined = await git.resolveRef({ ...repository, ref: 'HEAD' });
+      while (id !== undefined) {
+        const { commit } = await git.readCommit({ ...repository, oid: id });
+        const { tree, message, author } = commit;
+        const date = new Date(author.timestamp * 1_000).toISOString().slice(0, 10);
+        commits.push({ id, tree, message, author: author.name, date });
+        [id] = commit.parent;
       }
-      if (type === 'tree') await this.collect(id, `${prefix}${path}/`, files);
-      else if (type === 'blob') files.set(prefix + path, { id, mode });
-    }
-  }
+      return commits.reverse();
+    },
+    async readTree(id) {
+      const { tree } = await git.readTree({ ...repository, oid: id });
+      return tree.map(({ path, oid, mode }) => ({ name: path, id: oid, kind: kindOfMode(mode) }));
+    },
+    readBlob: async (id, write) => write((await git.readBlob({ ...repository, oid: id })).blob),
+    close: () => undefined,
+  };
 }

@@ -1,16 +1,22 @@
 /** Makes a workspace of a Git repository's files and their history. */
-import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { WnError } from '../../core/errors.js';
 import { MESSAGE_BYTES_MAX } from '../../core/limits.js';
-import { GitReader, type GitCommit } from '../../node/readGit.js';
-import type { Refused } from '../../tree/paths/names.js';
+import {
+  openWithoutGit,
+  type GitCommit,
+  type GitEntry,
+  type GitSource,
+} from '../../node/readGit.js';
+import type { View } from '../../repo/view.js';
+import { isWithin, splitPath, type Refused } from '../../tree/paths/names.js';
 import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import { workingIn } from '../workspace/repository.js';
 import { checkEmpty, makeWorkspace } from './create.js';
-import { runGit } from './runGit.js';
+import { GitCheckout } from './gitCheckout.js';
+import { openWithGit } from './gitSource.js';
 
 export interface ImportedFromGit {
   readonly path: string;
@@ -22,17 +28,10 @@ export interface ImportedFromGit {
 }
 
 export interface ImportOptions {
-  /** A folder in a Git checkout, or a bare repository. */
+  /** A Git checkout, a folder in one, or a bare repository. */
   readonly from: string;
   /** New or empty. */
   readonly folder: string;
-}
-
-/** A Git repository whose states can be written to a folder, one after the other. */
-interface GitHistory {
-  readonly commits: readonly GitCommit[];
-  checkOut(id: string, root: string): Promise<void>;
-  close(): void;
 }
 
 /**
@@ -47,21 +46,24 @@ export async function importGit(
   const { cwd, env } = context;
   const root = resolve(cwd, folder);
   checkEmpty(root);
-  const git = await openHistory(resolve(cwd, from), env);
+  const git = await openSource(resolve(cwd, from), env);
   let recoveryKey: string | null = null;
   try {
+    const snapshots = await snapshotsOf(git, from);
     const options = { folder: root, noRecoveryKey: !context.interactive, here: false };
     const made = await makeWorkspace(context, options);
     ({ recoveryKey } = made);
     let refused: readonly Refused[] = [];
-    await workingIn(context, made.location, async ({ own }) => {
-      for (const [done, commit] of git.commits.entries()) {
-        progress(done, git.commits.length);
-        await git.checkOut(commit.id, root);
+    const checkout = new GitCheckout(git, root);
+    await workingIn(context, made.location, async ({ own, replica }) => {
+      for (const [done, { commit, tree }] of snapshots.entries()) {
+        progress(done, snapshots.length);
+        await checkout.switchTo(tree);
         ({ refused } = await own.commit({ message: messageOf(commit), force: true }));
       }
+      refused = await leftOut(checkout, replica.view, refused);
     });
-    return { path: root, commits: git.commits.length, refused, recoveryKey };
+    return { path: root, commits: snapshots.length, refused, recoveryKey };
   } catch (error) {
     if (recoveryKey !== null) rmSync(resolve(cwd, recoveryKey));
     const made = existsSync(root) ? readdirSync(root) : [];
@@ -72,57 +74,56 @@ export async function importGit(
   }
 }
 
-/** By the program `git`, which knows all kinds of repositories, or else by a library. */
-async function openHistory(folder: string, env: Context['env']): Promise<GitHistory> {
+/** Reads with the program `git`, which knows all kinds of repositories, or else with a library. */
+async function openSource(folder: string, env: Context['env']): Promise<GitSource> {
   try {
-    return await openByProgram(folder, env);
+    return await openWithGit(folder, env);
   } catch (error) {
     if (rethrowIfBug(error).code !== 'not_found') throw error;
   }
-  const reader = await GitReader.open(folder);
-  const checkOut = (id: string, root: string): Promise<void> => reader.checkOut(id, root);
-  return { commits: await reader.commits(), checkOut, close: () => undefined };
+  return openWithoutGit(folder);
 }
 
-/** Git writes the files with an index of its own, so that of the repository doesn't change. */
-async function openByProgram(folder: string, env: Context['env']): Promise<GitHistory> {
-  const source = ['-C', folder];
-  const found = await runGit({ env, args: [...source, 'rev-parse', '--absolute-git-dir'] });
-  const [gitFolder] = found.split('\n');
-  const commits = parseLog(await runGit({ env, args: [...source, ...LOG] }));
-  const own = ['log', '-1', '--first-parent', '--format=%H', '--', '.wn'];
-  if ((await runGit({ env, args: [...source, ...own] })) !== '') {
-    throw new WnError(
-      'invalid',
-      'the Git repository has a folder .wn, where wn keeps its own data',
-      {
-        hint: 'nothing was imported; rename it in the history first, or copy the files alone',
-      },
-    );
+interface Snapshot {
+  readonly commit: GitCommit;
+  /** The tree of the imported folder. Null if the commit lacks that folder. */
+  readonly tree: string | null;
+}
+
+/** The commits to import. For a subfolder, these are the commits that changed it. */
+async function snapshotsOf(git: GitSource, from: string): Promise<readonly Snapshot[]> {
+  const snapshots: Snapshot[] = [];
+  const names = splitPath(git.subfolder);
+  for (const commit of await git.commits()) {
+    let tree: string | null = commit.tree;
+    for (const name of names) {
+      const entries: readonly GitEntry[] = tree === null ? [] : await git.readTree(tree);
+      tree = entries.find((entry) => entry.name === name && entry.kind === 'folder')?.id ?? null;
+    }
+    const isUnchanged = names.length > 0 && tree === (snapshots.at(-1)?.tree ?? null);
+    if (!isUnchanged) snapshots.push({ commit, tree });
   }
-  const scratch = mkdtempSync(join(tmpdir(), 'wn-import-'));
-  const index = join(scratch, 'index');
-  return {
-    commits,
-    checkOut: async (id, root) => {
-      const place = { GIT_DIR: gitFolder, GIT_WORK_TREE: root, GIT_INDEX_FILE: index };
-      const args = ['-C', root, 'read-tree', '--reset', '-u', id];
-      await runGit({ env: { ...env, ...place }, args });
-    },
-    close: () => rmSync(scratch, { recursive: true }),
-  };
+  if ((snapshots.at(-1)?.tree ?? null) !== null) return snapshots;
+  throw new WnError('not_found', `Git’s current commit has no files in ${from}`, {
+    hint: 'nothing was imported; to start without a history, run wn init in that folder',
+  });
 }
 
-const LOG = ['log', '--first-parent', '--reverse', '--format=%H%x1f%an%x1f%as%x1f%B%x00'];
-
-function parseLog(text: string): readonly GitCommit[] {
-  return text
-    .split('\0')
-    .filter((entry) => entry.trim() !== '')
-    .map((entry) => {
-      const [id = '', author = '', date = '', message = ''] = entry.trimStart().split('\x1f');
-      return { id, author, date, message };
-    });
+/** Every file of the last Git commit that the workspace lacks, with the reason. */
+async function leftOut(
+  checkout: GitCheckout,
+  view: View,
+  refused: readonly Refused[],
+): Promise<readonly Refused[]> {
+  const all = [...refused];
+  const refusedPaths = new Set(refused.map(({ path }) => path));
+  for await (const { path, whyMissing } of checkout.files()) {
+    if (refusedPaths.has(path) || isWithin(path, refusedPaths)) continue;
+    const isImported = (view.entry(path) ?? view.entry(path.normalize('NFC'))) !== null;
+    if (whyMissing !== null) all.push({ path, why: whyMissing });
+    else if (!isImported) all.push({ path, why: 'an ignore rule matches it' });
+  }
+  return all;
 }
 
 function messageOf({ id, author, date, message }: GitCommit): string {

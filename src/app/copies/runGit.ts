@@ -1,44 +1,76 @@
 /** Runs the system's `git` for imports and exports. */
-import { spawn } from 'node:child_process';
+import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { once } from 'node:events';
 import { WnError } from '../../core/errors.js';
 
-const SAID_CHARS_MAX = 500;
+const STDERR_CHARS_MAX = 500;
+
+type Environment = Readonly<Record<string, string | undefined>>;
 
 export interface GitRun {
   readonly args: readonly string[];
-  readonly env: Readonly<Record<string, string | undefined>>;
-  /** Standard input. The next piece is made once the one before was taken. */
+  readonly env: Environment;
+  /** Standard input. The next piece is made once Git has taken the previous piece. */
   readonly input?: AsyncIterable<string | Uint8Array>;
 }
 
-/** Returns its output. Throws `not_found` without a `git`, `failed` if it fails. */
-export async function runGit({ args, env, input }: GitRun): Promise<string> {
-  const child = spawn('git', args, { env, stdio: 'pipe' });
-  let output = '';
-  let said = '';
-  child.stdout.setEncoding('utf8').on('data', (text: string) => (output += text));
-  child.stderr.setEncoding('utf8').on('data', (text: string) => (said += text));
+/** Variables that say where Git and its settings are, but not which repository it works on. */
+const PASSED_ON =
+  /^GIT_(EXEC_PATH|CEILING_DIRECTORIES|DISCOVERY_ACROSS_FILESYSTEM|TEMPLATE_DIR|DEFAULT_\w+|CONFIG_\w+)$/i;
+
+/**
+ * Without this, `GIT_DIR` and its like would lead Git to another repository than the one that the
+ * user named. Git sets them for each hook. No protocol is allowed either, because reading a partial
+ * clone would otherwise fetch objects into it.
+ */
+function isolated(env: Environment): Environment {
+  const passed = Object.entries(env).filter(
+    ([name]) => !/^GIT_/i.test(name) || PASSED_ON.test(name),
+  );
+  return { ...Object.fromEntries(passed), GIT_ALLOW_PROTOCOL: '', GIT_NO_LAZY_FETCH: '1' };
+}
+
+export interface GitProcess {
+  readonly child: ChildProcessWithoutNullStreams;
+  /** Rejects with `not_found` without a `git`, and with `failed` if Git fails. */
+  readonly ended: Promise<void>;
+}
+
+export function startGit(args: readonly string[], env: Environment): GitProcess {
+  const child = spawn('git', args, { env: isolated(env), stdio: 'pipe' });
+  let stderr = '';
+  child.stderr.setEncoding('utf8').on('data', (text: string) => (stderr += text));
   child.stdin.on('error', () => undefined);
-  const ended = new Promise<number | null>((resolve, reject) => {
-    child.once('error', reject);
-    child.once('close', resolve);
+  const ended = new Promise<void>((resolve, reject) => {
+    child.once('error', (cause) => {
+      const hint = 'nothing was changed; install Git';
+      reject(
+        new WnError('not_found', 'there is no program git here, which this needs', { hint, cause }),
+      );
+    });
+    child.once('close', (status) => {
+      if (status === 0) return resolve();
+      const hint = 'the files here are as they were; see what Git says';
+      reject(
+        new WnError('failed', `git failed: ${stderr.trim().slice(0, STDERR_CHARS_MAX)}`, { hint }),
+      );
+    });
   });
-  // A failure while the input is written is thrown below.
+  // Git may fail before the caller waits for it.
   ended.catch(() => undefined);
+  return { child, ended };
+}
+
+/** Returns Git's output. Throws `not_found` without a `git`, and `failed` if Git fails. */
+export async function runGit({ args, env, input }: GitRun): Promise<string> {
+  const { child, ended } = startGit(args, env);
+  let output = '';
+  child.stdout.setEncoding('utf8').on('data', (text: string) => (output += text));
   for await (const piece of input ?? []) {
     if (child.stdin.destroyed) break;
     if (!child.stdin.write(piece)) await Promise.race([once(child.stdin, 'drain'), ended]);
   }
   child.stdin.end();
-  const status = await ended.catch((cause: unknown) => {
-    throw new WnError('not_found', 'there is no program git here, which this needs', {
-      hint: 'nothing was changed; install Git',
-      cause,
-    });
-  });
-  if (status === 0) return output;
-  throw new WnError('failed', `git failed: ${said.trim().slice(0, SAID_CHARS_MAX)}`, {
-    hint: 'the files here are as they were; see what Git says',
-  });
+  await ended;
+  return output;
 }

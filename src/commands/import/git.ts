@@ -11,11 +11,14 @@ export default class ImportGit extends WnCommand<typeof ImportGit, ImportedFromG
     'Each Git commit of the current branch becomes a commit here, with its message. Its author and ' +
     'date are added to the message, because wn log shows the time of the import. Commits of merged ' +
     'branches come in with their merge.\n\n' +
+    'If you name a folder inside a checkout, only that folder and the commits that changed it come ' +
+    'in. Files come as Git stores them, without its filters, except that LFS files get the content ' +
+    'that Git has already fetched. wn lists what it left out, such as submodules.\n\n' +
     'wn makes a new folder for the workspace. Git’s repository stays as it is.';
   static override readonly args = {
     repository: Args.string({
       required: true,
-      description: 'A folder with a Git checkout, or a bare repository.',
+      description: 'A Git checkout, a folder in one, or a bare repository.',
     }),
     dir: Args.string({
       description: "A new or empty folder. Default: the repository's name, here.",

@@ -2,8 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
-import { join } from 'node:path';
-import { GitReader } from '../../../src/node/readGit.js';
+import { dirname, join } from 'node:path';
 import { whyNoGitServer } from '../../support/gitserver.js';
 import { skip } from '../../support/skip.js';
 import { workspaceOfOne, type Machine, type Workspace } from '../../commands/machine.js';
@@ -66,22 +65,104 @@ describe('a Git repository', () => {
     fs.writeFileSync(join(from!, 'deep'), 'a file now\n');
     git(from!, 'add', '-A');
     git(from!, 'commit', '-qm', 'second');
-    const reader = await GitReader.open(from!);
-    const commits = await reader.commits();
-    assert.deepEqual(
-      commits.map(({ message, author }) => [message.trim(), author]),
-      [
-        ['first', 'Ann'],
-        ['second', 'Ann'],
-      ],
-    );
-    fs.mkdirSync(to!);
-    await reader.checkOut(commits[0]!.id, to!);
-    assert.equal(fs.readFileSync(join(to!, 'link'), 'utf8'), 'one\n');
-    assert.equal(fs.statSync(join(to!, 'deep/er/run')).mode & 0o111, 0o111);
-    await reader.checkOut(commits[1]!.id, to!);
+    desk.env['PATH'] = from!;
+    assert.equal((await desk.ok('import', 'git', from!, to!)).commits, 2);
     assert.equal(fs.readFileSync(join(to!, 'deep'), 'utf8'), 'a file now\n');
-    await assert.rejects(GitReader.open(to!), { code: 'not_found' });
+    assert.equal((await desk.run('import', 'git', to!, 'other')).failure?.code, 'not_found');
+    delete desk.env['PATH'];
+    const out = join(desk.root, 'out');
+    await desk.ok('-C', to!, 'export', 'git', out);
+    assert.equal(git(out, 'log', '--format=%T %s'), git(from!, 'log', '--format=%T %s'));
+  });
+
+  /** Makes a repository with one commit for each set of files. Its message is their paths. */
+  function repository(name: string, ...commits: readonly Record<string, string>[]): string {
+    const folder = join(desk.root, name);
+    execFileSync('git', ['init', '-q', folder]);
+    for (const files of commits) {
+      for (const [path, text] of Object.entries(files)) {
+        fs.mkdirSync(dirname(join(folder, path)), { recursive: true });
+        fs.writeFileSync(join(folder, path), text);
+      }
+      git(folder, 'add', '-A', '--force');
+      git(folder, 'commit', '-qm', Object.keys(files).join(' '));
+    }
+    return folder;
+  }
+
+  /** Each file's content by path, without a workspace's own data. */
+  function contents(folder: string): Record<string, string> {
+    const paths = fs.readdirSync(folder, { recursive: true, encoding: 'utf8' });
+    return Object.fromEntries(
+      paths
+        .filter((path) => !path.startsWith('.wn') && fs.lstatSync(join(folder, path)).isFile())
+        .map((path) => [path, fs.readFileSync(join(folder, path), 'latin1')]),
+    );
+  }
+
+  it('gives only the named folder, and the commits that changed it', async () => {
+    const from = repository('from', { 'pay.csv': '1' }, { 'a/docs/x.md': 'x' }, { 'pay.csv': '2' });
+    const to = join(desk.root, 'to');
+    assert.equal((await desk.ok('import', 'git', join(from, 'a/docs'), to)).commits, 1);
+    assert.deepEqual(contents(to), { 'x.md': 'x' });
+    fs.mkdirSync(join(from, 'untracked'));
+    for (const folder of ['untracked', '.git/refs']) {
+      const { failure } = await desk.run('import', 'git', join(from, folder), `${to}2`);
+      assert.match(failure?.message ?? '', /has no files in|is no part of/, folder);
+      assert(!fs.existsSync(`${to}2`));
+    }
+  });
+
+  it('stays as it is, whatever the settings, hooks and variables of Git say', async () => {
+    const theme = repository('theme', { 'colour.md': 'blue' });
+    const from = repository('from', { 'a.md': 'a\n', '.gitattributes': '*.md filter=mark\n' });
+    git(from, '-c', 'protocol.file.allow=always', 'submodule', 'add', '-q', theme, 'theme');
+    git(from, 'commit', '-qm', 'theme');
+    const script = join(from, '.git/hooks/post-index-change');
+    fs.mkdirSync(dirname(script), { recursive: true });
+    fs.writeFileSync(script, `#!/bin/sh\ntouch '${from}/ran'\n`, { mode: 0o755 });
+    for (const key of ['filter.mark.smudge', 'core.fsmonitor']) git(from, 'config', key, script);
+    for (const key of ['submodule.recurse', 'core.splitIndex', 'core.autocrlf'])
+      git(from, 'config', key, 'true');
+    desk.env['GIT_DIR'] = join(theme, '.git');
+    const before = [contents(from), contents(theme)];
+    const to = join(desk.root, 'to');
+    const { refused } = await desk.ok('import', 'git', from, to);
+    await desk.ok('-C', to, 'export', 'git', join(desk.root, 'out'));
+    assert.deepEqual([contents(from), contents(theme)], before);
+    assert.deepEqual(refused, [{ path: 'theme', why: 'it is a submodule' }]);
+    assert.equal(contents(to)['a.md'], 'a\n');
+  });
+
+  it('fetches nothing into a partial clone', async () => {
+    const full = repository('full', { 'a.md': 'old' }, { 'a.md': 'new' });
+    git(full, 'config', 'uploadpack.allowFilter', 'true');
+    git(desk.root, 'clone', '-q', '--filter=blob:none', `file://${full}`, 'from');
+    const from = join(desk.root, 'from');
+    const before = contents(from);
+    const { failure } = await desk.run('import', 'git', from, join(desk.root, 'to'));
+    assert.equal(failure?.code, 'failed');
+    assert.deepEqual(contents(from), before);
+  });
+
+  it('gives the LFS files that it has, and the import lists each file that is left out', async () => {
+    const [fetched, missing] = ['ab'.repeat(32), 'cd'.repeat(32)];
+    const pointer = (id: string): string =>
+      `version https://git-lfs.github.com/spec/v1\noid sha256:${id}\nsize 5\n`;
+    const from = repository('from', {
+      '.gitignore': '*.log\n',
+      'a.log': 'tracked',
+      'aux.md': 'a device on Windows',
+      'fetched.bin': pointer(fetched),
+      'missing.bin': pointer(missing),
+    });
+    fs.mkdirSync(join(from, '.git/lfs/objects/ab/ab'), { recursive: true });
+    fs.writeFileSync(join(from, '.git/lfs/objects/ab/ab', fetched), 'large');
+    const to = join(desk.root, 'to');
+    const { refused } = await desk.ok('import', 'git', from, to);
+    const paths = (refused as readonly { path: string }[]).map(({ path }) => path);
+    assert.deepEqual(paths, ['a.log', 'aux.md', 'missing.bin']);
+    assert.equal(contents(to)['fetched.bin'], 'large');
   });
 
   it('is never written over, and nothing is left of an import that failed', async () => {
