@@ -38,7 +38,7 @@ export default class Show extends WnCommand<typeof Show, ShowResult> {
     }),
   };
   static override readonly flags = {
-    at: Flags.string({ helpValue: 'REV', description: 'Show it was at this revision.' }),
+    at: Flags.string({ helpValue: 'REV', description: 'Show it as it was at this revision.' }),
     raw: Flags.boolean({
       description: 'Print the exact bytes of the file and nothing else.',
     }),
