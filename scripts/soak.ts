@@ -3,6 +3,7 @@
  * run depends only on its seed. For a failed run, it prints the seed that repeats it, and continues
  * with the next one.
  */
+import { execFileSync, spawnSync } from 'node:child_process';
 import { parseArgs } from 'node:util';
 import { runHistory } from '../test/simulation/converge.js';
 import { runCrashes } from '../test/simulation/crash.js';
@@ -38,6 +39,21 @@ interface Soak {
   readonly end?: () => void | Promise<void>;
 }
 
+// Turns `assertMeasured` on, here and in the tests that this script starts.
+process.env['MEASURED'] = '1';
+
+/** Runs `scripts/test.mjs` with more variables, and throws if a test fails. */
+async function runTests(args: readonly string[], env: Record<string, string>): Promise<void> {
+  const options = { env: { ...process.env, ...env }, stdio: 'inherit' } as const;
+  const { status } = spawnSync(process.execPath, ['scripts/test.mjs', ...args], options);
+  if (status !== 0) throw new Error('a test failed');
+}
+
+function measuredTests(): string[] {
+  const search = ['grep', '-l', 'assertMeasured', '--', 'test/*.test.ts'];
+  return execFileSync('git', search, { encoding: 'utf8' }).trimEnd().split('\n');
+}
+
 const kills = runKills();
 const claims = runClaims();
 const jobs = runJobs({ seconds: 60, perSecond: 5 });
@@ -45,6 +61,16 @@ const scriptKills = runScriptKills();
 const strongProcs = runStrongProcs({ clients: 8, seconds: 60 });
 
 const SOAKS: Readonly<Record<string, Soak>> = {
+  seeds: {
+    what: 'runs of npm test, each with another seed for all property tests and simulations',
+    n: 10,
+    run: (seed) => runTests([], { SEED: `${seed}`, MEASURED: '' }),
+  },
+  measured: {
+    what: 'runs of the tests that have limits on time or memory, one file at a time',
+    n: 1,
+    run: () => runTests(['--jobs', '1', ...measuredTests()], {}),
+  },
   converge: {
     what: 'histories of three devices that edit apart and sync',
     n: 1000,

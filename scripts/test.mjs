@@ -9,7 +9,15 @@
  * Other arguments go to mocha: `npm test -- test/crdt -g canonical`.
  */
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
+import {
+  chmodSync,
+  existsSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statfsSync,
+  statSync,
+} from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -18,6 +26,7 @@ import { setUp } from './setup.mjs';
 
 const ROOT = join(dirname(fileURLToPath(import.meta.url)), '..');
 const FILES_SHOWN = 10;
+const TEMPORARY_BYTES_MIN = 2 * 2 ** 30;
 
 /** Tests often wait for a process, but two for each core make some miss their times. */
 const PARALLEL = ['--parallel', '--jobs', `${Math.min(availableParallelism() + 1, 8)}`];
@@ -38,12 +47,30 @@ function withFiles(args, tier) {
   return given.some((arg) => arg.endsWith('.ts')) ? given : [...given, ...tier];
 }
 
+/**
+ * The folder for temporary files: one in memory if the machine has it and `TMPDIR` is unset. Every
+ * commit waits for `fsync`, which takes no time there. Containers often have a small `/dev/shm`, or
+ * one in which no program may run.
+ */
+function fastTemporaryFolder() {
+  if (process.env.TMPDIR !== undefined || !existsSync('/proc/mounts')) return tmpdir();
+  const mounts = readFileSync('/proc/mounts', 'utf8').match(/^\S+ \/dev\/shm .*/gm) ?? [];
+  if (!/ tmpfs rw(?!.*noexec)/.test(mounts.at(-1) ?? '')) return tmpdir();
+  const { bavail, bsize } = statfsSync('/dev/shm');
+  return bavail * bsize >= TEMPORARY_BYTES_MIN ? '/dev/shm' : tmpdir();
+}
+
 /** Returns the exit status. */
-function runMocha(args, tally) {
+function runMocha(args, tally, env) {
   const mocha = join(ROOT, 'node_modules/mocha/bin/mocha.js');
   const reporter = ['--reporter', join(ROOT, 'scripts/reporter.cjs'), '-O', `tally=${tally}`];
-  const line = [mocha, ...reporter, ...PARALLEL, ...args];
-  return spawnSync(process.execPath, line, { cwd: ROOT, stdio: 'inherit' }).status ?? 1;
+  const line = [
+    mocha,
+    ...reporter,
+    ...(args.includes('--jobs') ? ['--parallel'] : PARALLEL),
+    ...args,
+  ];
+  return spawnSync(process.execPath, line, { cwd: ROOT, env, stdio: 'inherit' }).status ?? 1;
 }
 
 /** Returns the number of failures. */
@@ -74,12 +101,16 @@ const options = {
   slowest: takeFlag('--times') ? Infinity : FILES_SHOWN,
 };
 setUp();
-const folder = mkdtempSync(join(tmpdir(), 'wn-test-'));
+// All temporary files go here, so that nothing stays behind after a test that failed.
+const folder = mkdtempSync(join(fastTemporaryFolder(), 'wn-'));
+chmodSync(folder, 0o1777); // some tests run the program as another user
+// With extra certificates, every Node process takes twice as long to start. No test needs them.
+const env = { ...process.env, TMPDIR: folder, NODE_EXTRA_CA_CERTS: undefined };
 const tally = join(folder, 'tally');
-const status = runMocha(withFiles(args, tier), tally);
+const status = runMocha(withFiles(args, tier), tally, env);
 // Mocha writes no results if it can't start.
 const failed = existsSync(tally)
   ? printSummary(JSON.parse(readFileSync(tally, 'utf8')), options)
   : 1;
-rmSync(folder, { recursive: true });
+rmSync(folder, { recursive: true, force: true });
 process.exitCode = status === 0 && failed === 0 ? 0 : 1;

@@ -11,6 +11,7 @@ import { memoryContext } from '../cli/memory.js';
 import { workspaceOfTwo } from './machine.js';
 import { STRONG_HANDOVER_MS } from '../../src/consensus/limits.js';
 import type { Ledger } from '../../src/consensus/ledger/ledger.js';
+import { assertMeasured } from '../support/measured.js';
 
 const FOUNDER = { id: 1, device: 'f'.repeat(64), seat: '1'.repeat(16), address: '' };
 const LEARNER = { id: 2, device: 'a'.repeat(64), seat: '2'.repeat(16), address: 'ssh://anchor/x' };
@@ -47,7 +48,7 @@ describe('a new anchor that says nothing', function () {
       const group = { ...configuration, learners: [{ ...LEARNER, device, address }] };
       const voter = { ledger: { state: { configuration: group } } } as unknown as Voter;
       await linger(context, replica, voter, group.index);
-      assert.ok(performance.now() - startMs < 2 * STRONG_HANDOVER_MS);
+      assertMeasured(performance.now() - startMs < 2 * STRONG_HANDOVER_MS, 'it waited too long');
     } finally {
       silent.close();
       dispose();

@@ -5,6 +5,7 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 
 const CHILD = fileURLToPath(new URL('child.ts', import.meta.url));
+const LOADER = new URL('../support/typescript.mjs', import.meta.url).href;
 
 export interface Child {
   readonly process: ChildProcess;
@@ -16,7 +17,7 @@ export interface Child {
 
 /** Runs it to its end while this process does nothing else. */
 export function runChild(what: string, root: string): void {
-  execFileSync(process.execPath, ['--import', 'tsx', CHILD, what, root]);
+  execFileSync(process.execPath, ['--import', LOADER, CHILD, what, root]);
 }
 
 /** `before` is a command that runs it, such as strace. */
@@ -25,7 +26,7 @@ export function startChild(what: string, root: string, before: readonly string[]
     ...before,
     process.execPath,
     '--import',
-    'tsx',
+    LOADER,
     CHILD,
     what,
     root,

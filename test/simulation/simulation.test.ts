@@ -1,6 +1,6 @@
 /**
- * Short form of `npm run soak`: whole histories on simulated devices, from fixed seeds and a new
- * one. The test's name contains the seed.
+ * Short form of `npm run soak`: whole histories on simulated devices, from fixed seeds. The test's
+ * name contains the seed.
  */
 import assert from 'node:assert/strict';
 import { runHistory } from './converge.js';
@@ -10,18 +10,17 @@ import { runShrinking } from './shrink.js';
 import { runStorage } from './storage.js';
 import { runStrong, type StrongCounts } from './strong.js';
 import { runVerdicts } from './verdicts.js';
-
-const NEW = Math.floor(Math.random() * 2 ** 31);
+import { SEED } from '../support/seed.js';
 
 describe('simulation', function () {
   this.timeout(120_000);
 
-  for (const seed of [1, 2, 3, NEW]) {
+  for (const seed of [1, 2, 3, SEED]) {
     it(`three devices that edit apart end with equal trees and views (seed ${seed})`, () =>
       runShrinking((at, steps, story) => runHistory(at, { steps }, story), seed, 30));
   }
 
-  for (const seed of [6, 34, NEW]) {
+  for (const seed of [6, 34, SEED]) {
     it(`two devices that move folders apart double nothing (seed ${seed})`, () =>
       runShrinking(
         (at, steps, story) => runHistory(at, { steps, devices: 2, moving: true }, story),
@@ -30,13 +29,13 @@ describe('simulation', function () {
       ));
   }
 
-  for (const seed of [1, 2, NEW]) {
+  for (const seed of [1, 2, SEED]) {
     it(`commits voided and revived leave what a fold from scratch gives (seed ${seed})`, () =>
       runShrinking((at, steps, story) => runVerdicts(at, { steps }, story), seed, 20));
   }
 
   const revoking: RevokingCounts[] = [];
-  for (const seed of [1, 2, 3, NEW]) {
+  for (const seed of [1, 2, 3, SEED]) {
     it(`rights that end anywhere void the same everywhere (seed ${seed})`, () =>
       runShrinking(
         async (at, steps, story) => void revoking.push(await runRevoking(at, steps, story)),
@@ -54,19 +53,19 @@ describe('simulation', function () {
     }
   });
 
-  for (const seed of [1, 2, 3, 4, NEW]) {
+  for (const seed of [1, 2, 3, 4, SEED]) {
     it(`processes that die at any step lose and double nothing (seed ${seed})`, () =>
       runShrinking(runCrashes, seed, 40));
   }
 
-  for (const seed of [1, NEW]) {
+  for (const seed of [1, SEED]) {
     it(`ten devices that sync at once through a bad storage agree (seed ${seed})`, async () => {
       await runStorage(seed, { devices: 10, rounds: 5 });
     });
   }
 
   const counts: StrongCounts[] = [];
-  for (const seed of [1, 104, 110, NEW]) {
+  for (const seed of [1, 104, 110, SEED]) {
     it(`a strong log that arrives anyhow leaves one state (seed ${seed})`, () =>
       runShrinking(
         async (at, steps, story) => void counts.push(await runStrong(at, { steps }, story)),

@@ -10,6 +10,7 @@ import { refusalOf } from '../../src/sync/session/refusal.js';
 import { exchange, linked, seededRng, settle, TestClock } from './channels.js';
 import type { MemoryStore } from './memory-store.js';
 import { workspaceOf } from './workspace.js';
+import { SEED } from '../support/seed.js';
 
 type Chance = ReturnType<typeof seededRng>;
 
@@ -97,16 +98,15 @@ async function playedOut(
 }
 
 describe('fuzzed sessions', () => {
-  const seed = Number(process.env['SEED'] ?? 1 + (Date.now() % 1_000_000));
   const rounds = Number(process.env['ROUNDS'] ?? 150);
 
-  it(`never crash, let nothing wrong in, and recover (SEED=${seed}, ${rounds} rounds)`, async () => {
+  it(`never crash, let nothing wrong in, and recover (SEED=${SEED}, ${rounds} rounds)`, async () => {
     const [cleanA, cleanB] = freshPair();
     const frames = (await exchange(cleanA, cleanB)).passed.length;
     const valid = new Set(cleanA.contents());
     const endings = new Map<string, number>();
     for (let round = 0; round < rounds; round++) {
-      const chance = seededRng(Math.imul(seed + round, 2_654_435_761));
+      const chance = seededRng(Math.imul(SEED + round, 2_654_435_761));
       const target = chance.below(frames);
       const mutate = MUTATIONS[chance.below(MUTATIONS.length)] ?? assert.fail();
       const stores = freshPair();
@@ -118,7 +118,7 @@ describe('fuzzed sessions', () => {
         endings.set(how, (endings.get(how) ?? 0) + 1);
       }
       const [a, b] = stores;
-      const where = `SEED=${seed} round ${round}`;
+      const where = `SEED=${SEED} round ${round}`;
       for (const store of stores) {
         assert.ok(
           store.contents().every((id) => valid.has(id)),

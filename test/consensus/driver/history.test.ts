@@ -1,7 +1,6 @@
 /** Short form of `npm run sim`: random histories of whole consensus groups. */
 import { runHistory } from './history.js';
-
-const NEW = Math.floor(Math.random() * 2 ** 31);
+import { SEED } from '../../support/seed.js';
 
 describe('a consensus group', function () {
   this.timeout(120_000);
@@ -9,7 +8,7 @@ describe('a consensus group', function () {
   for (const [seed, nodes] of [
     [1, 3],
     [2, 5],
-    [NEW, 3],
+    [SEED, 3],
   ] as const) {
     it(`of ${nodes} stays one, keeps its word, and goes on when healed (seed ${seed})`, async () => {
       const story: string[] = [];

@@ -190,7 +190,7 @@ describe('a group asked over a line', () => {
   });
 
   it('takes anything for a message or for `invalid`, and nothing else', () => {
-    const chance = seededRng(Number(process.env['WN_SEED'] ?? 11));
+    const chance = seededRng(Number(process.env['SEED'] ?? 11));
     const all = [...QUESTIONS.map(encodeQuestion), ...ANSWERS.map(encodeAnswer)];
     let refused = 0;
     for (let round = 0; round < 4_000; round++) {

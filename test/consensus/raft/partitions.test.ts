@@ -3,6 +3,7 @@ import type { RaftId } from '../../../src/consensus/raft/types.js';
 import { utf8 } from '../../../src/core/bytes.js';
 import { Seeded } from '../../sim/random.js';
 import { conf, Group } from './group.js';
+import { SEED } from '../../support/seed.js';
 
 const ELECTION_TICKS = 10;
 /** Duration of a partition; long enough for all members to try repeatedly. */
@@ -97,8 +98,7 @@ describe('raft: partial partitions', () => {
   it('of five members, graphs of one-way and of two-way links by seed', () => {
     const members = [1, 2, 3, 4, 5];
     const links = linksOf(members);
-    const fresh = Math.floor(Math.random() * 2 ** 31);
-    for (const seed of [...Array(60).keys(), fresh, fresh + 1]) {
+    for (const seed of [...Array(60).keys(), SEED, SEED + 1]) {
       const random = new Seeded(seed);
       const [alive, oneWay] = [random.pick([0.3, 0.5, 0.7, 0.9]), random.bool()];
       const up = new Set(links.filter(() => random.chance(alive)));

@@ -1,5 +1,4 @@
 /** Malformed commits that a member's device pushes to a real anchor. */
-import assert from 'node:assert/strict';
 import { fromHex } from '../../../src/core/bytes.js';
 import { hash } from '../../../src/core/model/crypto.js';
 import { HLC_MAX, hlcFromMs } from '../../../src/core/model/hlc.js';
@@ -10,6 +9,7 @@ import type { CommitRun } from '../../../src/sync/session/store.js';
 import { PRODUCT_TEST_MS } from '../../support/device.js';
 import type { Member } from '../../support/hostileMember.js';
 import { MEMORY_MAX, Stage } from './stage.js';
+import { assertMeasured } from '../../support/measured.js';
 
 const FLOOD_COMMITS = 2_000;
 const LOGS = 100;
@@ -137,6 +137,6 @@ describe('an anchor that is sent forged commits', function () {
   it('has served the other member, in bounded memory', async () => {
     const { peak, text } = await stage.finish();
     console.log(`      ${text}`);
-    assert.ok(peak < MEMORY_MAX, text);
+    assertMeasured(peak < MEMORY_MAX, text);
   });
 });

@@ -10,6 +10,7 @@ import { allow, eventually } from '../../support/anchor.js';
 import { descriptorsOf, peakOf } from '../../support/usage.js';
 import { Honest } from './honest.js';
 import { MEMORY_MAX } from './stage.js';
+import { assertMeasured } from '../../support/measured.js';
 
 const CALLERS = 300;
 /** Includes the 64 unauthenticated connections that each daemon admits. */
@@ -107,7 +108,8 @@ for (const [name, start] of Object.entries(DAEMONS)) {
       const peak = peakOf(pid);
       const text = `at most ${Math.round(peak / 2 ** 20)} MiB, ${most} descriptors; ${served}`;
       console.log(`      ${text}`);
-      assert.ok(most <= DESCRIPTORS_MAX && peak < MEMORY_MAX, text);
+      assert.ok(most <= DESCRIPTORS_MAX, text);
+      assertMeasured(peak < MEMORY_MAX, text);
     });
   });
 }

@@ -6,6 +6,7 @@ import { SYNC_FRAME_BYTES_MAX } from '../../../src/core/limits.js';
 import { SYNC_VERSIONS } from '../../../src/sync/session/frames.js';
 import { PRODUCT_TEST_MS } from '../../support/device.js';
 import { MEMORY_MAX, Stage } from './stage.js';
+import { assertMeasured } from '../../support/measured.js';
 
 const bytes = (hex: string): Uint8Array => Buffer.from(hex.replaceAll(' ', ''), 'hex');
 
@@ -136,6 +137,6 @@ describe('an anchor that is told nonsense', function () {
   it('has served the other member, in bounded memory', async () => {
     const { peak, text } = await stage.finish();
     console.log(`      ${text}`);
-    assert.ok(peak < MEMORY_MAX, text);
+    assertMeasured(peak < MEMORY_MAX, text);
   });
 });

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import type { Board, Card, CardLine, People, Work, WorkspaceInfo } from '../../../src/board/api.js';
 import { discard, Device, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
 import { BoardProcess, Browser } from '../../support/browser.js';
+import { assertMeasured } from '../../support/measured.js';
 
 /** The time within which a change must be on the board, or in the file. */
 const SOON_MS = 1_000;
@@ -100,11 +101,11 @@ describe('the board', function () {
     await news.seen((one) => 'cards' in one && one.cards.includes(id));
     const { version, fields } = await browser.get<Card>(`api/cards/${id}`);
     assert.equal(fields['status'], 'done');
-    assert.ok(Date.now() - savedMs < SOON_MS, `${Date.now() - savedMs} ms`);
+    assertMeasured(Date.now() - savedMs < SOON_MS, `${Date.now() - savedMs} ms`);
     const postedMs = Date.now();
     await browser.post(`api/cards/${id}`, { version, set: { status: 'todo' } });
     assert.match(onDisk('tasks/odd.md'), /status: todo/);
-    assert.ok(Date.now() - postedMs < SOON_MS, `${Date.now() - postedMs} ms`);
+    assertMeasured(Date.now() - postedMs < SOON_MS, `${Date.now() - postedMs} ms`);
     news.stop();
   });
 

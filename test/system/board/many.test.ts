@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type { Board, Card } from '../../../src/board/api.js';
 import { discard, Device, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
 import { BoardProcess, Browser } from '../../support/browser.js';
+import { assertMeasured } from '../../support/measured.js';
 
 const [CARDS, FAST_MS] = [10_000, 1_000];
 
@@ -33,7 +34,7 @@ describe('a board with ten thousand cards', function () {
     await browser.post(`api/cards/${id}`, { version, set: { status: 'done' } });
     const startMs = performance.now();
     const { columns: now } = await browser.get<Board>('api/cards');
-    assert.ok(performance.now() - startMs < FAST_MS, `${performance.now() - startMs} ms`);
+    assertMeasured(performance.now() - startMs < FAST_MS, `${performance.now() - startMs} ms`);
     assert.deepEqual(
       now.map(({ cards }) => cards.length),
       [CARDS - 1, 0, 1],

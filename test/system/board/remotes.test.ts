@@ -11,6 +11,7 @@ import {
 } from '../../support/device.js';
 import { eventually } from '../../support/anchor.js';
 import { BoardProcess, Browser } from '../../support/browser.js';
+import { assertMeasured } from '../../support/measured.js';
 
 /** The time within which a change must be on the other device's board. */
 const SOON_MS = 5_000;
@@ -41,7 +42,7 @@ describe('boards of two devices', function () {
     const savedMs = Date.now();
     desk.write('a.md', '---\nstatus: doing\n---\none\n');
     await news.seen((one) => 'cards' in one && one.cards.includes(id));
-    assert.ok(Date.now() - savedMs < SOON_MS, `${Date.now() - savedMs} ms`);
+    assertMeasured(Date.now() - savedMs < SOON_MS, `${Date.now() - savedMs} ms`);
     news.stop();
     const { version, fields } = await browser.get<Card>(`api/cards/${id}`);
     assert.equal(fields['status'], 'doing');

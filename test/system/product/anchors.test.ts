@@ -6,6 +6,7 @@ import { finished, startWn } from '../../support/program.js';
 import { AnchorGroup } from '../support/anchorgroup.js';
 import { eventually, type AnchorProcess } from '../../support/anchor.js';
 import { PRODUCT_TEST_MS } from '../../support/device.js';
+import { assertMeasured } from '../../support/measured.js';
 
 describe('anchors that vote', function () {
   this.timeout(2 * PRODUCT_TEST_MS);
@@ -91,7 +92,7 @@ describe('anchors that vote', function () {
     for (const anchor of [a, b]) await anchor.stop('SIGKILL');
     const startedMs = performance.now();
     const refused = await group.desk.json(['claim', 'tasks/200.md', '--timeout', '3s'], 13);
-    assert.ok(performance.now() - startedMs < 15_000, 'long after its time');
+    assertMeasured(performance.now() - startedMs < 15_000, 'long after its time');
     assert.match(refused.error?.code ?? '', /^(no_quorum|unknown_outcome)$/);
     group.desk.write('tasks/1.md', 'as ever\n');
     assert.notEqual((await group.desk.json(['commit'])).result?.['commit'], null);

@@ -11,6 +11,7 @@ import { createInterface } from 'node:readline';
 import { finished, startWn } from '../../support/program.js';
 import { Device } from '../../support/device.js';
 import { eventually } from '../../support/anchor.js';
+import { assertMeasured } from '../../support/measured.js';
 
 const MIB = 1024 * 1024;
 const CLIENT_RSS_MAX = 100 * MIB;
@@ -108,7 +109,7 @@ export async function keepInStep(
       `${nodes} nodes, ${all} commits in ${seconds} s: all on every node ${lateMs.toFixed(0)} ms ` +
       `after the last push; a follower at most ${mib(rss)}`;
     assert.ok(lateMs < (lateMsMax ?? Infinity), figures);
-    assert.ok(rss < CLIENT_RSS_MAX, figures);
+    assertMeasured(rss < CLIENT_RSS_MAX, figures);
     return figures;
   } finally {
     await Promise.all(followers.map((follower) => follower.stop()));

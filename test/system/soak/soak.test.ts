@@ -1,6 +1,6 @@
 /**
  * Short form of `npm run soak -- kill` and `damage`. The seeds in the test names repeat the
- * actions; one of each is new every time.
+ * actions, but not the exact moments at which processes die.
  */
 import { whyNoNamespaces } from '../support/namespaces.js';
 import { skip } from '../../support/skip.js';
@@ -11,8 +11,8 @@ import { runKills } from './kill.js';
 import { runRelayKills, runTenRelayed } from './relay.js';
 import { runScriptKills } from './scripts.js';
 import { runStrongProcs } from './strongprocs.js';
+import { SEED } from '../../support/seed.js';
 
-const NEW = Math.floor(Math.random() * 2 ** 31);
 const KILLS = 10;
 /** The first run has a single repository as group, the second three anchors. */
 const CLAIMS = 2;
@@ -23,60 +23,60 @@ const SHARE = 0.005;
 describe('soak', function () {
   this.timeout(120_000);
 
-  it(`processes killed at a random moment lose and break nothing (seeds from ${NEW})`, async () => {
+  it(`processes killed at a random moment lose and break nothing (seeds from ${SEED})`, async () => {
     const run = runKills();
     try {
-      for (let seed = NEW; seed < NEW + KILLS; seed++) await run(seed);
+      for (let seed = SEED; seed < SEED + KILLS; seed++) await run(seed);
     } finally {
       run.end();
     }
   });
 
-  it(`a script goes on where its workers are killed (seed ${NEW})`, async () => {
+  it(`a script goes on where its workers are killed (seed ${SEED})`, async () => {
     const run = runScriptKills();
     try {
-      await run(NEW);
+      await run(SEED);
     } finally {
       await run.end();
     }
   });
 
-  it(`jobs end once while a worker is killed (seed ${NEW})`, async () => {
+  it(`jobs end once while a worker is killed (seed ${SEED})`, async () => {
     const run = runJobs({ seconds: 5, perSecond: 5 });
     try {
-      await run(NEW);
+      await run(SEED);
     } finally {
       await run.end();
     }
   });
 
-  it(`of twenty who race for a task one has it, also with some killed (seed ${NEW})`, async function () {
+  it(`of twenty who race for a task one has it, also with some killed (seed ${SEED})`, async function () {
     this.timeout(240_000);
     const run = runClaims();
     try {
-      for (let seed = NEW; seed < NEW + CLAIMS; seed++) await run(seed);
+      for (let seed = SEED; seed < SEED + CLAIMS; seed++) await run(seed);
     } finally {
       await run.end();
     }
   });
 
-  for (const seed of [1, NEW]) {
+  for (const seed of [1, SEED]) {
     it(`damaged logs are named, shown to nobody and mended (seed ${seed})`, async () => {
       await runDamageShare(seed, SHARE);
     });
   }
 
-  it(`a relay and its devices killed at a random moment lose nothing (seed ${NEW})`, async () => {
-    await runRelayKills(NEW, RELAY_KILLS);
+  it(`a relay and its devices killed at a random moment lose nothing (seed ${SEED})`, async () => {
+    await runRelayKills(SEED, RELAY_KILLS);
   });
 
-  it(`what is decided while anchors die fits one order (seed ${NEW})`, async function () {
+  it(`what is decided while anchors die fits one order (seed ${SEED})`, async function () {
     this.timeout(240_000);
     const why = whyNoNamespaces();
     if (why !== null) skip(this, why);
     const run = runStrongProcs({ clients: 3, seconds: 8 });
     try {
-      await run(NEW);
+      await run(SEED);
     } finally {
       await run.end();
     }

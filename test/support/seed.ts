@@ -1,0 +1,10 @@
+/**
+ * The seed of all property tests, and one of the seeds of each simulation. It is fixed, so that a run
+ * repeats. `npm run soak -- seeds` tries others; `SEED=7 npm test` repeats one of those.
+ * `.mocharc.json` loads this file before any test.
+ */
+import fc from 'fast-check';
+
+export const SEED = Number(process.env['SEED'] ?? 1_000);
+
+fc.configureGlobal({ seed: SEED });
