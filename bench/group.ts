@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { openAt, type Repository } from '../src/app/workspace/repository.js';
 import type { Context } from '../src/app/workspace/context.js';
 import { repositoryAt } from '../src/app/workspace/location.js';
-import { endsOf } from '../src/app/group/contacts.js';
-import { ConsensusClient } from '../src/app/group/group.js';
+import { contactsOf } from '../src/app/group/contacts.js';
+import { ConsensusClient } from '../src/app/group/client.js';
 import { newNonce, signedRequest } from '../src/app/group/requests/requests.js';
-import type { GroupEnd } from '../src/consensus/driver/end.js';
+import type { DeciderConnection } from '../src/consensus/driver/decider.js';
 import type { Ledger } from '../src/consensus/ledger/ledger.js';
 import { decodeRequest, encodeRequest, signRequests } from '../src/consensus/strong/request.js';
 import type { Expectation, Request, SignedRequest } from '../src/consensus/strong/types.js';
@@ -32,7 +32,7 @@ interface Cell {
 }
 
 export class StrongGroup {
-  private ends: GroupEnd[] = [];
+  private ends: DeciderConnection[] = [];
   private readonly single: Cell = { name: 'single', value: null };
   private readonly cells = new Map<number, Cell>();
 
@@ -92,12 +92,12 @@ export class StrongGroup {
       context,
       here,
       hops: 1,
-      askers: [],
+      visited: [],
       groupOf: () => new ConsensusClient(context, here),
       timeoutMs: TIMEOUT_MS,
     };
     const { voters } = ledger.state.configuration;
-    const reach = endsOf(asking, ledger).flat()[
+    const reach = contactsOf(asking, ledger).flat()[
       voters.findIndex(({ device }) => device === leader)
     ];
     assert(reach !== undefined, 'a leader that nobody can reach');
@@ -159,7 +159,7 @@ export class StrongGroup {
    * Sends a compare-and-set for each cell in one request. The group decides each of them
    * separately.
    */
-  private async write(end: GroupEnd | undefined, cells: readonly Cell[]): Promise<void> {
+  private async write(end: DeciderConnection | undefined, cells: readonly Cell[]): Promise<void> {
     assert(end !== undefined, 'no line');
     await end.submit([this.request(cells)], TIMEOUT_MS);
     for (const cell of cells) cell.value = (cell.value ?? 0) + 1;

@@ -5,7 +5,7 @@
 import { setMaxListeners } from 'node:events';
 import { LiveWorkspace, type BoardSession } from './cards/live.js';
 import { Guests } from './cards/guests.js';
-import type { GuestHost } from '../app/group/hostAccess.js';
+import type { GuestHost } from '../app/group/guest.js';
 import { readBrowserTicket } from '../app/rights/tickets.js';
 import { placeOfWorkspace, type Hosted, type Hosts } from '../app/servers/hosts.js';
 import type { Context } from '../app/workspace/context.js';

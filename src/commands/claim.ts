@@ -3,8 +3,8 @@ import { Args, Flags, WnCommand, WnError, type Outcome, type TextOutput } from '
 import { isTaskDone } from '../app/results/finding.js';
 import { claimNext, claimPath, type ClaimResult } from '../app/claims/claims.js';
 import { leaseFlag, timeoutFlag } from '../cli/options/groupFlags.js';
-import { ConsensusClient } from '../app/group/group.js';
-import { whileRunning } from '../app/claims/keeper.js';
+import { ConsensusClient } from '../app/group/client.js';
+import { runUnderClaim } from '../app/claims/keeper.js';
 import { pathWord } from '../core/text/shellWord.js';
 
 export default class Claim extends WnCommand<typeof Claim, ClaimResult> {
@@ -76,7 +76,7 @@ export default class Claim extends WnCommand<typeof Claim, ClaimResult> {
     }
     if (this.trailing.length === 0) return claimed;
     await this.notice(`${claimed.path} token ${claimed.token}`);
-    return whileRunning(this.context, group, { ...terms, claimed, sinceMs }, this.trailing);
+    return runUnderClaim(this.context, group, { ...terms, claimed, sinceMs }, this.trailing);
   }
 
   protected render({ path, token }: ClaimResult, out: TextOutput): void {

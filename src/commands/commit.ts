@@ -5,15 +5,15 @@ import { tellOverridden } from '../app/results/overridden.js';
 import { commitOnBranch } from '../app/remotes/gitBranch.js';
 import type { ClaimResult } from '../app/claims/claims.js';
 import { committerOf } from '../app/strong/commitLevel.js';
-import { ConsensusClient } from '../app/group/group.js';
-import { resume, type Resumed } from '../app/strong/resuming.js';
+import { ConsensusClient } from '../app/group/client.js';
+import { resume, type ResumeResult } from '../app/strong/resume.js';
 import { restampFutureCommits } from '../tree/commit/clockAhead.js';
 import { clashingIn } from '../tree/conflicts/textClashes.js';
 import { commitFlags } from '../cli/options/commitCommand.js';
 import { expectFlag } from '../cli/options/groupFlags.js';
 import { renderCommitted } from '../cli/render/committed.js';
 
-type CommitResult = CommittedResult | ClaimResult | Resumed;
+type CommitResult = CommittedResult | ClaimResult | ResumeResult;
 
 export default class Commit extends WnCommand<typeof Commit, CommitResult> {
   static override readonly summary = 'Record your changes';
@@ -90,7 +90,7 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
     else renderCommitted(result, out);
   }
 
-  private renderEach({ settled }: Resumed, out: TextOutput): void {
+  private renderEach({ settled }: ResumeResult, out: TextOutput): void {
     for (const { result, error } of settled) {
       if (result !== undefined) this.render(result, out);
       if (error === undefined) continue;

@@ -2,7 +2,7 @@
 import { Args, WnCommand, type TextOutput } from '../cli/command.js';
 import { handOver, tokenNamed } from '../app/claims/claims.js';
 import { timeoutFlag, tokenFlag } from '../cli/options/groupFlags.js';
-import { ConsensusClient } from '../app/group/group.js';
+import { ConsensusClient } from '../app/group/client.js';
 
 interface Released {
   readonly path: string;

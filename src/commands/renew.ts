@@ -2,7 +2,7 @@
 import { Args, WnCommand, type TextOutput } from '../cli/command.js';
 import { renew, tokenNamed, type ClaimResult } from '../app/claims/claims.js';
 import { leaseFlag, timeoutFlag, tokenFlag } from '../cli/options/groupFlags.js';
-import { ConsensusClient } from '../app/group/group.js';
+import { ConsensusClient } from '../app/group/client.js';
 
 export default class Renew extends WnCommand<typeof Renew, ClaimResult> {
   static override readonly summary = 'Extend a claim';

@@ -10,7 +10,7 @@ import { resolveRevision, strongNamed } from '../app/results/revision.js';
 import { StrongMessages, strongShown, type StrongResult } from '../app/results/strongCommit.js';
 import { schemaForReading, worknodeShown, type WorknodeResult } from '../app/results/worknode.js';
 import { timeoutFlag } from '../cli/options/groupFlags.js';
-import { ConsensusClient } from '../app/group/group.js';
+import { ConsensusClient } from '../app/group/client.js';
 import { receiptOf } from '../app/strong/makeReceipt.js';
 import type { NodeId } from '../core/model/ids.js';
 import type { CommitRef } from '../repo/history/history.js';

@@ -1,8 +1,8 @@
 /** Verifies the receipt of a strong commit. Needs no network and no repository. */
 import { Args, EXIT, Flags, Outcome, WnCommand, type TextOutput } from '../cli/command.js';
-import { checkReceipt, readReceipt, type Verified } from '../app/strong/verifyReceipt.js';
+import { checkReceipt, readReceipt, type VerifiedReceipt } from '../app/strong/verifyReceipt.js';
 
-export default class Verify extends WnCommand<typeof Verify, Verified> {
+export default class Verify extends WnCommand<typeof Verify, VerifiedReceipt> {
   static override readonly summary = 'Check the receipt of a strong commit, offline';
   static override readonly purpose = 'decisions';
   static override readonly description =
@@ -35,14 +35,14 @@ export default class Verify extends WnCommand<typeof Verify, Verified> {
   static override readonly result =
     '{valid, why?, workspace, index, term, time, outcome, effects: [{effect, id, …}], latest: {id, nonce, signers} or null, signers: [device]}';
 
-  protected async execute(): Promise<Verified | Outcome<Verified>> {
+  protected async execute(): Promise<VerifiedReceipt | Outcome<VerifiedReceipt>> {
     const receipt = await readReceipt(this.context, this.args.receipt);
     const verified = checkReceipt(this.context, receipt, this.flags);
     if (verified.valid) return verified;
     return new Outcome(verified, EXIT.failed, `the receipt proves nothing: ${verified.why ?? ''}`);
   }
 
-  protected render(result: Verified, out: TextOutput): void {
+  protected render(result: VerifiedReceipt, out: TextOutput): void {
     const { valid, index, term, outcome, time, effects, latest, signers, workspace } = result;
     if (!valid) return;
     out.line`${out.style.green('valid')}: entry ${index}, term ${term}, ${time}: ${outcome}`;

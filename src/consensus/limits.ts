@@ -97,21 +97,21 @@ export const STRONG_WAITING_PER_DEVICE_MAX = STRONG_WAITING_MAX / 4;
 /** Certificates received before the entries that they cover. */
 export const STRONG_CERTIFICATES_WAITING_MAX = 256;
 
-// Questions to a group (src/consensus/driver/questions.ts, src/app/group/contacts.ts)
-export const STRONG_LINE_ITEMS_MAX = 65_536;
+// Questions to a group (src/consensus/driver/rpcMessages.ts, src/app/group/contacts.ts)
+export const STRONG_RPC_ITEMS_MAX = 65_536;
 /** Longest timeout that a caller may ask for. */
-export const STRONG_ASKED_MS_MAX = 60_000;
+export const STRONG_RPC_TIMEOUT_MS_MAX = 60_000;
 /** Time after which an unused line is closed. */
-export const STRONG_LINE_IDLE_MS = 60_000;
+export const STRONG_RPC_IDLE_MS = 60_000;
 /** Time for which a worker keeps its line after a request. */
-export const STRONG_LINE_KEPT_MS = 30_000;
+export const STRONG_POOLED_MS = 30_000;
 /** Share of the timeout passed on to the next member, so that its answer arrives in time. */
 export const STRONG_ANSWER_SHARE = 0.9;
 /** Entries and certificates in one message. */
 export const STRONG_RECORDS_PER_MESSAGE = 4_096;
 /** Usual time for an answer; after it, the next member is asked in parallel. */
 export const STRONG_HEAD_START_MS = 300;
-export const STRONG_REACHED_AT_ONCE_MAX = 4;
+export const STRONG_PARALLEL_DIALS_MAX = 4;
 /** Time that a sync waits for the process that writes the ledger before it takes in records. */
 export const STRONG_TAKE_LOCK_MS = 500;
 
@@ -121,16 +121,16 @@ export const STRONG_TICK_MS = 100;
 /** Time that a stopping leader waits for another voter to take over. */
 export const STRONG_HANDOVER_MS = 2_000;
 /** Longest delay before certified entries are written to the ledger. */
-export const STRONG_BEHIND_MS = 200;
+export const STRONG_WRITE_DELAY_MS = 200;
 /** Longest time that requests wait for earlier entries to be certified, so as to share a batch. */
 export const STRONG_GATHER_MS = 10;
 /**
  * Time that certificates and commit indexes wait for entries to travel with. Without entries, they
  * leave after at most three times this delay.
  */
-export const STRONG_WORD_MS = 20;
+export const STRONG_PIGGYBACK_MS = 20;
 /** Time after which unanswered requests are submitted again. */
-export const STRONG_AGAIN_MS = 1_000;
+export const STRONG_RESUBMIT_MS = 1_000;
 /** Delay before settled entries are applied again to a replica that is locked. */
 export const STRONG_FOLD_AGAIN_MS = 1_000;
 /** Time that a removed member still answers others that may not know of its removal. */
@@ -145,7 +145,7 @@ export const STRONG_QUEUE_BYTES_MAX = 16 * MIB;
  * An idle side sends an empty message at this interval. After `STRONG_SILENT_MS` without one, the
  * line is closed.
  */
-export const STRONG_SIGN_MS = 1_000;
+export const STRONG_KEEPALIVE_MS = 1_000;
 export const STRONG_SILENT_MS = 4_000;
 /** Delay between attempts to reach a member: doubles each time, with jitter. */
 export const REDIAL = { firstMs: 100, maxMs: 2_000 };

@@ -10,7 +10,7 @@ import { committedResult } from '../app/results/committed.js';
 import { schemaForReading, worknodeShown } from '../app/results/worknode.js';
 import { claimPath, release, renew } from '../app/claims/claims.js';
 import { findCurrentItems } from '../app/claims/findCurrent.js';
-import { ConsensusClient } from '../app/group/group.js';
+import { ConsensusClient } from '../app/group/client.js';
 import { shownJob } from '../jobs/client/control.js';
 import { packProgram, type Packed } from '../jobs/client/program.js';
 import {

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { askAnyone } from '../../src/app/group/askMembers.js';
 import { WnError, type ErrorCode } from '../../src/core/errors.js';
 import { REDIAL } from '../../src/consensus/limits.js';
-import type { GroupEnd } from '../../src/consensus/driver/end.js';
+import type { DeciderConnection } from '../../src/consensus/driver/decider.js';
 import { SimClock } from '../sim/clock.js';
 import { SimRng } from '../sim/random.js';
 
-const end = { close: () => Promise.resolve() } as unknown as GroupEnd;
+const end = { close: () => Promise.resolve() } as unknown as DeciderConnection;
 
 interface Asked {
   readonly answer: string;
@@ -25,7 +25,7 @@ async function asked(
     atMs.push(clock.monotonicMs());
     return word === 'yes' ? Promise.resolve(word) : Promise.reject(new WnError(word, word));
   };
-  const reach = (): Promise<GroupEnd> =>
+  const reach = (): Promise<DeciderConnection> =>
     isReached ? Promise.resolve(end) : next().then(() => end);
   let answer: string | null = null;
   const question = {
@@ -60,7 +60,7 @@ describe('asking the group', () => {
   it('hears out who was reached in time: what was decided may take longer to come', async () => {
     const clock = new SimClock();
     let line: AbortSignal | null = null;
-    const reach = (signal: AbortSignal): Promise<GroupEnd> => {
+    const reach = (signal: AbortSignal): Promise<DeciderConnection> => {
       line = signal;
       return Promise.resolve(end);
     };
@@ -109,7 +109,7 @@ describe('asking the group', () => {
 
   it('tells silence from having nobody to ask', async () => {
     const clock = new SimClock();
-    const reach = (): Promise<GroupEnd> => new Promise(() => undefined);
+    const reach = (): Promise<DeciderConnection> => new Promise(() => undefined);
     const question = {
       clock,
       rng: new SimRng(1),

@@ -1,8 +1,8 @@
 /** `wn commit --resume` with several requests. Some are answered before time runs out. */
 import assert from 'node:assert/strict';
-import type { ConsensusClient } from '../../src/app/group/group.js';
-import { pendingRequests, settleKept } from '../../src/app/group/pendingRequests.js';
-import { resume } from '../../src/app/strong/resuming.js';
+import type { ConsensusClient } from '../../src/app/group/client.js';
+import { pendingRequests, settlePending } from '../../src/app/group/pendingRequests.js';
+import { resume } from '../../src/app/strong/resume.js';
 import { encodeCanonical } from '../../src/core/encoding/canonical.js';
 import { WnError } from '../../src/core/errors.js';
 import {
@@ -91,7 +91,7 @@ describe('settling what has no answer yet', () => {
       const { storage } = group.repository.replica.ports;
       const [kept] = await pendingRequests(storage);
       assert.ok(kept !== undefined);
-      const came = settleKept(group, kept, 5_000).then(
+      const came = settlePending(group, kept, 5_000).then(
         ({ index }) => index,
         ({ code }: WnError) => code,
       );

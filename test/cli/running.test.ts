@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { Running } from '../../src/app/claims/guardedCommand.js';
+import { GuardedCommand } from '../../src/app/claims/guardedCommand.js';
 import { nodeClock } from '../../src/node/clock.js';
 import { removeFolder, tempFolder } from '../conform/tempdir.js';
 import { eventually } from '../support/anchor.js';
@@ -17,11 +17,11 @@ describe('a command that is told to end', () => {
   beforeEach(() => void (folder = tempFolder()));
   afterEach(() => removeFolder(folder));
 
-  async function run(script: string): Promise<Running> {
+  async function run(script: string): Promise<GuardedCommand> {
     const { env } = process;
     const after = (ms: number, then: () => void) => nodeClock.after(ms / FASTER, then);
     const context = memoryContext({ cwd: folder, env, clock: { ...nodeClock, after } });
-    const running = new Running(context, ['sh', '-c', script], {});
+    const running = new GuardedCommand(context, ['sh', '-c', script], {});
     await eventually('it runs', () => existsSync(join(folder, 'here')));
     return running;
   }

@@ -1,6 +1,6 @@
 /** Whom a repository asks about its consensus group. */
 import assert from 'node:assert/strict';
-import { endsOf, type Asking } from '../../src/app/group/contacts.js';
+import { contactsOf, type ContactOptions } from '../../src/app/group/contacts.js';
 import { linger } from '../../src/app/group/lingering.js';
 import type { Voter } from '../../src/app/group/voter.js';
 import { createServer, type AddressInfo } from 'node:net';
@@ -23,7 +23,7 @@ describe('a group with an anchor that can’t vote yet', () => {
   const config = { remotes: [{ name: 'anchor', url: LEARNER.address }] };
   const here = { replica: { device: 'b'.repeat(64), config }, location: { root: '/' } };
   const count = (forRecords: boolean): number =>
-    endsOf({ here } as unknown as Asking, ledger, forRecords).flat().length;
+    contactsOf({ here } as unknown as ContactOptions, ledger, forRecords).flat().length;
 
   it('is not asked by the anchor’s address to decide', () => assert.equal(count(false), 0));
   it('is recovered with what the anchor has', () => assert.equal(count(true), 1));

@@ -41,7 +41,7 @@ describe('a hint on the group', function () {
 
   /** Calls `before` and `after` around each request that this process sends to the group. */
   async function aroundRequests(before: () => void, after: () => void): Promise<void> {
-    const { ConsensusClient } = await import('../../src/app/group/group.js');
+    const { ConsensusClient } = await import('../../src/app/group/client.js');
     const { settle } = ConsensusClient.prototype;
     ConsensusClient.prototype.settle = async function (...asked) {
       before();

@@ -41,7 +41,7 @@ async function cuttingProxy(port: number, bytesMax: number) {
 
 /** The group refuses all requests, as it does while other members change it. */
 async function refusing(reason: 'joint' | 'member'): Promise<() => void> {
-  const { ConsensusClient } = await import('../../src/app/group/group.js');
+  const { ConsensusClient } = await import('../../src/app/group/client.js');
   const { settle } = ConsensusClient.prototype;
   const outcome = { outcome: 'rejected', reason, winner: null } as const;
   ConsensusClient.prototype.settle = (requests) =>

@@ -90,7 +90,7 @@ describe('a hint in rare circumstances', function () {
 
   it('leads to a fresh receipt once the voters sign', async () => {
     await lap.ok('set', TASK, 'by=lap', '--strong');
-    const { ConsensusClient } = await import('../../src/app/group/group.js');
+    const { ConsensusClient } = await import('../../src/app/group/client.js');
     const { attest } = ConsensusClient.prototype;
     unpatch = () => void (ConsensusClient.prototype.attest = attest);
     ConsensusClient.prototype.attest = function (...asked) {

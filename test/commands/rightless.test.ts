@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { repositoryAt } from '../../src/app/workspace/location.js';
 import { openAt, type Repository } from '../../src/app/workspace/repository.js';
-import { whileVoting } from '../../src/app/group/member.js';
+import { whileVoting } from '../../src/app/group/temporaryVoter.js';
 import { nodeClock } from '../../src/node/clock.js';
 import { memoryContext } from '../cli/memory.js';
 import { eventually } from '../support/anchor.js';

@@ -8,7 +8,7 @@ import type { Machine } from './machine.js';
  */
 export async function deafen({ isAsked = true } = {}): Promise<() => void> {
   // The same module instances that commands use.
-  const { ConsensusClient } = await import('../../src/app/group/group.js');
+  const { ConsensusClient } = await import('../../src/app/group/client.js');
   const { unknownOutcome } = await import('../../src/consensus/driver/waiters.js');
   const { settle } = ConsensusClient.prototype;
   ConsensusClient.prototype.settle = async function (...asked) {

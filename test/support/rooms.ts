@@ -12,8 +12,8 @@ export const INTERFACES: Readonly<Record<string, string>> = {
   'app/copies':
     'adopt agent backups bundles create exportGit importGit maintenance recovery renewal',
   'app/group':
-    'alone callMember events group host hostAccess ledgerCopy membership pendingRequests ' +
-    'pooledConnection rollback send summary voter workerGroup',
+    'callMember client events guest ledgerCopy local membership pendingRequests ' +
+    'pooledConnection rollback route send summary voter workerClient',
   'app/group/requests': 'claimsHere refusals requests rights',
   'app/live': 'backgroundSync changes sharedWorkspace wakeUp watch',
   'app/remotes':
@@ -31,7 +31,7 @@ export const INTERFACES: Readonly<Record<string, string>> = {
     'revoking sorting tickets',
   'app/schedule': 'schedule unattended',
   'app/servers': 'allow anchor hosts relay serve serveLan serveRelay',
-  'app/strong': 'commitLevel committing makeReceipt resuming undoHint verifyReceipt',
+  'app/strong': 'commitLevel makeReceipt resume strongCommit undoHint verifyReceipt',
   'app/sync': 'synchronise',
   'app/workspace':
     'context debugLog failure fileUpdater given guest interruption ledger location outcome ' +
@@ -63,7 +63,8 @@ export const INTERFACES: Readonly<Record<string, string>> = {
   'commands/schedule': EVERY_FILE,
   'commands/strong': EVERY_FILE,
   consensus: 'limits',
-  'consensus/driver': 'answering askLine end links member options proposals shares waiters wal',
+  'consensus/driver':
+    'decider links member options proposals quotas rpcClient rpcServer waiters wal',
   'consensus/ledger': 'evidence ledger ledgerIndex loneVoter records step succession tally',
   'consensus/raft': 'confCodec entries log messages node progress types',
   'consensus/strong':

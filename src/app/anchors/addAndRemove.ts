@@ -37,12 +37,12 @@ import { exchange } from '../remotes/exchanges.js';
 import { putRemote } from '../remotes/remotes.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Repository } from '../workspace/repository.js';
-import { askMember } from '../group/callMember.js';
-import type { ConsensusClient } from '../group/group.js';
-import { everywhere } from '../group/requests/rights.js';
+import { statusFrom } from '../group/callMember.js';
+import type { ConsensusClient } from '../group/client.js';
+import { grantsEverywhere } from '../group/requests/rights.js';
 import { send } from '../group/send.js';
 
-export interface Grown {
+export interface AddedAnchor {
   readonly device: string;
   readonly address: string;
   /** The remote that syncs with the anchor from now on. */
@@ -53,7 +53,7 @@ export interface Grown {
   readonly founderLeft: boolean;
 }
 
-export interface GrowthOptions {
+export interface AddAnchorOptions {
   readonly url: string;
   readonly keepFounder: boolean;
   /** The limit for each step. */
@@ -67,8 +67,8 @@ export interface GrowthOptions {
 export async function addAnchor(
   context: Context,
   group: ConsensusClient,
-  { url, keepFounder, timeoutMs }: GrowthOptions,
-): Promise<Grown> {
+  { url, keepFounder, timeoutMs }: AddAnchorOptions,
+): Promise<AddedAnchor> {
   const { repository } = group;
   const address = anchorAt(repository, url);
   const { chain, isNew } = await rightToVote(repository, address.device);
@@ -86,7 +86,7 @@ export async function addAnchor(
   // If the founder votes beside others, somebody kept it on purpose.
   const isKept = moved && (await group.ledger()).state.configuration.voters.length > 1;
   const joining = { anchor, chain, keepFounder: keepFounder || isKept, timeoutMs };
-  const { voters } = await group.during(() => join(context, group, joining));
+  const { voters } = await group.whileVoting(() => join(context, group, joining));
   const founderLeft = !voters.some((member) => member.address === '');
   return {
     device: showDevice(anchor.device),
@@ -122,9 +122,9 @@ async function rightToVote(repository: Repository, device: DeviceId): Promise<Ri
   const { replica, signer } = repository;
   const { authority, ports } = replica;
   const nowMs = ports.clock.wallMs();
-  const isAnchor = everywhere(replica, ANCHOR_ACTS);
+  const isAnchor = grantsEverywhere(replica, ANCHOR_ACTS);
   const known = authority.actingCap(device, nowMs, isAnchor);
-  const mayGrant = everywhere(replica, ANCHOR_ACTS | ACT.delegate);
+  const mayGrant = grantsEverywhere(replica, ANCHOR_ACTS | ACT.delegate);
   const own = authority.actingCap(replica.device, nowMs, mayGrant);
   const isKnown = known !== null && isAnchor(known.cap);
   const leaf = isKnown ? known : own !== null && mayGrant(own.cap) ? own : null;
@@ -285,7 +285,7 @@ async function untilThere(
   const { clock } = replica.ports;
   const untilMs = clock.monotonicMs() + timeoutMs;
   for (;;) {
-    const asked = anchors.map((anchor) => askMember(context, replica, anchor, timeoutMs));
+    const asked = anchors.map((anchor) => statusFrom(context, replica, anchor, timeoutMs));
     const there = (await Promise.all(asked)).filter((status) => (status?.commit ?? -1) >= index);
     if (there.length > anchors.length / 2) return;
     if (clock.monotonicMs() > untilMs) throw unfinished();
@@ -301,7 +301,7 @@ function unfinished(): WnError {
   });
 }
 
-export interface Removed {
+export interface RemovedAnchor {
   readonly device: string;
   /** The number of remaining voters. */
   readonly voters: number;
@@ -313,11 +313,11 @@ export async function removeAnchor(
   group: ConsensusClient,
   who: string,
   timeoutMs: number,
-): Promise<Removed> {
+): Promise<RemovedAnchor> {
   const { replica } = group.repository;
   // Taking part writes to the log, so this refuses before.
   if (await group.isCurrent()) removable(replica, (await group.ledger()).state.configuration, who);
-  return group.during(async () => {
+  return group.whileVoting(async () => {
     await group.refresh(timeoutMs);
     const { configuration } = (await group.ledger()).state;
     const member = removable(replica, configuration, who);
@@ -368,7 +368,7 @@ async function checkLeft(
   const asked = left.map(async (voter) =>
     voter.address === ''
       ? voter.device === replica.device
-      : (await askMember(context, replica, voter, timeoutMs)) !== null,
+      : (await statusFrom(context, replica, voter, timeoutMs)) !== null,
   );
   const there = (await Promise.all(asked)).filter(Boolean);
   if (there.length > left.length / 2) return;

@@ -1,6 +1,6 @@
 /** Shows the group as its members see it. Asks each member separately. */
 import { showDevice, showId, type DeviceId } from '../../core/model/ids.js';
-import type { GroupStatus, MemberStatus } from '../../consensus/driver/end.js';
+import type { GroupStatus, MemberStatus } from '../../consensus/driver/decider.js';
 import { membersOf } from '../../consensus/strong/configuration.js';
 import { lostEntries, type LostEntries } from '../../consensus/ledger/succession.js';
 import type { Configuration, Member } from '../../consensus/strong/types.js';
@@ -8,7 +8,7 @@ import type { Replica } from '../../repo/replica.js';
 import { deviceShown } from '../results/authorship.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
-import { hearMember } from '../group/callMember.js';
+import { probeMember } from '../group/callMember.js';
 import { openLedger } from '../workspace/ledger.js';
 import { memberHere, needsRecovery, rightlessMembers, roleOf } from '../group/membership.js';
 
@@ -42,7 +42,7 @@ export interface GroupResult {
   readonly needsRecovery?: true;
 }
 
-export async function groupShown(
+export async function groupResult(
   context: Context,
   { replica }: Repository,
   timeoutMs: number,
@@ -55,7 +55,7 @@ export async function groupShown(
   const voteless = new Set<DeviceId>();
   await Promise.all(
     asked.map(async (member) => {
-      const heard = await hearMember(context, replica, member, timeoutMs);
+      const heard = await probeMember(context, replica, member, timeoutMs);
       if (heard === 'voteless') voteless.add(member.device);
       else if (heard !== null) answers.set(member.device, heard);
     }),

@@ -10,15 +10,15 @@ import { isUnanswered } from '../../core/retry.js';
 import { showId } from '../../core/model/ids.js';
 import type { RecoveryOptions } from '../../consensus/ledger/succession.js';
 import type { Context } from '../workspace/context.js';
-import { loneVoter } from '../group/alone.js';
-import type { ConsensusClient } from '../group/group.js';
-import { nothingHere } from '../group/ledgerCopy.js';
+import { loneVoter } from '../group/local.js';
+import type { ConsensusClient } from '../group/client.js';
+import { missingHistory } from '../group/ledgerCopy.js';
 import { needsRecovery, rightlessMembers } from '../group/membership.js';
 import { wasRevoked } from '../remotes/exchange.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import { growLedger } from '../workspace/ledger.js';
 import { hasRight } from '../group/requests/rights.js';
-import { beginAnew } from '../group/rollback.js';
+import { beginNewGroup } from '../group/rollback.js';
 import { readSeat, SEAT_BYTES, writeSeat } from '../../repo/seat.js';
 import { readRecoveryKey } from '../workspace/recoveryKey.js';
 
@@ -55,7 +55,7 @@ export async function recover(
   return growLedger(replica, context.lockTimeoutMs, async (ledger) => {
     const { group: old, index, configuration } = ledger.state;
     const voter = { device, seat, address: '' };
-    await beginAnew(replica, ledger, { nowMs: ports.clock.wallMs(), voter, signer: own, by });
+    await beginNewGroup(replica, ledger, { nowMs: ports.clock.wallMs(), voter, signer: own, by });
     return {
       group: showId(ledger.state.group.id),
       predecessor: showId(old.id),
@@ -100,7 +100,7 @@ async function whoMay(
 ): Promise<RecoveryOptions['by']> {
   const { replica, signer } = repository;
   const { genesis } = replica;
-  if (genesis === null) throw nothingHere();
+  if (genesis === null) throw missingHistory();
   if (file === undefined) {
     if (genesis.header.dev === replica.device) return { key: await signer(), control: null };
     throw new WnError(

@@ -23,7 +23,7 @@ import {
   nodeOfToken,
   type ClaimHere,
 } from '../group/requests/claimsHere.js';
-import type { ConsensusClient } from '../group/group.js';
+import type { ConsensusClient } from '../group/client.js';
 import { claimable } from '../group/requests/rights.js';
 import { send } from '../group/send.js';
 import { warnOfMissingTasks, type Warn } from './findCurrent.js';
@@ -121,7 +121,7 @@ async function claim(
   const actions = [{ action: 'claim', nodes, leaseMs } as const];
   const stored = { purpose: 'claim', message: null } as const;
   const { settled } = await send(group, { actions, about: what, stored }, timeoutMs);
-  return claimShown(replica, claimMadeBy(replica, settled), sinceMs);
+  return claimResult(replica, claimMadeBy(replica, settled), sinceMs);
 }
 
 /** Extends the lease to `leaseMs` from now. Throws `fenced` if the claim has ended. */
@@ -137,7 +137,7 @@ export async function renew(
   await send(group, { actions, about: lastPath(replica.view, node) }, timeoutMs);
   const claim = claimOn(replica, node);
   assert(claim !== null, 'a claim that was renewed and is not here');
-  return claimShown(replica, { node, claim }, sinceMs);
+  return claimResult(replica, { node, claim }, sinceMs);
 }
 
 /**
@@ -246,7 +246,7 @@ export async function ownNode(
   throw unclaimed(lastPath(replica.view, node), held);
 }
 
-export function claimShown(
+export function claimResult(
   replica: Replica,
   { node, claim }: ClaimHere,
   sinceMs: number,

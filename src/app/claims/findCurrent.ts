@@ -54,7 +54,7 @@ function isAnyClaimAhead({ tables, view }: Replica, nowMs: number): boolean {
 }
 
 async function askGroup(context: Context, repository: Repository): Promise<void> {
-  const { ConsensusClient } = await import('../group/group.js');
+  const { ConsensusClient } = await import('../group/client.js');
   await new ConsensusClient(context, repository).refresh(READY_ASK_MS_MAX).catch(rethrowIfBug);
 }
 

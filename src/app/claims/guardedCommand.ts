@@ -20,7 +20,7 @@ const LAST_WORDS_MS = 1_000;
  */
 const GUARD = 'read line || kill -KILL "$0"';
 
-export class Running {
+export class GuardedCommand {
   private readonly isGroup: boolean;
   private child: ChildProcess | null = null;
   private readonly exit: Promise<ExitCode>;

@@ -12,9 +12,9 @@ import { Outcome } from '../workspace/outcome.js';
 import { escapeTerminal } from '../../core/text/escapeTerminal.js';
 import { handOver, renew, type ClaimResult, type LeaseOptions } from './claims.js';
 import { entryOfToken } from '../group/requests/claimsHere.js';
-import type { ConsensusClient } from '../group/group.js';
+import type { ConsensusClient } from '../group/client.js';
 import { endedByThisDevice } from '../group/events.js';
-import { Running } from './guardedCommand.js';
+import { GuardedCommand } from './guardedCommand.js';
 
 const RENEWALS_PER_LEASE = 3;
 /**
@@ -31,7 +31,7 @@ const STOP_SHARE = 1 / 4;
 const GRACE_MS = STRONG_STOP_MS + 2 * STRONG_TIMEOUT_MS;
 
 /** A claim with its terms. */
-export interface Held extends LeaseOptions {
+export interface HeldClaim extends LeaseOptions {
   readonly claimed: ClaimResult;
   /**
    * The monotonic time just before the claim was requested. Counting from there ends the lease here
@@ -45,22 +45,22 @@ export interface Held extends LeaseOptions {
 }
 
 /** Returns the command's own exit code. Throws `fenced` if the claim was lost. */
-export async function whileRunning(
+export async function runUnderClaim(
   context: Context,
   group: ConsensusClient,
-  held: Held,
+  held: HeldClaim,
   command: readonly string[],
 ): Promise<Outcome<ClaimResult>> {
   const { interruption } = context;
   const { signal } = interruption;
-  const keeper = new Keeper(context, group, held, (inMs) => running.stop('SIGTERM', inMs));
+  const keeper = new LeaseKeeper(context, group, held, (inMs) => running.stop('SIGTERM', inMs));
   if (signal.aborted || keeper.isLate) {
     await keeper.end();
     throw signal.aborted ? interrupted() : late(held);
   }
   const { path, token } = held.claimed;
   const task = relative(context.cwd, join(group.repository.location.root, path));
-  const running = new Running(context, command, { WN_TOKEN: String(token), WN_TASK: task });
+  const running = new GuardedCommand(context, command, { WN_TOKEN: String(token), WN_TASK: task });
   const forget = interruption.onInterrupt(() => running.kill(), GRACE_MS);
   const passOn = (): void =>
     running.stop(signal.reason === 'SIGINT' ? 'SIGINT' : 'SIGTERM', STRONG_STOP_MS);
@@ -75,7 +75,7 @@ export async function whileRunning(
   }
 }
 
-function late({ claimed }: Held): WnError {
+function late({ claimed }: HeldClaim): WnError {
   return new WnError(
     'fenced',
     `the claim on ${claimed.path} took so long that little of its time is left`,
@@ -85,7 +85,7 @@ function late({ claimed }: Held): WnError {
   );
 }
 
-export class Keeper {
+export class LeaseKeeper {
   private renewing: Promise<void> = Promise.resolve();
   private cancelRenewal: () => void = () => undefined;
   private cancelStop: () => void = () => undefined;
@@ -105,7 +105,7 @@ export class Keeper {
   constructor(
     private readonly context: Context,
     private readonly group: ConsensusClient,
-    private readonly held: Held,
+    private readonly held: HeldClaim,
     private readonly stop: (withinMs: number) => void,
   ) {
     this.until = held.claimed.until;

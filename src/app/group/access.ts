@@ -3,7 +3,7 @@
  * as one of several (`member.ts`), or by asking voters elsewhere (`remote.ts`). `Group` tries them
  * in this order, so its callers needn't know which one applies.
  */
-import type { GroupStatus } from '../../consensus/driver/end.js';
+import type { GroupStatus } from '../../consensus/driver/decider.js';
 import type { Settled } from '../../consensus/ledger/ledgerIndex.js';
 import type { Attestation, Inquiry, SignedRequest } from '../../consensus/strong/types.js';
 

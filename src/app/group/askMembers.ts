@@ -7,12 +7,12 @@ import { WnError } from '../../core/errors.js';
 import { REDIAL } from '../../consensus/limits.js';
 import type { Clock, Rng } from '../../core/ports.js';
 import { backOffMs, isDeviceRefused, isRetryable, sleep } from '../../core/retry.js';
-import type { GroupEnd } from '../../consensus/driver/end.js';
+import type { DeciderConnection } from '../../consensus/driver/decider.js';
 import { IF_FORKED, isRefusedRecords } from '../../consensus/ledger/step.js';
 import type { PooledConnection } from './pooledConnection.js';
-import { reachAll, type Dialer, type Reached } from './connectMembers.js';
+import { dialAll, type Dialer, type DialResult } from './connectMembers.js';
 
-export interface Questioning<T> {
+export interface AskOptions<T> {
   readonly clock: Clock;
   readonly rng: Rng;
   readonly timeoutMs: number;
@@ -22,26 +22,26 @@ export interface Questioning<T> {
   readonly ends: () => Promise<readonly (readonly Dialer[])[]>;
   /** Names of remotes that only keep files, for the message if there is nobody to ask. */
   readonly storages?: readonly string[];
-  readonly ask: (end: GroupEnd, leftMs: number) => Promise<T>;
+  readonly ask: (end: DeciderConnection, leftMs: number) => Promise<T>;
   /** Its line is tried first, and it gets the one that has answered. */
-  readonly kept?: PooledConnection | undefined;
+  readonly pool?: PooledConnection | undefined;
 }
 
 /**
  * Throws `no_quorum`, `unknown_outcome`, `denied` or `clock`, and errors that no other member could
  * avoid.
  */
-export async function askAnyone<T>(questioning: Questioning<T>): Promise<T> {
+export async function askAnyone<T>(questioning: AskOptions<T>): Promise<T> {
   const { clock, rng, timeoutMs, ends, storages = [] } = questioning;
   const untilMs = clock.monotonicMs() + timeoutMs;
   const failures = new Failures();
-  const end = questioning.kept?.take() ?? null;
+  const end = questioning.pool?.take() ?? null;
   const quick = end && (await answerOf(questioning, { end, isLast: false }, untilMs, failures));
   if (quick !== null) return quick.answer;
   for (let rounds = 1; ; rounds++) {
     const known = await ends();
     failures.isAnyoneKnown ||= known.some(({ length }) => length > 0);
-    for await (const one of reachAll(clock, known, untilMs - clock.monotonicMs())) {
+    for await (const one of dialAll(clock, known, untilMs - clock.monotonicMs())) {
       const answer = await answerOf(questioning, one, untilMs, failures);
       if (answer !== null) return answer.answer;
     }
@@ -53,8 +53,8 @@ export async function askAnyone<T>(questioning: Questioning<T>): Promise<T> {
 
 /** Null if the next member should be asked. */
 async function answerOf<T>(
-  { clock, ask, kept }: Questioning<T>,
-  one: Reached,
+  { clock, ask, pool }: AskOptions<T>,
+  one: DialResult,
   untilMs: number,
   failures: Failures,
 ): Promise<{ readonly answer: T } | null> {
@@ -63,7 +63,7 @@ async function answerOf<T>(
     if ('error' in one) throw one.error;
     const leftMs = untilMs - clock.monotonicMs();
     const answer = await ask(one.end, one.isLast ? leftMs : leftMs / 2);
-    keeper = kept;
+    keeper = pool;
     return { answer };
   } catch (error) {
     if (!(error instanceof WnError) || !isWorthAskingAnother(error)) throw error;

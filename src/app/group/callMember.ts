@@ -2,8 +2,8 @@
 import { orNull, WnError } from '../../core/errors.js';
 import { STRONG_CALL_MS } from '../../consensus/limits.js';
 import type { SecureChannel } from '../../core/ports.js';
-import { AskLine } from '../../consensus/driver/askLine.js';
-import type { GroupStatus } from '../../consensus/driver/end.js';
+import { RpcClient } from '../../consensus/driver/rpcClient.js';
+import type { GroupStatus } from '../../consensus/driver/decider.js';
 import type { Member } from '../../consensus/strong/types.js';
 import type { DialOptions } from '../../node/net/tcp.js';
 import type { Replica } from '../../repo/replica.js';
@@ -59,15 +59,15 @@ export async function callAnywhere(
 }
 
 /** The group's status as this member sees it. Null if it can't be reached in time. */
-export async function askMember(
-  ...asked: Parameters<typeof hearMember>
+export async function statusFrom(
+  ...asked: Parameters<typeof probeMember>
 ): Promise<GroupStatus | null> {
-  const heard = await hearMember(...asked);
+  const heard = await probeMember(...asked);
   return heard === 'voteless' ? null : heard;
 }
 
-/** Like `askMember`, but returns `voteless` if the member answers and doesn't vote. */
-export async function hearMember(
+/** Like `statusFrom`, but returns `voteless` if the member answers and doesn't vote. */
+export async function probeMember(
   context: Context,
   replica: Replica,
   member: Pick<Member, 'address' | 'device'>,
@@ -77,7 +77,7 @@ export async function hearMember(
   if (member.address === '') return null;
   try {
     const channel = await callMember(context, replica, member, 'group', patience);
-    const line = new AskLine(channel, replica.ports.clock, 0);
+    const line = new RpcClient(channel, replica.ports.clock, 0);
     try {
       return await line.status(timeoutMs);
     } finally {

@@ -2,37 +2,37 @@
  * Connects to members, best first. Starts the next attempt when one fails or takes longer than a
  * short head start. So an unreachable member costs only a moment.
  */
-import { STRONG_HEAD_START_MS, STRONG_REACHED_AT_ONCE_MAX } from '../../consensus/limits.js';
+import { STRONG_HEAD_START_MS, STRONG_PARALLEL_DIALS_MAX } from '../../consensus/limits.js';
 import type { Clock } from '../../core/ports.js';
-import type { GroupEnd } from '../../consensus/driver/end.js';
+import type { DeciderConnection } from '../../consensus/driver/decider.js';
 
 /**
  * Connects to a member. The signal cancels an unfinished attempt and closes its connection.
  * Finished connections stay open, since their use may take longer. Throws `WnError`.
  */
-export type Dialer = (signal: AbortSignal) => Promise<GroupEnd>;
+export type Dialer = (signal: AbortSignal) => Promise<DeciderConnection>;
 
 /** A connection, or the error that prevented it. */
-export type Reached =
+export type DialResult =
   | {
-      readonly end: GroupEnd;
+      readonly end: DeciderConnection;
       /** True if there is nobody else to try. */
       readonly isLast: boolean;
     }
   | { readonly error: unknown };
 
-type Arrived = { readonly end: GroupEnd } | { readonly error: unknown };
+type Arrived = { readonly end: DeciderConnection } | { readonly error: unknown };
 
 /**
  * Yields each member as soon as it is reached or has failed. Ends if nobody is left, or the time is
  * over. A group's turn comes once all before it have failed. Closes connections that the caller
  * didn't take.
  */
-export async function* reachAll(
+export async function* dialAll(
   clock: Clock,
   groups: readonly (readonly Dialer[])[],
   timeoutMs: number,
-): AsyncGenerator<Reached> {
+): AsyncGenerator<DialResult> {
   const later = groups.filter(({ length }) => length > 0);
   let left: readonly Dialer[] = [];
   const arrived: Arrived[] = [];
@@ -71,7 +71,7 @@ export async function* reachAll(
       if (isOver || isLast) return;
       if (isThrough) left = later.shift() ?? [];
       const [next] = left;
-      if (next !== undefined && underWay.size < STRONG_REACHED_AT_ONCE_MAX) {
+      if (next !== undefined && underWay.size < STRONG_PARALLEL_DIALS_MAX) {
         left = left.slice(1);
         begin(next);
       }

@@ -6,8 +6,8 @@
  * Connections never prompt for a passphrase, because a claim would time out meanwhile.
  */
 import { orNull, WnError } from '../../core/errors.js';
-import { AskLine } from '../../consensus/driver/askLine.js';
-import type { GroupEnd, GroupStatus } from '../../consensus/driver/end.js';
+import { RpcClient } from '../../consensus/driver/rpcClient.js';
+import type { DeciderConnection, GroupStatus } from '../../consensus/driver/decider.js';
 import { isMajority } from '../../consensus/strong/configuration.js';
 import type { Ledger } from '../../consensus/ledger/ledger.js';
 import type { Attestation, Inquiry, SignedRequest } from '../../consensus/strong/types.js';
@@ -20,25 +20,25 @@ import { dial, type StreamAddress } from '../remotes/connect/dial.js';
 import { openRemote, receiveIn } from '../remotes/exchange.js';
 import { repositoryAt } from '../workspace/location.js';
 import type { Repository } from '../workspace/repository.js';
-import type { ConsensusClient } from './group.js';
+import type { ConsensusClient } from './client.js';
 import { recordsAfter } from '../workspace/ledger.js';
 import type { Dialer } from './connectMembers.js';
 import { deniedToNoQuorum, checkUnrevoked } from './requests/rights.js';
 
-export interface Asking {
+export interface ContactOptions {
   readonly context: Context;
   readonly here: Repository;
   /** The number of further hops that the callee may make. */
   readonly hops: number;
   /** Data folders on this machine that already take part in this question. */
-  readonly askers: readonly string[];
+  readonly visited: readonly string[];
   readonly groupOf: (there: Repository, hops: number) => ConsensusClient;
   readonly timeoutMs: number;
 }
 
 /** With `forRecords`, also lists those that can only hand out the ledger. */
-export function endsOf(
-  asking: Asking,
+export function contactsOf(
+  asking: ContactOptions,
   ledger: Ledger,
   forRecords = false,
 ): readonly (readonly Dialer[])[] {
@@ -65,7 +65,7 @@ export function endsOf(
     if (address.kind === 'mdns' || address.kind === 'storage') continue;
     if (address.kind === 'path') {
       const there = repositoryAt(address.folder);
-      if (there !== null && asking.askers.includes(there.data)) continue;
+      if (there !== null && asking.visited.includes(there.data)) continue;
       folders.push(() => inFolder(asking, remote, address.folder));
     } else remotes.push((signal) => overLine(asking, remote, address, signal));
   }
@@ -79,11 +79,11 @@ export function endsOf(
 }
 
 async function overLine(
-  { context, here, hops, timeoutMs }: Asking,
+  { context, here, hops, timeoutMs }: ContactOptions,
   remote: Pick<Remote, 'url' | 'servePath'>,
   address: StreamAddress,
   signal: AbortSignal,
-): Promise<GroupEnd> {
+): Promise<DeciderConnection> {
   const { replica } = here;
   const { clock } = replica.ports;
   const patience = { connectMs: timeoutMs, signal };
@@ -99,7 +99,7 @@ async function overLine(
   try {
     const store = new ReplicaStore(replica);
     const { channel } = await callFor('group', store, line.channel, replica.ports, { timeoutMs });
-    return new AskLine(channel, clock, hops);
+    return new RpcClient(channel, clock, hops);
   } catch (error) {
     const wasCut = error instanceof WnError && error.code === 'unreachable' && !signal.aborted;
     throw (wasCut && (await line.fault())) || error;
@@ -109,15 +109,15 @@ async function overLine(
 }
 
 async function inFolder(
-  { context, here, hops, groupOf }: Asking,
+  { context, here, hops, groupOf }: ContactOptions,
   remote: Remote,
   folder: string,
-): Promise<GroupEnd> {
+): Promise<DeciderConnection> {
   return new FolderEnd(groupOf(await openRemote(context, here, remote, folder), hops));
 }
 
 /** Another repository on this machine, opened by this process. */
-class FolderEnd implements GroupEnd {
+class FolderEnd implements DeciderConnection {
   constructor(private readonly group: ConsensusClient) {}
 
   async submit(requests: readonly SignedRequest[], timeoutMs: number): Promise<number> {

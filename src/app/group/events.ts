@@ -13,7 +13,7 @@ import { type Hlc } from '../../core/model/hlc.js';
 import { type DeviceId, type NodeId } from '../../core/model/ids.js';
 
 /** `found`: the file matches the watched query now, and no other event explains it. */
-export type Change =
+export type FileEventKind =
   | 'added'
   | 'modified'
   | 'deleted'
@@ -27,7 +27,7 @@ export type Change =
 /** An event from an ordinary commit or from the strong log. */
 export interface FileEvent {
   readonly node: NodeId;
-  readonly change: Change;
+  readonly change: FileEventKind;
   readonly by: DeviceId;
   readonly hlc: Hlc;
 }
@@ -83,7 +83,7 @@ interface ClaimEnd {
   readonly node: NodeId;
 }
 
-function changeOf(ledger: Ledger, index: number, effect: Effect): Change | null {
+function changeOf(ledger: Ledger, index: number, effect: Effect): FileEventKind | null {
   switch (effect.effect) {
     case 'created':
       return 'added';

@@ -1,19 +1,19 @@
 /** This repository's copy of the group's ledger. Adds new entries and applies them to the replica. */
-import type { GroupEnd } from '../../consensus/driver/end.js';
+import type { DeciderConnection } from '../../consensus/driver/decider.js';
 import type { Ledger } from '../../consensus/ledger/ledger.js';
 import { WnError } from '../../core/errors.js';
 import { growLedger, openLedger, writeLedger } from '../workspace/ledger.js';
 import type { Repository } from '../workspace/repository.js';
 
 /** Runs writes to a replica that others in this process share. Also updates the files. */
-export type Write = <T>(work: () => Promise<T>) => Promise<T>;
+export type RunWrite = <T>(work: () => Promise<T>) => Promise<T>;
 
 export class LedgerCopy {
   constructor(
     readonly repository: Repository,
     private readonly lockTimeoutMs: number,
     /** Null if nobody else in this process uses the replica. */
-    private readonly inTurn: Write | null,
+    private readonly inTurn: RunWrite | null,
   ) {}
 
   /** Changes the replica or the files, in turns if others in this process share them. */
@@ -24,7 +24,7 @@ export class LedgerCopy {
   /** The ledger as it is now. Throws `no_quorum` until the workspace's history has arrived. */
   async open(): Promise<Ledger> {
     const { replica } = this.repository;
-    if (replica.genesis === null) throw nothingHere();
+    if (replica.genesis === null) throw missingHistory();
     return openLedger(replica);
   }
 
@@ -51,7 +51,7 @@ export class LedgerCopy {
    * Fetches the ledger from `end`, at least up to entry `upTo`. Writes changed files at once,
    * because the owner of a new claim reads the task next.
    */
-  async takeFrom(end: GroupEnd, upTo: number, timeoutMs: number): Promise<void> {
+  async takeFrom(end: DeciderConnection, upTo: number, timeoutMs: number): Promise<void> {
     const { replica, work } = this.repository;
     const before = replica.strong.index;
     while ((await this.open()).head().index < upTo) {
@@ -68,12 +68,12 @@ export class LedgerCopy {
   }
 
   /** Fetches everything that `end` has, committed or not. */
-  async takeAll(end: GroupEnd, timeoutMs: number): Promise<void> {
+  async takeAll(end: DeciderConnection, timeoutMs: number): Promise<void> {
     while (await this.takeNext(end, timeoutMs));
   }
 
   /** False if `end` has no further entries that belong to this ledger. */
-  private async takeNext(end: GroupEnd, timeoutMs: number): Promise<boolean> {
+  private async takeNext(end: DeciderConnection, timeoutMs: number): Promise<boolean> {
     const { index } = (await this.open()).head();
     const records = await end.records(index, timeoutMs);
     if (records.length === 0) return false;
@@ -82,7 +82,7 @@ export class LedgerCopy {
 }
 
 /** For a copy that lacks the workspace's first commit. */
-export function nothingHere(): WnError {
+export function missingHistory(): WnError {
   return new WnError('no_quorum', 'the history of this workspace is not here yet', {
     hint: 'nothing was changed; fetch it first: wn pull',
   });

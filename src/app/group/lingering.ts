@@ -7,7 +7,7 @@ import { isJoint, membersOf } from '../../consensus/strong/configuration.js';
 import type { Replica } from '../../repo/replica.js';
 import { sleep } from '../../core/retry.js';
 import type { Context } from '../workspace/context.js';
-import { hearMember } from './callMember.js';
+import { probeMember } from './callMember.js';
 import type { Voter } from './voter.js';
 
 /** Doesn't wait for members that can't be reached. `before` is the configuration at the start. */
@@ -29,7 +29,7 @@ export async function linger(
     const timeout = new AbortController();
     const cancel = clock.after(leftMs, () => timeout.abort());
     const asked = membersOf(configuration).map((member) =>
-      hearMember(context, replica, member, leftMs, { signal: timeout.signal }),
+      probeMember(context, replica, member, leftMs, { signal: timeout.signal }),
     );
     const heard = (await Promise.all(asked).finally(cancel)).filter((one) => one !== null);
     if (isOver && heard.every((one) => one !== 'voteless' && one.commit >= index)) return;

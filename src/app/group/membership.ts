@@ -1,14 +1,14 @@
 /** Finds out which member of its group a repository is, and checks which members may call it. */
 import { ACT } from '../../caps/acts.js';
-import type { MemberStatus } from '../../consensus/driver/end.js';
-import type { Call } from '../../consensus/driver/links.js';
+import type { MemberStatus } from '../../consensus/driver/decider.js';
+import type { MemberCall } from '../../consensus/driver/links.js';
 import { isMajority, membersOf } from '../../consensus/strong/configuration.js';
 import { genesisOf } from '../../consensus/strong/group.js';
 import type { StrongState } from '../../consensus/strong/state.js';
 import type { Configuration, Member, MemberId } from '../../consensus/strong/types.js';
 import type { Replica } from '../../repo/replica.js';
 import { readSeat, seatOf } from '../../repo/seat.js';
-import { everywhere } from './requests/rights.js';
+import { grantsEverywhere } from './requests/rights.js';
 
 /**
  * This repository's member. Null if it isn't one, or if its directory is a copy and has lost the
@@ -27,7 +27,7 @@ export async function memberHere(
  * The member as which another member calls this repository. Null if the caller isn't allowed to.
  */
 export async function invitedBy(
-  { caller, id, seat }: Call,
+  { caller, id, seat }: MemberCall,
   replica: Replica,
   { configuration, nextMember }: StrongState,
 ): Promise<Member | null> {
@@ -48,7 +48,7 @@ export function mayCall(
 ): boolean {
   const member = known.find((one) => one.id === id);
   if (member !== undefined) return member.device === device && member.seat === seat;
-  const mayVote = everywhere(replica, ACT.vote);
+  const mayVote = grantsEverywhere(replica, ACT.vote);
   const cap = replica.authority.actingCap(device, replica.ports.clock.wallMs(), mayVote);
   return id >= nextMember && cap !== null && mayVote(cap.cap);
 }
@@ -62,7 +62,7 @@ export function rightlessMembers(
 ): readonly Member[] {
   const { authority, ports } = replica;
   const nowMs = ports.clock.wallMs();
-  const mayVote = everywhere(replica, ACT.vote);
+  const mayVote = grantsEverywhere(replica, ACT.vote);
   return membersOf(configuration).filter(({ device }) => {
     // The ledger may arrive before the capability does. Such a member isn't rightless.
     const given = authority.deviceOf(device).caps.map((id) => authority.signedCap(id));

@@ -22,14 +22,14 @@ import {
   requestId,
 } from '../../consensus/strong/request.js';
 import type { SignedRequest } from '../../consensus/strong/types.js';
-import { KEPT_FOLDER } from './summary.js';
-import type { ConsensusClient } from './group.js';
+import { PENDING_FOLDER } from './summary.js';
+import type { ConsensusClient } from './client.js';
 
 /** The kind of result to report once the request is settled. */
-export type Purpose = 'commit' | 'claim';
+export type PendingKind = 'commit' | 'claim';
 
-export interface Kept {
-  readonly purpose: Purpose;
+export interface PendingRequest {
+  readonly purpose: PendingKind;
   readonly signed: SignedRequest;
   /** The commit's message, which goes into this device's own log. Null for none. */
   readonly message: string | null;
@@ -41,13 +41,13 @@ export interface Kept {
 }
 
 /** Settles one request. Throws `unknown_outcome` if it stays stored for later. */
-export async function settleKept(
+export async function settlePending(
   group: ConsensusClient,
-  { purpose, signed, message, overrules = false }: Kept,
+  { purpose, signed, message, overrules = false }: PendingRequest,
   timeoutMs: number,
 ): Promise<Settled> {
   const { storage } = group.repository.replica.ports;
-  const path = `${KEPT_FOLDER}/${requestId(signed.bytes)}`;
+  const path = `${PENDING_FOLDER}/${requestId(signed.bytes)}`;
   const content: Canonical = [purpose, encodeSigned(signed), message, overrules];
   const isNew = await storage.create(path, encodeCanonical(content));
   if (!isNew && (await isVoid(group, signed))) {
@@ -113,9 +113,9 @@ async function isVoid(group: ConsensusClient, signed: SignedRequest): Promise<bo
 const REFUSED: ReadonlySet<string> = new Set(['denied', 'clock', 'conflict']);
 
 /** Oldest first. */
-export async function pendingRequests(storage: Storage): Promise<readonly Kept[]> {
-  const kept: Kept[] = [];
-  for (const path of await storage.list(KEPT_FOLDER)) {
+export async function pendingRequests(storage: Storage): Promise<readonly PendingRequest[]> {
+  const kept: PendingRequest[] = [];
+  for (const path of await storage.list(PENDING_FOLDER)) {
     const bytes = await storage.read(path);
     if (bytes === null) continue;
     // Earlier versions stored fewer fields.
@@ -124,7 +124,7 @@ export async function pendingRequests(storage: Storage): Promise<readonly Kept[]
       'kept request',
     );
     kept.push({
-      purpose: asText(purpose, 'purpose') as Purpose,
+      purpose: asText(purpose, 'purpose') as PendingKind,
       signed: decodeSigned(signed),
       message: message === null ? null : asText(message, 'message'),
       overrules: overrules === true,
@@ -134,6 +134,6 @@ export async function pendingRequests(storage: Storage): Promise<readonly Kept[]
 }
 
 /** The time in the request's own stamp. */
-export function madeAtMs({ signed }: Kept): number {
+export function madeAtMs({ signed }: PendingRequest): number {
   return hlcMs(decodeRequest(signed.bytes).hlc);
 }

@@ -2,7 +2,7 @@
  * Asks voters elsewhere, for a repository that doesn't vote. Fetches and verifies the ledger before
  * it reports a result. `contacts.ts` lists whom to ask, `askMembers.ts` asks them until one answers.
  */
-import type { GroupEnd, GroupStatus } from '../../consensus/driver/end.js';
+import type { DeciderConnection, GroupStatus } from '../../consensus/driver/decider.js';
 import { unknownOutcome } from '../../consensus/driver/waiters.js';
 import { isMajority } from '../../consensus/strong/configuration.js';
 import { lastEntryOn } from '../../consensus/strong/fresh.js';
@@ -20,20 +20,20 @@ import { isDeviceRefused } from '../../core/retry.js';
 import { storagesOf } from '../remotes/connect/address.js';
 import type { Context } from '../workspace/context.js';
 import type { GroupAccess, ReadOptions } from './access.js';
-import { decidesAlone } from './alone.js';
+import { decidesAlone } from './local.js';
 import { askAnyone } from './askMembers.js';
-import { endsOf, type Asking } from './contacts.js';
+import { contactsOf, type ContactOptions } from './contacts.js';
 import type { PooledConnection } from './pooledConnection.js';
 import type { LedgerCopy } from './ledgerCopy.js';
-import { reachAll, type Dialer } from './connectMembers.js';
+import { dialAll, type Dialer } from './connectMembers.js';
 import { needsRecovery, rightlessMembers } from './membership.js';
-import { OF_A_CLOCK, OF_AN_OLD_GROUP } from './requests/refusals.js';
+import { CLOCK_SKEW, GROUP_RECOVERED } from './requests/refusals.js';
 import { checkRight, hasRight } from './requests/rights.js';
 
-export interface RemoteOptions extends Pick<Asking, 'askers' | 'groupOf'> {
+export interface RemoteOptions extends Pick<ContactOptions, 'visited' | 'groupOf'> {
   /** The number of hops that a question may take to reach a voter. */
   readonly hops: number;
-  readonly kept: PooledConnection | undefined;
+  readonly pool: PooledConnection | undefined;
 }
 
 export class RemoteAccess implements GroupAccess {
@@ -45,7 +45,7 @@ export class RemoteAccess implements GroupAccess {
 
   /** Doesn't check this device's right: the request may be older, or made by another device. */
   async submit(requests: readonly SignedRequest[], timeoutMs: number): Promise<readonly Settled[]> {
-    this.options.kept?.noteRequest();
+    this.options.pool?.noteRequest();
     await this.ask(timeoutMs, async (end, leftMs) => {
       const index = await end
         .submit(requests, leftMs)
@@ -64,7 +64,11 @@ export class RemoteAccess implements GroupAccess {
    * Explains a refusal. The request may have been for a group that was recovered meanwhile, or made
    * with an outdated time. The ledger tells, so this fetches it.
    */
-  private async explained(error: unknown, end: GroupEnd, timeoutMs: number): Promise<never> {
+  private async explained(
+    error: unknown,
+    end: DeciderConnection,
+    timeoutMs: number,
+  ): Promise<never> {
     if (!isDeviceRefused(error)) throw error;
     const asked = (await this.copy.open()).state.group.id;
     try {
@@ -74,7 +78,7 @@ export class RemoteAccess implements GroupAccess {
     }
     const isSame = (await this.copy.open()).state.group.id === asked;
     if (isSame && error.code === 'denied') throw error;
-    const { code, text, hint } = isSame ? OF_A_CLOCK : OF_AN_OLD_GROUP;
+    const { code, text, hint } = isSame ? CLOCK_SKEW : GROUP_RECOVERED;
     throw new WnError(code, text, { hint });
   }
 
@@ -130,7 +134,7 @@ export class RemoteAccess implements GroupAccess {
    */
   async collect(timeoutMs: number): Promise<void> {
     const { clock } = this.context;
-    for await (const one of reachAll(clock, await this.ends(1, timeoutMs, true), timeoutMs)) {
+    for await (const one of dialAll(clock, await this.ends(1, timeoutMs, true), timeoutMs)) {
       if ('error' in one) continue;
       try {
         await this.copy.takeAll(one.end, timeoutMs);
@@ -144,7 +148,7 @@ export class RemoteAccess implements GroupAccess {
 
   private async ask<T>(
     timeoutMs: number,
-    ask: (end: GroupEnd, leftMs: number) => Promise<T>,
+    ask: (end: DeciderConnection, leftMs: number) => Promise<T>,
   ): Promise<T> {
     const { clock, rng } = this.context;
     const { repository } = this.copy;
@@ -159,7 +163,7 @@ export class RemoteAccess implements GroupAccess {
         ends,
         ask,
         storages,
-        kept: this.options.kept,
+        pool: this.options.pool,
       });
     } catch (error) {
       const { replica } = repository;
@@ -186,7 +190,7 @@ export class RemoteAccess implements GroupAccess {
     if (hops === 0) return [];
     const { context, options, copy } = this;
     const asking = { ...options, context, here: copy.repository, hops: hops - 1, timeoutMs };
-    return endsOf(asking, await copy.open(), forRecords);
+    return contactsOf(asking, await copy.open(), forRecords);
   }
 }
 

@@ -8,7 +8,7 @@ import { tokenAt } from '../../repo/fencingTokens.js';
 import type { Replica } from '../../repo/replica.js';
 import { giveUpSeat } from '../../repo/seat.js';
 import { strongLogOf, tokensOf } from '../../repo/writtenLogs.js';
-import { decidesAlone, loneVoter } from './alone.js';
+import { decidesAlone, loneVoter } from './local.js';
 import type { LedgerCopy } from './ledgerCopy.js';
 
 /**
@@ -32,7 +32,7 @@ export function noteDecided(replica: Replica, ledger: Ledger): void {
  * greater than all that this device knows of, also if its clock was set back. Each recovery raises
  * them, so it may take several.
  */
-export async function beginAnew(
+export async function beginNewGroup(
   { ports: { written }, ws }: Replica,
   ledger: Ledger,
   options: RecoveryOptions,
@@ -44,7 +44,7 @@ export async function beginAnew(
   written?.note(strongLogOf(ws, 'others'), -1);
 }
 
-export function wasSetBack(replica: Replica, ledger: Ledger): boolean {
+export function isRolledBack(replica: Replica, ledger: Ledger): boolean {
   return (
     decidesAlone(replica, ledger) &&
     (isBehind(replica, ledger, 'alone') || mayOthersVote(replica, ledger))
@@ -74,7 +74,7 @@ export async function recoverFromRollback(
   const { ports, genesis } = replica;
   await copy.grow(async (ledger) => {
     const voter = await loneVoter(replica, ledger);
-    if (voter === null || !wasSetBack(replica, ledger)) return;
+    if (voter === null || !isRolledBack(replica, ledger)) return;
     const own = await signer();
     if (own.publicKey !== genesis?.header.dev || mayOthersVote(replica, ledger)) {
       return giveUpSeat(ports);
@@ -82,6 +82,11 @@ export async function recoverFromRollback(
     const { device, seat, address } = voter;
     const by = { key: own, control: null };
     const nowMs = ports.clock.wallMs();
-    await beginAnew(replica, ledger, { nowMs, voter: { device, seat, address }, signer: own, by });
+    await beginNewGroup(replica, ledger, {
+      nowMs,
+      voter: { device, seat, address },
+      signer: own,
+      by,
+    });
   });
 }

@@ -5,12 +5,12 @@
 import type { Settled } from '../../consensus/ledger/ledgerIndex.js';
 import type { Action, Effect, Expectation, SignedRequest } from '../../consensus/strong/types.js';
 import { WnError } from '../../core/errors.js';
-import type { ConsensusClient } from './group.js';
-import { settleKept, settleOne, type Kept } from './pendingRequests.js';
+import type { ConsensusClient } from './client.js';
+import { settlePending, settleOne, type PendingRequest } from './pendingRequests.js';
 import { effectsOf } from './requests/refusals.js';
 import { newNonce, signedRequest } from './requests/requests.js';
 
-export interface Proposal {
+export interface SendOptions {
   readonly actions: readonly Action[];
   /** The group refuses all actions if one of these is false. */
   readonly expects?: readonly Expectation[];
@@ -22,10 +22,10 @@ export interface Proposal {
    * Stores the request on disk for `wn commit --resume`. Without this, the user repeats the command,
    * which must be harmless if the group has accepted it already.
    */
-  readonly stored?: Omit<Kept, 'signed'>;
+  readonly stored?: Omit<PendingRequest, 'signed'>;
 }
 
-export interface Accepted {
+export interface AcceptedRequest {
   readonly signed: SignedRequest;
   readonly settled: Settled;
   readonly effects: readonly Effect[];
@@ -34,16 +34,16 @@ export interface Accepted {
 /** Throws `conflict`, `fenced`, `denied`, `no_quorum` or `unknown_outcome`. */
 export async function send(
   group: ConsensusClient,
-  { actions, expects = [], nonce, about, stored }: Proposal,
+  { actions, expects = [], nonce, about, stored }: SendOptions,
   timeoutMs: number,
-): Promise<Accepted> {
+): Promise<AcceptedRequest> {
   const { replica, signer } = group.repository;
   const options = { actions, expects, nonce: nonce ?? newNonce(replica) };
   const signed = signedRequest(replica, await group.ledger(), await signer(), options);
   const settled =
     stored === undefined
       ? await settleOne(group, signed, timeoutMs).catch(asRepeatable)
-      : await settleKept(group, { ...stored, signed }, timeoutMs);
+      : await settlePending(group, { ...stored, signed }, timeoutMs);
   const what = typeof about === 'string' ? about : about(settled, signed);
   return { signed, settled, effects: effectsOf(replica, settled, what) };
 }

@@ -15,11 +15,11 @@ export interface GroupBrief {
 }
 
 /** Holds requests whose outcome isn't known yet (`keptRequests.ts`). */
-export const KEPT_FOLDER = 'strong/pending';
+export const PENDING_FOLDER = 'strong/pending';
 
 /** The number of requests that may still be accepted. */
 export async function countUnsettled({ ports }: Replica): Promise<number> {
-  return (await ports.storage.list(KEPT_FOLDER)).length;
+  return (await ports.storage.list(PENDING_FOLDER)).length;
 }
 
 /** Null until the workspace's history has arrived. */

@@ -5,14 +5,19 @@
  */
 import { assert, WnError } from '../../core/errors.js';
 import type { Signer } from '../../core/model/crypto.js';
-import { STRONG_AGAIN_MS, STRONG_HANDOVER_MS, STRONG_TICK_MS } from '../../consensus/limits.js';
+import { STRONG_RESUBMIT_MS, STRONG_HANDOVER_MS, STRONG_TICK_MS } from '../../consensus/limits.js';
 import type { SecureChannel } from '../../core/ports.js';
 import { sleep } from '../../core/retry.js';
 import { checkAdmissible } from '../../consensus/driver/proposals.js';
 import { RunningMember } from '../../consensus/driver/member.js';
 import type { MemberOptions } from '../../consensus/driver/options.js';
-import type { GroupHost, GroupStatus, MemberStatus, Terms } from '../../consensus/driver/end.js';
-import { Links, type Call } from '../../consensus/driver/links.js';
+import type {
+  Decider,
+  GroupStatus,
+  MemberStatus,
+  CallOptions,
+} from '../../consensus/driver/decider.js';
+import { Links, type MemberCall } from '../../consensus/driver/links.js';
 import type { Progress } from '../../consensus/raft/progress.js';
 import type { Settled } from '../../consensus/ledger/ledgerIndex.js';
 import { membersOf } from '../../consensus/strong/configuration.js';
@@ -31,8 +36,8 @@ import { waitForLock } from '../../repo/lock.js';
 import type { Replica } from '../../repo/replica.js';
 import { takeSeat } from '../../repo/seat.js';
 import type { SharedReplica } from '../../sync/shared.js';
-import { expiries } from './alone.js';
-import { Folding } from './folding.js';
+import { expiryRequests } from './local.js';
+import { LedgerApplier } from './ledgerApplier.js';
 import { recordsAfter, STRONG_LOCK } from '../workspace/ledger.js';
 import { votersAtWork } from '../workspace/voting.js';
 import { invitedBy, mayCall, memberHere, roleOf } from './membership.js';
@@ -59,7 +64,7 @@ export interface VoterOptions {
   readonly grown?: (bytes: number) => void;
 }
 
-export class Voter implements GroupHost {
+export class Voter implements Decider {
   private member: RunningMember | null = null;
   private stopping: Promise<void> | null = null;
   /** False for a member that was just added, and has yet to receive its own configuration. */
@@ -70,7 +75,7 @@ export class Voter implements GroupHost {
   private promised = 0;
   /** Callers that wait for new entries in the ledger. */
   private readonly growing: (() => void)[] = [];
-  private readonly folding: Folding;
+  private readonly folding: LedgerApplier;
 
   private constructor(
     private readonly options: VoterOptions,
@@ -79,7 +84,7 @@ export class Voter implements GroupHost {
     private readonly links: Links,
     private readonly release: () => void,
   ) {
-    this.folding = new Folding(options.shared, ledger, (error) => void this.end(error));
+    this.folding = new LedgerApplier(options.shared, ledger, (error) => void this.end(error));
     this.wasIn = this.isIn;
   }
 
@@ -87,7 +92,7 @@ export class Voter implements GroupHost {
    * Null if this repository isn't a member. `call` is a member's call, which can arrive before the
    * ledger that adds this repository. Throws `busy` or `damage`.
    */
-  static async start(options: VoterOptions, call: Call | null = null): Promise<Voter | null> {
+  static async start(options: VoterOptions, call: MemberCall | null = null): Promise<Voter | null> {
     const { replica } = options.shared;
     const { genesis, ports } = replica;
     if (genesis === null) return null;
@@ -126,7 +131,7 @@ export class Voter implements GroupHost {
       ...{ id: self.id, ledger, storage, clock, rng, signer, tickMs: STRONG_TICK_MS },
       send: (to, frame) => links.send(to, frame),
       admits: (signed) => !isRevoked(shared.replica, ledger, signed),
-      expire: (expired) => expiries(shared.replica, ledger, signer, expired),
+      expire: (expired) => expiryRequests(shared.replica, ledger, signer, expired),
       settled: (settled) => voter.settled(settled),
       failed: (error) => void voter.end(error),
     });
@@ -171,7 +176,7 @@ export class Voter implements GroupHost {
     const answers = put();
     let cancel: () => void = () => undefined;
     const again = (): void => {
-      cancel = clock.after(STRONG_AGAIN_MS, () => {
+      cancel = clock.after(STRONG_RESUBMIT_MS, () => {
         put().catch(() => undefined);
         again();
       });
@@ -192,9 +197,9 @@ export class Voter implements GroupHost {
     }
   }
 
-  // `GroupHost`: requests by other members and devices
+  // `Decider`: requests by other members and devices
 
-  async submit(requests: readonly SignedRequest[], { timeoutMs }: Terms): Promise<number> {
+  async submit(requests: readonly SignedRequest[], { timeoutMs }: CallOptions): Promise<number> {
     const { replica } = this.options.shared;
     const { clock } = replica.ports;
     const startMs = clock.monotonicMs();
@@ -207,7 +212,7 @@ export class Voter implements GroupHost {
   }
 
   /** Waits for a leader if there is none. */
-  async refresh({ timeoutMs }: Pick<Terms, 'timeoutMs'>): Promise<number> {
+  async refresh({ timeoutMs }: Pick<CallOptions, 'timeoutMs'>): Promise<number> {
     const { clock } = this.options.shared.replica.ports;
     const untilMs = clock.monotonicMs() + timeoutMs;
     for (;;) {
@@ -228,7 +233,10 @@ export class Voter implements GroupHost {
   }
 
   /** Signs only once this copy has everything that was committed when the inquiry came. */
-  async attest(inquiry: Inquiry, terms: Pick<Terms, 'timeoutMs'>): Promise<readonly Attestation[]> {
+  async attest(
+    inquiry: Inquiry,
+    terms: Pick<CallOptions, 'timeoutMs'>,
+  ): Promise<readonly Attestation[]> {
     await this.refresh(terms);
     return [attest(this.ledger.state, this.self.id, inquiry, this.options.signer)];
   }
@@ -276,7 +284,7 @@ export class Voter implements GroupHost {
   }
 
   /** Serves another member's connection until it ends. */
-  accept(call: Call): Promise<void> {
+  accept(call: MemberCall): Promise<void> {
     return this.links.accept(call);
   }
 

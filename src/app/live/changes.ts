@@ -5,7 +5,7 @@ import { isControl, type Op } from '../../core/model/op.js';
 import { nodeOf } from '../../repo/fold/fold.js';
 import { beyond, frontierNow, liveAfter, type Frontier } from '../../repo/history/frontier.js';
 import type { Replica } from '../../repo/replica.js';
-import type { Change, FileEvent } from '../group/events.js';
+import type { FileEventKind, FileEvent } from '../group/events.js';
 
 /** A point in what this copy has received. */
 export interface Position {
@@ -44,7 +44,7 @@ export function hasNewRights({ history, fold }: Replica, { frontier }: Position)
 /** What later commits did to files, without decisions of the group. */
 export function* committedSince({ history, fold }: Replica, before: Frontier): Iterable<FileEvent> {
   for (const commit of liveAfter(history, before)) {
-    const changes = new Map<NodeId, Change>();
+    const changes = new Map<NodeId, FileEventKind>();
     for (const stamped of stampedOps(commit, fold.groups.of(commit))) {
       const node = nodeOf(commit, stamped);
       const change = CHANGE_BY_OP[stamped.op.op];
@@ -56,7 +56,7 @@ export function* committedSince({ history, fold }: Replica, before: Frontier): I
   }
 }
 
-const CHANGE_BY_OP: Partial<Record<Op['op'], Change>> = {
+const CHANGE_BY_OP: Partial<Record<Op['op'], FileEventKind>> = {
   create: 'added',
   place: 'moved',
   delete: 'deleted',

@@ -5,7 +5,7 @@
 import type { BackgroundTask } from '../../core/backgroundTask.js';
 import { WATCH_GROUP_MS } from '../../core/limits.js';
 import type { PooledConnection } from '../group/pooledConnection.js';
-import { WorkerGroup } from '../group/workerGroup.js';
+import { WorkerClient } from '../group/workerClient.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import type { LiveWorkspace } from './liveWorkspace.js';
 
@@ -15,10 +15,10 @@ const FILES_INTERVAL_MS = 2_000;
 const FILES_DELAY_MS = 20;
 
 /** Returns a client that all users of `live` can share. The caller closes `kept`. */
-export function openGroup(live: LiveWorkspace, kept?: PooledConnection): WorkerGroup {
-  return new WorkerGroup(live.context, live.repository, {
+export function openGroup(live: LiveWorkspace, kept?: PooledConnection): WorkerClient {
+  return new WorkerClient(live.context, live.repository, {
     write: (work) => live.commit(work),
-    kept,
+    pool: kept,
   });
 }
 

@@ -6,7 +6,7 @@ import { SharedReplica } from '../../sync/shared.js';
 import type { PooledConnection } from '../group/pooledConnection.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
-import { WorkerGroup } from '../group/workerGroup.js';
+import { WorkerClient } from '../group/workerClient.js';
 
 /** Changes a job's command into one that runs it with fewer rights. */
 export type Confine = (command: readonly string[]) => readonly string[];
@@ -20,7 +20,7 @@ export interface WorkplaceOptions {
 }
 
 export class SharedWorkspace {
-  readonly group: WorkerGroup;
+  readonly group: WorkerClient;
   /** Words to run a job's command with. */
   readonly confine: Confine;
   readonly shared: SharedReplica;
@@ -32,7 +32,10 @@ export class SharedWorkspace {
   ) {
     this.confine = confine ?? ((command) => command);
     this.shared = shared ?? new SharedReplica(repository.replica, context.clock);
-    this.group = new WorkerGroup(context, repository, { write: (work) => this.commit(work), kept });
+    this.group = new WorkerClient(context, repository, {
+      write: (work) => this.commit(work),
+      pool: kept,
+    });
   }
 
   /** Changes the replica or updates the files on disk, in a turn of its own. */

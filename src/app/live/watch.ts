@@ -12,7 +12,7 @@ import { lastPath } from '../../tree/paths/lastPath.js';
 import { isUnder } from '../../tree/paths/names.js';
 import { asksForReady } from '../../tree/query/query.js';
 import { fetchMissingFolder, warnOfMissingTasks, type Warn } from '../claims/findCurrent.js';
-import type { Change, FileEvent } from '../group/events.js';
+import type { FileEventKind, FileEvent } from '../group/events.js';
 import { catchUpWithRemotes } from '../remotes/catchUp.js';
 import { deviceShown } from '../results/authorship.js';
 import { findItems, questionOf, topAt } from '../results/finding.js';
@@ -32,7 +32,7 @@ const FETCH_MS = 30_000;
 export interface WatchEvent {
   readonly path: string;
   readonly id: string;
-  readonly change: Change;
+  readonly change: FileEventKind;
   /** The author's device. Null for a file that a query found without a change. */
   readonly by: string | null;
   readonly byName: string | null;

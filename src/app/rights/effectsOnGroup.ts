@@ -140,7 +140,7 @@ export async function releaseOwn(context: Context, repository: Repository): Prom
   if (claims.length === 0) return;
   const [{ release }, { ConsensusClient }, { STRONG_TIMEOUT_MS }] = await Promise.all([
     import('../claims/claims.js'),
-    import('../group/group.js'),
+    import('../group/client.js'),
     import('../../consensus/limits.js'),
   ]);
   const group = new ConsensusClient(context, repository);
@@ -181,7 +181,7 @@ export async function stopVoting({ ports, genesis }: Replica): Promise<void> {
 function groupChanges() {
   return Promise.all([
     import('../anchors/addAndRemove.js'),
-    import('../group/group.js'),
+    import('../group/client.js'),
     import('../../consensus/limits.js'),
   ]);
 }

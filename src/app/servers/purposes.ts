@@ -8,9 +8,9 @@ import {
   ANCHOR_ASKED_BYTES_PER_SIGNATURE,
   ANCHOR_SIGNATURES_PER_ASKED,
 } from '../../core/limits.js';
-import { answerQuestions } from '../../consensus/driver/answering.js';
-import type { GroupHost } from '../../consensus/driver/end.js';
-import { Shares } from '../../consensus/driver/shares.js';
+import { serveRpc } from '../../consensus/driver/rpcServer.js';
+import type { Decider } from '../../consensus/driver/decider.js';
+import { RequestQuotas } from '../../consensus/driver/quotas.js';
 import type { Seat, SignedRequest } from '../../consensus/strong/types.js';
 import type { DeviceKey } from '../../node/home.js';
 import { answerFor } from '../../sync/handover.js';
@@ -35,7 +35,7 @@ export interface PurposesOptions {
 }
 
 export class Purposes {
-  private readonly shares = new Shares();
+  private readonly shares = new RequestQuotas();
 
   constructor(private readonly options: PurposesOptions) {}
 
@@ -97,7 +97,7 @@ export class Purposes {
           : this.shares.of(device, voter, (requests) => toll.signatures(costOf(requests)));
       const { credential } = greeting.hello;
       const mayAsk = (): Promise<boolean> => shared.read(() => store.admit(device, credential).ok);
-      await answerQuestions(channel, host, context.clock, mayAsk);
+      await serveRpc(channel, host, context.clock, mayAsk);
     } finally {
       signal.removeEventListener('abort', hangUp);
       await channel.close();
@@ -106,7 +106,7 @@ export class Purposes {
 }
 
 /** Answers for an anchor without a vote. So callers can tell it from an unreachable one. */
-class Voteless implements GroupHost {
+class Voteless implements Decider {
   readonly submit = doesNotVote;
   readonly refresh = doesNotVote;
   readonly records = doesNotVote;

@@ -15,7 +15,7 @@ import { membersOf } from '../../consensus/strong/configuration.js';
 import type { Member } from '../../consensus/strong/types.js';
 import type { Context } from '../workspace/context.js';
 import { callMember } from '../group/callMember.js';
-import { readCall, type Call } from '../../consensus/driver/links.js';
+import { readCall, type MemberCall } from '../../consensus/driver/links.js';
 import { toVoteAgain } from '../anchors/groupStatus.js';
 import { openLedger } from '../workspace/ledger.js';
 import { giveUpSeat, noteReached, readSeat, writeAnchorSeat } from '../../repo/seat.js';
@@ -67,7 +67,7 @@ export class Voters {
    * Starts a voter if the workspace's ledger has this anchor as a member by now, or if a member
    * calls it.
    */
-  async look(workspace: WorkspaceId, call: Call | null = null): Promise<void> {
+  async look(workspace: WorkspaceId, call: MemberCall | null = null): Promise<void> {
     if (this.isStopping || this.voters.has(workspace) || this.out.has(workspace)) return;
     const starting = this.start(workspace, call).catch((error: unknown) => {
       this.failed(workspace, error);
@@ -77,7 +77,7 @@ export class Voters {
     if ((await starting) === null) this.voters.delete(workspace);
   }
 
-  private async start(workspace: WorkspaceId, call: Call | null): Promise<Voter | null> {
+  private async start(workspace: WorkspaceId, call: MemberCall | null): Promise<Voter | null> {
     const { context, hosts, signer, log, metrics } = this.options;
     const hosted = await hosts.enter(workspace);
     if (hosted === null) return null;

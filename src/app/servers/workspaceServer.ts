@@ -123,9 +123,9 @@ class OpenWorkspace {
     const { context, repository, shared } = this;
     const { replica } = repository;
     const { ports } = replica;
-    const [{ answerQuestions }, { RepositoryHost }] = await Promise.all([
-      import('../../consensus/driver/answering.js'),
-      import('../group/host.js'),
+    const [{ serveRpc }, { RepositoryHost }] = await Promise.all([
+      import('../../consensus/driver/rpcServer.js'),
+      import('../group/route.js'),
     ]);
     const host = new RepositoryHost(context, repository, async (work) => {
       const before = replica.strong.index;
@@ -138,7 +138,7 @@ class OpenWorkspace {
       const { channel } = await shared.read(() => answerFor(store, greeting, ports));
       const { device, credential } = greeting.hello;
       const mayAsk = (): Promise<boolean> => shared.read(() => store.admit(device, credential).ok);
-      await answerQuestions(channel, host, ports.clock, mayAsk);
+      await serveRpc(channel, host, ports.clock, mayAsk);
       return null;
     } catch (error) {
       if (error instanceof WnError) return error;

@@ -8,8 +8,8 @@ import type { Committed, CommitOptions, WorkCopy } from '../../tree/commit/workC
 import type { Committing } from '../../tree/commit/edit.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
-import type { StrongTerms } from './committing.js';
-import type { FencedCommitting } from './fencing.js';
+import type { StrongOptions } from './strongCommit.js';
+import type { FencedCommitter } from './fencing.js';
 import { tokenOf } from '../claims/token.js';
 
 export interface Level {
@@ -57,11 +57,11 @@ export async function ownCommits(
 async function strongly(
   context: Context,
   repository: Repository,
-  terms: StrongTerms,
+  terms: StrongOptions,
 ): Promise<Committer> {
-  const { ConsensusClient } = await import('../group/group.js');
-  const { StrongCommitting } = await import('./committing.js');
-  return new StrongCommitting(new ConsensusClient(context, repository), terms);
+  const { ConsensusClient } = await import('../group/client.js');
+  const { StrongCommitter } = await import('./strongCommit.js');
+  return new StrongCommitter(new ConsensusClient(context, repository), terms);
 }
 
 async function fenced(
@@ -69,8 +69,8 @@ async function fenced(
   repository: Repository,
   token: number,
   timeoutMs: number,
-): Promise<FencedCommitting> {
-  const { ConsensusClient } = await import('../group/group.js');
-  const { FencedCommitting } = await import('./fencing.js');
-  return new FencedCommitting(new ConsensusClient(context, repository), token, timeoutMs);
+): Promise<FencedCommitter> {
+  const { ConsensusClient } = await import('../group/client.js');
+  const { FencedCommitter } = await import('./fencing.js');
+  return new FencedCommitter(new ConsensusClient(context, repository), token, timeoutMs);
 }

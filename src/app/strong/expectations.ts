@@ -93,7 +93,7 @@ function strongField({ view }: Replica, node: NodeId, path: FieldPath): StrongFi
 }
 
 /** Combines both lists. Given expectations replace automatic ones about the same field. */
-export function together(
+export function mergeExpectations(
   given: readonly Expectation[],
   seen: readonly Expectation[],
 ): readonly Expectation[] {

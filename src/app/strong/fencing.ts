@@ -15,13 +15,13 @@ import type { Committed, CommitOptions, StrongPart } from '../../tree/commit/wor
 import { schemaForReading } from '../results/worknode.js';
 import { ownNode } from '../claims/claims.js';
 import { claimOn } from '../group/requests/claimsHere.js';
-import { commitLater, noteMessage, strongPart } from './committing.js';
-import type { ConsensusClient } from '../group/group.js';
+import { commitLater, noteMessage, strongPart } from './strongCommit.js';
+import type { ConsensusClient } from '../group/client.js';
 import { newNonce } from '../group/requests/requests.js';
 import { send } from '../group/send.js';
 import { isUnder } from '../../tree/paths/names.js';
 
-export class FencedCommitting implements Committing<Committed> {
+export class FencedCommitter implements Committing<Committed> {
   constructor(
     private readonly group: ConsensusClient,
     private readonly token: number,

@@ -6,7 +6,7 @@ import { lastEntryOn } from '../../consensus/strong/fresh.js';
 import { encodeReceipt } from '../../consensus/strong/receiptText.js';
 import { stepsBetween } from '../../consensus/strong/recovery.js';
 import type { Freshness, Proof } from '../../consensus/strong/types.js';
-import type { ConsensusClient } from '../group/group.js';
+import type { ConsensusClient } from '../group/client.js';
 
 export interface ReceiptOptions {
   /** Null if nobody should confirm that the receipt is the latest. */

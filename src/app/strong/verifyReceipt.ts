@@ -22,7 +22,7 @@ export interface EffectResult {
   readonly [fact: string]: unknown;
 }
 
-export interface Verified {
+export interface VerifiedReceipt {
   readonly valid: boolean;
   /** The reason why it isn't valid. */
   readonly why?: string;
@@ -80,7 +80,7 @@ export async function readReceipt(context: Context, argument: string): Promise<R
   return decodeReceipt((await readGiven(context, argument, 'wn-receipt-', hint)).text);
 }
 
-export interface Expected {
+export interface ReceiptExpectations {
   /**
    * If undefined, the workspace around the current folder, else the one that the receipt claims.
    */
@@ -92,8 +92,8 @@ export interface Expected {
 export function checkReceipt(
   context: Context,
   receipt: Receipt,
-  { workspace: expected, nonce }: Expected,
-): Verified {
+  { workspace: expected, nonce }: ReceiptExpectations,
+): VerifiedReceipt {
   const claimed = hashHex('wn/commit/1', receipt.genesis);
   const ws = expected === undefined ? (workspaceAround(context) ?? claimed) : parseId(expected);
   const verdict = verifyReceipt(receipt, { from: 'workspace', ws });

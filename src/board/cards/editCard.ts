@@ -18,7 +18,7 @@ import { joinPath, parentPath } from '../../tree/paths/names.js';
 import { notUndoneShown } from '../../app/results/undone.js';
 import { resolveRevision } from '../../app/results/revision.js';
 import { schemaForReading } from '../../app/results/worknode.js';
-import { StrongCommitting } from '../../app/strong/committing.js';
+import { StrongCommitter } from '../../app/strong/strongCommit.js';
 import type { SharedWorkspace } from '../../app/live/sharedWorkspace.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import { boardOf } from './boardOf.js';
@@ -32,7 +32,7 @@ export async function editCard(place: SharedWorkspace, id: string, edit: Edit): 
   if (await place.shared.read(() => needsGroup(repository, id, edit))) {
     // Others can use this copy while the group decides.
     const terms = { expect: [], token: undefined, timeoutMs: STRONG_TIMEOUT_MS };
-    await change(repository, id, edit, new StrongCommitting(group, terms));
+    await change(repository, id, edit, new StrongCommitter(group, terms));
   } else await place.commit(() => change(repository, id, edit, repository.own));
 }
 

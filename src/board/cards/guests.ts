@@ -3,7 +3,7 @@ import { toHex, utf8 } from '../../core/bytes.js';
 import { ACT, hasActs } from '../../caps/acts.js';
 import type { Cap } from '../../caps/cap.js';
 import type { Ticket } from '../../caps/ticket.js';
-import { guestHosts, type GuestHost } from '../../app/group/hostAccess.js';
+import { guestHosts, type GuestHost } from '../../app/group/guest.js';
 import { SharedWorkspace } from '../../app/live/sharedWorkspace.js';
 import { isAdmitting } from '../../app/rights/tickets.js';
 import { Holders } from '../../app/rights/holders.js';

@@ -3,7 +3,7 @@ import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { CARD_LEASE_MS } from '../../core/limits.js';
 import { claimPath, release, renew } from '../../app/claims/claims.js';
 import { claimOn } from '../../app/group/requests/claimsHere.js';
-import type { ConsensusClient } from '../../app/group/group.js';
+import type { ConsensusClient } from '../../app/group/client.js';
 import { outputOf } from '../../jobs/client/logs.js';
 import { findJob, jobNamed } from '../../jobs/client/load.js';
 import { cancel, retry, shownJobs } from '../../jobs/client/control.js';

@@ -1,7 +1,7 @@
 /** The base of `wn job cancel` and `wn job retry`. The consensus group decides both. */
 import { Args, WnCommand, type TextOutput } from '../command.js';
 import { timeoutFlag } from './groupFlags.js';
-import { ConsensusClient } from '../../app/group/group.js';
+import { ConsensusClient } from '../../app/group/client.js';
 import { ownCommits } from '../../app/strong/commitLevel.js';
 import { shownJob, type cancel, type JobResult } from '../../jobs/client/control.js';
 

@@ -1,7 +1,7 @@
 /** Continues the consensus group after a majority of its voters was lost for good. */
 import { Flags, WnCommand, type TextOutput } from '../../cli/command.js';
 import { timeoutFlag } from '../../cli/options/groupFlags.js';
-import { ConsensusClient } from '../../app/group/group.js';
+import { ConsensusClient } from '../../app/group/client.js';
 import { recover, type RecoveredResult } from '../../app/anchors/recover.js';
 
 export default class AnchorsRecover extends WnCommand<typeof AnchorsRecover, RecoveredResult> {

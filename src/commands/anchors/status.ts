@@ -1,7 +1,7 @@
 /** Shows the members of the consensus group, and which of them are reachable. */
 import { WnCommand, type TextOutput } from '../../cli/command.js';
 import { timeoutFlag } from '../../cli/options/groupFlags.js';
-import { groupShown, type GroupResult } from '../../app/anchors/groupStatus.js';
+import { groupResult, type GroupResult } from '../../app/anchors/groupStatus.js';
 
 export default class AnchorsStatus extends WnCommand<typeof AnchorsStatus, GroupResult> {
   static override readonly summary = 'Show who votes, and who answers';
@@ -16,7 +16,7 @@ export default class AnchorsStatus extends WnCommand<typeof AnchorsStatus, Group
 
   protected async execute(): Promise<GroupResult> {
     const repository = await this.repository();
-    return groupShown(this.context, repository, this.flags.timeout);
+    return groupResult(this.context, repository, this.flags.timeout);
   }
 
   protected render(shown: GroupResult, out: TextOutput): void {

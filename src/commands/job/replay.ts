@@ -1,7 +1,7 @@
 /** Computes a script again on its recorded results. */
 import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
 import { embeddedEngine } from '../../jobs/engineServer/embedded.js';
-import { ConsensusClient } from '../../app/group/group.js';
+import { ConsensusClient } from '../../app/group/client.js';
 import { jobNamed } from '../../jobs/client/load.js';
 import { packProgram } from '../../jobs/client/program.js';
 import { replayJob, type Replayed } from '../../jobs/client/replay.js';

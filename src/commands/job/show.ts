@@ -1,7 +1,7 @@
 /** Shows a job's command and progress. */
 import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
 import { jobDetails, type JobDetails } from '../../jobs/client/details.js';
-import { ConsensusClient } from '../../app/group/group.js';
+import { ConsensusClient } from '../../app/group/client.js';
 import { renderSteps } from '../../cli/render/steps.js';
 
 export default class JobShow extends WnCommand<typeof JobShow, JobDetails> {

@@ -1,10 +1,10 @@
 /** Lets ordinary commits write a field that the strong log owns. */
 import { Args, type Outcome } from '../../cli/command.js';
 import { committedResult, type CommittedResult } from '../../app/results/committed.js';
-import { releaseField } from '../../app/strong/committing.js';
+import { releaseField } from '../../app/strong/strongCommit.js';
 import { CommitCommand } from '../../cli/options/commitCommand.js';
 import { timeoutFlag } from '../../cli/options/groupFlags.js';
-import { ConsensusClient } from '../../app/group/group.js';
+import { ConsensusClient } from '../../app/group/client.js';
 
 export default class StrongRelease extends CommitCommand<typeof StrongRelease> {
   static override readonly summary = 'Let ordinary commits write a strong field again';

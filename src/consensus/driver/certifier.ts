@@ -6,7 +6,7 @@
 import { WnError } from '../../core/errors.js';
 import {
   RAFT_ELECTION_TICKS,
-  STRONG_BEHIND_MS,
+  STRONG_WRITE_DELAY_MS,
   STRONG_CERTIFICATES_WAITING_MAX,
   STRONG_RECORDS_BYTES,
 } from '../limits.js';
@@ -17,7 +17,7 @@ import type { Certificate, Effect, Member, Vote } from '../strong/types.js';
 import type { MemberOptions } from './options.js';
 import type { EvaluatedEntry, Overlay } from './overlay.js';
 import type { PendingReads } from './reads.js';
-import type { Voting } from './voting.js';
+import type { VoteSigner } from './voteSigner.js';
 import type { Waiters } from './waiters.js';
 import type { Frame } from './wire.js';
 
@@ -32,7 +32,7 @@ export interface CertifierOptions extends Pick<
   'ledger' | 'clock' | 'settled' | 'failed'
 > {
   readonly overlay: Overlay;
-  readonly voting: Voting;
+  readonly voting: VoteSigner;
   readonly waiters: Waiters;
   readonly reads: PendingReads;
   readonly send: (to: Member, frame: Frame) => void;
@@ -127,7 +127,7 @@ export class Certifier {
   }
 
   /**
-   * Settles entries that are certified and applied, in order. Throws `damage` (see `Voting.holds`).
+   * Settles entries that are certified and applied, in order. Throws `damage` (see `VoteSigner.holds`).
    */
   certify(applied: Index): void {
     if (this.certificates.length === 0) return;
@@ -290,7 +290,7 @@ class Behind {
     } else {
       this.unwritten.push(run);
     }
-    this.cancelWrite ??= this.options.clock.after(STRONG_BEHIND_MS, () => this.write());
+    this.cancelWrite ??= this.options.clock.after(STRONG_WRITE_DELAY_MS, () => this.write());
   }
 
   /** Writes to the ledger now, for a caller that is about to read it. */

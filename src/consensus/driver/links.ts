@@ -14,7 +14,7 @@ import type { Clock, Rng, SecureChannel } from '../../core/ports.js';
 import { backOffMs } from '../../core/retry.js';
 import { MEMBER } from '../strong/configuration.js';
 import type { Member, MemberId, Seat } from '../strong/types.js';
-import { MemberConnection } from './line.js';
+import { MemberConnection } from './memberConnection.js';
 import { inPieces } from './pieces.js';
 
 export interface LinksOptions {
@@ -54,7 +54,7 @@ export class Links {
   }
 
   /** Serves a line that another member opened, until it ends. */
-  async accept({ caller, id, seat, channel, frames }: Call): Promise<void> {
+  async accept({ caller, id, seat, channel, frames }: MemberCall): Promise<void> {
     const { self, isMember } = this.options;
     const isMeant = id === self.id && seat === self.seat;
     try {
@@ -170,7 +170,7 @@ const GREETING = record('greeting', {
 });
 
 /** A line opened by another member, after its greeting. */
-export interface Call {
+export interface MemberCall {
   readonly caller: Member;
   /** The member that the caller wants to reach. */
   readonly id: MemberId;
@@ -186,7 +186,7 @@ export interface Call {
 export async function readCall(
   opened: SecureChannel,
   clock: Pick<Clock, 'after'>,
-): Promise<Call | null> {
+): Promise<MemberCall | null> {
   const channel = inPieces(opened);
   const cancel = clock.after(SYNC_ADMISSION_MS, () => void channel.close());
   const frames = channel.frames()[Symbol.asyncIterator]();

@@ -24,7 +24,7 @@ import type {
 } from '../strong/types.js';
 import { Certifier } from './certifier.js';
 import type { MemberOptions } from './options.js';
-import { Expiring } from './expiring.js';
+import { LeaseTimer } from './leaseTimer.js';
 import { Outbox } from './outbox.js';
 import { Overlay } from './overlay.js';
 import { Peers } from './peers.js';
@@ -32,15 +32,15 @@ import { isTooFarAhead } from './proposals.js';
 import { Proposer } from './proposer.js';
 import { noQuorum, PendingReads } from './reads.js';
 import { confChangeIn } from './translate.js';
-import { Voting } from './voting.js';
+import { VoteSigner } from './voteSigner.js';
 import { WriteAheadLog, type WalBatch } from './wal.js';
-import { crowded, Waiters } from './waiters.js';
+import { tooManyRequests, Waiters } from './waiters.js';
 import { decodeFrames, type Frame } from './wire.js';
 
 export class RunningMember {
   private readonly raft: RaftNode;
   private readonly overlay: Overlay;
-  private readonly voting: Voting;
+  private readonly voting: VoteSigner;
   private readonly waiters = new Waiters();
   private readonly reads: PendingReads;
   private readonly peers: Peers;
@@ -48,7 +48,7 @@ export class RunningMember {
   private readonly inbox: Message[] = [];
   private readonly proposer: Proposer;
   private readonly outbox: Outbox;
-  private readonly expiring: Expiring;
+  private readonly expiring: LeaseTimer;
   private unsaved: Ready['hardState'] = null;
   private running: Promise<void> | null = null;
   private kicked = false;
@@ -65,8 +65,8 @@ export class RunningMember {
     const last = log.lastIndex();
     const from = ledger.head().index + 1;
     if (from <= last) this.overlay.append(log.entries(from, last + 1, Infinity));
-    this.expiring = new Expiring(options.clock, this.overlay);
-    this.voting = new Voting(id, signer, this.overlay);
+    this.expiring = new LeaseTimer(options.clock, this.overlay);
+    this.voting = new VoteSigner(id, signer, this.overlay);
     this.outbox = new Outbox(options.clock, send, this.voting);
     this.reads = new PendingReads(rng);
     this.peers = new Peers(id, this.overlay);
@@ -166,7 +166,7 @@ export class RunningMember {
   private put(signed: SignedRequest, timeoutMs: number): Promise<Settled> {
     const known = this.options.ledger.answered(signed);
     if (known !== null) return Promise.resolve(known);
-    if (this.waiters.size >= STRONG_WAITING_MAX) return Promise.reject(crowded());
+    if (this.waiters.size >= STRONG_WAITING_MAX) return Promise.reject(tooManyRequests());
     const { id } = openRequest(signed);
     const answer = this.waiters.wait(id, this.options.clock, timeoutMs);
     const first = this.overlay.last.answered.get(id)?.index ?? Infinity;

@@ -4,10 +4,10 @@
  * the receiver signature checks. Entries also wait for voters that the majority can do without
  * ("thrifty": Moraru et al., SOSP 2013).
  */
-import { STRONG_AGAIN_MS, STRONG_WORD_MS } from '../limits.js';
+import { STRONG_RESUBMIT_MS, STRONG_PIGGYBACK_MS } from '../limits.js';
 import type { Clock } from '../../core/ports.js';
 import type { Member, MemberId } from '../strong/types.js';
-import type { Voting } from './voting.js';
+import type { VoteSigner } from './voteSigner.js';
 import { encodeFrames, type Frame } from './wire.js';
 
 interface Waiting {
@@ -30,7 +30,7 @@ export class Outbox {
   constructor(
     private readonly clock: Pick<Clock, 'after' | 'monotonicMs'>,
     private readonly send: (to: Member, message: Uint8Array) => void,
-    private readonly voting: Pick<Voting, 'settlesChange' | 'isSpare'>,
+    private readonly voting: Pick<VoteSigner, 'settlesChange' | 'isSpare'>,
   ) {}
 
   /** Records that a member passed on a request, so that it gets its answer without delay. */
@@ -38,7 +38,7 @@ export class Outbox {
     const isAsking =
       frame.frame === 'forward' ||
       (frame.frame === 'raft' && frame.message.type === 'MsgReadIndex');
-    if (isAsking) this.asking.set(from, this.clock.monotonicMs() + STRONG_AGAIN_MS);
+    if (isAsking) this.asking.set(from, this.clock.monotonicMs() + STRONG_RESUBMIT_MS);
   }
 
   add(to: Member, frame: Frame): void {
@@ -71,7 +71,7 @@ export class Outbox {
     for (const one of this.waiting.values()) if (one.isUrgent) this.sendAll(one);
     if (this.waiting.size === 0 || this.isTimed) return;
     this.isTimed = true;
-    this.clock.after(2 * STRONG_WORD_MS, () => {
+    this.clock.after(2 * STRONG_PIGGYBACK_MS, () => {
       this.isTimed = false;
       for (const one of this.waiting.values()) one.isUrgent ||= this.hasWaited(one);
       this.flush();
@@ -94,7 +94,7 @@ export class Outbox {
   }
 
   private hasWaited({ sinceMs }: Waiting): boolean {
-    return this.clock.monotonicMs() - sinceMs >= STRONG_WORD_MS;
+    return this.clock.monotonicMs() - sinceMs >= STRONG_PIGGYBACK_MS;
   }
 
   private isAsking(id: MemberId): boolean {

@@ -86,7 +86,7 @@ export function unknownOutcome(cause?: unknown): WnError {
   });
 }
 
-export function crowded(): WnError {
+export function tooManyRequests(): WnError {
   return new WnError('busy', 'too many requests wait for an answer here', {
     hint: 'nothing was asked; try again in a moment',
   });

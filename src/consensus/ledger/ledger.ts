@@ -11,7 +11,7 @@ import { STRONG_TAKEN_BYTES_MAX } from '../../core/limits.js';
 import { STRONG_CHECKPOINT_BYTES, STRONG_CHECKPOINT_ENTRIES } from '../limits.js';
 import { hlcMs } from '../../core/model/hlc.js';
 import type { Storage } from '../../core/ports.js';
-import { Aside, type LedgerHead, type Settled } from './ledgerIndex.js';
+import { LedgerIndex, type LedgerHead, type Settled } from './ledgerIndex.js';
 import { certificateFault } from '../strong/certificate.js';
 import { encodeEvidence, type Evidence } from './evidence.js';
 import { groupOf } from '../strong/group.js';
@@ -35,7 +35,7 @@ import type {
   Certificate,
   Configuration,
   Genesis,
-  Group,
+  GroupIdentity,
   GroupId,
   LedgerRecord,
   Proof,
@@ -63,8 +63,8 @@ export class Ledger {
 
   private constructor(
     private options: LedgerOptions,
-    private readonly group: Group,
-    private readonly aside: Aside,
+    private readonly group: GroupIdentity,
+    private readonly aside: LedgerIndex,
     private current: StrongState,
     private certified: LedgerHead,
     private checkpointed: number,
@@ -75,7 +75,7 @@ export class Ledger {
   /** Throws `damage` if the log is damaged before its end or doesn't match its certificates. */
   static async open(options: LedgerOptions): Promise<Ledger> {
     const group = groupOf(options.genesis);
-    const { aside, state, head } = await Aside.open(options.storage, group);
+    const { aside, state, head } = await LedgerIndex.open(options.storage, group);
     const ledger = new Ledger(options, group, aside, state, head, state.index);
     if (options.writer) await ledger.syncLog();
     await ledger.replay(options.writer);

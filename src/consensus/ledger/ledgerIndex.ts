@@ -26,7 +26,7 @@ import { decodeOutcome, encodeOutcome } from '../strong/outcome.js';
 import { SideFile } from './sideFile.js';
 import { decodeState, encodeState } from './snapshot.js';
 import type { StrongState } from '../strong/state.js';
-import type { Certificate, Group, EntryOutcome, RequestId } from '../strong/types.js';
+import type { Certificate, GroupIdentity, EntryOutcome, RequestId } from '../strong/types.js';
 import type { DeviceId } from '../../core/model/ids.js';
 
 const PLACES: Path = 'strong/places';
@@ -61,13 +61,13 @@ interface Placed extends Settled {
   readonly leaf: Leaf;
 }
 
-export class Aside {
+export class LedgerIndex {
   /** Results since the last checkpoint, kept decoded. */
   private recent: Placed[] = [];
 
   private constructor(
     private readonly storage: Storage,
-    private readonly group: Group,
+    private readonly group: GroupIdentity,
     private readonly places: SideFile,
     private readonly hashes: SideFile,
     private readonly outcomes: SideFile,
@@ -76,11 +76,15 @@ export class Aside {
   /** Loads the last checkpoint, or starts empty if there is none that matches the files. */
   static async open(
     storage: Storage,
-    group: Group,
-  ): Promise<{ readonly aside: Aside; readonly state: StrongState; readonly head: LedgerHead }> {
+    group: GroupIdentity,
+  ): Promise<{
+    readonly aside: LedgerIndex;
+    readonly state: StrongState;
+    readonly head: LedgerHead;
+  }> {
     const kept = await readCheckpoint(storage, group);
-    const files = (places: number, hashes: number, outcomes: number): Aside =>
-      new Aside(
+    const files = (places: number, hashes: number, outcomes: number): LedgerIndex =>
+      new LedgerIndex(
         storage,
         group,
         new SideFile(storage, PLACES, places),
@@ -253,7 +257,7 @@ interface Checkpoint {
 }
 
 /** Returns null if the checkpoint is missing or unreadable, since it can be rebuilt. */
-async function readCheckpoint(storage: Storage, group: Group): Promise<Checkpoint | null> {
+async function readCheckpoint(storage: Storage, group: GroupIdentity): Promise<Checkpoint | null> {
   const bytes = await storage.read(STATE);
   const record = bytes === null ? null : readRecord(bytes, 0, FRAME_BYTES_MAX);
   if (bytes === null || record?.ok !== true) return null;

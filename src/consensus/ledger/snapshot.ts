@@ -18,7 +18,7 @@ import { NODE_KEY_AT, Nodes } from '../strong/nodes.js';
 import type { StrongState } from '../strong/state.js';
 import { cutShort, StoredRecords } from '../strong/storedRecords.js';
 import { Trie } from '../strong/trie.js';
-import type { Group } from '../strong/types.js';
+import type { GroupIdentity } from '../strong/types.js';
 
 const VERSION = 1;
 
@@ -64,7 +64,7 @@ export function encodeState(
 }
 
 /** Throws `invalid` unless the bytes are a complete state of this group. Keeps them in memory. */
-export function decodeState(bytes: Uint8Array, group: Group): StrongState {
+export function decodeState(bytes: Uint8Array, group: GroupIdentity): StrongState {
   const first = readRecord(bytes, 0);
   if (!first.ok) throw cutShort();
   const header = HEADER.decode(decodeCanonical(first.payload, FRAME_BYTES_MAX));

@@ -61,7 +61,7 @@ export async function recoverGroup(ledger: Ledger, options: RecoveryOptions): Pr
   await ledger.extend([{ evaluated: [{ entry, evaluation }], certificate }]);
 }
 
-export interface Offered {
+export interface OfferedRecords {
   readonly storage: Storage;
   readonly genesis: Genesis;
   /** In the format of `Ledger.take`. */
@@ -75,7 +75,7 @@ export interface Offered {
  */
 export function bringsRecovery(
   ledger: Ledger,
-  { after, records }: Omit<Offered, 'storage' | 'genesis'>,
+  { after, records }: Omit<OfferedRecords, 'storage' | 'genesis'>,
 ): boolean {
   const { group, successions, index: head } = ledger.state;
   if (after > head) return false;
@@ -118,7 +118,7 @@ export async function successorIn({
   genesis,
   after,
   records,
-}: Offered): Promise<Successor | null> {
+}: OfferedRecords): Promise<Successor | null> {
   const next = nextStorage(storage);
   await clear(next);
   const { ledger: ours, log, tail } = await splitLog(storage, genesis, after);

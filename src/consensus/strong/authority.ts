@@ -17,7 +17,7 @@ import type {
   Action,
   CarriedBytes,
   MembershipChange,
-  Group,
+  GroupIdentity,
   HomeStep,
   Reason,
   Request,
@@ -37,7 +37,7 @@ export interface RequestRights {
 
 /** Returns the capability if `device` holds it at the given time, else null. */
 export function heldCap(
-  group: Group,
+  group: GroupIdentity,
   device: DeviceId,
   id: CapId,
   caps: readonly CarriedBytes[],
@@ -48,7 +48,7 @@ export function heldCap(
 }
 
 interface Checked {
-  readonly group: Group;
+  readonly group: GroupIdentity;
   readonly caps: readonly CarriedBytes[];
   readonly leaf: SignedCap | null;
 }
@@ -59,7 +59,11 @@ const checked = new Map<CapId, Checked>();
  * Returns the last capability of a valid chain, else null. Results are cached, because an author's
  * next request usually carries the same chain.
  */
-function chainLeaf(group: Group, id: CapId, caps: readonly CarriedBytes[]): SignedCap | null {
+function chainLeaf(
+  group: GroupIdentity,
+  id: CapId,
+  caps: readonly CarriedBytes[],
+): SignedCap | null {
   const known = checked.get(id);
   if (known?.group === group && sameCaps(known.caps, caps)) return known.leaf;
   const leaf = checkChain(group, id, caps);
@@ -78,7 +82,11 @@ function sameCaps(a: readonly CarriedBytes[], b: readonly CarriedBytes[]): boole
   );
 }
 
-function checkChain(group: Group, id: CapId, caps: readonly CarriedBytes[]): SignedCap | null {
+function checkChain(
+  group: GroupIdentity,
+  id: CapId,
+  caps: readonly CarriedBytes[],
+): SignedCap | null {
   const carried = readCaps(caps);
   if (carried === null) return null;
   const none: CapView = { ws: group.ws, roots: group.roots, capOf: () => null };
@@ -93,7 +101,7 @@ export function readCaps(caps: readonly CarriedBytes[]): readonly CarriedCap[] |
 }
 
 /** Returns the locations that a request proves, including those of the worknodes that it creates. */
-export function homesOf(group: Group, request: Unsigned): Homes {
+export function homesOf(group: GroupIdentity, request: Unsigned): Homes {
   const homes = new Map<NodeId, readonly NodeId[]>([[group.root, [group.root]]]);
   for (const proven of request.homes) {
     const home = [group.root];
@@ -135,7 +143,7 @@ function stepDown(step: HomeStep, parent: NodeId): NodeId {
 
 /** Returns the reason why the author may not do this, or null. */
 export function rightsFault(
-  group: Group,
+  group: GroupIdentity,
   rights: RequestRights,
   { actions }: Pick<Request, 'actions'>,
 ): Reason | null {
@@ -146,7 +154,7 @@ export function rightsFault(
   return null;
 }
 
-function actionFault(group: Group, rights: RequestRights, action: Action): Reason | null {
+function actionFault(group: GroupIdentity, rights: RequestRights, action: Action): Reason | null {
   // Needs no `strong` right: any voter may end expired claims.
   if (action.action === 'expire') return null;
   if (!hasActs(rights.cap.act, ACT.strong)) return 'right';
@@ -192,7 +200,7 @@ export function isAdminOf({ cap, homes }: RequestRights, node: NodeId): boolean 
 
 /** Returns true if every new member proves its device's right to vote in this group. */
 export function mayVote(
-  group: Group,
+  group: GroupIdentity,
   changes: readonly MembershipChange[],
   timeMs: number,
 ): boolean {
@@ -209,7 +217,7 @@ export function mayVote(
  * any.
  */
 function lastCap(
-  group: Group,
+  group: GroupIdentity,
   caps: readonly CarriedBytes[],
   device: DeviceId,
   timeMs: number,

@@ -9,12 +9,16 @@ import { isAdminOf } from './authority.js';
 import type { LedgerClaim } from './state.js';
 import type { Action, Configuration, Effect, Winner } from './types.js';
 import type { Nodes } from './nodes.js';
-import { changedNode, nodeOf, reject, type Acting, type ActionResult } from './worknodes.js';
+import { changedNode, nodeOf, reject, type ActionContext, type ActionResult } from './worknodes.js';
 
 type ActionOf<Kind extends Action['action']> = Extract<Action, { readonly action: Kind }>;
 
 /** Claims the first free worknode. If all are taken, the rejection names the first one's owner. */
-export function claim(nodes: Nodes, action: ActionOf<'claim'>, acting: Acting): ActionResult {
+export function claim(
+  nodes: Nodes,
+  action: ActionOf<'claim'>,
+  acting: ActionContext,
+): ActionResult {
   let taken: ActionResult | null = null;
   for (const node of action.nodes) {
     const state = nodeOf(nodes, node);
@@ -32,7 +36,11 @@ export function claim(nodes: Nodes, action: ActionOf<'claim'>, acting: Acting): 
   return taken ?? reject('claimed');
 }
 
-export function renew(nodes: Nodes, action: ActionOf<'renew'>, { request }: Acting): ActionResult {
+export function renew(
+  nodes: Nodes,
+  action: ActionOf<'renew'>,
+  { request }: ActionContext,
+): ActionResult {
   const { node, token, leaseMs } = action;
   const current = nodeOf(nodes, node).claim;
   if (current?.token !== token) return reject('fenced', claimant(current));
@@ -45,7 +53,7 @@ export function renew(nodes: Nodes, action: ActionOf<'renew'>, { request }: Acti
 export function unclaim(
   nodes: Nodes,
   { node, token }: ActionOf<'unclaim'>,
-  acting: Acting,
+  acting: ActionContext,
 ): ActionResult {
   const current = nodeOf(nodes, node).claim;
   if (current?.token !== token) return reject('fenced', claimant(current));
@@ -56,7 +64,7 @@ export function unclaim(
 export function expire(
   nodes: Nodes,
   { node, token, renewal }: ActionOf<'expire'>,
-  { request }: Acting,
+  { request }: ActionContext,
   { voters, outgoing }: Configuration,
 ): ActionResult {
   const current = nodeOf(nodes, node).claim;

@@ -28,7 +28,7 @@ import type {
   Effect,
   StrongEntryType,
   TransactionSize,
-  Group,
+  GroupIdentity,
   EntryOutcome,
   Reason,
   RefusedOutcome,
@@ -43,7 +43,7 @@ import {
   release,
   remove,
   write,
-  type Acting,
+  type ActionContext,
   type ActionRejection,
   type ActionResult,
 } from './worknodes.js';
@@ -67,7 +67,7 @@ export interface EntryRequest {
 }
 
 /** The state before the first entry. */
-export function initialState(group: Group): StrongState {
+export function initialState(group: GroupIdentity): StrongState {
   return {
     group,
     index: 0,
@@ -241,7 +241,7 @@ function judgeRequest(state: StrongState, index: number, request: Request): Judg
 /** Evaluates transactions in order. A failed one has no effect and doesn't stop the others. */
 function several(
   state: StrongState,
-  acting: Acting,
+  acting: ActionContext,
   transactions: readonly TransactionSize[],
 ): Judged {
   const { configuration } = state;
@@ -285,7 +285,7 @@ type Acted = Pick<StrongState, 'nodes' | 'configuration'>;
 /** Applies the actions of [from, to), all or none. */
 function act(
   { nodes: before, configuration }: Acted,
-  acting: Acting,
+  acting: ActionContext,
   from: number,
   to: number,
 ): ActionResult {
@@ -300,7 +300,11 @@ function act(
   return { ok: true, nodes, effects };
 }
 
-function stepOf({ nodes, configuration }: Acted, place: number, acting: Acting): ActionResult {
+function stepOf(
+  { nodes, configuration }: Acted,
+  place: number,
+  acting: ActionContext,
+): ActionResult {
   const action = acting.request.actions[place];
   assert(action !== undefined, 'an action that is not there');
   switch (action.action) {

@@ -9,7 +9,7 @@ import { checkCommit, encodeHeader, type Commit } from '../../core/model/commit.
 import { hashHex } from '../../core/model/crypto.js';
 import { WnError } from '../../core/errors.js';
 import { rootNode, type DeviceId, type WorkspaceId } from '../../core/model/ids.js';
-import type { Configuration, Genesis, Group, GroupId, Seat } from './types.js';
+import type { Configuration, Genesis, GroupIdentity, GroupId, Seat } from './types.js';
 
 /** Throws `invalid` if the commit isn't a genesis commit. */
 export function genesisOf(commit: Commit): Genesis {
@@ -31,7 +31,7 @@ export function groupId(ws: WorkspaceId): GroupId {
   return hashHex('wn/strong/1', fromHex(ws));
 }
 
-export function groupOf({ ws, creator, seat, recovery }: Omit<Genesis, 'header'>): Group {
+export function groupOf({ ws, creator, seat, recovery }: Omit<Genesis, 'header'>): GroupIdentity {
   const root = rootCap(ws, creator);
   return {
     id: groupId(ws),

@@ -98,7 +98,7 @@ export class Leases {
   }
 
   /** True if `kept` has these deadlines. Without any claim, nothing has to be kept. */
-  isKeptIn(kept: Uint8Array | null, boot: string): boolean {
+  isStoredIn(kept: Uint8Array | null, boot: string): boolean {
     if (kept === null) return this.deadlines.size === 0;
     return equalBytes(kept, this.kept(boot));
   }

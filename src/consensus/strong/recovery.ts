@@ -21,7 +21,7 @@ import type { Succession } from '../../core/model/successions.js';
 import { MEMBER } from './configuration.js';
 import { founderOf } from './group.js';
 import type { StrongState } from './state.js';
-import type { Group, GroupId } from './types.js';
+import type { GroupIdentity, GroupId } from './types.js';
 
 const RECOVERY = record('recovery', {
   /** The signer's clock, but not less than the previous entry's time. */
@@ -77,7 +77,11 @@ export function isSignedRecovery(
 }
 
 /** Returns true if the creator or the recovery key signed the recovery. */
-export function isRightful({ roots }: Group, place: RecoveryPosition, recovery: Recovery): boolean {
+export function isRightful(
+  { roots }: GroupIdentity,
+  place: RecoveryPosition,
+  recovery: Recovery,
+): boolean {
   const by = roots[recovery.control === null ? 0 : 1]?.cap.aud;
   return by !== undefined && isSignedRecovery(by, place, recovery);
 }

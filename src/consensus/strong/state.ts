@@ -7,7 +7,7 @@ import type { MerkleFrontier } from './merkle.js';
 import type { AnsweredRequest, Answers } from './answered.js';
 import type { LedgerClaim, KeptValue, Nodes, Owned } from './nodes.js';
 import type { Trie } from './trie.js';
-import type { Configuration, Group, MemberId, Winner } from './types.js';
+import type { Configuration, GroupIdentity, MemberId, Winner } from './types.js';
 
 export type { AnsweredRequest, LedgerClaim, KeptValue, Owned };
 
@@ -22,7 +22,7 @@ export interface NodeState {
 
 /** The result of evaluating the log up to `index`. Equal states have equal bytes (`ledger/snapshot.ts`). */
 export interface StrongState {
-  readonly group: Group;
+  readonly group: GroupIdentity;
   /** Index of the last evaluated entry; 0 before the first. */
   readonly index: number;
   readonly term: number;

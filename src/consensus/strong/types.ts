@@ -57,7 +57,7 @@ export interface Genesis {
 }
 
 /** The fixed data of a group (see `group.ts`). */
-export interface Group {
+export interface GroupIdentity {
   readonly id: GroupId;
   readonly ws: WorkspaceId;
   /** The root worknode. */

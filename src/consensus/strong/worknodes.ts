@@ -17,7 +17,7 @@ import type { KeptValue, NodeState, Owned } from './state.js';
 import type { Action, Effect, Reason, Request, Winner } from './types.js';
 
 /** The request being evaluated, and its entry. */
-export interface Acting {
+export interface ActionContext {
   readonly index: number;
   readonly timeMs: number;
   readonly request: Request;
@@ -79,7 +79,7 @@ export function ownedField(nodes: Nodes, node: NodeId, path: FieldPath): Owned |
   return nodes.get(node)?.fields.get(fieldKey(path)) ?? null;
 }
 
-export function write(nodes: Nodes, action: ActionOf<'set'>, acting: Acting): ActionResult {
+export function write(nodes: Nodes, action: ActionOf<'set'>, acting: ActionContext): ActionResult {
   const { node, path, type, value } = action;
   const state = nodeOf(nodes, node);
   if (state.deleted !== null) return reject('deleted', state.deleted);
@@ -111,7 +111,7 @@ export function create(
   nodes: Nodes,
   { parent, name, type }: ActionOf<'create'>,
   place: number,
-  acting: Acting,
+  acting: ActionContext,
 ): ActionResult {
   const above = nodeOf(nodes, parent);
   if (above.deleted !== null) return reject('deleted', above.deleted);
@@ -125,7 +125,11 @@ export function create(
 }
 
 /** Deletes a worknode for good, with its fields and claim. */
-export function remove(nodes: Nodes, { node }: ActionOf<'delete'>, acting: Acting): ActionResult {
+export function remove(
+  nodes: Nodes,
+  { node }: ActionOf<'delete'>,
+  acting: ActionContext,
+): ActionResult {
   const state = nodeOf(nodes, node);
   if (state.deleted !== null) return reject('deleted', state.deleted);
   const { index, timeMs, request } = acting;

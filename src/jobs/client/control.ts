@@ -5,7 +5,7 @@ import { again, cancelling, isLost, isOver, type Changes, type Job } from '../mo
 import { waitOf, type Wait } from '../model/next.js';
 import type { Replica } from '../../repo/replica.js';
 import { rethrowIfBug } from '../../app/workspace/failure.js';
-import type { ConsensusClient } from '../../app/group/group.js';
+import type { ConsensusClient } from '../../app/group/client.js';
 import { change } from './transitions.js';
 import { findJob, jobNamed, jobsIn, type FoundJob } from './load.js';
 import { checkMayRun } from './submit.js';

@@ -2,7 +2,7 @@
 import type { Spec } from '../model/job.js';
 import { deviceShown } from '../../app/results/authorship.js';
 import { strongFacts, type StrongFacts } from '../../app/results/strongFacts.js';
-import type { ConsensusClient } from '../../app/group/group.js';
+import type { ConsensusClient } from '../../app/group/client.js';
 import { toJson } from '../../tree/fields/field.js';
 import { stepsOf, type StepJson } from './replay.js';
 import { outputPath } from './logs.js';

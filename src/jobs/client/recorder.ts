@@ -16,9 +16,9 @@ import {
   type StepRecord,
 } from '../model/record.js';
 import { JOB_LINKS_TOGETHER } from '../model/limits.js';
-import type { ConsensusClient } from '../../app/group/group.js';
+import type { ConsensusClient } from '../../app/group/client.js';
 import { record, write } from './transitions.js';
-import type { WorkerGroup } from '../../app/group/workerGroup.js';
+import type { WorkerClient } from '../../app/group/workerClient.js';
 import { mayRecord, type FoundJob } from './load.js';
 
 const PATH = [ATTRIBUTE.record];
@@ -95,7 +95,7 @@ function forged(): WnError {
 /** Appends lines to a record that `last` ends. */
 export class Recorder {
   constructor(
-    private readonly group: WorkerGroup,
+    private readonly group: WorkerClient,
     private readonly found: FoundJob,
     private readonly token: number,
     private last: number,

@@ -5,7 +5,7 @@
 import { WnError } from '../../core/errors.js';
 import type { Engine, Turn } from '../engine/types.js';
 import type { Asked, Begun, Ended, StepRecord } from '../model/record.js';
-import type { ConsensusClient } from '../../app/group/group.js';
+import type { ConsensusClient } from '../../app/group/client.js';
 import { rethrowIfBug } from '../../app/workspace/failure.js';
 import type { FoundJob } from './load.js';
 import { programOf, unpacked, type Packed } from './program.js';

@@ -20,9 +20,9 @@ import { badName } from '../../tree/paths/names.js';
 import type { Context } from '../../app/workspace/context.js';
 import { rethrowIfBug } from '../../app/workspace/failure.js';
 import type { Repository } from '../../app/workspace/repository.js';
-import { ConsensusClient } from '../../app/group/group.js';
+import { ConsensusClient } from '../../app/group/client.js';
 import { ownCommits } from '../../app/strong/commitLevel.js';
-import { StrongCommitting } from '../../app/strong/committing.js';
+import { StrongCommitter } from '../../app/strong/strongCommit.js';
 import { modulePath, type Packed } from './program.js';
 import { jobNamed, jobPath, RUN, type FoundJob } from './load.js';
 import { tokenOf } from '../../app/claims/token.js';
@@ -201,7 +201,7 @@ async function submitOnce(
   const { timeoutMs } = submission;
   const group = new ConsensusClient(context, repository);
   const token = tokenOf(context, undefined);
-  const committing = new StrongCommitting(group, { expect: [], token, timeoutMs });
+  const committing = new StrongCommitter(group, { expect: [], token, timeoutMs });
   for (let tries = 1; ; tries++) {
     await group.refresh(timeoutMs);
     try {

@@ -11,15 +11,15 @@ import { register } from '../../crdt/register.js';
 import type { Changes } from '../model/job.js';
 import type { LeaseOptions } from '../../app/claims/claims.js';
 import { claimMadeBy, type ClaimHere } from '../../app/group/requests/claimsHere.js';
-import type { ConsensusClient } from '../../app/group/group.js';
+import type { ConsensusClient } from '../../app/group/client.js';
 import { effectsOf } from '../../app/group/requests/refusals.js';
 import { send } from '../../app/group/send.js';
 import type { FoundJob } from './load.js';
-import type { WorkerGroup } from '../../app/group/workerGroup.js';
+import type { WorkerClient } from '../../app/group/workerClient.js';
 
 /** Claims a job that hasn't changed since it was read. Throws `conflict` if it has changed. */
 export async function take(
-  group: WorkerGroup,
+  group: WorkerClient,
   found: FoundJob,
   changes: Changes,
   { leaseMs, timeoutMs }: LeaseOptions,
@@ -39,7 +39,7 @@ export async function take(
  * now.
  */
 export async function letGo(
-  group: WorkerGroup,
+  group: WorkerClient,
   { node, path }: FoundJob,
   token: number,
   changes: Changes,
@@ -56,7 +56,7 @@ export async function letGo(
  * ended.
  */
 export async function write(
-  group: WorkerGroup,
+  group: WorkerClient,
   { node, path }: Pick<FoundJob, 'node' | 'path'>,
   token: number,
   actions: readonly Action[],
@@ -70,7 +70,7 @@ export async function write(
 
 /** Like `write`, for the record of a script's steps, which no file shows. */
 export async function record(
-  group: WorkerGroup,
+  group: WorkerClient,
   { node, path }: Pick<FoundJob, 'node' | 'path'>,
   token: number,
   actions: readonly StrongWrite[],

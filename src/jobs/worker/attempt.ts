@@ -10,9 +10,9 @@ import { STRONG_STOP_MS } from '../../consensus/limits.js';
 import type { Changes, Job, Stop } from '../model/job.js';
 import { Output } from '../model/output.js';
 import { rethrowIfBug } from '../../app/workspace/failure.js';
-import { claimShown, type LeaseOptions } from '../../app/claims/claims.js';
+import { claimResult, type LeaseOptions } from '../../app/claims/claims.js';
 import type { ClaimHere } from '../../app/group/requests/claimsHere.js';
-import { Keeper } from '../../app/claims/keeper.js';
+import { LeaseKeeper } from '../../app/claims/keeper.js';
 import { letGo } from '../client/transitions.js';
 import { keepOutput, outputOf } from '../client/logs.js';
 import type { FoundJob } from '../client/load.js';
@@ -85,7 +85,7 @@ export class Attempt {
   async run(): Promise<Changes> {
     const { context, group, repository } = this.place;
     const { found, claim, sinceMs, sinceWallMs } = this.taken;
-    const claimed = claimShown(repository.replica, claim, sinceWallMs);
+    const claimed = claimResult(repository.replica, claim, sinceWallMs);
     const { token, entry } = claim.claim;
     let written: Changes | null = null;
     const giveUp = async (): Promise<void> => {
@@ -94,7 +94,7 @@ export class Attempt {
       written = changes;
     };
     const held = { ...this.terms, claimed, entry, sinceMs, giveUp };
-    const keeper = new Keeper(context, group, held, (inMs) => this.stop('lost', inMs));
+    const keeper = new LeaseKeeper(context, group, held, (inMs) => this.stop('lost', inMs));
     try {
       if (keeper.isLate) this.why = 'drained';
       else await this.toEnd();

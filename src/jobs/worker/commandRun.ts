@@ -2,12 +2,12 @@
 import { WnError } from '../../core/errors.js';
 import { STRONG_STOP_MS } from '../../consensus/limits.js';
 import { ended, type Job, type Stop } from '../model/job.js';
-import { Running } from '../../app/claims/guardedCommand.js';
+import { GuardedCommand } from '../../app/claims/guardedCommand.js';
 import type { Surroundings, Work } from './attempt.js';
 import type { SharedWorkspace } from '../../app/live/sharedWorkspace.js';
 
 export class CommandRun implements Work {
-  private running: Running | null = null;
+  private running: GuardedCommand | null = null;
   private isStopped = false;
   private isLate = false;
   /** Null if the command couldn't be started. */
@@ -24,7 +24,7 @@ export class CommandRun implements Work {
     const { context, repository, confine } = this.place;
     const { env, print } = surroundings;
     const there = { ...context, cwd: repository.location.root };
-    const running = new Running(there, confine(job.command), env, print);
+    const running = new GuardedCommand(there, confine(job.command), env, print);
     this.running = running;
     const expire = (): void => {
       this.isLate = !this.isStopped;

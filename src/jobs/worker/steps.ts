@@ -20,7 +20,7 @@ import { bodyText } from '../../tree/text/readFile.js';
 import { supportsFields } from '../../tree/text/renderFields.js';
 import { findItems } from '../../app/results/finding.js';
 import { listItem } from '../../app/results/listing.js';
-import { Running } from '../../app/claims/guardedCommand.js';
+import { GuardedCommand } from '../../app/claims/guardedCommand.js';
 import { rethrowIfBug } from '../../app/workspace/failure.js';
 import type { SharedWorkspace } from '../../app/live/sharedWorkspace.js';
 import { sendRequest } from './httpStep.js';
@@ -99,7 +99,7 @@ async function runCommand(at: StepPlace, [command, given]: readonly unknown[]): 
     at.print(bytes);
     output = (output + decoder.decode(bytes, { stream: true })).slice(-JOB_TOLD_CHARS_MAX);
   };
-  const running = new Running(
+  const running = new GuardedCommand(
     { ...context, cwd: repository.location.root },
     at.place.confine(words),
     { ...at.env, ...told },

@@ -3,20 +3,20 @@ import assert from 'node:assert/strict';
 import { encodeCanonical } from '../../../src/core/encoding/canonical.js';
 import { hlcFromMs } from '../../../src/core/model/hlc.js';
 import { WnError, type ErrorCode } from '../../../src/core/errors.js';
-import { STRONG_LINE_IDLE_MS } from '../../../src/consensus/limits.js';
+import { STRONG_RPC_IDLE_MS } from '../../../src/consensus/limits.js';
 import type { SecureChannel } from '../../../src/core/ports.js';
 import { checkAdmissible } from '../../../src/consensus/driver/proposals.js';
-import { answerQuestions } from '../../../src/consensus/driver/answering.js';
-import { AskLine } from '../../../src/consensus/driver/askLine.js';
-import type { GroupHost, GroupStatus } from '../../../src/consensus/driver/end.js';
+import { serveRpc } from '../../../src/consensus/driver/rpcServer.js';
+import { RpcClient } from '../../../src/consensus/driver/rpcClient.js';
+import type { Decider, GroupStatus } from '../../../src/consensus/driver/decider.js';
 import {
-  decodeAnswer,
-  decodeQuestion,
-  encodeAnswer,
-  encodeQuestion,
-  type Answer,
-  type Question,
-} from '../../../src/consensus/driver/questions.js';
+  decodeReply,
+  decodeCall,
+  encodeReply,
+  encodeCall,
+  type RpcReply,
+  type RpcCall,
+} from '../../../src/consensus/driver/rpcMessages.js';
 import { encodeRequest, signRequests } from '../../../src/consensus/strong/request.js';
 import type {
   Attestation,
@@ -58,14 +58,14 @@ const WORDS: readonly Attestation[] = [
   { member: 1, configuration: 0, index: 7, last: 4, sig: new Uint8Array(64) },
 ];
 
-const QUESTIONS: readonly Question[] = [
+const QUESTIONS: readonly RpcCall[] = [
   { ask: 'submit', ...TERMS, requests: [signed(), signed()] },
   { ask: 'refresh', ...TERMS },
   { ask: 'after', index: 5 },
   { ask: 'status', ...TERMS },
   { ask: 'attest', ...TERMS, ...INQUIRY },
 ];
-const ANSWERS: readonly Answer[] = [
+const ANSWERS: readonly RpcReply[] = [
   { say: 'reached', index: 9 },
   { say: 'records', last: true, records: [new Uint8Array(3), new Uint8Array()] },
   { say: 'state', ...STATUS },
@@ -73,7 +73,7 @@ const ANSWERS: readonly Answer[] = [
   { say: 'attested', attestations: WORDS },
 ];
 
-class Host implements GroupHost {
+class Host implements Decider {
   readonly asked: unknown[] = [];
   fault: ErrorCode | null = null;
   held: readonly Uint8Array[] = [];
@@ -109,7 +109,7 @@ describe('a group asked over a line', () => {
   let clock: TestClock;
   let host: Host;
   let far: SecureChannel;
-  let line: AskLine;
+  let line: RpcClient;
   let answering: Promise<void>;
   let mayAsk: boolean;
   beforeEach(() => {
@@ -117,9 +117,9 @@ describe('a group asked over a line', () => {
     host = new Host();
     const [near, other] = joinedChannels();
     far = other;
-    line = new AskLine(near, clock, 2);
+    line = new RpcClient(near, clock, 2);
     mayAsk = true;
-    answering = answerQuestions(far, host, clock, () => Promise.resolve(mayAsk));
+    answering = serveRpc(far, host, clock, () => Promise.resolve(mayAsk));
     answering.catch(() => undefined);
   });
 
@@ -173,25 +173,25 @@ describe('a group asked over a line', () => {
   it('is left by the answerer when nobody asks any more', async () => {
     await line.refresh(1_000);
     await settle();
-    clock.advance(STRONG_LINE_IDLE_MS);
+    clock.advance(STRONG_RPC_IDLE_MS);
     await answering;
     await assert.rejects(line.refresh(1_000), { code: 'unreachable' });
   });
 
   it('reads back what it writes', () => {
     for (const question of QUESTIONS) {
-      const bytes = encodeQuestion(question);
-      assert.deepEqual(encodeQuestion(decodeQuestion(bytes)), bytes);
+      const bytes = encodeCall(question);
+      assert.deepEqual(encodeCall(decodeCall(bytes)), bytes);
     }
     for (const answer of ANSWERS) {
-      const bytes = encodeAnswer(answer);
-      assert.deepEqual(encodeAnswer(decodeAnswer(bytes)), bytes);
+      const bytes = encodeReply(answer);
+      assert.deepEqual(encodeReply(decodeReply(bytes)), bytes);
     }
   });
 
   it('takes anything for a message or for `invalid`, and nothing else', () => {
     const chance = seededRng(Number(process.env['SEED'] ?? 11));
-    const all = [...QUESTIONS.map(encodeQuestion), ...ANSWERS.map(encodeAnswer)];
+    const all = [...QUESTIONS.map(encodeCall), ...ANSWERS.map(encodeReply)];
     let refused = 0;
     for (let round = 0; round < 4_000; round++) {
       const bytes = Uint8Array.from(all[round % all.length] ?? []);
@@ -199,7 +199,7 @@ describe('a group asked over a line', () => {
         bytes[chance.below(bytes.byteLength)] = chance.below(256);
       }
       const cut = chance.below(4) === 0 ? bytes.subarray(0, chance.below(bytes.byteLength)) : bytes;
-      for (const decode of [decodeQuestion, decodeAnswer]) {
+      for (const decode of [decodeCall, decodeReply]) {
         try {
           decode(cut);
         } catch (error) {
@@ -210,7 +210,7 @@ describe('a group asked over a line', () => {
     }
     assert.ok(refused > 4_000);
     const many = encodeCanonical([0, 1, 1, Array.from({ length: 100_000 }, () => '')]);
-    assert.throws(() => decodeQuestion(many), /too many items/);
+    assert.throws(() => decodeCall(many), /too many items/);
   });
 
   it('hangs up on who loses the right while the line is open', async () => {
@@ -223,7 +223,7 @@ describe('a group asked over a line', () => {
 
   it('cuts off who sends rubbish', async () => {
     const [near, other] = joinedChannels();
-    const answered = answerQuestions(other, host, clock, () => Promise.resolve(true));
+    const answered = serveRpc(other, host, clock, () => Promise.resolve(true));
     await near.send(Uint8Array.of(1, 255, 255));
     await assert.rejects(answered, { code: 'invalid' });
     for await (const frame of near.frames()) assert.fail(`an answer: ${frame.byteLength} bytes`);

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { Outbox } from '../../../src/consensus/driver/outbox.js';
 import { decodeFrames, type Frame } from '../../../src/consensus/driver/wire.js';
 import { newMessage } from '../../../src/consensus/raft/messages.js';
-import { STRONG_WORD_MS } from '../../../src/consensus/limits.js';
+import { STRONG_PIGGYBACK_MS } from '../../../src/consensus/limits.js';
 import { SimClock } from '../../sim/clock.js';
 import { memberOf } from '../strong/fixtures.js';
 
@@ -57,17 +57,17 @@ describe('the outbox of a member', () => {
     say(outbox, append(1, 2));
     say(outbox, append(2), certificate(2));
     assert.deepEqual(sent, [['1 entries, committed 0'], ['1 entries, committed 1']]);
-    await clock.advance(2 * STRONG_WORD_MS);
+    await clock.advance(2 * STRONG_PIGGYBACK_MS);
     assert.deepEqual(sent.slice(2), [['0 entries, committed 2', 'certified 2']]);
   });
 
   it('has a certificate that has waited go with the next entries', async () => {
     const { clock, outbox, sent } = start();
     say(outbox, certificate(1));
-    await clock.advance(STRONG_WORD_MS);
+    await clock.advance(STRONG_PIGGYBACK_MS);
     say(outbox, certificate(2));
     say(outbox, append(2, 3));
-    await clock.advance(5 * STRONG_WORD_MS);
+    await clock.advance(5 * STRONG_PIGGYBACK_MS);
     assert.deepEqual(sent, [['1 entries, committed 2', 'certified 2']]);
   });
 
@@ -85,7 +85,7 @@ describe('the outbox of a member', () => {
     say(outbox, append(0, 1));
     say(outbox, append(1, 2));
     assert.deepEqual(sent, []);
-    await clock.advance(3 * STRONG_WORD_MS);
+    await clock.advance(3 * STRONG_PIGGYBACK_MS);
     assert.deepEqual(sent, [['1 entries, committed 0', '1 entries, committed 1']]);
   });
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { STRONG_WAITING_PER_DEVICE_MAX } from '../../../src/consensus/limits.js';
-import type { GroupHost } from '../../../src/consensus/driver/end.js';
-import { Shares } from '../../../src/consensus/driver/shares.js';
+import type { Decider } from '../../../src/consensus/driver/decider.js';
+import { RequestQuotas } from '../../../src/consensus/driver/quotas.js';
 import type { SignedRequest } from '../../../src/consensus/strong/types.js';
 
 const [ONE, OTHER] = ['aa'.repeat(32), 'bb'.repeat(32)];
@@ -25,11 +25,11 @@ describe('the share of each device in what may be under way', () => {
   it('ends at its bound, leaves others theirs, and comes back', async () => {
     const answers: (() => void)[] = [];
     const unused = (): Promise<never> => Promise.reject(new Error('not asked'));
-    const host: GroupHost = {
+    const host: Decider = {
       ...{ refresh: unused, records: unused, status: unused, attest: unused },
       submit: () => new Promise((resolve) => answers.push(() => resolve(1))),
     };
-    const shares = new Shares();
+    const shares = new RequestQuotas();
     const [one, other] = [shares.of(ONE, host, atOnce), shares.of(OTHER, host, atOnce)];
     const most = one.submit(requests(STRONG_WAITING_PER_DEVICE_MAX), TERMS);
     await assert.rejects(shares.of(ONE, host, atOnce).submit(requests(1), TERMS), {

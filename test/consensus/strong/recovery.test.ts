@@ -12,7 +12,7 @@ import {
   lostEntries,
   recoverGroup,
   successorIn,
-  type Offered,
+  type OfferedRecords,
 } from '../../../src/consensus/ledger/succession.js';
 import type { Receipt } from '../../../src/consensus/strong/types.js';
 import type { SimDisk } from '../../sim/disk.js';
@@ -51,7 +51,7 @@ const everything = async (ledger: Ledger, after = 0): Promise<readonly Uint8Arra
   ledger.records(after, Infinity);
 
 /** Returns the new last index, or null if the offered ledger doesn't take precedence. */
-async function succeed(offered: Offered): Promise<number | null> {
+async function succeed(offered: OfferedRecords): Promise<number | null> {
   const successor = await successorIn(offered);
   await successor?.put();
   return successor?.index ?? null;

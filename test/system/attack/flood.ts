@@ -9,9 +9,9 @@ import {
   STRONG_RECORDS_BYTES,
   STRONG_REQUEST_BYTES_MAX,
 } from '../../../src/consensus/limits.js';
-import { AskLine } from '../../../src/consensus/driver/askLine.js';
+import { RpcClient } from '../../../src/consensus/driver/rpcClient.js';
 import { inPieces } from '../../../src/consensus/driver/pieces.js';
-import { encodeQuestion } from '../../../src/consensus/driver/questions.js';
+import { encodeCall } from '../../../src/consensus/driver/rpcMessages.js';
 import { groupId } from '../../../src/consensus/strong/group.js';
 import { encodeRequest, signRequests } from '../../../src/consensus/strong/request.js';
 import type { SignedRequest } from '../../../src/consensus/strong/types.js';
@@ -77,10 +77,10 @@ export class Flood {
     for (const next of kinds(mallory)) {
       for (let at = 0; at < LINES_OF_A_KIND; at++) {
         const [heard, unheard] = [await mallory.ask(target), inPieces(await mallory.ask(target))];
-        const line = new AskLine(heard, nodeClock, TERMS.hops);
+        const line = new RpcClient(heard, nodeClock, TERMS.hops);
         flood.lines.push(line, unheard);
         const sent = (): Promise<void> =>
-          unheard.send(encodeQuestion({ ask: 'submit', ...TERMS, requests: next() }));
+          unheard.send(encodeCall({ ask: 'submit', ...TERMS, requests: next() }));
         asking.push(
           () => flood.repeat(() => line.submit(next(), TERMS.timeoutMs), 'answered'),
           () => flood.repeat(sent, 'sent, no answer read'),

@@ -4,7 +4,7 @@ import {
   STRONG_FORWARDED_TOGETHER_MAX,
   STRONG_WAITING_PER_DEVICE_MAX,
 } from '../../../src/consensus/limits.js';
-import { encodeQuestion, decodeAnswer } from '../../../src/consensus/driver/questions.js';
+import { encodeCall, decodeReply } from '../../../src/consensus/driver/rpcMessages.js';
 import { inPieces } from '../../../src/consensus/driver/pieces.js';
 import { PRODUCT_TEST_MS } from '../../support/device.js';
 import { Flood, requests, TERMS } from './flood.js';
@@ -32,9 +32,9 @@ describe('an anchor that votes, flooded with strong requests', function () {
     const { mallory, target } = stage;
     const channel = inPieces(await mallory.ask(target));
     const asked = requests(mallory, count);
-    await channel.send(encodeQuestion({ ask: 'submit', ...TERMS, requests: asked }));
+    await channel.send(encodeCall({ ask: 'submit', ...TERMS, requests: asked }));
     for await (const frame of channel.frames()) {
-      const answer = decodeAnswer(frame);
+      const answer = decodeReply(frame);
       await channel.close();
       return answer.say === 'refused' ? answer.code : answer.say;
     }

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { openRepository } from '../../../src/app/workspace/repository.js';
-import { ConsensusClient } from '../../../src/app/group/group.js';
-import { addAnchor, type Grown } from '../../../src/app/anchors/addAndRemove.js';
+import { ConsensusClient } from '../../../src/app/group/client.js';
+import { addAnchor, type AddedAnchor } from '../../../src/app/anchors/addAndRemove.js';
 import { nodeClock } from '../../../src/node/clock.js';
 import { tryLock } from '../../../src/node/disk/lock.js';
 import { PRODUCT_TEST_MS } from '../../support/device.js';
@@ -25,7 +25,10 @@ describe('an anchor that has moved, and votes beside the founder', function () {
   });
 
   /** Makes so many anchors vote, then moves the first of them to another address. */
-  async function moveFirstOf(count: number, meanwhile?: () => Promise<unknown>): Promise<Grown> {
+  async function moveFirstOf(
+    count: number,
+    meanwhile?: () => Promise<unknown>,
+  ): Promise<AddedAnchor> {
     for (let at = 0; at < count; at++) {
       const { address } = await group.start();
       const patience = ['--timeout', `${TIMEOUT_MS}ms`];

@@ -24,13 +24,13 @@ interface Meaning {
 }
 
 const AGAIN = 'nothing was changed; look at it (wn show), then decide again';
-const OF_A_RIGHT: Meaning = {
+const MISSING_RIGHT: Meaning = {
   code: 'denied',
   text: 'this device lacks the right for that',
   hint: 'nothing was changed; ask for a ticket with it: wn invite --act write,strong',
 };
 /** This device is up to date by now, since a refusal comes with the current ledger. */
-export const OF_AN_OLD_GROUP: Meaning = {
+export const GROUP_RECOVERED: Meaning = {
   code: 'conflict',
   text: 'the group was recovered since this device last heard of it',
   hint: 'nothing was changed; this device is up to date now, so run the same command again',
@@ -39,7 +39,7 @@ export const OF_AN_OLD_GROUP: Meaning = {
  * The group's clock may have been wrong instead. This device knows its time by now, and uses it for
  * the next request.
  */
-export const OF_A_CLOCK: Meaning = {
+export const CLOCK_SKEW: Meaning = {
   code: 'clock',
   text: 'the clocks of this machine and of the group differ too much',
   hint: 'nothing was changed; set this clock if it is wrong, else run the same command again',
@@ -91,11 +91,11 @@ const MEANINGS: Partial<Record<Reason, Meaning>> = {
     text: 'its members have changed meanwhile, or are too many',
     hint: 'nothing was changed; see who votes: wn anchors status',
   },
-  group: OF_AN_OLD_GROUP,
-  right: OF_A_RIGHT,
-  capability: OF_A_RIGHT,
-  stale: OF_A_CLOCK,
-  ahead: OF_A_CLOCK,
+  group: GROUP_RECOVERED,
+  right: MISSING_RIGHT,
+  capability: MISSING_RIGHT,
+  stale: CLOCK_SKEW,
+  ahead: CLOCK_SKEW,
 };
 
 function refusal(replica: Replica, reason: Reason, winner: Winner | null, what: string): WnError {

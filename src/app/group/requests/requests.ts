@@ -20,7 +20,7 @@ import { nameHolder, nameStep } from '../../../core/model/strong.js';
 import { checkOwn } from '../../../repo/rights/denied.js';
 import type { Replica } from '../../../repo/replica.js';
 import { claimOn, hasToken } from './claimsHere.js';
-import { homeSteps } from './homes.js';
+import { creationSteps } from './creationChains.js';
 import { chainFor } from './rights.js';
 
 export interface Proposal extends Pick<Request, 'actions' | 'expects' | 'transactions'> {
@@ -117,9 +117,9 @@ function stepsTo(
 ): readonly HomeStep[] {
   for (const action of actions) {
     if (action.action !== 'create' || nameHolder(action.parent, action.name) !== node) continue;
-    return [...homeSteps(replica, ledger, action.parent), nameStep(action.name)];
+    return [...creationSteps(replica, ledger, action.parent), nameStep(action.name)];
   }
-  return homeSteps(replica, ledger, node);
+  return creationSteps(replica, ledger, node);
 }
 
 /**

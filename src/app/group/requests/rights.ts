@@ -14,7 +14,12 @@ import {
 } from '../../../consensus/strong/authority.js';
 import type { Ledger } from '../../../consensus/ledger/ledger.js';
 import { openRequest } from '../../../consensus/strong/request.js';
-import type { Action, Group, Request, SignedRequest } from '../../../consensus/strong/types.js';
+import type {
+  Action,
+  GroupIdentity,
+  Request,
+  SignedRequest,
+} from '../../../consensus/strong/types.js';
 import { WnError } from '../../../core/errors.js';
 import type { NodeId } from '../../../core/model/ids.js';
 import { denied } from '../../../repo/rights/denied.js';
@@ -26,7 +31,7 @@ export function hasRight(replica: Replica): boolean {
 }
 
 /** Checks that a capability grants `acts` in the whole workspace, as voters need. */
-export function everywhere({ root }: Replica, acts: number): (cap: Cap) => boolean {
+export function grantsEverywhere({ root }: Replica, acts: number): (cap: Cap) => boolean {
   return ({ act, home }) => hasActs(act, acts) && isWithin([root], home);
 }
 
@@ -84,7 +89,7 @@ function chainIn(authority: Replica['authority'], { cap, caps }: Request): Chain
  * The chain of a capability that allows all actions. Throws `denied` if they need several
  * capabilities.
  */
-export function chainFor(replica: Replica, group: Group, request: Unsigned): Chain {
+export function chainFor(replica: Replica, group: GroupIdentity, request: Unsigned): Chain {
   checkRight(replica);
   const caps = replica.author.held;
   const homes = homesOf(group, request);

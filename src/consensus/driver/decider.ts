@@ -1,14 +1,14 @@
 /**
- * Interfaces to a consensus group: `GroupEnd` for the caller, `GroupHost` for the member or relay
+ * Interfaces to a consensus group: `DeciderConnection` for the caller, `Decider` for the member or relay
  * that answers. Also the group's status.
  */
 import type { Attestation, Inquiry, SignedRequest } from '../strong/types.js';
-import type { GroupStatus, MemberStatus } from './questions.js';
+import type { GroupStatus, MemberStatus } from './rpcMessages.js';
 
 export type { GroupStatus, MemberStatus };
 
 /** A group as its callers see it. */
-export interface GroupEnd {
+export interface DeciderConnection {
   /**
    * Submits requests. Resolves once all outcomes are certain, with the index of the last entry that
    * decides one. The other side's ledger holds the entries up to there.
@@ -33,16 +33,16 @@ export interface GroupEnd {
 }
 
 /** The timeout for an answer, and how many more members may forward the question. */
-export interface Terms {
+export interface CallOptions {
   readonly timeoutMs: number;
   readonly hops: number;
 }
 
-/** A group as the answering side sees it. Throws the same errors as `GroupEnd`. */
-export interface GroupHost {
-  submit(requests: readonly SignedRequest[], terms: Terms): Promise<number>;
-  refresh(terms: Terms): Promise<number>;
+/** A group as the answering side sees it. Throws the same errors as `DeciderConnection`. */
+export interface Decider {
+  submit(requests: readonly SignedRequest[], terms: CallOptions): Promise<number>;
+  refresh(terms: CallOptions): Promise<number>;
   records(after: number): Promise<readonly Uint8Array[]>;
-  status(terms: Terms): Promise<GroupStatus>;
-  attest(inquiry: Inquiry, terms: Terms): Promise<readonly Attestation[]>;
+  status(terms: CallOptions): Promise<GroupStatus>;
+  attest(inquiry: Inquiry, terms: CallOptions): Promise<readonly Attestation[]>;
 }

@@ -9,19 +9,24 @@ import {
   type Outcome,
 } from '../workspace/outcome.js';
 import { committedResult, type CommittedResult } from '../results/committed.js';
-import { claimShown, type ClaimResult } from '../claims/claims.js';
+import { claimResult, type ClaimResult } from '../claims/claims.js';
 import { claimMadeBy } from '../group/requests/claimsHere.js';
-import { noteMessage, strongPart } from './committing.js';
+import { noteMessage, strongPart } from './strongCommit.js';
 import { failedOn } from './expectations.js';
-import type { ConsensusClient } from '../group/group.js';
-import { pendingRequests, madeAtMs, settleKept, type Kept } from '../group/pendingRequests.js';
+import type { ConsensusClient } from '../group/client.js';
+import {
+  pendingRequests,
+  madeAtMs,
+  settlePending,
+  type PendingRequest,
+} from '../group/pendingRequests.js';
 import { effectsOf } from '../group/requests/refusals.js';
 
 /** The result of one request, in the form of its own command. */
 type Answer = CommittedResult | ClaimResult;
 
 /** The results of several requests, oldest first, in the form of `--json`. */
-export interface Resumed {
+export interface ResumeResult {
   readonly settled: readonly {
     readonly ok?: boolean;
     readonly result?: Answer;
@@ -37,7 +42,7 @@ export interface Resumed {
 export async function resume(
   group: ConsensusClient,
   timeoutMs: number,
-): Promise<Answer | Outcome<CommittedResult> | Resumed> {
+): Promise<Answer | Outcome<CommittedResult> | ResumeResult> {
   const all = await pendingRequests(group.repository.replica.ports.storage);
   const [only] = all;
   if (only === undefined) return committedResult(NOTHING);
@@ -53,13 +58,13 @@ export async function resume(
     endings.push(await one.then(endingOf<unknown>, asEnding));
   }
   const failures = endings.flatMap(({ failure }) => failure ?? []);
-  const result: Resumed = { settled: endings.map(documentOf) };
+  const result: ResumeResult = { settled: endings.map(documentOf) };
   if (failures.length > 0) throw summary(failures, result);
   return result;
 }
 
 /** Never calls an unknown outcome a failure, since the request may still be accepted. */
-function summary(failures: readonly WnError[], result: Resumed): WnError {
+function summary(failures: readonly WnError[], result: ResumeResult): WnError {
   const unknown = failures.filter(({ exit }) => exit === EXIT.noQuorum).length;
   const lost = failures.length - unknown;
   const said = [
@@ -92,11 +97,11 @@ const NOTHING = { commit: null, ops: 0, refused: [], materialised: null } as con
 
 async function settleOne(
   group: ConsensusClient,
-  kept: Kept,
+  kept: PendingRequest,
   timeoutMs: number,
 ): Promise<Answer | Outcome<CommittedResult>> {
   const { replica, own: work } = group.repository;
-  const settled = await settleKept(group, kept, timeoutMs);
+  const settled = await settlePending(group, kept, timeoutMs);
   const what = failedOn(replica, kept.signed, settled) ?? 'what was asked for';
   const ops = effectsOf(replica, settled, what).length;
   await work.updateFiles();
@@ -108,5 +113,5 @@ async function settleOne(
   const claim = claimMadeBy(replica, settled);
   // The claim may date from the first attempt, so its lease counts from there.
   const sinceMs = Math.min(replica.ports.clock.wallMs(), madeAtMs(kept));
-  return claimShown(replica, claim, sinceMs);
+  return claimResult(replica, claim, sinceMs);
 }

@@ -2,7 +2,7 @@
  * Connection to another member of the group. Frames queue up to a limit and are dropped beyond it;
  * Raft sends again whatever matters. The line closes after a long silence.
  */
-import { STRONG_QUEUE_BYTES_MAX, STRONG_SIGN_MS, STRONG_SILENT_MS } from '../limits.js';
+import { STRONG_QUEUE_BYTES_MAX, STRONG_KEEPALIVE_MS, STRONG_SILENT_MS } from '../limits.js';
 import type { Clock, SecureChannel } from '../../core/ports.js';
 
 const SIGN_OF_LIFE = new Uint8Array();
@@ -68,14 +68,14 @@ export class MemberConnection {
   }
 
   get isSilent(): boolean {
-    return this.clock.monotonicMs() - this.heardMs > 2 * STRONG_SIGN_MS;
+    return this.clock.monotonicMs() - this.heardMs > 2 * STRONG_KEEPALIVE_MS;
   }
 
   private watch(): void {
-    this.cancelWatch = this.clock.after(STRONG_SIGN_MS, () => {
+    this.cancelWatch = this.clock.after(STRONG_KEEPALIVE_MS, () => {
       const nowMs = this.clock.monotonicMs();
       if (nowMs - this.heardMs > STRONG_SILENT_MS) return this.close();
-      if (nowMs - this.sentMs >= STRONG_SIGN_MS && !this.sending) this.send(SIGN_OF_LIFE);
+      if (nowMs - this.sentMs >= STRONG_KEEPALIVE_MS && !this.sending) this.send(SIGN_OF_LIFE);
       this.watch();
     });
   }

@@ -10,7 +10,7 @@ import { isRetryable, sleep } from '../../core/retry.js';
 import type { Settled } from '../../consensus/ledger/ledgerIndex.js';
 import type { SignedRequest } from '../../consensus/strong/types.js';
 import { rethrowIfBug } from '../workspace/failure.js';
-import { ConsensusClient } from './group.js';
+import { ConsensusClient } from './client.js';
 import { newNonce, signedTogether, type Proposal } from './requests/requests.js';
 
 /** Jobs whose steps share a request. Reading one job's record decodes those of the others, too. */
@@ -37,7 +37,7 @@ interface Waiting {
   readonly reject: (error: unknown) => void;
 }
 
-export class WorkerGroup extends ConsensusClient {
+export class WorkerClient extends ConsensusClient {
   private readonly inOrder = semaphore(1);
   private waiting: Waiting[] = [];
 

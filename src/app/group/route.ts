@@ -1,22 +1,22 @@
 /** Serves requests by others about the group. Decides them in this repository or forwards them. */
 import { checkAdmissible } from '../../consensus/driver/proposals.js';
-import type { GroupHost, Terms } from '../../consensus/driver/end.js';
+import type { Decider, CallOptions } from '../../consensus/driver/decider.js';
 import type { Attestation, Inquiry, SignedRequest } from '../../consensus/strong/types.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
-import { ConsensusClient, HOPS_MAX } from './group.js';
-import type { Write } from './ledgerCopy.js';
+import { ConsensusClient, HOPS_MAX } from './client.js';
+import type { RunWrite } from './ledgerCopy.js';
 import { recordsAfter } from '../workspace/ledger.js';
 import { deniedToNoQuorum, checkUnrevoked } from './requests/rights.js';
 
-export class RepositoryHost implements GroupHost {
+export class RepositoryHost implements Decider {
   constructor(
     private readonly context: Context,
     private readonly repository: Repository,
-    private readonly write: Write,
+    private readonly write: RunWrite,
   ) {}
 
-  async submit(requests: readonly SignedRequest[], terms: Terms): Promise<number> {
+  async submit(requests: readonly SignedRequest[], terms: CallOptions): Promise<number> {
     const { replica } = this.repository;
     const group = this.group(terms);
     const ledger = await group.ledger();
@@ -27,7 +27,7 @@ export class RepositoryHost implements GroupHost {
     return this.reached(group);
   }
 
-  async refresh(terms: Terms): Promise<number> {
+  async refresh(terms: CallOptions): Promise<number> {
     const group = this.group(terms);
     await group.refresh(terms.timeoutMs).catch(deniedToNoQuorum);
     return this.reached(group);
@@ -37,15 +37,15 @@ export class RepositoryHost implements GroupHost {
     return recordsAfter(await this.group({ hops: 0 }).ledger(), after);
   }
 
-  status(terms: Terms): ReturnType<GroupHost['status']> {
+  status(terms: CallOptions): ReturnType<Decider['status']> {
     return this.group(terms).status(terms.timeoutMs).catch(deniedToNoQuorum);
   }
 
-  attest(inquiry: Inquiry, terms: Terms): Promise<readonly Attestation[]> {
+  attest(inquiry: Inquiry, terms: CallOptions): Promise<readonly Attestation[]> {
     return this.group(terms).attest(inquiry, terms.timeoutMs).catch(deniedToNoQuorum);
   }
 
-  private group({ hops }: Pick<Terms, 'hops'>): ConsensusClient {
+  private group({ hops }: Pick<CallOptions, 'hops'>): ConsensusClient {
     const options = { hops: Math.min(hops, HOPS_MAX - 1), write: this.write };
     return new ConsensusClient(this.context, this.repository, options);
   }

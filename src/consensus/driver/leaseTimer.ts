@@ -4,7 +4,7 @@ import { Leases, type Expired } from '../strong/leases.js';
 import type { Effect } from '../strong/types.js';
 import type { Overlay } from './overlay.js';
 
-export class Expiring {
+export class LeaseTimer {
   private leases: Leases | null = null;
 
   constructor(

@@ -3,7 +3,7 @@
  * itself, votes with others, or asks them. It holds no locks while it waits for others.
  */
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
-import type { GroupStatus } from '../../consensus/driver/end.js';
+import type { GroupStatus } from '../../consensus/driver/decider.js';
 import type { Settled } from '../../consensus/ledger/ledgerIndex.js';
 import type { Ledger } from '../../consensus/ledger/ledger.js';
 import { requestId } from '../../consensus/strong/request.js';
@@ -11,13 +11,13 @@ import type { Attestation, Inquiry, SignedRequest } from '../../consensus/strong
 import type { Context } from '../workspace/context.js';
 import { asThere, type Repository } from '../workspace/repository.js';
 import type { GroupAccess } from './access.js';
-import { AloneAccess } from './alone.js';
-import { guestHosts, HostAccess } from './hostAccess.js';
+import { AloneAccess } from './local.js';
+import { guestHosts, HostAccess } from './guest.js';
 import type { PooledConnection } from './pooledConnection.js';
-import { LedgerCopy, type Write } from './ledgerCopy.js';
-import { MemberAccess } from './member.js';
+import { LedgerCopy, type RunWrite } from './ledgerCopy.js';
+import { MemberAccess } from './temporaryVoter.js';
 import { RemoteAccess } from './remote.js';
-import { recoverFromRollback, noteDecided, wasSetBack } from './rollback.js';
+import { recoverFromRollback, noteDecided, isRolledBack } from './rollback.js';
 
 export interface GroupOptions {
   /** The number of further hops that a question may take to reach a voter. */
@@ -25,11 +25,11 @@ export interface GroupOptions {
   /**
    * Data folders on this machine that already take part in the question. They aren't asked again.
    */
-  readonly askers?: readonly string[];
+  readonly visited?: readonly string[];
   /** Set if others in this process share the replica. */
-  readonly write?: Write;
+  readonly write?: RunWrite;
   /** Set to keep the connection to a voter open between questions. */
-  readonly kept?: PooledConnection | undefined;
+  readonly pool?: PooledConnection | undefined;
 }
 
 /** Enough for a client of an anchor's client. */
@@ -47,16 +47,16 @@ export class ConsensusClient {
   constructor(
     context: Context,
     readonly repository: Repository,
-    { hops = HOPS_MAX, askers: others = [], write, kept }: GroupOptions = {},
+    { hops = HOPS_MAX, visited: others = [], write, pool }: GroupOptions = {},
   ) {
     const { data } = repository.location;
     // Calls others as this repository's device, even if the user works in another folder.
     const own = { ...context, env: { ...context.env, WN_DIR: data } };
-    const askers = [...others, data];
+    const visited = [...others, data];
     const groupOf = (there: Repository, left: number): ConsensusClient =>
-      new ConsensusClient(asThere(own, there.location), there, { hops: left, askers });
+      new ConsensusClient(asThere(own, there.location), there, { hops: left, visited });
     this.copy = new LedgerCopy(repository, context.lockTimeoutMs, write ?? null);
-    this.remote = new RemoteAccess(own, this.copy, { hops, askers, groupOf, kept });
+    this.remote = new RemoteAccess(own, this.copy, { hops, visited, groupOf, pool });
     this.member = new MemberAccess(own, repository, this.remote);
     this.alone = new AloneAccess(this.copy);
     const host = guestHosts.get(repository.replica);
@@ -124,7 +124,7 @@ export class ConsensusClient {
   async ledger(): Promise<Ledger> {
     const { replica } = this.repository;
     const ledger = await this.copy.open();
-    if (this.hasGoneOn || !wasSetBack(replica, ledger)) return ledger;
+    if (this.hasGoneOn || !isRolledBack(replica, ledger)) return ledger;
     this.hasGoneOn = true;
     await recoverFromRollback(this.copy, () => this.collect(STRONG_TIMEOUT_MS));
     return this.copy.open();
@@ -141,11 +141,11 @@ export class ConsensusClient {
   }
 
   /** Runs `work`, which may use this group. A member keeps its connections for the whole time. */
-  async during<T extends object>(work: () => Promise<T>): Promise<T> {
+  async whileVoting<T extends object>(work: () => Promise<T>): Promise<T> {
     return (await this.member.voting(work)) ?? work();
   }
 
-  /** Fetches new entries. A member within `during` receives them by itself. */
+  /** Fetches new entries. A member within `whileVoting` receives them by itself. */
   async follow(timeoutMs: number): Promise<void> {
     if (!this.member.isVoting) await this.refresh(timeoutMs);
   }

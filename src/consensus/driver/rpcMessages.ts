@@ -38,7 +38,7 @@ import { SYNC_REASON_CHARS_MAX } from '../../core/limits.js';
 import {
   STRONG_FORWARDED_TOGETHER_MAX,
   STRONG_FRAME_BYTES_MAX,
-  STRONG_LINE_ITEMS_MAX,
+  STRONG_RPC_ITEMS_MAX,
   STRONG_MEMBERS_MAX,
 } from '../limits.js';
 import { SIGNED } from '../strong/entry.js';
@@ -56,7 +56,7 @@ const QUESTION = union('question', 'ask', {
   status: TERMS,
   attest: { ...TERMS, ...INQUIRY },
 });
-export type Question = Decoded<typeof QUESTION>;
+export type RpcCall = Decoded<typeof QUESTION>;
 
 /** Text for people. Control characters, which could steer a terminal, are removed. */
 function shown(what: string, charsMax = Infinity): Codec<string> {
@@ -98,27 +98,27 @@ const ANSWER = union(
   },
   8,
 );
-export type Answer = Decoded<typeof ANSWER>;
+export type RpcReply = Decoded<typeof ANSWER>;
 
-export function encodeQuestion(question: Question): Uint8Array {
+export function encodeCall(question: RpcCall): Uint8Array {
   return encodeCanonical(QUESTION.encode(question));
 }
 
 /** Throws `invalid`. */
-export function decodeQuestion(bytes: Uint8Array): Question {
+export function decodeCall(bytes: Uint8Array): RpcCall {
   return QUESTION.decode(bounded(bytes));
 }
 
-export function encodeAnswer(answer: Answer): Uint8Array {
+export function encodeReply(answer: RpcReply): Uint8Array {
   return encodeCanonical(ANSWER.encode(answer));
 }
 
 /** Throws `invalid`. */
-export function decodeAnswer(bytes: Uint8Array): Answer {
+export function decodeReply(bytes: Uint8Array): RpcReply {
   return ANSWER.decode(bounded(bytes));
 }
 
 function bounded(bytes: Uint8Array): Canonical {
-  boundItems(bytes, STRONG_LINE_ITEMS_MAX);
+  boundItems(bytes, STRONG_RPC_ITEMS_MAX);
   return decodeCanonical(bytes, STRONG_FRAME_BYTES_MAX);
 }

@@ -8,7 +8,7 @@ import type { Ledger } from '../../consensus/ledger/ledger.js';
 import type { SharedReplica } from '../../sync/shared.js';
 import { takenFrom } from '../workspace/ledger.js';
 
-export class Folding {
+export class LedgerApplier {
   private unfolded = false;
   private running: Promise<void> | null = null;
   private ended = false;

@@ -2,10 +2,10 @@
 import type { DeviceId } from '../../core/model/ids.js';
 import { STRONG_WAITING_PER_DEVICE_MAX } from '../limits.js';
 import type { SignedRequest } from '../strong/types.js';
-import type { GroupHost } from './end.js';
-import { crowded } from './waiters.js';
+import type { Decider } from './decider.js';
+import { tooManyRequests } from './waiters.js';
 
-export class Shares {
+export class RequestQuotas {
   private readonly underWay = new Map<DeviceId, number>();
 
   /**
@@ -14,9 +14,9 @@ export class Shares {
    */
   of(
     device: DeviceId,
-    host: GroupHost,
+    host: Decider,
     due: (requests: readonly SignedRequest[]) => Promise<void>,
-  ): GroupHost {
+  ): Decider {
     return {
       refresh: (terms) => host.refresh(terms),
       records: (after) => host.records(after),
@@ -24,7 +24,7 @@ export class Shares {
       attest: (inquiry, terms) => host.attest(inquiry, terms),
       submit: async (requests, terms) => {
         const before = this.underWay.get(device) ?? 0;
-        if (before + requests.length > STRONG_WAITING_PER_DEVICE_MAX) throw crowded();
+        if (before + requests.length > STRONG_WAITING_PER_DEVICE_MAX) throw tooManyRequests();
         this.underWay.set(device, before + requests.length);
         try {
           await due(requests);

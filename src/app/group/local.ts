@@ -5,7 +5,7 @@
  */
 import type { Signer } from '../../core/model/crypto.js';
 import { STRONG_ACTIONS_MAX } from '../../consensus/limits.js';
-import type { GroupStatus } from '../../consensus/driver/end.js';
+import type { GroupStatus } from '../../consensus/driver/decider.js';
 import { RunningMember } from '../../consensus/driver/member.js';
 import type { MemberOptions } from '../../consensus/driver/options.js';
 import { isConfiguring } from '../../consensus/driver/proposals.js';
@@ -138,7 +138,7 @@ function isTimed({ ports, tables }: Replica, ledger: Ledger): boolean {
   const nowMs = ports.clock.monotonicMs();
   const kept = tables.get(LEASES) ?? null;
   const leases = Leases.restored(kept, ledger.state, ports.bootId, nowMs);
-  return leases.due(nowMs).length === 0 && leases.isKeptIn(kept, ports.bootId);
+  return leases.due(nowMs).length === 0 && leases.isStoredIn(kept, ports.bootId);
 }
 
 /**
@@ -156,7 +156,7 @@ async function decideAlone(
   const { storage, clock, bootId } = replica.ports;
   const kept = replica.tables.get(LEASES) ?? null;
   const leases = Leases.restored(kept, ledger.state, bootId, clock.monotonicMs());
-  const over = expiries(replica, ledger, signer, leases.due(clock.monotonicMs()));
+  const over = expiryRequests(replica, ledger, signer, leases.due(clock.monotonicMs()));
   const before = ledger.head().index;
   const all = [...over, ...requests];
   const raft = await WriteAheadLog.left(storage, ledger);
@@ -168,7 +168,7 @@ async function decideAlone(
   for (const { outcome } of ledger.effects(before)) {
     if (outcome.outcome === 'accepted') leases.observe(outcome.effects, clock.monotonicMs());
   }
-  if (!leases.isKeptIn(kept, bootId)) replica.tables.put(LEASES, leases.kept(bootId));
+  if (!leases.isStoredIn(kept, bootId)) replica.tables.put(LEASES, leases.kept(bootId));
   return answers.slice(over.length);
 }
 
@@ -203,7 +203,7 @@ async function decideByRaft(
  * them. Those claims stay held until this device has a capability again, another leader ends them,
  * or a device with the right releases them.
  */
-export function expiries(
+export function expiryRequests(
   replica: Replica,
   ledger: Ledger,
   signer: Signer,

@@ -2,12 +2,12 @@
  * Lets a guest (`workspace/guest.ts`) take part in the group through the device of its repository.
  * The guest signs its requests itself.
  */
-import type { GroupStatus } from '../../consensus/driver/end.js';
+import type { GroupStatus } from '../../consensus/driver/decider.js';
 import type { Settled } from '../../consensus/ledger/ledgerIndex.js';
 import type { Attestation, Inquiry, SignedRequest } from '../../consensus/strong/types.js';
 import type { Replica } from '../../repo/replica.js';
 import type { GroupAccess } from './access.js';
-import type { ConsensusClient } from './group.js';
+import type { ConsensusClient } from './client.js';
 import type { LedgerCopy } from './ledgerCopy.js';
 
 /** Asks the group for a guest. */

@@ -14,7 +14,7 @@ import { commitOf } from '../../../repo/history/frontier.js';
 import type { Replica } from '../../../repo/replica.js';
 
 /** The steps from the root's child down to the worknode. Empty for the root. Throws `not_found`. */
-export function homeSteps(replica: Replica, ledger: Ledger, node: NodeId): readonly HomeStep[] {
+export function creationSteps(replica: Replica, ledger: Ledger, node: NodeId): readonly HomeStep[] {
   const home = replica.authority.homeOf(node);
   if (home === null) {
     throw new WnError('not_found', 'this copy doesn’t know yet in which folder that was made', {

@@ -23,13 +23,13 @@ import {
   type StrongPart,
   type WorkCopy,
 } from '../../tree/commit/workCopy.js';
-import { expectAsSeen, failedOn, parseExpectation, together } from './expectations.js';
-import type { ConsensusClient } from '../group/group.js';
+import { expectAsSeen, failedOn, parseExpectation, mergeExpectations } from './expectations.js';
+import type { ConsensusClient } from '../group/client.js';
 import { newNonce } from '../group/requests/requests.js';
 import { ownNode } from '../claims/claims.js';
-import { send, type Proposal } from '../group/send.js';
+import { send, type SendOptions } from '../group/send.js';
 
-export interface StrongTerms {
+export interface StrongOptions {
   /** The values of `--expect`. */
   readonly expect: readonly string[];
   /** The token of a claim that must be in force. */
@@ -37,10 +37,10 @@ export interface StrongTerms {
   readonly timeoutMs: number;
 }
 
-export class StrongCommitting implements Committing<Committed> {
+export class StrongCommitter implements Committing<Committed> {
   constructor(
     private readonly group: ConsensusClient,
-    private readonly terms: StrongTerms,
+    private readonly terms: StrongOptions,
   ) {}
 
   /** Throws `conflict`, `fenced`, `denied`, `no_quorum` or `unknown_outcome`. */
@@ -71,7 +71,7 @@ export class StrongCommitting implements Committing<Committed> {
     const seen = expectAsSeen(replica, writes, (node) => draft.isMade(node));
     const overrules = writes.some((write) => mayOverrule(replica, write));
     const proposal = {
-      ...{ actions: writes, expects: [...(await this.claim()), ...together(given, seen)] },
+      ...{ actions: writes, expects: [...(await this.claim()), ...mergeExpectations(given, seen)] },
       nonce: draft.nonce,
       about: (settled: Settled, signed: SignedRequest) =>
         lostName(replica, settled, signed) ??
@@ -97,7 +97,7 @@ export class StrongCommitting implements Committing<Committed> {
 /** Sends a strong commit and updates the files. */
 async function commitStrong(
   group: ConsensusClient,
-  proposal: Proposal,
+  proposal: SendOptions,
   timeoutMs: number,
 ): Promise<{ readonly strong: StrongPart; readonly ops: number }> {
   const { signed, settled, effects } = await send(group, proposal, timeoutMs);

@@ -5,37 +5,37 @@
 import { batches } from '../../core/batches.js';
 import { WnError, type ErrorCode } from '../../core/errors.js';
 import {
-  STRONG_ASKED_MS_MAX,
-  STRONG_LINE_IDLE_MS,
+  STRONG_RPC_TIMEOUT_MS_MAX,
+  STRONG_RPC_IDLE_MS,
   STRONG_RECORDS_BYTES,
   STRONG_RECORDS_PER_MESSAGE,
 } from '../limits.js';
 import type { Clock, SecureChannel } from '../../core/ports.js';
-import type { GroupHost } from './end.js';
+import type { Decider } from './decider.js';
 import { inPieces } from './pieces.js';
-import { decodeQuestion, encodeAnswer, type Answer, type Question } from './questions.js';
+import { decodeCall, encodeReply, type RpcReply, type RpcCall } from './rpcMessages.js';
 
 /**
  * Answers until the caller hangs up, stays idle too long, or `mayAsk` returns false: a right can
  * end while the line is open. Always closes the channel. Throws `invalid` for an unknown question,
  * `unreachable` if the line broke.
  */
-export async function answerQuestions(
+export async function serveRpc(
   opened: SecureChannel,
-  host: GroupHost,
+  host: Decider,
   clock: Pick<Clock, 'after'>,
   mayAsk: () => Promise<boolean>,
 ): Promise<void> {
   const channel = inPieces(opened);
   const hangUpLater = (): (() => void) =>
-    clock.after(STRONG_LINE_IDLE_MS, () => void channel.close());
+    clock.after(STRONG_RPC_IDLE_MS, () => void channel.close());
   let cancel = hangUpLater();
   try {
     for await (const message of channel.frames()) {
       cancel();
       if (!(await mayAsk())) return;
-      for await (const answer of answersTo(decodeQuestion(message), host)) {
-        await channel.send(encodeAnswer(answer));
+      for await (const answer of answersTo(decodeCall(message), host)) {
+        await channel.send(encodeReply(answer));
       }
       cancel = hangUpLater();
     }
@@ -45,7 +45,7 @@ export async function answerQuestions(
   }
 }
 
-async function* answersTo(question: Question, host: GroupHost): AsyncGenerator<Answer> {
+async function* answersTo(question: RpcCall, host: Decider): AsyncGenerator<RpcReply> {
   try {
     if (question.ask === 'after') yield* recordsIn(await host.records(question.index));
     else yield await answerTo(question, host);
@@ -56,10 +56,10 @@ async function* answersTo(question: Question, host: GroupHost): AsyncGenerator<A
 }
 
 async function answerTo(
-  question: Exclude<Question, { ask: 'after' }>,
-  host: GroupHost,
-): Promise<Answer> {
-  const timeoutMs = Math.min(question.timeoutMs, STRONG_ASKED_MS_MAX);
+  question: Exclude<RpcCall, { ask: 'after' }>,
+  host: Decider,
+): Promise<RpcReply> {
+  const timeoutMs = Math.min(question.timeoutMs, STRONG_RPC_TIMEOUT_MS_MAX);
   const terms = { timeoutMs, hops: question.hops };
   switch (question.ask) {
     case 'submit':
@@ -76,13 +76,13 @@ async function answerTo(
 }
 
 /** Splits records into messages: those between two certificates may exceed the size of one. */
-function recordsIn(records: readonly Uint8Array[]): readonly Answer[] {
+function recordsIn(records: readonly Uint8Array[]): readonly RpcReply[] {
   const sizeOf = ({ byteLength }: Uint8Array): number => byteLength;
   const [bytesMax, most] = [STRONG_RECORDS_BYTES, STRONG_RECORDS_PER_MESSAGE];
   const messages = [...batches(records, sizeOf, bytesMax, most)];
   const last = messages.pop() ?? [];
   return [
-    ...messages.map((some): Answer => ({ say: 'records', last: false, records: some })),
+    ...messages.map((some): RpcReply => ({ say: 'records', last: false, records: some })),
     { say: 'records', last: true, records: last },
   ];
 }

@@ -13,12 +13,12 @@ import {
 } from '../limits.js';
 import type { Clock, SecureChannel } from '../../core/ports.js';
 import type { Attestation, Inquiry, SignedRequest } from '../strong/types.js';
-import type { GroupEnd, GroupStatus, Terms } from './end.js';
+import type { DeciderConnection, GroupStatus, CallOptions } from './decider.js';
 import { inPieces } from './pieces.js';
-import { decodeAnswer, encodeQuestion, type Answer, type Question } from './questions.js';
+import { decodeReply, encodeCall, type RpcReply, type RpcCall } from './rpcMessages.js';
 import { unknownOutcome } from './waiters.js';
 
-export class AskLine implements GroupEnd {
+export class RpcClient implements DeciderConnection {
   private readonly channel: SecureChannel;
   private readonly frames: AsyncIterator<Uint8Array>;
   private ended = false;
@@ -102,13 +102,13 @@ export class AskLine implements GroupEnd {
     await this.channel.close();
   }
 
-  private terms(timeoutMs: number): Terms {
+  private terms(timeoutMs: number): CallOptions {
     return { timeoutMs: Math.max(0, timeoutMs * STRONG_ANSWER_SHARE), hops: this.hops };
   }
 
   /** Returns the answer, of which there may be several until `isLast` returns true. */
-  private async ask<Say extends Answer['say']>(
-    question: Question,
+  private async ask<Say extends RpcReply['say']>(
+    question: RpcCall,
     say: Say,
     timeoutMs: number,
     isLast: (answer: AnswerOf<Say>) => boolean = () => true,
@@ -119,12 +119,12 @@ export class AskLine implements GroupEnd {
     let { early } = this;
     this.early = null;
     try {
-      await this.channel.send(encodeQuestion(question));
+      await this.channel.send(encodeCall(question));
       for (;;) {
         const next = await (early ?? this.frames.next());
         early = null;
         if (next.done === true) throw new WnError('unreachable', 'no answer came in time');
-        const answer = decodeAnswer(next.value);
+        const answer = decodeReply(next.value);
         isAnswered = answer.say === 'refused';
         if (answer.say === 'refused') throw refused(answer.code, answer.text);
         if (answer.say !== say) {
@@ -141,7 +141,7 @@ export class AskLine implements GroupEnd {
   }
 }
 
-type AnswerOf<Say> = Extract<Answer, { readonly say: Say }>;
+type AnswerOf<Say> = Extract<RpcReply, { readonly say: Say }>;
 
 /** The request had no effect: it was never sent, or the other side refused it. */
 class NothingDone extends WnError {}

@@ -18,7 +18,7 @@ import { Tally } from '../ledger/tally.js';
 import type { Certificate, GroupId, MemberId, Vote } from '../strong/types.js';
 import type { EvaluatedEntry, Overlay } from './overlay.js';
 
-export class Voting {
+export class VoteSigner {
   /** Ends of batches that this member hasn't voted for yet. */
   private ends = new Set<Index>();
   private readonly tallies = new Map<Index, Tally>();
