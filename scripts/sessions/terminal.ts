@@ -20,7 +20,7 @@ export class Terminal {
 
   constructor() {
     mkdirSync(join(this.#top, 'bin'));
-    mkdirSync(join(this.#top, 'media/stick'), { recursive: true });
+    mkdirSync(join(this.#top, 'media/usb'), { recursive: true });
     mkdirSync(join(this.#top, 'carried'));
     symlinkSync(BIN, join(this.#top, 'bin/wn'));
     this.#makeProgram('ssh', 'cd "$HOMES/$1" && shift && HOME=$PWD exec sh -c "$*"');
@@ -28,7 +28,7 @@ export class Terminal {
     this.#makeProgram('scp', 'exec cp "$HOMES/${1%%:*}/${1#*:}" "$2"');
   }
 
-  /** What a line prints, with its colours. All devices reach `/media/stick` and `~/Dropbox`. */
+  /** What a line prints, with its colours. All devices reach `/media/usb` and `~/Dropbox`. */
   run(device: string, line: string): string {
     const home = join(this.#top, 'home', device);
     const folder = this.#folders.get(device) ?? this.#makeHome(home, device);

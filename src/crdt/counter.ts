@@ -3,7 +3,7 @@
  *
  * Applying an op twice would count it twice, so callers must apply each op once; a log holds each
  * commit only once. Detecting duplicates here would need a stamp for every increment. One stamp per
- * log isn't enough: both branches of a forked log can count (rule R1), and then the result would
+ * log isn't enough: both branches of a forked log can count, and then the result would
  * depend on the order of arrival.
  *
  * Format: an integer of at most 53 bits and a sign.

@@ -158,7 +158,7 @@ export class Intake {
   }
 
   /**
-   * Second half of rule R0: a commit's time must be later than its past, and its text bases must be
+   * Checks a commit against its past: its time must be later, and the bases of its text ops must be
    * within it. Returns what is wrong, or null.
    */
   private contradiction(commit: Commit): string | null {

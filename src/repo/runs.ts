@@ -1,5 +1,5 @@
 /**
- * Sends and receives runs of commits in causal order. Received commits are checked here (rule R0)
+ * Sends and receives runs of commits in causal order. Received commits are checked here,
  * and judged by `authority`. `sync` handles frames, credit and connections.
  */
 import { checkCommit, verifyCommit, type Commit, type OpGroup } from '../core/model/commit.js';

@@ -1,5 +1,5 @@
 /**
- * The formats of actions and expectations (docs/design/consensus.md, section 2), with all limits that don't
+ * The formats of actions and expectations (docs/design/consensus.md), with all limits that don't
  * depend on the state. The position in a table is the number in the format, so tables only grow at
  * their end.
  */

@@ -192,7 +192,7 @@ export function makeCommit(
 }
 
 /**
- * First half of rule R0: checks everything that needs no other commit. That is limits, the order of
+ * Checks all that needs no other commit (`Intake` checks the rest). That is limits, the order of
  * deps, op counts, and control ops in control groups only. Throws `invalid`. It doesn't check group
  * hashes, because `makeCommit` and `frame.ts` compute them from the bytes themselves. Returns the
  * decoded groups; absent and sealed ones are null.

@@ -1,5 +1,5 @@
 /**
- * Layout of packed entries in the working directory's record (docs/design/format.md, section 8). Has only
+ * Layout of packed entries in the working directory's record (docs/design/format.md). Has only
  * the parts that scan threads need to detect unchanged files without loading the rest of the
  * program. `tree/entry` has worknode, hash and base.
  */
