@@ -57,16 +57,20 @@ class Timeline {
 export interface SimClockOptions {
   /** Initial time of the wall clock. */
   readonly startMs?: number;
+  /** Waits until all work is done that needs no timer. */
+  readonly settle?: () => Promise<void>;
 }
 
 const START_MS = Date.UTC(2026, 0, 1);
 
 export class SimClock implements Clock {
   readonly #timeline: Timeline;
+  readonly #settle: () => Promise<void>;
   #wallAheadMs: number;
 
   constructor(options: SimClockOptions = {}, timeline = new Timeline()) {
     this.#timeline = timeline;
+    this.#settle = options.settle ?? settle;
     this.#wallAheadMs = options.startMs ?? START_MS;
   }
 
@@ -84,7 +88,10 @@ export class SimClock implements Clock {
 
   /** Returns the clock of another machine on the same timeline. Its wall clock is ahead by `aheadMs`. */
   machine(aheadMs = 0): SimClock {
-    return new SimClock({ startMs: this.#wallAheadMs + aheadMs }, this.#timeline);
+    return new SimClock(
+      { startMs: this.#wallAheadMs + aheadMs, settle: this.#settle },
+      this.#timeline,
+    );
   }
 
   /** Moves this machine's wall clock. Timers aren't affected. */
@@ -122,11 +129,11 @@ export class SimClock implements Clock {
   }
 
   async #run(more: () => boolean): Promise<void> {
-    await settle();
+    await this.#settle();
     for (let count = 0; more(); count++) {
       if (count >= TIMERS_MAX) throw new Error(`still busy after ${TIMERS_MAX} timers`);
       this.#timeline.step();
-      await settle();
+      await this.#settle();
       this.#timeline.look();
     }
   }

@@ -48,8 +48,9 @@ export class SimBucket {
     for (const write of this.late.splice(0)) write();
   }
 
-  at(random: Seeded | null = null, badness = 0): FileStorage {
-    return new Connection(this, random, badness);
+  /** `travel` delays each request, and may fail. By default it waits for a few tasks. */
+  at(random: Seeded | null = null, badness = 0, travel = () => someTasks(random)): FileStorage {
+    return new Connection(this, random, badness, travel);
   }
 }
 
@@ -58,6 +59,7 @@ class Connection implements FileStorage {
     private readonly bucket: SimBucket,
     private readonly random: Seeded | null,
     private readonly badness: number,
+    private readonly travel: () => Promise<void>,
   ) {}
 
   async list(prefix: string): Promise<readonly StoredFile[]> {
@@ -116,13 +118,17 @@ class Connection implements FileStorage {
     return this.random?.chance(this.badness) ?? false;
   }
 
-  /** Waits a little, so that the devices take turns in any order. */
   private async begin(): Promise<void> {
     this.bucket.requests += 1;
-    const turns = this.random?.int(0, 5) ?? 0;
-    for (let turn = 0; turn < turns; turn++) await new Promise((resolve) => setImmediate(resolve));
+    await this.travel();
     if (this.happens()) throw lost();
   }
+}
+
+/** Waits a little, so that the devices take turns in any order. */
+async function someTasks(random: Seeded | null): Promise<void> {
+  const turns = random?.int(0, 5) ?? 0;
+  for (let turn = 0; turn < turns; turn++) await new Promise((resolve) => setImmediate(resolve));
 }
 
 const lost = (): WnError => new WnError('unreachable', 'the request was lost');

@@ -29,20 +29,24 @@ export interface DialOptions {
 export async function dialTcp(
   place: HostPort,
   patience: DialOptions = {},
-  hint = 'nothing was exchanged; does wn serve run there, and does a firewall let it through?',
+  hint?: string,
 ): Promise<Socket> {
   try {
     return await connectTcp(place, patience);
   } catch (error) {
-    throw new WnError(
-      'unreachable',
-      `no connection to ${place.host}, port ${place.port}: ${reasonOf(error)}`,
-      {
-        hint,
-        details: { reason: 'no_connection' },
-      },
-    );
+    throw noConnection(place, reasonOf(error), hint);
   }
+}
+
+export function noConnection(
+  { host, port }: HostPort,
+  reason: string,
+  hint = 'nothing was exchanged; does wn serve run there, and does a firewall let it through?',
+): WnError {
+  return new WnError('unreachable', `no connection to ${host}, port ${port}: ${reason}`, {
+    hint,
+    details: { reason: 'no_connection' },
+  });
 }
 
 /** Rejects with the system's error, or the reason for giving up: see `reasonOf`. */

@@ -1,0 +1,46 @@
+/** Runs a scenario against the built program, with a process for each command. */
+import { spawnSync } from 'node:child_process';
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { Machine } from '../../commands/machine.js';
+import { removeFolder, tempFolder } from '../../conform/tempdir.js';
+import { runScenario, type Invocation, type Printed, type ScenarioHost } from './run.js';
+
+const PROGRAM = join(import.meta.dirname, '../../../bin/wn.js');
+
+class BuiltHost implements ScenarioHost {
+  readonly root = tempFolder();
+  readonly #machines = new Map<string, Machine>();
+
+  folderOf(name: string): string {
+    const machine = this.#machines.get(name) ?? new Machine(this.root, name);
+    if (!this.#machines.has(name)) fs.mkdirSync(machine.folder, { recursive: true });
+    this.#machines.set(name, machine);
+    return machine.folder;
+  }
+
+  async wn({ machine, cwd, env, argv }: Invocation): Promise<Printed> {
+    const home = this.#machines.get(machine)?.home;
+    // One file for both streams keeps their order.
+    const file = join(this.root, 'output');
+    const fd = fs.openSync(file, 'w');
+    const { status } = spawnSync(process.execPath, [PROGRAM, ...argv], {
+      cwd,
+      env: { PATH: process.env['PATH'], WN_HOME: home, HOME: home, CI: 'true', ...env },
+      stdio: ['ignore', fd, fd],
+    });
+    fs.closeSync(fd);
+    const output = fs.readFileSync(file, 'utf8');
+    fs.rmSync(file);
+    return { output, exit: status ?? -1 };
+  }
+
+  control(directive: string): never {
+    throw new Error(`@${directive} needs the simulated world`);
+  }
+}
+
+export async function runWithBuiltProgram(path: string): Promise<void> {
+  const host = new BuiltHost();
+  await runScenario(path, host).finally(() => removeFolder(host.root));
+}

@@ -1,0 +1,85 @@
+/** Runs scenarios in the simulated world. */
+import { inWorld } from '../../world/load.js';
+import type { SimCommand, SimWorld } from '../../world/world.js';
+import {
+  runScenario,
+  scenariosIn,
+  type Invocation,
+  type Printed,
+  type ScenarioHost,
+} from './run.js';
+
+/** A command that was started with `&` gets this long to print its first lines. */
+const START_MS = 200;
+const UNIT_MS: Readonly<Record<string, number>> = { s: 1e3, m: 6e4, h: 36e5, d: 864e5 };
+
+function millisecondsOf(duration = ''): number {
+  return Number(duration.slice(0, -1)) * (UNIT_MS[duration.slice(-1)] ?? NaN);
+}
+
+class SimulatedHost implements ScenarioHost {
+  /** The commands that were started with `&` and haven't been shown to end, with what was shown. */
+  readonly #background = new Map<SimCommand, number>();
+
+  constructor(private readonly world: SimWorld) {}
+
+  get root(): string {
+    return this.world.root;
+  }
+
+  folderOf(machine: string): string {
+    return this.world.machine(machine).folder;
+  }
+
+  async wn({ machine, cwd, env, argv }: Invocation): Promise<Printed> {
+    const isBackground = argv.at(-1) === '&';
+    const words = isBackground ? argv.slice(0, -1) : argv;
+    const command = this.world.machine(machine).startWith({ cwd, env }, words);
+    if (!isBackground) return { exit: (await command.wait()).exit, output: command.output };
+    this.#background.set(command, 0);
+    await this.world.advance(START_MS);
+    return { exit: 0, output: this.#newOutput(command) };
+  }
+
+  async control(directive: string, [first = '', second = '']: readonly string[]): Promise<string> {
+    const { world } = this;
+    if (directive === 'advance') await world.advance(millisecondsOf(first));
+    else if (directive === 'cut') world.network.cut(first, second);
+    else if (directive === 'heal') world.network.heal();
+    else if (directive === 'clock') world.machine(first).clock.jump(millisecondsOf(second));
+    else if (directive === 'stop') await this.#startedOn(first).stop();
+    else if (directive === 'wait') await this.#startedOn(first).wait();
+    else if (directive === 'kill') await this.#startedOn(first).kill();
+    else if (directive === 'suspend') this.#startedOn(first).process.suspend();
+    else if (directive === 'resume') this.#startedOn(first).process.resume();
+    else throw new Error(`scenarios have no @${directive}`);
+    return [...this.#background.keys()]
+      .map((command) => this.#newOutput(command).replace(/^(?=.)/gm, `${command.machine.name}: `))
+      .join('');
+  }
+
+  #startedOn(machine: string): SimCommand {
+    const command = [...this.#background.keys()].findLast((each) => each.machine.name === machine);
+    if (command === undefined) throw new Error(`${machine} has started no command with &`);
+    return command;
+  }
+
+  /** Leaves out a server's log, whose lines depend on each detail of timing. */
+  #newOutput(command: SimCommand): string {
+    const output = command.output.slice(this.#background.get(command));
+    this.#background.set(command, command.output.length);
+    if (!command.isRunning) this.#background.delete(command);
+    const end = command.answer === null ? '' : `[exit ${command.answer.exit}]\n`;
+    return output.replace(/^\{"time":.*\n/gm, '') + end;
+  }
+}
+
+/** Defines a test for each scenario in a folder of `test/scenarios`. */
+export function describeScenarios(folder: string): void {
+  describe('scenario', () => {
+    for (const path of scenariosIn(folder)) {
+      const update = process.env['UPDATE'] === '1';
+      it(path, () => inWorld((world) => runScenario(path, new SimulatedHost(world), update)));
+    }
+  });
+}

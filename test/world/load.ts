@@ -1,0 +1,114 @@
+/**
+ * Loads the program together with a simulated world (`world.ts`), as one bundle.
+ *
+ * A run repeats only if nothing happens outside of the virtual clock's order. Node's thread pool and
+ * its module loader finish whenever they like. In the bundle, `import()` needs no loader, and
+ * `standIns` replaces the few calls that would use a thread or start a program.
+ */
+import { readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { dirname, join, relative, resolve, sep } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { compileFunction } from 'node:vm';
+import { build, type Plugin } from 'esbuild';
+import type { SimWorld, WorldOptions } from './world.js';
+
+const ROOT = join(import.meta.dirname, '../..');
+const SOURCE = join(ROOT, 'src') + sep;
+const STAND_INS = join(ROOT, 'test/world/standIns');
+
+/** Modules of Node or of `src`, and the files that take their place. */
+const REPLACED: Readonly<Record<string, string>> = {
+  'node:fs': 'fs.ts',
+  'node:child_process': 'childProcess.ts',
+  'node:os': 'os.ts',
+  'node/deflate.js': 'deflate.ts',
+  'node/disk/keyValue.js': 'keyValue.ts',
+  'jobs/node/engineProcess.js': 'engineProcess.ts',
+};
+
+/** The first two need the stand-in for WebAssembly. `require` can't load the third. */
+const BUNDLED_PACKAGES = /^(quickjs-wasi|es-module-lexer|cborg)\b/;
+
+/** A bug to plant: `replacement` takes the place of `pattern` in a file of `src`. */
+export interface PlantedFault {
+  readonly file: string;
+  readonly pattern: string | RegExp;
+  readonly replacement: string;
+}
+
+export type WorldFactory = (options?: WorldOptions) => SimWorld;
+
+const useStandIns: Plugin = {
+  name: 'stand-ins',
+  setup(builder) {
+    builder.onResolve({ filter: /^node:|\/(deflate|keyValue|engineProcess)\.js$/ }, (found) => {
+      const { path, importer } = found;
+      if (!importer.startsWith(SOURCE) || importer.startsWith(`${SOURCE}core`)) return null;
+      const name = path.startsWith('.') ? relative(SOURCE, resolve(dirname(importer), path)) : path;
+      const standIn = REPLACED[name.replaceAll(sep, '/')];
+      return standIn === undefined ? null : { path: join(STAND_INS, standIn) };
+    });
+    builder.onResolve({ filter: /^[@a-z]/ }, ({ path, kind }) =>
+      kind === 'entry-point' || BUNDLED_PACKAGES.test(path) ? null : { path, external: true },
+    );
+  },
+};
+
+function plant({ file, pattern, replacement }: PlantedFault): Plugin {
+  const original = readFileSync(join(SOURCE, file), 'utf8');
+  const contents = original.replace(pattern, replacement);
+  if (contents === original) throw new Error(`src/${file} no longer has ${String(pattern)}`);
+  return {
+    name: 'planted fault',
+    setup: (builder) =>
+      builder.onLoad({ filter: /\.ts$/ }, ({ path }) =>
+        path === join(SOURCE, file) ? { contents, loader: 'ts' } : null,
+      ),
+  };
+}
+
+async function bundle(plugins: readonly Plugin[]): Promise<WorldFactory> {
+  const { outputFiles } = await build({
+    entryPoints: [join(ROOT, 'test/world/world.ts')],
+    bundle: true,
+    write: false,
+    platform: 'node',
+    format: 'cjs',
+    target: 'node20.19',
+    conditions: ['import'],
+    supported: { 'dynamic-import': false },
+    inject: [join(STAND_INS, 'globals.ts')],
+    define: {
+      'import.meta.dirname': JSON.stringify(join(ROOT, 'dist')),
+      'import.meta.url': JSON.stringify(pathToFileURL(join(ROOT, 'dist/wn.cjs')).href),
+    },
+    plugins: [...plugins, useStandIns],
+    logLevel: 'error',
+  });
+  const module = { exports: {} as typeof import('./world.js') };
+  const code = outputFiles[0]?.text ?? '';
+  const evaluate = compileFunction(code, ['module', 'require'], { filename: 'world.cjs' });
+  Reflect.apply(evaluate, undefined, [module, createRequire(join(ROOT, 'package.json'))]);
+  return (options) => new module.exports.SimWorld(options);
+}
+
+let unchanged: Promise<WorldFactory> | undefined;
+
+/** Takes about a second at the first call, and for each planted fault. */
+export function loadWorld(fault?: PlantedFault): Promise<WorldFactory> {
+  return fault === undefined ? (unchanged ??= bundle([])) : bundle([plant(fault)]);
+}
+
+/** Runs `test` in a new world, and removes the world afterwards. */
+export async function inWorld<T>(
+  test: (world: SimWorld) => Promise<T>,
+  options?: WorldOptions,
+): Promise<T> {
+  const world = (await loadWorld())(options);
+  try {
+    return await test(world);
+  } finally {
+    await world.dispose();
+  }
+}

@@ -1,0 +1,177 @@
+/**
+ * A network in memory. A machine's name is its host name. It has connections between devices
+ * (`wn://`) and storages. SSH, relays and the local network need real sockets: the system tier tests
+ * those.
+ */
+import { WnError } from '../../src/core/errors.js';
+import { signerFromSeed } from '../../src/core/model/crypto.js';
+import type { FileStorage, SecureChannel } from '../../src/core/ports.js';
+import { noConnection, type HostPort } from '../../src/node/net/tcp.js';
+import { nodeNetwork, type AcceptOptions, type Network } from '../../src/node/world/network.js';
+import { SimLine } from '../sim/channel.js';
+import { SimBucket } from '../sim/filestorage.js';
+import type { SimProcess } from './process.js';
+
+/** The host name of every bucket and Git host, for `cut`. */
+export const STORAGE_HOST = 'storage';
+
+const CONNECT_MS = 10_000;
+const SYN_RETRY_MS = 1_000;
+/** How long a caller waits for the other side to close, too. */
+const LINGER_MS = 2_000;
+const WINDOW_BYTES = 16 * 1024 * 1024;
+const FIRST_FREE_PORT = 40_000;
+const LOOPBACK = /^(localhost|127\.0\.0\.1|::1?|0\.0\.0\.0)$/;
+
+interface Server {
+  readonly process: SimProcess;
+  readonly device: string;
+  readonly accept: (channel: SecureChannel, from: string) => Promise<void>;
+}
+
+const pairOf = (a: string, b: string): string => [a, b].sort().join(' ');
+
+export class SimNetwork {
+  /** The longest delay of a frame. */
+  latencyMs = 2;
+  /** The probability that a frame breaks its connection, or that a storage's request goes wrong. */
+  lossRate = 0;
+  readonly #servers = new Map<string, Server>();
+  readonly #buckets = new Map<string, SimBucket>();
+  /** Open connections, each with its pair of machines. */
+  readonly #lines = new Map<SimLine, string>();
+  readonly #cuts = new Set<string>();
+  #nextPort = FIRST_FREE_PORT;
+
+  /** Drops all packets between two machines. As with TCP, connections only stall. */
+  cut(a: string, b: string): void {
+    this.#cuts.add(pairOf(a, b));
+    for (const [line, pair] of this.#lines) if (pair === pairOf(a, b)) line.stall();
+  }
+
+  /** Ends all cuts, and lets a storage's delayed writes arrive. */
+  heal(): void {
+    this.#cuts.clear();
+    for (const line of this.#lines.keys()) line.resume();
+    for (const bucket of this.#buckets.values()) bucket.arrive();
+  }
+
+  /** The network as a process sees it. */
+  of(process: SimProcess): Network {
+    const unsimulated = Object.keys(nodeNetwork).map((name) => [
+      name,
+      () => Promise.reject(new WnError('unreachable', `the simulated network has no ${name}`)),
+    ]);
+    return {
+      ...(Object.fromEntries(unsimulated) as Network),
+      dial: (...args) => this.#dial(process, ...args),
+      listen: (options) => this.#listen(process, options),
+      serveStatus: async (place) => ({ place: this.#bound(place), close: async () => undefined }),
+      openStorage: (address, options) =>
+        address.kind === 'folder'
+          ? nodeNetwork.openStorage(address, options)
+          : this.#openBucket(process, JSON.stringify(address)),
+    };
+  }
+
+  #bound({ host, port }: HostPort): HostPort {
+    return { host, port: port === 0 ? this.#nextPort++ : port };
+  }
+
+  async #listen(process: SimProcess, options: AcceptOptions): ReturnType<Network['listen']> {
+    const place = this.#bound(options.place);
+    const name = `${process.machine}:${place.port}`;
+    if (this.#servers.has(name)) throw new WnError('usage', `can’t listen at ${name}: EADDRINUSE`);
+    const sessions = new Map<SecureChannel, Promise<void>>();
+    const accept: Server['accept'] = (channel, from) => {
+      const session = options
+        .serve(channel, from)
+        .finally(() => channel.close())
+        .catch(options.failed)
+        .finally(() => sessions.delete(channel));
+      sessions.set(channel, session);
+      return session;
+    };
+    this.#servers.set(name, { process, device: signerFromSeed(options.seed).publicKey, accept });
+    process.resources.set(name, () => this.#servers.delete(name));
+    const close = async (drainMs: number): Promise<void> => {
+      this.#servers.delete(name);
+      process.resources.delete(name);
+      await Promise.race([Promise.all(sessions.values()), process.sleep(drainMs)]);
+      for (const channel of sessions.keys()) await channel.close();
+    };
+    return { place, close };
+  }
+
+  async #dial(
+    process: SimProcess,
+    ...[address, seed, { connectMs = CONNECT_MS, signal } = {}]: Parameters<Network['dial']>
+  ): ReturnType<Network['dial']> {
+    const host = LOOPBACK.test(address.host) ? process.machine : address.host;
+    const pair = pairOf(process.machine, host);
+    const findServer = (): Server | undefined => this.#servers.get(`${host}:${address.port}`);
+    const deadlineMs = process.clock.monotonicMs() + connectMs;
+    const aborted = new Promise((resolve) => signal?.addEventListener('abort', resolve));
+    await process.sleep(2 * process.random.float() * this.latencyMs);
+    for (;;) {
+      if (signal?.aborted === true) throw noConnection(address, 'given up');
+      if (!this.#cuts.has(pair) && findServer()?.process.state !== 'suspended') break;
+      const leftMs = deadlineMs - process.clock.monotonicMs();
+      if (leftMs < 1) throw noConnection(address, 'no answer in time');
+      await Promise.race([process.sleep(Math.min(leftMs, SYN_RETRY_MS)), aborted]);
+    }
+    const server = findServer();
+    if (server === undefined) throw noConnection(address, 'ECONNREFUSED');
+    if (server.device !== address.device)
+      throw new WnError('unreachable', 'another device answers');
+    const line = new SimLine({
+      clock: process.machineClock,
+      random: process.random.fork(),
+      latencyMs: this.latencyMs,
+      piecesMax: 1,
+      cutChance: this.lossRate,
+      windowBytes: WINDOW_BYTES,
+      devices: [signerFromSeed(seed).publicKey, server.device],
+    });
+    void aborted.then(() => line.cut());
+    this.#lines.set(line, pair);
+    const served = server.process.enter(() =>
+      server.accept(ownedBy(server.process, line.b), process.machine),
+    );
+    return {
+      channel: ownedBy(process, line.a),
+      fault: async () => null,
+      gone: () => Promise.race([process.receive(served), process.sleep(LINGER_MS)]),
+    };
+  }
+
+  #openBucket(process: SimProcess, name: string): FileStorage {
+    const bucket = this.#buckets.get(name) ?? new SimBucket();
+    this.#buckets.set(name, bucket);
+    const travel = async (): Promise<void> => {
+      await process.sleep(process.random.float() * this.latencyMs);
+      if (!this.#cuts.has(pairOf(process.machine, STORAGE_HOST))) return;
+      throw noConnection({ host: STORAGE_HOST, port: 443 }, 'ENETUNREACH');
+    };
+    return bucket.at(process.random.fork(), this.lossRate, travel);
+  }
+}
+
+/** A connection's end that only a running process can use, and that closes when the process ends. */
+function ownedBy(process: SimProcess, end: SecureChannel): SecureChannel {
+  process.resources.set(end, () => end.close());
+  return {
+    peer: end.peer,
+    send: (frame) => process.receive(end.send(frame)),
+    frames: () => ({
+      [Symbol.asyncIterator]() {
+        const frames = end.frames()[Symbol.asyncIterator]();
+        return { next: () => process.receive(frames.next()) };
+      },
+    }),
+    close() {
+      process.resources.delete(end);
+      return end.close();
+    },
+  };
+}

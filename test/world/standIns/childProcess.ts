@@ -1,0 +1,61 @@
+/**
+ * The programs that a claim or a job can run in the simulated world:
+ *
+ *     sleep SECONDS [WORD…]    ends after that much virtual time; the words only label the run
+ *     echo WORD…, true, false
+ */
+import { EventEmitter } from 'node:events';
+import { currentProcess, type ChildRecord } from '../process.js';
+
+export * from 'node:child_process';
+
+class Child extends EventEmitter {
+  pid: number | undefined;
+  exitCode: number | null = null;
+  signalCode: string | null = null;
+  readonly stdout = new EventEmitter();
+  readonly stderr = new EventEmitter();
+
+  kill(): void {}
+  unref(): void {}
+}
+
+export function spawn(program: string, args: readonly string[]): Child {
+  const child = new Child();
+  const parent = currentProcess();
+  // The shell that kills a command when `wn` dies. Here the parent's end does that.
+  if (program === '/bin/sh') return child;
+  if (!['sleep', 'echo', 'true', 'false'].includes(program)) {
+    const error = Object.assign(new Error(`spawn ${program} ENOENT`), { code: 'ENOENT' });
+    parent.clock.after(0, () => child.emit('error', error));
+    return child;
+  }
+  const { kernel, machine, machineClock: clock } = parent;
+  const [pid, argv] = [kernel.newPid(), [program, ...args]];
+  const run: ChildRecord = {
+    machine,
+    argv,
+    startMs: clock.monotonicMs(),
+    endMs: null,
+    signal: null,
+  };
+  const end = (code: number | null, signal: string | null): void => {
+    cancel();
+    kernel.signalHandlers.delete(pid);
+    parent.resources.delete(child);
+    Object.assign(run, { endMs: clock.monotonicMs(), signal });
+    parent.clock.after(0, () => {
+      Object.assign(child, { exitCode: code, signalCode: signal });
+      if (program === 'echo') child.stdout.emit('data', Buffer.from(`${args.join(' ')}\n`));
+      child.emit('exit', code, signal);
+      child.emit('close');
+    });
+  };
+  const lastsMs = program === 'sleep' ? Number(args[0]) * 1_000 : 1;
+  const cancel = clock.after(lastsMs, () => end(program === 'false' ? 1 : 0, null));
+  child.pid = pid;
+  kernel.children.push(run);
+  kernel.signalHandlers.set(pid, (signal) => typeof signal === 'string' && end(null, signal));
+  parent.resources.set(child, () => end(null, 'SIGKILL'));
+  return child;
+}

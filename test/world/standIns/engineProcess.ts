@@ -1,0 +1,21 @@
+/** Runs a worker's engine inside the worker's simulated process. It runs scripts, but no modules. */
+import { serveEngine } from '../../../src/jobs/engine/remote/serveEngine.js';
+import { scriptEngine } from '../../../src/jobs/engineServer/serveScripts.js';
+import type { EngineProcess } from '../../../src/jobs/node/engineProcess.js';
+import { SimLine } from '../../sim/channel.js';
+import { currentProcess } from '../process.js';
+
+export function startEngineProcess(): EngineProcess {
+  const { clock, random } = currentProcess();
+  const pipe = new SimLine({ clock, random, latencyMs: 0.1, piecesMax: 1 });
+  // The engine ends with an error when its worker closes the pipe.
+  scriptEngine()
+    .then((engine) => serveEngine(pipe.b, engine, clock))
+    .catch(() => pipe.cut());
+  return { channel: pipe.a, pid: undefined, end: () => pipe.cut() };
+}
+
+/** Scripts take no virtual time, so an endless loop in one never ends. */
+export const cpuMs = (): number => 0;
+
+export const yieldToEvents = (): Promise<void> => currentProcess().sleep(0);
