@@ -161,7 +161,7 @@ export class StrongGroup {
    */
   private async write(end: DeciderConnection | undefined, cells: readonly Cell[]): Promise<void> {
     assert(end !== undefined, 'no line');
-    await end.submit([this.request(cells)], TIMEOUT_MS);
+    await end.submit([this.request(cells)], { timeoutMs: TIMEOUT_MS, hops: 1 });
     for (const cell of cells) cell.value = (cell.value ?? 0) + 1;
   }
 

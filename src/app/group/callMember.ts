@@ -77,9 +77,9 @@ export async function probeMember(
   if (member.address === '') return null;
   try {
     const channel = await callMember(context, replica, member, 'group', patience);
-    const line = new RpcClient(channel, replica.ports.clock, 0);
+    const line = new RpcClient(channel, replica.ports.clock);
     try {
-      return await line.status(timeoutMs);
+      return await line.status({ timeoutMs, hops: 0 });
     } finally {
       await line.close();
     }

@@ -7,7 +7,11 @@
  */
 import { orNull, WnError } from '../../core/errors.js';
 import { RpcClient } from '../../consensus/driver/rpcClient.js';
-import type { DeciderConnection, GroupStatus } from '../../consensus/driver/decider.js';
+import type {
+  CallOptions,
+  DeciderConnection,
+  GroupStatus,
+} from '../../consensus/driver/decider.js';
 import { isMajority } from '../../consensus/strong/configuration.js';
 import type { Ledger } from '../../consensus/ledger/ledger.js';
 import type { Attestation, Inquiry, SignedRequest } from '../../consensus/strong/types.js';
@@ -79,7 +83,7 @@ export function contactsOf(
 }
 
 async function overLine(
-  { context, here, hops, timeoutMs }: ContactOptions,
+  { context, here, timeoutMs }: ContactOptions,
   remote: Pick<Remote, 'url' | 'servePath'>,
   address: StreamAddress,
   signal: AbortSignal,
@@ -99,7 +103,7 @@ async function overLine(
   try {
     const store = new ReplicaStore(replica);
     const { channel } = await callFor('group', store, line.channel, replica.ports, { timeoutMs });
-    return new RpcClient(channel, clock, hops);
+    return new RpcClient(channel, clock);
   } catch (error) {
     const wasCut = error instanceof WnError && error.code === 'unreachable' && !signal.aborted;
     throw (wasCut && (await line.fault())) || error;
@@ -120,14 +124,14 @@ async function inFolder(
 class FolderEnd implements DeciderConnection {
   constructor(private readonly group: ConsensusClient) {}
 
-  async submit(requests: readonly SignedRequest[], timeoutMs: number): Promise<number> {
+  async submit(requests: readonly SignedRequest[], { timeoutMs }: CallOptions): Promise<number> {
     checkUnrevoked(this.group.repository.replica, await this.group.ledger(), requests);
     await this.group.settle(requests, timeoutMs);
     await receiveIn(this.group.repository);
     return this.reached();
   }
 
-  async refresh(timeoutMs: number): Promise<number> {
+  async refresh({ timeoutMs }: CallOptions): Promise<number> {
     await this.group.refresh(timeoutMs).catch(deniedToNoQuorum);
     return this.reached();
   }
@@ -136,11 +140,11 @@ class FolderEnd implements DeciderConnection {
     return recordsAfter(await this.group.ledger(), after);
   }
 
-  status(timeoutMs: number): Promise<GroupStatus> {
+  status({ timeoutMs }: CallOptions): Promise<GroupStatus> {
     return this.group.status(timeoutMs).catch(deniedToNoQuorum);
   }
 
-  attest(inquiry: Inquiry, timeoutMs: number): Promise<readonly Attestation[]> {
+  attest(inquiry: Inquiry, { timeoutMs }: CallOptions): Promise<readonly Attestation[]> {
     return this.group.attest(inquiry, timeoutMs).catch(deniedToNoQuorum);
   }
 

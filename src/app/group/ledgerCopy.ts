@@ -75,7 +75,7 @@ export class LedgerCopy {
   /** False if `end` has no further entries that belong to this ledger. */
   private async takeNext(end: DeciderConnection, timeoutMs: number): Promise<boolean> {
     const { index } = (await this.open()).head();
-    const records = await end.records(index, timeoutMs);
+    const records = await end.records(index, { timeoutMs, hops: 0 });
     if (records.length === 0) return false;
     return (await this.grow((ledger) => ledger.take(index, records))).length > 0;
   }

@@ -30,7 +30,7 @@ export class PooledConnection {
   async giveBack(end: DeciderConnection): Promise<void> {
     const isWanted = this.line === null && this.clock.monotonicMs() < this.untilMs;
     if (!isWanted || !(end instanceof RpcClient)) return end.close();
-    end.rest();
+    end.watchWhileIdle();
     this.line = end;
   }
 

@@ -2,7 +2,11 @@
  * Asks voters elsewhere, for a repository that doesn't vote. Fetches and verifies the ledger before
  * it reports a result. `contacts.ts` lists whom to ask, `askMembers.ts` asks them until one answers.
  */
-import type { DeciderConnection, GroupStatus } from '../../consensus/driver/decider.js';
+import type {
+  CallOptions,
+  DeciderConnection,
+  GroupStatus,
+} from '../../consensus/driver/decider.js';
 import { unknownOutcome } from '../../consensus/driver/waiters.js';
 import { isMajority } from '../../consensus/strong/configuration.js';
 import { lastEntryOn } from '../../consensus/strong/fresh.js';
@@ -48,7 +52,7 @@ export class RemoteAccess implements GroupAccess {
     this.options.pool?.noteRequest();
     await this.ask(timeoutMs, async (end, leftMs) => {
       const index = await end
-        .submit(requests, leftMs)
+        .submit(requests, this.within(leftMs))
         .catch((error: unknown) => this.explained(error, end, leftMs));
       await this.copy.takeFrom(end, index, leftMs).catch(asUnknown);
     });
@@ -72,7 +76,7 @@ export class RemoteAccess implements GroupAccess {
     if (!isDeviceRefused(error)) throw error;
     const asked = (await this.copy.open()).state.group.id;
     try {
-      await this.copy.takeFrom(end, await end.refresh(timeoutMs), timeoutMs);
+      await this.copy.takeFrom(end, await end.refresh(this.within(timeoutMs)), timeoutMs);
     } catch {
       throw error;
     }
@@ -85,7 +89,7 @@ export class RemoteAccess implements GroupAccess {
   async read(timeoutMs: number, { withoutRight = false }: ReadOptions = {}): Promise<number> {
     if (!withoutRight) checkRight(this.copy.repository.replica);
     return this.ask(timeoutMs, async (end, leftMs) => {
-      const index = await end.refresh(leftMs);
+      const index = await end.refresh(this.within(leftMs));
       await this.copy.takeFrom(end, index, leftMs);
       return index;
     });
@@ -93,7 +97,7 @@ export class RemoteAccess implements GroupAccess {
 
   async status(timeoutMs: number): Promise<GroupStatus> {
     checkRight(this.copy.repository.replica);
-    return this.ask(timeoutMs, (end, leftMs) => end.status(leftMs));
+    return this.ask(timeoutMs, (end, leftMs) => end.status(this.within(leftMs)));
   }
 
   async attest(inquiry: Inquiry, timeoutMs: number): Promise<readonly Attestation[]> {
@@ -122,8 +126,9 @@ export class RemoteAccess implements GroupAccess {
     checkRight(this.copy.repository.replica);
     await this.ask(timeoutMs, async (end, leftMs) => {
       // A voter, which has signed itself, receives the ledger from its group.
-      if (own.length === 0) await this.copy.takeFrom(end, await end.refresh(leftMs), leftMs);
-      if (!(await isEnough(await end.attest(inquiry, leftMs)))) throw unattested();
+      if (own.length === 0)
+        await this.copy.takeFrom(end, await end.refresh(this.within(leftMs)), leftMs);
+      if (!(await isEnough(await end.attest(inquiry, this.within(leftMs))))) throw unattested();
     });
     return [...words.values()];
   }
@@ -144,6 +149,10 @@ export class RemoteAccess implements GroupAccess {
         await one.end.close();
       }
     }
+  }
+
+  private within(timeoutMs: number): CallOptions {
+    return { timeoutMs, hops: this.options.hops - 1 };
   }
 
   private async ask<T>(

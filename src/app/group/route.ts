@@ -9,7 +9,12 @@ import type { RunWrite } from './ledgerCopy.js';
 import { recordsAfter } from '../workspace/ledger.js';
 import { deniedToNoQuorum, checkUnrevoked } from './requests/rights.js';
 
-export class RepositoryHost implements Decider {
+/** The decider with which a server of this repository answers other devices. */
+export function gatewayTo(context: Context, repository: Repository, write: RunWrite): Decider {
+  return new RepositoryHost(context, repository, write);
+}
+
+class RepositoryHost implements Decider {
   constructor(
     private readonly context: Context,
     private readonly repository: Repository,

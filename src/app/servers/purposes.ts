@@ -9,7 +9,7 @@ import {
   ANCHOR_SIGNATURES_PER_ASKED,
 } from '../../core/limits.js';
 import { serveRpc } from '../../consensus/driver/rpcServer.js';
-import type { Decider } from '../../consensus/driver/decider.js';
+import { refusingDecider } from '../../consensus/driver/decider.js';
 import { RequestQuotas } from '../../consensus/driver/quotas.js';
 import type { Seat, SignedRequest } from '../../consensus/strong/types.js';
 import type { DeviceKey } from '../../node/home.js';
@@ -93,7 +93,7 @@ export class Purposes {
       const voter = await voters.of(replica.ws);
       const host =
         voter === null
-          ? new Voteless()
+          ? VOTELESS
           : this.shares.of(device, voter, (requests) => toll.signatures(costOf(requests)));
       const { credential } = greeting.hello;
       const mayAsk = (): Promise<boolean> => shared.read(() => store.admit(device, credential).ok);
@@ -106,17 +106,7 @@ export class Purposes {
 }
 
 /** Answers for an anchor without a vote. So callers can tell it from an unreachable one. */
-class Voteless implements Decider {
-  readonly submit = doesNotVote;
-  readonly refresh = doesNotVote;
-  readonly records = doesNotVote;
-  readonly status = doesNotVote;
-  readonly attest = doesNotVote;
-}
-
-function doesNotVote(): Promise<never> {
-  return Promise.reject(new WnError('no_quorum', 'this anchor does not vote'));
-}
+const VOTELESS = refusingDecider(() => new WnError('no_quorum', 'this anchor does not vote'));
 
 /** The cost of requests, in signatures. */
 function costOf(requests: readonly SignedRequest[]): number {

@@ -123,11 +123,11 @@ class OpenWorkspace {
     const { context, repository, shared } = this;
     const { replica } = repository;
     const { ports } = replica;
-    const [{ serveRpc }, { RepositoryHost }] = await Promise.all([
+    const [{ serveRpc }, { gatewayTo }] = await Promise.all([
       import('../../consensus/driver/rpcServer.js'),
       import('../group/route.js'),
     ]);
-    const host = new RepositoryHost(context, repository, async (work) => {
+    const host = gatewayTo(context, repository, async (work) => {
       const before = replica.strong.index;
       const result = await shared.write(work);
       this.countReceived(replica.strong.index - before);

@@ -1,48 +1,92 @@
 /**
- * Interfaces to a consensus group: `DeciderConnection` for the caller, `Decider` for the member or relay
- * that answers. Also the group's status.
+ * The one interface to a consensus group. A voter implements it, and so does every way to reach
+ * one: a connection, another folder, or a wrapper that batches or limits calls.
  */
+import type { WnError } from '../../core/errors.js';
 import type { Attestation, Inquiry, SignedRequest } from '../strong/types.js';
 import type { GroupStatus, MemberStatus } from './rpcMessages.js';
 
 export type { GroupStatus, MemberStatus };
 
-/** A group as its callers see it. */
-export interface DeciderConnection {
+export interface CallOptions {
+  readonly timeoutMs: number;
+  /** How many more devices may pass the call on. This ends a circle of remotes. */
+  readonly hops: number;
+}
+
+export interface SubmitOptions extends CallOptions {
   /**
-   * Submits requests. Resolves once all outcomes are certain, with the index of the last entry that
-   * decides one. The other side's ledger holds the entries up to there.
+   * The caller reads the outcomes from the ledger only, so the decider may update the replica
+   * later. Never sent to another device.
+   */
+  readonly ledgerOnly?: boolean;
+}
+
+export interface RefreshOptions extends CallOptions {
+  /**
+   * Asks even if this device's right has ended. A folder on this machine may still answer, and its
+   * ledger shows what became of an earlier request. Never sent to another device.
+   */
+  readonly withoutRight?: boolean;
+}
+
+/**
+ * Gets requests decided, and has a ledger that holds the outcomes. It returns indexes, not
+ * outcomes: a caller on another device fetches the `records` up to that index and verifies them.
+ */
+export interface Decider {
+  /**
+   * Resolves once all requests are decided, with an index up to which the ledger has the outcomes.
+   * Submitting a request again is harmless, since the group decides each request only once.
    *
    * Throws `unknown_outcome` if the requests may still be accepted. After any other `WnError`, they
    * had no effect.
    */
-  submit(requests: readonly SignedRequest[], timeoutMs: number): Promise<number>;
+  submit(requests: readonly SignedRequest[], options: SubmitOptions): Promise<number>;
   /**
-   * Resolves once the other side's ledger holds everything that was certain at the time of the
-   * call.
+   * Resolves once the ledger has every entry that was committed before the call, with an index that
+   * covers them.
    */
-  refresh(timeoutMs: number): Promise<number>;
-  /**
-   * Returns the records after an entry, in the format of `Ledger.take`; an empty list at the end.
-   */
-  records(after: number, timeoutMs: number): Promise<readonly Uint8Array[]>;
-  status(timeoutMs: number): Promise<GroupStatus>;
-  /** Returns the voters' attestations that this end can get; they may be fewer than a majority. */
-  attest(inquiry: Inquiry, timeoutMs: number): Promise<readonly Attestation[]>;
+  refresh(options: RefreshOptions): Promise<number>;
+  /** The ledger's next records after an entry, for `Ledger.take`. Empty at the ledger's end. */
+  records(after: number, options: CallOptions): Promise<readonly Uint8Array[]>;
+  status(options: CallOptions): Promise<GroupStatus>;
+  /** Voters' signatures on a worknode's latest entry. They may be fewer than a majority. */
+  attest(inquiry: Inquiry, options: CallOptions): Promise<readonly Attestation[]>;
+}
+
+/** A decider on another device or in another folder. The caller closes it. */
+export interface DeciderConnection extends Decider {
   close(): Promise<void>;
 }
 
-/** The timeout for an answer, and how many more members may forward the question. */
-export interface CallOptions {
-  readonly timeoutMs: number;
-  readonly hops: number;
+/** Passes every call on to `next`. Subclasses override the calls that they handle or change. */
+export abstract class DeciderWrapper implements Decider {
+  constructor(protected readonly next: Decider) {}
+
+  submit(requests: readonly SignedRequest[], options: SubmitOptions): Promise<number> {
+    return this.next.submit(requests, options);
+  }
+
+  refresh(options: RefreshOptions): Promise<number> {
+    return this.next.refresh(options);
+  }
+
+  records(after: number, options: CallOptions): Promise<readonly Uint8Array[]> {
+    return this.next.records(after, options);
+  }
+
+  status(options: CallOptions): Promise<GroupStatus> {
+    return this.next.status(options);
+  }
+
+  attest(inquiry: Inquiry, options: CallOptions): Promise<readonly Attestation[]> {
+    return this.next.attest(inquiry, options);
+  }
 }
 
-/** A group as the answering side sees it. Throws the same errors as `DeciderConnection`. */
-export interface Decider {
-  submit(requests: readonly SignedRequest[], terms: CallOptions): Promise<number>;
-  refresh(terms: CallOptions): Promise<number>;
-  records(after: number): Promise<readonly Uint8Array[]>;
-  status(terms: CallOptions): Promise<GroupStatus>;
-  attest(inquiry: Inquiry, terms: CallOptions): Promise<readonly Attestation[]>;
+/** Fails every call with `reason`. For places that have no way to the group. */
+export function refusingDecider(reason: () => WnError): Decider {
+  const refuse = (): Promise<never> => Promise.reject(reason());
+  return { submit: refuse, refresh: refuse, records: refuse, status: refuse, attest: refuse };
 }

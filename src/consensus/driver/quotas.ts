@@ -1,4 +1,4 @@
-/** Limits the open requests of each device that asks a host. */
+/** Limits each device's open requests, so that one device can't take a voter's whole queue. */
 import type { DeviceId } from '../../core/model/ids.js';
 import { STRONG_WAITING_PER_DEVICE_MAX } from '../limits.js';
 import type { SignedRequest } from '../strong/types.js';
@@ -6,33 +6,33 @@ import type { Decider } from './decider.js';
 import { tooManyRequests } from './waiters.js';
 
 export class RequestQuotas {
-  private readonly underWay = new Map<DeviceId, number>();
+  private readonly openRequests = new Map<DeviceId, number>();
 
   /**
-   * Wraps the host for one device. Throws `busy` if the device has too many open requests. Requests
-   * that wait for `due` count as open, too.
+   * Wraps `decider` for one device. Its `submit` throws `busy` if the device has too many open
+   * requests. Requests that still wait for `throttle` count as open, too.
    */
   of(
     device: DeviceId,
-    host: Decider,
-    due: (requests: readonly SignedRequest[]) => Promise<void>,
+    decider: Decider,
+    throttle: (requests: readonly SignedRequest[]) => Promise<void>,
   ): Decider {
     return {
-      refresh: (terms) => host.refresh(terms),
-      records: (after) => host.records(after),
-      status: (terms) => host.status(terms),
-      attest: (inquiry, terms) => host.attest(inquiry, terms),
-      submit: async (requests, terms) => {
-        const before = this.underWay.get(device) ?? 0;
+      refresh: (options) => decider.refresh(options),
+      records: (after, options) => decider.records(after, options),
+      status: (options) => decider.status(options),
+      attest: (inquiry, options) => decider.attest(inquiry, options),
+      submit: async (requests, options) => {
+        const before = this.openRequests.get(device) ?? 0;
         if (before + requests.length > STRONG_WAITING_PER_DEVICE_MAX) throw tooManyRequests();
-        this.underWay.set(device, before + requests.length);
+        this.openRequests.set(device, before + requests.length);
         try {
-          await due(requests);
-          return await host.submit(requests, terms);
+          await throttle(requests);
+          return await decider.submit(requests, options);
         } finally {
-          const left = (this.underWay.get(device) ?? 0) - requests.length;
-          if (left > 0) this.underWay.set(device, left);
-          else this.underWay.delete(device);
+          const left = (this.openRequests.get(device) ?? 0) - requests.length;
+          if (left > 0) this.openRequests.set(device, left);
+          else this.openRequests.delete(device);
         }
       },
     };

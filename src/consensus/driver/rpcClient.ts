@@ -1,7 +1,7 @@
 /**
- * Asks a group over a channel, one question at a time, each with a timeout. After a timeout the
- * line is closed, because a late answer would be taken for the next question's. A request that was
- * sent but not answered has an unknown outcome, not a failed one.
+ * Calls a decider on another device over a channel, one call at a time. A timeout closes the
+ * connection, because a late reply would be mistaken for the next call's. A request that was sent
+ * but got no reply has an unknown outcome; it hasn't failed.
  */
 import { batches } from '../../core/batches.js';
 import { WnError, type ErrorCode } from '../../core/errors.js';
@@ -21,134 +21,140 @@ import { unknownOutcome } from './waiters.js';
 export class RpcClient implements DeciderConnection {
   private readonly channel: SecureChannel;
   private readonly frames: AsyncIterator<Uint8Array>;
-  private ended = false;
-  /** The next frame, if it was awaited before its question. */
-  private early: Promise<IteratorResult<Uint8Array>> | null = null;
+  private isClosed = false;
+  /** The read that `watchWhileIdle` started. It gets the next call's reply. */
+  private idleRead: Promise<IteratorResult<Uint8Array>> | null = null;
 
   constructor(
     channel: SecureChannel,
     private readonly clock: Pick<Clock, 'after' | 'monotonicMs'>,
-    /** Number of members that may still forward the question to reach a voter. */
-    private readonly hops: number,
   ) {
     this.channel = inPieces(channel);
     this.frames = this.channel.frames()[Symbol.asyncIterator]();
   }
 
-  async submit(requests: readonly SignedRequest[], timeoutMs: number): Promise<number> {
-    const untilMs = this.clock.monotonicMs() + timeoutMs;
+  async submit(requests: readonly SignedRequest[], options: CallOptions): Promise<number> {
+    const untilMs = this.clock.monotonicMs() + options.timeoutMs;
     let reached = 0;
     const sizeOf = ({ bytes }: SignedRequest): number => bytes.byteLength;
-    const [bytesMax, most] = [STRONG_RECORDS_BYTES, STRONG_FORWARDED_TOGETHER_MAX];
-    for (const together of batches(requests, sizeOf, bytesMax, most)) {
+    const [bytesMax, countMax] = [STRONG_RECORDS_BYTES, STRONG_FORWARDED_TOGETHER_MAX];
+    for (const batch of batches(requests, sizeOf, bytesMax, countMax)) {
       const leftMs = untilMs - this.clock.monotonicMs();
-      const question = { ask: 'submit', ...this.terms(leftMs), requests: together } as const;
+      const limits = forCallee({ ...options, timeoutMs: leftMs });
+      const call = { ask: 'submit', ...limits, requests: batch } as const;
       try {
-        reached = (await this.ask(question, 'reached', leftMs)).index;
+        reached = (await this.call(call, 'reached', leftMs)).index;
       } catch (error) {
         // An earlier batch may have been accepted already, so the outcome as a whole is unknown.
-        const isNothing = error instanceof NothingDone && reached === 0;
-        throw error instanceof WnError && !isNothing ? unknownOutcome(error) : error;
+        const hadNoEffect = error instanceof NoEffect && reached === 0;
+        throw error instanceof WnError && !hadNoEffect ? unknownOutcome(error) : error;
       }
     }
     return reached;
   }
 
-  async refresh(timeoutMs: number): Promise<number> {
-    const question = { ask: 'refresh', ...this.terms(timeoutMs) } as const;
-    return (await this.ask(question, 'reached', timeoutMs)).index;
+  async refresh(options: CallOptions): Promise<number> {
+    const call = { ask: 'refresh', ...forCallee(options) } as const;
+    return (await this.call(call, 'reached', options.timeoutMs)).index;
   }
 
-  async records(after: number, timeoutMs: number): Promise<readonly Uint8Array[]> {
+  async records(after: number, { timeoutMs }: CallOptions): Promise<readonly Uint8Array[]> {
     const records: Uint8Array[] = [];
     let bytes = 0;
-    await this.ask({ ask: 'after', index: after }, 'records', timeoutMs, (answer) => {
-      records.push(...answer.records);
-      bytes += answer.records.reduce((sum, { byteLength }) => sum + byteLength, 0);
+    await this.call({ ask: 'after', index: after }, 'records', timeoutMs, (reply) => {
+      records.push(...reply.records);
+      bytes += reply.records.reduce((sum, { byteLength }) => sum + byteLength, 0);
       if (bytes > STRONG_TAKEN_BYTES_MAX) throw new WnError('invalid', 'too many records at once');
-      return answer.last;
+      return reply.last;
     });
     return records;
   }
 
-  async status(timeoutMs: number): Promise<GroupStatus> {
-    const question = { ask: 'status', ...this.terms(timeoutMs) } as const;
-    const { say: _say, ...status } = await this.ask(question, 'state', timeoutMs);
+  async status(options: CallOptions): Promise<GroupStatus> {
+    const call = { ask: 'status', ...forCallee(options) } as const;
+    const { say: _say, ...status } = await this.call(call, 'state', options.timeoutMs);
     return status;
   }
 
-  async attest(inquiry: Inquiry, timeoutMs: number): Promise<readonly Attestation[]> {
-    const question = { ask: 'attest', ...this.terms(timeoutMs), ...inquiry } as const;
-    return (await this.ask(question, 'attested', timeoutMs)).attestations;
+  async attest(inquiry: Inquiry, options: CallOptions): Promise<readonly Attestation[]> {
+    const call = { ask: 'attest', ...forCallee(options), ...inquiry } as const;
+    return (await this.call(call, 'attested', options.timeoutMs)).attestations;
   }
 
   get isOpen(): boolean {
-    return !this.ended;
+    return !this.isClosed;
   }
 
   /**
-   * Closes the line as soon as the other side hangs up between two questions. Otherwise the next
+   * Closes the connection as soon as the other side hangs up between two calls. Otherwise the next
    * request would have an unknown outcome, though nobody has received it.
    */
-  rest(): void {
-    const early = this.frames.next();
-    this.early = early;
-    const hangUp = (): Promise<void> | null => (this.early === early ? this.close() : null);
-    early.then(hangUp, hangUp).catch(() => undefined);
+  watchWhileIdle(): void {
+    const idleRead = this.frames.next();
+    this.idleRead = idleRead;
+    const hangUp = (): Promise<void> | null => (this.idleRead === idleRead ? this.close() : null);
+    idleRead.then(hangUp, hangUp).catch(() => undefined);
   }
 
   async close(): Promise<void> {
-    this.ended = true;
+    this.isClosed = true;
     await this.channel.close();
   }
 
-  private terms(timeoutMs: number): CallOptions {
-    return { timeoutMs: Math.max(0, timeoutMs * STRONG_ANSWER_SHARE), hops: this.hops };
-  }
-
-  /** Returns the answer, of which there may be several until `isLast` returns true. */
-  private async ask<Say extends RpcReply['say']>(
-    question: RpcCall,
+  /** Sends a call, and reads replies until `isLast` returns true. Returns the last reply. */
+  private async call<Say extends RpcReply['say']>(
+    call: RpcCall,
     say: Say,
     timeoutMs: number,
-    isLast: (answer: AnswerOf<Say>) => boolean = () => true,
-  ): Promise<AnswerOf<Say>> {
-    if (this.ended) throw new NothingDone('unreachable', 'the connection to the group is closed');
+    isLast: (reply: ReplyOf<Say>) => boolean = () => true,
+  ): Promise<ReplyOf<Say>> {
+    if (this.isClosed) throw new NoEffect('unreachable', 'the connection to the group is closed');
     const cancel = this.clock.after(Math.max(0, timeoutMs), () => void this.close());
     let isAnswered = false;
-    let { early } = this;
-    this.early = null;
+    let { idleRead } = this;
+    this.idleRead = null;
     try {
-      await this.channel.send(encodeCall(question));
+      await this.channel.send(encodeCall(call));
       for (;;) {
-        const next = await (early ?? this.frames.next());
-        early = null;
+        const next = await (idleRead ?? this.frames.next());
+        idleRead = null;
         if (next.done === true) throw new WnError('unreachable', 'no answer came in time');
-        const answer = decodeReply(next.value);
-        isAnswered = answer.say === 'refused';
-        if (answer.say === 'refused') throw refused(answer.code, answer.text);
-        if (answer.say !== say) {
+        const reply = decodeReply(next.value);
+        isAnswered = reply.say === 'refused';
+        if (reply.say === 'refused') throw refused(reply.code, reply.text);
+        if (reply.say !== say) {
           throw new WnError('invalid', 'an answer that doesn’t match the question');
         }
-        isAnswered = isLast(answer as AnswerOf<Say>);
-        if (isAnswered) return answer as AnswerOf<Say>;
+        isAnswered = isLast(reply as ReplyOf<Say>);
+        if (isAnswered) return reply as ReplyOf<Say>;
       }
     } finally {
       cancel();
-      // A late answer would be taken for the next question's.
+      // A late reply would be mistaken for the next call's.
       if (!isAnswered) await this.close();
     }
   }
 }
 
-type AnswerOf<Say> = Extract<RpcReply, { readonly say: Say }>;
+/** The callee gets less time than the caller waits, so that its reply can still arrive. */
+function forCallee({ timeoutMs, hops }: CallOptions): CallOptions {
+  return { timeoutMs: Math.max(0, timeoutMs * STRONG_ANSWER_SHARE), hops };
+}
+
+type ReplyOf<Say> = Extract<RpcReply, { readonly say: Say }>;
 
 /** The request had no effect: it was never sent, or the other side refused it. */
-class NothingDone extends WnError {}
+class NoEffect extends WnError {}
 
-const NOTHING_DONE: readonly ErrorCode[] = ['no_quorum', 'unreachable', 'busy', 'denied', 'clock'];
+const NO_EFFECT_CODES: readonly ErrorCode[] = [
+  'no_quorum',
+  'unreachable',
+  'busy',
+  'denied',
+  'clock',
+];
 
 function refused(code: string, text: string): WnError {
-  const known = NOTHING_DONE.find((one) => one === code);
-  return known === undefined ? new WnError('unreachable', text) : new NothingDone(known, text);
+  const known = NO_EFFECT_CODES.find((one) => one === code);
+  return known === undefined ? new WnError('unreachable', text) : new NoEffect(known, text);
 }

@@ -1,6 +1,6 @@
 /**
- * The questions to a group and their answers. A message is a canonical CBOR list that starts with
- * its number. One question is open at a time. `wire.ts` has the messages between members.
+ * The calls to a decider on another device, and their replies. A message is a canonical CBOR list that starts with
+ * its number. One call is open at a time. `wire.ts` has the messages between members.
  *
  *   0 SUBMIT   timeoutMs, hops, [signed request…]   → 8 REACHED
  *   1 REFRESH  timeoutMs, hops                      → 8 REACHED
@@ -9,7 +9,7 @@
  *   4 ATTEST   timeoutMs, hops, nonce, worknode     → 12 ATTESTED
  *
  * Any of them may be answered by 11 REFUSED. `hops` limits how many more members may forward the
- * question. Unknown types are refused.
+ * call. Unknown types are refused.
  */
 import {
   asText,
@@ -44,28 +44,28 @@ import {
 import { SIGNED } from '../strong/entry.js';
 import { ATTESTATIONS, INQUIRY } from '../strong/fresh.js';
 
-const TERMS = {
+const CALL_OPTIONS = {
   timeoutMs: { ...uint('time-out'), encode: (ms: number) => Math.ceil(ms) },
   hops: uint('hops'),
 };
 
-const QUESTION = union('question', 'ask', {
-  submit: { ...TERMS, requests: list('requests', SIGNED, STRONG_FORWARDED_TOGETHER_MAX, 1) },
-  refresh: TERMS,
+const CALL = union('question', 'ask', {
+  submit: { ...CALL_OPTIONS, requests: list('requests', SIGNED, STRONG_FORWARDED_TOGETHER_MAX, 1) },
+  refresh: CALL_OPTIONS,
   after: { index: uint('index') },
-  status: TERMS,
-  attest: { ...TERMS, ...INQUIRY },
+  status: CALL_OPTIONS,
+  attest: { ...CALL_OPTIONS, ...INQUIRY },
 });
-export type RpcCall = Decoded<typeof QUESTION>;
+export type RpcCall = Decoded<typeof CALL>;
 
 /** Text for people. Control characters, which could steer a terminal, are removed. */
-function shown(what: string, charsMax = Infinity): Codec<string> {
+function printable(what: string, charsMax = Infinity): Codec<string> {
   return plain((value) => asText(value, what).slice(0, charsMax).replace(/\p{C}/gu, ' '));
 }
 
 const MEMBER = record('member', {
   device: id('device'),
-  address: shown('address'),
+  address: printable('address'),
   /** `outgoing` members vote until the current configuration change has ended. */
   role: named('role', ['voter', 'outgoing', 'learner']),
   /** Only the leader knows whether another member is `behind` or `away`. */
@@ -84,38 +84,38 @@ const STATUS = {
 };
 export type GroupStatus = DecodedFields<typeof STATUS>;
 
-const ANSWER = union(
+const REPLY = union(
   'answer',
   'say',
   {
-    /** The answering ledger holds the result up to this index. */
+    /** The callee's ledger holds the result up to this index. */
     reached: { index: uint('index') },
     /** In the format of `Ledger.take`. */
     records: { last: flag, records: list('records', bytes('record')) },
     state: STATUS,
-    refused: { code: text('code'), text: shown('reason', SYNC_REASON_CHARS_MAX) },
+    refused: { code: text('code'), text: printable('reason', SYNC_REASON_CHARS_MAX) },
     attested: { attestations: ATTESTATIONS },
   },
   8,
 );
-export type RpcReply = Decoded<typeof ANSWER>;
+export type RpcReply = Decoded<typeof REPLY>;
 
 export function encodeCall(question: RpcCall): Uint8Array {
-  return encodeCanonical(QUESTION.encode(question));
+  return encodeCanonical(CALL.encode(question));
 }
 
 /** Throws `invalid`. */
 export function decodeCall(bytes: Uint8Array): RpcCall {
-  return QUESTION.decode(bounded(bytes));
+  return CALL.decode(bounded(bytes));
 }
 
 export function encodeReply(answer: RpcReply): Uint8Array {
-  return encodeCanonical(ANSWER.encode(answer));
+  return encodeCanonical(REPLY.encode(answer));
 }
 
 /** Throws `invalid`. */
 export function decodeReply(bytes: Uint8Array): RpcReply {
-  return ANSWER.decode(bounded(bytes));
+  return REPLY.decode(bounded(bytes));
 }
 
 function bounded(bytes: Uint8Array): Canonical {

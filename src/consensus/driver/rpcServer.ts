@@ -1,7 +1,4 @@
-/**
- * Serves a group's questions on a channel, one after the other, until the caller leaves.
- * `proposals.ts` decides which requests reach the group.
- */
+/** Serves a decider to another device over a channel, one call at a time (`rpcMessages.ts`). */
 import { batches } from '../../core/batches.js';
 import { WnError, type ErrorCode } from '../../core/errors.js';
 import {
@@ -17,12 +14,12 @@ import { decodeCall, encodeReply, type RpcReply, type RpcCall } from './rpcMessa
 
 /**
  * Answers until the caller hangs up, stays idle too long, or `mayAsk` returns false: a right can
- * end while the line is open. Always closes the channel. Throws `invalid` for an unknown question,
- * `unreachable` if the line broke.
+ * end while the connection is open. Always closes the channel. Throws `invalid` for an unknown call,
+ * `unreachable` if the connection broke.
  */
 export async function serveRpc(
   opened: SecureChannel,
-  host: Decider,
+  decider: Decider,
   clock: Pick<Clock, 'after'>,
   mayAsk: () => Promise<boolean>,
 ): Promise<void> {
@@ -34,8 +31,8 @@ export async function serveRpc(
     for await (const message of channel.frames()) {
       cancel();
       if (!(await mayAsk())) return;
-      for await (const answer of answersTo(decodeCall(message), host)) {
-        await channel.send(encodeReply(answer));
+      for await (const reply of repliesTo(decodeCall(message), decider)) {
+        await channel.send(encodeReply(reply));
       }
       cancel = hangUpLater();
     }
@@ -45,32 +42,35 @@ export async function serveRpc(
   }
 }
 
-async function* answersTo(question: RpcCall, host: Decider): AsyncGenerator<RpcReply> {
+async function* repliesTo(call: RpcCall, decider: Decider): AsyncGenerator<RpcReply> {
   try {
-    if (question.ask === 'after') yield* recordsIn(await host.records(question.index));
-    else yield await answerTo(question, host);
+    if (call.ask === 'after') {
+      // This call carries no options, because the callee reads its own ledger.
+      const options = { timeoutMs: STRONG_RPC_TIMEOUT_MS_MAX, hops: 0 };
+      yield* recordsIn(await decider.records(call.index, options));
+    } else yield await replyTo(call, decider);
   } catch (error) {
     if (!(error instanceof WnError)) throw error;
-    yield { say: 'refused', ...wordsFor(error.code) };
+    yield { say: 'refused', ...refusalFor(error.code) };
   }
 }
 
-async function answerTo(
-  question: Exclude<RpcCall, { ask: 'after' }>,
-  host: Decider,
+async function replyTo(
+  call: Exclude<RpcCall, { ask: 'after' }>,
+  decider: Decider,
 ): Promise<RpcReply> {
-  const timeoutMs = Math.min(question.timeoutMs, STRONG_RPC_TIMEOUT_MS_MAX);
-  const terms = { timeoutMs, hops: question.hops };
-  switch (question.ask) {
+  const timeoutMs = Math.min(call.timeoutMs, STRONG_RPC_TIMEOUT_MS_MAX);
+  const options = { timeoutMs, hops: call.hops };
+  switch (call.ask) {
     case 'submit':
-      return { say: 'reached', index: await host.submit(question.requests, terms) };
+      return { say: 'reached', index: await decider.submit(call.requests, options) };
     case 'refresh':
-      return { say: 'reached', index: await host.refresh(terms) };
+      return { say: 'reached', index: await decider.refresh(options) };
     case 'status':
-      return { say: 'state', ...(await host.status(terms)) };
+      return { say: 'state', ...(await decider.status(options)) };
     case 'attest': {
-      const { nonce, node } = question;
-      return { say: 'attested', attestations: await host.attest({ nonce, node }, terms) };
+      const { nonce, node } = call;
+      return { say: 'attested', attestations: await decider.attest({ nonce, node }, options) };
     }
   }
 }
@@ -78,8 +78,8 @@ async function answerTo(
 /** Splits records into messages: those between two certificates may exceed the size of one. */
 function recordsIn(records: readonly Uint8Array[]): readonly RpcReply[] {
   const sizeOf = ({ byteLength }: Uint8Array): number => byteLength;
-  const [bytesMax, most] = [STRONG_RECORDS_BYTES, STRONG_RECORDS_PER_MESSAGE];
-  const messages = [...batches(records, sizeOf, bytesMax, most)];
+  const [bytesMax, countMax] = [STRONG_RECORDS_BYTES, STRONG_RECORDS_PER_MESSAGE];
+  const messages = [...batches(records, sizeOf, bytesMax, countMax)];
   const last = messages.pop() ?? [];
   return [
     ...messages.map((some): RpcReply => ({ say: 'records', last: false, records: some })),
@@ -91,7 +91,7 @@ function recordsIn(records: readonly Uint8Array[]): readonly RpcReply[] {
  * Texts for callers. Any other error becomes "its store failed", so as not to reveal details of
  * this machine.
  */
-const WORDS: Partial<Record<ErrorCode, string>> = {
+const REFUSAL_TEXTS: Partial<Record<ErrorCode, string>> = {
   no_quorum: 'it can’t reach the consensus group',
   unknown_outcome: 'no majority has answered in time',
   busy: 'it is busy',
@@ -99,7 +99,7 @@ const WORDS: Partial<Record<ErrorCode, string>> = {
   clock: 'the group would refuse this, because the clocks differ too much',
 };
 
-function wordsFor(code: ErrorCode): { readonly code: string; readonly text: string } {
-  const text = WORDS[code];
+function refusalFor(code: ErrorCode): { readonly code: string; readonly text: string } {
+  const text = REFUSAL_TEXTS[code];
   return text === undefined ? { code: 'failed', text: 'its store failed' } : { code, text };
 }

@@ -73,6 +73,8 @@ const ANSWERS: readonly RpcReply[] = [
   { say: 'attested', attestations: WORDS },
 ];
 
+const CALL = { timeoutMs: 1_000, hops: 2 };
+
 class Host implements Decider {
   readonly asked: unknown[] = [];
   fault: ErrorCode | null = null;
@@ -117,17 +119,17 @@ describe('a group asked over a line', () => {
     host = new Host();
     const [near, other] = joinedChannels();
     far = other;
-    line = new RpcClient(near, clock, 2);
+    line = new RpcClient(near, clock);
     mayAsk = true;
     answering = serveRpc(far, host, clock, () => Promise.resolve(mayAsk));
     answering.catch(() => undefined);
   });
 
   it('answers one question after the other, and leaves no timer behind', async () => {
-    assert.equal(await line.submit([signed()], 1_000), 42);
-    assert.equal(await line.refresh(1_000), 43);
-    assert.deepEqual(await line.status(1_000), STATUS);
-    assert.deepEqual(await line.attest(INQUIRY, 1_000), WORDS);
+    assert.equal(await line.submit([signed()], CALL), 42);
+    assert.equal(await line.refresh(CALL), 43);
+    assert.deepEqual(await line.status(CALL), STATUS);
+    assert.deepEqual(await line.attest(INQUIRY, CALL), WORDS);
     assert.deepEqual(host.asked, [['submit', 1, TERMS], ['refresh', TERMS], INQUIRY]);
     await line.close();
     await answering;
@@ -137,10 +139,10 @@ describe('a group asked over a line', () => {
   it('hands out records of any length, whole and in order', async () => {
     const chance = seededRng(3);
     host.held = Array.from({ length: 40 }, (_, at) => chance.bytes(1 + at * 6_000));
-    const records = await line.records(0, 1_000);
+    const records = await line.records(0, CALL);
     assert.deepEqual(records.map(Buffer.from), host.held.map(Buffer.from));
     host.held = [];
-    assert.deepEqual(await line.records(0, 1_000), []);
+    assert.deepEqual(await line.records(0, CALL), []);
   });
 
   it('tells what surely came to nothing from what may count all the same', async () => {
@@ -151,31 +153,31 @@ describe('a group asked over a line', () => {
       ['disk_full', 'unknown_outcome'],
     ] as const) {
       host.fault = fault;
-      await assert.rejects(line.submit([signed()], 1_000), (error: WnError) => {
+      await assert.rejects(line.submit([signed()], CALL), (error: WnError) => {
         assert.equal(error.code, code);
         assert.doesNotMatch(`${error.message}${String(error.cause)}`, /secret/);
         return true;
       });
     }
     host.fault = null;
-    assert.equal(await line.submit([signed()], 1_000), 42, 'the line goes on');
+    assert.equal(await line.submit([signed()], CALL), 42, 'the line goes on');
   });
 
   it('never calls failed what was sent and not answered, and asks nothing more there', async () => {
     host.wait = new Promise(() => undefined);
-    const late = line.submit([signed()], 1_000);
+    const late = line.submit([signed()], CALL);
     await settle();
     clock.advance(1_000);
     await assert.rejects(late, { code: 'unknown_outcome' });
-    await assert.rejects(line.submit([signed()], 1_000), { code: 'unreachable' });
+    await assert.rejects(line.submit([signed()], CALL), { code: 'unreachable' });
   });
 
   it('is left by the answerer when nobody asks any more', async () => {
-    await line.refresh(1_000);
+    await line.refresh(CALL);
     await settle();
     clock.advance(STRONG_RPC_IDLE_MS);
     await answering;
-    await assert.rejects(line.refresh(1_000), { code: 'unreachable' });
+    await assert.rejects(line.refresh(CALL), { code: 'unreachable' });
   });
 
   it('reads back what it writes', () => {
@@ -214,9 +216,9 @@ describe('a group asked over a line', () => {
   });
 
   it('hangs up on who loses the right while the line is open', async () => {
-    assert.equal(await line.submit([signed()], 1_000), 42);
+    assert.equal(await line.submit([signed()], CALL), 42);
     mayAsk = false;
-    await assert.rejects(line.submit([signed()], 1_000));
+    await assert.rejects(line.submit([signed()], CALL));
     await answering;
     assert.deepEqual(host.asked, [['submit', 1, TERMS]]);
   });

@@ -77,12 +77,12 @@ export class Flood {
     for (const next of kinds(mallory)) {
       for (let at = 0; at < LINES_OF_A_KIND; at++) {
         const [heard, unheard] = [await mallory.ask(target), inPieces(await mallory.ask(target))];
-        const line = new RpcClient(heard, nodeClock, TERMS.hops);
+        const line = new RpcClient(heard, nodeClock);
         flood.lines.push(line, unheard);
         const sent = (): Promise<void> =>
           unheard.send(encodeCall({ ask: 'submit', ...TERMS, requests: next() }));
         asking.push(
-          () => flood.repeat(() => line.submit(next(), TERMS.timeoutMs), 'answered'),
+          () => flood.repeat(() => line.submit(next(), TERMS), 'answered'),
           () => flood.repeat(sent, 'sent, no answer read'),
         );
       }
