@@ -3,12 +3,14 @@
  * becomes a device of its own with the ticket's rights.
  */
 import { setMaxListeners } from 'node:events';
-import { LiveWorkspace, type BoardSession } from './cards/live.js';
+import { LiveWorkspace } from '../app/live/liveWorkspace.js';
+import { NewsFeed, type BoardSession } from './cards/session.js';
 import { Guests } from './cards/guests.js';
 import type { GuestHost } from '../app/group/guest.js';
 import { readBrowserTicket } from '../app/rights/tickets.js';
 import { placeOfWorkspace, type Hosted, type Hosts } from '../app/servers/hosts.js';
 import type { Context } from '../app/workspace/context.js';
+import { toFailure } from '../app/workspace/failure.js';
 import { repositoryOf } from '../app/workspace/repository.js';
 import { WnError } from '../core/errors.js';
 import { parseId, showId, type WorkspaceId } from '../core/model/ids.js';
@@ -93,11 +95,17 @@ class Sites {
   }
 
   private async enter(workspace: WorkspaceId, { shared, leave }: Hosted): Promise<OpenSite> {
-    const { context, note } = this;
+    const { context } = this;
+    const onError = (error: unknown): void => void this.note(toFailure(error).message);
     const location = placeOfWorkspace(this.root, workspace);
     const repository = repositoryOf(context, location, shared.replica);
-    const live = new LiveWorkspace(context, repository, note, shared);
-    const guests = new Guests(live, NO_GROUP);
+    const live = new LiveWorkspace(context, repository, {
+      shared,
+      updateFiles: () => Promise.resolve(),
+      onError,
+    });
+    const news = new NewsFeed(live);
+    const guests = new Guests(live, news, NO_GROUP);
     const path = `/${showId(workspace)}/`;
     const used = new Set<string>();
     const signIn = new SignIn<BoardSession>(context.clock, path, async (key, session) => {
@@ -107,9 +115,10 @@ class Sites {
       return guests.add(ticket, 'browser', session);
     });
     for (const [session, desk] of await guests.enterAll()) signIn.admit(session, desk);
-    const running = live.run(this.closing.signal);
+    const running = news.run(this.closing.signal).catch(onError);
     const close = async (): Promise<void> => {
       await running;
+      await live.close();
       await guests.close();
       leave();
     };

@@ -11,7 +11,7 @@ import { columnFields, declaredFields } from './cards/fieldInfo.js';
 import { peopleOf, revokeRight } from './cards/peopleOf.js';
 import { cancelJob, claimCard, jobLog, releaseCard, retryJob, workOf } from './cards/workOf.js';
 import { answerJob } from '../jobs/client/answer.js';
-import type { BoardSession } from './cards/live.js';
+import type { BoardSession } from './cards/session.js';
 import type * as api from './api.js';
 
 export interface Asked {
@@ -34,31 +34,31 @@ const ROUTES: Readonly<Record<string, Route>> = {
   'POST cards/*/claim': decided(claimCard, card),
   'POST cards/*/release': decided(releaseCard, card),
   'GET work': work,
-  'GET jobs/*/log': ({ place, repository }, { parts: [name = ''], query }) =>
-    place.shared.read(() => jobLog(repository, name, Number(query.get('from') ?? 0))),
+  'GET jobs/*/log': ({ live, repository }, { parts: [name = ''], query }) =>
+    live.read(() => jobLog(repository, name, Number(query.get('from') ?? 0))),
   'POST jobs/*/answer': async (desk, { parts: [name = ''], body }) => {
     const text = textOf(fieldsOf(body)['answer'], 'answer');
-    const { place, repository, context } = desk;
-    await place.commit(() => answerJob(context, repository, name, text));
+    const { live, repository, context } = desk;
+    await live.commit(() => answerJob(context, repository, name, text));
     return work(desk);
   },
   'POST jobs/*/cancel': decided(cancelJob, work),
   'POST jobs/*/retry': decided(retryJob, work),
   'GET people': people,
   'POST people/*/revoke': async (desk, { parts: [id = ''] }) => {
-    const { place, repository, context } = desk;
-    await place.commit(() => revokeRight(context, repository, id));
+    const { live, repository, context } = desk;
+    await live.commit(() => revokeRight(context, repository, id));
     return people(desk);
   },
 };
 
 /** A route whose change the consensus group decides. The answer is what `show` gives then. */
 function decided(
-  change: (group: BoardSession['place']['group'], name: string) => Promise<void>,
+  change: (group: BoardSession['group'], name: string) => Promise<void>,
   show: (desk: BoardSession, name: string) => Promise<unknown>,
 ): Route {
   return async (desk, { parts: [name = ''] }) => {
-    await change(desk.place.group, name);
+    await change(desk.group, name);
     return show(desk, name);
   };
 }
@@ -83,9 +83,9 @@ export function answer(
   });
 }
 
-async function workspace({ place, repository }: BoardSession): Promise<api.WorkspaceInfo> {
+async function workspace({ live, repository }: BoardSession): Promise<api.WorkspaceInfo> {
   const { replica, work } = repository;
-  return place.shared.read(() => {
+  return live.read(() => {
     const fields = declaredFields(schemaForReading(work));
     const { author: own } = replica;
     return {
@@ -104,25 +104,25 @@ async function workspace({ place, repository }: BoardSession): Promise<api.Works
 }
 
 async function board(
-  { place, repository, context, lines }: BoardSession,
+  { live, repository, context, lines }: BoardSession,
   { query }: Asked,
 ): Promise<api.Board> {
   const words = wordsOf(query.get('query') ?? '');
   const by = query.get('by') ?? 'status';
-  return place.shared.read(() => boardOf(repository, by, words, context.clock.wallMs(), lines));
+  return live.read(() => boardOf(repository, by, words, context.clock.wallMs(), lines));
 }
 
-async function card({ place, repository }: BoardSession, id: string): Promise<api.Card> {
+async function card({ live, repository }: BoardSession, id: string): Promise<api.Card> {
   const strong = await strongIn(repository.replica);
-  return place.shared.read(() => cardOf(repository, id, strong));
+  return live.read(() => cardOf(repository, id, strong));
 }
 
-function work({ place, repository, context }: BoardSession): Promise<api.Work> {
-  return place.shared.read(() => workOf(repository, context.clock.wallMs()));
+function work({ live, repository, context }: BoardSession): Promise<api.Work> {
+  return live.read(() => workOf(repository, context.clock.wallMs()));
 }
 
-function people({ place, repository }: BoardSession): Promise<api.People> {
-  return place.shared.read(() => peopleOf(repository.replica));
+function people({ live, repository }: BoardSession): Promise<api.People> {
+  return live.read(() => peopleOf(repository.replica));
 }
 
 async function newCard(desk: BoardSession, { body }: Asked): Promise<api.Card> {
@@ -132,10 +132,10 @@ async function newCard(desk: BoardSession, { body }: Asked): Promise<api.Card> {
     ...(folder !== undefined && { folder: textOf(folder, 'folder') }),
     ...(set !== undefined && { set: valuesOf(set) }),
   };
-  const { place, repository, context, made, lines } = desk;
+  const { live, repository, context, made, lines } = desk;
   const nowMs = context.clock.wallMs();
   const make = (): Promise<string> =>
-    place.commit(() => createCard(repository, options, nowMs, lines));
+    live.commit(() => createCard(repository, options, nowMs, lines));
   if (once === undefined) return card(desk, await make());
   const name = textOf(once, 'once');
   const making = made.get(name) ?? make();
@@ -154,15 +154,15 @@ async function edit(desk: BoardSession, { parts: [id = ''], body }: Asked): Prom
   const base = { version: textOf(version, 'version') };
   const options: api.Edit =
     set === undefined ? { ...base, body: textOf(text, 'body') } : { ...base, set: valuesOf(set) };
-  await editCard(desk.place, id, options);
+  await editCard(desk, id, options);
   return card(desk, id);
 }
 
 async function undo(desk: BoardSession, { parts: [id = ''], body }: Asked): Promise<api.Undone> {
   const commit = textOf(fieldsOf(body)['commit'], 'commit');
-  const { place, repository, context } = desk;
+  const { live, repository, context } = desk;
   const nowMs = context.clock.wallMs();
-  const notUndone = await place.commit(() => undoChange(repository, id, commit, nowMs));
+  const notUndone = await live.commit(() => undoChange(repository, id, commit, nowMs));
   // Undoing the commit that made the file deletes it.
   const shown = await card(desk, id).catch((error: unknown) => {
     if (error instanceof WnError && error.code === 'not_found') return null;
@@ -175,8 +175,8 @@ async function resolve(desk: BoardSession, { parts: [id = ''], body }: Asked): P
   const { key, keep } = fieldsOf(body);
   if (keep !== 'mine' && keep !== 'theirs') throw malformed('keep');
   const options = { key: textOf(key, 'key'), keep } as const;
-  const { place, repository } = desk;
-  await place.commit(() => resolveConflict(repository, id, options));
+  const { live, repository } = desk;
+  await live.commit(() => resolveConflict(repository, id, options));
   return card(desk, id);
 }
 

@@ -1,7 +1,12 @@
 /** `wn board`: shows a workspace in browsers of this machine, and on phones, until it is interrupted. */
 import { createHmac } from 'node:crypto';
 import { Guests } from './cards/guests.js';
-import { LiveWorkspace, type BoardSession } from './cards/live.js';
+import { BoardSession, NewsFeed } from './cards/session.js';
+import { followGroup } from '../app/live/liveGroup.js';
+import { LiveWorkspace } from '../app/live/liveWorkspace.js';
+import { RemoteSync } from '../app/live/remoteSync.js';
+import { commitSaves } from '../app/live/saves.js';
+import { sendRest } from '../app/remotes/catchUp.js';
 import { delegable, type RightOptions } from '../app/rights/delegating.js';
 import { revokeUnlessPrinted } from '../app/rights/lostTicket.js';
 import { capOf, encodeTicket, grantTicket, makeTicket } from '../app/rights/tickets.js';
@@ -9,12 +14,14 @@ import type { Context } from '../app/workspace/context.js';
 import { deviceKey, openRepository, type Repository } from '../app/workspace/repository.js';
 import { WnError } from '../core/errors.js';
 import { showId } from '../core/model/ids.js';
-import { BOARD_PORT_MIN, BOARD_PORTS } from '../core/limits.js';
+import { BOARD_PORT_MIN, BOARD_PORTS, WATCH_GROUP_MS } from '../core/limits.js';
 import { localAddress } from './localAddress.js';
 import { BoardServer, type Site, type Tls } from './server.js';
 import { SignIn } from './signIn.js';
 
 const HERE = '127.0.0.1';
+/** The time for sending the last changes after Ctrl-C. */
+const LAST_PUSH_MS = 1_000;
 
 export interface BoardWish {
   /** Null for the usual port, or a free one if that is taken. */
@@ -41,8 +48,9 @@ export async function serveBoard(
   note: (text: string) => Promise<void>,
 ): Promise<void> {
   const repository = await openRepository(context);
-  const live = new LiveWorkspace(context, repository, note);
-  const guests = new Guests(live, live.place.group);
+  const live = new LiveWorkspace(context, repository);
+  const own = new BoardSession(live, new NewsFeed(live));
+  const guests = new Guests(live, own.news, own.group);
   const { path, port: usual } = await placeOf(context, repository);
   const signIn = new SignIn<BoardSession>(context.clock, path);
   const siteAt = (asked: string): Promise<Site | null> =>
@@ -51,7 +59,7 @@ export async function serveBoard(
   try {
     const ports = port === null ? [usual, 0] : [port];
     const here = await board.listen({ host: HERE, ports, advice: 'give a free port: --port N' });
-    const address = `${here}${path}?key=${signIn.makeKey(() => Promise.resolve(live))}`;
+    const address = `${here}${path}?key=${signIn.makeKey(() => Promise.resolve(own))}`;
     if (phone === null) await ready({ address });
     else {
       const options = { ...phone, path: phone.path === null ? null : repository.path(phone.path) };
@@ -66,16 +74,38 @@ export async function serveBoard(
         phone.tls,
       );
       const key = signIn.makeKey(async (session) => {
-        const ticket = await live.place.commit(() => ticketFor(repository, options));
+        const ticket = await live.commit(() => ticketFor(repository, options));
         return guests.add(ticket, 'phone', session);
       });
       await ready({ address, phone: `${there}${path}?key=${key}` });
     }
-    await live.run(context.interruption.signal);
+    await keepCurrent(own, note);
   } finally {
     await board.close();
     await guests.close();
   }
+}
+
+/** Commits saved files, syncs, and sends news to the open pages, until Ctrl-C. */
+async function keepCurrent(
+  { context, repository, live, group, news }: BoardSession,
+  note: (text: string) => Promise<void>,
+): Promise<void> {
+  commitSaves(live, async ({ message, hint }) => {
+    news.publish({ notice: { message, ...(hint !== undefined && { hint }) } });
+    await note(hint === undefined ? message : `${message}; ${hint}`);
+  });
+  new RemoteSync(live, note).start();
+  followGroup(live, async () => {
+    // Claims matter only while a page shows them, and only in a workspace that uses them.
+    if (news.hasListeners && repository.replica.strong.index > 0) await group.refresh(WATCH_GROUP_MS);
+  });
+  try {
+    await news.run(context.interruption.signal);
+  } finally {
+    await live.close();
+  }
+  await sendRest(context, repository, live.shared, LAST_PUSH_MS);
 }
 
 /** An address at which an anchor signs in one browser, with these rights. Throws `usage`. */

@@ -18,7 +18,7 @@ import { TLSSocket } from 'node:tls';
 import { gzipSync } from 'node:zlib';
 import { documentOf, encodeJson } from '../app/workspace/outcome.js';
 import { toFailure } from '../app/workspace/failure.js';
-import type { BoardSession } from './cards/live.js';
+import type { BoardSession } from './cards/session.js';
 import { WnError, type ErrorCode } from '../core/errors.js';
 import {
   BOARD_BODY_BYTES_MAX,
@@ -177,7 +177,7 @@ export class BoardServer {
     const check = async (): Promise<void> => {
       if (!(await isStillAdmitted(desk))) response.end();
     };
-    const stop = desk.listen((news) => {
+    const stop = desk.news.listen((news) => {
       response.write(`data: ${JSON.stringify(news)}\n\n`);
       if ('people' in news) void check();
     });
@@ -216,8 +216,8 @@ async function welcome(
 
 /** Reads the newest commits first, so that a revocation counts at once. */
 async function isStillAdmitted(desk: BoardSession): Promise<boolean> {
-  await desk.place.shared.look();
-  return desk.isAdmitted;
+  await desk.live.poll();
+  return desk.isAdmitted();
 }
 
 async function listenAtFirst(

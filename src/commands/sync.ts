@@ -1,11 +1,11 @@
 /** Exchanges commits with remotes, once or continuously. */
 import { Flags, WnCommand, type Outcome, type TextOutput } from '../cli/command.js';
 import { exchangeArgs, exchangeFlags, optionsOf } from '../cli/options/exchangeCommand.js';
-import type { Followed } from '../app/remotes/follower.js';
+import type { FollowReport } from '../app/live/follower.js';
 import { stayInSync, synchronise, type SyncResult } from '../app/sync/synchronise.js';
 import { renderFollowed, renderSync } from '../cli/render/sync.js';
 
-export default class Sync extends WnCommand<typeof Sync, SyncResult | Followed> {
+export default class Sync extends WnCommand<typeof Sync, SyncResult | FollowReport> {
   static override readonly summary = 'Send your commits to remotes and fetch theirs';
   static override readonly purpose = 'sync';
   static override readonly description =
@@ -45,7 +45,7 @@ export default class Sync extends WnCommand<typeof Sync, SyncResult | Followed> 
     await stayInSync(this.context, wish, (what) => this.print(what));
   }
 
-  protected render(result: SyncResult | Followed, out: TextOutput): void {
+  protected render(result: SyncResult | FollowReport, out: TextOutput): void {
     if ('remote' in result) renderFollowed(result, out);
     else renderSync(result, out);
   }

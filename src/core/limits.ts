@@ -378,29 +378,14 @@ export const LIVE_SIGNS_PER_IDLE_TIME = 3;
 export const FORWARD_MS = 100;
 /** Interval at which a follower checks for new local commits. */
 export const FOLLOW_LOOK_MS = 100;
-/** Shortest interval at which a follower saves the state of its remotes and reloads their list. */
-export const FOLLOW_TEND_MS = 500;
-/** Intervals at which `wn watch` checks this copy and asks the consensus group. */
-export const WATCH_LOOK_MS = 200;
+/** Interval at which a process that keeps running asks the consensus group for new decisions. */
 export const WATCH_GROUP_MS = 1_000;
 
-/** While the system reports saved files, `wn board` also looks for them at this interval. */
-export const SAVES_LOOK_MS = 30_000;
-/** The interval if the system can't report them all. */
-export const SAVES_UNWATCHED_MS = 1_000;
-/** Looking for saved files takes at most one part in so many of the time. */
-export const SAVES_SHARE = 10;
 /** Time that `wn list ready` waits for the consensus group and for remotes. */
 export const READY_ASK_MS_MAX = 3_000;
-export const FOLLOW_RETRY_MS_MIN = 500;
-export const FOLLOW_RETRY_MS_MAX = 30_000;
-/** Local commits within this time go together into the mailbox of an unreachable remote. */
-export const FOLLOW_MAIL_MS = 1_000;
 
 // Parallel remotes and retries (src/cli/remotes)
 export const REMOTES_AT_ONCE_MAX = 8;
-/** Time that received changes wait for those of other remotes before all are written to files. */
-export const ARRIVALS_MS = 2_000;
 
 // Mailboxes at a relay
 export const MAILBOX_ITEM_BYTES_MAX = 256 * KIB;

@@ -57,6 +57,8 @@ export class Replica extends ReplicaState {
   private readonly lock: SharedLock;
   private grouped = false;
   private generation = '';
+  /** Counts how often this process has found writes by other processes. */
+  catchUps = 0;
 
   private constructor(
     override readonly ports: ReplicaPorts,
@@ -217,7 +219,7 @@ export class Replica extends ReplicaState {
   /** Reads the changes of other processes, and completes the work of one that was killed. */
   private async catchUpLocked(): Promise<void> {
     const { tables, intake } = this;
-    if (this.readGeneration() !== this.generation) this.refresh();
+    this.readOthersWrites();
     if (versionOf(tables) === RENEWING) await this.renew();
     const writing = tables.get(key.meta('writing'));
     if (writing !== undefined) {
@@ -236,8 +238,13 @@ export class Replica extends ReplicaState {
 
   /** Reads the changes of other processes. Returns false if there are none. */
   catchUp(): boolean {
-    if (this.lock.isHeld || this.readGeneration() === this.generation) return false;
+    return !this.lock.isHeld && this.readOthersWrites();
+  }
+
+  private readOthersWrites(): boolean {
+    if (this.readGeneration() === this.generation) return false;
     this.refresh();
+    this.catchUps += 1;
     return true;
   }
 
@@ -250,7 +257,7 @@ export class Replica extends ReplicaState {
 
   /** Frees the memory of what was read. Does nothing while this process writes. */
   forgetRead(): void {
-    if (!this.lock.isHeld) this.refresh();
+    if (!this.lock.isHeld && !this.readOthersWrites()) this.refresh();
   }
 
   /** Drops all changes that weren't flushed. */

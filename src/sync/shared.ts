@@ -1,6 +1,6 @@
 /**
  * A replica shared by several sessions of one process, such as an anchor's clients. Sessions get a
- * store and a channel that take turns (`turns.ts`), and are notified when another session brings
+ * store and a channel that take turns (`readWriteLock.ts`), and are notified when another session brings
  * something new.
  */
 import type { CapView } from '../caps/attenuate.js';
@@ -22,52 +22,54 @@ export interface RateLimiter {
   readonly signatures: (count: number) => Promise<void>;
 }
 
-const FREE: RateLimiter = { bytes: () => Promise.resolve(), signatures: () => Promise.resolve() };
+const UNLIMITED: RateLimiter = { bytes: () => Promise.resolve(), signatures: () => Promise.resolve() };
 
 export class SharedReplica {
   private readonly turns: ReadWriteLock;
   private readonly listeners = new Set<() => void>();
-  /** `untold` while a notification is due, `told` for a short time after one. */
-  private news: 'none' | 'untold' | 'told' = 'none';
-  /** True if `read` has met changes by other processes that `look` hasn't reported yet. */
-  private hasMet = false;
+  /** `due` until the listeners are notified, `sent` for a short time after that. */
+  private notification: 'none' | 'due' | 'sent' = 'none';
+  /** The replica's `catchUps` at the last `poll`. Any read or write may be the one that catches up. */
+  private polledCatchUps: number;
 
   constructor(
     readonly replica: Replica,
     private readonly clock: Pick<Clock, 'after'>,
   ) {
     this.turns = new ReadWriteLock(clock);
+    this.polledCatchUps = replica.catchUps;
   }
 
   /**
-   * Calls `tell`, between turns, whenever there is something new. Returns a function that stops
+   * Calls `listener`, between turns, whenever there is something new. Returns a function that stops
    * this.
    */
-  listen(tell: () => void): () => void {
-    this.listeners.add(tell);
-    return () => void this.listeners.delete(tell);
+  listen(listener: () => void): () => void {
+    this.listeners.add(listener);
+    return () => void this.listeners.delete(listener);
   }
 
   /** Notifies all listeners. Changes that follow within a short time cause one more notification. */
   announce(): void {
-    const isQuiet = this.news === 'none';
-    this.news = 'untold';
-    if (isQuiet) this.clock.after(0, () => this.tellNews());
+    const isQuiet = this.notification === 'none';
+    this.notification = 'due';
+    if (isQuiet) this.clock.after(0, () => this.notifyIfDue());
   }
 
-  private tellNews(): void {
-    if (this.news !== 'untold') return void (this.news = 'none');
-    this.news = 'told';
-    this.clock.after(FORWARD_MS, () => this.tellNews());
-    void this.tell();
+  private notifyIfDue(): void {
+    if (this.notification !== 'due') return void (this.notification = 'none');
+    this.notification = 'sent';
+    this.clock.after(FORWARD_MS, () => this.notifyIfDue());
+    void this.notify();
   }
 
   /** Checks for changes by other processes. Returns true if there were any. */
-  async look(): Promise<boolean> {
+  async poll(): Promise<boolean> {
     await this.turns.reading();
-    if (!this.replica.catchUp() && !this.hasMet) return false;
-    this.hasMet = false;
-    await this.tell();
+    this.replica.catchUp();
+    if (this.replica.catchUps === this.polledCatchUps) return false;
+    this.polledCatchUps = this.replica.catchUps;
+    await this.notify();
     return true;
   }
 
@@ -78,10 +80,10 @@ export class SharedReplica {
     return settled;
   }
 
-  private async tell(): Promise<void> {
-    for (const tell of [...this.listeners]) {
+  private async notify(): Promise<void> {
+    for (const listener of [...this.listeners]) {
       await this.turns.reading();
-      tell();
+      listener();
     }
   }
 
@@ -94,21 +96,21 @@ export class SharedReplica {
   async read<T>(work: () => T): Promise<T> {
     await this.turns.reading();
     // Otherwise `work` could find another process's new files beside a history without them.
-    if (this.replica.catchUp()) this.hasMet = true;
+    this.replica.catchUp();
     return work();
   }
 
   /** Returns the store for a session. Omit `kept` if there is no peer, as with mail. */
-  store(kept?: KeptCheckpoints, toll: RateLimiter = FREE): ReplicaStore {
-    return new SharedStore(this.replica, kept, this.turns, toll);
+  store(kept?: KeptCheckpoints, limiter: RateLimiter = UNLIMITED): ReplicaStore {
+    return new SharedStore(this.replica, kept, this.turns, limiter);
   }
 
   /** Passes frames on between turns, because the session reads the replica to answer them. */
-  channel(channel: SecureChannel, toll: RateLimiter = FREE): SecureChannel {
+  channel(channel: SecureChannel, limiter: RateLimiter = UNLIMITED): SecureChannel {
     const { turns } = this;
     const frames = async function* (): AsyncGenerator<Uint8Array> {
       for await (const frame of channel.frames()) {
-        await toll.bytes(frame.byteLength);
+        await limiter.bytes(frame.byteLength);
         await turns.reading();
         yield frame;
       }
@@ -122,7 +124,7 @@ class SharedStore extends ReplicaStore {
     replica: Replica,
     kept: KeptCheckpoints | undefined,
     private readonly turns: ReadWriteLock,
-    private readonly toll: RateLimiter,
+    private readonly limiter: RateLimiter,
   ) {
     super(replica, kept);
   }
@@ -137,10 +139,10 @@ class SharedStore extends ReplicaStore {
   }
 
   override async ingest(runs: readonly CommitRun[]): Promise<Ingested> {
-    await this.toll.signatures(runs.length);
+    await this.limiter.signatures(runs.length);
     const taken = await this.turns.write(() => super.ingest(runs));
     // A run that fails verification has cost a check of each of its signatures.
-    if (taken.rejected.length > 0) await this.toll.signatures(commitsIn(runs));
+    if (taken.rejected.length > 0) await this.limiter.signatures(commitsIn(runs));
     return taken;
   }
 

@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { take } from '../../src/jobs/client/transitions.js';
 import { jobNamed } from '../../src/jobs/client/load.js';
 import { firstLink, Recorder, recordOn } from '../../src/jobs/client/recorder.js';
-import { SharedWorkspace } from '../../src/app/live/sharedWorkspace.js';
+import { openGroup } from '../../src/app/live/liveGroup.js';
+import { LiveWorkspace } from '../../src/app/live/liveWorkspace.js';
 import { eventsSince, positionNow } from '../../src/app/live/changes.js';
 import { closeSession } from '../../src/app/workspace/context.js';
 import { openRepository } from '../../src/app/workspace/repository.js';
@@ -31,7 +32,7 @@ async function working(count: number) {
   const env = { WN_HOME: desk.home, CI: 'true' };
   const context = memoryContext({ cwd: desk.folder, env, clock: nodeClock });
   const repository = await openRepository(context);
-  const { group } = new SharedWorkspace(context, repository);
+  const group = openGroup(new LiveWorkspace(context, repository));
   const jobs = await Promise.all(
     names.map(async (name) => {
       const found = jobNamed(repository.replica, name);

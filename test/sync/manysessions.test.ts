@@ -134,7 +134,7 @@ describe('a shared replica beside another process', () => {
       });
       assert.equal(made?.seq, commit!.header.seq);
     }
-    assert.deepEqual([await shared.look(), told], [true, 1]);
-    assert.deepEqual([await shared.look(), told], [false, 1]);
+    assert.deepEqual([await shared.poll(), told], [true, 1]);
+    assert.deepEqual([await shared.poll(), told], [false, 1]);
   });
 });

@@ -104,7 +104,7 @@ export class LiveWorkspace {
   /** Checks now for changes by other processes, and notifies the subscribers of them. */
   async poll(): Promise<void> {
     this.lastPollMs = this.context.clock.monotonicMs();
-    await this.shared.look();
+    await this.shared.poll();
   }
 
   /**
@@ -116,7 +116,7 @@ export class LiveWorkspace {
     let isSubscribed = true;
     this.subscribers += 1;
     this.watchIndex();
-    this.poller.schedule();
+    this.poller.schedule(this.subscribers === 1 ? 0 : POLL_MS);
     return () => {
       if (!isSubscribed) return;
       isSubscribed = false;

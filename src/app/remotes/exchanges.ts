@@ -14,7 +14,7 @@ import { SharedReplica } from '../../sync/shared.js';
 import { countConflicts } from '../../tree/conflicts/conflicts.js';
 import { endTakingIn, type TakenIn } from '../../tree/commit/takeIn.js';
 import type { Context } from '../workspace/context.js';
-import { Arrivals, type WrittenOut } from './arrivals.js';
+import { FileUpdater, type WrittenOut } from '../workspace/fileUpdater.js';
 import { exchangeWith, type Exchanging, type OpenedLine } from './exchange.js';
 import { rethrowIfBug, interrupted } from '../workspace/failure.js';
 import { endsOfLan, meet, type LanOptions } from './lan.js';
@@ -30,6 +30,9 @@ import { tellEarly, waitingForTime } from '../results/clocks.js';
 import { quarantinedSince, quarantineText } from '../results/quarantined.js';
 import { checkPause, noteLogin } from './connect/refusedLogins.js';
 import { doubtful } from './adviceFor.js';
+
+/** Files are written once, after all exchanges, unless a remote takes this much longer than another. */
+const SLOW_REMOTE_MS = 2_000;
 
 export const EXCHANGE_RETRIES: RetryPolicy = {
   backOff: { firstMs: 500, maxMs: 30_000 },
@@ -103,12 +106,13 @@ export async function exchange(
     patience,
     opened: once(opened),
   };
-  const arrivals = new Arrivals(shared, here.work, here.replica.ports.clock);
+  // An error of an early update happens again in `flush`, which throws it.
+  const updater = new FileUpdater(shared, context.clock, () => here.work.updateFiles(), () => undefined);
   const each = (all: readonly Remote[]): Promise<RemoteEnd[]> =>
     mapConcurrent(REMOTES_AT_ONCE_MAX, all, async (remote) => {
       const end = await one(exchanging, remote, mode, retryMs);
       // New commits, entries of the strong log, or content.
-      if (here.replica.dirtyNodes().length > 0) arrivals.came();
+      if (here.replica.dirtyNodes().length > 0) updater.schedule(SLOW_REMOTE_MS);
       return end;
     });
   const [named, around] = await Promise.all([each(remotes), lan && meet(neighbourhood, lan, each)]);
@@ -118,7 +122,7 @@ export async function exchange(
   const first = [...named, ...(around?.ends ?? [])];
   const passed = mode === 'sync' ? await passOn(exchanging, all, first, retryMs) : first;
   const ends = lan === null ? passed : await endsOfLan(exchanging, lan, remotes.length, passed);
-  const files = await arrivals.finish();
+  const files = await updater.flush();
   const isWhole = ends.every(({ error }) => error === null);
   const takenIn = isWhole ? await endTakingIn(here.replica.ports.storage) : null;
   const conflicts = countConflicts(here.replica);

@@ -93,7 +93,7 @@ class OpenWorkspace {
     const { clock, interruption } = this.context;
     const greeted = await readGreeting(channel, clock, interruption.signal);
     if ('fault' in greeted) return greeted.fault;
-    await this.shared.look();
+    await this.shared.poll();
     if (await this.shared.settle()) this.countReceived(1);
     if (greeted.hello.mode === 'group') return this.answerForGroup(greeted);
     const kept = new KeptCheckpoints(this.repository.replica.ports.storage, peerCheckpointPath);
@@ -109,7 +109,7 @@ class OpenWorkspace {
   }
 
   async takeMail(place: RelayPlace): Promise<void> {
-    await this.shared.look();
+    await this.shared.poll();
     await collectMail(this.context, this.shared, place);
     // Mail may also bring missing content of earlier commits, so this doesn't count commits.
     this.countReceived(this.repository.replica.dirtyNodes().length);
@@ -206,7 +206,7 @@ class OpenWorkspace {
   private async look(): Promise<void> {
     try {
       while (this.followers > 0) {
-        await this.shared.look();
+        await this.shared.poll();
         await sleep(this.context.clock, FOLLOW_LOOK_MS);
       }
     } finally {

@@ -17,8 +17,9 @@ import { counted } from '../results/counted.js';
 import { isWholeLan } from '../remotes/connect/address.js';
 import { exchange, introduceFirst, withNext, type Exchanged } from '../remotes/exchanges.js';
 import { commitOnBranch } from '../remotes/gitBranch.js';
-import { follow } from '../remotes/follow.js';
-import type { Followed } from '../remotes/follower.js';
+import { follow } from '../live/follow.js';
+import { withLiveWorkspace } from '../live/liveWorkspace.js';
+import type { FollowReport } from '../live/follower.js';
 import type { LanOptions } from '../remotes/lan.js';
 import { Outcome } from '../workspace/outcome.js';
 import type { RemoteEnd } from '../remotes/remoteEnd.js';
@@ -29,7 +30,7 @@ import { dropping } from '../../tree/commit/reach.js';
 import { parentPath, type Refused } from '../../tree/paths/names.js';
 import { pathWord } from '../../core/text/shellWord.js';
 import { CHANGING } from '../../repo/author.js';
-import type { WrittenOut } from '../remotes/arrivals.js';
+import type { WrittenOut } from '../workspace/fileUpdater.js';
 
 export interface RemoteResult extends Pick<
   RemoteEnd,
@@ -176,7 +177,7 @@ function pathsUpFrom(path: string): readonly string[] {
 export async function stayInSync(
   context: Context,
   wish: SynchroniseOptions,
-  told: (what: Followed) => Promise<void>,
+  told: (what: FollowReport) => Promise<void>,
 ): Promise<void> {
   const { repository, remotes, waits } = await begin(context, wish);
   if (waits !== null) await context.stderr.write(`${waits}\n`);
@@ -186,7 +187,7 @@ export async function stayInSync(
     (await remotesNow(repository.replica)).filter(
       ({ name, url }) => !isWholeLan(url) && wish.remotes?.includes(name) !== false,
     );
-  await follow(context, repository, now, told);
+  await withLiveWorkspace(context, repository, (live) => follow(context, live, now, told));
 }
 
 interface Begun {

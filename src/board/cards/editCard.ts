@@ -19,7 +19,7 @@ import { notUndoneShown } from '../../app/results/undone.js';
 import { resolveRevision } from '../../app/results/revision.js';
 import { schemaForReading } from '../../app/results/worknode.js';
 import { StrongCommitter } from '../../app/strong/strongCommit.js';
-import type { SharedWorkspace } from '../../app/live/sharedWorkspace.js';
+import type { BoardSession } from './session.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import { boardOf } from './boardOf.js';
 import type { CardLines } from './cardLines.js';
@@ -27,13 +27,13 @@ import { changesOnly, entryWith, keyOf } from './cardOf.js';
 import { STATUS } from './fieldInfo.js';
 import type { Edit, Json, NewCard, Resolution } from './types.js';
 
-export async function editCard(place: SharedWorkspace, id: string, edit: Edit): Promise<void> {
-  const { repository, group } = place;
-  if (await place.shared.read(() => needsGroup(repository, id, edit))) {
+export async function editCard(session: BoardSession, id: string, edit: Edit): Promise<void> {
+  const { repository, group, live } = session;
+  if (await live.read(() => needsGroup(repository, id, edit))) {
     // Others can use this copy while the group decides.
     const terms = { expect: [], token: undefined, timeoutMs: STRONG_TIMEOUT_MS };
     await change(repository, id, edit, new StrongCommitter(group, terms));
-  } else await place.commit(() => change(repository, id, edit, repository.own));
+  } else await live.commit(() => change(repository, id, edit, repository.own));
 }
 
 /** True if only the group may change one of the fields. */

@@ -4,20 +4,20 @@ import { ACT, hasActs } from '../../caps/acts.js';
 import type { Cap } from '../../caps/cap.js';
 import type { Ticket } from '../../caps/ticket.js';
 import { guestHosts, type GuestHost } from '../../app/group/guest.js';
-import { SharedWorkspace } from '../../app/live/sharedWorkspace.js';
+import { LiveWorkspace } from '../../app/live/liveWorkspace.js';
 import { isAdmitting } from '../../app/rights/tickets.js';
 import { Holders } from '../../app/rights/holders.js';
 import { allCaps } from '../../app/rights/chains.js';
 import { whyNotInForce } from '../../app/results/capabilities.js';
 import { addGuest, guestsOf, openGuest, removeGuest } from '../../app/workspace/guest.js';
-import { CardLines } from './cardLines.js';
-import type { BoardSession, LiveWorkspace } from './live.js';
+import { BoardSession, type NewsFeed } from './session.js';
 
 export class Guests {
   private readonly open = new Map<string, BoardSession>();
 
   constructor(
     private readonly live: LiveWorkspace,
+    private readonly news: NewsFeed,
     /** How guests reach the consensus group. */
     private readonly group: GuestHost,
   ) {}
@@ -32,7 +32,7 @@ export class Guests {
     for (const id of await guestsOf(storage)) {
       const session = await storage.read(`guests/${id}/session`);
       const desk = await this.enter(id);
-      if (desk.isAdmitted && session !== null) found.set(Buffer.from(session).toString(), desk);
+      if (desk.isAdmitted() && session !== null) found.set(Buffer.from(session).toString(), desk);
       else removeGuest(location, id);
     }
     return found;
@@ -43,10 +43,10 @@ export class Guests {
    * has that name. Remembers `session` for it. Null if the ticket gives no right here.
    */
   async add(ticket: Ticket, name: string, session: string): Promise<BoardSession | null> {
-    const { context, repository, place } = this.live;
+    const { context, repository } = this.live;
     if (!isAdmitting(repository.replica, ticket)) return null;
     const id = toHex(context.rng.bytes(8));
-    await place.write(async () => {
+    await this.live.write(async () => {
       await addGuest(context, repository.location, id, this.freeName(name), ticket);
       const { storage } = repository.replica.ports;
       await storage.replace(`guests/${id}/session`, utf8(session));
@@ -63,20 +63,16 @@ export class Guests {
   }
 
   private async enter(id: string): Promise<BoardSession> {
-    const { context, repository: own, place } = this.live;
-    const repository = await place.commit(() => openGuest(context, own.location, own.replica, id));
+    const { context, repository: own } = this.live;
+    const repository = await this.live.commit(() => openGuest(context, own.location, own.replica, id));
     const { replica } = repository;
     guestHosts.set(replica, this.group);
-    const desk: BoardSession = {
-      ...{ context, repository, made: new Map(), lines: new CardLines(replica) },
-      place: new SharedWorkspace(context, repository),
-      get isAdmitted() {
-        const { authority, device } = replica;
-        const acting = authority.actingCap(device, context.clock.wallMs(), mayRead);
-        return acting !== null && mayRead(acting.cap);
-      },
-      listen: (listener) => this.live.listen(listener),
+    const isAdmitted = (): boolean => {
+      const acting = replica.authority.actingCap(replica.device, context.clock.wallMs(), mayRead);
+      return acting !== null && mayRead(acting.cap);
     };
+    // The host's workspace notices the guest's commits like those of another process.
+    const desk = new BoardSession(new LiveWorkspace(context, repository), this.news, isAdmitted);
     this.open.set(id, desk);
     return desk;
   }

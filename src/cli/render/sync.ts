@@ -1,7 +1,7 @@
 /** Shows the result of push, pull and sync to people. */
 import { ago } from '../../app/results/ago.js';
 import { counted } from '../../app/results/counted.js';
-import type { Followed } from '../../app/remotes/follower.js';
+import type { FollowReport } from '../../app/live/follower.js';
 import type { TextOutput } from '../output.js';
 import { MAILED } from '../../app/remotes/mailbox.js';
 import { renderLate, renderRefused, renderUnwritten } from './committed.js';
@@ -35,7 +35,7 @@ export function renderSync(result: SyncResult, out: TextOutput): void {
   }
 }
 
-export function renderFollowed(what: Followed, out: TextOutput): void {
+export function renderFollowed(what: FollowReport, out: TextOutput): void {
   const { style } = out;
   const { remote, error, sent, received, applied, conflicts } = what;
   if (error !== null) out.line`${style.red(remote)}: ${error}`;

@@ -2,62 +2,51 @@
  * Waits for a job as a shell waits for a command, wherever the job runs. Meanwhile it syncs with
  * the remotes, so that the job reaches a worker and its output arrives here.
  */
-import { WATCH_GROUP_MS, WATCH_LOOK_MS } from '../../core/limits.js';
+import { WATCH_GROUP_MS } from '../../core/limits.js';
 import { EXIT, type ExitCode } from '../../core/errors.js';
-import { sleep } from '../../core/retry.js';
 import { isOver } from '../model/job.js';
 import { JOB_OUTPUT_WAIT_MS } from '../model/limits.js';
 import type { Context } from '../../app/workspace/context.js';
-import { rethrowIfBug, interrupted } from '../../app/workspace/failure.js';
+import { interrupted } from '../../app/workspace/failure.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import { isCut } from './logs.js';
 import { fieldOf, jobNamed, type FoundJob } from './load.js';
-import { BackgroundSync } from '../../app/live/backgroundSync.js';
-import { SharedWorkspace } from '../../app/live/sharedWorkspace.js';
+import { followGroup, openGroup } from '../../app/live/liveGroup.js';
+import { LiveWorkspace } from '../../app/live/liveWorkspace.js';
+import { ProblemFilter } from '../../app/live/problemFilter.js';
+import { RemoteSync } from '../../app/live/remoteSync.js';
 
 /** Without a worker for this long, the user gets a hint. */
-const UNTAKEN_MS = 10_000;
+const NO_WORKER_HINT_MS = 10_000;
+/** Interval for checking a job that hasn't changed, because callers have time limits. */
+const RECHECK_MS = 500;
 
-type Note = (text: string) => Promise<void>;
+type Warn = (text: string) => Promise<void>;
 
 /**
- * Calls `done` with the job again and again until it returns true. `note` receives problems with
- * remotes.
+ * Calls `isDone` with the job, now and after each change, until it returns true. `warn` receives
+ * problems with remotes.
  */
 export async function watchJob(
   context: Context,
   repository: Repository,
   name: string,
-  note: Note,
-  done: (found: FoundJob) => boolean | Promise<boolean>,
+  warn: Warn,
+  isDone: (found: FoundJob) => boolean | Promise<boolean>,
 ): Promise<FoundJob> {
-  const { signal } = context.interruption;
-  const place = new SharedWorkspace(context, repository);
-  const syncing = new BackgroundSync(place, note);
-  syncing.begin();
-  let asking = Promise.resolve();
-  let askMs = -Infinity;
+  const live = new LiveWorkspace(context, repository);
+  const group = openGroup(live);
+  new RemoteSync(live, warn).start();
+  followGroup(live, () => group.refresh(WATCH_GROUP_MS));
+  const options = { signal: context.interruption.signal, maxWaitMs: () => RECHECK_MS };
   try {
-    while (!signal.aborted) {
-      if (context.clock.monotonicMs() >= askMs) {
-        askMs = Infinity;
-        // A device that can't reach the group gets its decisions from remotes.
-        asking = place.group
-          .refresh(WATCH_GROUP_MS)
-          .then(undefined, rethrowIfBug)
-          .then(() => {
-            askMs = context.clock.monotonicMs() + WATCH_GROUP_MS;
-          });
-      }
-      await place.shared.look();
-      const found = await place.shared.read(() => jobNamed(repository.replica, name));
-      if (await done(found)) return found;
-      await sleep(context.clock, WATCH_LOOK_MS, signal);
+    for await (const found of live.changes(() => jobNamed(repository.replica, name), options)) {
+      if (await isDone(found)) return found;
     }
     throw interrupted();
   } finally {
-    await Promise.all([asking, syncing.end()]);
-    await place.write(() => repository.own.updateFiles());
+    await live.close();
+    await live.files.flush();
   }
 }
 
@@ -70,7 +59,7 @@ export async function hasOutput(
   repository: Repository,
   name: string,
   attempt: number,
-  note: Note,
+  warn: Warn,
 ): Promise<boolean> {
   const { replica } = repository;
   const isWhole = (found: FoundJob): boolean => !isCut(replica, found, attempt);
@@ -78,7 +67,7 @@ export async function hasOutput(
   const untilMs = context.clock.monotonicMs() + JOB_OUTPUT_WAIT_MS;
   const isOverdue = (): boolean => context.clock.monotonicMs() >= untilMs;
   return isWhole(
-    await watchJob(context, repository, name, note, (found) => isWhole(found) || isOverdue()),
+    await watchJob(context, repository, name, warn, (found) => isWhole(found) || isOverdue()),
   );
 }
 
@@ -95,26 +84,26 @@ export async function waitForJob(
   context: Context,
   repository: Repository,
   name: string,
-  note: Note,
+  warn: Warn,
 ): Promise<Awaited> {
   const { replica } = repository;
   const { clock } = context;
-  let untakenMs = clock.monotonicMs() + UNTAKEN_MS;
-  let noted: string | null = null;
-  const { node, job } = await watchJob(context, repository, name, note, async ({ job, fault }) => {
-    if (fault !== null && fault !== noted) await note(`${name}: ${fault}`);
-    noted = fault;
-    if (job.state !== 'queued') untakenMs = Infinity;
-    if (clock.monotonicMs() > untakenMs) {
-      untakenMs = Infinity;
-      await note(
+  let hintMs = clock.monotonicMs() + NO_WORKER_HINT_MS;
+  const problems = new ProblemFilter();
+  const { node, job } = await watchJob(context, repository, name, warn, async ({ job, fault }) => {
+    if (fault === null) problems.clear(name);
+    else if (problems.isNew(name, fault)) await warn(`${name}: ${fault}`);
+    if (job.state !== 'queued') hintMs = Infinity;
+    if (clock.monotonicMs() > hintMs) {
+      hintMs = Infinity;
+      await warn(
         `${name}: no worker has taken it yet; start one on a machine of the workspace: wn worker`,
       );
     }
     return fault === null && isOver(job);
   });
-  if (!(await hasOutput(context, repository, name, job.attempt, note))) {
-    await note(`${name}: not all of its output is here yet: wn job logs ${name}`);
+  if (!(await hasOutput(context, repository, name, job.attempt, warn))) {
+    await warn(`${name}: not all of its output is here yet: wn job logs ${name}`);
   }
   if (job.state === 'succeeded') return { exit: EXIT.done, message: '' };
   const exit = fieldOf(replica, node, 'exit');

@@ -95,7 +95,7 @@ async function serveMembers(
   const { seed, publicKey } = await deviceKey(context);
   const shared = new SharedReplica(repository.replica, context.clock);
   const mayUse = async (device: string | null): Promise<boolean> => {
-    await shared.look();
+    await shared.poll();
     const { authority, ports } = repository.replica;
     const caps = device === null ? [] : authority.actingCaps(device, ports.clock.wallMs());
     return [...caps].some(({ cap }) => hasActs(cap.act, ACT.execute));

@@ -18,15 +18,6 @@ export const JOB_OUTPUT_MS = 2_000;
 export const JOB_OUTPUT_WAIT_MS = 10_000;
 /** Time after which a worker must renew its lease. The strong log keeps each renewal for ever. */
 export const JOB_LEASE_MS = 30_000;
-/** Interval at which a worker checks this copy for jobs, if the disk doesn't tell of changes. */
-export const JOB_LOOK_MS = 50;
-/**
- * Interval at which a worker asks the group while all jobs have ended. Each question takes a new
- * connection then. New jobs don't wait for it, since they come by sync.
- */
-export const JOB_IDLE_ASK_MS = 5_000;
-/** Shortest interval at which a busy worker updates the files of jobs. */
-export const JOB_TIDY_MS = 2_000;
 /** Time for which a worker trusts what it has read about a job's rights. */
 export const JOB_TRUST_MS = 1_000;
 /** For this time after it has lost a job to another, a worker doesn't simply take the oldest. */
@@ -58,8 +49,6 @@ export const JOB_STEPS_MAX = 100_000;
 export const JOB_TOLD_CHARS_MAX = 16 * KIB;
 /** A script that only waits, and longer than this, gives its slot to another job. */
 export const JOB_PARK_MS = 1_000;
-/** Interval at which a running script looks whether a wait has ended. */
-export const JOB_WAIT_LOOK_MS = 200;
 /** Links in one request to the group, which takes 256 KiB. */
 export const JOB_LINKS_TOGETHER = 4;
 /** Largest answer to a script's HTTP request. */

@@ -16,7 +16,7 @@ import { LeaseKeeper } from '../../app/claims/keeper.js';
 import { letGo } from '../client/transitions.js';
 import { keepOutput, outputOf } from '../client/logs.js';
 import type { FoundJob } from '../client/load.js';
-import type { SharedWorkspace } from '../../app/live/sharedWorkspace.js';
+import type { WorkerContext } from './workerContext.js';
 
 /** A job that this worker has claimed. */
 export interface Taken {
@@ -64,13 +64,13 @@ export class Attempt {
   private isOver = false;
 
   constructor(
-    private readonly place: SharedWorkspace,
+    private readonly worker: WorkerContext,
     private readonly taken: Taken,
     private readonly terms: LeaseOptions,
     workIn: (surroundings: Surroundings) => Work,
   ) {
     // A script that goes on prints behind what it has printed before.
-    const { replica } = place.repository;
+    const { replica } = worker.repository;
     this.kept = outputOf(replica, this.job.name, this.job.attempt);
     this.output.add(Buffer.from(this.kept));
     const env = { ...this.job.env, ...this.told() };
@@ -83,7 +83,7 @@ export class Attempt {
 
   /** Returns the result that it wrote. Throws `fenced` if the claim was lost. */
   async run(): Promise<Changes> {
-    const { context, group, repository } = this.place;
+    const { context, group, repository } = this.worker;
     const { found, claim, sinceMs, sinceWallMs } = this.taken;
     const claimed = claimResult(repository.replica, claim, sinceWallMs);
     const { token, entry } = claim.claim;
@@ -141,7 +141,7 @@ export class Attempt {
    */
   private lookIn(delayMs: number): void {
     if (this.isOver) return;
-    this.cancelLook = this.place.context.clock.after(delayMs, () => {
+    this.cancelLook = this.worker.context.clock.after(delayMs, () => {
       void this.keep().then(() => this.lookIn(this.output.isFull ? 2 * delayMs : delayMs));
     });
   }
@@ -150,9 +150,9 @@ export class Attempt {
   private async keep(): Promise<void> {
     const text = this.output.text();
     if (text === this.kept) return;
-    const { place, taken } = this;
-    const kept = await place
-      .commit(() => keepOutput(place.repository.own, taken.found, this.keptIn, text))
+    const { worker, taken } = this;
+    const kept = await worker
+      .live.commit(() => keepOutput(worker.repository.own, taken.found, this.keptIn, text))
       .catch(rethrowIfBug);
     if (kept instanceof WnError) return;
     this.keptIn = kept;

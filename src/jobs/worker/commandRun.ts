@@ -4,7 +4,7 @@ import { STRONG_STOP_MS } from '../../consensus/limits.js';
 import { ended, type Job, type Stop } from '../model/job.js';
 import { GuardedCommand } from '../../app/claims/guardedCommand.js';
 import type { Surroundings, Work } from './attempt.js';
-import type { SharedWorkspace } from '../../app/live/sharedWorkspace.js';
+import type { WorkerContext } from './workerContext.js';
 
 export class CommandRun implements Work {
   private running: GuardedCommand | null = null;
@@ -14,14 +14,14 @@ export class CommandRun implements Work {
   private exit: number | null = null;
 
   constructor(
-    private readonly place: SharedWorkspace,
+    private readonly worker: WorkerContext,
     private readonly job: Job,
     private readonly surroundings: Surroundings,
   ) {}
 
   async run(): Promise<void> {
     const { job, surroundings } = this;
-    const { context, repository, confine } = this.place;
+    const { context, repository, confine } = this.worker;
     const { env, print } = surroundings;
     const there = { ...context, cwd: repository.location.root };
     const running = new GuardedCommand(there, confine(job.command), env, print);
@@ -51,7 +51,7 @@ export class CommandRun implements Work {
   changes(stop: Stop | null, printed: number): ReturnType<Work['changes']> {
     const { exit, isLate, job } = this;
     const ending = { exit, stop: isLate ? ('timeout' as const) : stop, printed };
-    const nowMs = this.place.context.clock.wallMs();
+    const nowMs = this.worker.context.clock.wallMs();
     return Promise.resolve({ changes: ended(job, ending, nowMs), more: [] });
   }
 }

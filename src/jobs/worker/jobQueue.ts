@@ -12,7 +12,7 @@ import {
 import { mixed, takeable } from '../model/next.js';
 import { JobList } from '../client/jobList.js';
 import { isOutdated, nameOfJob, type FoundJob } from '../client/load.js';
-import type { SharedWorkspace } from '../../app/live/sharedWorkspace.js';
+import type { WorkerContext } from './workerContext.js';
 import {
   committedSince,
   hasNewRights,
@@ -46,31 +46,31 @@ export class JobQueue {
   private readonly refused = new Map<string, string>();
 
   constructor(
-    private readonly place: SharedWorkspace,
+    private readonly worker: WorkerContext,
     private readonly name: string,
     private readonly slots: number,
   ) {
-    this.jobs = new JobList(place.repository.replica);
+    this.jobs = new JobList(worker.repository.replica);
   }
 
-  /** Call this after this process has changed the repository. */
+  /** Call this after the repository has changed. */
   markStale(): void {
     this.isStale = true;
   }
 
   /** Reads the jobs that have changed. Null if nothing has. */
   async update(): Promise<Changed | null> {
-    const { shared } = this.place;
-    if (!(await shared.look()) && !this.isStale) return null;
+    const { live } = this.worker;
+    if (!this.isStale) return null;
     this.isStale = false;
     const finished = this.finished.splice(0);
-    const changed = await shared.read(() => this.changedNodes(finished));
-    await shared.read(() => this.readChanges(changed, finished));
+    const changed = await live.read(() => this.changedNodes(finished));
+    await live.read(() => this.readChanges(changed, finished));
     return changed;
   }
 
   private async changedNodes(finished: readonly FoundJob[]): Promise<Changed> {
-    const { replica } = this.place.repository;
+    const { replica } = this.worker.repository;
     const before = this.seen;
     this.seen = positionNow(replica);
     // After a recovery, the group may have decided less than before.
@@ -84,14 +84,14 @@ export class JobQueue {
     else this.jobs.readChanged(changed, (name) => this.running.has(name));
     // A job may have been deleted while it ran, and another submitted under its name.
     for (const { node, job } of finished) {
-      const isGone = nameOfJob(this.place.repository.replica, node) !== job.name;
+      const isGone = nameOfJob(this.worker.repository.replica, node) !== job.name;
       if (isGone && !this.running.has(job.name)) this.jobs.read(job.name);
     }
     // Some scripts wait for files.
     for (const found of this.jobs.waiting.values()) {
       const { wake, woken, claimed } = found.job;
       if (wake === null || woken || claimed) continue;
-      const isThere = wake.files.some((query) => listFiles(this.place, query).length > 0);
+      const isThere = wake.files.some((query) => listFiles(this.worker, query).length > 0);
       if (isThere) this.jobs.put({ ...found, job: { ...found.job, woken: true } });
     }
     if (this.jobs.hasNews) this.quietUntilMs = 0;
@@ -99,9 +99,9 @@ export class JobQueue {
 
   /** The jobs that this worker could take now, the most urgent first. Null if none can be due yet. */
   async due(): Promise<readonly FoundJob[] | null> {
-    const nowMs = this.place.context.clock.wallMs();
+    const nowMs = this.worker.context.clock.wallMs();
     if (nowMs < this.quietUntilMs) return null;
-    return this.place.shared.read(() => this.sorted(this.choices, nowMs));
+    return this.worker.live.read(() => this.sorted(this.choices, nowMs));
   }
 
   /**
@@ -109,10 +109,10 @@ export class JobQueue {
    * other workers want the same jobs.
    */
   *batches(due: readonly FoundJob[], size: number): Generator<readonly FoundJob[]> {
-    const { rng } = this.place.repository.replica.ports;
+    const { rng } = this.worker.repository.replica.ports;
     let first = due.slice(0, this.choices);
     for (let next = this.choices; first.length > 0; next += size) {
-      const isRacing = this.place.context.clock.wallMs() < this.racingUntilMs;
+      const isRacing = this.worker.context.clock.wallMs() < this.racingUntilMs;
       const order = isRacing ? mixed(first, this.choices, (n) => randomBelow(rng, n)) : first;
       yield order.slice(0, size);
       first = [...order.slice(size), ...due.slice(next, next + size)];
@@ -125,7 +125,7 @@ export class JobQueue {
 
   /** The due jobs. For a long queue this uses the last search, and checks only its first `count` jobs. */
   private sorted(count: number, nowMs: number): readonly FoundJob[] {
-    const { clock } = this.place.context;
+    const { clock } = this.worker.context;
     const startedMs = clock.monotonicMs();
     const first = this.lastDue.slice(0, count).filter((found) => this.jobs.has(found));
     if (this.lastDue.length > count && first.length > 0 && startedMs < this.searchMs) {
@@ -144,13 +144,18 @@ export class JobQueue {
     return takeable(this.jobs.sound(), this.jobs.soundNamed, this.name, nowMs);
   }
 
+  /** The time until a job becomes due. 0 if some may be due now. */
+  get quietMs(): number {
+    return Math.max(0, this.quietUntilMs - this.worker.context.clock.wallMs());
+  }
+
   /** True if all jobs have ended, of every queue. */
   get isEmpty(): boolean {
     return this.jobs.isEmpty;
   }
 
   get dueCount(): number {
-    return this.takeable(this.place.context.clock.wallMs()).length;
+    return this.takeable(this.worker.context.clock.wallMs()).length;
   }
 
   get waitingCount(): number {
@@ -162,15 +167,15 @@ export class JobQueue {
    * the right, and so do the authors of the results that it waited for.
    */
   async mayStart(found: FoundJob): Promise<boolean> {
-    const { shared, repository } = this.place;
-    if (await shared.read(() => isOutdated(repository.replica, found))) {
+    const { live, repository } = this.worker;
+    if (await live.read(() => isOutdated(repository.replica, found))) {
       await this.noteLostRace(found);
       return false;
     }
     const now = await this.trusted(found);
     if (now === null || this.faultOf(now) !== null) return false;
     for (const name of Object.keys(now.job.after)) {
-      const before = await shared.read(() => this.jobs.find(name));
+      const before = await live.read(() => this.jobs.find(name));
       if (before === null || (await this.trusted(before))?.fault !== null) return false;
     }
     return true;
@@ -178,13 +183,13 @@ export class JobQueue {
 
   /** A job as it was read within the last second, because rights can end by themselves. */
   private async trusted(found: FoundJob): Promise<FoundJob | null> {
-    const isFresh = this.place.context.clock.wallMs() - found.readMs < JOB_TRUST_MS;
+    const isFresh = this.worker.context.clock.wallMs() - found.readMs < JOB_TRUST_MS;
     return isFresh ? found : this.readAgain(found);
   }
 
   /** Null if the job is gone. */
   readAgain({ job }: FoundJob): Promise<FoundJob | null> {
-    return this.place.shared.read(() => {
+    return this.worker.live.read(() => {
       this.quietUntilMs = 0;
       return this.jobs.read(job.name);
     });
@@ -192,7 +197,7 @@ export class JobQueue {
 
   /** Call this if somebody else has changed a job that this worker wanted. */
   async noteLostRace(found: FoundJob): Promise<void> {
-    this.racingUntilMs = this.place.context.clock.wallMs() + JOB_RACE_MS;
+    this.racingUntilMs = this.worker.context.clock.wallMs() + JOB_RACE_MS;
     await this.readAgain(found);
   }
 
@@ -222,7 +227,7 @@ export class JobQueue {
 
   /** If only this device's right is missing, another worker may run the job. */
   private faultOf({ node, fault }: FoundJob): string | null {
-    const { author } = this.place.repository.replica;
+    const { author } = this.worker.repository.replica;
     return fault ?? (author.reaches([node], 'strong') ? null : 'this device has no right to it');
   }
 }

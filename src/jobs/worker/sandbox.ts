@@ -8,9 +8,11 @@ import { existsSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { WnError } from '../../core/errors.js';
 import { homeFolder, userFolder } from '../../node/home.js';
-import type { Confine } from '../../app/live/sharedWorkspace.js';
 import type { Context } from '../../app/workspace/context.js';
 import type { Location } from '../../app/workspace/location.js';
+
+/** Changes a job's command into one that runs it with fewer rights. */
+export type Confine = (command: readonly string[]) => readonly string[];
 
 export interface Confinement {
   readonly network: boolean;

@@ -12,19 +12,21 @@ import {
   JOB_RESULT_CHARS_MAX,
   JOB_STEP_CHARS_MAX,
   JOB_STEPS_MAX,
-  JOB_WAIT_LOOK_MS,
 } from '../model/limits.js';
 import type { Asked, Ended, Line, StepError, StepRecord } from '../model/record.js';
 import { fromJson } from '../../tree/fields/field.js';
 import { rethrowIfBug } from '../../app/workspace/failure.js';
 import type { Taken, Work } from './attempt.js';
 import { writesOf } from '../client/transitions.js';
-import type { SharedWorkspace } from '../../app/live/sharedWorkspace.js';
+import type { WorkerContext } from './workerContext.js';
 import { programOf } from '../client/program.js';
 import { emptyRecord, Recorder, recordOn } from '../client/recorder.js';
-import { failureOf, mayRepeat, stepNamed, type StepPlace } from './steps.js';
+import { failureOf, mayRepeat, stepNamed, type StepContext } from './steps.js';
 import { WakeUp } from '../../app/live/wakeUp.js';
 import { clearAnswer, overNow, waitOf, type Waiting } from './waits.js';
+
+/** Interval for checking waits without a change. A query's result can depend on the time. */
+const RECHECK_WAITS_MS = 1_000;
 
 export interface ScriptTerms {
   readonly engine: Engine;
@@ -51,14 +53,14 @@ export class ScriptRun implements Work {
   private readonly news: WakeUp;
 
   constructor(
-    private readonly place: SharedWorkspace,
+    private readonly worker: WorkerContext,
     private readonly taken: Taken,
     private readonly terms: ScriptTerms,
   ) {
     const { job } = taken.found;
     this.question = job.wake?.question ?? null;
     this.lost = job.lost;
-    this.news = new WakeUp(place.context.clock);
+    this.news = new WakeUp(worker.context.clock);
   }
 
   private get job(): Job {
@@ -66,7 +68,7 @@ export class ScriptRun implements Work {
   }
 
   private nowMs(): number {
-    return this.place.context.clock.wallMs();
+    return this.worker.context.clock.wallMs();
   }
 
   /** Ends commands and requests. The next worker repeats their steps. */
@@ -100,7 +102,7 @@ export class ScriptRun implements Work {
   }
 
   private async toEnd(): Promise<ScriptEnd> {
-    const { group, repository, context } = this.place;
+    const { group, repository, context, live } = this.worker;
     const { found, claim, isFresh, sinceWallMs } = this.taken;
     const { replica } = repository;
     const { token, entry } = claim.claim;
@@ -113,9 +115,13 @@ export class ScriptRun implements Work {
       ...{ startMs: record.beginMs, records: record.ended },
     };
     const execution = await this.terms.engine.start(start, this.stopping.signal);
+    const unsubscribe = live.subscribe(() => {
+      if (this.waiting.size > 0) this.news.ring();
+    });
     try {
       return await this.turns(execution, record, context.interruption.signal);
     } finally {
+      unsubscribe();
       this.stopping.abort('stopped');
       await execution.close();
     }
@@ -200,7 +206,7 @@ export class ScriptRun implements Work {
     const { call, args, step } = asked;
     const act = stepNamed(call);
     if (act !== null) {
-      const done = act(this.stepPlace(), args, step).then(
+      const done = act(this.stepContext(), args, step).then(
         (result) => this.settle(asked, { result: result ?? null }),
         (error: unknown) => this.settle(asked, { error: failureOf(error) }),
       );
@@ -211,7 +217,7 @@ export class ScriptRun implements Work {
     }
     try {
       const begun = record.begun.get(step);
-      const waiting = await waitOf(this.place, this.taken.found, asked, begun);
+      const waiting = await waitOf(this.worker, this.taken.found, asked, begun);
       if (waiting === null) throw new WnError('invalid', `there is no job.${call}`);
       this.waiting.set(step, waiting);
       if (begun !== undefined) return;
@@ -222,10 +228,10 @@ export class ScriptRun implements Work {
     }
   }
 
-  private stepPlace(): StepPlace {
+  private stepContext(): StepContext {
     const { id, attempt } = this.job;
     return {
-      place: this.place,
+      worker: this.worker,
       env: this.terms.env,
       stepKey: (step) => `${id}-${attempt}-${step}`,
       print: this.terms.print,
@@ -269,8 +275,8 @@ export class ScriptRun implements Work {
       const dueMs = Math.min(untilMs, ...this.dueTimes());
       if (this.running.size === 0 && dueMs - nowMs > JOB_PARK_MS) return this.parked(dueMs);
       await this.ask();
-      const lookMs = Math.min(JOB_WAIT_LOOK_MS, Math.max(1, dueMs - nowMs));
-      await this.news.sleep(this.waiting.size === 0 ? untilMs - nowMs : lookMs);
+      const recheckMs = Math.min(RECHECK_WAITS_MS, Math.max(1, dueMs - nowMs));
+      await this.news.sleep(this.waiting.size === 0 ? untilMs - nowMs : recheckMs);
     }
   }
 
@@ -286,8 +292,8 @@ export class ScriptRun implements Work {
     for (const waiting of [...this.waiting.values()]) {
       const question = waiting === first ? this.question : null;
       try {
-        const over = await this.place.shared.read(() =>
-          overNow(this.place, this.taken.found, waiting, question),
+        const over = await this.worker.live.read(() =>
+          overNow(this.worker, this.taken.found, waiting, question),
         );
         if (over !== null) this.settle(waiting.asked, over);
       } catch (error) {
@@ -347,7 +353,7 @@ export class ScriptRun implements Work {
     this.lost = 0;
     if (!answered) return;
     this.question = null;
-    await clearAnswer(this.place, node);
+    await clearAnswer(this.worker, node);
   }
 }
 

@@ -22,13 +22,13 @@ import { findItems } from '../../app/results/finding.js';
 import { listItem } from '../../app/results/listing.js';
 import { GuardedCommand } from '../../app/claims/guardedCommand.js';
 import { rethrowIfBug } from '../../app/workspace/failure.js';
-import type { SharedWorkspace } from '../../app/live/sharedWorkspace.js';
+import type { WorkerContext } from './workerContext.js';
 import { sendRequest } from './httpStep.js';
 import { badArgument, shown, StepFailure, tableOf, textOf } from './stepArguments.js';
 
 /** Where steps are carried out. */
-export interface StepPlace {
-  readonly place: SharedWorkspace;
+export interface StepContext {
+  readonly worker: WorkerContext;
   /** Environment variables of the job, for its commands. */
   readonly env: Readonly<Record<string, string>>;
   /** The same for each try of a step. */
@@ -38,14 +38,14 @@ export interface StepPlace {
   readonly signal: AbortSignal;
 }
 
-type Step = (at: StepPlace, args: readonly unknown[], step: number) => Promise<unknown>;
+type Step = (at: StepContext, args: readonly unknown[], step: number) => Promise<unknown>;
 
 const STEPS: Readonly<Record<string, Step>> = {
   run: runCommand,
-  http: (at, args, step) => sendRequest(args, at.stepKey(step), at.place.context, at.signal),
-  read: (at, [path]) => Promise.resolve(readSaved(at.place, pathOf(path))),
+  http: (at, args, step) => sendRequest(args, at.stepKey(step), at.worker.context, at.signal),
+  read: (at, [path]) => Promise.resolve(readSaved(at.worker, pathOf(path))),
   list: (at, [query]) =>
-    at.place.shared.read(() => listFiles(at.place, textOf(query ?? '', 'a query'))),
+    at.worker.live.read(() => listFiles(at.worker, textOf(query ?? '', 'a query'))),
   set: setFile,
   write: writeFile,
   log: (at, words) => {
@@ -87,12 +87,12 @@ function wordsOf(command: unknown): readonly string[] {
   throw badArgument(`job.run needs a command such as ['make', 'dist'], not ${shown(command)}`);
 }
 
-async function runCommand(at: StepPlace, [command, given]: readonly unknown[]): Promise<unknown> {
+async function runCommand(at: StepContext, [command, given]: readonly unknown[]): Promise<unknown> {
   const words = wordsOf(command);
   const { env = {}, timeout, check = true } = tableOf(given, 'the options of job.run');
   const told: Record<string, string> = {};
   for (const [name, value] of Object.entries(tableOf(env, 'env'))) told[name] = shown(value);
-  const { context, repository } = at.place;
+  const { context, repository } = at.worker;
   const decoder = new TextDecoder();
   let output = '';
   const hear = (bytes: Uint8Array): void => {
@@ -101,7 +101,7 @@ async function runCommand(at: StepPlace, [command, given]: readonly unknown[]): 
   };
   const running = new GuardedCommand(
     { ...context, cwd: repository.location.root },
-    at.place.confine(words),
+    at.worker.confine(words),
     { ...at.env, ...told },
     hear,
   );
@@ -137,7 +137,7 @@ function pathOf(path: unknown): string {
 }
 
 /** A file as it is on disk, so that a script sees what its commands have written. */
-function readSaved({ repository }: SharedWorkspace, path: string): unknown {
+function readSaved({ repository }: WorkerContext, path: string): unknown {
   try {
     const text = fs.readFileSync(join(repository.location.root, path), 'utf8');
     const matter = supportsFields(path) ? parseFields(text) : null;
@@ -157,7 +157,7 @@ function readSaved({ repository }: SharedWorkspace, path: string): unknown {
  * are no files yet.
  */
 export function listFiles(
-  { context, repository }: SharedWorkspace,
+  { context, repository }: WorkerContext,
   query: string,
 ): readonly unknown[] {
   const words = query.split(' ').filter((word) => word !== '');
@@ -171,12 +171,12 @@ export function listFiles(
   );
 }
 
-async function setFile(at: StepPlace, [path, given]: readonly unknown[]): Promise<unknown> {
+async function setFile(at: StepContext, [path, given]: readonly unknown[]): Promise<unknown> {
   const name = pathOf(path);
   const fields = Object.entries(tableOf(given, 'the fields'));
-  const { own, replica } = at.place.repository;
+  const { own, replica } = at.worker.repository;
   const texts = fields.map(([key, value]) => [key, valueText(value)] as const);
-  await at.place.commit(async () => {
+  await at.worker.live.commit(async () => {
     if (replica.view.entry(name) === null) {
       const assignments = texts.map(([key, text]) => `${key}=${text}`);
       const made = { path: name, folder: false, type: null, assignments, body: '', message: null };
@@ -194,16 +194,16 @@ function valueText(value: unknown): string {
   return value === null || value === undefined ? '' : JSON.stringify(value);
 }
 
-async function writeFile(at: StepPlace, [path, content]: readonly unknown[]): Promise<unknown> {
+async function writeFile(at: StepContext, [path, content]: readonly unknown[]): Promise<unknown> {
   const name = pathOf(path);
   const bytes = contentOf(content);
-  const { own, location } = at.place.repository;
+  const { own, location } = at.worker.repository;
   const file = join(location.root, name);
   const fresh = join(dirname(file), `.wn-tmp-${at.stepKey(0).slice(0, 16)}`);
   fs.mkdirSync(dirname(file), { recursive: true });
   fs.writeFileSync(fresh, bytes);
   fs.renameSync(fresh, file);
-  const { refused } = await at.place.commit(() => own.commit({ message: null, under: [name] }));
+  const { refused } = await at.worker.live.commit(() => own.commit({ message: null, under: [name] }));
   const [first] = refused;
   if (first !== undefined) throw new WnError('invalid', `${first.path}: ${first.why}`);
   return null;

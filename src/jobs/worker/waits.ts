@@ -13,7 +13,7 @@ import { toJson } from '../../tree/fields/field.js';
 import { rethrowIfBug } from '../../app/workspace/failure.js';
 import { answerOn, fieldOf, findJob, type FoundJob } from '../client/load.js';
 import { runValue, scriptValue, submit } from '../client/submit.js';
-import type { SharedWorkspace } from '../../app/live/sharedWorkspace.js';
+import type { WorkerContext } from './workerContext.js';
 import { isProgram, packProgram } from '../client/program.js';
 import { badArgument, StepFailure, tableOf, textOf } from './stepArguments.js';
 import { listFiles } from './steps.js';
@@ -34,7 +34,7 @@ export interface Waiting {
 
 /** `begun` is what an earlier worker recorded about the step. Null if the step doesn't wait. */
 export async function waitOf(
-  place: SharedWorkspace,
+  worker: WorkerContext,
   found: FoundJob,
   asked: Asked,
   begun: Begun | undefined,
@@ -56,7 +56,7 @@ export async function waitOf(
     case 'waitFor':
       return { asked, for: { kind: 'files', query: textOf(first, 'a query') } };
     case 'submit':
-      return { asked, for: { kind: 'job', ...(await submitted(place, found, asked)) } };
+      return { asked, for: { kind: 'job', ...(await submitted(worker, found, asked)) } };
     default:
       return null;
   }
@@ -64,26 +64,26 @@ export async function waitOf(
 
 /** Null as long as the wait goes on. Throws `StepFailure` if another job has failed. */
 export function overNow(
-  place: SharedWorkspace,
+  worker: WorkerContext,
   { node }: FoundJob,
   { for: wait }: Waiting,
   /** The question that is shown now. */
   question: string | null,
 ): Over | null {
-  const { replica } = place.repository;
+  const { replica } = worker.repository;
   switch (wait.kind) {
     case 'time':
-      return wait.dueMs <= place.context.clock.wallMs() ? { result: null } : null;
+      return wait.dueMs <= worker.context.clock.wallMs() ? { result: null } : null;
     case 'answer': {
       const answer = wait.question === question ? answerOn(replica, node) : null;
       return answer === null ? null : { result: meaningOf(answer.value) };
     }
     case 'files': {
-      const found = listFiles(place, wait.query);
+      const found = listFiles(worker, wait.query);
       return found.length === 0 ? null : { result: found };
     }
     case 'job':
-      return resultOf(place, wait);
+      return resultOf(worker, wait);
   }
 }
 
@@ -96,7 +96,7 @@ function meaningOf(answer: unknown): unknown {
 }
 
 function resultOf(
-  { repository: { replica } }: SharedWorkspace,
+  { repository: { replica } }: WorkerContext,
   { name, id }: { readonly name: string; readonly id: string },
 ): Over | null {
   const found = findJob(replica, name);
@@ -120,11 +120,11 @@ function resultOf(
  * finds the job that it made before.
  */
 async function submitted(
-  place: SharedWorkspace,
+  worker: WorkerContext,
   { job }: FoundJob,
   { step, args: [what, given] }: Asked,
 ): Promise<{ readonly name: string; readonly id: string }> {
-  const { context, repository } = place;
+  const { context, repository } = worker;
   const { replica, location } = repository;
   const name = `${job.name}-${job.attempt}-${step}`;
   const { input = {}, ...flags } = tableOf(given, 'the options of job.submit');
@@ -138,7 +138,7 @@ async function submitted(
         : scriptValue(replica, words[0] ?? '', program, input, flags);
     const wish = { name, isKey: false, run, program, timeoutMs: STRONG_TIMEOUT_MS };
     try {
-      await place.commit(() => submit(context, repository, wish));
+      await worker.live.commit(() => submit(context, repository, wish));
     } catch (error) {
       if (rethrowIfBug(error).code !== 'exists') throw error;
     }
@@ -149,11 +149,11 @@ async function submitted(
 }
 
 /** Empties the field with the answer, so that the next question can get an equal one. */
-export async function clearAnswer(place: SharedWorkspace, node: NodeId): Promise<void> {
-  const { own, replica } = place.repository;
+export async function clearAnswer(worker: WorkerContext, node: NodeId): Promise<void> {
+  const { own, replica } = worker.repository;
   const answer = shownAt(replica.view.record(node).fields, ['answer'])?.value;
   if (answer === undefined) return;
-  await place.commit(async () => {
+  await worker.live.commit(async () => {
     await own.change(null, (draft) => {
       draft.add(writeRegister(replica, node, ['answer'], undefined, answer));
     });

@@ -3,9 +3,9 @@
  * and finishes the running ones. At the second it gives them back for other workers.
  */
 import { WATCH_GROUP_MS } from '../../core/limits.js';
-import { JOB_DRAIN_MS_MAX, JOB_IDLE_ASK_MS, JOB_LOOK_MS, JOB_TIDY_MS } from '../model/limits.js';
 import { WnError } from '../../core/errors.js';
 import { isRetryable } from '../../core/retry.js';
+import { JOB_DRAIN_MS_MAX } from '../model/limits.js';
 import { taken, type Job, type State } from '../model/job.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { Engine } from '../engine/types.js';
@@ -27,8 +27,12 @@ import { fieldOf, type FoundJob } from '../client/load.js';
 import { firstLink } from '../client/recorder.js';
 import { ScriptRun } from './scriptRun.js';
 import { WakeUp } from '../../app/live/wakeUp.js';
-import { BackgroundSync } from '../../app/live/backgroundSync.js';
-import { SharedWorkspace, type Confine } from '../../app/live/sharedWorkspace.js';
+import { followGroup, openGroup, scheduleDecidedFiles } from '../../app/live/liveGroup.js';
+import { LiveWorkspace } from '../../app/live/liveWorkspace.js';
+import { ProblemFilter } from '../../app/live/problemFilter.js';
+import { RemoteSync } from '../../app/live/remoteSync.js';
+import type { Confine } from './sandbox.js';
+import type { WorkerContext } from './workerContext.js';
 
 export interface WorkerOptions extends LeaseOptions {
   readonly name: string;
@@ -57,32 +61,37 @@ export interface Worked {
 /** After so many jobs, the worker frees memory as soon as it is idle. */
 const JOBS_PER_CLEANUP = 500;
 
-type Tell = (what: Worked) => Promise<void>;
+/**
+ * Interval at which a worker asks the group while all jobs have ended. Each question takes a new
+ * connection then. New jobs don't wait for it, since they come by sync.
+ */
+const IDLE_REFRESH_MS = 5_000;
+/** Pause after due jobs couldn't be taken, such as after losing them to other workers. */
+const TAKE_AGAIN_MS = 50;
+/** Longest sleep without a change. Jobs are due by the wall clock, which may jump. */
+const SLEEP_MS_MAX = 1_000;
 
 export class Worker {
-  private readonly place: SharedWorkspace;
-  private readonly line: PooledConnection;
-  private readonly syncing: BackgroundSync;
+  private readonly live: LiveWorkspace;
+  private readonly forJobs: WorkerContext;
+  private readonly connection: PooledConnection;
   private readonly attempts = new Map<
     string,
     { attempt: Attempt; node: NodeId; end: Promise<void> }
   >();
   private readonly queue: JobQueue;
-  /** An own one is started with the first script. */
+  /** Without `--engine`, the first script starts an engine of this worker's own. */
   private engine: Engine | null = null;
-  /** True if the files on disk may lack decisions of the group. */
-  private isUntidy = false;
-  private tidiedMs = -Infinity;
   /** Rings when a job ends, the repository changes, or the worker is interrupted. */
-  private readonly news: WakeUp;
-  /** True if the replica still holds what it has read of many jobs. */
-  private isFull = false;
-  /** The last reported reason why no job could be taken. */
-  private noted = '';
-  private askedMs = -Infinity;
-  private asking: Promise<void> | null = null;
-  private held: HeldClaims | null = null;
-  private done = 0;
+  private readonly wakeUp: WakeUp;
+  /** True if the replica still caches what it has read of many jobs. */
+  private shouldFreeMemory = false;
+  private readonly problems = new ProblemFilter();
+  /** Why no job can be taken now. Null while the worker is ready. */
+  private notReady: string | null = null;
+  private lastRefreshMs = -Infinity;
+  private heldClaims: HeldClaims | null = null;
+  private jobsEnded = 0;
   private metrics: WorkerMetrics | null = null;
   private closeStatus: () => Promise<void> = () => Promise.resolve();
   /** The error that ends the worker. Failures of jobs don't. */
@@ -92,19 +101,16 @@ export class Worker {
     private readonly context: Context,
     repository: Repository,
     private readonly options: WorkerOptions,
-    private readonly tell: Tell,
-    private readonly note: (text: string) => Promise<void>,
-    confine?: Confine,
+    private readonly report: (event: Worked) => Promise<void>,
+    private readonly warn: (text: string) => Promise<void>,
+    confine: Confine = (command) => command,
   ) {
-    this.line = new PooledConnection(context.clock);
-    this.place = new SharedWorkspace(context, repository, { confine, kept: this.line });
-    this.news = new WakeUp(context.clock);
-    this.queue = new JobQueue(this.place, options.queue, options.slots);
-    this.syncing = new BackgroundSync(this.place, note);
-    this.place.shared.listen(() => {
-      this.queue.markStale();
-      this.news.ring();
-    });
+    const live = new LiveWorkspace(context, repository);
+    this.live = live;
+    this.connection = new PooledConnection(context.clock);
+    this.forJobs = { context, repository, live, group: openGroup(live, this.connection), confine };
+    this.wakeUp = new WakeUp(context.clock);
+    this.queue = new JobQueue(this.forJobs, options.queue, options.slots);
   }
 
   /**
@@ -122,9 +128,9 @@ export class Worker {
     const text = (status: number, body: string): StatusResponse => ({
       ...{ status, type: 'text/plain; charset=utf-8', body: `${body}\n` },
     });
-    const server = await this.place.context.network.serveStatus(place, {
+    const server = await this.context.network.serveStatus(place, {
       '/healthz': () => text(200, 'ok'),
-      '/readyz': () => (this.noted === '' ? text(200, 'ready') : text(503, this.noted)),
+      '/readyz': () => (this.notReady === null ? text(200, 'ready') : text(503, this.notReady)),
       '/metrics': async () => ({ status: 200, ...(await metrics.text()) }),
     });
     this.closeStatus = () => server.close();
@@ -140,40 +146,40 @@ export class Worker {
     const { signal } = interruption;
     const forget = interruption.onInterrupt(() => this.giveBack(), JOB_DRAIN_MS_MAX);
     const wake = (): void => {
-      this.news.ring();
+      this.wakeUp.ring();
       if (this.attempts.size > 0)
-        void this.note(
+        void this.warn(
           'finishing the running jobs; a second signal stops them and gives them back',
         );
     };
     signal.addEventListener('abort', wake);
-    const held = await HeldClaims.open(this.place.repository.replica);
-    this.held = held;
+    const { live, options } = this;
+    const heldClaims = await HeldClaims.open(live.repository.replica);
+    this.heldClaims = heldClaims;
     await this.takeOver();
-    const watch = this.place.context.watchFolders(this.place.repository.location.data, () => {
-      if (this.attempts.size < this.options.slots) this.news.ring();
+    const unsubscribe = live.subscribe(() => {
+      this.queue.markStale();
+      this.wakeUp.ring();
     });
-    watch.follow(new Set(['index']));
-    if (this.options.once) await this.syncing.once('sync');
-    else this.syncing.begin();
-    await this.look();
-    await this.asking;
-    for (let isOpen = true; isOpen || this.attempts.size > 0;) {
-      await this.step(isOpen).catch((error: unknown) => this.mind(error));
-      isOpen = !this.options.once && !signal.aborted && this.fault === null;
+    const remotes = new RemoteSync(live, this.warn);
+    if (options.once) await remotes.exchangeOnce('sync');
+    else remotes.start();
+    await followGroup(live, () => this.refreshGroup()).drain();
+    for (let takesMore = true; takesMore || this.attempts.size > 0; ) {
+      await this.step(takesMore).catch((error: unknown) => this.pauseOrFail(error));
+      takesMore = !options.once && !signal.aborted && !live.signal.aborted && this.fault === null;
     }
-    await this.asking;
-    await this.tidy();
     signal.removeEventListener('abort', wake);
-    await Promise.all([this.syncing.end(), this.line.close()]);
+    await live.close().catch((error: unknown) => (this.fault ??= error as Error));
+    unsubscribe();
+    await this.connection.close();
     await this.engine?.close();
     await this.closeStatus();
-    held.close();
-    watch.close();
+    heldClaims.close();
     forget();
-    await this.syncing.once('push');
+    await remotes.exchangeOnce('push');
     if (this.fault !== null) throw this.fault;
-    return this.done;
+    return this.jobsEnded;
   }
 
   /**
@@ -181,72 +187,68 @@ export class Worker {
    * the results that they had stored and not reported.
    */
   private async takeOver(): Promise<void> {
-    const { group, shared, repository } = this.place;
+    const { group, live, repository } = this.forJobs;
     const takeOne = async (claim: HeldClaim): Promise<void> => {
       const { token, entry } = claim;
       const released = await release(group, token, this.options.timeoutMs).catch(rethrowIfBug);
       if (!(released instanceof WnError)) return;
-      if (isRetryable(released)) return this.held?.putBack(claim);
+      if (isRetryable(released)) return this.heldClaims?.putBack(claim);
       if (released.code !== 'fenced') return;
-      const stored = await shared.read(() => resultOfClaim(repository.replica, entry));
-      if (stored !== null) await this.told(stored.found, stored.result);
+      const stored = await live.read(() => resultOfClaim(repository.replica, entry));
+      if (stored !== null) await this.reportJob(stored.found, stored.result);
     };
     // Together, since each may take the whole time-out.
-    await Promise.all(((await this.held?.orphaned()) ?? []).map(takeOne));
+    await Promise.all(((await this.heldClaims?.orphaned()) ?? []).map(takeOne));
   }
 
   private async step(takesMore: boolean): Promise<void> {
-    await this.look();
-    const tookOne = takesMore && (await this.fill());
-    this.noted = '';
-    if (!tookOne) await this.rest();
+    await this.readChanges();
+    const tookOne = takesMore && (await this.fillSlots());
+    this.notReady = null;
+    this.problems.clear('take');
+    if (!tookOne) await this.sleep(takesMore);
   }
 
-  /**
-   * Waits after errors that can pass, such as an unreachable group. Other errors end the worker.
-   */
-  private async mind(error: unknown): Promise<void> {
+  /** Pauses after errors that can pass, such as an unreachable group. Other errors end the worker. */
+  private async pauseOrFail(error: unknown): Promise<void> {
     if (this.options.once || !(error instanceof WnError) || !isRetryable(error)) {
       this.fault ??= error as Error;
       return;
     }
-    if (error.message !== this.noted) await this.note(`no job can be taken now: ${error.message}`);
-    this.noted = error.message;
-    await this.news.sleep(WATCH_GROUP_MS);
+    const { message } = error;
+    this.notReady = message;
+    if (this.problems.isNew('take', message)) await this.warn(`no job can be taken now: ${message}`);
+    await this.wakeUp.sleep(WATCH_GROUP_MS);
   }
 
   /** Reads what has changed, and stops the jobs that were cancelled. */
-  private async look(): Promise<void> {
-    const { shared, repository } = this.place;
-    const askMs = this.askedMs + (this.queue.isEmpty ? JOB_IDLE_ASK_MS : WATCH_GROUP_MS);
-    if (this.context.clock.monotonicMs() >= askMs) this.asking ??= this.askGroup();
+  private async readChanges(): Promise<void> {
+    const { replica } = this.live.repository;
     const changed = await this.queue.update();
     if (changed === null) return;
-    this.isFull ||= changed === 'all';
-    await shared.read(() => {
+    this.shouldFreeMemory ||= changed === 'all';
+    await this.live.read(() => {
       for (const { attempt, node } of this.attempts.values()) {
         if (changed !== 'all' && !changed.has(node)) continue;
-        if (fieldOf(repository.replica, node, 'state') === 'cancelling') attempt.stop('cancelled');
+        if (fieldOf(replica, node, 'state') === 'cancelling') attempt.stop('cancelled');
       }
     });
   }
 
   /** Fetches the group's decisions, which also ends expired claims. */
-  private async askGroup(): Promise<void> {
-    const { group, repository } = this.place;
-    const before = repository.replica.strong.index;
-    await this.takeOver()
-      .then(() => group.refresh(this.options.timeoutMs))
-      .catch(rethrowIfBug);
-    this.askedMs = this.context.clock.monotonicMs();
-    this.asking = null;
-    if (repository.replica.strong.index === before) return;
-    this.isUntidy = true;
-    this.queue.markStale();
+  private async refreshGroup(): Promise<void> {
+    const { clock } = this.context;
+    if (this.queue.isEmpty && clock.monotonicMs() - this.lastRefreshMs < IDLE_REFRESH_MS) return;
+    try {
+      await this.takeOver();
+      await this.forJobs.group.refresh(this.options.timeoutMs);
+    } finally {
+      this.lastRefreshMs = clock.monotonicMs();
+    }
   }
 
   /** True if it took a job. */
-  private async fill(): Promise<boolean> {
+  private async fillSlots(): Promise<boolean> {
     const free = this.options.slots - this.attempts.size;
     const due = free > 0 ? await this.queue.due() : null;
     if (due === null) return false;
@@ -259,7 +261,7 @@ export class Worker {
       if (begun.some((one) => one.status === 'fulfilled' && one.value)) return true;
     }
     for (const [found, reason] of this.queue.newlyRefused()) {
-      await this.told(found, { state: 'refused', reason });
+      await this.reportJob(found, { state: 'refused', reason });
     }
     return false;
   }
@@ -268,13 +270,13 @@ export class Worker {
   private async begin(found: FoundJob): Promise<boolean> {
     if (!(await this.queue.mayStart(found))) return false;
     const { clock } = this.context;
-    const { group } = this.place;
+    const { group } = this.forJobs;
     const [sinceMs, sinceWallMs] = [clock.monotonicMs(), clock.wallMs()];
     const changes = taken(found.job, this.options.name, sinceWallMs);
     try {
       if (changes['state'] !== 'running') {
         await change(group, found, changes, this.options.timeoutMs);
-        await this.told(found, changes);
+        await this.reportJob(found, changes);
         await this.queue.readAgain(found);
         return true;
       }
@@ -286,12 +288,12 @@ export class Worker {
       const lost = Number(changes['lost'] ?? found.job.lost);
       const job: Job = { ...found.job, attempt, lost, claimed: true };
       const begun = { ...found, job };
-      await this.told(begun, changes);
+      await this.reportJob(begun, changes);
       const held = { found: begun, claim, isFresh, sinceMs, sinceWallMs };
-      const running = new Attempt(this.place, held, this.options, (surroundings) =>
+      const running = new Attempt(this.forJobs, held, this.options, (surroundings) =>
         isScript
           ? this.scriptRun(held, surroundings)
-          : new CommandRun(this.place, job, surroundings),
+          : new CommandRun(this.forJobs, job, surroundings),
       );
       const end = this.finish(begun, running, claim.claim);
       this.attempts.set(job.name, { attempt: running, node: found.node, end });
@@ -302,7 +304,7 @@ export class Worker {
       await this.queue.noteLostRace(found);
       return false;
     } finally {
-      this.isUntidy = true;
+      scheduleDecidedFiles(this.live);
     }
   }
 
@@ -310,7 +312,7 @@ export class Worker {
     const engine = (this.engine ??= chooseEngine(this.context, this.options.engine));
     const { timeoutMs } = this.options;
     const timed = (call: string, ms: number): void => this.metrics?.stepEnded(call, ms);
-    return new ScriptRun(this.place, held, { engine, timeoutMs, timed, ...surroundings });
+    return new ScriptRun(this.forJobs, held, { engine, timeoutMs, timed, ...surroundings });
   }
 
   private async finish(found: FoundJob, attempt: Attempt, claim: HeldClaim): Promise<void> {
@@ -318,34 +320,34 @@ export class Worker {
     const sinceMs = clock.monotonicMs();
     let state: unknown = 'lost';
     try {
-      const [changes] = await Promise.all([attempt.run(), this.held?.add(claim)]);
+      const [changes] = await Promise.all([attempt.run(), this.heldClaims?.add(claim)]);
       state = changes['state'];
       // If this worker dies before the removal, another one reports the result. So the report has
       // to follow at once.
-      await this.held?.remove(claim);
-      await this.told(found, changes);
+      await this.heldClaims?.remove(claim);
+      await this.reportJob(found, changes);
     } catch (error) {
       if (error instanceof WnError && error.code === 'fenced') {
-        await this.held?.remove(claim);
-        await this.told(found, { state: 'lost', reason: error.message });
+        await this.heldClaims?.remove(claim);
+        await this.reportJob(found, { state: 'lost', reason: error.message });
       } else this.fault ??= error as Error;
     } finally {
       this.metrics?.jobEnded(String(state), clock.monotonicMs() - sinceMs);
-      this.done += 1;
-      this.isFull ||= this.done % JOBS_PER_CLEANUP === 0;
+      this.jobsEnded += 1;
+      this.shouldFreeMemory ||= this.jobsEnded % JOBS_PER_CLEANUP === 0;
       this.attempts.delete(found.job.name);
       this.queue.noteEnd(found);
-      this.isUntidy = true;
-      this.news.ring();
+      scheduleDecidedFiles(this.live);
+      this.wakeUp.ring();
     }
   }
 
-  private async told(
+  private async reportJob(
     { job, path }: FoundJob,
     changes: Readonly<Record<string, unknown>>,
   ): Promise<void> {
     const { state, exit, reason } = changes;
-    await this.tell({
+    await this.report({
       job: job.name,
       path,
       attempt: job.attempt,
@@ -355,27 +357,23 @@ export class Worker {
     });
   }
 
-  /** Pauses until the next look, or until there is news. */
-  private async rest(): Promise<void> {
-    const { clock } = this.context;
-    const isIdle = this.attempts.size === 0;
-    if (isIdle || clock.monotonicMs() - this.tidiedMs >= JOB_TIDY_MS) await this.tidy();
-    if (isIdle && this.isFull) {
-      // That takes several times the memory of the list, and an idle worker may sleep for long.
-      await this.place.shared.read(() => this.place.repository.replica.forgetRead());
-      this.isFull = false;
+  /** Sleeps until something changes or a job becomes due. */
+  private async sleep(takesMore: boolean): Promise<void> {
+    const { live, attempts, options } = this;
+    if (attempts.size === 0) {
+      await live.files.drain();
+      if (this.shouldFreeMemory) await this.freeMemory();
+      if (!takesMore || options.once) return;
     }
-    await this.news.sleep(JOB_LOOK_MS);
+    const hasRoom = takesMore && attempts.size < options.slots;
+    const dueMs = hasRoom ? this.queue.quietMs || TAKE_AGAIN_MS : Infinity;
+    await this.wakeUp.sleep(Math.min(dueMs, SLEEP_MS_MAX));
   }
 
-  private async tidy(): Promise<void> {
-    if (!this.isUntidy) return;
-    this.tidiedMs = this.context.clock.monotonicMs();
-    this.isUntidy = false;
-    const done = await this.place
-      .write(() => this.place.repository.own.updateFiles())
-      .catch(rethrowIfBug);
-    if (done instanceof WnError) this.isUntidy = true;
+  /** The replica's caches take several times the memory of the job list, and idleness may last. */
+  private async freeMemory(): Promise<void> {
+    await this.live.read(() => this.live.repository.replica.forgetRead());
+    this.shouldFreeMemory = false;
   }
 
   private async giveBack(): Promise<void> {

@@ -3,62 +3,63 @@
  * removed meanwhile. Gives up a remote only if it refuses this device or can't be followed.
  */
 import { WnError } from '../../core/errors.js';
-import { FOLLOW_LOOK_MS, FOLLOW_TEND_MS } from '../../core/limits.js';
 import { sleep } from '../../core/retry.js';
 import type { Remote } from '../../repo/config/settings.js';
-import { SharedReplica } from '../../sync/shared.js';
+import { forgetRemote } from '../remotes/remotes.js';
 import type { Context } from '../workspace/context.js';
 import { rethrowIfBug, toFailure } from '../workspace/failure.js';
-import type { Repository } from '../workspace/repository.js';
-import { Follower, type Followed } from './follower.js';
-import { forgetRemote } from './remotes.js';
+import { Follower, type FollowReport } from './follower.js';
+import type { LiveWorkspace } from './liveWorkspace.js';
 
-/**
- * Runs until it is interrupted or all remotes have refused. `remotes` returns the remotes to follow
- * now. Throws `usage` or `denied`, and `partly` if it gave up some remotes.
- */
-export async function follow(
-  context: Context,
-  here: Repository,
-  remotes: () => Promise<readonly Remote[]>,
-  told: (what: Followed) => Promise<void>,
-  shared = new SharedReplica(here.replica, context.clock),
-): Promise<void> {
-  await new Following(context, here, remotes, told, shared).run();
-}
+/** Interval for reading the list of remotes again, and for saving their states. */
+const REFRESH_MS = 500;
 
 const REMOVED = 'this is no longer a remote, so wn has stopped syncing with it';
 
-class Following {
+/**
+ * Runs until `context` is interrupted or all remotes have refused. `remotes` returns the remotes to
+ * follow now. Throws `usage` or `denied`, and `partly` if it gave up some remotes.
+ */
+export function follow(
+  context: Context,
+  live: LiveWorkspace,
+  remotes: () => Promise<readonly Remote[]>,
+  report: (report: FollowReport) => Promise<void>,
+): Promise<void> {
+  return new FollowerSet(context, live, remotes, report).run();
+}
+
+class FollowerSet {
   private readonly followers = new Map<string, Follower>();
   /** Remotes that were given up, with the errors. */
   private readonly failures = new Map<string, WnError>();
   private readonly running: Promise<void>[] = [];
+  /** Aborted when the last remote fails, so that the command needn't wait for the next refresh. */
+  private readonly lastFailed = new AbortController();
 
   constructor(
     private readonly context: Context,
-    private readonly here: Repository,
+    private readonly live: LiveWorkspace,
     private readonly remotes: () => Promise<readonly Remote[]>,
-    private readonly told: (what: Followed) => Promise<void>,
-    private readonly shared: SharedReplica,
+    private readonly report: (report: FollowReport) => Promise<void>,
   ) {}
 
   async run(): Promise<void> {
-    const { clock, interruption } = this.context;
-    let tendedMs = -Infinity;
+    const { context, live } = this;
+    const ended = AbortSignal.any([
+      context.interruption.signal,
+      live.signal,
+      this.lastFailed.signal,
+    ]);
     try {
-      while (!interruption.signal.aborted && !this.allFailed) {
-        await this.shared.look();
-        if (clock.monotonicMs() - tendedMs >= FOLLOW_TEND_MS) {
-          tendedMs = clock.monotonicMs();
-          await this.refresh();
-        }
-        await sleep(clock, FOLLOW_LOOK_MS, interruption.signal);
+      while (!ended.aborted && !this.allFailed) {
+        await this.refresh();
+        await sleep(context.clock, REFRESH_MS, ended);
       }
       // Followers leave mail when they stop. This makes sure that it includes the last commit.
-      await this.shared.look();
+      await live.poll();
     } finally {
-      for (const follower of this.followers.values()) follower.leave();
+      for (const follower of this.followers.values()) follower.stop();
       await Promise.all(this.running);
     }
     await this.saveStates();
@@ -73,7 +74,7 @@ class Following {
     const remotes = await this.remotes().catch(rethrowIfBug);
     // The configuration may be unreadable while somebody edits it.
     if (!(remotes instanceof WnError)) await this.followOnly(remotes);
-    if (await this.shared.settle()) await this.shared.write(() => this.here.work.updateFiles());
+    if (await this.live.shared.settle()) this.live.files.schedule();
     await this.saveStates();
   }
 
@@ -83,13 +84,13 @@ class Following {
       if (remotes.some((remote) => isSame(remote, follower.remote))) continue;
       this.followers.delete(name);
       this.failures.delete(name);
-      follower.leave();
+      follower.stop();
       // The follower may have stored something after the remote was removed.
-      await forgetRemote(this.here.replica, name);
+      await forgetRemote(this.live.repository.replica, name);
     }
     for (const remote of remotes) {
       if (this.followers.has(remote.name)) continue;
-      const follower = new Follower(this.context, this.here, this.shared, remote, this.told);
+      const follower = new Follower(this.context, this.live, remote, this.report);
       this.followers.set(remote.name, follower);
       this.running.push(this.runFollower(follower));
     }
@@ -99,14 +100,15 @@ class Following {
     const { name } = follower.remote;
     try {
       await follower.run();
-      if (!this.followers.has(name)) await follower.tellError(REMOVED);
+      if (!this.followers.has(name)) await follower.reportProblem(REMOVED);
     } catch (error) {
       const failure = toFailure(error);
       this.failures.set(name, failure);
+      if (this.allFailed) this.lastFailed.abort();
       // With a single remote, the command itself ends with this error.
       if (this.followers.size < 2) return;
       const { message, hint = 'see: wn sync' } = failure;
-      await follower.tellError(`${message}; wn doesn’t try it again: ${hint}`);
+      await follower.reportProblem(`${message}; wn doesn’t try it again: ${hint}`);
     }
   }
 

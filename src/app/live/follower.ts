@@ -1,0 +1,264 @@
+/**
+ * Stays connected to one remote. Sends new commits at once, and writes received changes to disk.
+ * Reconnects after a lost connection.
+ */
+import { WnError } from '../../core/errors.js';
+import { BackgroundTask } from '../../core/backgroundTask.js';
+import { backOffMs, sleep, type BackOff } from '../../core/retry.js';
+import type { Remote } from '../../repo/config/settings.js';
+import type { HaveEntry } from '../../repo/history/travel.js';
+import { runSync } from '../../sync/driver.js';
+import { KeptCheckpoints, lastPeer } from '../../sync/checkpointStore.js';
+import { remoteFile } from '../../sync/remoteFiles.js';
+import { isUnavailable } from '../../sync/relay/client.js';
+import { countConflicts } from '../../tree/conflicts/conflicts.js';
+import { rethrowIfBug } from '../workspace/failure.js';
+import { tellOverridden, type OverriddenResult } from '../results/overridden.js';
+import { parseAddress } from '../remotes/connect/address.js';
+import type { Context } from '../workspace/context.js';
+import { dial, type StreamAddress } from '../remotes/connect/dial.js';
+import { explained, isRefusal } from '../remotes/exchange.js';
+import { MAILED, mailAfter, mailBefore, relayOf } from '../remotes/mailbox.js';
+import { rememberMet, rememberRefusal, rememberRemote } from '../remotes/remotes.js';
+import type { Repository } from '../workspace/repository.js';
+import { isRefusedLogin, pauseAfter } from '../remotes/connect/refusedLogins.js';
+import type { Refused } from '../../tree/paths/names.js';
+import { debug } from '../workspace/debugLog.js';
+import type { LiveWorkspace } from './liveWorkspace.js';
+import { ProblemFilter } from './problemFilter.js';
+
+const RECONNECT: BackOff = { firstMs: 500, maxMs: 30_000 };
+/** Local commits within this time go together into the mailbox of an unreachable remote. */
+const MAIL_DELAY_MS = 1_000;
+
+/** A report after each change. */
+export interface FollowReport {
+  readonly remote: string;
+  /** Null if connected and both sides hold the same. */
+  readonly error: string | null;
+  readonly sent: number;
+  readonly received: number;
+  /** The number of files written or removed here. */
+  readonly applied: number;
+  readonly conflicts: number;
+  /**
+   * Paths that can't be written or removed on this machine, each with the reason. Absent if there
+   * are none.
+   */
+  readonly unwritten?: readonly Refused[];
+  /** This copy's deletes and renames that other people's work undid. Reports each one once. */
+  readonly overridden?: readonly OverriddenResult[];
+}
+
+export class Follower {
+  private readonly checkpoints: KeptCheckpoints;
+  private readonly stopping = new AbortController();
+  private readonly problems = new ProblemFilter();
+  /** Writes received changes to disk and reports them. */
+  private readonly reporter: BackgroundTask;
+  /** The numbers of consecutive failed connections, and of refused logins among the last ones. */
+  private failures = 0;
+  private refusedLogins = 0;
+  /** Aborted when this copy has something that may not be in the remote's mailbox yet. */
+  private unmailed = new AbortController();
+  /** Commits since the last report. */
+  private unreported = { sent: 0, received: 0 };
+  /** The last time when both sides held the same. Null once `saveState` has stored it. */
+  private inSyncMs: number | null = null;
+  private peerHolds: () => readonly HaveEntry[] = () => [];
+
+  constructor(
+    private readonly context: Context,
+    private readonly live: LiveWorkspace,
+    readonly remote: Remote,
+    private readonly report: (report: FollowReport) => Promise<void>,
+  ) {
+    const { storage } = live.repository.replica.ports;
+    this.checkpoints = new KeptCheckpoints(storage, () => remoteFile(remote.name, 'checkpoint'));
+    this.reporter = new BackgroundTask(
+      context.clock,
+      () => this.writeAndReport(),
+      (error) => live.fail(error),
+    );
+  }
+
+  /** Runs until `stop` is called. Throws errors that a retry can't fix. */
+  async run(): Promise<void> {
+    const { signal } = this.stopping;
+    const address = addressToFollow(this.remote, this.live.repository);
+    const unsubscribe = this.live.subscribe(() => this.unmailed.abort());
+    this.unmailed.abort();
+    let error: WnError | null = null;
+    try {
+      while (!signal.aborted) {
+        error = await this.connectOnce(address).catch(rethrowIfBug);
+        await this.reporter.drain();
+        if (signal.aborted) break;
+        if (error?.code === 'denied' || error?.code === 'usage') throw error;
+        await this.waitForRetry(error);
+      }
+      // After an interruption, leaves the last commits in the mailbox: the user may be about to
+      // close the laptop. A remote that was removed gets nothing.
+      const isInterrupted = this.context.interruption.signal.aborted;
+      if (isInterrupted && this.unmailed.signal.aborted) await this.leaveMail(error);
+    } finally {
+      unsubscribe();
+    }
+  }
+
+  stop(): void {
+    this.stopping.abort();
+  }
+
+  /** Stores the remote's state for `wn status`, if it has changed. */
+  async saveState(): Promise<void> {
+    const { inSyncMs } = this;
+    if (inSyncMs === null) return;
+    this.inSyncMs = null;
+    const have = this.peerHolds();
+    await this.checkpoints.save();
+    const { repository } = this.live;
+    const { ports } = repository.replica;
+    await rememberRemote(ports, this.remote.name, have, inSyncMs);
+    const device = relayOf(repository, this.remote)?.device;
+    if (device !== undefined) await rememberMet(ports.storage, device, have);
+  }
+
+  /** Reports why there is no connection: once, not at each attempt. */
+  async reportProblem(error: string): Promise<void> {
+    // The last line must say whether the commits are in the mailbox, so each switch is reported.
+    const [source, other] = error === MAILED ? ['mail', 'connection'] : ['connection', 'mail'];
+    this.problems.clear(other);
+    if (!this.problems.isNew(source, error)) return;
+    const counts = { sent: 0, received: 0, applied: 0, conflicts: 0 };
+    await this.report({ remote: this.remote.name, ...counts, error });
+  }
+
+  /**
+   * Waits for the next attempt. If the device is absent, leaves new commits in its mailbox
+   * meanwhile.
+   */
+  private async waitForRetry(error: WnError | null): Promise<void> {
+    const { context, remote } = this;
+    const { clock, rng } = context;
+    const { signal } = this.stopping;
+    this.failures += 1;
+    this.refusedLogins = isRefusedLogin(error) ? this.refusedLogins + 1 : 0;
+    const delayMs =
+      this.refusedLogins > 0
+        ? pauseAfter(this.refusedLogins)
+        : backOffMs(RECONNECT, this.failures, rng);
+    debug(context, 'retry', () => `following ${remote.name} again in ${Math.round(delayMs)} ms`);
+    const untilMs = clock.monotonicMs() + delayMs;
+    for (let leftMs = delayMs; leftMs > 0 && !signal.aborted; ) {
+      await this.reportProblem(await this.leaveMail(error));
+      const unmailed = isUnavailable(error) ? [this.unmailed.signal] : [];
+      await sleep(clock, leftMs, AbortSignal.any([signal, ...unmailed]));
+      if (unmailed.some(({ aborted }) => aborted)) await sleep(clock, MAIL_DELAY_MS, signal);
+      leftMs = untilMs - clock.monotonicMs();
+    }
+  }
+
+  /**
+   * Leaves mail if the device is absent. Returns the message to report: that there is mail, or why
+   * there is no connection.
+   */
+  private async leaveMail(error: WnError | null): Promise<string> {
+    const { context, remote } = this;
+    const { repository: here, shared } = this.live;
+    this.unmailed = new AbortController();
+    const mailed = await mailAfter({ context, here, shared }, remote, 'follow', error).catch(
+      rethrowIfBug,
+    );
+    if (mailed === true) return MAILED;
+    const cause = mailed === false ? error : mailed;
+    return cause?.message ?? 'the other side has closed the connection';
+  }
+
+  /** Returns the error that ended the connection, or null if a side closed it. */
+  private async connectOnce(address: StreamAddress): Promise<WnError | null> {
+    const { context, live, remote } = this;
+    const { repository: here, shared } = live;
+    const { clock, rng, storage } = here.replica.ports;
+    const mailed = await mailBefore({ context, here, shared }, remote, 'follow');
+    if (mailed > 0) this.countChanges(mailed, 0, 0);
+    const connection = await dial(context, here.replica.config, remote, address);
+    const run = (): ReturnType<typeof runSync> =>
+      runSync(
+        shared.store(this.checkpoints),
+        shared.channel(connection.channel),
+        { clock, rng },
+        {
+          mode: 'follow',
+          likely: lastPeer(storage, remote.name),
+          signal: this.stopping.signal,
+          live: {
+            listen: (listener) => live.subscribe(listener),
+            settled: ({ received, sent, blobsReceived }, peerHolds) => {
+              this.failures = 0;
+              this.peerHolds = peerHolds;
+              this.inSyncMs = clock.wallMs();
+              this.countChanges(received, sent, blobsReceived);
+            },
+            moved: (received, sent, chunks) => {
+              this.inSyncMs = clock.wallMs();
+              if (received + sent + chunks > 0) this.countChanges(received, sent, chunks);
+            },
+          },
+        },
+      );
+    const { error } = await live.read(run);
+    if (isRefusal(error)) await rememberRefusal(here.replica.ports, remote.name);
+    const fault = error?.code === 'unreachable' ? await connection.fault() : null;
+    return fault ?? explained(here, remote, error);
+  }
+
+  private countChanges(received: number, sent: number, chunks: number): void {
+    this.unreported.sent += sent;
+    this.unreported.received += received;
+    if (received + chunks > 0) this.live.shared.announce();
+    this.reporter.schedule();
+  }
+
+  private async writeAndReport(): Promise<void> {
+    const counts = { remote: this.remote.name, ...this.unreported };
+    this.unreported = { sent: 0, received: 0 };
+    for (const source of ['mail', 'connection']) this.problems.clear(source);
+    const written = await this.updateFiles().catch(rethrowIfBug);
+    await this.report(
+      written instanceof WnError
+        ? { ...counts, applied: 0, conflicts: 0, error: written.message }
+        : { ...counts, ...written, error: null },
+    );
+  }
+
+  private async updateFiles(): Promise<Omit<FollowReport, 'remote' | 'error' | 'sent' | 'received'>> {
+    const { context, live } = this;
+    const { applied, unwritten } = await live.files.flush();
+    return live.write(async () => {
+      const conflicts = countConflicts(live.repository.replica);
+      const overridden = await tellOverridden(context, live.repository);
+      return {
+        ...{ applied, conflicts },
+        ...(unwritten.length > 0 && { unwritten }),
+        ...(overridden.length > 0 && { overridden }),
+      };
+    });
+  }
+}
+
+/** Throws `usage` for a folder or the local network, which have nobody to stay connected to. */
+function addressToFollow({ name, url }: Remote, here: Repository): StreamAddress {
+  const address = parseAddress(url, here.location.root);
+  if (address.kind !== 'path' && address.kind !== 'mdns' && address.kind !== 'storage') {
+    return address;
+  }
+  const what = {
+    path: 'a folder',
+    mdns: 'found in the local network each time',
+    storage: 'a storage',
+  }[address.kind];
+  throw new WnError('usage', `${name} is ${what}, so wn can’t stay connected to it`, {
+    hint: 'nothing was exchanged; sync with it without --follow',
+  });
+}

@@ -1,0 +1,79 @@
+/** Commits the files that people save in a live workspace, so that subscribers and remotes get them. */
+import { WnError } from '../../core/errors.js';
+import type { Replica } from '../../repo/replica.js';
+import type { FileEventKind } from '../group/events.js';
+import { commitOnBranch } from '../remotes/gitBranch.js';
+import { rethrowIfBug } from '../workspace/failure.js';
+import { eventsSince, hasNewRights, type Position } from './changes.js';
+import type { LiveWorkspace } from './liveWorkspace.js';
+import { ProblemFilter } from './problemFilter.js';
+
+/**
+ * Time between a notification and the scan. Many editors save by renaming the old file away first,
+ * and a scan at that moment would commit a delete.
+ */
+const SAVE_DELAY_MS = 100;
+/** Interval of scans while the system watches all folders. Notifications can get lost. */
+const SCAN_WATCHED_MS = 30_000;
+/** The interval if the system can't watch them all. */
+const SCAN_UNWATCHED_MS = 1_000;
+/** In a large workspace, the pause between two such scans is at least so many times their duration. */
+const SCAN_PAUSE_FACTOR = 10;
+
+/** Runs until the workspace closes. `report` receives each reason for a failed commit once. */
+export function commitSaves(
+  live: LiveWorkspace,
+  report: (error: WnError) => Promise<void>,
+): void {
+  const { context, repository } = live;
+  const { replica, location } = repository;
+  const problems = new ProblemFilter();
+  const watch = context.watchFolders(location.root, () => scanning.schedule(SAVE_DELAY_MS));
+  const scanning = live.start(async () => {
+    const startMs = context.clock.monotonicMs();
+    const error = await commitChangedFiles(live);
+    if (error === null) problems.clear('commit');
+    else if (problems.isNew('commit', error.message)) await report(error);
+    const tookMs = context.clock.monotonicMs() - startMs;
+    return Math.max(watch.isWhole ? SCAN_WATCHED_MS : SCAN_UNWATCHED_MS, SCAN_PAUSE_FACTOR * tookMs);
+  });
+  watch.follow(allFolders(replica));
+  live.start(async () => {
+    try {
+      for await (const hasMoved of live.changes((since) => mayHaveNewFolders(replica, since))) {
+        if (!hasMoved) continue;
+        const wasWhole = watch.isWhole;
+        await live.read(() => watch.follow(allFolders(replica)));
+        if (wasWhole && !watch.isWhole) scanning.schedule(SCAN_UNWATCHED_MS);
+      }
+    } finally {
+      watch.close();
+    }
+  });
+}
+
+/** Returns the error that prevented the commit, or null. */
+async function commitChangedFiles(live: LiveWorkspace): Promise<WnError | null> {
+  const { repository } = live;
+  const options = { message: null, unattended: true };
+  const result = await live
+    .write(() => commitOnBranch(repository, options, () => repository.own.commit(options)))
+    .catch(rethrowIfBug);
+  if (result instanceof WnError) return result;
+  if (result.commit !== null) live.shared.announce();
+  return null;
+}
+
+const TREE_CHANGES: ReadonlySet<FileEventKind> = new Set(['added', 'moved', 'deleted']);
+
+async function mayHaveNewFolders(replica: Replica, since: Position): Promise<boolean> {
+  // A revocation can void old commits, and so undo their moves.
+  if (hasNewRights(replica, since)) return true;
+  return (await eventsSince(replica, since)).some(({ change }) => TREE_CHANGES.has(change));
+}
+
+function allFolders(replica: Replica): ReadonlySet<string> {
+  const folders = new Set(['']);
+  for (const { path, type } of replica.view.walk('')) if (type === 'folder') folders.add(path);
+  return folders;
+}

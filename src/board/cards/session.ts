@@ -1,0 +1,88 @@
+/** What the board keeps for each device that works on it, and the news that it sends to browsers. */
+import { showId } from '../../core/model/ids.js';
+import { JOBS_FOLDER } from '../../jobs/model/job.js';
+import { lastPath } from '../../tree/paths/lastPath.js';
+import { isUnder } from '../../tree/paths/names.js';
+import type { FileEventKind } from '../../app/group/events.js';
+import { eventsSince, hasNewRights, type Position } from '../../app/live/changes.js';
+import { openGroup } from '../../app/live/liveGroup.js';
+import type { LiveWorkspace } from '../../app/live/liveWorkspace.js';
+import type { Context } from '../../app/workspace/context.js';
+import type { Repository } from '../../app/workspace/repository.js';
+import { CardLines } from './cardLines.js';
+import type { News } from './types.js';
+
+type Listener = (news: News) => void;
+
+/** A device that works on the board: this machine's own, or a guest. */
+export class BoardSession {
+  readonly context: Context;
+  readonly repository: Repository;
+  readonly group: ReturnType<typeof openGroup>;
+  /** The ids of the cards made here, by the idempotency key `once`. A browser may repeat a request. */
+  readonly made = new Map<string, Promise<string>>();
+  readonly lines: CardLines;
+
+  constructor(
+    readonly live: LiveWorkspace,
+    readonly news: NewsFeed,
+    /** False once the device's rights have ended. People can always read their own files. */
+    readonly isAdmitted: () => boolean = () => true,
+  ) {
+    this.context = live.context;
+    this.repository = live.repository;
+    this.group = openGroup(live);
+    this.lines = new CardLines(live.repository.replica);
+  }
+}
+
+const CLAIM_CHANGES: ReadonlySet<FileEventKind> = new Set([
+  'claimed',
+  'renewed',
+  'released',
+  'lease ended',
+]);
+
+/** Tells the open pages of one workspace which parts they must load again. */
+export class NewsFeed {
+  private readonly listeners = new Set<Listener>();
+
+  constructor(private readonly live: LiveWorkspace) {}
+
+  get hasListeners(): boolean {
+    return this.listeners.size > 0;
+  }
+
+  /** Returns a function that removes the listener. */
+  listen(listener: Listener): () => void {
+    this.listeners.add(listener);
+    return () => void this.listeners.delete(listener);
+  }
+
+  publish(news: News): void {
+    for (const listener of [...this.listeners]) listener(news);
+  }
+
+  /** Publishes the changes of the workspace until `signal` is aborted. */
+  async run(signal: AbortSignal): Promise<void> {
+    for await (const all of this.live.changes((since) => this.newsSince(since), { signal })) {
+      for (const news of all) this.publish(news);
+    }
+  }
+
+  private async newsSince(since: Position): Promise<readonly News[]> {
+    const { replica } = this.live.repository;
+    const people = hasNewRights(replica, since);
+    const events = await eventsSince(replica, since);
+    const cards = [...new Set(events.map(({ node }) => showId(node)))];
+    const work = events.some(
+      ({ node, change }) =>
+        CLAIM_CHANGES.has(change) || isUnder(lastPath(replica.view, node), [JOBS_FOLDER]),
+    );
+    return [
+      ...(cards.length > 0 ? [{ cards }] : []),
+      ...(work ? [{ work }] : []),
+      ...(people ? [{ people }] : []),
+    ];
+  }
+}
