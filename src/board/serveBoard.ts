@@ -98,7 +98,8 @@ async function keepCurrent(
   new RemoteSync(live, note).start();
   followGroup(live, async () => {
     // Claims matter only while a page shows them, and only in a workspace that uses them.
-    if (news.hasListeners && repository.replica.strong.index > 0) await group.refresh(WATCH_GROUP_MS);
+    if (news.hasListeners && repository.replica.strong.index > 0)
+      await group.refresh(WATCH_GROUP_MS);
   });
   try {
     await news.run(context.interruption.signal);

@@ -22,7 +22,10 @@ export interface RateLimiter {
   readonly signatures: (count: number) => Promise<void>;
 }
 
-const UNLIMITED: RateLimiter = { bytes: () => Promise.resolve(), signatures: () => Promise.resolve() };
+const UNLIMITED: RateLimiter = {
+  bytes: () => Promise.resolve(),
+  signatures: () => Promise.resolve(),
+};
 
 export class SharedReplica {
   private readonly turns: ReadWriteLock;

@@ -15,10 +15,12 @@ export const INTERFACES: Readonly<Record<string, string>> = {
     'callMember client events guest ledgerCopy local membership pendingRequests ' +
     'pooledConnection rollback route send summary voter workerClient',
   'app/group/requests': 'claimsHere refusals requests rights',
-  'app/live': 'backgroundSync changes sharedWorkspace wakeUp watch',
+  'app/live':
+    'changes follow follower liveGroup liveWorkspace problemFilter remoteSync saves wakeUp ' +
+    'watch',
   'app/remotes':
-    'adviceFor arrivals catchUp exchange exchanges follow follower gitBranch hosting lag lan ' +
-    'mailbox remoteEnd remotes shareKeys',
+    'adviceFor catchUp exchange exchanges gitBranch hosting lag lan mailbox remoteEnd remotes ' +
+    'shareKeys',
   'app/remotes/connect':
     'address dial dialRelay earlyLogin lanMembers loginQueue openStorage prepareStorage ' +
     'refusedLogins storageAddress',
@@ -37,7 +39,7 @@ export const INTERFACES: Readonly<Record<string, string>> = {
     'context debugLog failure fileUpdater given guest interruption ledger location outcome ' +
     'recoveryKey repository secretFile sink stdin voting worktree',
   board: 'anchorBoard api qrCode serveBoard server',
-  'board/cards': 'boardOf cardLine cardOf editCard fieldInfo guests live peopleOf types workOf',
+  'board/cards': 'boardOf cardLine cardOf editCard fieldInfo guests peopleOf session types workOf',
   'board/page/board': 'boardView',
   'board/page/card': 'cardPanel',
   'board/page/data':

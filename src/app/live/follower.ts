@@ -150,7 +150,7 @@ export class Follower {
         : backOffMs(RECONNECT, this.failures, rng);
     debug(context, 'retry', () => `following ${remote.name} again in ${Math.round(delayMs)} ms`);
     const untilMs = clock.monotonicMs() + delayMs;
-    for (let leftMs = delayMs; leftMs > 0 && !signal.aborted; ) {
+    for (let leftMs = delayMs; leftMs > 0 && !signal.aborted;) {
       await this.reportProblem(await this.leaveMail(error));
       const unmailed = isUnavailable(error) ? [this.unmailed.signal] : [];
       await sleep(clock, leftMs, AbortSignal.any([signal, ...unmailed]));
@@ -232,7 +232,9 @@ export class Follower {
     );
   }
 
-  private async updateFiles(): Promise<Omit<FollowReport, 'remote' | 'error' | 'sent' | 'received'>> {
+  private async updateFiles(): Promise<
+    Omit<FollowReport, 'remote' | 'error' | 'sent' | 'received'>
+  > {
     const { context, live } = this;
     const { applied, unwritten } = await live.files.flush();
     return live.write(async () => {

@@ -21,10 +21,7 @@ const SCAN_UNWATCHED_MS = 1_000;
 const SCAN_PAUSE_FACTOR = 10;
 
 /** Runs until the workspace closes. `report` receives each reason for a failed commit once. */
-export function commitSaves(
-  live: LiveWorkspace,
-  report: (error: WnError) => Promise<void>,
-): void {
+export function commitSaves(live: LiveWorkspace, report: (error: WnError) => Promise<void>): void {
   const { context, repository } = live;
   const { replica, location } = repository;
   const problems = new ProblemFilter();
@@ -35,7 +32,10 @@ export function commitSaves(
     if (error === null) problems.clear('commit');
     else if (problems.isNew('commit', error.message)) await report(error);
     const tookMs = context.clock.monotonicMs() - startMs;
-    return Math.max(watch.isWhole ? SCAN_WATCHED_MS : SCAN_UNWATCHED_MS, SCAN_PAUSE_FACTOR * tookMs);
+    return Math.max(
+      watch.isWhole ? SCAN_WATCHED_MS : SCAN_UNWATCHED_MS,
+      SCAN_PAUSE_FACTOR * tookMs,
+    );
   });
   watch.follow(allFolders(replica));
   live.start(async () => {

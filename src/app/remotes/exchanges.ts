@@ -107,7 +107,12 @@ export async function exchange(
     opened: once(opened),
   };
   // An error of an early update happens again in `flush`, which throws it.
-  const updater = new FileUpdater(shared, context.clock, () => here.work.updateFiles(), () => undefined);
+  const updater = new FileUpdater(
+    shared,
+    context.clock,
+    () => here.work.updateFiles(),
+    () => undefined,
+  );
   const each = (all: readonly Remote[]): Promise<RemoteEnd[]> =>
     mapConcurrent(REMOTES_AT_ONCE_MAX, all, async (remote) => {
       const end = await one(exchanging, remote, mode, retryMs);

@@ -64,7 +64,9 @@ export class Guests {
 
   private async enter(id: string): Promise<BoardSession> {
     const { context, repository: own } = this.live;
-    const repository = await this.live.commit(() => openGuest(context, own.location, own.replica, id));
+    const repository = await this.live.commit(() =>
+      openGuest(context, own.location, own.replica, id),
+    );
     const { replica } = repository;
     guestHosts.set(replica, this.group);
     const isAdmitted = (): boolean => {

@@ -151,8 +151,8 @@ export class Attempt {
     const text = this.output.text();
     if (text === this.kept) return;
     const { worker, taken } = this;
-    const kept = await worker
-      .live.commit(() => keepOutput(worker.repository.own, taken.found, this.keptIn, text))
+    const kept = await worker.live
+      .commit(() => keepOutput(worker.repository.own, taken.found, this.keptIn, text))
       .catch(rethrowIfBug);
     if (kept instanceof WnError) return;
     this.keptIn = kept;

@@ -203,7 +203,9 @@ async function writeFile(at: StepContext, [path, content]: readonly unknown[]): 
   fs.mkdirSync(dirname(file), { recursive: true });
   fs.writeFileSync(fresh, bytes);
   fs.renameSync(fresh, file);
-  const { refused } = await at.worker.live.commit(() => own.commit({ message: null, under: [name] }));
+  const { refused } = await at.worker.live.commit(() =>
+    own.commit({ message: null, under: [name] }),
+  );
   const [first] = refused;
   if (first !== undefined) throw new WnError('invalid', `${first.path}: ${first.why}`);
   return null;

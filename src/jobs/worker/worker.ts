@@ -165,7 +165,7 @@ export class Worker {
     if (options.once) await remotes.exchangeOnce('sync');
     else remotes.start();
     await followGroup(live, () => this.refreshGroup()).drain();
-    for (let takesMore = true; takesMore || this.attempts.size > 0; ) {
+    for (let takesMore = true; takesMore || this.attempts.size > 0;) {
       await this.step(takesMore).catch((error: unknown) => this.pauseOrFail(error));
       takesMore = !options.once && !signal.aborted && !live.signal.aborted && this.fault === null;
     }
@@ -217,7 +217,8 @@ export class Worker {
     }
     const { message } = error;
     this.notReady = message;
-    if (this.problems.isNew('take', message)) await this.warn(`no job can be taken now: ${message}`);
+    if (this.problems.isNew('take', message))
+      await this.warn(`no job can be taken now: ${message}`);
     await this.wakeUp.sleep(WATCH_GROUP_MS);
   }
 

@@ -73,11 +73,18 @@ describe('the board', function () {
     const body = (from: string, to: string): string =>
       '# Rotate the keys\n\nOne\n\nTwo\n'.replace(from, to);
     await browser.post(`api/cards/${id}`, { version, body: body('One', 'One, by a browser') });
-    device.write('tasks/keys.md', opened.replace('Two', 'Two, by an editor'));
     const news = await browser.follow();
-    await news.seen((one) => 'cards' in one && one.cards.includes(id));
+    device.write('tasks/keys.md', opened.replace('Two', 'Two, by an editor'));
+    // News of the browser's own edits may come first. A page loads the card again after each.
+    const heard = new Set<unknown>();
+    let merged: Card;
+    do {
+      heard.add(
+        await news.seen((one) => !heard.has(one) && 'cards' in one && one.cards.includes(id)),
+      );
+      merged = await browser.get<Card>(`api/cards/${id}`);
+    } while (!merged.body?.includes('editor'));
     news.stop();
-    const merged = await browser.get<Card>(`api/cards/${id}`);
     assert.equal(merged.body, '# Rotate the keys\n\nOne, by a browser\n\nTwo, by an editor\n');
     assert.equal(merged.fields['status'], 'doing');
     // Both sides of a contested field are there until somebody chooses.
