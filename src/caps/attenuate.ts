@@ -32,7 +32,7 @@ export type Chain = readonly SignedCap[];
 /** The last capability of a chain. */
 export function leafOf(chain: Chain): SignedCap {
   const leaf = chain[chain.length - 1];
-  assert(leaf !== undefined, 'an empty chain');
+  assert(leaf !== undefined, 'a chain must have at least one capability');
   return leaf;
 }
 

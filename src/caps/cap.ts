@@ -1,6 +1,6 @@
 /**
  * Capabilities: the holder (`aud`) may do `act` within `home` for a limited time. The issuer
- * (`iss`) grants this under his own capability (`prf`). This file has the canonical bytes, ids and
+ * (`iss`) grants this under its own capability (`prf`). This file has the canonical bytes, ids and
  * signatures, and the root capabilities that genesis implies. `attenuate.ts` checks whether a
  * capability is valid.
  *
@@ -52,7 +52,7 @@ export interface SignedCap {
 export type CarriedCap =
   ({ readonly known: true } & SignedCap) | { readonly known: false; readonly id: CapId };
 
-/** The key's own rules are checked, so that nobody can grant rights to a key that anybody has. */
+/** Refuses weak keys, for which anybody can forge signatures (`badPublicKey`). */
 function key(what: string): Codec<DeviceId> {
   return where(id(what), (one) => badPublicKey(one) === null, `the key of the ${what} is no key`);
 }
@@ -96,7 +96,7 @@ const ACT_PART = 6;
 const PARTS_COUNT = 12;
 
 export function encodeCap(cap: Cap): Uint8Array {
-  assert(cap.home.length > 0 && cap.act > 0, 'a capability for nothing');
+  assert(cap.home.length > 0 && cap.act > 0, () => `a capability needs a scope and a right, got ${cap.home.length} ids and act ${cap.act}`);
   return encodeCanonical(CAP.encode({ ...cap, version: CAP_VERSION, alg: ALGORITHMS }));
 }
 
@@ -108,7 +108,7 @@ export const CARRIED = record('signed capability', {
 export type CarriedBytes = Decoded<typeof CARRIED>;
 
 export function carried({ cap, sig }: SignedCap): CarriedBytes {
-  assert(sig !== null, 'a root, which nobody signs');
+  assert(sig !== null, 'a root capability has no signature, so it can’t be sent on its own');
   return { cap: encodeCap(cap), sig };
 }
 
@@ -149,7 +149,7 @@ export function isTicket({ aud, n }: Cap): boolean {
 
 /** Signs a capability with its issuer's key. */
 export function signCap(cap: Cap, signer: Signer): SignedCap & { readonly sig: Uint8Array } {
-  assert(signer.publicKey === cap.iss, 'a capability signed by another than its issuer');
+  assert(signer.publicKey === cap.iss, () => `a capability must be signed by its issuer ${cap.iss}, not by ${signer.publicKey}`);
   const id = capId(encodeCap(cap));
   return { id, cap, sig: signer.sign(fromHex(id)) };
 }

@@ -4,8 +4,9 @@
  * one below it, count only up to the cut. By default the cut is everything that the revoker knew.
  *
  * Senior members win over junior ones (`rankOf`), so that two who revoke each other at the same
- * time don't both lose. Revocations are applied from the most senior down, and one that a senior
- * cut off has no effect. So the result depends only on the set of commits, not on their order.
+ * time don't both lose. Revocations are applied from the most senior down. If a senior member has
+ * revoked the revoker, the revoker's later revocations have no effect. So the result depends only
+ * on the set of commits, not on their order.
  */
 import type { CapId, LogId } from '../core/model/ids.js';
 import { CAP_DEPTH_MAX } from '../core/limits.js';
@@ -46,11 +47,11 @@ export function rankOf(chain: Chain): number {
 }
 
 /**
- * Returns the reason why the holder of `by` may not revoke `of`, or null if he may.
+ * Returns the reason why the holder of `by` may not revoke `of`, or null if it may.
  *
  * - Members may revoke their own capabilities and those below them.
- * - An administrator of the same home may also revoke capabilities of juniors. Only he may choose a
- *   cut, because it voids what others did before.
+ * - An administrator of the same home may also revoke capabilities of juniors. Only an
+ *   administrator may choose a cut, because a cut voids earlier commits of others.
  * - The holder of a ticket's key may revoke nothing: everybody who joined with the ticket has that
  *   key.
  */
@@ -68,7 +69,7 @@ export function revokingFault(by: Chain, of: Chain, hasCut: boolean): CapRefusal
 
 /**
  * Returns the revocations that count. One doesn't count if another had already ended the capability
- * that it was made under. Only a senior can do that, or the author by giving up his own right.
+ * that it was made under. Only a senior can do that, or the author by giving up its own right.
  */
 export function standing(all: readonly Revocation[], knows: Knows): Map<CapId, Revocation[]> {
   const ranked = all.map((one) => ({ one, rank: rankOf(one.by) + (isOwn(one) ? 0 : 0.5) }));
@@ -96,7 +97,7 @@ export function isVoid(one: Revocation, counting: ByCap, knows: Knows): boolean 
 
 /**
  * Checks for a revocation that can never change anything: its author had already said the same in
- * that log, or had given up his right. Skipping these keeps endless repetitions cheap.
+ * that log, or had given up its right. Skipping these keeps endless repetitions cheap.
  */
 export function isIdle(one: Revocation, known: ByCap): boolean {
   const own = leafOf(one.by).id;
@@ -111,7 +112,7 @@ export function isIdle(one: Revocation, known: ByCap): boolean {
   );
 }
 
-/** Checks whether the author revokes the capability that he acts under. */
+/** Checks whether the author revokes the capability that it acts under. */
 function isOwn({ by, cap }: Revocation): boolean {
   return leafOf(by).id === cap;
 }

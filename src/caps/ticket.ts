@@ -100,7 +100,7 @@ export function redeem(ticket: Ticket, device: DeviceId, nowMs: number, rng: Rng
  * the root that the device's own chain is based on.
  */
 export function viewUnderRootOf([first, ...rest]: Chain): CapView {
-  assert(first !== undefined && first.cap.prf !== null, 'a chain that hangs on nothing');
+  assert(first !== undefined && first.cap.prf !== null, 'the first capability of a joining device must name the root as its parent');
   const { ws, iss, prf } = first.cap;
   const below = new Map([first, ...rest].map((cap) => [cap.id, { known: true, ...cap } as const]));
   const root = { ...rootCap(ws, iss), id: prf };

@@ -106,7 +106,7 @@ export function authorizeUnrevoked(
   return refusal ?? { ok: true, chain };
 }
 
-/** The first denial, or else the first hold. */
+/** Picks the first denial, which is final. Without one, picks the first hold. */
 function weightiest(refusals: readonly (CapRefusal | null)[]): CapRefusal | null {
   const given = refusals.filter((refusal) => refusal !== null);
   return given.find((refusal) => !refusal.held) ?? given[0] ?? null;

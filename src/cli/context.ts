@@ -28,7 +28,7 @@ export function withGlobalFlags(context: CommandContext, flags: GlobalFlags): Co
   const json = context.json || flags.json;
   const lockTimeoutMs = flags['lock-timeout'] ?? context.lockTimeoutMs;
   const isSame = json === context.json && !flags.quiet && lockTimeoutMs === context.lockTimeoutMs;
-  // this path is fast, for thousands of lines per second
+  // Copying the context for each of thousands of lines per second would slow a batch down.
   if (context.inBatch && isSame) return context;
   return {
     ...context,

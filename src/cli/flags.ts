@@ -49,7 +49,7 @@ export const globalFlags = {
     helpGroup: GLOBAL_GROUP,
     description: 'Print no colours. NO_COLOR in the environment does the same.',
   }),
-  // Without a default, which would overrule the value of a batch on each of its lines.
+  // No default here: on each line of a batch, it would override the batch's own value.
   'lock-timeout': Flags.duration({
     helpGroup: GLOBAL_GROUP,
     description: 'Wait this long if another process holds the lock (5s).',

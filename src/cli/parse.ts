@@ -4,7 +4,7 @@
  * gets flags that the line can mention. The others get their defaults, and a line without flags
  * skips the parser.
  *
- * Three habits of the parser are turned off. It never reads a missing argument from stdin, a
+ * Three defaults of the parser are turned off. It never reads a missing argument from stdin, a
  * repeatable flag takes one value each time, and `--constructor` isn't a flag.
  */
 import { parse as oclifParse } from '@oclif/core/parser';

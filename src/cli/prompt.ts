@@ -27,7 +27,7 @@ export async function ask(context: Context, question: Confirmation): Promise<str
 /** Reads one line without showing it. Only call this with a terminal. */
 export async function askSecret(context: Context, text: string): Promise<string> {
   const output = new Writable({ write: (_bytes, _encoding, done) => done() });
-  // Asks only once it reads, because the terminal shows what is typed before.
+  // Prints the prompt only once echo is off. Otherwise the terminal would show the first keys.
   const terminal = openTerminal({ output, terminal: true });
   try {
     await context.stderr.write(`${escapeTerminal(text)} `);

@@ -1,4 +1,4 @@
-/** Changes what a channel does, or goes on with one that was partly read. */
+/** Wrappers for channels: to replace a method, or to put back frames that were read already. */
 import type { SecureChannel } from './ports.js';
 
 /** Yields `before`, then what is left of a stream that was partly read. */

@@ -53,7 +53,7 @@ export function* merged<T>(
   }
 }
 
-/** `make` with its results remembered. Forgets them all when there are `most`. */
+/** Caches the results of `make`. Clears the whole cache when it has `most` entries. */
 export function remembered<K, V>(most: number, make: (key: K) => V): (key: K) => V {
   const known = new Map<K, V>();
   return (key) => {

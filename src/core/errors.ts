@@ -111,7 +111,10 @@ export function orNull<T>(run: () => T): T | null {
   }
 }
 
-/** Throws if our own code has a bug. Never use it to check input. */
-export function assert(condition: unknown, message: string): asserts condition {
-  if (!condition) throw new Error(`bug: ${message}`);
+/**
+ * Throws if our own code has a bug. Never use it to check input. `message` names the broken
+ * invariant. Pass a function if it includes values, so that the text is only built on failure.
+ */
+export function assert(condition: unknown, message: string | (() => string)): asserts condition {
+  if (!condition) throw new Error(`bug: ${typeof message === 'string' ? message : message()}`);
 }

@@ -75,7 +75,7 @@ export interface Storage {
   lock(path: Path): Promise<(() => void) | null>;
 }
 
-/** Notes in a file that may be lost at any time. */
+/** A cache in one file. Callers must work correctly if it is lost. */
 export interface CacheFile {
   /** Null if there is none. */
   load(): Promise<Uint8Array | null>;
@@ -171,7 +171,10 @@ export interface WriteOptions {
 
 export interface FileWrite extends WriteOptions {
   readonly path: Path;
-  /** Called when the file is written, and again if writing has to be repeated for want of space. */
+  /**
+   * Called when the file is written, and again if writing has to be repeated after the disk was
+   * full.
+   */
   readonly content: () => Iterable<Uint8Array>;
   /** The file that is replaced, as last seen by the caller; null if there was none. */
   readonly over: FileStat | null;

@@ -6,7 +6,7 @@
  * For each element the state keeps the newest tag of each log, and the removed part of each log
  * (`versions.ts`). The latter stays after the element is gone. So the state grows with the number
  * of distinct elements, not with the history. In return, duplicates and the order of ops don't
- * matter, even if an author names tags that he can't have seen.
+ * matter, even if an author names tags that it can't have seen.
  *
  * Format: `[adds, removes]`, with values to add and `[value, tags]` to remove.
  */

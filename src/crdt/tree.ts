@@ -49,7 +49,7 @@ export function makesCycle(node: NodeId, parent: NodeId, placementOf: PlacementO
   const passed = new Set<NodeId>();
   for (let at: NodeId | undefined = parent; at !== undefined; at = placementOf(at)?.parent) {
     if (at === node) return true;
-    assert(!passed.has(at), 'a cycle among folders');
+    assert(!passed.has(at), () => `folders must form a tree, but the ancestors of ${parent} form a cycle`);
     passed.add(at);
   }
   return false;

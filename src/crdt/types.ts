@@ -8,7 +8,7 @@
  * - An op comes after the ops in its past. Concurrent ops come in any order.
  *
  * Types guarantee more: the state depends only on the *set* of applied ops, in any order. This
- * matters because a malicious author may name stamps that he can't have seen.
+ * matters because a malicious author may name stamps that it can't have seen.
  */
 import type { Canonical } from '../core/encoding/canonical.js';
 import type { Stamp } from '../core/model/hlc.js';

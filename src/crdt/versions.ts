@@ -1,6 +1,6 @@
 /**
  * Version vectors over stamps: the newest covered stamp of each log. An author knows everything in
- * his own log. So naming a stamp covers the log up to that stamp.
+ * its own log. So naming a stamp covers the log up to that stamp.
  *
  * This makes it possible to forget removed data. A vector is a join semilattice: joins are
  * commutative, associative and idempotent. Its size depends on the number of logs, not of ops (cf.

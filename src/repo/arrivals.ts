@@ -1,5 +1,5 @@
 /**
- * Records when commits arrived in this copy, by its own clock. An author chooses the stamps of his
+ * Records when commits arrived in this copy, by its own clock. An author chooses the stamps of its
  * commits, so a thief can backdate them. This file shows what was here before a theft, even if
  * nobody has committed since.
  *

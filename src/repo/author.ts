@@ -36,7 +36,7 @@ export function isChanging({ cap }: SignedCap): boolean {
 export class CommitAuthor {
   /** Logs whose head moved since this copy's newest commit. Null if unknown. */
   private moved: Set<LogId> | null = null;
-  /** The last commit that `noteWritten` noted. */
+  /** The last commit that `noteWritten` recorded, so that it isn't recorded twice. */
   private noted = '';
 
   constructor(
@@ -118,7 +118,7 @@ export class CommitAuthor {
   /** The log that the next commit goes to. Known as soon as there is a draft. */
   writingLog(): LogId {
     const { log } = this;
-    assert(log !== null, 'no log of our own yet');
+    assert(log !== null, 'ownLog must be called before a commit is drafted');
     return log;
   }
 
@@ -168,7 +168,7 @@ export class CommitAuthor {
     for (const groups of parts) {
       last = this.make(groups, groups === parts.at(-1) ? 'change' : 'part', actAs);
     }
-    assert(last !== null, 'a draft without commits');
+    assert(last !== null, 'committing a draft must make at least one commit');
     return { last, ops };
   }
 
@@ -224,7 +224,7 @@ export class CommitAuthor {
     const { history, ports } = replica;
     const log = this.writingLog();
     const record = history.log(log);
-    assert(record !== null, 'no log of our own');
+    assert(record !== null, 'this copy’s own log must be in the index before it gets a commit');
     const before = this.previous();
     const prev = before === null ? null : record.stored.id || (history.record(before)?.id ?? null);
     const ids = deps.map((ref) => history.record(ref)?.id ?? '').sort();
@@ -291,7 +291,7 @@ export class CommitAuthor {
     if (hlcMs(hlc) <= nowMs + CLOCK_AHEAD_MAX_MS) return hlc;
     const until = showTime(hlc - hlcFromMs(CLOCK_AHEAD_MAX_MS));
     const now = showTime(hlcFromMs(nowMs));
-    // Nothing can be set aside if the workspace itself was made later.
+    // If the genesis commit itself is in the future, setting commits aside can't help.
     refuseUnborn(this.replica, until);
     throw new WnError(
       'clock',
@@ -367,7 +367,7 @@ export class CommitAuthor {
   private beginOwnLog(): void {
     const { history, device } = this.replica;
     const { place } = this;
-    assert(place !== null, 'no place of our own yet');
+    assert(place !== null, 'this copy must have an epoch before its log begins');
     const log = this.writingLog();
     if (history.log(log) !== null) return;
     history.begin(log, { dev: device, epoch: place.epoch, link: this.newestOwn() });

@@ -12,11 +12,13 @@ type Ports = Pick<StatePorts, 'storage' | 'clock'>;
 const LOCK_PATH = 'lock';
 /** The first pause and the longest. Most writers are done within a few milliseconds. */
 const [RETRY_MS_MIN, RETRY_MS_MAX] = [1, 20];
-/** A pause is this share of the time waited so far, so it adds no more than that. */
+/**
+ * Each pause is this fraction of the time waited so far. That bounds the delay that polling adds.
+ */
 const RETRY_SHARE = 1 / 8;
 /**
- * After this time, the pauses are short again: a busy worker frees the lock only for moments, and
- * those who have waited longest must meet one of them.
+ * After this time, the pauses are short again. A busy worker frees the lock only for moments, so a
+ * process with long pauses would starve.
  */
 const PATIENCE_MS = 500;
 

@@ -1,6 +1,6 @@
 /**
  * The view at an earlier frontier, or at a moment, which also includes a part of the strong log
- * (`strongpast`). It is based on today's view: only the worknodes changed since then are folded
+ * (`strongPast.ts`). It is based on today's view: only the worknodes changed since then are folded
  * again, from the ops within the frontier. So the cost depends on the changes since then, not on
  * the length of the history. Text and fields are folded on demand. `presentIf` uses the same method
  * to fold the present with other verdicts.
@@ -156,7 +156,7 @@ class PastHistory extends History {
     private readonly frontier: Frontier,
   ) {
     super(tables, present.ws, () => {
-      assert(false, 'the past reads commits where the present does');
+      assert(false, 'a past view must read commits through the present history, not from the disk');
     });
   }
 

@@ -161,7 +161,7 @@ export class Replica extends ReplicaState {
 
   /** Changes the configuration that is on disk now. */
   async configure(change: (config: Config) => Config): Promise<void> {
-    assert(this.lock.isHeld, 'a change of the configuration without the lock');
+    assert(this.lock.isHeld, 'the configuration may only change under the writer lock');
     const before = await readConfig(this.ports.storage);
     this.settings = changedHere(before, this.ports, change);
     await writeConfig(this.ports.storage, this.settings);

@@ -1,6 +1,6 @@
 /**
  * Settings that run a command: `core.sshCommand`, and a remote's serve program. A repository may
- * come from elsewhere, such as an archive or a USB stick, and must not run commands then. So these
+ * come from elsewhere, such as an archive or a USB drive, and must not run commands then. So these
  * settings count only in the location where the user made them, and only for the repository's owner
  * (compare Git's CVE-2022-24765).
  */

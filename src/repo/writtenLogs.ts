@@ -1,7 +1,7 @@
 /**
- * How far a copy has written its logs, kept apart from the copy. If a log ends earlier, an old
- * backup was restored over the copy. Others may have the lost entries, so the copy must not write
- * different ones in their place.
+ * Records how far a copy has written its logs. The record is outside of the copy, so that a backup
+ * doesn't restore it. If a log ends earlier, an old backup was restored over the copy. Others may
+ * have the lost entries, so the copy must not write different ones in their place.
  */
 import type { WorkspaceId } from '../core/model/ids.js';
 

@@ -209,7 +209,7 @@ class Drive {
   private follow(outcome: SyncOutcome, peerHolds: () => readonly HaveEntry[]): void {
     this.session.out.atOnce = Infinity;
     const { live } = this.options;
-    assert(live !== undefined, 'a session that stays though it may not');
+    assert(live !== undefined, 'the session began to follow without the option live');
     this.unlisten = live.listen(() => this.feed({ on: 'news' }));
     live.settled?.(outcome, peerHolds);
     this.cancelTimer();
@@ -324,7 +324,7 @@ class Drive {
     this.closed = true;
     this.cancelTimer();
     const { outcome, bytes, frames, forks } = this;
-    assert(outcome !== null, 'a session closed before its end');
+    assert(outcome !== null, 'the channel was closed before the session had an outcome');
     const ms = this.ports.clock.monotonicMs() - this.startedMs;
     this.hangUp(() =>
       this.resolve({ ...outcome, ok: outcome.error === null, bytes, frames, ms, forks }),

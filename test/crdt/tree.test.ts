@@ -272,7 +272,7 @@ describe('tree', () => {
       name: 'n',
       at: at(1),
     });
-    assert.throws(() => makesCycle(node(3), node(1), looped), /bug: a cycle among folders/);
+    assert.throws(() => makesCycle(node(3), node(1), looped), /bug: folders must form a tree/);
   });
 
   it('places leaves by the newest stamp, and by content on one stamp', () => {

@@ -39,7 +39,7 @@ export interface CommittedResult {
   readonly receipt?: string;
 }
 
-/** Facts that the user should hear of besides the commit. */
+/** Side effects that the result reports together with the commit. */
 type Told = Pick<CommittedResult, 'clashing' | 'overridden'>;
 
 /** Exit code 3 if paths were left out or can't be written yet. */

@@ -75,11 +75,11 @@ export async function unreadFiles(
 ): Promise<readonly Invalid[]> {
   const { top, query } = questionOf(repository, words);
   if (query === null || !asksForFields(query)) return [];
-  // A list works without the record of the files.
+  // `wn list` must work even if the snapshot of the working directory is damaged.
   const state = await repository.work.treeState().catch(rethrowIfBug);
   if (state instanceof WnError) return [];
   const paths = state.entries.invalidPaths().filter((path) => !top || isUnder(path, [top]));
-  // Values that only the schema refuses are read as they are.
+  // A value that parses but breaks the schema can still be queried.
   const none = parseSchema('');
   return paths
     .sort()

@@ -53,7 +53,7 @@ function nameOf({ node, at }: Overridden): string {
   return `${node} ${at}`;
 }
 
-/** Returns an empty set if the record is damaged: users then hear of them a second time. */
+/** Returns an empty set if the record is damaged: those changes are then reported a second time. */
 async function readTold(storage: Storage): Promise<ReadonlySet<string>> {
   const bytes = await storage.read(TOLD);
   const read = bytes === null ? null : readRecord(bytes, 0, TREE_RECORD_BYTES_MAX);

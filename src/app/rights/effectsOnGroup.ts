@@ -177,7 +177,7 @@ export async function stopVoting({ ports, genesis }: Replica): Promise<void> {
   await giveUpSeat(ports);
 }
 
-/** Loaded only by those who need them: most workspaces have no group. */
+/** Loads the consensus code on demand, because most workspaces have no group. */
 function groupChanges() {
   return Promise.all([
     import('../anchors/addAndRemove.js'),

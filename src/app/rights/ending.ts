@@ -1,7 +1,7 @@
 /**
- * Builds the operations that revoke capabilities. Devices that the holders invited are spared.
- * Revocations that these holders made themselves don't count against such a device. `revoking.ts` checks whether the
- * user wants the result.
+ * Builds the operations that revoke capabilities. Devices that the holders invited are spared, even
+ * if the holders had revoked them: a thief must not be able to remove others. `revoking.ts` checks
+ * that the result is safe, and commits it.
  */
 import { leafOf, verifyChain, withCaps, type Chain } from '../../caps/attenuate.js';
 import type { SignedCap } from '../../caps/cap.js';

@@ -232,7 +232,7 @@ export async function retire(
   await releaseOwn(context, repository);
   await leaveGroup(context, repository);
   const revoked = await carryOut(repository, ending, caps, 'this device', options);
-  // Last, because a device that couldn't retire has to go on deciding.
+  // The vote ends last. If retiring fails before, the group still needs this voter.
   await stopVoting(replica);
   return revoked;
 }

@@ -21,8 +21,8 @@ const KINDS = {
 
 /**
  * Reads the file that `argument` names, or standard input for `-`. If `argument` begins with
- * `prefix`, returns it is. Throws `not_found` with `hint`, and `invalid` for a line of
- * another kind.
+ * `prefix`, returns the argument itself. Throws `not_found` with `hint`, and `invalid` for a line
+ * of another kind.
  */
 export async function readGiven(
   context: Context,

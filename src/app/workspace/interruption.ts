@@ -1,4 +1,4 @@
-/** Tells running work to end, and runs its clean-ups. */
+/** Asks running work to stop, and runs its clean-ups. */
 export type InterruptReason = 'SIGINT' | 'SIGTERM' | 'SIGHUP' | 'EPIPE';
 
 export interface Interruption {

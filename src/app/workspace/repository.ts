@@ -303,8 +303,8 @@ export function asThere(context: Context, { data }: Location): Context {
 }
 
 /**
- * The device of a repository, by default of the one around the current folder. Null for the user's
- * device.
+ * Loads the key of the device that works in a repository, by default the one around the current
+ * folder. With a null `location`, loads the user's own key.
  */
 export function deviceKey(
   context: Context,

@@ -80,7 +80,10 @@ export async function movedOut(location: Location): Promise<Location> {
   }
 }
 
-/** True for data that no worktree uses any more. Its former folder is gone, or is another's. */
+/**
+ * True for data that no worktree uses any more. Its tracked folder is gone, or belongs to another
+ * workspace now.
+ */
 export function isLeftBehind({ root, data }: Location): boolean {
   if (basename(dirname(data)) !== KEPT_IN) return false;
   const tree = linkedWorktree(root);

@@ -120,7 +120,7 @@ function renderRevoked(result: RevokedShown, out: TextOutput, isOwn: boolean): v
   else out.line('this copy has no remote; the others hear of it when they sync with this copy');
 }
 
-/** Nothing distinguishes an agent's device from another person's. */
+/** wn can't tell whether an invited device belongs to the same person, so the user must decide. */
 const SAME_HANDS =
   'if the same person has those, such as agents on its disk, run this again with --with-invited';
 

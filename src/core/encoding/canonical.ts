@@ -87,6 +87,6 @@ const SAFE_MAX = BigInt(Number.MAX_SAFE_INTEGER);
 
 /** Encodes safe integers as numbers and larger ones as bigint. */
 export function fromUint64(value: bigint): Canonical {
-  assert(value >= 0n, 'negative count');
+  assert(value >= 0n, () => `an unsigned integer can’t be ${value}`);
   return value <= SAFE_MAX ? Number(value) : value;
 }

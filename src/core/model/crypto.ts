@@ -65,7 +65,7 @@ export type HashTag =
 /** Up to this size, copying the parts together is faster than a hash object. */
 const ONE_SHOT_BYTES_MAX = 16 * 1024;
 
-/** The program has fewer tags. */
+/** More than the number of `HashTag`s, so the cache never overflows. */
 const TAGS_MAX = 256;
 const prefixOf = remembered(TAGS_MAX, (tag: HashTag) => utf8(`${tag}\0`));
 

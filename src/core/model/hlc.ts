@@ -16,7 +16,7 @@ export const HLC_MAX: Hlc = 0xffff_ffff_ffff_ffffn;
 const COUNTER_BITS = 16n;
 
 export function hlcFromMs(ms: number): Hlc {
-  assert(ms >= 0, 'negative time');
+  assert(ms >= 0, () => `a time can’t be before 1970, got ${ms} ms`);
   return BigInt(Math.floor(ms)) << COUNTER_BITS;
 }
 

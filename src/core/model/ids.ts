@@ -39,15 +39,14 @@ const logIds = new Map<Epoch, { readonly device: DeviceId; readonly id: LogId }>
 /**
  * Derives a worknode's id from the device, the random salt of the creating group, the create op's
  * index in that group, and the parent. Two devices can't create the same id. An id also commits to
- * all its creation parents, so an author who reuses a salt can't move a worknode that he created
- * earlier.
+ * all its creation parents, so an author can't move an earlier worknode by reusing its salt.
  */
 export function nodeId(device: DeviceId, salt: Uint8Array, index: number, parent: NodeId): NodeId {
   const parts = [idBytes(device), salt, index, idBytes(parent)];
   return hashEncodedHex('wn/node/1', parts).slice(0, 32);
 }
 
-/** An anchor has many workspaces. */
+/** Large enough for an anchor, which hosts many workspaces. */
 const ROOTS_CACHED_MAX = 1_024;
 
 /** The root worknode of a workspace. Each step through a tree needs it. */

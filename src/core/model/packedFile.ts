@@ -1,7 +1,7 @@
 /**
  * Layout of packed entries in the working directory's record (docs/design/format.md). Has only
  * the parts that scan threads need to detect unchanged files without loading the rest of the
- * program. `tree/entry` has worknode, hash and base.
+ * program. `tree/snapshot/entry.ts` has worknode, hash and base.
  */
 import type { NodeType } from './op.js';
 import type { FileStat } from '../ports.js';

@@ -37,7 +37,7 @@ export function splitWords(line: string): string[] {
   return words;
 }
 
-/** Whether a flag stands on the line, before any `--`. */
+/** Whether the arguments contain one of the flags, before any `--`. */
 export function hasFlag(argv: readonly string[], ...names: readonly string[]): boolean {
   for (const token of argv) {
     if (token === '--') return false;

@@ -47,7 +47,7 @@ export class TextDocument {
 
   private constructor(options: TextDocumentOptions) {
     const { snapshot, history } = options;
-    assert(snapshot === undefined || history !== undefined, 'a snapshot comes with a history');
+    assert(snapshot === undefined || history !== undefined, 'a document that opens from a snapshot needs the option history');
     this.#options = options;
     this.#heads = snapshot?.heads ?? [];
     this.#text = snapshot?.text ?? '';

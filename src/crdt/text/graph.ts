@@ -45,7 +45,7 @@ export class EventGraph {
     // Diamond Types numbers an agent's ops in the order of arrival, and breaks ties by that number.
     assert(
       last === undefined || compareHeads(this.name(last), name) < 0,
-      'the text ops of one log come in its order',
+      () => `the text ops of log ${name.log} must arrive in order, got seq ${name.seq} late`,
     );
     this.logs.set(name.log, log);
     log.push(op);

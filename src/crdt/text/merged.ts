@@ -110,7 +110,7 @@ export class MergedText {
 
   /** Adding a known op again changes nothing. */
   add(change: TextOp): Added {
-    assert(this.usesWalker || !MergedText.needsWalker(change), 'Diamond Types merges live ops');
+    assert(this.usesWalker || !MergedText.needsWalker(change), 'got an op that needs the walker while Diamond Types is the merge engine');
     const known = this.#graph.find(change);
     if (known !== undefined) return this.#malformed.get(known) ?? OK;
 

@@ -122,7 +122,8 @@ export class Deletes {
   }
 
   /**
-   * Checks whether `ref` answers `earlier`: its author knew of `earlier` and made another change.
+   * Checks whether `ref` is a deliberate response to `earlier`: its author knew of `earlier`, and
+   * `ref` belongs to another change.
    */
   private answers(ref: CommitRef, earlier: CommitRef): boolean {
     if (isSame(ref, earlier) || !this.history.inPast(earlier, ref)) return false;

@@ -1,7 +1,7 @@
 /**
  * Finds changes that the author of a strong commit hadn't seen. Entries of the strong log don't
- * record this. But an author who takes over a merged field also commits a `seen` op in his own log
- * right afterwards. He overruled every change outside of that commit's past without having seen it.
+ * record this. But an author who takes over a merged field also commits a `seen` op in its own log
+ * right afterwards. Every change outside of that commit's past was overruled unseen.
  */
 import { stamp, type Stamp } from '../../core/model/hlc.js';
 import type { DeviceId, NodeId } from '../../core/model/ids.js';
@@ -37,7 +37,7 @@ export class Unseen {
   }
 
   /**
-   * Checks whether the author of a strong field hadn't seen a commit, neither at his last write nor
+   * Checks whether the author of a strong field hadn't seen a commit, neither at its last write nor
    * when the field was taken over.
    */
   missed({ taken, index, author }: StrongField, ref: CommitRef): boolean {
@@ -48,8 +48,8 @@ export class Unseen {
   }
 
   /**
-   * The author's first commit that declares an entry as seen. Other copies of his may declare it
-   * later.
+   * The author's first commit that declares an entry as seen. Other copies of that device may
+   * declare it later.
    */
   private firstSeenBy(index: number, author: DeviceId): CommitRef | null {
     const prefix = key.strongWitnessesOf(index);

@@ -196,7 +196,7 @@ export class History {
   /** The position of the previous commit. Needs no lookup by id. */
   before({ log, header }: Commit): CommitRef | null {
     const record = this.log(log);
-    assert(record !== null, 'a commit of an unknown log');
+    assert(record !== null, () => `got a commit of log ${log}, which isn’t in the index`);
     return header.seq > record.firstSeq ? { log, seq: header.seq - 1 } : record.link;
   }
 
@@ -247,7 +247,7 @@ export class History {
   /** The header fields that a frame leaves out, for the commit at `at`. */
   place(at: CommitRef): FramePosition {
     const log = this.log(at.log);
-    assert(log !== null, 'a place in an unknown log');
+    assert(log !== null, () => `log ${at.log} isn’t in the index`);
     const { dev, epoch } = log;
     const previous = { log: at.log, seq: at.seq - 1 };
     const before = at.seq > log.firstSeq ? this.record(previous) : null;
@@ -265,10 +265,10 @@ export class History {
   hold(commit: Commit, state: CommitState, position: RecordPosition | null): void {
     const { header } = commit;
     const log = this.log(commit.log);
-    assert(log !== null, 'a commit of an unknown log');
+    assert(log !== null, () => `got a commit of log ${commit.log} before that log began`);
     if (position === null) {
       const last = this.unwritten.at(-1)?.commit;
-      assert(last === undefined || last.id === header.prev, 'two logs written at once');
+      assert(last === undefined || last.id === header.prev, () => `unwritten commits must form one chain, but ${commit.id} doesn’t follow ${last?.id}`);
       this.unwritten.push({ commit, state });
     } else {
       this.putRecord(log.number, header.seq, recordOf(commit, state, position));
@@ -286,10 +286,10 @@ export class History {
   learn(commit: Commit, state: CommitState): void {
     const { header } = commit;
     const log = this.log(commit.log);
-    assert(log !== null && log.folded === header.seq - 1, 'a commit learnt out of order');
+    assert(log !== null && log.folded === header.seq - 1, () => `commits must be folded in order, got seq ${header.seq} after ${log?.folded}`);
     for (const dep of header.deps) {
       const ref = this.find(dep);
-      assert(ref !== null, 'a dep that is not held');
+      assert(ref !== null, () => `commit ${commit.id} was folded before one of its deps was stored`);
       const of = this.log(ref.log)?.number ?? 0;
       this.tables.put(key.knowledge(log.number, of, header.seq), encodeSeq(ref.seq));
     }
@@ -302,7 +302,7 @@ export class History {
   written(log: LogId, placed: readonly Placed[]): void {
     const record = this.log(log);
     const last = placed.at(-1);
-    assert(record !== null && last !== undefined, 'commits of an unknown log');
+    assert(record !== null && last !== undefined, () => `expected written commits of a known log, got ${placed.length} of log ${log}`);
     let index = 0;
     for (const { commit, position } of placed) {
       const state = this.unwritten[index++]?.state ?? 'live';
@@ -327,7 +327,7 @@ export class History {
     }
     const log = this.log(at.log);
     const record = this.record(at);
-    assert(log !== null && record !== null, 'the state of a commit that is not held');
+    assert(log !== null && record !== null, () => `can’t set the state of commit ${at.seq} of log ${at.log}, which isn’t stored`);
     this.putRecord(log.number, at.seq, { ...record, state });
   }
 

@@ -77,7 +77,7 @@ export const key = {
   strongWrite: (index: number, node: NodeId): Key =>
     TABLE.strongWrite + uint(index, SEQ_BYTES) + node,
   strongWritesOf: (index: number): Key => TABLE.strongWrite + uint(index, SEQ_BYTES),
-  /** A commit whose author declares that he had folded the strong log up to an entry. */
+  /** A commit whose author declares that it had folded the strong log up to an entry. */
   strongWitness: (index: number, log: LogNumber, seq: number): Key =>
     TABLE.strongWitness + uint(index, SEQ_BYTES) + uint(log, 4) + uint(seq, SEQ_BYTES),
   strongWitnessesOf: (index: number): Key => TABLE.strongWitness + uint(index, SEQ_BYTES),

@@ -49,7 +49,7 @@ export class Appending {
   /** Appends a record. `place` is the commit's place in the log. */
   add(payload: Uint8Array, place: FramePosition): RecordPosition {
     const inBounds = payload.byteLength > 0 && payload.byteLength <= FRAME_BYTES_MAX;
-    assert(inBounds, 'a payload out of bounds');
+    assert(inBounds, () => `a commit of ${payload.byteLength} bytes doesn’t fit a record`);
     if (this.end.offset >= SEGMENT_BYTES_MAX) this.end = { segment: place.seq, offset: 0 };
     if (this.end.offset === 0) {
       const header = encodeSegmentHeader(place);

@@ -53,7 +53,7 @@ export async function encodeSealed(
   commits: number,
   deflate: Deflate,
 ): Promise<Uint8Array> {
-  assert(stream.byteLength > 0 && stream.byteLength <= STREAM_BYTES_MAX, 'a stream out of bounds');
+  assert(stream.byteLength > 0 && stream.byteLength <= STREAM_BYTES_MAX, () => `a segment to seal must have 1 to ${STREAM_BYTES_MAX} bytes, got ${stream.byteLength}`);
   const blocks: Uint8Array[] = [];
   for (let at = 0; at < stream.byteLength; at += SEALED_BLOCK_BYTES) {
     blocks.push(await deflate.deflateRaw(stream.subarray(at, at + SEALED_BLOCK_BYTES)));
@@ -61,7 +61,7 @@ export async function encodeSealed(
   const table = blocks.map((block) => ({ bytes: block.byteLength, crc: crc32c(block) }));
   const fields = HEAD.encode({ streamBytes: stream.byteLength, commits, table });
   const head = encodeRecord(encodeCanonical(fields));
-  assert(SEALED_MAGIC.byteLength + head.byteLength <= SEALED_HEAD_BYTES_MAX, 'a table too long');
+  assert(SEALED_MAGIC.byteLength + head.byteLength <= SEALED_HEAD_BYTES_MAX, () => `a table of ${head.byteLength} bytes doesn’t fit the head of a sealed segment`);
   return concat([SEALED_MAGIC, head, ...blocks]);
 }
 

@@ -171,7 +171,7 @@ export class LogStore {
     const start = await this.storage.read(sealed, 0, SEALED_HEAD_BYTES_MAX);
     const head = start === null ? null : readSealedHead(start);
     if (head === null) throw damage(sealed, 0, 'the head of the sealed segment is damaged');
-    assert(first + head.commits === seq, 'an append to a log that has moved on');
+    assert(first + head.commits === seq, () => `the next seq of this log is ${first + head.commits}, but the append begins at ${seq}`);
   }
 
   private async cutToEnd(log: LogKey, end: LogOffset): Promise<void> {
@@ -189,7 +189,7 @@ export class LogStore {
     const file = segmentPath(log, end.segment, 'tail');
     const stream = (await this.storage.read(file, end.offset, STREAM_BYTES_MAX + 1)) ?? NONE;
     const first = end.offset === 0 ? (readSegmentHeader(stream)?.next ?? 0) : 0;
-    assert(!readRecord(stream, first).ok, 'an append to a log that has moved on');
+    assert(!readRecord(stream, first).ok, 'the log has an intact commit after its acknowledged end; scan it before appending');
     const rest = stream.subarray(first);
     const at = { segment: end.segment, offset: end.offset + first };
     if (rest.byteLength > 0 && !isTorn(rest, at, known)) {

@@ -1,6 +1,6 @@
 /**
  * Changes made under a right that was revoked, by authors who didn't know that yet. They count on
- * no device. Some of this is honest work, which another member can adopt (`tree/adopt`).
+ * no device. Some of this is honest work, which another member can adopt (`tree/history/adopt.ts`).
  */
 import { authorize, whyNot } from '../../caps/verdict.js';
 import { bearsOnWorknodes } from '../../core/model/commit.js';

@@ -14,7 +14,7 @@ export class KeyedCounter {
 
   remove(what: string): void {
     const left = this.of(what) - 1;
-    assert(left >= 0, 'counted out more than came in');
+    assert(left >= 0, () => `the count of ${what} fell below zero`);
     if (left === 0) this.counts.delete(what);
     else this.counts.set(what, left);
   }

@@ -241,7 +241,7 @@ export class RelayHub {
   /** Handles one request at a time. The client must wait for the answer. */
   private onRequest(connection: HubConnection, record: StreamRecord, nowMs: number): void {
     const { id, state, source } = connection;
-    assert(state.at === 'box', 'a request for a mailbox on another kind of connection');
+    assert(state.at === 'box', () => `got a mailbox request on a connection in state ${state.at}`);
     const request = decodeRequest(record);
     if (request === null || state.busy) throw new RelayRefusal(NO.malformed, 'out of turn');
     if (request.type === 'ack') {

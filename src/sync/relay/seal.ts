@@ -76,7 +76,7 @@ export function seal(mailbox: Mailbox, part: DepositPart, rng: Rng): Uint8Array 
   const shown = exchangePublicOf(fresh);
   const reader = exchangePublic(mailbox.to);
   const key = reader === null ? null : sealKey(mailbox, agree(fresh, reader), shown);
-  assert(key !== null, 'a mailbox of a device whose key is none');
+  assert(key !== null, 'the recipient of a mailbox must have a valid public key');
   const head = Buffer.alloc(8);
   head.writeUInt16BE(part.index, 0);
   head.writeUInt16BE(part.count, 2);
@@ -113,6 +113,6 @@ function sealKey(
 function paddedSize(bytes: number): number {
   let size = MAILBOX_ITEM_BYTES_MIN;
   while (size < bytes) size *= 2;
-  assert(size <= MAILBOX_ITEM_BYTES_MAX, 'a part too large for an item');
+  assert(size <= MAILBOX_ITEM_BYTES_MAX, () => `a mailbox item has at most ${MAILBOX_ITEM_BYTES_MAX} bytes, got ${size}`);
   return size;
 }

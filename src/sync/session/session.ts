@@ -186,7 +186,7 @@ export class SyncSession {
     if (isPurpose(hello.mode)) throw refusal('version', 'this side only answers syncs');
     const flight = this.opening.greet(hello, frame);
     const { peer } = this.opening;
-    assert(peer !== null, 'a greeting that neither admitted nor refused');
+    assert(peer !== null, 'the peer must be known once its greeting is accepted');
     const { store, wantsBlobs } = this.config;
     this.strong.meet(peer.version);
     this.halves = {
@@ -360,7 +360,7 @@ export class SyncSession {
 
   private settle(event: Extract<SyncEvent, { on: 'ingested' | 'kept' | 'storeFailed' }>): void {
     const incoming = this.halves?.incoming;
-    assert(incoming?.busy === true, 'an answer of the store that nobody waits for');
+    assert(incoming?.busy === true, () => `got the store’s result "${event.on}" while no write was running`);
     if (event.on === 'ingested') incoming.ingested(event.result);
     else if (event.on === 'kept') incoming.kept(event.refused);
     else incoming.stored();

@@ -32,7 +32,8 @@ function findAhead(replica: Replica, isTrusted: boolean): Ahead | null {
   if (own === null && others.length === 0) return null;
   const genesis = history.find(replica.ws);
   const isAll = all.some(({ log, seq }) => log === genesis?.log && seq <= genesis.seq);
-  // Two clocks that agree are right: this one was set back, or its battery is empty.
+  // If another device's clock agrees with the commits' times, this clock is the wrong one: it was
+  // set back, or its battery is empty.
   const isBehind = own !== null && !isTrusted && others.some((ref) => confirms(replica, ref, own));
   return isAll || isBehind ? null : { own, others };
 }

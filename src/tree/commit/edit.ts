@@ -157,7 +157,7 @@ export function moveWorknode<Done>(
   });
 }
 
-/** How to let a move write a field that the strong log owns. */
+/** The hint for a move that would write a field that the strong log owns. */
 function releasing(path: string, op: Op): string {
   const [name] = op.op === 'field' ? op.path : [];
   const field = quotedIfNeeded(typeof name === 'string' ? name : 'body');

@@ -101,7 +101,7 @@ function whyLeft(replica: Replica, path: string, isDeleted = false): string {
   return `${why}; ${dropping(path, isDeleted)}`;
 }
 
-/** How to drop a change to a file that others have kept, or have deleted. */
+/** The command that discards a local change. It depends on whether others have deleted the file. */
 export function dropping(path: string, isDeleted: boolean): string {
   return isDeleted
     ? 'somebody has deleted the file: to drop the change, delete it here, too'

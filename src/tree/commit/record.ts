@@ -186,7 +186,7 @@ async function recordEdit(recording: Recording, item: Found): Promise<void> {
   if (entry === undefined) return;
   const { node, path } = entry;
   // The file counts as new if the strong log deleted its worknode, since that is final. The same
-  // goes for a worknode that a clock ahead has made, whose commit is pending.
+  // goes for a worknode whose creating commit is pending because its time is in the future.
   const { strong, created } = recording.replica.view.record(node);
   if (strong?.deleted === true || created === null) return recordNew(recording, item);
   if (recording.draft.whole && !recording.literal) refuseUnseen(recording.replica, entry);
@@ -200,8 +200,8 @@ async function recordEdit(recording: Recording, item: Found): Promise<void> {
 }
 
 /**
- * Refuses a file that lacks changes which count by now: the group would take it for an answer to
- * them. Throws `conflict`.
+ * Refuses a file that lacks changes which count by now: the group would take the file as a
+ * deliberate revert of those changes. Throws `conflict`.
  */
 function refuseUnseen(replica: Replica, entry: TreeEntry): void {
   if (isInStep(replica, entry)) return;

@@ -55,8 +55,9 @@ export function setFields<Done>(
 }
 
 /**
- * Leaves the quotes of dates to an ordinary commit, if the group decides this draft. A strong write
- * of the text would close it to ordinary edits. Returns false if the draft can take the quotes.
+ * If the group decides this draft, puts the quotes around dates into the ordinary commit that
+ * follows. After a strong write of the text, ordinary edits of it would have no effect. Returns
+ * false if the draft can take the quotes.
  */
 export function quoteLater(
   work: WorkFolder,

@@ -1,8 +1,9 @@
 /**
  * Compares the files of a folder that joins a workspace with the workspace's. People may have
  * copied their notes to both machines, or come from another program. Equal files stay. Texts are
- * united if one only has more lines. Of all others, both versions are kept. Nothing that only this
- * folder has is ever replaced. `materialise.ts` writes the files that are new here.
+ * united if one only has more lines. For all other files, both versions are kept. Content that
+ * exists only in this folder is never replaced. `materialise.ts` writes the files that are new
+ * here.
  */
 import { utf8 } from '../../core/bytes.js';
 import type { FileStat, Storage, WorkDir } from '../../core/ports.js';

@@ -92,7 +92,7 @@ export class WorkCopy {
     readonly replica: Replica,
     readonly dir: WorkDir,
     readonly signer: () => Promise<Signer>,
-    /** Each line of a batch may have its own. */
+    /** Mutable, because each line of a batch may give its own timeout. */
     public lockTimeoutMs: number,
     /** Changes wait for `flushGroup`, so that many become durable together. */
     private readonly grouped = false,
@@ -145,7 +145,7 @@ export class WorkCopy {
     return result;
   }
 
-  /** After a change of the schema, notes anew which files have fields that it doesn't allow. */
+  /** After a change of the schema, checks again which files have fields that it doesn't allow. */
   private async judgeAnew(state: TreeState): Promise<void> {
     const schema = this.schemaOrNone();
     const judged = judgeable(state, schema).map((entry) => {
@@ -161,7 +161,7 @@ export class WorkCopy {
     return { replica, dir, state, schema: this.schemaOrNone(), nowMs: () => this.now() };
   }
 
-  /** A broken schema guides nothing, and stops nothing either. */
+  /** A broken `wn.yaml` counts as an empty schema, so that it doesn't block commits and syncs. */
   private schemaOrNone(): Schema {
     return orNull(() => this.schema()) ?? parseSchema('');
   }
@@ -279,7 +279,7 @@ export class WorkCopy {
     const found = this.scan(state, options.under, options.progress);
     const moves = this.moves(found);
     const meant = force ? found : withoutLargeOrSecret(this, found, moves, restored?.paths);
-    // Files that a restore didn't write are no reason to fail it.
+    // A restore must not fail because of files that it didn't write.
     const leavesAll = options.leavesAll ?? (restored && !isAnyChanged(meant, restored.paths));
     const allowed = withinReach({ replica, state }, meant, moves, leavesAll);
     const isLeft = ({ path }: TreeEntry): boolean => undeleted.has(path);
@@ -313,7 +313,8 @@ export class WorkCopy {
   /** Commits a change that doesn't come from a scan, and updates the files. */
   change(message: string | null, fill: Fill): Committed | Promise<Committed> {
     if (!this.grouped) return this.changeAlone(message, fill);
-    // With thousands of changes a second, nothing waits for things that are known to be there.
+    // Skips the awaits for state that is loaded already. A batch makes thousands of changes a
+    // second.
     if (this.replica.inGroup) return this.commitFilled(message, fill);
     return this.beginGroup().then(() => this.commitFilled(message, fill));
   }

@@ -79,7 +79,7 @@ export async function resolveConflicts(
   return { ...committed, resolved, remaining: listConflicts(replica).length };
 }
 
-/** A value answers only conflicts that take one, if there are any. */
+/** A typed value applies only to the conflicts that can take a value, if there are any. */
 function answeredBy({ take }: Choice, conflicts: readonly Conflict[]): readonly Conflict[] {
   const valued = conflicts.filter(({ kind }) => kind !== 'delete' && kind !== 'move');
   return take === 'value' && valued.length > 0 ? valued : conflicts;
@@ -159,7 +159,7 @@ function textChosen(
   choice: Choice,
 ): string {
   if (choice.take !== 'value') return versionOf(replica, node, place, choice.take);
-  // A whole line stays one, though a value typed in a shell has no newline.
+  // Adds the newline that a value typed in a shell lacks, if the value replaces whole lines.
   return place.kept.endsWith('\n') && !choice.text.endsWith('\n')
     ? `${choice.text}\n`
     : choice.text;

@@ -18,7 +18,7 @@ const DAYS = [
   `${WEEKDAY}${MONTH} ${DAY},? ${YEAR}`,
   `${WEEKDAY}${DAY}(?:-| | of )${MONTH}(?:-|,? )${YEAR}`,
 ];
-/** An offset may have the zone's name behind it, as Go and JavaScript print it. */
+/** An offset may have the zone's name after it, as Go and JavaScript print it. */
 const ZONE = String.raw`z|utc|gmt|(?:utc|gmt)?(?<offset>[+-]\d{1,2}(?::?\d{2})?)(?: [a-z]{3,5}| \([a-z ]+\))?`;
 const CLOCK =
   String.raw`(?:t|,?[ \t]+(?:at )?)(?<hour>\d{1,2})(?::(?<minute>\d{2})|(?= ?[ap]\.?m))` +

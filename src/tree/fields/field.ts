@@ -79,7 +79,7 @@ function compareLists(a: readonly FieldValue[], b: readonly FieldValue[]): numbe
 /** A list's elements; a map's keys, sorted, each with its value after it. */
 function partsOf(value: FieldValue): readonly FieldValue[] {
   if (isMap(value)) return sortedEntries(value).flat();
-  assert(isList(value), 'a scalar has no parts');
+  assert(isList(value), () => `expected a list or a map, got a ${typeof value}`);
   return value;
 }
 

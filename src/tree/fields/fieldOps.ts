@@ -125,7 +125,7 @@ export function writeRegister(
     ? state.entries
     : state.entries.filter((entry) => sameValue(entry.value, seen));
   const arg = { replaces: replaced.map((entry) => entry.at), value };
-  // Contents have bounds of their own: see `record.ts`.
+  // A file's content has its own size limits, which `record.ts` checks.
   if (path[0] !== ATTRIBUTE.body) register.check(state, arg);
   return op(replica, node, path, register, arg);
 }

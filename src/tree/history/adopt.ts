@@ -133,7 +133,7 @@ function whyLeft(
     const why = whyDenied(replica, op.op === 'create' ? { op: 'revive', node } : op);
     if (why !== null) return denied(`${nameOf(change.id)} changes ${path}: ${why}`);
     // If a void commit made the worknode and nobody has touched it since, there is nothing to
-    // change. An adoption that was undone is no touch.
+    // change. An adoption that was undone doesn't count as touching it.
     const { created } = view.record(node);
     const isTouched = before.view.record(node).touches.size > 0;
     const maker = created === null || isTouched ? null : commitOf(history, created.at);

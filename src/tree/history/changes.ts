@@ -107,7 +107,7 @@ function sideOnDisk(
   const stat = dir.stat(path);
   if (stat === null || stat.kind === 'other') return null;
   const type = stat.kind;
-  // A folder that can be entered has the same bits.
+  // A folder's mode has the executable bits, too, but they mean something else there.
   const executable = type === 'file' && stat.executable;
   const target = type === 'symlink' ? utf8(dir.readLink(path) ?? '') : null;
   const bytes = type === 'file' ? dir.read(path) : target;

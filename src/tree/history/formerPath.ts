@@ -1,6 +1,6 @@
 /**
  * Finds worknodes by a path that they had before they, or a folder above them, were renamed. A
- * deleted worknode keeps its last path (`lastpath`), so it isn't covered here.
+ * deleted worknode keeps its last path (`lastPath.ts`), so it isn't covered here.
  */
 import { groupBy } from '../../core/collections.js';
 import type { Stamp } from '../../core/model/hlc.js';
@@ -12,7 +12,7 @@ import { opsOn } from '../../repo/nodeOps.js';
 import type { Replica } from '../../repo/replica.js';
 import { splitPath } from '../paths/names.js';
 
-/** A worknode's stay in one place, from one stamp to the next. */
+/** The time during which a worknode had one parent and name, from one stamp to the next. */
 interface Stay {
   readonly node: NodeId;
   readonly since: Stamp;
@@ -73,7 +73,7 @@ export function placementsOf(
   return [created, ...moves];
 }
 
-/** The part of a stay during which the folder above was in its place, too. */
+/** The part of an interval during which the parent folder was at the wanted path, too. */
 function together(folder: Stay, { node, since, until }: Stay): readonly Stay[] {
   const from = since > folder.since ? since : folder.since;
   const to = until < folder.until ? until : folder.until;

@@ -6,7 +6,7 @@
  * Uncommitted edits at these paths are committed first, so that they can be restored, too. If this
  * device may not commit them, they are kept like the files that a pull replaces. A commit moves `@`,
  * so nothing is committed until all content was read, nor is the deletion of a file that comes back.
- * So after damage is mended, the same command works.
+ * So after damage is repaired, the same command works.
  */
 import { WnError } from '../../core/errors.js';
 import type { WorkDir } from '../../core/ports.js';

@@ -38,7 +38,9 @@ export function redo(work: WorkCopy): Promise<UndoCommit> {
   return takeBack(work, () => targetOf(work.replica, null, 'undo'));
 }
 
-/** The change that an undo without a name takes back: the newest one of this device that stands. */
+/**
+ * The change that an undo without a name takes back: this device's newest change that isn't undone.
+ */
 export function newestChange(replica: Replica): Dated | null {
   for (const commit of ownCommits(replica)) if (commit.stands === 'change') return commit;
   return null;

@@ -51,7 +51,7 @@ function whyDoubtful(dir: WorkDir, { path, type, stat }: Found, bytesMax: number
 }
 
 /**
- * Stops an unattended commit if most of the tree has changed, since that is more likely a mishap
+ * Stops an unattended commit if most of the tree has changed, since that is more likely an accident
  * than somebody's work. `known`: number of files and folders before. Throws `mass_change`.
  */
 export function stopMassChange(

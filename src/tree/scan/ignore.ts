@@ -19,7 +19,7 @@ const RULES_VERSION = 4;
 /** The digest of the built-in rules alone, in this version. */
 const NO_RULES = String(RULES_VERSION).padStart(64, '0');
 
-/** Stands for any name: no rule means just this one. */
+/** A name that no real rule mentions. A rule that matches it therefore matches every name. */
 const ANY_NAME = '\x7f'.repeat(9);
 
 interface Level {
@@ -167,8 +167,8 @@ function unignored(folder: string): string {
 }
 
 /**
- * Drops patterns that would take too long or exceed the maximum, and reports them with the folder
- * they stand in.
+ * Drops patterns that would take too long or exceed the maximum, and reports them with their
+ * folder.
  */
 function boundedLines(
   lines: readonly string[],

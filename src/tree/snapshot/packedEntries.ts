@@ -146,14 +146,14 @@ export class PackedEntries {
 
   private offset(number: number): number {
     const at = this.offsets[number];
-    assert(at !== undefined, 'a number of an entry of the snapshot');
+    assert(at !== undefined, () => `the snapshot has no entry ${number}`);
     return at;
   }
 
   /** Unpacks an entry at first use, and returns the same object each time. */
   readonly entry = remembered(Infinity, (number: number): TreeEntry => {
     const unpacked = unpackEntry(this.bytes, this.offset(number));
-    assert(unpacked !== null, 'an entry of the snapshot that was there when it was read');
+    assert(unpacked !== null, 'an entry that was valid when the snapshot was loaded can’t be unpacked');
     return unpacked;
   });
 
@@ -177,7 +177,7 @@ export class PackedEntries {
     return isPackedUntouched(this.view, this.offset(number), now);
   }
 
-  /** As it stands in the snapshot. */
+  /** The entry's bytes in the snapshot. */
   packed(number: number): Buffer {
     const at = this.offset(number);
     return this.bytes.subarray(at, packedEnd(this.bytes, at) ?? at);

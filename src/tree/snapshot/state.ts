@@ -70,7 +70,7 @@ export class TreeState {
   private lastRecord: Uint8Array = NOTHING;
   /** Whether the journal names commits that aren't held, or lacks entries given to `expect`. */
   private doubtful = false;
-  /** Whether the snapshot isn't in tree order; then each load sorts it until it is written anew. */
+  /** Whether the snapshot isn't in tree order; then each load sorts it until it is rewritten. */
   private disordered = false;
 
   private constructor(private readonly storage: Storage) {}
@@ -87,7 +87,7 @@ export class TreeState {
 
   /**
    * Reads the records that other processes have added to the journal. Returns false if the record
-   * has to be loaded anew.
+   * has to be loaded again.
    */
   async catchUp(holds: (commit: CommitId) => boolean): Promise<boolean> {
     const { storage, snapshot, lastRecord, goodBytes } = this;

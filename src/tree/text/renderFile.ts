@@ -57,7 +57,7 @@ export function shownAs(replica: Folded, node: NodeId, path: string): Shown | nu
       const { ref } = content;
       const read = (): Uint8Array => {
         const bytes = view.blob(ref);
-        assert(bytes !== null, 'a blob that was here when it was looked for');
+        assert(bytes !== null, () => `the content of ${path} was complete when it was checked, but is missing now`);
         return bytes;
       };
       const pieces = (): Iterable<Uint8Array> => view.blobPieces(ref);
@@ -145,8 +145,8 @@ export function isWhole(folded: Folded, node: NodeId, heads: readonly Head[]): b
 /**
  * The text that was on disk, without the fields rendered into it; null if no known version matches
  * the file. If a text was written as a whole, the entry may name another version than the file
- * held. Older programs named the document's version, and a recovered strong log numbers its
- * versions anew. So the file's hash decides.
+ * held. Older programs named the document's version, and a recovered strong log renumbers its
+ * versions. So the file's hash decides.
  */
 export function textOnDisk(replica: Folded, entry: TreeEntry, base: Base): string | null {
   const { node } = entry;

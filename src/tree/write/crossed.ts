@@ -2,7 +2,7 @@
  * Handles files and folders that the user deleted or moved on disk while others' changes to them
  * arrived. The user's commit has those changes in its past, so a plain delete would discard work
  * that the user never saw. Instead, one commit records the delete, and the next one reverts it. So
- * the file stays, and everybody hears of the delete (`repo/fold/deletes.ts`).
+ * the file stays, and every device lists the delete as a conflict (`repo/fold/deletes.ts`).
  */
 import type { NodeId } from '../../core/model/ids.js';
 import type { Placement } from '../../crdt/tree.js';

@@ -280,7 +280,7 @@ function fileOf({ replica, nowMs }: MaterialiseInput, step: WriteStep): FileWrit
   const saved = merged ? { saveAs: savedPath(replica.ports.storage, nowMs(), node) } : {};
   const content = (): Iterable<Uint8Array> => {
     if (mine !== null) return [mine];
-    assert(shown.type === 'file', 'content of what is no file');
+    assert(shown.type === 'file', () => `only a file has content to write, got a ${shown.type}`);
     return shown.pieces();
   };
   return { path, content, over, executable, ...saved };

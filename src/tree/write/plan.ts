@@ -50,7 +50,10 @@ export interface WriteStep {
   readonly merged: boolean;
 }
 
-/** The user's work on a file that isn't committed yet, where somebody else's has arrived. */
+/**
+ * A file that the user has changed without committing, and for which another device's change has
+ * arrived.
+ */
 export interface Crossing {
   /** The path that the user had. */
   readonly path: string;
@@ -219,7 +222,8 @@ function planShown(planning: Planning, { path, node, type }: Entry, known: TreeE
 function isInvalid(path: string, shown: ShownFile, schema: Schema): boolean {
   if (!supportsFields(path)) return false;
   const bytes = shown.read();
-  // Parsing takes longer than all the rest, and only a schema can object to what `wn` wrote.
+  // Parsing is the slowest step. Fields that `wn` rendered always parse, so only a schema can make
+  // them invalid.
   const isOurs = shown.isOnlyFields && bytes.byteLength <= KEPT_FILE_BYTES_MAX;
   return !(isOurs && schema.typeOf(path) === null) && whyInvalid(path, bytes, schema) !== null;
 }
@@ -238,7 +242,7 @@ function withFewBytes(planning: Planning, { node, path }: TreeEntry, shown: Show
   }
   const again = (): ShownFile => {
     const now = shownAs(replica, node, path);
-    assert(now?.type === 'file' && now.hash === shown.hash, 'a file that changed under the lock');
+    assert(now?.type === 'file' && now.hash === shown.hash, () => `the committed content of ${path} changed while the writer lock was held`);
     return now;
   };
   return { ...shown, read: () => again().read(), pieces: () => again().pieces() };
@@ -295,7 +299,7 @@ function stepTo(
   if (mine !== null) {
     return { ...step, entry: { ...entry, base }, executable: mode, mine, edited, merged: true };
   }
-  // The two versions don't merge. The user's bytes stay, and committing them keeps both.
+  // The two versions can't be merged. The user's bytes stay, and committing them keeps both.
   planning.unmerged.push(known.path);
   const stays = known.path === entry.path;
   const kept = stays ? known : { ...known, path: entry.path, stamp: null };

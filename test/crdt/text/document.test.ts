@@ -167,7 +167,7 @@ describe('TextDocument, merging', () => {
       document.add(root);
       document.add(op(A, 2, [root], [1, 'y']));
       const attempt = () => document.add(op(log, 1, [root], [0, 'w']));
-      if (isRefused) assert.throws(attempt, /bug: a log id/);
+      if (isRefused) assert.throws(attempt, /bug: Diamond Types takes agent names/);
       else assert.deepEqual(attempt(), { ok: true });
       document.free();
     }
@@ -423,6 +423,6 @@ describe('TextDocument, malformed ops', () => {
     const document = TextDocument.open({});
     document.add(root);
     document.add(op(B, 5, [root], [0, 'x']));
-    assert.throws(() => document.add(op(B, 4, [root], [0, 'y'])), /bug: the text ops of one log/);
+    assert.throws(() => document.add(op(B, 4, [root], [0, 'y'])), /bug: the text ops of log \w+ must arrive in order/);
   });
 });
