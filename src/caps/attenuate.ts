@@ -47,7 +47,7 @@ export function isWithin(home: readonly NodeId[], limit: readonly NodeId[]): boo
 }
 
 /** The reason why `child` is wider than `parent`; null if it isn't. Doesn't check signatures. */
-export function attenuationFault(child: Cap, parent: Cap): DenyReason | null {
+export function whyWiderThanParent(child: Cap, parent: Cap): DenyReason | null {
   if (child.ws !== parent.ws) return 'wrong_workspace';
   if (child.iss !== parent.aud) return 'wrong_issuer';
   if (!hasActs(parent.act, ACT.delegate)) return 'no_delegate';
@@ -84,7 +84,7 @@ export function verifyChain(leaf: SignedCap, view: CapView): ChainResult {
     const parent = findCap(child.cap.prf, view);
     if (parent === null) return deny('cap_missing', child.cap.prf);
     if (!parent.known) return hold('unknown_cap', parent.id);
-    const fault = attenuationFault(child.cap, parent.cap);
+    const fault = whyWiderThanParent(child.cap, parent.cap);
     if (fault !== null) return deny(fault, child.id);
     chain.unshift(parent);
     child = parent;
@@ -142,7 +142,7 @@ export function delegate(
     prf: parent.id,
     n,
   };
-  const fault = attenuationFault(cap, parent.cap);
+  const fault = whyWiderThanParent(cap, parent.cap);
   if (fault !== null) {
     const next =
       fault === 'no_delegate'

@@ -96,7 +96,10 @@ const ACT_PART = 6;
 const PARTS_COUNT = 12;
 
 export function encodeCap(cap: Cap): Uint8Array {
-  assert(cap.home.length > 0 && cap.act > 0, () => `a capability needs a scope and a right, got ${cap.home.length} ids and act ${cap.act}`);
+  assert(
+    cap.home.length > 0 && cap.act > 0,
+    () => `a capability needs a scope and a right, got ${cap.home.length} ids and act ${cap.act}`,
+  );
   return encodeCanonical(CAP.encode({ ...cap, version: CAP_VERSION, alg: ALGORITHMS }));
 }
 
@@ -149,7 +152,10 @@ export function isTicket({ aud, n }: Cap): boolean {
 
 /** Signs a capability with its issuer's key. */
 export function signCap(cap: Cap, signer: Signer): SignedCap & { readonly sig: Uint8Array } {
-  assert(signer.publicKey === cap.iss, () => `a capability must be signed by its issuer ${cap.iss}, not by ${signer.publicKey}`);
+  assert(
+    signer.publicKey === cap.iss,
+    () => `a capability must be signed by its issuer ${cap.iss}, not by ${signer.publicKey}`,
+  );
   const id = capId(encodeCap(cap));
   return { id, cap, sig: signer.sign(fromHex(id)) };
 }

@@ -58,13 +58,13 @@ interface RefusedAs<Held extends boolean, Why> {
 export type CapRefusal = RefusedAs<false, DenyReason> | RefusedAs<true, HeldReason>;
 
 export function deny(why: DenyReason, particulars = ''): CapRefusal {
-  return { ok: false, held: false, why, detail: sentence(DENY[why], particulars) };
+  return { ok: false, held: false, why, detail: describeReason(DENY[why], particulars) };
 }
 
 export function hold(why: HeldReason, particulars = ''): CapRefusal {
-  return { ok: false, held: true, why, detail: sentence(HELD[why], particulars) };
+  return { ok: false, held: true, why, detail: describeReason(HELD[why], particulars) };
 }
 
-function sentence(text: string, particulars: string): string {
+function describeReason(text: string, particulars: string): string {
   return particulars === '' ? text : `${text.slice(0, -1)}: ${particulars}.`;
 }

@@ -27,10 +27,10 @@ export interface Revocation {
 }
 
 /** Returns the greatest seq of `log` that the commit at `at` knew; -1 if none. */
-export type Knows = (at: CutEntry, log: LogId) => number;
+export type KnownSeq = (at: CutEntry, log: LogId) => number;
 
 /** Revocations by the capability that they revoke. Those of every link apply to a chain. */
-export type ByCap = ReadonlyMap<CapId, readonly Revocation[]>;
+export type RevocationsByCap = ReadonlyMap<CapId, readonly Revocation[]>;
 
 /**
  * Seniority of a chain's holder; smaller is more senior. The recovery key and all capabilities
@@ -55,7 +55,7 @@ export function rankOf(chain: Chain): number {
  * - The holder of a ticket's key may revoke nothing: everybody who joined with the ticket has that
  *   key.
  */
-export function revokingFault(by: Chain, of: Chain, hasCut: boolean): CapRefusal | null {
+export function whyMayNotRevoke(by: Chain, of: Chain, hasCut: boolean): CapRefusal | null {
   const [revoker, ended] = [leafOf(by), leafOf(of)];
   if (isTicket(revoker.cap)) return deny('may_not_revoke');
   const isAdmin =
@@ -71,8 +71,14 @@ export function revokingFault(by: Chain, of: Chain, hasCut: boolean): CapRefusal
  * Returns the revocations that count. One doesn't count if another had already ended the capability
  * that it was made under. Only a senior can do that, or the author by giving up its own right.
  */
-export function standing(all: readonly Revocation[], knows: Knows): Map<CapId, Revocation[]> {
-  const ranked = all.map((one) => ({ one, rank: rankOf(one.by) + (isOwn(one) ? 0 : 0.5) }));
+export function effectiveRevocations(
+  all: readonly Revocation[],
+  knows: KnownSeq,
+): Map<CapId, Revocation[]> {
+  const ranked = all.map((one) => ({
+    one,
+    rank: rankOf(one.by) + (isSelfRevocation(one) ? 0 : 0.5),
+  }));
   ranked.sort((a, b) => a.rank - b.rank || a.one.at.seq - b.one.at.seq);
   const counting = new Map<CapId, Revocation[]>();
   for (const { one } of ranked) if (!isVoid(one, counting, knows)) addTo(counting, one);
@@ -89,9 +95,12 @@ export function addTo(byCap: Map<CapId, Revocation[]>, one: Revocation): void {
  * Checks whether other revocations void this one. A device may give up the same right in several
  * copies; these revocations don't void each other.
  */
-export function isVoid(one: Revocation, counting: ByCap, knows: Knows): boolean {
+export function isVoid(one: Revocation, counting: RevocationsByCap, knows: KnownSeq): boolean {
   const isAgain = (other: Revocation): boolean =>
-    isOwn(one) && isOwn(other) && one.cap === other.cap && one.at.log !== other.at.log;
+    isSelfRevocation(one) &&
+    isSelfRevocation(other) &&
+    one.cap === other.cap &&
+    one.at.log !== other.at.log;
   return endedBy(counting, one.by, one.at, knows, (other) => !isAgain(other)) !== null;
 }
 
@@ -99,7 +108,7 @@ export function isVoid(one: Revocation, counting: ByCap, knows: Knows): boolean 
  * Checks for a revocation that can never change anything: its author had already said the same in
  * that log, or had given up its right. Skipping these keeps endless repetitions cheap.
  */
-export function isIdle(one: Revocation, known: ByCap): boolean {
+export function isRedundant(one: Revocation, known: RevocationsByCap): boolean {
   const own = leafOf(one.by).id;
   const isBefore = ({ at, by }: Revocation): boolean =>
     at.log === one.at.log && leafOf(by).id === own;
@@ -113,16 +122,16 @@ export function isIdle(one: Revocation, known: ByCap): boolean {
 }
 
 /** Checks whether the author revokes the capability that it acts under. */
-function isOwn({ by, cap }: Revocation): boolean {
+function isSelfRevocation({ by, cap }: Revocation): boolean {
   return leafOf(by).id === cap;
 }
 
 /** The first revocation that voids a commit under a chain; null if the commit counts. */
 export function endedBy(
-  revocations: ByCap,
+  revocations: RevocationsByCap,
   chain: Chain,
   at: CutEntry,
-  knows: Knows,
+  knows: KnownSeq,
   concerns: (one: Revocation) => boolean = () => true,
 ): Revocation | null {
   for (const { id } of chain) {
@@ -141,7 +150,7 @@ export function ends({ cap, spared }: Pick<Revocation, 'cap' | 'spared'>, chain:
 }
 
 /** The last seq of a log that a revocation leaves valid; -1 if none. */
-export function cutIn({ at, cut }: Revocation, log: LogId, knows: Knows): number {
+export function cutIn({ at, cut }: Revocation, log: LogId, knows: KnownSeq): number {
   if (cut === null) return knows(at, log);
   return cut.find((entry) => entry.log === log)?.seq ?? -1;
 }

@@ -26,7 +26,7 @@ import { decodeLine, encodeLine, type LineFormat } from '../core/encoding/mailed
 import type { Rng } from '../core/ports.js';
 import { ACT, hasActs } from './acts.js';
 import {
-  attenuationFault,
+  whyWiderThanParent,
   delegate,
   isSigned,
   leafOf,
@@ -100,7 +100,10 @@ export function redeem(ticket: Ticket, device: DeviceId, nowMs: number, rng: Rng
  * the root that the device's own chain is based on.
  */
 export function viewUnderRootOf([first, ...rest]: Chain): CapView {
-  assert(first !== undefined && first.cap.prf !== null, 'the first capability of a joining device must name the root as its parent');
+  assert(
+    first !== undefined && first.cap.prf !== null,
+    'the first capability of a joining device must name the root as its parent',
+  );
   const { ws, iss, prf } = first.cap;
   const below = new Map([first, ...rest].map((cap) => [cap.id, { known: true, ...cap } as const]));
   const root = { ...rootCap(ws, iss), id: prf };
@@ -203,7 +206,8 @@ function checkLinks(chain: readonly SignedCap[]): SignedCap {
   let last: SignedCap | null = null;
   for (const link of chain) {
     const fits =
-      last === null || (link.cap.prf === last.id && attenuationFault(link.cap, last.cap) === null);
+      last === null ||
+      (link.cap.prf === last.id && whyWiderThanParent(link.cap, last.cap) === null);
     if (!fits || !isSigned(link)) throw invalid('a broken chain of capabilities');
     last = link;
   }

@@ -37,7 +37,7 @@ import {
 } from './attenuate.js';
 import { decodeCap, type Cap, type CarriedCap, type SignedCap } from './cap.js';
 import { deny, hold, type CapRefusal } from './reasons.js';
-import { revokingFault } from './revocation.js';
+import { whyMayNotRevoke } from './revocation.js';
 
 /** A commit that passed `checkCommit`, with its groups. Detached and sealed groups are null. */
 export interface CommitFacts {
@@ -99,21 +99,21 @@ export function authorizeUnrevoked(
     if (grant !== null && !grant.ok && !grant.held) return grant;
   }
   const { chain } = holder;
-  const refusal = weightiest([
-    revokingRefusal(commit, chain, view),
+  const refusal = mostSevere([
+    revocationRefusal(commit, chain, view),
     authorizeOps(commit, leafOf(chain).cap, authority),
   ]);
   return refusal ?? { ok: true, chain };
 }
 
 /** Picks the first denial, which is final. Without one, picks the first hold. */
-function weightiest(refusals: readonly (CapRefusal | null)[]): CapRefusal | null {
+function mostSevere(refusals: readonly (CapRefusal | null)[]): CapRefusal | null {
   const given = refusals.filter((refusal) => refusal !== null);
   return given.find((refusal) => !refusal.held) ?? given[0] ?? null;
 }
 
 /** The reason why the holder of `by` may not make the commit's revocations. */
-function revokingRefusal({ groups }: CommitFacts, by: Chain, view: CapView): CapRefusal | null {
+function revocationRefusal({ groups }: CommitFacts, by: Chain, view: CapView): CapRefusal | null {
   const ops = groups.flatMap((group) => group?.ops ?? []).filter((op) => op.op === 'revoke');
   if (ops.length > CAP_REVOCATIONS_PER_COMMIT_MAX) return deny('too_many_revocations');
   const refusals = ops.map(({ cap, cut }) => {
@@ -121,9 +121,9 @@ function revokingRefusal({ groups }: CommitFacts, by: Chain, view: CapView): Cap
     if (ended === null) return deny('cap_missing', cap);
     if (!ended.known) return hold('unknown_cap', ended.id);
     const of = verifyChain(ended, view);
-    return of.ok ? revokingFault(by, of.chain, cut !== null) : of;
+    return of.ok ? whyMayNotRevoke(by, of.chain, cut !== null) : of;
   });
-  return weightiest(refusals);
+  return mostSevere(refusals);
 }
 
 /**
@@ -157,11 +157,11 @@ function checkHolder(device: DeviceId, id: CapId | null, view: CapView, atMs: nu
   const leaf = id === null ? null : findCap(id, view);
   if (leaf === null) return deny('cap_missing', id ?? 'none named');
   if (!leaf.known) return hold('unknown_cap', leaf.id);
-  return holderFault(leaf, device, atMs) ?? verifyChain(leaf, view);
+  return whyHolderMayNotUse(leaf, device, atMs) ?? verifyChain(leaf, view);
 }
 
 /** The reason why `device` can't use a capability at a time; null if it can. Ignores the chain. */
-export function holderFault(
+export function whyHolderMayNotUse(
   { id, cap }: SignedCap,
   device: DeviceId,
   atMs: number,
@@ -229,7 +229,7 @@ function authorizeOps(
 /**
  * The reason why a capability doesn't allow an operation. Null if it does, or if that is unknown.
  */
-export function whyNot(
+export function whyOpDenied(
   cap: Cap,
   op: Op,
   { ws, homeOf }: Pick<AuthorityView, 'ws' | 'homeOf'>,
@@ -290,33 +290,33 @@ function judgeOp(op: Op, judge: Judge): CapRefusal | null {
       return judgePlace(op.node, op.parent, judge);
     case 'delete':
       if (op.node === judge.root) return deny('root_fixed');
-      return demand('delete', judge.homes(op.node), judge);
+      return requireRight('delete', judge.homes(op.node), judge);
     case 'field':
-      return demand('write', judge.homes(op.node), judge, op.path[0]);
+      return requireRight('write', judge.homes(op.node), judge, op.path[0]);
     case 'revive':
     case 'text':
-      return demand('write', judge.homes(op.node), judge);
+      return requireRight('write', judge.homes(op.node), judge);
   }
 }
 
 function judgeCreate(parent: NodeId, judge: Judge): CapRefusal | null {
   const home = judge.homes(parent);
   if (home !== null && home.length >= HOME_IDS_MAX) return deny('home_too_deep');
-  return demand('create', home, judge);
+  return requireRight('create', home, judge);
 }
 
 function judgePlace(node: NodeId, parent: NodeId, judge: Judge): CapRefusal | null {
   if (node === judge.root) return deny('root_fixed');
   const home = judge.homes(node);
-  return weightiest([
-    demand('write', home, judge),
-    demand('delete', home === null ? null : home.slice(0, -1), judge),
-    demand('create', judge.homes(parent), judge),
+  return mostSevere([
+    requireRight('write', home, judge),
+    requireRight('delete', home === null ? null : home.slice(0, -1), judge),
+    requireRight('create', judge.homes(parent), judge),
   ]);
 }
 
 /** Checks one right over one home. `field` is given if the change concerns a single field. */
-export function demand(
+export function requireRight(
   act: Act,
   home: readonly NodeId[] | null,
   { cap, scope }: Pick<Judge, 'cap' | 'scope'>,

@@ -59,7 +59,7 @@ export async function runBatch(
   };
   // Runs all lines even if the reader of the output leaves (`| head -1`), because they are meant to
   // change something.
-  context.interruption.goOnUnread();
+  context.interruption.ignoreClosedOutput();
   const room = Buffer.allocUnsafeSlow(OUTPUT_BYTES);
   let exit: ExitCode = EXIT.done;
   let flushedMs = context.clock.monotonicMs();

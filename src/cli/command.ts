@@ -53,7 +53,7 @@ import { TextOutput } from './output.js';
 import { parseLine, type Parsable, type ParsedLine } from './parse.js';
 import { withArgumentHint } from './argumentHints.js';
 import { present } from './present.js';
-import { withProgress, type Update } from './progress.js';
+import { withProgress, type ProgressUpdate } from './progress.js';
 import { escapeTerminal } from '../core/text/escapeTerminal.js';
 
 export { Args, Flags } from './flags.js';
@@ -160,7 +160,7 @@ export abstract class WnCommand<Class extends Declared, Result> extends Command 
   }
 
   /** Runs `work`, and shows on a terminal how far it is. */
-  protected progress<T>(label: string, work: (update: Update) => Promise<T>): Promise<T> {
+  protected progress<T>(label: string, work: (update: ProgressUpdate) => Promise<T>): Promise<T> {
     return withProgress(this.context, label, work);
   }
 

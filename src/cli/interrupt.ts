@@ -40,7 +40,7 @@ export class ProcessInterruption implements Interruption {
     return () => void this.#cleanups.delete(cleanup);
   }
 
-  goOnUnread(): void {
+  ignoreClosedOutput(): void {
     this.#goesOnUnread = true;
   }
 

@@ -39,7 +39,7 @@ export async function processContext(
     stderr: descriptorSink(2, isTerminal(2)),
     style: coloured ? await colourStyle() : PLAIN_STYLE,
     interactive: isInteractive(argv, env),
-    asking: { secret: askSecret, confirm },
+    prompter: { secret: askSecret, confirm },
     ...realWorld,
     interruption,
     earlyLogin,

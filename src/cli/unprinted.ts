@@ -13,7 +13,7 @@ export async function printTickets(
   print: () => Promise<void>,
 ): Promise<void> {
   // A closed pipe is a failure here, not a quiet end.
-  if (hasUnprinted(context)) context.interruption.goOnUnread();
+  if (hasUnprinted(context)) context.interruption.ignoreClosedOutput();
   try {
     await print();
     if (context.stdout.isClosed === true && hasUnprinted(context)) {

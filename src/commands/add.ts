@@ -1,7 +1,7 @@
 /** Explains why Git's `add` isn't needed. */
-import { habit } from '../cli/habit.js';
+import { gitOnlyCommand } from '../cli/habit.js';
 
-export default habit({
+export default gitOnlyCommand({
   summary: 'Not needed: wn commit records every change',
   message:
     'nothing to add: wn has no staging area, and wn commit records every change (or only the paths you name)',

@@ -74,12 +74,12 @@ export default class Board extends ServerCommand<typeof Board> {
     if (at !== undefined) {
       this.context.stdout.check?.();
       const address = await addressAt(this.context, await this.repository(), at, this.rights());
-      await this.tell(phone ? { address, phone: address } : { address });
+      await this.printAddress(phone ? { address, phone: address } : { address });
       return undefined;
     }
     const wish = { port, phone: phone ? this.phone() : null };
     const note = (text: string): Promise<void> => this.notice(text);
-    await serveBoard(this.context, wish, (said) => this.tell(said), note);
+    await serveBoard(this.context, wish, (said) => this.printAddress(said), note);
   }
 
   private rights(): RightOptions {
@@ -92,7 +92,7 @@ export default class Board extends ServerCommand<typeof Board> {
     return { ...this.rights(), host, tls: readTls(this.context.cwd, cert, key) };
   }
 
-  private async tell({ address, phone }: BoardReady): Promise<void> {
+  private async printAddress({ address, phone }: BoardReady): Promise<void> {
     const { json, stdout, interactive } = this.context;
     if (phone !== undefined && !json) {
       const code = `${qrCode(phone)}on the phone: ${phone}\n`;

@@ -1,7 +1,7 @@
 /** Explains what to do instead of Git's `branch`. */
-import { habit } from '../cli/habit.js';
+import { gitOnlyCommand } from '../cli/habit.js';
 
-export default habit({
+export default gitOnlyCommand({
   summary: 'Not here: a clone is what a branch is elsewhere',
   message:
     'wn has no branches: every device works on its own copy, and copies are merged when they sync',

@@ -1,7 +1,7 @@
 /** Explains what to do instead of Git's `checkout`. */
-import { habit } from '../cli/habit.js';
+import { gitOnlyCommand } from '../cli/habit.js';
 
-export default habit({
+export default gitOnlyCommand({
   summary: 'Not here: wn restore brings an earlier state back',
   message: 'wn has no branches to check out: the folder always shows everything that was recorded',
   hint: 'wn restore PATH --at REV brings an earlier state back, wn undo COMMIT takes a change back',

@@ -11,7 +11,7 @@ import {
 } from '../repo/config/setting.js';
 import type { Config as RepositoryConfig } from '../repo/config/settings.js';
 
-interface SettingShown {
+interface SettingResult {
   readonly key: string;
   readonly value: SettingValue;
   readonly default: SettingValue;
@@ -22,12 +22,12 @@ interface SettingShown {
 }
 
 interface SettingList {
-  readonly items: readonly SettingShown[];
+  readonly items: readonly SettingResult[];
   readonly total: number;
   readonly next: null;
 }
 
-type ConfigResult = SettingShown | SettingList;
+type ConfigResult = SettingResult | SettingList;
 
 export default class Config extends WnCommand<typeof Config, ConfigResult> {
   static override readonly summary = 'Show or change settings of this copy';
@@ -57,7 +57,7 @@ export default class Config extends WnCommand<typeof Config, ConfigResult> {
     if (key === undefined) {
       if (unset) throw new WnError('usage', '--unset needs a key', { hint: 'see: wn config' });
       const names = Object.keys(SETTINGS) as SettingName[];
-      const items = names.map((name) => shown(repository, name));
+      const items = names.map((name) => settingResult(repository, name));
       return { items, total: items.length, next: null };
     }
     const name = checkSettingName(key);
@@ -68,7 +68,7 @@ export default class Config extends WnCommand<typeof Config, ConfigResult> {
     }
     if (unset) await change(repository, name, null);
     else if (value !== undefined) await change(repository, name, parseSetting(name, value));
-    return shown(repository, name);
+    return settingResult(repository, name);
   }
 
   protected render(result: ConfigResult, out: TextOutput): void {
@@ -87,7 +87,7 @@ export default class Config extends WnCommand<typeof Config, ConfigResult> {
   }
 }
 
-function shown({ replica }: Repository, name: SettingName): SettingShown {
+function settingResult({ replica }: Repository, name: SettingName): SettingResult {
   const { default: fallback, allowed, description } = SETTINGS[name];
   const set = Object.hasOwn(replica.config.settings, name);
   return {

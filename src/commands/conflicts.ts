@@ -5,7 +5,7 @@ import { authorName, shortTime } from '../app/results/authorship.js';
 import { committedResult, type CommittedResult } from '../app/results/committed.js';
 import {
   conflictFieldName,
-  conflictShown,
+  conflictResult,
   type ConflictResult,
   type LosingValue,
   type PlaceResult,
@@ -74,7 +74,7 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     const under = this.args.path === undefined ? undefined : [repository.path(this.args.path)];
     const items = listConflicts(replica, under)
       .filter((conflict) => this.isMeant(conflict))
-      .map((conflict) => conflictShown(replica, conflict));
+      .map((conflict) => conflictResult(replica, conflict));
     return pageOf(items, keyOf, compareKeys, isSortKey, this.flags);
   }
 

@@ -1,10 +1,10 @@
 /** Shows changes as a unified diff. */
 import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
-import { fileDiffShown, type FileDiffResult } from '../app/results/fileDiff.js';
+import { fileDiffResult, type FileDiffResult } from '../app/results/fileDiff.js';
 import type { Repository } from '../app/workspace/repository.js';
 import { resolveRevision } from '../app/results/revision.js';
 import { schemaForReading } from '../app/results/worknode.js';
-import { differing, pastAt, present, type Past } from '../repo/past.js';
+import { differingNodes, pastAt, present, type Past } from '../repo/past.js';
 import type { Replica } from '../repo/replica.js';
 import { compareViews, compareWorking } from '../tree/history/changes.js';
 import type { FileDiff } from '../tree/history/compare.js';
@@ -51,7 +51,7 @@ export default class Diff extends WnCommand<typeof Diff, DiffResult> {
     const isPast = this.flags.from !== undefined || this.flags.to !== undefined;
     const under = isPast ? repository.under(paths) : repository.existing(paths);
     const files = await this.compare(repository, under);
-    return { files: files.map(fileDiffShown) };
+    return { files: files.map(fileDiffResult) };
   }
 
   private async compare(
@@ -61,7 +61,7 @@ export default class Diff extends WnCommand<typeof Diff, DiffResult> {
     const { replica, work } = repository;
     const { from, to } = this.flags;
     const [before, after] = [await this.viewAt(replica, from), await this.viewAt(replica, to)];
-    const touched = differing(replica, before, after);
+    const touched = differingNodes(replica, before, after);
     if (to !== undefined) return compareViews(before, after, touched, under);
     return compareWorking(work, schemaForReading(work), before, touched, under);
   }

@@ -1,6 +1,6 @@
 /** Lists all files, or those that match a query. */
 import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
-import { unreadFiles, unreadTimes } from '../app/results/finding.js';
+import { unreadableFiles, unreadableTimes } from '../app/results/finding.js';
 import { findCurrentItems } from '../app/claims/findCurrent.js';
 import { type ListedItem, type ListItem, listItem } from '../app/results/listing.js';
 import { pageOf, type Page } from '../app/results/paging.js';
@@ -74,7 +74,7 @@ export default class List extends WnCommand<typeof List, ListResult> {
   /** Names the files that the query can't judge. */
   private async noteUnread(repository: Repository, words: readonly string[]): Promise<void> {
     if (this.context.quiet || this.context.inBatch) return;
-    const unread = unreadTimes(repository, words);
+    const unread = unreadableTimes(repository, words);
     const rough = unread.find(({ isRough }) => isRough);
     if (rough !== undefined) {
       await this.notice(
@@ -88,7 +88,7 @@ export default class List extends WnCommand<typeof List, ListResult> {
         `${time.path}: left out, since ${time.field} is ${time.value}, not a date like 2026-12-31${others}`,
       );
     }
-    const [file, ...files] = await unreadFiles(repository, words);
+    const [file, ...files] = await unreadableFiles(repository, words);
     if (file !== undefined) {
       const others = files.length === 0 ? '' : `; wn status names ${files.length} more`;
       await this.notice(`the query may have missed ${file.path}: ${file.why}${others}`);

@@ -1,7 +1,7 @@
 /** Explains what to do instead of Git's `merge`. */
-import { habit } from '../cli/habit.js';
+import { gitOnlyCommand } from '../cli/habit.js';
 
-export default habit({
+export default gitOnlyCommand({
   summary: 'Not needed: wn sync merges',
   message: 'wn merges by itself whenever it syncs, field by field and letter by letter',
   hint: 'wn sync exchanges and merges, wn conflicts shows conflicts with both versions',

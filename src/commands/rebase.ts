@@ -1,7 +1,7 @@
 /** Explains what to do instead of Git's `rebase`. */
-import { habit } from '../cli/habit.js';
+import { gitOnlyCommand } from '../cli/habit.js';
 
-export default habit({
+export default gitOnlyCommand({
   summary: 'Not needed: history is never rewritten',
   message: 'wn never rewrites history: commits that others may have stay as they are',
   hint: 'wn undo COMMIT makes a commit that takes another back',

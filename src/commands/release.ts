@@ -4,12 +4,12 @@ import { handOver, tokenNamed } from '../app/claims/claims.js';
 import { timeoutFlag, tokenFlag } from '../cli/options/groupFlags.js';
 import { ConsensusClient } from '../app/group/client.js';
 
-interface Released {
+interface ReleaseResult {
   readonly path: string;
   readonly token: number;
 }
 
-export default class Release extends WnCommand<typeof Release, Released> {
+export default class Release extends WnCommand<typeof Release, ReleaseResult> {
   static override readonly summary = 'Give up a claim';
   static override readonly purpose = 'tasks';
   static override readonly description =
@@ -26,7 +26,7 @@ export default class Release extends WnCommand<typeof Release, Released> {
   static override readonly reports = true;
   static override readonly result = '{path, token}';
 
-  protected async execute(): Promise<Released> {
+  protected async execute(): Promise<ReleaseResult> {
     const repository = await this.repository();
     const token = tokenNamed(this.context, repository, this.args.path, this.flags.token);
     const group = new ConsensusClient(this.context, repository);
@@ -39,7 +39,7 @@ export default class Release extends WnCommand<typeof Release, Released> {
     return { path, token };
   }
 
-  protected render({ path, token }: Released, out: TextOutput): void {
+  protected render({ path, token }: ReleaseResult, out: TextOutput): void {
     out.line`released ${path}, token ${token}`;
   }
 }

@@ -8,7 +8,7 @@ import { committerOf } from '../app/strong/commitLevel.js';
 import { schemaForReading } from '../app/results/worknode.js';
 import { setFields } from '../tree/commit/setFields.js';
 import { formOf } from '../tree/text/renderFile.js';
-import { whyUnshown } from '../tree/text/invalid.js';
+import { whyFieldsCannotShow } from '../tree/text/invalid.js';
 import { decodeText } from '../core/text/textForm.js';
 import { parseFields } from '../tree/fields/frontMatter.js';
 import { supportsFields } from '../tree/text/renderFields.js';
@@ -66,13 +66,13 @@ export default class Set extends CommitCommand<typeof Set> {
       { path, assignments, message: this.flags.message ?? null },
       await committerOf(this.context, repository, level),
     );
-    if (!this.context.inBatch) await this.tellIfUnshown(repository, path, keys);
-    await this.tellIfMistyped(repository, path, assignments);
-    for (const [key, text] of words) await this.tellOfOneItem(path, key, text);
+    if (!this.context.inBatch) await this.warnIfFieldsHidden(repository, path, keys);
+    await this.warnIfMistyped(repository, path, assignments);
+    for (const [key, text] of words) await this.warnOfSingleItem(path, key, text);
     return committedResult(committed);
   }
 
-  private async tellIfMistyped(
+  private async warnIfMistyped(
     { replica }: Repository,
     path: string,
     assignments: readonly Assignment[],
@@ -94,7 +94,7 @@ export default class Set extends CommitCommand<typeof Set> {
   }
 
   /** Jekyll reads `tags: ruby web` as two tags. For others, it is one, like `Ann Lee`. */
-  private async tellOfOneItem(path: string, key: string, text: string): Promise<void> {
+  private async warnOfSingleItem(path: string, key: string, text: string): Promise<void> {
     const parts = text.split(text.includes(',') ? ',' : /\s+/).map((part) => part.trim());
     const changes = [
       `${key}-=${JSON.stringify(text)}`,
@@ -104,7 +104,7 @@ export default class Set extends CommitCommand<typeof Set> {
     await this.notice(`${key} has “${text}” as one item; to make it several: ${splitting}`);
   }
 
-  private async tellIfUnshown(
+  private async warnIfFieldsHidden(
     { replica, work }: Repository,
     path: string,
     keys: readonly string[],
@@ -112,7 +112,7 @@ export default class Set extends CommitCommand<typeof Set> {
     const bytes = work.dir.read(path);
     const node = replica.view.entry(path)?.node;
     if (bytes === null || node === undefined) return;
-    const why = whyUnshown(bytes, keys, formOf(replica, node).eol);
+    const why = whyFieldsCannotShow(bytes, keys, formOf(replica, node).eol);
     if (why === null) return;
     await this.notice(`${path}: recorded, but the file can’t show it: ${why}`);
   }

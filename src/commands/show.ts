@@ -1,14 +1,14 @@
 /** Shows a file, a folder or a commit. */
 import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command.js';
 import { authorName, shortTime } from '../app/results/authorship.js';
-import { commitShown, type CommitJson } from '../app/results/commit.js';
+import { commitResult, type CommitJson } from '../app/results/commit.js';
 import { counted } from '../app/results/counted.js';
 import { opText } from '../app/results/operations.js';
 import type { Repository } from '../app/workspace/repository.js';
-import { lostIn, type QuarantinedDiff } from '../app/rights/quarantine.js';
+import { quarantinedDiff, type QuarantinedDiff } from '../app/rights/quarantine.js';
 import { resolveRevision, strongNamed } from '../app/results/revision.js';
-import { StrongMessages, strongShown, type StrongResult } from '../app/results/strongCommit.js';
-import { schemaForReading, worknodeShown, type WorknodeResult } from '../app/results/worknode.js';
+import { StrongMessages, strongResult, type StrongResult } from '../app/results/strongCommit.js';
+import { schemaForReading, worknodeResult, type WorknodeResult } from '../app/results/worknode.js';
 import { timeoutFlag } from '../cli/options/groupFlags.js';
 import { ConsensusClient } from '../app/group/client.js';
 import { receiptOf } from '../app/strong/makeReceipt.js';
@@ -16,13 +16,13 @@ import type { NodeId } from '../core/model/ids.js';
 import type { CommitRef } from '../repo/history/history.js';
 import { pastAt, type Folded } from '../repo/past.js';
 import { commitByPrefix, isIdPrefix, nodeByPrefix } from '../repo/prefix.js';
-import { shownAs } from '../tree/text/renderFile.js';
+import { renderNode } from '../tree/text/renderFile.js';
 import type { Schema } from '../tree/fields/schema.js';
 import { renderFileDiff } from '../cli/render/fileDiff.js';
 
 /** A commit in quarantine also shows what it changed in files. */
-type LostShown = CommitJson & Partial<QuarantinedDiff>;
-type ShowResult = WorknodeResult | LostShown | StrongResult;
+type QuarantinedCommitResult = CommitJson & Partial<QuarantinedDiff>;
+type ShowResult = WorknodeResult | QuarantinedCommitResult | StrongResult;
 
 export default class Show extends WnCommand<typeof Show, ShowResult> {
   static override readonly summary = 'Show a file, a folder or a commit';
@@ -38,7 +38,7 @@ export default class Show extends WnCommand<typeof Show, ShowResult> {
     }),
   };
   static override readonly flags = {
-    at: Flags.string({ helpValue: 'REV', description: 'Show it as it was at this revision.' }),
+    at: Flags.string({ helpValue: 'REV', description: 'Show it was at this revision.' }),
     raw: Flags.boolean({
       description: 'Print the exact bytes of the file and nothing else.',
     }),
@@ -81,24 +81,28 @@ export default class Show extends WnCommand<typeof Show, ShowResult> {
     const node = what === undefined ? replica.root : nodeAtPath(repository, folded, what);
     if (this.flags.raw) return this.writeFile(folded, node);
     if (node !== null && this.flags.receipt) return this.withReceipt(repository, node, schema);
-    if (node !== null) return worknodeShown(replica, folded, node, schema);
+    if (node !== null) return worknodeResult(replica, folded, node, schema);
     const commit = what === undefined ? null : await this.commitNamed(repository, what);
     if (commit !== null) return this.showCommit(repository, commit);
     const strong = what === undefined ? null : await strongNamed(replica, what);
-    if (strong !== null) return strongShown(replica, strong, new StrongMessages(replica, [strong]));
+    if (strong !== null)
+      return strongResult(replica, strong, new StrongMessages(replica, [strong]));
     const hidden = what === undefined ? null : await hiddenNode(repository, what);
-    if (hidden !== null) return worknodeShown(replica, folded, hidden, schema);
+    if (hidden !== null) return worknodeResult(replica, folded, hidden, schema);
     throw new WnError('not_found', `nothing at ${what ?? ''}, and no id here begins with it`, {
       hint: 'see wn list and wn log; a new file is known once it is committed',
     });
   }
 
-  private async showCommit(repository: Repository, commit: CommitRef): Promise<LostShown> {
+  private async showCommit(
+    repository: Repository,
+    commit: CommitRef,
+  ): Promise<QuarantinedCommitResult> {
     const { replica } = repository;
-    const shown = commitShown(replica, commit);
+    const shown = commitResult(replica, commit);
     if (shown.valid) return shown;
     await repository.flush();
-    return { ...shown, ...lostIn(replica, commit) };
+    return { ...shown, ...quarantinedDiff(replica, commit) };
   }
 
   /** Writes in chunks, because the file can be of any size. */
@@ -109,7 +113,7 @@ export default class Show extends WnCommand<typeof Show, ShowResult> {
       throw new WnError('usage', why, { hint: 'send them into a file: wn show PATH --raw > FILE' });
     }
     const path = node === null ? null : folded.view.pathOf(node);
-    const shown = node === null || path === null ? null : shownAs(folded, node, path);
+    const shown = node === null || path === null ? null : renderNode(folded, node, path);
     if (shown?.type !== 'file') {
       throw new WnError(
         'not_found',
@@ -132,7 +136,7 @@ export default class Show extends WnCommand<typeof Show, ShowResult> {
     const fresh = strong ? { nonce, timeoutMs } : null;
     const receipt = await receiptOf(new ConsensusClient(this.context, repository), node, { fresh });
     const { replica } = repository;
-    return { ...worknodeShown(replica, replica, node, schema), receipt };
+    return { ...worknodeResult(replica, replica, node, schema), receipt };
   }
 
   private async foldedAt(repository: Repository): Promise<Folded> {
@@ -210,7 +214,7 @@ function renderWorknode(shown: WorknodeResult, out: TextOutput): void {
   }
 }
 
-function renderCommit(shown: LostShown | StrongResult, out: TextOutput): void {
+function renderCommit(shown: QuarantinedCommitResult | StrongResult, out: TextOutput): void {
   const { style } = out;
   out.line`${style.yellow(shown.commit)}${shown.valid ? '' : style.red('  void')}`;
   out.line`${authorName(shown.device, shown.deviceName)}, ${shown.time}`;

@@ -1,7 +1,7 @@
 /** Explains what to do instead of Git's `stash`. */
-import { habit } from '../cli/habit.js';
+import { gitOnlyCommand } from '../cli/habit.js';
 
-export default habit({
+export default gitOnlyCommand({
   summary: 'Not here: wn commit, and wn undo later',
   message: 'wn has no stash: a commit is cheap, and can be undone at any time',
   hint: 'wn commit -m wip now, wn undo later',

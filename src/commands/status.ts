@@ -10,7 +10,7 @@ import { tellEarly, waitingForTime } from '../app/results/clocks.js';
 import { countUnsettled, groupBrief, type GroupBrief } from '../app/group/summary.js';
 import type { SignedCap } from '../caps/cap.js';
 import { showId } from '../core/model/ids.js';
-import { isChanging } from '../repo/author.js';
+import { allowsChanges } from '../repo/author.js';
 import type { Replica } from '../repo/replica.js';
 import { countConflicts } from '../tree/conflicts/conflicts.js';
 import { baseName, isWithin, joinPath, parentPath, isUnder } from '../tree/paths/names.js';
@@ -104,7 +104,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
       clean: tree.changes.length === 0,
       ...tree,
       mayCommit: replica.author.mayChange,
-      mayCommitUntil: lastEnd(replica.author.held.filter(isChanging)),
+      mayCommitUntil: lastEnd(replica.author.held.filter(allowsChanges)),
       mayRead: replica.author.held.length > 0,
       mayReadUntil: lastEnd(replica.author.held),
       frontier: replica.view.frontier().map(showId),

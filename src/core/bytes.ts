@@ -2,7 +2,7 @@
  * Byte helpers and the two spellings of bytes. Inside the program they are lower-case hex, whose
  * string order is byte order. People see base32 in Crockford's alphabet, which has no look-alikes.
  */
-import { remembered } from './collections.js';
+import { memoize } from './collections.js';
 import { WnError } from './errors.js';
 
 export function toHex(bytes: Uint8Array): string {
@@ -21,7 +21,7 @@ const IDS_CACHED_MAX = 8_192;
  * Callers must not write to the returned bytes. Without the cache, hex decoding is the most
  * expensive small step of a commit.
  */
-export const idBytes = remembered(IDS_CACHED_MAX, fromHex);
+export const idBytes = memoize(IDS_CACHED_MAX, fromHex);
 
 const idsInHex = new Map<number, { readonly bytes: Uint8Array; readonly hex: string }>();
 
@@ -135,6 +135,6 @@ export function fromBase32(text: string): Uint8Array {
  * programs, chats and editors add: line ends, quote marks, a byte order mark, the zeros of UTF-16
  * read as UTF-8, and a final full stop.
  */
-export function mailedWord(text: string): string {
+export function extractPastedWord(text: string): string {
   return text.replace(/[^\w.-]+/g, '').replace(/(\..*?)\.+$/, '$1');
 }

@@ -2,7 +2,7 @@
 import type { SecureChannel } from './ports.js';
 
 /** Yields `before`, then what is left of a stream that was partly read. */
-export async function* resumed(
+export async function* prependFrames(
   before: readonly Uint8Array[],
   rest: AsyncIterator<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {

@@ -13,14 +13,14 @@ export function groupBy<K, V>(items: Iterable<V>, keyOf: (item: V) => K): Map<K,
 }
 
 /** The number of a key. A new key gets the next number. */
-export function numberOf<K>(key: K, numbers: Map<K, number>): number {
+export function internKey<K>(key: K, numbers: Map<K, number>): number {
   let number = numbers.get(key);
   if (number === undefined) numbers.set(key, (number = numbers.size));
   return number;
 }
 
 /** In a sorted list of `length` items, the index of the first one that isn't before a value. */
-export function firstFrom(length: number, isBefore: (at: number) => boolean): number {
+export function lowerBound(length: number, isBefore: (at: number) => boolean): number {
   let [low, high] = [0, length];
   while (low < high) {
     const middle = (low + high) >>> 1;
@@ -34,7 +34,7 @@ export function firstFrom(length: number, isBefore: (at: number) => boolean): nu
  * Merges sources that are in order into one sequence in that order. Reads each source only as far as
  * needed.
  */
-export function* merged<T>(
+export function* mergeSorted<T>(
   sources: Iterable<Iterator<T>>,
   isBefore: (a: T, b: T) => boolean,
 ): Generator<T> {
@@ -43,7 +43,7 @@ export function* merged<T>(
   const enter = (source: Iterator<T>): void => {
     const next = source.next();
     if (next.done === true) return;
-    const at = firstFrom(lanes.length, (lane) => !isBefore(lanes[lane]!.item, next.value));
+    const at = lowerBound(lanes.length, (lane) => !isBefore(lanes[lane]!.item, next.value));
     lanes.splice(at, 0, { item: next.value, source });
   };
   for (const source of sources) enter(source);
@@ -54,7 +54,7 @@ export function* merged<T>(
 }
 
 /** Caches the results of `make`. Clears the whole cache when it has `most` entries. */
-export function remembered<K, V>(most: number, make: (key: K) => V): (key: K) => V {
+export function memoize<K, V>(most: number, make: (key: K) => V): (key: K) => V {
   const known = new Map<K, V>();
   return (key) => {
     let value = known.get(key);

@@ -13,7 +13,7 @@
  * ensure that a create's parent was created in the op's past, and that a move's parent is a folder.
  * An op that violates this has no effect.
  */
-import { firstFrom } from '../core/collections.js';
+import { lowerBound } from '../core/collections.js';
 import { assert } from '../core/errors.js';
 import type { Stamp } from '../core/model/hlc.js';
 import type { NodeId } from '../core/model/ids.js';
@@ -49,7 +49,10 @@ export function makesCycle(node: NodeId, parent: NodeId, placementOf: PlacementO
   const passed = new Set<NodeId>();
   for (let at: NodeId | undefined = parent; at !== undefined; at = placementOf(at)?.parent) {
     if (at === node) return true;
-    assert(!passed.has(at), () => `folders must form a tree, but the ancestors of ${parent} form a cycle`);
+    assert(
+      !passed.has(at),
+      () => `folders must form a tree, but the ancestors of ${parent} form a cycle`,
+    );
     passed.add(at);
   }
   return false;
@@ -134,7 +137,7 @@ export class FolderMoves {
 
   /** Index of the first entry at or after `key`. */
   private indexOf(key: string): number {
-    return firstFrom(this.log.length, (at) => (this.log[at]?.key ?? '') < key);
+    return lowerBound(this.log.length, (at) => (this.log[at]?.key ?? '') < key);
   }
 }
 

@@ -7,7 +7,7 @@ import { realWorld } from '../node/world/world.js';
 import { wordsOf } from '../app/results/finding.js';
 import { listItem } from '../app/results/listing.js';
 import { committedResult } from '../app/results/committed.js';
-import { schemaForReading, worknodeShown } from '../app/results/worknode.js';
+import { schemaForReading, worknodeResult } from '../app/results/worknode.js';
 import { claimPath, release, renew } from '../app/claims/claims.js';
 import { findCurrentItems } from '../app/claims/findCurrent.js';
 import { ConsensusClient } from '../app/group/client.js';
@@ -70,7 +70,7 @@ class OpenedWorkspace implements api.Workspace {
       const { replica, work } = repository;
       const entry = replica.view.entry(repository.path(path));
       if (entry === null) return null;
-      return worknodeShown(replica, replica, entry.node, schemaForReading(work));
+      return worknodeResult(replica, replica, entry.node, schemaForReading(work));
     });
   }
 
@@ -256,13 +256,13 @@ function contextIn(cwd: string, env: Context['env'], signal: AbortSignal): Conte
     lockTimeoutMs: LOCK_TIMEOUT_MS,
     stderr: { isTty: false, columns: 80, write: () => Promise.resolve() },
     interactive: false,
-    asking: { secret: nobody, confirm: nobody },
+    prompter: { secret: nobody, confirm: nobody },
     ...realWorld,
     interruption: {
       signal,
       reason: undefined,
       onInterrupt: () => () => undefined,
-      goOnUnread: () => undefined,
+      ignoreClosedOutput: () => undefined,
     },
     shared: { session: undefined },
   };

@@ -52,7 +52,7 @@ export async function arrivedBy({ history, ports }: ReplicaState, ms: number): P
   const arrived = new Map<LogId, number>();
   for (const one of await read(ports.storage)) {
     if (one.ms > ms) continue;
-    for (const [log, seq] of placesOf(history, one)) {
+    for (const [log, seq] of heldPositions(history, one)) {
       arrived.set(log, Math.max(seq, arrived.get(log) ?? -1));
     }
   }
@@ -62,7 +62,10 @@ export async function arrivedBy({ history, ports }: ReplicaState, ms: number): P
 /**
  * Positions of the commits that are held. After a power cut, a line may exist without its commits.
  */
-function placesOf(history: History, { heads }: Arrival): readonly (readonly [LogId, number])[] {
+function heldPositions(
+  history: History,
+  { heads }: Arrival,
+): readonly (readonly [LogId, number])[] {
   return heads.flatMap((id) => {
     const at = history.find(id);
     return at === null ? [] : [[at.log, at.seq] as const];
@@ -93,7 +96,7 @@ async function thinOut({ history, ports }: ReplicaState): Promise<void> {
     const merged = older.flatMap((one, at) => {
       const next = older[at + 1];
       if (at % 2 === 1) return [];
-      return next === undefined ? [one] : [together(history, one, next)];
+      return next === undefined ? [one] : [mergeArrivals(history, one, next)];
     });
     all = [...merged, ...all.slice(older.length)];
     bytes = utf8(all.map(lineOf).join(''));
@@ -102,8 +105,8 @@ async function thinOut({ history, ports }: ReplicaState): Promise<void> {
 }
 
 /** Merges two lines. Everything in both had arrived by the later time. */
-function together(history: History, before: Arrival, after: Arrival): Arrival {
-  const moved = new Set(placesOf(history, after).map(([log]) => log));
+function mergeArrivals(history: History, before: Arrival, after: Arrival): Arrival {
+  const moved = new Set(heldPositions(history, after).map(([log]) => log));
   const left = before.heads.filter((id) => !moved.has(history.find(id)?.log ?? ''));
   return { ms: Math.max(before.ms, after.ms), heads: [...left, ...after.heads] };
 }

@@ -17,19 +17,24 @@ import { denied } from './rights/denied.js';
 import { Draft, type EncodedGroup } from './draft.js';
 import { DraftRights } from './rights/draftRights.js';
 import { seenBy } from './fold/seen.js';
-import { restsOn } from './fold/strong.js';
+import { newestDependency } from './fold/strong.js';
 import type { CommitRef } from './history/history.js';
 import type { Intake } from './intake.js';
 import type { ReplicaState } from './replicaState.js';
 import { takeSeat } from './seat.js';
-import { refuseUnborn } from './futureGenesis.js';
-import { readJoining, writePlace, type Joining, type CopyIdentity } from './config/settings.js';
+import { refuseFutureGenesis } from './futureGenesis.js';
+import {
+  readJoining,
+  writeCopyIdentity,
+  type Joining,
+  type CopyIdentity,
+} from './config/settings.js';
 
 /** The rights that a commit of files needs. */
 export const CHANGING: readonly Act[] = ['create', 'write', 'delete'];
 
 /** Checks whether a capability lets its holder change any worknode. */
-export function isChanging({ cap }: SignedCap): boolean {
+export function allowsChanges({ cap }: SignedCap): boolean {
   return CHANGING.some((act) => hasActs(cap.act, ACT[act]));
 }
 
@@ -48,7 +53,7 @@ export class CommitAuthor {
   ) {}
 
   /** Reads them again, because another process may have received newer ones. */
-  async rejoin(): Promise<void> {
+  async reloadJoining(): Promise<void> {
     this.joining = await readJoining(this.replica.ports.storage);
   }
 
@@ -107,7 +112,7 @@ export class CommitAuthor {
 
   /** Checks whether this device may change any worknode, even if only in one folder. */
   get mayChange(): boolean {
-    return this.held.some(isChanging);
+    return this.held.some(allowsChanges);
   }
 
   /** The log that this copy writes. Null if it has none yet. */
@@ -155,7 +160,7 @@ export class CommitAuthor {
     // `given`.
     const crowded = this.movedSince().size > DEPS_MAX;
     const { device, ports, strong } = this.replica;
-    const seen = this.restsOnStrong(draft);
+    const seen = this.dependsOnStrongLog(draft);
     const first = crowded || seen ? new Draft(device, ports.rng, null) : draft;
     const actAs = this.introduce(first, given);
     if (seen) first.add({ op: 'seen', index: strong.index });
@@ -188,13 +193,13 @@ export class CommitAuthor {
    * Checks whether the draft depends on strong log entries that this log hasn't declared as seen
    * yet.
    */
-  private restsOnStrong(draft: Draft): boolean {
+  private dependsOnStrongLog(draft: Draft): boolean {
     const { fold, tables, history, strong } = this.replica;
     if (strong.index === 0) return false;
     let newest = 0;
     for (const op of draft.planned()) {
       const node = op.op === 'create' ? op.parent : targetOf(op);
-      if (node !== null) newest = Math.max(newest, restsOn(fold.node(node).strong));
+      if (node !== null) newest = Math.max(newest, newestDependency(fold.node(node).strong));
     }
     const before = this.previous();
     return newest > 0 && (before === null || seenBy(tables, history, before) < newest);
@@ -268,7 +273,7 @@ export class CommitAuthor {
       }
       why ??= verdict.why;
     }
-    refuseUnborn(this.replica);
+    refuseFutureGenesis(this.replica);
     throw denied(why ?? 'this device has no valid right here');
   }
 
@@ -292,7 +297,7 @@ export class CommitAuthor {
     const until = showTime(hlc - hlcFromMs(CLOCK_AHEAD_MAX_MS));
     const now = showTime(hlcFromMs(nowMs));
     // If the genesis commit itself is in the future, setting commits aside can't help.
-    refuseUnborn(this.replica, until);
+    refuseFutureGenesis(this.replica, until);
     throw new WnError(
       'clock',
       `this clock says ${now}, but the newest commit here is from ${showTime(hlc)}`,
@@ -309,15 +314,15 @@ export class CommitAuthor {
     if (this.place?.mark !== ports.placeMark) {
       this.place = { epoch: toHex(ports.rng.bytes(8)), mark: ports.placeMark };
       await this.keepPlace();
-    } else if (this.wasSetBack(this.place)) {
-      await this.leaveLog();
+    } else if (this.wasRolledBack(this.place)) {
+      await this.startNewLog();
       await this.keepPlace();
     }
     this.beginOwnLog();
   }
 
   /** True if this copy has written more to its log than is left: a backup was restored over it. */
-  private wasSetBack({ epoch }: CopyIdentity): boolean {
+  private wasRolledBack({ epoch }: CopyIdentity): boolean {
     const { ports, history } = this.replica;
     const left = history.log(this.writingLog())?.stored.seq ?? -1;
     return (ports.written?.last(epoch) ?? -1) > left;
@@ -336,12 +341,12 @@ export class CommitAuthor {
    * Starts a new log, linked to this device's newest valid commit. Call `keepPlace` once the new
    * commits are durable; until then this copy still belongs to the old log.
    */
-  async leaveLog(): Promise<void> {
+  async startNewLog(): Promise<void> {
     const { ports, genesis } = this.replica;
     // Takes the founder's seat in the consensus group first: the first epoch identifies the
     // founder.
     if (genesis !== null) await takeSeat(ports, genesis.header.epoch);
-    this.place = { epoch: this.epochBeside(this.writingLog()), mark: ports.placeMark };
+    this.place = { epoch: this.adjacentEpoch(this.writingLog()), mark: ports.placeMark };
     this.beginOwnLog();
   }
 
@@ -349,7 +354,7 @@ export class CommitAuthor {
    * Generates an epoch whose log id sorts directly next to `old`. The order of log ids decides the
    * order of text that several authors inserted at the same position.
    */
-  private epochBeside(old: LogId): Epoch {
+  private adjacentEpoch(old: LogId): Epoch {
     const { history, device, ports } = this.replica;
     const others = history.allLogs().map((record) => history.logIdOf(record));
     for (;;) {
@@ -361,7 +366,7 @@ export class CommitAuthor {
   }
 
   async keepPlace(): Promise<void> {
-    if (this.place !== null) await writePlace(this.replica.ports.storage, this.place);
+    if (this.place !== null) await writeCopyIdentity(this.replica.ports.storage, this.place);
   }
 
   private beginOwnLog(): void {

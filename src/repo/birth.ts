@@ -15,13 +15,13 @@ import {
   FORMAT_LINE,
   writeConfig,
   writeJoining,
-  writePlace,
+  writeCopyIdentity,
   type Config,
   type Joining,
 } from './config/settings.js';
 
 /** The content of the genesis commit. */
-export interface Birth {
+export interface GenesisOptions {
   readonly name: string;
   readonly deviceName: string;
   /** Public key of the recovery key. */
@@ -32,7 +32,7 @@ export interface Birth {
 export async function createWorkspace(
   ports: ReplicaPorts,
   signer: Signer,
-  birth: Birth,
+  birth: GenesisOptions,
 ): Promise<Replica> {
   const { storage, rng, clock, placeMark } = ports;
   const epoch = toHex(rng.bytes(8));
@@ -44,7 +44,7 @@ export async function createWorkspace(
     remotes: [],
     settings: {},
   });
-  await writePlace(storage, { epoch, mark: placeMark });
+  await writeCopyIdentity(storage, { epoch, mark: placeMark });
   await storage.replace('format', utf8(FORMAT_LINE));
   const replica = await Replica.open(ports);
   await replica.transact(async () => {
@@ -68,7 +68,13 @@ export async function adoptWorkspace(
   return Replica.open(ports);
 }
 
-function genesisCommit(signer: Signer, epoch: string, hlc: bigint, birth: Birth, rng: Rng): Commit {
+function genesisCommit(
+  signer: Signer,
+  epoch: string,
+  hlc: bigint,
+  birth: GenesisOptions,
+  rng: Rng,
+): Commit {
   const { name, deviceName, recovery } = birth;
   const ops: readonly Op[] = [
     { op: 'genesis', name, clockAheadMaxMs: CLOCK_AHEAD_MAX_MS, recovery },

@@ -10,7 +10,7 @@ import type { ReplicaState } from './replicaState.js';
 type Copy = Pick<ReplicaState, 'history' | 'ports' | 'ws'>;
 
 /** Throws `clock` for such a workspace. Pass `until` if later commits make the wait longer. */
-export function refuseUnborn(copy: Copy, until?: string): void {
+export function refuseFutureGenesis(copy: Copy, until?: string): void {
   const made = madeInFuture(copy);
   if (made === null) return;
   throw new WnError('clock', cause(copy, made), {
@@ -20,7 +20,7 @@ export function refuseUnborn(copy: Copy, until?: string): void {
 }
 
 /** A warning for such a workspace; null for any other. */
-export function tellUnborn(copy: Copy): string | null {
+export function futureGenesisWarning(copy: Copy): string | null {
   const made = madeInFuture(copy);
   return made === null
     ? null

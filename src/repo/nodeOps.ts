@@ -28,7 +28,7 @@ interface Source {
 type Order = 'oldest first' | 'newest first';
 
 /** The positions of the ops. Doesn't read the ops themselves. */
-export function* placesOn(
+export function* opLocationsOn(
   { tables, history }: Source,
   node: NodeId,
   order: Order = 'oldest first',
@@ -44,7 +44,7 @@ export function* placesOn(
 
 /** Reads the ops. Skips sealed and absent ones. */
 export function* opsOn(source: Source, node: NodeId, order?: Order): Iterable<NodeOp> {
-  for (const place of placesOn(source, node, order)) {
+  for (const place of opLocationsOn(source, node, order)) {
     const op = readOp(source.history, source.fold.groups, place.ref, place.index);
     if (op !== null) yield { ...place, op };
   }

@@ -18,7 +18,7 @@ import { History, type CommitRef } from './history/history.js';
 import type { CommitRecord, LogRecord } from './index/records.js';
 import { key, parseFolderMove, type Tables } from './index/tables.js';
 import type { ReplicaState } from './replicaState.js';
-import { strongAt, type Moment, type StrongThen } from './strongPast.js';
+import { strongAt, type Moment, type EarlierStrongState } from './strongPast.js';
 import { View } from './view.js';
 
 /** A folded state to read from: the replica's own or an earlier one. */
@@ -26,7 +26,7 @@ export type Folded = Pick<ReplicaState, 'view' | 'fold'>;
 
 export interface Past extends Folded {
   readonly frontier: Frontier;
-  readonly strong: StrongThen;
+  readonly strong: EarlierStrongState;
 }
 
 /** Number of worknodes to fold before their texts are saved to the overlay. */
@@ -44,7 +44,7 @@ export function present({ view, fold, history }: ReplicaState): Past {
 }
 
 /** Worknodes that may differ between two moments. */
-export function differing(replica: ReplicaState, a: Past, b: Past): ReadonlySet<NodeId> {
+export function differingNodes(replica: ReplicaState, a: Past, b: Past): ReadonlySet<NodeId> {
   const touched = touchedBetween(replica, a.frontier, b.frontier);
   return new Set([...touched, ...a.strong.keys(), ...b.strong.keys()]);
 }
@@ -82,7 +82,7 @@ export function* touches(
 export function pastOf(
   replica: ReplicaState,
   frontier: Frontier,
-  strongThen: StrongThen = new Map(),
+  strongThen: EarlierStrongState = new Map(),
 ): Folded {
   const tables = replica.tables.overlay();
   for (const [node, strong] of strongThen) {
@@ -206,6 +206,6 @@ class PastFold extends Fold {
       this.folded += 1;
       if (this.depth === 0 && this.folded % FOLDS_PER_SAVE === 0) this.save();
     }
-    if (this.depth === 0) this.settleDoubted();
+    if (this.depth === 0) this.recheckDeletes();
   }
 }

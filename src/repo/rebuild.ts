@@ -6,7 +6,7 @@ import { orNull } from '../core/errors.js';
 import { decodePayload } from '../core/model/frame.js';
 import type { Commit } from '../core/model/commit.js';
 import { logId } from '../core/model/ids.js';
-import type { Placed } from './history/history.js';
+import type { PlacedCommit } from './history/history.js';
 import { key } from './index/tables.js';
 import type { Intake } from './intake.js';
 import { damage } from './log/records.js';
@@ -16,20 +16,20 @@ import type { ReplicaState } from './replicaState.js';
 const OVERLAY_KEYS_MAX = 50_000;
 
 /** A log being read, with its next commit. */
-interface Lane {
-  readonly items: AsyncIterator<Placed>;
-  next: Placed;
+interface LogCursor {
+  readonly items: AsyncIterator<PlacedCommit>;
+  next: PlacedCommit;
 }
 
 /** Folds every commit on disk in causal order. Reads each log once. */
 export async function rebuild(replica: ReplicaState, intake: Intake): Promise<void> {
   replica.damage = null;
   await replica.blobs.indexPacks();
-  const lanes = await openLanes(replica, await replica.store.logs());
+  const lanes = await openCursors(replica, await replica.store.logs());
   const genesis = lanes.find(({ next }) => next.commit.id === replica.ws)?.next.commit;
   // The strong log comes first. Otherwise every commit that depends on it would stay pending.
   await foldLedger(replica, genesis ?? null);
-  await foldLanes(replica, intake, lanes);
+  await foldCursors(replica, intake, lanes);
   intake.settle();
 }
 
@@ -49,18 +49,18 @@ export async function recover(
 ): Promise<void> {
   const names = new Set(Buffer.from(marked).toString('utf8').split('\n'));
   const logs = await replica.store.logs();
-  const lanes = await openLanes(
+  const lanes = await openCursors(
     replica,
     logs.filter(({ dev, epoch }) => names.has(logId(dev, epoch))),
   );
   // Chunks were stored before these commits and may be missing from the index, too.
   await replica.blobs.indexPacks();
-  await foldLanes(replica, intake, lanes);
+  await foldCursors(replica, intake, lanes);
   replica.tables.remove(key.meta('writing'));
 }
 
-async function openLanes(replica: ReplicaState, logs: readonly LogKey[]): Promise<Lane[]> {
-  const lanes: Lane[] = [];
+async function openCursors(replica: ReplicaState, logs: readonly LogKey[]): Promise<LogCursor[]> {
+  const lanes: LogCursor[] = [];
   for (const log of logs) {
     // A killed writer may have left unsynced data. Make it durable before building on it.
     await replica.store.sync(log);
@@ -72,7 +72,7 @@ async function openLanes(replica: ReplicaState, logs: readonly LogKey[]): Promis
 }
 
 /** Yields a log's commits that the index lacks. Cuts a torn tail. */
-async function* readLog(replica: ReplicaState, log: LogKey): AsyncGenerator<Placed> {
+async function* readLog(replica: ReplicaState, log: LogKey): AsyncGenerator<PlacedCommit> {
   const held = replica.history.log(logId(log.dev, log.epoch));
   const known = held !== null && held.stored.seq >= held.firstSeq ? held : null;
   let prev = known?.stored.id ?? null;
@@ -106,7 +106,11 @@ async function* readLog(replica: ReplicaState, log: LogKey): AsyncGenerator<Plac
 }
 
 /** Always folds the earliest of the logs' next commits, so the order is causal. */
-async function foldLanes(replica: ReplicaState, intake: Intake, lanes: Lane[]): Promise<void> {
+async function foldCursors(
+  replica: ReplicaState,
+  intake: Intake,
+  lanes: LogCursor[],
+): Promise<void> {
   while (lanes.length > 0) {
     const lane = lanes.reduce((first, other) =>
       other.next.commit.header.hlc < first.next.commit.header.hlc ? other : first,
@@ -121,7 +125,11 @@ async function foldLanes(replica: ReplicaState, intake: Intake, lanes: Lane[]): 
  * Returns false for a log that can't begin. That only happens if the log that it continues was
  * damaged or lost since.
  */
-function foldStored(replica: ReplicaState, intake: Intake, { commit, position }: Placed): boolean {
+function foldStored(
+  replica: ReplicaState,
+  intake: Intake,
+  { commit, position }: PlacedCommit,
+): boolean {
   const decision = intake.decide(commit);
   if (decision.do === 'refuse' && replica.history.log(commit.log) === null) {
     const file = segmentPath(commit.header, position.segment, 'tail');

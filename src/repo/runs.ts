@@ -19,7 +19,7 @@ import type { ReplicaState } from './replicaState.js';
 import type { HaveEntry, Ingested, Rejection, CommitRun, TimedRun } from './history/travel.js';
 import { blobsIn, chunksIn, strongBlobsIn } from './blobs/wanted.js';
 import { beginAppending } from './writer.js';
-import { merged } from '../core/collections.js';
+import { mergeSorted } from '../core/collections.js';
 
 /**
  * The newest commit of each log that this replica holds. It also holds all commits before these.
@@ -37,7 +37,7 @@ export function frontierOf(have: readonly HaveEntry[]): Frontier {
 }
 
 /** Part of a log that ends at a signature. A receiver can only accept it as a whole. */
-interface Unit {
+interface SignedRange {
   readonly record: LogRecord;
   readonly from: number;
   /** Positions of its commits on disk. */
@@ -56,10 +56,10 @@ export function* since(replica: ReplicaState, theirs: readonly HaveEntry[]): Ite
   const known = frontierOf(theirs);
   const logs = history.allLogs().flatMap((record) => {
     const after = known.get(history.logIdOf(record)) ?? -1;
-    return after < record.folded ? [unitsOf(history, record, after + 1)] : [];
+    return after < record.folded ? [signedRanges(history, record, after + 1)] : [];
   });
-  let run: Unit | null = null;
-  for (const unit of merged(logs, (a, b) => a.lastTime < b.lastTime)) {
+  let run: SignedRange | null = null;
+  for (const unit of mergeSorted(logs, (a, b) => a.lastTime < b.lastTime)) {
     if (run?.record === unit.record && run.bytes + unit.bytes <= SYNC_RUN_BYTES_TARGET) {
       run.positions.push(...unit.positions);
       run.bytes += unit.bytes;
@@ -76,7 +76,7 @@ export function* since(replica: ReplicaState, theirs: readonly HaveEntry[]): Ite
 export function* waiting(replica: ReplicaState): Iterable<CommitRun> {
   for (const record of replica.history.allLogs()) {
     const all = { ...record, folded: record.stored.seq };
-    for (const unit of unitsOf(replica.history, all, record.folded + 1)) {
+    for (const unit of signedRanges(replica.history, all, record.folded + 1)) {
       yield readRun(replica, unit);
     }
   }
@@ -87,9 +87,15 @@ export function* waiting(replica: ReplicaState): Iterable<CommitRun> {
  * signature follows. A pending commit may have the signature. Then the unit includes it, because
  * peers would otherwise get the earlier commits only after its time has come.
  */
-function* unitsOf(history: History, record: LogRecord, first: number): Generator<Unit> {
+function* signedRanges(history: History, record: LogRecord, first: number): Generator<SignedRange> {
   const { folded, stored, firstSeq } = record;
-  const begun = (from: number): Unit => ({ record, from, positions: [], bytes: 0, lastTime: 0n });
+  const begun = (from: number): SignedRange => ({
+    record,
+    from,
+    positions: [],
+    bytes: 0,
+    lastTime: 0n,
+  });
   let unit = begun(Math.max(first, firstSeq));
   for (const [seq, commit] of history.records(history.logIdOf(record), unit.from, stored.seq)) {
     if (unit.from > folded) return;
@@ -102,7 +108,10 @@ function* unitsOf(history: History, record: LogRecord, first: number): Generator
   }
 }
 
-function readRun(replica: ReplicaState, { record, from, positions, lastTime }: Unit): TimedRun {
+function readRun(
+  replica: ReplicaState,
+  { record, from, positions, lastTime }: SignedRange,
+): TimedRun {
   const { dev, epoch } = record;
   const payloads = replica.store.payloads({ dev, epoch }, positions);
   const { prev, cap } = replica.history.place({ log: logId(dev, epoch), seq: from });

@@ -17,7 +17,7 @@
 import { utf8 } from '../core/bytes.js';
 import type { Epoch } from '../core/model/ids.js';
 import type { Storage } from '../core/ports.js';
-import { readPlace, writePlace, type CopyIdentity } from './config/settings.js';
+import { readPlace, writeCopyIdentity, type CopyIdentity } from './config/settings.js';
 import type { WrittenLogs } from './writtenLogs.js';
 
 /** 8 bytes, hex. */
@@ -83,20 +83,20 @@ export async function giveUpSeat({ storage }: Pick<Ports, 'storage'>): Promise<v
 }
 
 /** Notes the size of an anchor's ledger. Call it once these bytes are durable. */
-export function noteReached(ports: Ports, seat: Seat, bytes: number): void {
-  ports.reached?.note(reachedBy(ports, seat), bytes);
+export function noteLedgerSize(ports: Ports, seat: Seat, bytes: number): void {
+  ports.reached?.note(ledgerSizeKey(ports, seat), bytes);
 }
 
 /** Gives up an anchor's seat if its ledger is shorter than it was. Call it before the ledger grows. */
-export async function giveUpIfSetBack(ports: Ports): Promise<void> {
+export async function giveUpIfRolledBack(ports: Ports): Promise<void> {
   const seat = await readSeat(ports);
   if (seat === null) return;
   const bytes = (await ports.storage.size('strong/log')) ?? 0;
-  if (bytes < (ports.reached?.last(reachedBy(ports, seat)) ?? 0)) await giveUpSeat(ports);
+  if (bytes < (ports.reached?.last(ledgerSizeKey(ports, seat)) ?? 0)) await giveUpSeat(ports);
 }
 
 /** A ledger's file only grows: a recovery that drops entries makes another file. */
-function reachedBy({ seatMarks }: Ports, seat: Seat): string {
+function ledgerSizeKey({ seatMarks }: Ports, seat: Seat): string {
   return `${seat}-${seatMarks?.().ledger ?? NONE}`;
 }
 
@@ -124,7 +124,7 @@ export async function takeSeat(ports: Ports, genesis: Epoch): Promise<Seat | nul
   const seat = await seatOf(ports, genesis);
   if (place === null || seat === null) return seat;
   await writeSeat(ports, seat);
-  await writePlace(ports.storage, { ...place, seated: true });
+  await writeCopyIdentity(ports.storage, { ...place, seated: true });
   return seat;
 }
 

@@ -20,9 +20,9 @@ export interface Moment {
 }
 
 /** Earlier states of the worknodes that the strong log has changed since. All others are as now. */
-export type StrongThen = ReadonlyMap<NodeId, StrongNode | null>;
+export type EarlierStrongState = ReadonlyMap<NodeId, StrongNode | null>;
 
-export async function strongAt(replica: ReplicaState, moment: Moment): Promise<StrongThen> {
+export async function strongAt(replica: ReplicaState, moment: Moment): Promise<EarlierStrongState> {
   const { genesis, strong, ports, tables, history } = replica;
   if (genesis === null || strong.index === 0) return new Map();
   const { changes } = await ports.strong(0, genesis);
@@ -39,7 +39,7 @@ export function indexBy(changes: readonly StrongChange[], time: Hlc): number {
   return (later === -1 ? changes : changes.slice(0, later)).at(-1)?.index ?? 0;
 }
 
-export function strongThen(changes: readonly StrongChange[], index: number): StrongThen {
+export function strongThen(changes: readonly StrongChange[], index: number): EarlierStrongState {
   const then = new Map<NodeId, StrongNode | null>();
   for (const { index: at, effects } of changes) {
     if (at > index) for (const { node } of effects) then.set(node, null);

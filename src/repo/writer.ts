@@ -7,10 +7,10 @@ import type { Signer } from '../core/model/crypto.js';
 import { encodePayload, type FramePosition } from '../core/model/frame.js';
 import { logId } from '../core/model/ids.js';
 import { SYNC_RUN_BYTES_TARGET } from '../core/limits.js';
-import { checkOwn } from './rights/denied.js';
-import type { Placed } from './history/history.js';
+import { checkOwnKey } from './rights/denied.js';
+import type { PlacedCommit } from './history/history.js';
 import { key } from './index/tables.js';
-import type { Appending, FileAppend } from './log/append.js';
+import type { AppendBuffer, FileAppend } from './log/append.js';
 import { placeAfter } from './log/segment.js';
 import type { ReplicaState } from './replicaState.js';
 
@@ -36,10 +36,10 @@ export async function encodeOwn(replica: ReplicaState, signer: Signer | null): P
   const commits = history.unwritten.map(({ commit }) => commit);
   const [first] = commits;
   if (first === undefined) return;
-  checkOwn(replica.device, signer);
+  checkOwnKey(replica.device, signer);
   let place = history.place({ log: first.log, seq: first.header.seq });
   const log = await beginAppending(replica, place);
-  const placed: Placed[] = [];
+  const placed: PlacedCommit[] = [];
   for (const commit of signed(commits, signer)) {
     placed.push({ commit, position: log.add(encodePayload(commit, place), place) });
     place = placeAfter(commit, place);
@@ -51,7 +51,7 @@ export async function encodeOwn(replica: ReplicaState, signer: Signer | null): P
 export function beginAppending(
   { history, store }: ReplicaState,
   place: FramePosition,
-): Promise<Appending> {
+): Promise<AppendBuffer> {
   const end = history.log(logId(place.dev, place.epoch))?.end;
   return store.begin(place, end === undefined || end.offset === 0 ? null : end);
 }

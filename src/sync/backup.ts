@@ -29,7 +29,7 @@ import {
 } from './bundle.js';
 import { ReplicaStore } from './replicaStore.js';
 import type { BundleSource, HaveEntry, CommitRun } from './session/store.js';
-import { resumed } from '../core/channels.js';
+import { prependFrames } from '../core/channels.js';
 import { commitsIn } from './session/pack.js';
 
 const MAGIC = magicOf('backup');
@@ -106,7 +106,7 @@ export async function openBackup(chunks: AsyncIterable<Uint8Array>): Promise<Bac
   const record = readRecord(buffer, start, SYNC_FRAME_BYTES_MAX);
   if (!record.ok) throw damagedBackup();
   const head = parseHead(record.payload);
-  return { head, bundle: resumed([buffer.subarray(record.next)], source) };
+  return { head, bundle: prependFrames([buffer.subarray(record.next)], source) };
 }
 
 /** Reads a whole backup without storing anything. Throws the same errors as `openBackup`. */

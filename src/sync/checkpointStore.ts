@@ -11,20 +11,20 @@ import type { Path, Storage } from '../core/ports.js';
 import type { Checkpoint, HaveEntry } from './session/store.js';
 import { remoteFile } from './remoteFiles.js';
 
-export type KeptStorage = Pick<Storage, 'readSync' | 'replace'>;
+export type CheckpointStorage = Pick<Storage, 'readSync' | 'replace'>;
 
 export class KeptCheckpoints {
   private readonly changed = new Map<DeviceId, Checkpoint>();
 
   constructor(
-    private readonly storage: KeptStorage,
+    private readonly storage: CheckpointStorage,
     private readonly pathOf: (peer: DeviceId) => Path,
   ) {}
 
   get(peer: DeviceId): Checkpoint | null {
     const changed = this.changed.get(peer);
     if (changed !== undefined) return changed;
-    const kept = readKept(this.storage, this.pathOf(peer));
+    const kept = readStored(this.storage, this.pathOf(peer));
     return kept?.device === peer ? kept.checkpoint : null;
   }
 
@@ -37,14 +37,14 @@ export class KeptCheckpoints {
     for (const [device, { version, credential, have }] of this.changed) {
       const logs = have.map(({ dev, epoch, seq, head }) => [dev, epoch, seq, head]);
       const text = JSON.stringify({ device, version, credential: toHex(credential), have: logs });
-      await this.storage.replace(this.pathOf(device), utf8(`${text}\n`)).catch(lost);
+      await this.storage.replace(this.pathOf(device), utf8(`${text}\n`)).catch(ignoreDiskError);
     }
     this.changed.clear();
   }
 }
 
 /** Ignores errors: a copy on a read-only disk can still send. */
-function lost(error: unknown): void {
+function ignoreDiskError(error: unknown): void {
   if (!(error instanceof WnError)) throw error;
 }
 
@@ -54,17 +54,17 @@ export function peerCheckpointPath(device: DeviceId): Path {
 }
 
 /** Returns the device that last answered at a remote, or null. */
-export function lastPeer(storage: KeptStorage, name: string): DeviceId | null {
-  return readKept(storage, remoteFile(name, 'checkpoint'))?.device ?? null;
+export function lastPeer(storage: CheckpointStorage, name: string): DeviceId | null {
+  return readStored(storage, remoteFile(name, 'checkpoint'))?.device ?? null;
 }
 
-interface Kept {
+interface StoredCheckpoint {
   readonly device: DeviceId;
   readonly checkpoint: Checkpoint;
 }
 
 /** Returns null if the file is missing or unreadable. */
-function readKept(storage: KeptStorage, path: Path): Kept | null {
+function readStored(storage: CheckpointStorage, path: Path): StoredCheckpoint | null {
   const bytes = storage.readSync(path, 0, KEPT_CHECKPOINT_BYTES_MAX);
   if (bytes === null) return null;
   try {

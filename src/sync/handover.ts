@@ -20,7 +20,7 @@ import { cutShort, refusal, refusedByPeer } from './session/refusal.js';
 import type { SyncReads } from './session/store.js';
 
 /** An open channel between two admitted devices. */
-export interface Met {
+export interface AdmittedChannel {
   /** The channel after the greetings. Its `peer` is the device proven by the transport. */
   readonly channel: SecureChannel;
   /** The other device; its own claim if the transport proves nothing. */
@@ -40,7 +40,7 @@ export async function callFor(
     timeoutMs,
     expected = null,
   }: { readonly timeoutMs: number; readonly expected?: DeviceId | null },
-): Promise<Met> {
+): Promise<AdmittedChannel> {
   const config = greetingConfig(store, channel, rng.bytes(NONCE_BYTES), expected);
   const cancel = clock.after(timeoutMs, () => void channel.close());
   const frames = channel.frames()[Symbol.asyncIterator]();
@@ -82,7 +82,7 @@ export async function answerFor(
   store: SyncReads,
   { hello, rest }: Greeting,
   { rng }: Pick<SyncPorts, 'rng'>,
-): Promise<Met> {
+): Promise<AdmittedChannel> {
   const config = greetingConfig(store, rest, rng.bytes(NONCE_BYTES), null);
   try {
     admitted(config, hello);

@@ -8,7 +8,7 @@ export interface Rate {
   readonly burst: number;
 }
 
-export class Bucket {
+export class TokenBucket {
   private tokens: number;
   private atMs: number;
 

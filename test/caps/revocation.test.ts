@@ -6,8 +6,8 @@ import type { SignedCap } from '../../src/caps/cap.js';
 import {
   endedBy,
   rankOf,
-  revokingFault,
-  standing,
+  whyMayNotRevoke,
+  effectiveRevocations,
   type Revocation,
 } from '../../src/caps/revocation.js';
 import { invite, redeem } from '../../src/caps/ticket.js';
@@ -72,16 +72,16 @@ const knows =
 
 /** Checks whether the commit of `author` at a position still counts. */
 function counts(all: readonly Revoked[], cap: SignedCap, at: CutEntry): boolean {
-  const effective = standing(all, knows(all));
+  const effective = effectiveRevocations(all, knows(all));
   return endedBy(effective, chain(cap), at, knows(all)) === null;
 }
 
 function stands(one: Revoked, all: readonly Revoked[]): boolean {
-  return [...standing(all, knows(all)).values()].flat().includes(one);
+  return [...effectiveRevocations(all, knows(all)).values()].flat().includes(one);
 }
 
 function may(by: SignedCap, of: SignedCap, hasCut = false): string {
-  const fault = revokingFault(chain(by), chain(of), hasCut);
+  const fault = whyMayNotRevoke(chain(by), chain(of), hasCut);
   return fault === null ? 'ok' : fault.why;
 }
 
@@ -108,8 +108,8 @@ describe('who may revoke', () => {
       assert.ok(verified.ok);
       return verified.chain;
     };
-    assert.equal(revokingFault(of(local), of(near), false), null);
-    assert.equal(revokingFault(of(local), of(beside), false)?.why, 'may_not_revoke');
+    assert.equal(whyMayNotRevoke(of(local), of(near), false), null);
+    assert.equal(whyMayNotRevoke(of(local), of(beside), false)?.why, 'may_not_revoke');
   });
 
   it('who holds the recovery key outranks the creator, and nobody else does', () => {
@@ -124,8 +124,8 @@ describe('who may revoke', () => {
     const all = viewOf(recovered, toAlice, helper);
     const of = verifyChain(helper, all);
     assert.ok(of.ok);
-    assert.equal(revokingFault(chain(ROOT_CAP), of.chain, false)?.why, 'may_not_revoke');
-    assert.equal(revokingFault(chain(recovered), of.chain, false), null);
+    assert.equal(whyMayNotRevoke(chain(ROOT_CAP), of.chain, false)?.why, 'may_not_revoke');
+    assert.equal(whyMayNotRevoke(chain(recovered), of.chain, false), null);
   });
 
   it('nobody with a ticket’s key: all who joined with it have that, and would end each other’s', () => {
@@ -138,16 +138,16 @@ describe('who may revoke', () => {
     const [own, joined] = redeem(ticket, alice.publicKey, NOW_MS, fixedRng('joined'));
     assert.ok(own !== undefined && joined !== undefined);
     assert.equal(
-      revokingFault([ROOT_CAP, own], [ROOT_CAP, own, joined], false)?.why,
+      whyMayNotRevoke([ROOT_CAP, own], [ROOT_CAP, own, joined], false)?.why,
       'may_not_revoke',
     );
-    assert.equal(revokingFault([ROOT_CAP, own], [ROOT_CAP, own], false)?.why, 'may_not_revoke');
-    assert.equal(revokingFault([ROOT_CAP, own, joined], [ROOT_CAP, own, joined], false), null);
+    assert.equal(whyMayNotRevoke([ROOT_CAP, own], [ROOT_CAP, own], false)?.why, 'may_not_revoke');
+    assert.equal(whyMayNotRevoke([ROOT_CAP, own, joined], [ROOT_CAP, own, joined], false), null);
   });
 
   it('an administrator of some fields only ends no more than what rests on his', () => {
     const some = forge(ROOT_CAP, creator, alice, { act: ADMIN, fields: ['status'] });
-    assert.equal(revokingFault([ROOT_CAP, some], chain(toMallory), false)?.why, 'may_not_revoke');
+    assert.equal(whyMayNotRevoke([ROOT_CAP, some], chain(toMallory), false)?.why, 'may_not_revoke');
   });
 
   it('what was done before can be voided by an administrator who outranks the holder alone', () => {
@@ -241,7 +241,7 @@ describe('revocations that meet', () => {
     const ofBob = revoked(toAlice, toBob, { log: 'alice', seq: 2, known: { bob: 4 } });
     // An equal can't do this: such a commit is void and never gets here. A senior can.
     const bySenior = revoked(ROOT_CAP, toBob, { log: 'creator', seq: 3, known: { bob: 4 } });
-    assert.equal(revokingFault(ofBob.by, chain(toBob), false)?.why, 'may_not_revoke');
+    assert.equal(whyMayNotRevoke(ofBob.by, chain(toBob), false)?.why, 'may_not_revoke');
     const late = { log: 'mallory', seq: 2 };
     assert.ok(counts([ofMallory], toMallory, late));
     assert.ok(!stands(ofMallory, [ofMallory, bySenior]));

@@ -45,7 +45,7 @@ export function memoryContext(overrides: Partial<MemoryContext> = {}): MemoryCon
     stderr: memorySink(),
     style: PLAIN_STYLE,
     interactive: false,
-    asking: { secret: nobody, confirm: nobody },
+    prompter: { secret: nobody, confirm: nobody },
     clock: { wallMs: () => 0, monotonicMs: () => 0, after: () => () => undefined },
     interruption: new ProcessInterruption(),
     shared: { session: undefined },

@@ -6,7 +6,7 @@ import { portsOf } from '../../src/app/workspace/repository.js';
 import { realWorld } from '../../src/node/world/world.js';
 import { readRecords, takeRecords } from '../../src/app/workspace/ledger.js';
 import type { KeyValue, Storage } from '../../src/core/ports.js';
-import { agreementOf } from '../../src/core/model/successions.js';
+import { compareSuccessions } from '../../src/core/model/successions.js';
 import { Replica, type ReplicaPorts } from '../../src/repo/replica.js';
 import { removeFolder, tempFolder } from '../conform/tempdir.js';
 import { Machine } from './machine.js';
@@ -73,7 +73,7 @@ describe('a recovery that takes entries away', function () {
     const source = await Replica.open(portsAt(lap.folder));
     const right = source.view.hash();
     const take = async (replica: Replica): Promise<void> => {
-      const { upTo } = agreementOf(replica.strong.successions, source.strong.successions);
+      const { upTo } = compareSuccessions(replica.strong.successions, source.strong.successions);
       if (upTo === Infinity) return;
       await takeRecords(replica, upTo, (await readRecords(source, upTo)).records);
     };

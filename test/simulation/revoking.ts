@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { ACT, hasActs, parseActs } from '../../src/caps/acts.js';
-import { revokingFault } from '../../src/caps/revocation.js';
+import { whyMayNotRevoke } from '../../src/caps/revocation.js';
 import type { SignedCap } from '../../src/caps/cap.js';
 import type { CapId, DeviceId } from '../../src/core/model/ids.js';
 import { WnError } from '../../src/core/errors.js';
@@ -115,7 +115,7 @@ async function revoke({ random }: World, device: Device): Promise<string> {
   const within = caps.filter(({ id }) => {
     const chain = replica.authority.chainOf(id);
     const isAbove = by?.some((link) => link.id === id) === true && random.chance(0.98);
-    return by !== null && chain !== null && !isAbove && revokingFault(by, chain, false) === null;
+    return by !== null && chain !== null && !isAbove && whyMayNotRevoke(by, chain, false) === null;
   });
   // Now and then the device lacks the right for this, and must be refused.
   if (within.length === 0 && random.chance(0.9)) return 'could revoke nobody';

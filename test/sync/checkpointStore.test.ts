@@ -6,7 +6,7 @@ import {
   KeptCheckpoints,
   lastPeer,
   peerCheckpointPath,
-  type KeptStorage,
+  type CheckpointStorage,
 } from '../../src/sync/checkpointStore.js';
 import type { Checkpoint } from '../../src/sync/session/store.js';
 import { remoteFile } from '../../src/sync/remoteFiles.js';
@@ -18,7 +18,7 @@ const checkpoint: Checkpoint = {
   have: [{ dev: DESK, epoch: 'ee'.repeat(8), seq: 41, head: 'ab'.repeat(8) }],
 };
 
-class Files implements KeptStorage {
+class Files implements CheckpointStorage {
   readonly files = new Map<string, Uint8Array>();
   readSync = (path: string, from = 0, to = Infinity): Uint8Array | null =>
     this.files.get(path)?.slice(from, to) ?? null;

@@ -6,7 +6,7 @@ import type { SecureChannel } from '../../src/core/ports.js';
 import { runSync } from '../../src/sync/driver.js';
 import { encodeMessage } from '../../src/sync/session/frames.js';
 import { readGreeting } from '../../src/sync/session/readHello.js';
-import { answerFor, callFor, type Met } from '../../src/sync/handover.js';
+import { answerFor, callFor, type AdmittedChannel } from '../../src/sync/handover.js';
 import { joinedChannels } from '../../src/sync/path.js';
 import { rejects } from '../conform/expect.js';
 import { seededRng, settle, TestClock } from './channels.js';
@@ -15,7 +15,7 @@ import { workspaceOf } from './workspace.js';
 
 const TIMEOUT_MS = 1_000;
 
-async function first({ channel }: Met): Promise<string> {
+async function first({ channel }: AdmittedChannel): Promise<string> {
   for await (const frame of channel.frames()) return Buffer.from(frame).toString();
   return 'nothing';
 }
@@ -33,10 +33,10 @@ describe('a channel for another purpose', () => {
     [near, far] = joinedChannels();
   });
 
-  const called = (expected: string | null = null): Promise<Met> =>
+  const called = (expected: string | null = null): Promise<AdmittedChannel> =>
     callFor('group', caller, near, ports, { timeoutMs: TIMEOUT_MS, expected });
 
-  async function answered(): Promise<Met> {
+  async function answered(): Promise<AdmittedChannel> {
     const greeted = await readGreeting(far, ports.clock);
     assert.ok('hello' in greeted && greeted.hello.mode === 'group');
     return answerFor(answerer, greeted, ports);

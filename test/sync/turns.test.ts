@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { Bucket } from '../../src/sync/tokenBucket.js';
+import { TokenBucket } from '../../src/sync/tokenBucket.js';
 import { ReadWriteLock } from '../../src/sync/readWriteLock.js';
 import { settle, TestClock } from './channels.js';
 
@@ -59,7 +59,7 @@ describe('a token bucket', () => {
 
   it('gives its burst at once, then so much a second', () => {
     const clock = new TestClock();
-    const bucket = new Bucket(clock, rate);
+    const bucket = new TokenBucket(clock, rate);
     assert.ok(bucket.tryTake(20));
     assert.ok(!bucket.tryTake(1));
     clock.advance(500);
@@ -71,7 +71,7 @@ describe('a token bucket', () => {
 
   it('lets what is larger than its burst pass, and makes it wait until it is paid', async () => {
     const clock = new TestClock();
-    const bucket = new Bucket(clock, rate);
+    const bucket = new TokenBucket(clock, rate);
     let through = false;
     void bucket.take(50).then(() => (through = true));
     clock.advance(2_999);
@@ -85,7 +85,7 @@ describe('a token bucket', () => {
 
   it('takes a new rate at once', () => {
     const clock = new TestClock();
-    const bucket = new Bucket(clock, rate);
+    const bucket = new TokenBucket(clock, rate);
     bucket.change({ perSecond: 1, burst: 2 });
     assert.ok(!bucket.tryTake(3));
     assert.ok(bucket.tryTake(2));

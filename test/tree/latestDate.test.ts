@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { conflictFieldName } from '../../src/app/results/conflict.js';
 import { isConflicted, listConflicts } from '../../src/tree/conflicts/conflicts.js';
-import { tellsLastChange } from '../../src/tree/fields/latestDate.js';
+import { isModifiedTimeField } from '../../src/tree/fields/latestDate.js';
 import { undo } from '../../src/tree/history/undo.js';
 import { settle } from '../simulation/agreement.js';
 import type { Device } from '../simulation/device.js';
@@ -247,9 +247,9 @@ describe('tree/latestDate', function () {
     ...['modified', 'updated', 'lastmod', 'last_modified_at', 'date modified', 'updatedAt'],
     ...['Last-Modified', 'last_update', 'modified_date', 'dateModified', 'mtime', 'modDatetime'],
   ]) {
-    it(`takes ${name} for the time of the last change`, () => assert(tellsLastChange(name)));
+    it(`takes ${name} for the time of the last change`, () => assert(isModifiedTimeField(name)));
   }
   for (const name of ['date', 'due', 'created', 'published', 'lastday', 'update', 'next_update']) {
-    it(`takes ${name} for something else`, () => assert(!tellsLastChange(name)));
+    it(`takes ${name} for something else`, () => assert(!isModifiedTimeField(name)));
   }
 });

@@ -9,7 +9,7 @@ import { LOOK_AHEAD_FILES_MIN } from '../../src/core/limits.js';
 import { openWorkDir } from '../../src/node/workDir/workDir.js';
 import { packEntry, type TreeEntry } from '../../src/tree/snapshot/entry.js';
 import { scan, type Found, type Scan } from '../../src/tree/scan/scan.js';
-import { stampOf } from '../../src/tree/snapshot/entry.js';
+import { statSignatureOf } from '../../src/tree/snapshot/entry.js';
 import { TreeState } from '../../src/tree/snapshot/state.js';
 import { removeFolder, tempFolder } from '../conform/tempdir.js';
 import { SimDisk } from '../sim/disk.js';
@@ -76,7 +76,15 @@ async function recordOf(added: readonly Found[]): Promise<TreeState> {
   const storage = new SimDisk({ random: new Seeded(1) }).open();
   const entries = added.map(({ path, type, hash, stat }, at): TreeEntry => {
     const node = at.toString(16).padStart(32, '0');
-    return { path, node, type, hash, base: null, invalid: false, stamp: stampOf(stat, Infinity) };
+    return {
+      path,
+      node,
+      type,
+      hash,
+      base: null,
+      invalid: false,
+      stamp: statSignatureOf(stat, Infinity),
+    };
   });
   await storage.replace('tree/state', snapshotOf(entries.map(packEntry)));
   return TreeState.load(storage, () => true);

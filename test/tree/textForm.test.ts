@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { TEXT_BYTES_MAX } from '../../src/core/limits.js';
-import { decodeText, encodeText, settingsText } from '../../src/core/text/textForm.js';
+import { decodeText, encodeText, decodeSettingsFile } from '../../src/core/text/textForm.js';
 
 const bytesOf = (text: string): Uint8Array => Buffer.from(text, 'utf8');
 
@@ -9,11 +9,11 @@ describe('tree/eol', () => {
   it('reads settings as editors of all times save them', () => {
     const text = 'build/\n*.log\n';
     const crlf = text.replaceAll('\n', '\r\n');
-    assert.equal(settingsText(bytesOf(text)), text);
-    assert.equal(settingsText(bytesOf(text.replaceAll('\n', '\r'))), text);
-    assert.equal(settingsText(bytesOf(crlf)), crlf);
-    assert.equal(settingsText(Buffer.from(`\ufeff${crlf}`, 'utf16le')), crlf);
-    assert.equal(settingsText(bytesOf(`\ufeff${text}`)), text);
+    assert.equal(decodeSettingsFile(bytesOf(text)), text);
+    assert.equal(decodeSettingsFile(bytesOf(text.replaceAll('\n', '\r'))), text);
+    assert.equal(decodeSettingsFile(bytesOf(crlf)), crlf);
+    assert.equal(decodeSettingsFile(Buffer.from(`\ufeff${crlf}`, 'utf16le')), crlf);
+    assert.equal(decodeSettingsFile(bytesOf(`\ufeff${text}`)), text);
   });
 
   it('gives back every valid text byte for byte', () => {

@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { TreeEntries } from '../../src/tree/snapshot/entries.js';
 import type { TreeEntry } from '../../src/tree/snapshot/entry.js';
-import { Whereabouts } from '../../src/tree/snapshot/whereabouts.js';
+import { NodePaths } from '../../src/tree/snapshot/whereabouts.js';
 
 const NODES = [1, 2, 3, 4].map((each) => String(each).repeat(32));
 const PATHS = ['a', 'b', 'c', 'd'];
 
 class Places {
   private readonly entries = new TreeEntries();
-  readonly whereabouts = new Whereabouts(this.entries);
+  readonly whereabouts = new NodePaths(this.entries);
 
   constructor() {
     for (const [at, path] of PATHS.slice(0, 3).entries()) this.set(path, NODES[at] ?? '');

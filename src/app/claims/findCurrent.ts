@@ -12,7 +12,7 @@ import { isAnyClaimOver } from '../../tree/query/readiness.js';
 import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
-import { findItems, questionOf, topAt } from '../results/finding.js';
+import { findItems, parseSelector, leadingPath } from '../results/finding.js';
 import type { ListedItem } from '../results/listing.js';
 
 export type Warn = (text: string) => Promise<void>;
@@ -26,7 +26,7 @@ export async function findCurrentItems(
 ): Promise<readonly ListedItem[]> {
   const find = (): readonly ListedItem[] => findItems(repository, words, context.clock.wallMs());
   const hasFetched = await fetchMissingFolder(context, repository, words, warn);
-  const { query } = questionOf(repository, words);
+  const { query } = parseSelector(repository, words);
   if (query === null || !asksForReady(query)) return find();
   const { replica } = repository;
   const nowMs = context.clock.wallMs();
@@ -72,10 +72,11 @@ export async function fetchMissingFolder(
   const queryOf = (some: readonly string[]) => orNull(() => parseQuery(some.join(' ')));
   const isFolder = /^[^=<>!~"()]+$/.test(folder) && rest.length > 0 && queryOf(words) === null;
   const query = isFolder ? queryOf(rest) : null;
-  if (query === null || !asksForReady(query) || topAt(repository, words) !== null) return false;
+  if (query === null || !asksForReady(query) || leadingPath(repository, words) !== null)
+    return false;
   await fetchAll(context, repository, warn);
   // A word without a slash may be a mistyped query instead. The parser then explains it.
-  if (topAt(repository, words) !== null || !folder.includes('/')) return true;
+  if (leadingPath(repository, words) !== null || !folder.includes('/')) return true;
   throw new WnError('usage', `there is no folder ${folder} in this copy`, {
     hint: 'nothing was changed; to search all folders: wn list ready',
   });

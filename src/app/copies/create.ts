@@ -17,7 +17,7 @@ import { createWorkspace } from '../../repo/birth.js';
 import type { Context } from '../workspace/context.js';
 import { inGitFolder, repositoryAt, type Location } from '../workspace/location.js';
 import { deviceKey, noteHome, portsOf, type DiskPorts } from '../workspace/repository.js';
-import { writeNew } from '../workspace/secretFile.js';
+import { writeSecretFile } from '../workspace/secretFile.js';
 import { placeInWorktree } from '../workspace/worktree.js';
 
 const OTHER_FOLDER = 'nothing was changed; name another folder';
@@ -53,7 +53,7 @@ export async function makeWorkspace(context: Context, options: InitOptions): Pro
     });
     if (recovery !== null) {
       const text = encodeRecoveryKey({ ws: replica.ws, name, seed: recovery.seed });
-      await writeNew(recovery.file, text, OTHER_KEY_FILE);
+      await writeSecretFile(recovery.file, text, OTHER_KEY_FILE);
     }
     await replica.close();
     return {

@@ -4,10 +4,10 @@ import { hlcMs, type Hlc } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { GIT_EXPORTED_COMMITS_MAX } from '../../core/limits.js';
 import { beyond, frontierAt } from '../../repo/history/frontier.js';
-import { differing, pastAt, touches, type Past } from '../../repo/past.js';
+import { differingNodes, pastAt, touches, type Past } from '../../repo/past.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Entry } from '../../repo/view.js';
-import { shownAs } from '../../tree/text/renderFile.js';
+import { renderNode } from '../../tree/text/renderFile.js';
 import { authorName, authorOf, deviceShown } from '../results/authorship.js';
 import { messageOf } from '../results/commit.js';
 import { strongIn, StrongMessages } from '../results/strongCommit.js';
@@ -127,13 +127,13 @@ function changesBetween(
   now: Past,
   files: Map<string, Known>,
 ): readonly (readonly (string | Uint8Array)[])[] {
-  const touched = before === null ? null : differing(replica, before, now);
+  const touched = before === null ? null : differingNodes(replica, before, now);
   const written = (entry: Entry): readonly (readonly (string | Uint8Array)[])[] => {
     const { path, node } = entry;
     const known = files.get(path);
     const isSame = known?.node === node && touched !== null;
     if (isSame && !entry.united.some((each) => touched.has(each))) return [];
-    const shown = shownAs(now, node, path);
+    const shown = renderNode(now, node, path);
     if (shown === null || shown.type === 'folder') return [];
     const isLink = shown.type === 'symlink';
     const mode = isLink ? '120000' : shown.executable ? '100755' : '100644';

@@ -6,7 +6,7 @@ import type { Effect } from '../../consensus/strong/types.js';
 import { decodeEntryData } from '../../consensus/strong/entry.js';
 import type { Ledger } from '../../consensus/ledger/ledger.js';
 import { decodeRequest } from '../../consensus/strong/request.js';
-import { isOfName } from '../../core/model/strong.js';
+import { isNameReservation } from '../../core/model/strong.js';
 import type { Replica } from '../../repo/replica.js';
 import { openLedger } from '../workspace/ledger.js';
 import { type Hlc } from '../../core/model/hlc.js';
@@ -88,7 +88,7 @@ function changeOf(ledger: Ledger, index: number, effect: Effect): FileEventKind 
     case 'created':
       return 'added';
     case 'set':
-      return isOfName(effect) ? null : 'modified';
+      return isNameReservation(effect) ? null : 'modified';
     case 'deleted':
       return 'deleted';
     case 'claimed':

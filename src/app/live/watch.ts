@@ -15,7 +15,7 @@ import { fetchMissingFolder, warnOfMissingTasks, type Warn } from '../claims/fin
 import type { FileEventKind, FileEvent } from '../group/events.js';
 import { catchUpWithRemotes } from '../remotes/catchUp.js';
 import { deviceShown } from '../results/authorship.js';
-import { findItems, questionOf, topAt } from '../results/finding.js';
+import { findItems, parseSelector, leadingPath } from '../results/finding.js';
 import type { Context } from '../workspace/context.js';
 import { interrupted } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
@@ -66,7 +66,7 @@ export async function watch(
   const { replica } = repository;
   const endMs = clock.monotonicMs() + (timeoutMs ?? Infinity);
   await fetchMissingFolder(context, repository, words, warn);
-  const { query } = questionOf(repository, words);
+  const { query } = parseSelector(repository, words);
   const isForTasks = free || (query !== null && asksForReady(query));
   const start = { ...positionNow(replica), ...(since && { frontier: since }) };
   await withLiveWorkspace(context, repository, async (live) => {
@@ -148,7 +148,7 @@ class EventSelector {
   /** The path, if the user gave only a path. Null for a query, and with `--free`. */
   path(): string | null {
     if (this.free || this.words.length > 1) return null;
-    return this.words[0] ? topAt(this.live.repository, this.words) : '';
+    return this.words[0] ? leadingPath(this.live.repository, this.words) : '';
   }
 
   /**

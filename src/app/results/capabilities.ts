@@ -3,7 +3,7 @@ import { ALL_ACTS, countActs, showActs } from '../../caps/acts.js';
 import { verifyChain, withCaps } from '../../caps/attenuate.js';
 import type { SignedCap } from '../../caps/cap.js';
 import { DENY, HELD, type CapRefusal } from '../../caps/reasons.js';
-import { holderFault } from '../../caps/verdict.js';
+import { whyHolderMayNotUse } from '../../caps/verdict.js';
 import { hlcFromMs, showTime } from '../../core/model/hlc.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
@@ -26,7 +26,7 @@ export interface RightResult {
   readonly why?: string;
 }
 
-export function rightShown(replica: Replica, signed: SignedCap): RightResult {
+export function rightResult(replica: Replica, signed: SignedCap): RightResult {
   const { act, home, nbf, exp, fields } = signed.cap;
   const why = whyNotInForce(replica, signed);
   return {
@@ -44,7 +44,10 @@ export function rightShown(replica: Replica, signed: SignedCap): RightResult {
  * Capabilities that a device was granted, including ended ones. Leaves out those without a valid
  * chain, since any device can make one up.
  */
-export function everGiven({ authority, author }: Replica, device: DeviceId): readonly SignedCap[] {
+export function capsEverGranted(
+  { authority, author }: Replica,
+  device: DeviceId,
+): readonly SignedCap[] {
   const view = withCaps(authority, author.carried);
   return authority.deviceOf(device).caps.flatMap((id) => {
     const signed = authority.signedCap(id);
@@ -61,14 +64,14 @@ export function widestOf(replica: Replica, device: DeviceId): SignedCap | null {
   const acting = own ?? authority.actingCap(device, ports.clock.wallMs());
   if (acting !== null) return acting;
   const endOf = ({ cap }: SignedCap): number => cap.exp ?? Number.MAX_SAFE_INTEGER;
-  const [last] = [...everGiven(replica, device)].sort((a, b) => endOf(b) - endOf(a));
+  const [last] = [...capsEverGranted(replica, device)].sort((a, b) => endOf(b) - endOf(a));
   return last ?? null;
 }
 
 /** Null while its holder may use it. */
 export function whyNotInForce(replica: Replica, signed: SignedCap): string | null {
   const { authority, author, ports } = replica;
-  const fault = holderFault(signed, signed.cap.aud, ports.clock.wallMs());
+  const fault = whyHolderMayNotUse(signed, signed.cap.aud, ports.clock.wallMs());
   const verdict = fault ?? verifyChain(signed, withCaps(authority, author.carried));
   if (!verdict.ok) return reasonOf(verdict);
   return authority.isRevoked(verdict.chain, null) ? DENY.revoked : null;

@@ -8,12 +8,12 @@ import { CLOCK_AHEAD_MAX_MS } from '../../core/limits.js';
 import type { CommitRef } from '../../repo/history/history.js';
 import { wasRemade } from '../../repo/upkeep/remake.js';
 import type { Replica } from '../../repo/replica.js';
-import { tellUnborn } from '../../repo/futureGenesis.js';
+import { futureGenesisWarning } from '../../repo/futureGenesis.js';
 import { authorName, shortTime } from './authorship.js';
 import { counted } from './counted.js';
 
 /** Commits of one device whose time is still in the future. Until then they have no effect. */
-export interface Early {
+export interface FutureCommitsOfDevice {
   readonly device: DeviceId;
   /** Its name, or the end of its key. */
   readonly name: string;
@@ -23,7 +23,7 @@ export interface Early {
 }
 
 export interface EarlyCommits {
-  readonly early: readonly Early[];
+  readonly early: readonly FutureCommitsOfDevice[];
   /** Waiting commits that their device has since replaced by copies with the right time. */
   readonly remade: number;
 }
@@ -31,7 +31,7 @@ export interface EarlyCommits {
 export function waitingForTime(replica: Replica): EarlyCommits {
   const { history, ports } = replica;
   const latestMs = ports.clock.wallMs() + CLOCK_AHEAD_MAX_MS;
-  const early = new Map<DeviceId, Early>();
+  const early = new Map<DeviceId, FutureCommitsOfDevice>();
   let remade = 0;
   for (const record of history.allLogs()) {
     const { dev, stored, folded } = record;
@@ -54,8 +54,11 @@ export function waitingForTime(replica: Replica): EarlyCommits {
 }
 
 /** Explains the situation of each device, with the command that helps. */
-export function tellEarly(replica: Replica, early: readonly Early[]): readonly string[] {
-  const unborn = early.length > 0 ? tellUnborn(replica) : null;
+export function tellEarly(
+  replica: Replica,
+  early: readonly FutureCommitsOfDevice[],
+): readonly string[] {
+  const unborn = early.length > 0 ? futureGenesisWarning(replica) : null;
   if (unborn !== null) return [unborn];
   const now = timeText(replica.ports.clock.wallMs());
   return early.map(({ device, name, commits, untilMs }) => {

@@ -4,7 +4,7 @@ import { showId, type CommitId } from '../../core/model/ids.js';
 import type { CommitRef } from '../../repo/history/history.js';
 import type { Replica } from '../../repo/replica.js';
 import { authorOf, type AuthorResult } from './authorship.js';
-import { opsShown, type OpResult } from './operations.js';
+import { opResults, type OpResult } from './operations.js';
 
 interface Common extends AuthorResult {
   readonly commit: string;
@@ -34,11 +34,11 @@ export function commitLine(replica: Replica, ref: CommitRef): CommitLine {
   return { ...common(replica, ref), ops: replica.history.record(ref)?.ops ?? 0 };
 }
 
-export function commitShown(replica: Replica, ref: CommitRef): CommitJson {
+export function commitResult(replica: Replica, ref: CommitRef): CommitJson {
   const commit = replica.history.commit(ref);
   return {
     ...common(replica, ref),
-    ops: opsShown(replica, commit),
+    ops: opResults(replica, commit),
     deps: depsOf(replica, ref).map(showId),
   };
 }

@@ -6,7 +6,7 @@ import type { Committed, StrongPart } from '../../tree/commit/workCopy.js';
 import { counted } from './counted.js';
 import { type OverriddenResult } from './overridden.js';
 import { Outcome } from '../workspace/outcome.js';
-import type { Invalid } from '../../tree/text/invalid.js';
+import type { InvalidFile } from '../../tree/text/invalid.js';
 import type { Refused } from '../../tree/paths/names.js';
 
 export interface CommittedResult {
@@ -23,7 +23,7 @@ export interface CommittedResult {
    */
   readonly late?: readonly string[];
   /** Committed files whose fields can't be read or aren't allowed, as in `wn status`. */
-  readonly invalid?: readonly Invalid[];
+  readonly invalid?: readonly InvalidFile[];
   /** The number of commits from a time when the clock was ahead, made again with the right time. */
   readonly remade?: number;
   /** Paths that can't be written or removed on this machine yet, each with the reason. */
@@ -40,12 +40,12 @@ export interface CommittedResult {
 }
 
 /** Side effects that the result reports together with the commit. */
-type Told = Pick<CommittedResult, 'clashing' | 'overridden'>;
+type CommitNotices = Pick<CommittedResult, 'clashing' | 'overridden'>;
 
 /** Exit code 3 if paths were left out or can't be written yet. */
 export function committedResult(
   committed: Committed,
-  { clashing = [], overridden = [] }: Told = {},
+  { clashing = [], overridden = [] }: CommitNotices = {},
 ): CommittedResult | Outcome<CommittedResult> {
   const {
     commit,
@@ -72,13 +72,13 @@ export function committedResult(
     ...(unwritten.length > 0 && { unwritten }),
     ...(clashing.length > 0 && { clashing }),
     ...(overridden.length > 0 && { overridden }),
-    ...(strong && strongShown(strong)),
+    ...(strong && strongPartResult(strong)),
   };
   const partly = sayPartly(refused, unwritten);
   return partly === null ? result : new Outcome(result, EXIT.partly, partly);
 }
 
-function strongShown({ index, term, receipt }: StrongPart): Partial<CommittedResult> {
+function strongPartResult({ index, term, receipt }: StrongPart): Partial<CommittedResult> {
   return { index, term, outcome: 'accepted', ...(receipt !== null && { receipt }) };
 }
 

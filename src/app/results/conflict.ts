@@ -13,7 +13,7 @@ import { lastPath } from '../../tree/paths/lastPath.js';
 import { joinPath } from '../../tree/paths/names.js';
 import { versionOf } from '../../tree/conflicts/textClashes.js';
 import { authorship, type Authorship } from './authorship.js';
-import { fieldName, valueShown } from './operations.js';
+import { fieldName, valueResult } from './operations.js';
 
 export interface LosingValue extends Authorship {
   /**
@@ -55,7 +55,7 @@ export function conflictFieldName(conflict: Conflict): string | null {
   return 'field' in conflict ? fieldName(conflict.field.path) : null;
 }
 
-export function conflictShown(replica: Replica, conflict: Conflict): ConflictResult {
+export function conflictResult(replica: Replica, conflict: Conflict): ConflictResult {
   const { node, path, kind } = conflict;
   return {
     id: showId(node),
@@ -78,11 +78,11 @@ function sides(replica: Replica, conflict: Conflict): Sides {
       const isContent = conflict.kind === 'body' && mayBeText(replica, conflict.node);
       // Shows a text by its size and hash, like other contents.
       const show = (side: Value | undefined): unknown =>
-        shown(isContent && typeof side === 'string' ? utf8(side) : side);
+        jsonValue(isContent && typeof side === 'string' ? utf8(side) : side);
       const lost = losers
         .map((loser) => lostSide(replica, show(loser.value), loser.at))
         .map((side) =>
-          side.commit === commitShown(replica, at) ? { ...side, commit: null } : side,
+          side.commit === commitIdOf(replica, at) ? { ...side, commit: null } : side,
         );
       const chosen = (take: 'mine' | 'theirs'): unknown =>
         show(chooseSide(replica, conflict.node, [conflict.field, ...losers], take).value);
@@ -103,37 +103,37 @@ function sides(replica: Replica, conflict: Conflict): Sides {
       const lost = conflict.deletes.map((ref) =>
         lostSide(replica, 'deleted', stampOf(replica, ref)),
       );
-      return keepingShown(conflict.path, lost);
+      return sidesWithoutValues(conflict.path, lost);
     }
     case 'name': {
       const lost = conflict.others.map(({ path, node }) =>
         lostSide(replica, path, view.record(node).placed?.at ?? ''),
       );
-      return keepingShown(conflict.path, lost);
+      return sidesWithoutValues(conflict.path, lost);
     }
     case 'move': {
       const lost = conflict.moves.map(({ parent, name, at }) =>
         lostSide(replica, joinPath(lastPath(view, parent), name), at),
       );
-      return keepingShown(conflict.path, lost);
+      return sidesWithoutValues(conflict.path, lost);
     }
   }
 }
 
 /** For conflicts without values: `mine` is the side that shows, even if somebody else wrote it. */
-function keepingShown(kept: string, lost: readonly LosingValue[]): Sides {
+function sidesWithoutValues(kept: string, lost: readonly LosingValue[]): Sides {
   return { kept, mine: kept, theirs: lost[0]?.value ?? null, lost };
 }
 
-function shown(value: Value | undefined): unknown {
-  return value === undefined ? null : valueShown(value);
+function jsonValue(value: Value | undefined): unknown {
+  return value === undefined ? null : valueResult(value);
 }
 
 function lostSide(replica: Replica, value: unknown, at: Stamp): LosingValue {
-  return { value, ...authorship(replica, at), commit: commitShown(replica, at) };
+  return { value, ...authorship(replica, at), commit: commitIdOf(replica, at) };
 }
 
-function commitShown({ history }: Replica, at: Stamp): string | null {
+function commitIdOf({ history }: Replica, at: Stamp): string | null {
   const ref = commitOf(history, at);
   const commit = ref === null ? undefined : history.record(ref)?.id;
   return commit === undefined ? null : showId(commit);

@@ -6,7 +6,7 @@ export type FileDiffResult = Omit<FileDiff, 'fields'> & {
   readonly fields: readonly (BeforeAndAfter<unknown> & { readonly field: string })[];
 };
 
-export function fileDiffShown(file: FileDiff): FileDiffResult {
+export function fileDiffResult(file: FileDiff): FileDiffResult {
   const fields = file.fields.map(({ field, from, to }) => ({
     field,
     from: toJson(from),

@@ -9,14 +9,14 @@ import { parseSchema } from '../../tree/fields/parseSchema.js';
 import { isUnder } from '../../tree/paths/names.js';
 import {
   asksForFields,
-  fieldsInTime,
-  isInTime,
+  fieldsComparedToTime,
+  isComparableToTime,
   matches,
   parseQuery,
   type Query,
 } from '../../tree/query/query.js';
 import { Readiness } from '../../tree/query/readiness.js';
-import { invalidFields, type Invalid } from '../../tree/text/invalid.js';
+import { invalidFields, type InvalidFile } from '../../tree/text/invalid.js';
 import { readField } from '../../tree/text/unclaimed.js';
 import { ListedItem } from './listing.js';
 import { rethrowIfBug } from '../workspace/failure.js';
@@ -31,7 +31,7 @@ export function findItems(
   all: () => Iterable<Entry> = () => entriesBelow(repository, ''),
 ): readonly ListedItem[] {
   const { replica, work } = repository;
-  const { top, query } = questionOf(repository, words);
+  const { top, query } = parseSelector(repository, words);
   const schema = schemaForReading(work);
   const readiness = new Readiness(replica, schema);
   const found: ListedItem[] = [];
@@ -42,7 +42,7 @@ export function findItems(
   return found;
 }
 
-export interface UnreadTime {
+export interface UnreadableTime {
   readonly path: string;
   readonly field: string;
   readonly value: string;
@@ -51,29 +51,29 @@ export interface UnreadTime {
 }
 
 /** Fields that the words compare with a time, though their values can’t be read as one. */
-export function unreadTimes(
+export function unreadableTimes(
   repository: Repository,
   words: readonly string[],
-): readonly UnreadTime[] {
-  const { top, query } = questionOf(repository, words);
-  const fields = query === null ? [] : fieldsInTime(query);
+): readonly UnreadableTime[] {
+  const { top, query } = parseSelector(repository, words);
+  const fields = query === null ? [] : fieldsComparedToTime(query);
   if (fields.length === 0) return [];
   return [...entriesBelow(repository, top ?? '')].flatMap(({ node, path }) =>
     fields.flatMap((field) => {
       const value = readField(repository.replica, node, path, field);
       if (typeof value !== 'string' || parseDate(value) !== null) return [];
       const isRough = parseDateRoughly(value) !== null;
-      return isRough || !isInTime(value) ? [{ path, field, value, isRough }] : [];
+      return isRough || !isComparableToTime(value) ? [{ path, field, value, isRough }] : [];
     }),
   );
 }
 
 /** Files whose front matter can't be read, if the words ask for fields. The query may miss them. */
-export async function unreadFiles(
+export async function unreadableFiles(
   repository: Repository,
   words: readonly string[],
-): Promise<readonly Invalid[]> {
-  const { top, query } = questionOf(repository, words);
+): Promise<readonly InvalidFile[]> {
+  const { top, query } = parseSelector(repository, words);
   if (query === null || !asksForFields(query)) return [];
   // `wn list` must work even if the snapshot of the working directory is damaged.
   const state = await repository.work.treeState().catch(rethrowIfBug);
@@ -105,21 +105,21 @@ export function isTaskDone({ replica, work }: Repository, path: string): boolean
   return new Readiness(replica, schemaForReading(work)).isDone(replica.view.entry(path));
 }
 
-interface Question {
+interface ItemSelector {
   /** Null for the whole workspace. */
   readonly top: string | null;
   /** Null for all files. */
   readonly query: Query | null;
 }
 
-export function questionOf(repository: Repository, words: readonly string[]): Question {
-  const top = topAt(repository, words);
+export function parseSelector(repository: Repository, words: readonly string[]): ItemSelector {
+  const top = leadingPath(repository, words);
   const text = (top === null ? words : words.slice(1)).join(' ').trim();
   return { top, query: text === '' ? null : parseQuery(text) };
 }
 
 /** The first word as a path, if something is there. Null if the words are a query. */
-export function topAt(repository: Repository, words: readonly string[]): string | null {
+export function leadingPath(repository: Repository, words: readonly string[]): string | null {
   const [word] = words;
   if (!word) return null;
   const path = repository.path(word);

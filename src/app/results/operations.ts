@@ -30,12 +30,12 @@ export interface OpResult {
 }
 
 /** The operations that this device can read. Leaves out sealed and absent groups. */
-export function opsShown(replica: Replica, commit: Commit): readonly OpResult[] {
+export function opResults(replica: Replica, commit: Commit): readonly OpResult[] {
   const groups = replica.fold.groups.of(commit);
-  return stampedOps(commit, groups).map((stamped) => opShown(replica, commit, stamped));
+  return stampedOps(commit, groups).map((stamped) => opResult(replica, commit, stamped));
 }
 
-function opShown({ view }: Replica, commit: Commit, stamped: StampedOp): OpResult {
+function opResult({ view }: Replica, commit: Commit, stamped: StampedOp): OpResult {
   const { op } = stamped;
   const node = nodeOf(commit, stamped);
   const place = node === null ? {} : { id: showId(node), path: lastPath(view, node) };
@@ -91,17 +91,17 @@ function fieldFacts(op: Extract<Op, { op: 'field' }>, own: string): Record<strin
 function argFacts(type: number, arg: Canonical, own: string): Record<string, unknown> {
   if (type === register.number) {
     const { value } = register.decode(arg, own);
-    return value === undefined ? { unset: true } : { value: valueShown(value) };
+    return value === undefined ? { unset: true } : { value: valueResult(value) };
   }
   if (type === set.number) {
     const { adds, removes } = set.decode(arg, own);
-    return { adds: adds.map(valueShown), removes: removes.map(({ value }) => valueShown(value)) };
+    return { adds: adds.map(valueResult), removes: removes.map(({ value }) => valueResult(value)) };
   }
   return { delta: counter.decode(arg, own) };
 }
 
 /** A value for JSON. File contents are shown by size and hash. */
-export function valueShown(value: Value): unknown {
+export function valueResult(value: Value): unknown {
   if (value instanceof Uint8Array) return { size: value.byteLength, hash: fileHash(value) };
   const blob = decodeBlobRef(value);
   return blob === null ? toJson(fromValue(value)) : { size: blob.size, hash: blob.hash };

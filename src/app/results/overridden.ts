@@ -34,11 +34,11 @@ export async function tellOverridden(
   const { storage } = repository.replica.ports;
   const all = overriddenHere(repository.replica);
   if (all.length === 0) return [];
-  const told = await readTold(storage);
+  const told = await readReported(storage);
   const fresh = all.filter((each) => !told.has(nameOf(each)));
   if (fresh.length === 0) return [];
   await storage.replace(TOLD, encodeRecord(encodeCanonical(all.map(nameOf))));
-  return fresh.map((each) => shownHere(context, repository, each));
+  return fresh.map((each) => overriddenResult(context, repository, each));
 }
 
 /** All unresolved ones. */
@@ -46,7 +46,9 @@ export function listOverridden(
   context: Context,
   repository: Repository,
 ): readonly OverriddenResult[] {
-  return overriddenHere(repository.replica).map((each) => shownHere(context, repository, each));
+  return overriddenHere(repository.replica).map((each) =>
+    overriddenResult(context, repository, each),
+  );
 }
 
 function nameOf({ node, at }: Overridden): string {
@@ -54,14 +56,14 @@ function nameOf({ node, at }: Overridden): string {
 }
 
 /** Returns an empty set if the record is damaged: those changes are then reported a second time. */
-async function readTold(storage: Storage): Promise<ReadonlySet<string>> {
+async function readReported(storage: Storage): Promise<ReadonlySet<string>> {
   const bytes = await storage.read(TOLD);
   const read = bytes === null ? null : readRecord(bytes, 0, TREE_RECORD_BYTES_MAX);
   if (read?.ok !== true) return new Set();
   return new Set(asArray(decodeCanonical(read.payload, TREE_RECORD_BYTES_MAX), 'told').map(String));
 }
 
-function shownHere(
+function overriddenResult(
   context: Context,
   { location, replica }: Repository,
   { kind, path, wanted, by }: Overridden,

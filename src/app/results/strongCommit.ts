@@ -11,10 +11,10 @@ import { strongNotes } from '../../repo/fold/seen.js';
 import type { Replica } from '../../repo/replica.js';
 import { lastPath } from '../../tree/paths/lastPath.js';
 import { joinPath } from '../../tree/paths/names.js';
-import type { StrongCommit, Writing } from './strongCommits.js';
+import type { StrongCommit, WriteEffect } from './strongCommits.js';
 import { deviceShown, type AuthorResult } from './authorship.js';
 import { messageOf } from './commit.js';
-import { fieldName, valueShown, type OpResult } from './operations.js';
+import { fieldName, valueResult, type OpResult } from './operations.js';
 
 export interface StrongResult extends AuthorResult {
   /** The id of its request. */
@@ -81,13 +81,13 @@ export function strongLine(
   commit: StrongCommit,
   messages: StrongMessages,
 ): StrongLine {
-  const { ops: _ops, ...common } = strongShown(replica, { ...commit, writes: [] }, messages);
+  const { ops: _ops, ...common } = strongResult(replica, { ...commit, writes: [] }, messages);
   const { writes } = commit;
-  const wrote = writes.slice(0, WROTE_MAX).map((write) => inBrief(writeShown(replica, write)));
+  const wrote = writes.slice(0, WROTE_MAX).map((write) => abbreviate(writeResult(replica, write)));
   return { ...common, ops: writes.length, wrote };
 }
 
-export function strongShown(
+export function strongResult(
   replica: Replica,
   commit: StrongCommit,
   messages: StrongMessages,
@@ -103,17 +103,17 @@ export function strongShown(
     msg: messages.of(commit),
     level: 'strong',
     valid: true,
-    ops: writes.map((write) => writeShown(replica, write)),
+    ops: writes.map((write) => writeResult(replica, write)),
   };
 }
 
-function inBrief(shown: OpResult): OpResult {
+function abbreviate(shown: OpResult): OpResult {
   const { value, ...rest } = shown;
   const isLong = typeof value === 'string' && value.length > VALUE_CHARS_MAX;
   return isLong ? { ...rest, value: `${value.slice(0, VALUE_CHARS_MAX)}…` } : shown;
 }
 
-function writeShown({ view }: Replica, write: Writing): OpResult {
+function writeResult({ view }: Replica, write: WriteEffect): OpResult {
   const place = { id: showId(write.node), path: lastPath(view, write.node) };
   switch (write.effect) {
     case 'created': {
@@ -126,7 +126,7 @@ function writeShown({ view }: Replica, write: Writing): OpResult {
       return { op: 'release', ...place, field: fieldName(write.path) };
     case 'set': {
       const { path, type, value } = write;
-      const shown = value === undefined ? { unset: true } : { value: valueShown(value as Value) };
+      const shown = value === undefined ? { unset: true } : { value: valueResult(value as Value) };
       return {
         op: 'field',
         ...place,

@@ -5,14 +5,14 @@
 import { stamp, type Hlc, type Stamp } from '../../core/model/hlc.js';
 import { showId, type DeviceId } from '../../core/model/ids.js';
 import { ATTRIBUTE } from '../../core/model/op.js';
-import { isOfName, type StrongEffect } from '../../core/model/strong.js';
+import { isNameReservation, type StrongEffect } from '../../core/model/strong.js';
 import type { Settled } from '../../consensus/ledger/ledgerIndex.js';
 import type { Effect, RequestId } from '../../consensus/strong/types.js';
 import { onlyOne } from '../../repo/prefix.js';
 import type { Replica } from '../../repo/replica.js';
 import { openLedger } from '../workspace/ledger.js';
 
-export type Writing = Extract<
+export type WriteEffect = Extract<
   StrongEffect,
   { readonly effect: 'set' | 'created' | 'deleted' | 'released' }
 >;
@@ -26,7 +26,7 @@ export interface StrongCommit {
   readonly hlc: Hlc;
   /** The time of the decision, by the group's clock. */
   readonly timeMs: number;
-  readonly writes: readonly Writing[];
+  readonly writes: readonly WriteEffect[];
 }
 
 /** Strong commits that are folded into this copy, newest first by the time of their requests. */
@@ -58,7 +58,7 @@ function commitIn({ index, request, author, hlc, timeMs, outcome }: Settled): St
   if (outcome.outcome !== 'accepted' || request === null || author === null || hlc === null) {
     return null;
   }
-  const writes = outcome.effects.filter(isWriting);
+  const writes = outcome.effects.filter(isWriteEffect);
   if (writes.length === 0) return null;
   const at = stamp(hlc, index.toString(16).padStart(LOG_ID_CHARS, '0'));
   return { at, index, request, author, hlc, timeMs, writes };
@@ -66,7 +66,9 @@ function commitIn({ index, request, author, hlc, timeMs, outcome }: Settled): St
 
 const LOG_ID_CHARS = 32;
 
-function isWriting(effect: Effect): effect is Writing {
+function isWriteEffect(effect: Effect): effect is WriteEffect {
   if (effect.effect === 'set' && effect.path[0] === ATTRIBUTE.record) return false;
-  return ['set', 'created', 'deleted', 'released'].includes(effect.effect) && !isOfName(effect);
+  return (
+    ['set', 'created', 'deleted', 'released'].includes(effect.effect) && !isNameReservation(effect)
+  );
 }

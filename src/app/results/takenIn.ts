@@ -1,7 +1,7 @@
 /** The result of joining a workspace from a folder that already held files. */
 import type { WorkFolder } from '../../tree/commit/edit.js';
 import { FormerPaths } from '../../tree/history/formerPath.js';
-import type { KeptApart, TakenIn } from '../../tree/commit/takeIn.js';
+import type { RenamedCopy, TakenIn } from '../../tree/commit/takeIn.js';
 
 export interface TakenInResult {
   readonly equal: number;
@@ -9,7 +9,7 @@ export interface TakenInResult {
   /** Files that only this folder has. Excludes those in `differ`. */
   readonly newHere: number;
   readonly newThere: number;
-  readonly differ: readonly KeptApart[];
+  readonly differ: readonly RenamedCopy[];
   /** Files among `newHere` that the workspace once had at their paths. */
   readonly former?: readonly FormerFile[];
 }

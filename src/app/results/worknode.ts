@@ -45,7 +45,7 @@ export interface WorknodeResult extends Partial<Authorship>, StrongFacts {
 }
 
 /** Shows the worknode at the revision of `folded`, with today's names of authors. */
-export function worknodeShown(
+export function worknodeResult(
   replica: Replica,
   folded: Folded,
   node: NodeId,

@@ -12,11 +12,11 @@ import type { Replica } from '../../repo/replica.js';
 import { authorOf } from '../results/authorship.js';
 import { messageOf } from '../results/commit.js';
 import { pageOf, type Page, type PageOptions } from '../results/paging.js';
-import { allCaps, capShown, type CapResult } from './chains.js';
+import { allCaps, capResult, type CapResult } from './chains.js';
 import { Holders } from './holders.js';
 import { compareKeys, isSortKey, type SortKey } from './sorting.js';
 
-export interface Event {
+export interface AuditEvent {
   /** The commit itself. For a grant, the first commit that carries the capability. */
   readonly commit: string;
   readonly time: string;
@@ -25,18 +25,18 @@ export interface Event {
   readonly msg: string | null;
 }
 
-export interface GrantEvent extends Event {
+export interface GrantEvent extends AuditEvent {
   readonly what: 'given';
   readonly right: CapResult;
 }
 
 /** A revocation. Commits that the device made earlier under the capability still count. */
-export interface RevocationEvent extends Event {
+export interface RevocationEvent extends AuditEvent {
   readonly what: 'ended';
   readonly right: CapResult;
 }
 
-export interface Voided extends Event {
+export interface VoidCommitEvent extends AuditEvent {
   /**
    * `dead`: without effect for good. `held`: a newer version of wn, or commits that haven't arrived
    * yet, may give it effect.
@@ -46,7 +46,7 @@ export interface Voided extends Event {
   readonly ops: number;
 }
 
-export type AuditItem = GrantEvent | RevocationEvent | Voided;
+export type AuditItem = GrantEvent | RevocationEvent | VoidCommitEvent;
 
 interface Found {
   readonly key: SortKey;
@@ -63,8 +63,8 @@ export function audit(replica: Replica, options: PageOptions): Page<AuditItem> {
   const page = pageOf(found, ({ key }) => key, newest, isSortKey, options);
   const holders = new Holders(replica);
   const items = page.items.map(({ ref, cap, isEnded }) => {
-    if (cap === null) return voided(replica, ref);
-    const make = isEnded === true ? ended : given;
+    if (cap === null) return voidCommitEvent(replica, ref);
+    const make = isEnded === true ? revocationEvent : grantEvent;
     return make(replica, holders, ref, cap);
   });
   return { ...page, items };
@@ -100,24 +100,29 @@ function findAll(replica: Replica): Iterable<Found> {
   return [...found, ...carried.values()];
 }
 
-function given(replica: Replica, holders: Holders, ref: CommitRef, cap: SignedCap): GrantEvent {
-  const right = capShown(replica, holders, cap);
+function grantEvent(
+  replica: Replica,
+  holders: Holders,
+  ref: CommitRef,
+  cap: SignedCap,
+): GrantEvent {
+  const right = capResult(replica, holders, cap);
   const event = eventOf(replica, ref);
   // The workspace's first capability has no giver, so its author counts.
   const { by, byName } = right.by === null ? event : { ...right, by: right.by };
   return { what: 'given', ...event, by, byName, right };
 }
 
-function ended(
+function revocationEvent(
   replica: Replica,
   holders: Holders,
   ref: CommitRef,
   cap: SignedCap,
 ): RevocationEvent {
-  return { what: 'ended', ...eventOf(replica, ref), right: capShown(replica, holders, cap) };
+  return { what: 'ended', ...eventOf(replica, ref), right: capResult(replica, holders, cap) };
 }
 
-function voided(replica: Replica, ref: CommitRef): Voided {
+function voidCommitEvent(replica: Replica, ref: CommitRef): VoidCommitEvent {
   const { history, fold, authority } = replica;
   const commit = history.commit(ref);
   const judgement = authority.judge(commit, fold.groups.of(commit));
@@ -131,7 +136,7 @@ function voided(replica: Replica, ref: CommitRef): Voided {
   };
 }
 
-export function eventOf(replica: Replica, ref: CommitRef): Event {
+export function eventOf(replica: Replica, ref: CommitRef): AuditEvent {
   const record = replica.history.record(ref);
   const { device, deviceName } = authorOf(replica, ref.log);
   return {

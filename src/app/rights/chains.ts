@@ -7,7 +7,7 @@ import { key } from '../../repo/index/tables.js';
 import { isIdPrefix, onlyOne } from '../../repo/prefix.js';
 import type { Replica } from '../../repo/replica.js';
 import { pageOf, type Page, type PageOptions } from '../results/paging.js';
-import { rightShown, widestOf, type RightResult } from '../results/capabilities.js';
+import { rightResult, widestOf, type RightResult } from '../results/capabilities.js';
 import { Holders, type Holder } from './holders.js';
 import { compareKeys, isSortKey, type SortKey } from './sorting.js';
 
@@ -21,20 +21,20 @@ export interface CapResult extends Holder, RightResult {
   readonly byName: string | null;
 }
 
-export interface Explained extends CapResult {
+export interface CapWithChain extends CapResult {
   /**
    * From the workspace's first capability down to this one. Starts later if the chain is broken.
    */
   readonly chain: readonly CapResult[];
 }
 
-export function capShown(replica: Replica, holders: Holders, signed: SignedCap): CapResult {
+export function capResult(replica: Replica, holders: Holders, signed: SignedCap): CapResult {
   const giver = holders.giverOf(signed);
   const by = giver === null ? null : holders.show(giver);
   return {
     cap: showId(signed.id),
     ...holders.show(signed.cap.aud),
-    ...rightShown(replica, signed),
+    ...rightResult(replica, signed),
     by: by?.device ?? null,
     byName: by?.deviceName ?? null,
   };
@@ -43,7 +43,7 @@ export function capShown(replica: Replica, holders: Holders, signed: SignedCap):
 /** Valid capabilities first, then by holder. */
 export function listCaps(replica: Replica, options: PageOptions): Page<CapResult> {
   const holders = new Holders(replica);
-  const shown = allCaps(replica).map((signed) => capShown(replica, holders, signed));
+  const shown = allCaps(replica).map((signed) => capResult(replica, holders, signed));
   shown.sort((a, b) => compareKeys(keyOf(a), keyOf(b)));
   return pageOf(shown, keyOf, compareKeys, isSortKey, options);
 }
@@ -69,7 +69,7 @@ export function allCaps({ authority, author, tables }: Replica): readonly Signed
  * Finds a capability by the beginning of its id. Null stands for this device's widest one. Throws
  * `not_found` or `invalid`.
  */
-export function explainCap(replica: Replica, word: string | null): Explained {
+export function explainCap(replica: Replica, word: string | null): CapWithChain {
   const signed = word === null ? widestOf(replica, replica.device) : capByPrefix(replica, word);
   if (signed === null) {
     throw new WnError('not_found', 'this copy knows of no right that this device ever had', {
@@ -77,8 +77,8 @@ export function explainCap(replica: Replica, word: string | null): Explained {
     });
   }
   const holders = new Holders(replica);
-  const chain = linksOf(replica, signed).map((link) => capShown(replica, holders, link));
-  return { ...capShown(replica, holders, signed), chain };
+  const chain = linksOf(replica, signed).map((link) => capResult(replica, holders, link));
+  return { ...capResult(replica, holders, signed), chain };
 }
 
 export function capByPrefix(replica: Replica, word: string): SignedCap {

@@ -20,14 +20,14 @@ export interface RightOptions {
   readonly expiresMs: number | null;
 }
 
-export interface Delegable {
+export interface Delegation {
   /** The chain of the capability that grants the new one. */
   readonly chain: Chain;
   readonly terms: Omit<CapTerms, 'aud'>;
 }
 
 /** Throws `denied` if this device has no right, `usage` for unknown acts, or `not_found`. */
-export function delegable(replica: Replica, options: RightOptions): Delegable {
+export function delegable(replica: Replica, options: RightOptions): Delegation {
   const { authority, author, ports } = replica;
   const nowMs = ports.clock.wallMs();
   const act = parseActs(options.act);

@@ -9,7 +9,7 @@ import { key } from '../../repo/index/tables.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Repository } from '../workspace/repository.js';
 import { pageOf, type Page, type PageOptions } from '../results/paging.js';
-import { rightShown, whyNotInForce, widestOf, type RightResult } from '../results/capabilities.js';
+import { rightResult, whyNotInForce, widestOf, type RightResult } from '../results/capabilities.js';
 import { allCaps } from './chains.js';
 import { Holders, RECOVERY_KEY } from './holders.js';
 import { compareKeys, isSortKey, type SortKey } from './sorting.js';
@@ -34,7 +34,7 @@ export function listDevices(replica: Replica, options: PageOptions): Page<Device
   const devices = new Set([replica.device, ...written.keys(), ...named(replica)]);
   const shown = [...devices]
     .filter((device) => holders.kindOf(device) === 'device')
-    .map((device) => showOne(replica, holders, device, written.get(device)))
+    .map((device) => deviceResult(replica, holders, device, written.get(device)))
     .filter(({ self, name, right, lastWriteAt }) => self || name || right || lastWriteAt)
     .sort((a, b) => compareKeys(keyOf(a), keyOf(b)));
   return pageOf(shown, keyOf, compareKeys, isSortKey, options);
@@ -58,7 +58,7 @@ function lastWrites({ history }: Replica): ReadonlyMap<DeviceId, bigint> {
   return times;
 }
 
-function showOne(
+function deviceResult(
   replica: Replica,
   holders: Holders,
   device: DeviceId,
@@ -71,14 +71,14 @@ function showOne(
     device: holder.device,
     name: holder.deviceName,
     self: device === replica.device,
-    right: right && rightShown(replica, right),
+    right: right && rightResult(replica, right),
     by: by && holders.show(by).device,
     byName: by && holders.nameOf(by),
     lastWriteAt: written === undefined ? null : showTime(written),
   };
 }
 
-export interface Renamed {
+export interface RenameResult {
   readonly device: string;
   readonly name: string;
   /** Its previous name. */
@@ -89,7 +89,10 @@ export interface Renamed {
  * Renames this device in this workspace. Throws `invalid` for an invalid name, `exists` if another
  * device with a right has it, or `denied`.
  */
-export async function renameDevice({ replica, own }: Repository, to: string): Promise<Renamed> {
+export async function renameDevice(
+  { replica, own }: Repository,
+  to: string,
+): Promise<RenameResult> {
   const name = to.trim();
   checkName(name);
   const holders = new Holders(replica);

@@ -13,19 +13,19 @@ import { claimsHere } from '../group/requests/claimsHere.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 
-export interface StrongLeft {
+export interface RemainingStrongCommit {
   readonly commit: string;
   readonly time: string;
   readonly paths: readonly string[];
 }
 
-export interface ClaimLeft {
+export interface RemainingClaim {
   readonly path: string;
   readonly token: number;
 }
 
 /** The options if a revocation would leave the group without a majority. */
-export interface Undecided {
+export interface LostMajority {
   /** The steps that keep a majority. */
   readonly steps: string;
   /** The consequence of `--force`. */
@@ -33,11 +33,11 @@ export interface Undecided {
 }
 
 /** Null if the group keeps a majority. `before` and `after` are the devices with a right. */
-export async function undecidedAfter(
+export async function lostMajorityAfter(
   replica: Replica,
   before: ReadonlySet<DeviceId>,
   after: ReadonlySet<DeviceId>,
-): Promise<Undecided | null> {
+): Promise<LostMajority | null> {
   const founder = replica.genesis?.header.dev;
   const isLeaving = founder === replica.device && !after.has(founder);
   // Most workspaces have no strong log. Their founder is the only voter, and no code is loaded
@@ -58,12 +58,12 @@ export async function undecidedAfter(
   const adding = 'add another voter (wn anchors add ADDRESS)';
   return {
     steps: isReplaced ? adding : `${adding} and remove this one (wn anchors remove)`,
-    forced: afterForce(replica, founder !== undefined && after.has(founder)),
+    forced: consequenceOfForce(replica, founder !== undefined && after.has(founder)),
   };
 }
 
 /** Only the founder, or somebody with the recovery key, can recover a group. */
-function afterForce({ authority }: Replica, founderStays: boolean): string {
+function consequenceOfForce({ authority }: Replica, founderStays: boolean): string {
   const recovering = 'you need wn anchors recover afterwards';
   if (founderStays) return recovering;
   return authority.genesis()?.recovery == null
@@ -76,7 +76,7 @@ export async function strongAfter(
   replica: Replica,
   devices: ReadonlySet<DeviceId>,
   time: Hlc,
-): Promise<readonly StrongLeft[]> {
+): Promise<readonly RemainingStrongCommit[]> {
   if (replica.strong.index === 0) return [];
   const commits = await (await import('../results/strongCommits.js')).strongCommits(replica);
   return commits
@@ -89,13 +89,16 @@ export async function strongAfter(
 }
 
 /** The claims of these devices, as far as this copy knows. */
-export function claimsOf(replica: Replica, devices: ReadonlySet<DeviceId>): readonly ClaimLeft[] {
+export function claimsOf(
+  replica: Replica,
+  devices: ReadonlySet<DeviceId>,
+): readonly RemainingClaim[] {
   return [...claimsHere(replica)]
     .filter(({ claim }) => devices.has(claim.owner))
     .map(({ node, claim }) => ({ path: lastPath(replica.view, node), token: claim.token }));
 }
 
-export interface VoterLeft {
+export interface VoterResult {
   /** `did:key:…` */
   readonly device: string;
   readonly votes: boolean;
@@ -108,7 +111,7 @@ export async function removeVoters(
   context: Context,
   repository: Repository,
   devices: ReadonlySet<DeviceId>,
-): Promise<readonly VoterLeft[]> {
+): Promise<readonly VoterResult[]> {
   const { replica } = repository;
   if (replica.strong.index === 0) return [];
   const [{ openLedger }, { rightlessMembers }] = await Promise.all([
@@ -120,7 +123,7 @@ export async function removeVoters(
   if (members.length === 0) return [];
   const [{ removeAnchor }, { ConsensusClient }, { STRONG_TIMEOUT_MS }] = await groupChanges();
   const group = new ConsensusClient(context, repository);
-  const left: VoterLeft[] = [];
+  const left: VoterResult[] = [];
   for (const member of members) {
     const device = showDevice(member.device);
     const removed = await removeAnchor(context, group, device, STRONG_TIMEOUT_MS).catch(
@@ -135,7 +138,7 @@ export async function removeVoters(
  * Releases this device's claims, because it can't do so after its right has ended. Claims that it
  * can't release now last until their lease ends.
  */
-export async function releaseOwn(context: Context, repository: Repository): Promise<void> {
+export async function releaseOwnClaims(context: Context, repository: Repository): Promise<void> {
   const claims = claimsOf(repository.replica, new Set([repository.replica.device]));
   if (claims.length === 0) return;
   const [{ release }, { ConsensusClient }, { STRONG_TIMEOUT_MS }] = await Promise.all([

@@ -6,19 +6,19 @@
 import { leafOf, verifyChain, withCaps, type Chain } from '../../caps/attenuate.js';
 import type { SignedCap } from '../../caps/cap.js';
 import { DENY } from '../../caps/reasons.js';
-import { ends, revokingFault } from '../../caps/revocation.js';
+import { ends, whyMayNotRevoke } from '../../caps/revocation.js';
 import type { CapId, DeviceId } from '../../core/model/ids.js';
 import type { CutEntry } from '../../core/model/op.js';
 import type { Draft } from '../../repo/draft.js';
 import type { Frontier } from '../../repo/history/frontier.js';
 import type { Replica } from '../../repo/replica.js';
-import type { Revoking } from '../../repo/rights/revocations.js';
+import type { RevokeOp } from '../../repo/rights/revocations.js';
 import { whyNotInForce } from '../results/capabilities.js';
 import { allCaps } from './chains.js';
 import type { Holders } from './holders.js';
 
 export class RevocationPlan {
-  private readonly made: Revoking[] = [];
+  private readonly made: RevokeOp[] = [];
   private readonly all: readonly SignedCap[];
   private readonly givenBy = new Map<CapId, SignedCap[]>();
   private readonly named: ReadonlySet<CapId>;
@@ -33,7 +33,7 @@ export class RevocationPlan {
     this.all = allCaps(replica);
     for (const one of this.all) {
       const { prf } = one.cap;
-      if (prf !== null) this.givenBy.set(prf, [...this.restingOn(prf), one]);
+      if (prf !== null) this.givenBy.set(prf, [...this.delegatedFrom(prf), one]);
     }
     this.named = new Set(caps.map(({ id }) => id));
     this.cut = since === null ? null : [...since].map(([log, seq]) => ({ log, seq }));
@@ -52,9 +52,9 @@ export class RevocationPlan {
     const depthOf = (by: SignedCap): number => this.chainOf(by).length;
     const own = [...this.replica.author.allHeld].sort((a, b) => depthOf(a) - depthOf(b));
     const caps = new Map(this.all.map((one) => [one.id, one]));
-    const ableFor = ({ cap }: Revoking): number => {
+    const ableFor = ({ cap }: RevokeOp): number => {
       const ended = caps.get(cap);
-      return own.findIndex((by) => ended !== undefined && this.mayBeEnded(ended, by));
+      return own.findIndex((by) => ended !== undefined && this.mayRevoke(ended, by));
     };
     const able = this.made.map(ableFor);
     for (const index of [...new Set(able)].sort((a, b) => b - a)) {
@@ -68,7 +68,7 @@ export class RevocationPlan {
    * rejoin with one.
    */
   add({ id }: SignedCap, withInvited: boolean): void {
-    const spared = withInvited ? [] : this.restingOn(id).filter((one) => this.stays(one));
+    const spared = withInvited ? [] : this.delegatedFrom(id).filter((one) => this.isSpared(one));
     this.end(id, spared);
     for (const one of spared) if (this.isTicket(one)) this.endTicket(one);
   }
@@ -77,7 +77,7 @@ export class RevocationPlan {
   endTicket({ id }: SignedCap): void {
     this.end(
       id,
-      this.restingOn(id).filter((one) => this.stays(one)),
+      this.delegatedFrom(id).filter((one) => this.isSpared(one)),
     );
   }
 
@@ -103,13 +103,13 @@ export class RevocationPlan {
   }
 
   mayEnd(signed: SignedCap): boolean {
-    return this.replica.author.allHeld.some((own) => this.mayBeEnded(signed, own));
+    return this.replica.author.allHeld.some((own) => this.mayRevoke(signed, own));
   }
 
   /** True if the holder of `by` may revoke `signed`. */
-  mayBeEnded(signed: SignedCap, by: SignedCap): boolean {
+  mayRevoke(signed: SignedCap, by: SignedCap): boolean {
     const [own, of] = [this.chainOf(by), this.chainOf(signed)];
-    return own.length > 0 && of.length > 0 && revokingFault(own, of, this.cut !== null) === null;
+    return own.length > 0 && of.length > 0 && whyMayNotRevoke(own, of, this.cut !== null) === null;
   }
 
   /** True if these operations end a capability. */
@@ -141,7 +141,7 @@ export class RevocationPlan {
     return this.holders.kindOf(cap.aud) === 'ticket';
   }
 
-  private restingOn(cap: CapId): readonly SignedCap[] {
+  private delegatedFrom(cap: CapId): readonly SignedCap[] {
     return this.givenBy.get(cap) ?? [];
   }
 
@@ -149,9 +149,9 @@ export class RevocationPlan {
    * Spares a device only if it was known at the cut, the last work that still counts. Nobody can tell
    * whether a later invitation was intended.
    */
-  private stays(one: SignedCap): boolean {
-    if (!this.isTicket(one) && this.isIn(one)) return this.wasHere(one.cap.aud);
-    return this.restingOn(one.id).some((next) => this.stays(next));
+  private isSpared(one: SignedCap): boolean {
+    if (!this.isTicket(one) && this.isInForceOtherwise(one)) return this.wasHere(one.cap.aud);
+    return this.delegatedFrom(one.id).some((next) => this.isSpared(next));
   }
 
   private wasHere(device: DeviceId): boolean {
@@ -164,7 +164,7 @@ export class RevocationPlan {
    * True if a capability is in force, or if only the holders of the capabilities that end now had
    * revoked it.
    */
-  private isIn(signed: SignedCap): boolean {
+  private isInForceOtherwise(signed: SignedCap): boolean {
     const why = whyNotInForce(this.replica, signed);
     if (why !== DENY.revoked) return why === null;
     const { revocations } = this.replica.authority;

@@ -12,7 +12,7 @@ import { CAP_DEPTH_MAX } from '../../core/limits.js';
 import { quotedIfNeeded } from '../../core/text/shellWord.js';
 import { warningsFor } from './tickets.js';
 import type { Repository } from '../workspace/repository.js';
-import { rightShown, type RightResult } from '../results/capabilities.js';
+import { rightResult, type RightResult } from '../results/capabilities.js';
 import { delegable, type RightOptions } from './delegating.js';
 
 export interface GrantOptions extends RightOptions {
@@ -20,7 +20,7 @@ export interface GrantOptions extends RightOptions {
   readonly via: readonly string[];
 }
 
-export interface Granted extends RightResult {
+export interface GrantResult extends RightResult {
   readonly cap: string;
   readonly device: string;
   readonly deviceName: string;
@@ -35,7 +35,7 @@ export async function grantRequest(
   repository: Repository,
   text: string,
   options: GrantOptions,
-): Promise<Granted> {
+): Promise<GrantResult> {
   const { replica, location } = repository;
   const { device, name } = decodeRequest(text);
   if (device === replica.device) {
@@ -67,7 +67,7 @@ export async function grantRequest(
     cap: showId(given.id),
     device: showDevice(device),
     deviceName,
-    ...rightShown(replica, given),
+    ...rightResult(replica, given),
     addresses,
     // A known device has a copy already, so it only needs to sync.
     next: known === null ? `wn clone ${quotedIfNeeded(addresses[0] ?? '')}` : 'wn sync',

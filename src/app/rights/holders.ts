@@ -8,7 +8,7 @@ import { showDevice, type DeviceId } from '../../core/model/ids.js';
 import { CAP_DEPTH_MAX } from '../../core/limits.js';
 import type { Replica } from '../../repo/replica.js';
 import { authorName } from '../results/authorship.js';
-import { everGiven } from '../results/capabilities.js';
+import { capsEverGranted } from '../results/capabilities.js';
 
 /** The recovery key's name. No device can take it. */
 export const RECOVERY_KEY = 'recovery key';
@@ -45,7 +45,7 @@ export class Holders {
     if (key === authority.genesis()?.recovery) return 'recovery';
     const { name } = authority.deviceOf(key);
     if (key === device || name !== null || this.writers.has(key)) return 'device';
-    const mayInvite = everGiven(this.replica, key).some(({ cap }) =>
+    const mayInvite = capsEverGranted(this.replica, key).some(({ cap }) =>
       hasActs(cap.act, ACT.delegate),
     );
     return mayInvite ? 'ticket' : 'device';

@@ -16,26 +16,26 @@ import { lastPath } from '../../tree/paths/lastPath.js';
 import type { WorkCopy } from '../../tree/commit/workCopy.js';
 import { Outcome } from '../workspace/outcome.js';
 import { committedResult, type CommittedResult } from '../results/committed.js';
-import { fileDiffShown, type FileDiffResult } from '../results/fileDiff.js';
+import { fileDiffResult, type FileDiffResult } from '../results/fileDiff.js';
 import { pageOf, type Page, type PageOptions } from '../results/paging.js';
 import { notUndoneShown, type NotUndoneResult } from '../results/undone.js';
-import { eventOf, type Event } from './audit.js';
+import { eventOf, type AuditEvent } from './audit.js';
 import { compareKeys, isSortKey, type SortKey } from './sorting.js';
 
-export interface Quarantined extends Event {
+export interface QuarantineItem extends AuditEvent {
   /** Current or last paths of the changed files. */
   readonly paths: readonly string[];
 }
 
 /** Newest first. */
-export function listQuarantine(replica: Replica, options: PageOptions): Page<Quarantined> {
+export function listQuarantine(replica: Replica, options: PageOptions): Page<QuarantineItem> {
   const keyOf = ({ hlc, id }: RevokedChange): SortKey => [timeDigits(hlc), id];
   const newest = (a: SortKey, b: SortKey): number => compareKeys(b, a);
   const page = pageOf(quarantineOf(replica).waiting, keyOf, newest, isSortKey, options);
-  return { ...page, items: page.items.map((change) => shown(replica, change)) };
+  return { ...page, items: page.items.map((change) => quarantineItem(replica, change)) };
 }
 
-function shown(replica: Replica, change: RevokedChange): Quarantined {
+function quarantineItem(replica: Replica, change: RevokedChange): QuarantineItem {
   const nodes = new Set([...touches(replica, commitsOf(change))].map(({ node }) => node));
   const paths = [...nodes].map((node) => lastPath(replica.view, node));
   return {
@@ -54,7 +54,7 @@ export interface QuarantinedDiff {
  * adopted commits. Null if the commit isn't in quarantine. The caller must flush its own commits
  * first.
  */
-export function lostIn(replica: Replica, ref: CommitRef): QuarantinedDiff | null {
+export function quarantinedDiff(replica: Replica, ref: CommitRef): QuarantinedDiff | null {
   const { waiting, adopted, standIns } = quarantineOf(replica);
   const all = [...waiting, ...adopted];
   const change = all.find((each) => holds(each, ref));
@@ -68,7 +68,7 @@ export function lostIn(replica: Replica, ref: CommitRef): QuarantinedDiff | null
   const before = presentIf(replica, seen, standIns);
   const after = presentIf(replica, [...seen, ...own], standIns);
   const touched = new Set([...touches(replica, own)].map(({ node }) => node));
-  const files = compareViews(before, after, touched, undefined).map(fileDiffShown);
+  const files = compareViews(before, after, touched, undefined).map(fileDiffResult);
   return { files, adopted: adopted.includes(change) };
 }
 
@@ -77,7 +77,7 @@ function holds({ log, first, last }: RevokedChange, ref: CommitRef): boolean {
 }
 
 /** Some commits, all commits of a device, or all. */
-export type Wanted =
+export type AdoptSelection =
   { readonly commits: readonly CommitRef[] } | { readonly device: DeviceId | null };
 
 export interface AdoptedResult extends CommittedResult {
@@ -89,9 +89,9 @@ export interface AdoptedResult extends CommittedResult {
 }
 
 /** Exit code 3 if something wasn't adopted. */
-export async function adoptWanted(
+export async function adoptSelected(
   work: WorkCopy,
-  wanted: Wanted,
+  wanted: AdoptSelection,
 ): Promise<AdoptedResult | Outcome<AdoptedResult>> {
   const { replica } = work;
   const done = await adopt(work, (quarantine) => chosen(replica, quarantine, wanted));
@@ -101,7 +101,7 @@ export async function adoptWanted(
 function chosen(
   replica: Replica,
   quarantine: Quarantine,
-  wanted: Wanted,
+  wanted: AdoptSelection,
 ): readonly RevokedChange[] {
   const { waiting } = quarantine;
   if ('commits' in wanted) {

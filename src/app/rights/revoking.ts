@@ -17,19 +17,19 @@ import type { Repository } from '../workspace/repository.js';
 import { counted } from '../results/counted.js';
 import { quarantinedSince } from '../results/quarantined.js';
 import { endText, whyNotInForce, widestOf } from '../results/capabilities.js';
-import { allCaps, capShown, type CapResult } from './chains.js';
+import { allCaps, capResult, type CapResult } from './chains.js';
 import {
   claimsOf,
   leaveGroup,
-  releaseOwn,
+  releaseOwnClaims,
   removeVoters,
   stopVoting,
   strongAfter,
-  undecidedAfter,
-  type ClaimLeft,
-  type StrongLeft,
-  type Undecided,
-  type VoterLeft,
+  lostMajorityAfter,
+  type RemainingClaim,
+  type RemainingStrongCommit,
+  type LostMajority,
+  type VoterResult,
 } from './effectsOnGroup.js';
 import { RevocationPlan } from './ending.js';
 import { Holders, holderText, type Holder } from './holders.js';
@@ -75,11 +75,11 @@ export interface RevokeResult {
   /** Number of all changes in quarantine. Absent if this revocation added none. */
   readonly quarantined?: number;
   /** Strong commits by the devices after `since`. They stay valid. */
-  readonly strong?: readonly StrongLeft[];
+  readonly strong?: readonly RemainingStrongCommit[];
   /** Claims that the devices still hold. */
-  readonly claims?: readonly ClaimLeft[];
+  readonly claims?: readonly RemainingClaim[];
   /** Those devices that were voters, and whether they still are. */
-  readonly voters?: readonly VoterLeft[];
+  readonly voters?: readonly VoterResult[];
   /** False if there is no remote to tell. */
   readonly hasRemotes: boolean;
 }
@@ -98,7 +98,7 @@ export async function revoke(
   options: RevokeOptions,
 ): Promise<RevokeResult> {
   const ending = await plan(context, repository.replica, caps, what, options);
-  const revoked = await carryOut(repository, ending, caps, what, options);
+  const revoked = await applyRevocation(repository, ending, caps, what, options);
   const devices = new Set([...caps, ...ending.ended].map(({ cap }) => cap.aud));
   const voters = await removeVoters(context, repository, devices);
   return voters.length === 0 ? revoked : { ...revoked, voters };
@@ -117,7 +117,7 @@ async function plan(
     caps,
     options.since?.frontier ?? null,
   );
-  const left = notEndable(replica, ending, caps);
+  const left = unrevocableExpired(replica, ending, caps);
   const [first] = left;
   if (first !== undefined && left.length === caps.length) {
     throw notAllowed(replica, ending, first, what);
@@ -134,8 +134,8 @@ async function plan(
   if (barred !== undefined) throw notAllowed(replica, ending, barred, what);
   if (options.force) return ending;
   const staying = withRight(replica, (signed) => !ending.ends(signed));
-  const undecided = await undecidedAfter(replica, withRight(replica), staying);
-  checkSomebodyStays(replica, ending, undecided);
+  const undecided = await lostMajorityAfter(replica, withRight(replica), staying);
+  checkAdminRemains(replica, ending, undecided);
   if (undecided === null) return ending;
   // Scripts rely on leaving a workspace that has never had a claim or a strong commit.
   if (replica.strong.index === 0 && !context.interactive) {
@@ -152,7 +152,7 @@ async function plan(
  * Expired capabilities that this device may not revoke. The revocation of others goes ahead without
  * them.
  */
-function notEndable(
+function unrevocableExpired(
   replica: Replica,
   ending: RevocationPlan,
   caps: readonly SignedCap[],
@@ -171,7 +171,7 @@ function withRight(
   return new Set(inForce.filter(isMeant).map(({ cap }) => cap.aud));
 }
 
-async function carryOut(
+async function applyRevocation(
   { replica, own }: Repository,
   ending: RevocationPlan,
   caps: readonly SignedCap[],
@@ -180,14 +180,14 @@ async function carryOut(
 ): Promise<RevokeResult> {
   const holders = new Holders(replica);
   const { ended } = ending;
-  const revoked = ended.map((signed) => capShown(replica, holders, signed));
+  const revoked = ended.map((signed) => capResult(replica, holders, signed));
   const { voided } = replica.history;
   const { commit } = await own.change(`revoke ${what}`, (draft) => {
     ending.fill(draft);
   });
   const quarantined = await quarantinedSince(replica, voided);
   const { kept } = ending;
-  const left = notEndable(replica, ending, caps);
+  const left = unrevocableExpired(replica, ending, caps);
   const devices = [...caps, ...ended].map(({ cap }) => cap.aud).filter((one) => !kept.has(one));
   const strong = since === null ? [] : await strongAfter(replica, new Set(devices), since.time);
   const able = withRight(replica);
@@ -197,7 +197,7 @@ async function carryOut(
     hlc: showHlc(commit?.header.hlc ?? 0n),
     revoked,
     kept: [...kept].map((device) => holders.show(device)),
-    ...(left.length > 0 && { left: left.map((signed) => capShown(replica, holders, signed)) }),
+    ...(left.length > 0 && { left: left.map((signed) => capResult(replica, holders, signed)) }),
     ...(quarantined > 0 && { quarantined }),
     ...(strong.length > 0 && { strong }),
     ...(claims.length > 0 && { claims }),
@@ -229,9 +229,9 @@ export async function retire(
     (signed) => whyNotInForce(replica, signed) === null,
   );
   const ending = await plan(context, replica, caps, 'this device', options);
-  await releaseOwn(context, repository);
+  await releaseOwnClaims(context, repository);
   await leaveGroup(context, repository);
-  const revoked = await carryOut(repository, ending, caps, 'this device', options);
+  const revoked = await applyRevocation(repository, ending, caps, 'this device', options);
   // The vote ends last. If retiring fails before, the group still needs this voter.
   await stopVoting(replica);
   return revoked;
@@ -249,7 +249,7 @@ function notAllowed(
       by.cap.aud !== signed.cap.aud &&
       holders.kindOf(by.cap.aud) === 'device' &&
       whyNotInForce(replica, by) === null &&
-      ending.mayBeEnded(signed, by),
+      ending.mayRevoke(signed, by),
   );
   const names = new Set(able.map(({ cap }) => holderText(holders.show(cap.aud))));
   if (replica.authority.genesis()?.recovery) {
@@ -266,10 +266,10 @@ function notAllowed(
  * Throws `invalid` if no administrator would be left. Then nobody could invite others, or revoke a
  * stolen device. The hint also has the steps of `undecided`, so that the user sees all at once.
  */
-function checkSomebodyStays(
+function checkAdminRemains(
   replica: Replica,
   ending: RevocationPlan,
-  undecided: Undecided | null,
+  undecided: LostMajority | null,
 ): void {
   const recovery = replica.authority.genesis()?.recovery;
   const administrators = allCaps(replica).filter(

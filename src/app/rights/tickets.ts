@@ -9,10 +9,10 @@ import type { CapId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
-import { writeNew } from '../workspace/secretFile.js';
-import { readGiven, type GivenText } from '../workspace/given.js';
+import { writeSecretFile } from '../workspace/secretFile.js';
+import { readTextArgument, type TextArgument } from '../workspace/given.js';
 import { showMs } from '../results/capabilities.js';
-import { delegable, type Delegable, type RightOptions } from './delegating.js';
+import { delegable, type Delegation, type RightOptions } from './delegating.js';
 
 export { encodeTicket };
 
@@ -26,7 +26,7 @@ export interface TicketOptions extends RightOptions {
   readonly name: string | null;
 }
 
-export interface Issued {
+export interface IssuedTicket {
   readonly ticket: string;
   readonly cap: CapId;
   readonly addresses: readonly string[];
@@ -70,11 +70,11 @@ export async function issueTicket(
   repository: Repository,
   options: TicketOptions,
   file: string | null,
-): Promise<Issued> {
+): Promise<IssuedTicket> {
   const ticket = await makeTicket(repository, options);
   const line = encodeTicket(ticket);
   // Written before the commit, because a committed capability without its ticket would be useless.
-  if (file !== null) await writeNew(file, `${line}\n`, OTHER_FILE);
+  if (file !== null) await writeSecretFile(file, `${line}\n`, OTHER_FILE);
   try {
     await grantTicket(repository, ticket);
   } catch (error) {
@@ -94,7 +94,7 @@ export async function issueTicket(
 
 /** Warnings about a grant's terms and addresses. */
 export function warningsFor(
-  { home, act }: Delegable['terms'],
+  { home, act }: Delegation['terms'],
   addresses: readonly string[],
   guessed: boolean,
 ): readonly string[] {
@@ -111,8 +111,8 @@ const READS_ALL =
   'anybody who joins with this ticket can read the whole workspace; --path limits only changes';
 
 /** Reads a ticket from a file, from standard input for `-`, or from the argument itself. */
-export function readTicketArgument(context: Context, argument: string): Promise<GivenText> {
+export function readTicketArgument(context: Context, argument: string): Promise<TextArgument> {
   const hint =
     'nothing was changed; give the file that wn invite --out wrote, or - for standard input';
-  return readGiven(context, argument, 'wn-ticket-', hint);
+  return readTextArgument(context, argument, 'wn-ticket-', hint);
 }

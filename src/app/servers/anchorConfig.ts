@@ -7,7 +7,7 @@ import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { WnError } from '../../core/errors.js';
 import { parseDevice, type DeviceId } from '../../core/model/ids.js';
-import { settingsText } from '../../core/text/textForm.js';
+import { decodeSettingsFile } from '../../core/text/textForm.js';
 import {
   ANCHOR_BYTES_BURST,
   ANCHOR_BYTES_PER_SECOND,
@@ -102,7 +102,7 @@ function readObject(file: string): object {
   if (size === undefined) return {};
   if (size > ANCHOR_CONFIG_BYTES_MAX) throw bad(file, 'it is too long');
   try {
-    const value: unknown = JSON.parse(settingsText(readFileSync(file)));
+    const value: unknown = JSON.parse(decodeSettingsFile(readFileSync(file)));
     if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value;
   } catch (error) {
     throw bad(file, error instanceof Error ? error.message : 'it is no JSON');

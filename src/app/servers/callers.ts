@@ -4,7 +4,7 @@
  */
 import type { DeviceId } from '../../core/model/ids.js';
 import type { Clock } from '../../core/ports.js';
-import { Bucket } from '../../sync/tokenBucket.js';
+import { TokenBucket } from '../../sync/tokenBucket.js';
 import type { RateLimiter } from '../../sync/shared.js';
 import type { AnchorConfig } from './anchorConfig.js';
 
@@ -18,8 +18,8 @@ export interface Caller {
 }
 
 interface Allowance {
-  readonly bytes: Bucket;
-  readonly signatures: Bucket;
+  readonly bytes: TokenBucket;
+  readonly signatures: TokenBucket;
   users: number;
 }
 
@@ -85,8 +85,8 @@ export class Callers {
     if (known !== undefined) return known;
     const { bytes, signatures } = this.config;
     const made = {
-      bytes: new Bucket(this.clock, bytes),
-      signatures: new Bucket(this.clock, signatures),
+      bytes: new TokenBucket(this.clock, bytes),
+      signatures: new TokenBucket(this.clock, signatures),
       users: 0,
     };
     this.allowances.set(device, made);

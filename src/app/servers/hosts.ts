@@ -8,7 +8,7 @@ import { parseId, showId, type WorkspaceId } from '../../core/model/ids.js';
 import { ANCHOR_IDLE_OPEN_MAX } from '../../core/limits.js';
 import { Replica } from '../../repo/replica.js';
 import { checkFormat } from '../../repo/config/settings.js';
-import { giveUpIfSetBack } from '../../repo/seat.js';
+import { giveUpIfRolledBack } from '../../repo/seat.js';
 import { SharedReplica } from '../../sync/shared.js';
 import type { Context } from '../workspace/context.js';
 import type { Location } from '../workspace/location.js';
@@ -94,7 +94,7 @@ export class Hosts {
       throw error;
     });
     try {
-      await shared.replica.author.rejoin();
+      await shared.replica.author.reloadJoining();
       await shared.settle();
       return { shared, leave };
     } catch (error) {
@@ -132,7 +132,7 @@ export class Hosts {
     const { context } = this;
     const ports = portsOf(context, place);
     await checkFormat(ports.storage);
-    await giveUpIfSetBack(ports);
+    await giveUpIfRolledBack(ports);
     return new SharedReplica(await Replica.open(ports, context.lockTimeoutMs), context.clock);
   }
 }

@@ -4,14 +4,14 @@
  */
 import { ANCHOR_REFUSAL_LINES_PER_SECOND, LOG_TEXT_CHARS_MAX } from '../../core/limits.js';
 import type { Clock } from '../../core/ports.js';
-import { Bucket } from '../../sync/tokenBucket.js';
+import { TokenBucket } from '../../sync/tokenBucket.js';
 import { escapeTerminal } from '../../core/text/escapeTerminal.js';
 import type { Sink } from '../workspace/sink.js';
 
 export type Facts = Readonly<Record<string, string | number | boolean | null | undefined>>;
 
 export class Log {
-  private readonly lines: Bucket;
+  private readonly lines: TokenBucket;
   private unwritten = 0;
 
   constructor(
@@ -19,7 +19,7 @@ export class Log {
     private readonly clock: Clock,
   ) {
     const lines = ANCHOR_REFUSAL_LINES_PER_SECOND;
-    this.lines = new Bucket(clock, { perSecond: lines, burst: 2 * lines });
+    this.lines = new TokenBucket(clock, { perSecond: lines, burst: 2 * lines });
   }
 
   info(event: string, facts: Facts = {}): void {

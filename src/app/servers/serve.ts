@@ -11,7 +11,7 @@ import { FramedChannel } from '../../node/net/framing.js';
 import { EVERYWHERE, isIpv6 } from '../../node/net/listen.js';
 import type { ListenOptions } from '../../node/net/tcp.js';
 import { readConfig } from '../../repo/config/settings.js';
-import { Bucket } from '../../sync/tokenBucket.js';
+import { TokenBucket } from '../../sync/tokenBucket.js';
 import { showWnAddress } from '../remotes/connect/address.js';
 import type { Context } from '../workspace/context.js';
 import { findRepository, repositoryAt, type Location } from '../workspace/location.js';
@@ -67,7 +67,7 @@ type Tell = (error: unknown) => void;
  * disk.
  */
 export function teller({ stderr, clock }: Context): Tell {
-  const lines = new Bucket(clock, {
+  const lines = new TokenBucket(clock, {
     perSecond: ANCHOR_REFUSAL_LINES_PER_SECOND,
     burst: 2 * ANCHOR_REFUSAL_LINES_PER_SECOND,
   });

@@ -18,7 +18,7 @@ import { callMember } from '../group/callMember.js';
 import { readCall, type MemberCall } from '../../consensus/driver/links.js';
 import { toVoteAgain } from '../anchors/groupStatus.js';
 import { openLedger } from '../workspace/ledger.js';
-import { giveUpSeat, noteReached, readSeat, writeAnchorSeat } from '../../repo/seat.js';
+import { giveUpSeat, noteLedgerSize, readSeat, writeAnchorSeat } from '../../repo/seat.js';
 import { rightlessMembers } from '../group/membership.js';
 import { Voter, type VoterOptions } from '../group/voter.js';
 import type { Hosts, Hosted } from './hosts.js';
@@ -102,7 +102,7 @@ export class Voters {
         dial: (to) => this.call(shared.replica, to),
         left: () => void this.leave(workspace, hosted),
         failed: (error) => void this.ended(workspace, hosted, error),
-        grown: (bytes) => noteReached(ports, seat, bytes),
+        grown: (bytes) => noteLedgerSize(ports, seat, bytes),
         decided: (ms) => metrics.decided(labelOf(workspace), ms),
         synced: (ms) => {
           metrics.synced(labelOf(workspace), ms);

@@ -17,7 +17,7 @@ import { parseAssignment, applyAssignments } from '../../tree/fields/assignments
 import { lastPath } from '../../tree/paths/lastPath.js';
 import { nodeAt } from '../../tree/commit/workCopy.js';
 import type { Repository } from '../workspace/repository.js';
-import { fieldName, valueShown } from '../results/operations.js';
+import { fieldName, valueResult } from '../results/operations.js';
 import { schemaForReading } from '../results/worknode.js';
 
 /**
@@ -146,5 +146,5 @@ function valueNow({ view }: Replica, node: NodeId, path: FieldPath): Value | und
 
 function shownNow(replica: Replica, node: NodeId, path: FieldPath): string {
   const value = valueNow(replica, node, path);
-  return value === undefined ? 'unset' : JSON.stringify(valueShown(value));
+  return value === undefined ? 'unset' : JSON.stringify(valueResult(value));
 }

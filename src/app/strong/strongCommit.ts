@@ -10,7 +10,7 @@ import { orNull } from '../../core/errors.js';
 import { isDeviceRefused } from '../../core/retry.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { type FieldPath, BODY } from '../../core/model/op.js';
-import { nameHolder, type StrongWrite } from '../../core/model/strong.js';
+import { namePlaceholderId, type StrongWrite } from '../../core/model/strong.js';
 import { pathKey } from '../../crdt/registry.js';
 import type { Edits } from '../../repo/draft.js';
 import type { Replica } from '../../repo/replica.js';
@@ -111,7 +111,7 @@ function lostName({ view }: Replica, { outcome }: Settled, signed: SignedRequest
   if (winner === undefined) return null;
   for (const action of openRequest(signed).request?.actions ?? []) {
     if (action.action !== 'create') continue;
-    const holder = view.record(nameHolder(action.parent, action.name)).strong;
+    const holder = view.record(namePlaceholderId(action.parent, action.name)).strong;
     if ([...(holder?.fields.values() ?? [])].some(({ index }) => index === winner))
       return action.name;
   }

@@ -14,7 +14,7 @@ import { fieldShown } from '../../tree/text/renderFile.js';
 import { newestChange } from '../../tree/history/undo.js';
 import { parseValue } from '../../tree/fields/assignments.js';
 import type { Repository } from '../workspace/repository.js';
-import { strongCommits, type StrongCommit, type Writing } from '../results/strongCommits.js';
+import { strongCommits, type StrongCommit, type WriteEffect } from '../results/strongCommits.js';
 
 const NAME_CHARS = 10;
 /** For more worknodes than this, the error explains how to look up the paths. */
@@ -69,7 +69,7 @@ async function waysBack(repository: Repository, commit: StrongCommit): Promise<s
 
 function commandFor(
   path: string,
-  writes: readonly Writing[],
+  writes: readonly WriteEffect[],
   before: Folded,
   time: string,
 ): string {
@@ -84,7 +84,7 @@ function commandFor(
 }
 
 /** The assignment that restores a field's former value. Null if no assignment can express it. */
-function assignmentOf(write: Writing, before: Folded): string | null {
+function assignmentOf(write: WriteEffect, before: Folded): string | null {
   const [key, ...nested] = 'path' in write ? write.path : [];
   if (typeof key !== 'string' || nested.length > 0) return null;
   const field = fieldShown(before, write.node, key);

@@ -11,8 +11,8 @@ import type { Effect, MemberId, Receipt } from '../../consensus/strong/types.js'
 import type { Value } from '../../core/encoding/value.js';
 import type { Context } from '../workspace/context.js';
 import { lookForRepository } from '../workspace/location.js';
-import { fieldName, valueShown } from '../results/operations.js';
-import { readGiven } from '../workspace/given.js';
+import { fieldName, valueResult } from '../results/operations.js';
+import { readTextArgument } from '../workspace/given.js';
 
 export interface EffectResult {
   readonly effect: string;
@@ -77,7 +77,7 @@ const FAULTS: Readonly<Record<ReceiptFault, string>> = {
  */
 export async function readReceipt(context: Context, argument: string): Promise<Receipt> {
   const hint = 'give the file that a receipt was saved in, or - for standard input';
-  return decodeReceipt((await readGiven(context, argument, 'wn-receipt-', hint)).text);
+  return decodeReceipt((await readTextArgument(context, argument, 'wn-receipt-', hint)).text);
 }
 
 export interface ReceiptExpectations {
@@ -138,7 +138,7 @@ function effectShown(effect: Effect): EffectResult {
   switch (effect.effect) {
     case 'set': {
       const { path, value } = effect;
-      const shown = value === undefined ? { unset: true } : { value: valueShown(value as Value) };
+      const shown = value === undefined ? { unset: true } : { value: valueResult(value as Value) };
       return { effect: effect.effect, id, field: fieldName(path), ...shown };
     }
     case 'released':

@@ -76,7 +76,7 @@ export interface Context extends World {
   readonly stderr: Sink;
   /** True if there is a user at a terminal. Always false with `--json` or `CI=true`. */
   readonly interactive: boolean;
-  readonly asking: Prompter;
+  readonly prompter: Prompter;
   /** Aborted by Ctrl-C, SIGTERM and SIGHUP, and when the reader of standard output goes away. */
   readonly interruption: Interruption;
   /** The login that `connect/earlyLogin.ts` started before the program was loaded. */
@@ -100,7 +100,7 @@ export function interruptedBy(context: Context, signal: AbortSignal): Context {
     signal,
     reason: undefined,
     onInterrupt: context.interruption.onInterrupt.bind(context.interruption),
-    goOnUnread: () => undefined,
+    ignoreClosedOutput: () => undefined,
   };
   return { ...context, interruption };
 }

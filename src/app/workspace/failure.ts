@@ -6,7 +6,7 @@ import { WnError } from '../../core/errors.js';
 import { worldFault } from '../../node/disk/faults.js';
 
 /** Codes that always come from a disk. Others may also come from the network. */
-const OF_DISKS: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT', 'EROFS']);
+const DISK_CODES: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT', 'EROFS']);
 const DENIED: ReadonlySet<string> = new Set(['EACCES', 'EPERM']);
 
 export function toFailure(error: unknown): WnError {
@@ -14,7 +14,7 @@ export function toFailure(error: unknown): WnError {
   if (error instanceof Error) {
     if (error.name === 'AbortError') return interrupted();
     const { code, syscall, path = 'a file' } = error as NodeJS.ErrnoException;
-    if (code !== undefined && OF_DISKS.has(code)) return toFailure(worldFault(error, path));
+    if (code !== undefined && DISK_CODES.has(code)) return toFailure(worldFault(error, path));
     if (code !== undefined && syscall !== undefined) {
       const known = DENIED.has(code) ? 'unreadable' : 'failed';
       return new WnError(known, error.message, { cause: error });

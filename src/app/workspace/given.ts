@@ -1,12 +1,12 @@
 /** Reads tickets and receipts from a file, from standard input, or from the argument itself. */
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { mailedWord } from '../../core/bytes.js';
+import { extractPastedWord } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import type { Context } from './context.js';
 import { readStdin } from './stdin.js';
 
-export interface GivenText {
+export interface TextArgument {
   readonly text: string;
   /** True if the argument itself was the text. The shell's history then contains it. */
   readonly literal: boolean;
@@ -24,14 +24,14 @@ const KINDS = {
  * `prefix`, returns the argument itself. Throws `not_found` with `hint`, and `invalid` for a line
  * of another kind.
  */
-export async function readGiven(
+export async function readTextArgument(
   context: Context,
   argument: string,
   prefix: keyof typeof KINDS,
   hint: string,
-): Promise<GivenText> {
+): Promise<TextArgument> {
   const given = await read(context, argument, prefix, hint);
-  const begin = mailedWord(given.text.slice(0, BEGIN_CHARS));
+  const begin = extractPastedWord(given.text.slice(0, BEGIN_CHARS));
   for (const [kind, [name, use]] of Object.entries(KINDS)) {
     if (kind === prefix || !begin.startsWith(kind)) continue;
     throw new WnError('invalid', `this is ${name}`, { hint: `nothing was changed; ${use}` });
@@ -46,11 +46,11 @@ async function read(
   argument: string,
   prefix: string,
   hint: string,
-): Promise<GivenText> {
+): Promise<TextArgument> {
   if (argument === '-') {
     return { text: Buffer.from(await readStdin(context)).toString('utf8'), literal: false };
   }
-  const word = mailedWord(argument);
+  const word = extractPastedWord(argument);
   if (word.startsWith(prefix)) return { text: argument, literal: true };
   const file = resolve(context.cwd, argument);
   if (argument === '' || !existsSync(file)) {

@@ -10,5 +10,5 @@ export interface Interruption {
    */
   onInterrupt(cleanup: () => void | Promise<void>, graceMs?: number): () => void;
   /** From now on, the program continues even if the reader of its output goes away. */
-  goOnUnread(): void;
+  ignoreClosedOutput(): void;
 }

@@ -8,7 +8,7 @@ import { dirname, join, relative, resolve } from 'node:path';
 import { WnError } from '../../core/errors.js';
 import { gitFolder } from '../../node/workDir/gitCheckout.js';
 import { quotedIfNeeded } from '../../core/text/shellWord.js';
-import { leftByWorktrees, namedData } from './worktree.js';
+import { orphanedDataFolders, linkedData } from './worktree.js';
 
 export interface Location {
   /** The tracked folder, absolute. */
@@ -32,7 +32,7 @@ export function findRepository(
       hint: 'nothing was changed; give the folder of a workspace, or unset WN_DIR',
     });
   }
-  const [left] = leftByWorktrees(cwd);
+  const [left] = orphanedDataFolders(cwd);
   throw new WnError('no_repository', `no wn repository at or above ${cwd}`, {
     hint:
       left === undefined
@@ -48,14 +48,14 @@ export function lookForRepository(
 ): Location | null {
   if (!env['WN_DIR']) return search(cwd);
   const named = resolve(cwd, env['WN_DIR']);
-  return repositoryAt(named) ?? (existsSync(join(named, 'format')) ? at(named) : null);
+  return repositoryAt(named) ?? (existsSync(join(named, 'format')) ? locationOfData(named) : null);
 }
 
 /** The repository whose tracked folder or data folder is `folder`. Null if there is none. */
 export function repositoryAt(folder: string): Location | null {
   if (existsSync(join(folder, '.wn'))) return { root: folder, data: join(folder, '.wn') };
   if (['format', 'config', 'root'].every((name) => existsSync(join(folder, name))))
-    return at(folder);
+    return locationOfData(folder);
   for (let top = folder; ; top = dirname(top)) {
     const git = gitFolder(top);
     if (git !== null) {
@@ -68,10 +68,10 @@ export function repositoryAt(folder: string): Location | null {
 
 /** The repository of a Git work tree. */
 export function inGitFolder(top: string, git: string): Location | null {
-  return namedData(top, git) ?? at(join(git, 'wn'));
+  return linkedData(top, git) ?? locationOfData(join(git, 'wn'));
 }
 
-function at(data: string): Location | null {
+function locationOfData(data: string): Location | null {
   if (!existsSync(data)) return null;
   const marker = join(data, 'root');
   if (!existsSync(marker)) return { root: dirname(data), data };

@@ -6,7 +6,7 @@ import { parseRecoveryKey } from '../../caps/recovery.js';
 import { signerFromSeed, type Signer } from '../../core/model/crypto.js';
 import { WnError } from '../../core/errors.js';
 import { showId } from '../../core/model/ids.js';
-import { settingsText } from '../../core/text/textForm.js';
+import { decodeSettingsFile } from '../../core/text/textForm.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Context } from './context.js';
 
@@ -36,7 +36,7 @@ export function readRecoveryKey(context: Context, replica: Replica, file: string
 
 function readText(file: string): string {
   try {
-    return settingsText(readFileSync(file));
+    return decodeSettingsFile(readFileSync(file));
   } catch (cause) {
     throw new WnError('not_found', `the recovery key can’t be read: ${file}`, {
       hint: 'nothing was changed; name the file that wn init wrote',

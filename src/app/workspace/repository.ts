@@ -37,7 +37,7 @@ import { WorkCopy } from '../../tree/commit/workCopy.js';
 import type { Context, Session } from './context.js';
 import { openForReading } from './readOnly.js';
 import { findRepository, lookForRepository, type Location } from './location.js';
-import { movedOut } from './worktree.js';
+import { migrateOutOfWorktree } from './worktree.js';
 import { hintForRevision } from './revisionHint.js';
 
 const PATHS_CACHED_MAX = 1_000;
@@ -166,7 +166,7 @@ export function openRepository(context: Context): Repository | Promise<Repositor
 async function openHere(context: Context): Promise<Repository> {
   const repository = await openAt(
     context,
-    await movedOut(findRepository(context.cwd, context.env)),
+    await migrateOutOfWorktree(findRepository(context.cwd, context.env)),
   );
   context.shared.session = repository;
   return repository;

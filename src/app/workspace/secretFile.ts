@@ -5,7 +5,7 @@ import { createFile } from '../../node/disk/durable.js';
 import { worldFault } from '../../node/disk/faults.js';
 
 /** Writes a new file atomically, readable by its owner only. Throws `exists` or another error. */
-export async function writeNew(file: string, text: string, hint: string): Promise<void> {
+export async function writeSecretFile(file: string, text: string, hint: string): Promise<void> {
   let isNew: boolean;
   try {
     isNew = await createFile(file, utf8(text));

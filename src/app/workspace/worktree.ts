@@ -16,12 +16,12 @@ import { gitFolder, gitTop, sharedGitFolder } from '../../node/workDir/gitChecko
 import { tryLock } from '../../node/disk/lock.js';
 import type { Location } from './location.js';
 
-const NAMED_IN = 'wn-data';
-const KEPT_IN = 'wn-worktrees';
+const POINTER_FILE = 'wn-data';
+const DATA_FOLDER = 'wn-worktrees';
 
 /** The location that a work tree's Git folder names. Null if nothing is there. */
-export function namedData(top: string, git: string): Location | null {
-  const [named, folder = ''] = (readText(join(git, NAMED_IN)) ?? '').split('\n');
+export function linkedData(top: string, git: string): Location | null {
+  const [named, folder = ''] = (readText(join(git, POINTER_FILE)) ?? '').split('\n');
   if (named === undefined || named === '') return null;
   const data = resolve(git, named);
   return existsSync(data) ? { root: resolve(top, folder), data } : null;
@@ -39,12 +39,12 @@ export async function placeInWorktree(root: string): Promise<string | null> {
   const tree = linkedWorktree(root);
   if (tree === null) return null;
   const { top, git } = tree;
-  const kept = join(sharedGitFolder(git), KEPT_IN);
+  const kept = join(sharedGitFolder(git), DATA_FOLDER);
   ensureFolder(kept);
   let data = join(kept, basename(git));
   for (let count = 2; existsSync(data); count++) data = join(kept, `${basename(git)}-${count}`);
   const lines = `${relative(git, data)}\n${relative(top, root)}\n`;
-  await replaceFile(join(git, NAMED_IN), utf8(lines));
+  await replaceFile(join(git, POINTER_FILE), utf8(lines));
   return data;
 }
 
@@ -52,7 +52,7 @@ export async function placeInWorktree(root: string): Promise<string | null> {
  * Moves data out of a worktree's own Git folder, where earlier versions put it. An interruption
  * leaves the data in one of the two places. Leaves the data there if another process is writing.
  */
-export async function movedOut(location: Location): Promise<Location> {
+export async function migrateOutOfWorktree(location: Location): Promise<Location> {
   const { root, data } = location;
   const tree = basename(data) === 'wn' ? linkedWorktree(root) : null;
   if (tree === null || data !== join(tree.git, 'wn')) return location;
@@ -72,7 +72,7 @@ export async function movedOut(location: Location): Promise<Location> {
     return { root, data: to };
   } catch (error) {
     if (error instanceof WnError || (error as NodeJS.ErrnoException).code !== undefined) {
-      return existsSync(data) ? location : (namedData(tree.top, tree.git) ?? location);
+      return existsSync(data) ? location : (linkedData(tree.top, tree.git) ?? location);
     }
     throw error;
   } finally {
@@ -85,17 +85,17 @@ export async function movedOut(location: Location): Promise<Location> {
  * workspace now.
  */
 export function isLeftBehind({ root, data }: Location): boolean {
-  if (basename(dirname(data)) !== KEPT_IN) return false;
+  if (basename(dirname(data)) !== DATA_FOLDER) return false;
   const tree = linkedWorktree(root);
-  const used = tree === null ? null : namedData(tree.top, tree.git);
+  const used = tree === null ? null : linkedData(tree.top, tree.git);
   return used === null || realpathSync(used.data) !== realpathSync(data);
 }
 
 /** Data folders of workspaces whose worktree was removed. */
-export function leftByWorktrees(folder: string): readonly string[] {
+export function orphanedDataFolders(folder: string): readonly string[] {
   const top = gitTop(folder);
   const git = top === null ? null : gitFolder(top);
-  const kept = git === null ? null : join(sharedGitFolder(git), KEPT_IN);
+  const kept = git === null ? null : join(sharedGitFolder(git), DATA_FOLDER);
   if (kept === null || !existsSync(kept)) return [];
   return readdirSync(kept)
     .map((name) => join(kept, name))

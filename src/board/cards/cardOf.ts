@@ -12,11 +12,11 @@ import { listConflicts, type Conflict as Found } from '../../tree/conflicts/conf
 import { packBase } from '../../tree/snapshot/entry.js';
 import { currentBase } from '../../tree/text/renderFile.js';
 import { authorship } from '../../app/results/authorship.js';
-import { commitShown } from '../../app/results/commit.js';
-import { conflictFieldName, conflictShown, type LosingValue } from '../../app/results/conflict.js';
+import { commitResult } from '../../app/results/commit.js';
+import { conflictFieldName, conflictResult, type LosingValue } from '../../app/results/conflict.js';
 import { itemAt } from '../../app/results/finding.js';
 import { opText, type OpResult } from '../../app/results/operations.js';
-import { StrongMessages, strongShown } from '../../app/results/strongCommit.js';
+import { StrongMessages, strongResult } from '../../app/results/strongCommit.js';
 import type { StrongCommit } from '../../app/results/strongCommits.js';
 import { timeline } from '../../app/results/timeline.js';
 import { schemaForReading } from '../../app/results/worknode.js';
@@ -69,7 +69,7 @@ function historyOf(
   const { items } = timeline(replica, messages, { path, limit: CHANGES_MAX });
   return items.map((listed): Change => {
     const shown =
-      'at' in listed ? strongShown(replica, listed, messages) : commitShown(replica, listed);
+      'at' in listed ? strongResult(replica, listed, messages) : commitResult(replica, listed);
     const { commit, device, deviceName: name, time, msg: message, ops, valid } = shown;
     return {
       ...{ commit, by: { device, name }, time, message },
@@ -117,7 +117,7 @@ export function keyOf(conflict: Found): string {
 }
 
 function conflictOf(replica: Replica, found: Found): Conflict {
-  const { kind, field, kept, mine, theirs, lost, place } = conflictShown(replica, found);
+  const { kind, field, kept, mine, theirs, lost, place } = conflictResult(replica, found);
   const keptBy = place?.keptBy ?? ('field' in found ? authorship(replica, found.field.at) : null);
   const isMine = isDeepStrictEqual(kept, mine);
   const other = isMine ? theirs : mine;

@@ -2,7 +2,7 @@
 import type { SignedCap } from '../../caps/cap.js';
 import { parseDevice, showId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
-import { rightShown, rightText, showMs, whyNotInForce } from '../../app/results/capabilities.js';
+import { rightResult, rightText, showMs, whyNotInForce } from '../../app/results/capabilities.js';
 import { allCaps, capByPrefix } from '../../app/rights/chains.js';
 import { listDevices } from '../../app/rights/devices.js';
 import { RevocationPlan } from '../../app/rights/ending.js';
@@ -39,7 +39,7 @@ function pendingIn(replica: Replica, holders: Holders): readonly Invitation[] {
       const by = giver === null ? null : holders.show(giver);
       return {
         id: showId(signed.id),
-        right: rightText({ ...rightShown(replica, signed), expires: null }),
+        right: rightText({ ...rightResult(replica, signed), expires: null }),
         invitedBy: by && { device: by.device, name: by.deviceName },
         until: showMs(signed.cap.exp),
         revocable: mayEnd(replica, [signed]),

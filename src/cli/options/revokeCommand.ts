@@ -11,7 +11,7 @@ import type { Context } from '../../app/workspace/context.js';
 import { counted } from '../../app/results/counted.js';
 import { quarantineText } from '../../app/results/quarantined.js';
 import { resolveRevision } from '../../app/results/revision.js';
-import { everGiven, rightText } from '../../app/results/capabilities.js';
+import { capsEverGranted, rightText } from '../../app/results/capabilities.js';
 import { holderText } from '../../app/rights/holders.js';
 import { revoke, type RevokeResult, type Since } from '../../app/rights/revoking.js';
 import type { Repository } from '../../app/workspace/repository.js';
@@ -30,7 +30,7 @@ export const revokeFlags = {
 };
 
 /** `needsRecovery` is present if the remaining voters are too few to remove the revoked ones. */
-type RevokedShown = RevokeResult & { readonly needsRecovery?: true };
+type RevokeCommandResult = RevokeResult & { readonly needsRecovery?: true };
 
 /** `what` names the capabilities in messages. */
 export async function revokeBy(
@@ -39,7 +39,7 @@ export async function revokeBy(
   repository: Repository,
   rights: readonly SignedCap[],
   { what, withTickets }: { readonly what: string; readonly withTickets: boolean },
-): Promise<RevokedShown> {
+): Promise<RevokeCommandResult> {
   const { since: rev, 'with-invited': withInvited, force } = flags;
   const since = rev === undefined ? null : await sinceOf(context, repository.replica, rev, rights);
   const options = { since, withInvited, withTickets, force };
@@ -74,7 +74,7 @@ async function seenBy(
   const ending = new Set(rights.map(({ id }) => id));
   const isBelieved = (log: LogId): boolean => {
     const dev = history.log(log)?.dev ?? '';
-    const chains = everGiven(replica, dev).map(({ id }) => authority.chainOf(id) ?? []);
+    const chains = capsEverGranted(replica, dev).map(({ id }) => authority.chainOf(id) ?? []);
     return dev === device || !chains.flat().some(({ id }) => ending.has(id));
   };
   const seen = new Map(await arrivedBy(replica, hlcMs(time)));
@@ -90,7 +90,7 @@ async function seenBy(
   });
 }
 
-function renderRevoked(result: RevokedShown, out: TextOutput, isOwn: boolean): void {
+function renderRevoked(result: RevokeCommandResult, out: TextOutput, isOwn: boolean): void {
   const { revoked, kept, left = [], quarantined, strong = [], claims = [], hasRemotes } = result;
   const { voters = [], needsRecovery = false } = result;
   for (const cap of revoked) out.line`ended: ${out.style.bold(holderText(cap))}, ${rightText(cap)}`;
@@ -100,7 +100,7 @@ function renderRevoked(result: RevokedShown, out: TextOutput, isOwn: boolean): v
   if (kept.length > 0) {
     const names = kept.map(holderText).join(', ');
     out.line`${counted(kept.length, 'device')} that it invited ${kept.length === 1 ? 'stays' : 'stay'}: ${names}`;
-    if (!isOwn) out.line(SAME_HANDS);
+    if (!isOwn) out.line(SAME_OWNER_HINT);
   }
   if (quarantined !== undefined) out.line(quarantineText(quarantined));
   for (const { commit, paths } of strong) {
@@ -121,7 +121,7 @@ function renderRevoked(result: RevokedShown, out: TextOutput, isOwn: boolean): v
 }
 
 /** wn can't tell whether an invited device belongs to the same person, so the user must decide. */
-const SAME_HANDS =
+const SAME_OWNER_HINT =
   'if the same person has those, such as agents on its disk, run this again with --with-invited';
 
 export abstract class RevokeCommand<Class extends Declared> extends WnCommand<Class, RevokeResult> {

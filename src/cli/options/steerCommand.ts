@@ -10,7 +10,7 @@ const steerArgs = {
 };
 const steerFlags = { timeout: timeoutFlag };
 
-export abstract class SteerCommand extends WnCommand<
+export abstract class JobControlCommand extends WnCommand<
   { args: typeof steerArgs; flags: typeof steerFlags },
   JobResult
 > {

@@ -3,7 +3,7 @@ import { pathWord } from '../../core/text/shellWord.js';
 import { counted } from '../../app/results/counted.js';
 import type { TextOutput } from '../output.js';
 import type { Refused } from '../../tree/paths/names.js';
-import type { Invalid } from '../../tree/text/invalid.js';
+import type { InvalidFile } from '../../tree/text/invalid.js';
 import type { CommittedResult } from '../../app/results/committed.js';
 import { renderOverridden } from './overridden.js';
 
@@ -31,7 +31,7 @@ export function renderUnwritten(paths: readonly Refused[] | undefined, out: Text
   }
 }
 
-export function renderInvalid(files: readonly Invalid[] | undefined, out: TextOutput): void {
+export function renderInvalid(files: readonly InvalidFile[] | undefined, out: TextOutput): void {
   for (const { path, code, why } of files ?? []) {
     out.line`${out.style.yellow('!')} ${path}: ${code}: ${why}`;
   }

@@ -1,13 +1,13 @@
 /** Answers a device's request with a capability. */
 import { Args, Flags, WnCommand, type TextOutput } from '../../cli/command.js';
-import { readGiven } from '../../app/workspace/given.js';
+import { readTextArgument } from '../../app/workspace/given.js';
 import { showPlaces } from '../../app/remotes/connect/address.js';
 import { rightText } from '../../app/results/capabilities.js';
-import { grantRequest, type Granted } from '../../app/rights/granting.js';
+import { grantRequest, type GrantResult } from '../../app/rights/granting.js';
 import { rightFlags } from '../../cli/options/rightFlags.js';
 import { TICKET_EXPIRES_MS } from '../../app/rights/tickets.js';
 
-export default class CapGrant extends WnCommand<typeof CapGrant, Granted> {
+export default class CapGrant extends WnCommand<typeof CapGrant, GrantResult> {
   static override readonly summary = 'Grant a right to a device that asked';
   static override readonly purpose = 'people';
   static override readonly description =
@@ -44,10 +44,10 @@ export default class CapGrant extends WnCommand<typeof CapGrant, Granted> {
   static override readonly result =
     '{cap, device, deviceName, act, path, from, expires, valid, addresses, next, warnings}';
 
-  protected async execute(): Promise<Granted> {
+  protected async execute(): Promise<GrantResult> {
     const hint = 'nothing was changed; give the line that wn request printed, a file with it, or -';
     const { request } = this.args;
-    const { text } = await readGiven(this.context, request, 'wn-request-', hint);
+    const { text } = await readTextArgument(this.context, request, 'wn-request-', hint);
     const repository = await this.repository();
     const { act, path, expires, via } = this.flags;
     const granted = await grantRequest(repository, text, {
@@ -60,7 +60,7 @@ export default class CapGrant extends WnCommand<typeof CapGrant, Granted> {
     return granted;
   }
 
-  protected render(result: Granted, out: TextOutput): void {
+  protected render(result: GrantResult, out: TextOutput): void {
     const { deviceName, device, next } = result;
     out.line`${out.style.bold(deviceName)} may ${rightText(result)} (${device})`;
     out.line`there, run: ${next}`;

@@ -1,11 +1,11 @@
 /** Shows a capability and the chain that it depends on. */
 import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
 import { rightText } from '../../app/results/capabilities.js';
-import { explainCap, type Explained } from '../../app/rights/chains.js';
+import { explainCap, type CapWithChain } from '../../app/rights/chains.js';
 import { holderText } from '../../app/rights/holders.js';
 import { authorName } from '../../app/results/authorship.js';
 
-export default class CapShow extends WnCommand<typeof CapShow, Explained> {
+export default class CapShow extends WnCommand<typeof CapShow, CapWithChain> {
   static override readonly summary = 'Show a capability and who granted it';
   static override readonly purpose = 'people';
   static override readonly description =
@@ -18,12 +18,12 @@ export default class CapShow extends WnCommand<typeof CapShow, Explained> {
   static override readonly result =
     '{cap, device, deviceName, kind, act, path, fields?, from, expires, valid, why?, by, byName, chain: [{cap, …}]}';
 
-  protected async execute(): Promise<Explained> {
+  protected async execute(): Promise<CapWithChain> {
     const { replica } = await this.repository();
     return explainCap(replica, this.args.id);
   }
 
-  protected render(result: Explained, out: TextOutput): void {
+  protected render(result: CapWithChain, out: TextOutput): void {
     const { cap, device, by, byName, chain } = result;
     out.line`${out.style.yellow(cap)}`;
     out.line`held by ${out.style.bold(holderText(result))} ${device}`;

@@ -1,10 +1,10 @@
 /** Checks a capability, and shows where its chain breaks. */
 import { Args, EXIT, Outcome, WnCommand, type TextOutput } from '../../cli/command.js';
 import { rightText } from '../../app/results/capabilities.js';
-import { explainCap, type Explained } from '../../app/rights/chains.js';
+import { explainCap, type CapWithChain } from '../../app/rights/chains.js';
 import { holderText } from '../../app/rights/holders.js';
 
-export default class CapVerify extends WnCommand<typeof CapVerify, Explained> {
+export default class CapVerify extends WnCommand<typeof CapVerify, CapWithChain> {
   static override readonly summary = 'Check that a capability is valid';
   static override readonly purpose = 'people';
   static override readonly description =
@@ -22,7 +22,7 @@ export default class CapVerify extends WnCommand<typeof CapVerify, Explained> {
   static override readonly result =
     '{valid, why?, cap, device, deviceName, kind, act, path, expires, chain: [{valid, why?, cap, …}]}';
 
-  protected async execute(): Promise<Explained | Outcome<Explained>> {
+  protected async execute(): Promise<CapWithChain | Outcome<CapWithChain>> {
     const { replica } = await this.repository();
     const explained = explainCap(replica, this.args.id ?? null);
     if (explained.valid) return explained;
@@ -33,7 +33,7 @@ export default class CapVerify extends WnCommand<typeof CapVerify, Explained> {
     );
   }
 
-  protected render({ chain, valid }: Explained, out: TextOutput): void {
+  protected render({ chain, valid }: CapWithChain, out: TextOutput): void {
     const { style } = out;
     const ended = valid ? style.yellow('ended, not for those below') : style.red('void');
     out.table(

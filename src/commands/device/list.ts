@@ -31,7 +31,7 @@ export default class DeviceList extends WnCommand<typeof DeviceList, Page<Device
         item.self ? '*' : ' ',
         style.bold(item.name ?? '(no name yet)'),
         item.right === null ? 'no right' : rightText(item.right),
-        cameBy(item),
+        grantedByText(item),
         item.lastWriteAt === null ? 'never wrote' : `wrote ${shortTime(item.lastWriteAt)}`,
         style.dim(item.device),
       ]),
@@ -40,7 +40,7 @@ export default class DeviceList extends WnCommand<typeof DeviceList, Page<Device
   }
 }
 
-function cameBy({ by, byName, right }: DeviceResult): string {
+function grantedByText({ by, byName, right }: DeviceResult): string {
   if (by !== null) return `let in by ${authorName(by, byName)}`;
   return right === null ? '' : 'made the workspace';
 }

@@ -1,8 +1,8 @@
 /** Renames this device. */
 import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
-import { renameDevice, type Renamed } from '../../app/rights/devices.js';
+import { renameDevice, type RenameResult } from '../../app/rights/devices.js';
 
-export default class DeviceRename extends WnCommand<typeof DeviceRename, Renamed> {
+export default class DeviceRename extends WnCommand<typeof DeviceRename, RenameResult> {
   static override readonly summary = 'Rename this device';
   static override readonly purpose = 'people';
   static override readonly description =
@@ -15,11 +15,11 @@ export default class DeviceRename extends WnCommand<typeof DeviceRename, Renamed
   static override readonly reports = true;
   static override readonly result = '{device, name, before}';
 
-  protected async execute(): Promise<Renamed> {
+  protected async execute(): Promise<RenameResult> {
     return renameDevice(await this.repository(), this.args.name);
   }
 
-  protected render({ name, before }: Renamed, out: TextOutput): void {
+  protected render({ name, before }: RenameResult, out: TextOutput): void {
     if (before === name) out.line`this device is called ${out.style.bold(name)} already`;
     else out.line`${before ?? 'this device'} is called ${out.style.bold(name)} now`;
   }

@@ -1,8 +1,8 @@
 /** Cancels a waiting or running job. */
-import { SteerCommand } from '../../cli/options/steerCommand.js';
+import { JobControlCommand } from '../../cli/options/steerCommand.js';
 import { cancel } from '../../jobs/client/control.js';
 
-export default class JobCancel extends SteerCommand {
+export default class JobCancel extends JobControlCommand {
   static override readonly summary = 'Cancel a waiting or running job';
   static override readonly purpose = 'tasks';
   static override readonly description =

@@ -5,13 +5,13 @@ import { jobNamed } from '../../jobs/client/load.js';
 import { hasOutput, watchJob } from '../../jobs/client/wait.js';
 import { isOver } from '../../jobs/model/job.js';
 
-interface Logged {
+interface LogsResult {
   readonly job: string;
   readonly attempt: number;
   readonly text: string;
 }
 
-export default class JobLogs extends WnCommand<typeof JobLogs, Logged> {
+export default class JobLogs extends WnCommand<typeof JobLogs, LogsResult> {
   static override readonly summary = 'Show the output of a job';
   static override readonly purpose = 'tasks';
   static override readonly description =
@@ -37,7 +37,7 @@ export default class JobLogs extends WnCommand<typeof JobLogs, Logged> {
   static override readonly result =
     '{job, attempt, text}; with -f a line each time, of what is new';
 
-  protected async execute(): Promise<Logged | Outcome<Logged> | void> {
+  protected async execute(): Promise<LogsResult | Outcome<LogsResult> | void> {
     const repository = await this.repository();
     const { replica } = repository;
     const { job } = jobNamed(replica, this.args.job);
@@ -67,7 +67,7 @@ export default class JobLogs extends WnCommand<typeof JobLogs, Logged> {
     });
   }
 
-  protected render({ text }: Logged, out: TextOutput): void {
+  protected render({ text }: LogsResult, out: TextOutput): void {
     if (text !== '') out.block(text);
   }
 }

@@ -1,8 +1,8 @@
 /** Queues an ended job again. */
-import { SteerCommand } from '../../cli/options/steerCommand.js';
+import { JobControlCommand } from '../../cli/options/steerCommand.js';
 import { retry } from '../../jobs/client/control.js';
 
-export default class JobRetry extends SteerCommand {
+export default class JobRetry extends JobControlCommand {
   static override readonly summary = 'Run an ended job again';
   static override readonly purpose = 'tasks';
   static override readonly description =

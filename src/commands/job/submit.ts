@@ -17,12 +17,12 @@ import { isModule } from '../../jobs/engine/programs.js';
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { quotedIfNeeded } from '../../core/text/shellWord.js';
 
-interface Submitted extends JobResult {
+interface SubmitResult extends JobResult {
   /** False if a job with this key existed already. */
   readonly created: boolean;
 }
 
-export default class JobSubmit extends WnCommand<typeof JobSubmit, Submitted> {
+export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult> {
   static override readonly summary = 'Submit a command or script to workers';
   static override readonly purpose = 'tasks';
   static override readonly description =
@@ -104,7 +104,7 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, Submitted> {
   static override readonly result =
     '{job, path, state, waits?, attempt, command, queue, priority, created}';
 
-  protected async execute(): Promise<Submitted | Outcome<Submitted>> {
+  protected async execute(): Promise<SubmitResult | Outcome<SubmitResult>> {
     const [script, ...words] = this.args.program ?? [];
     const command = script === undefined ? this.trailing : [script];
     this.checkLine(command);
@@ -123,7 +123,7 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, Submitted> {
     }
     const options = { name, isKey: key !== undefined, run, program, timeoutMs: STRONG_TIMEOUT_MS };
     const created = await submit(this.context, repository, options);
-    const shown = (): Submitted => {
+    const shown = (): SubmitResult => {
       return { ...shownJob(replica, name, this.context.clock.wallMs()), created };
     };
     if (!wait) {
@@ -164,7 +164,7 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, Submitted> {
     }
   }
 
-  protected render({ path, state, created }: Submitted, out: TextOutput): void {
+  protected render({ path, state, created }: SubmitResult, out: TextOutput): void {
     const known = created ? '' : ' (it was there already)';
     out.line`${out.style.bold(path)}: ${state}${known}`;
   }

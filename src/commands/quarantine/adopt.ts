@@ -8,7 +8,11 @@ import {
   type TextOutput,
 } from '../../cli/command.js';
 import type { Repository } from '../../app/workspace/repository.js';
-import { adoptWanted, type AdoptedResult, type Wanted } from '../../app/rights/quarantine.js';
+import {
+  adoptSelected,
+  type AdoptedResult,
+  type AdoptSelection,
+} from '../../app/rights/quarantine.js';
 import { deviceNamed } from '../../app/rights/revoking.js';
 import { counted } from '../../app/results/counted.js';
 import { resolveRevision } from '../../app/results/revision.js';
@@ -51,10 +55,10 @@ export default class QuarantineAdopt extends WnCommand<typeof QuarantineAdopt, A
     const repository = await this.repository();
     await repository.flush();
     const wanted = await this.wanted(repository);
-    return adoptWanted(await ownCommits(this.context, repository, this.flags), wanted);
+    return adoptSelected(await ownCommits(this.context, repository, this.flags), wanted);
   }
 
-  private async wanted({ replica }: Repository): Promise<Wanted> {
+  private async wanted({ replica }: Repository): Promise<AdoptSelection> {
     const { all, device } = this.flags;
     const words = this.args.commit ?? [];
     if (words.length > 0 === (all || device !== undefined)) {

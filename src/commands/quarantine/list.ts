@@ -1,11 +1,11 @@
 /** Lists work in quarantine: commits without effect because a right was revoked. */
 import { WnCommand, type TextOutput } from '../../cli/command.js';
-import { listQuarantine, type Quarantined } from '../../app/rights/quarantine.js';
+import { listQuarantine, type QuarantineItem } from '../../app/rights/quarantine.js';
 import { authorName, shortTime } from '../../app/results/authorship.js';
 import { type Page } from '../../app/results/paging.js';
 import { pageFlags, renderMore } from '../../cli/render/pages.js';
 
-export default class QuarantineList extends WnCommand<typeof QuarantineList, Page<Quarantined>> {
+export default class QuarantineList extends WnCommand<typeof QuarantineList, Page<QuarantineItem>> {
   static override readonly summary = 'List work that a revocation made void';
   static override readonly purpose = 'people';
   static override readonly description =
@@ -18,13 +18,13 @@ export default class QuarantineList extends WnCommand<typeof QuarantineList, Pag
     '{items: [{commit, time, by, byName, msg, paths}], total, next}';
   static override readonly paged = true;
 
-  protected async execute(): Promise<Page<Quarantined>> {
+  protected async execute(): Promise<Page<QuarantineItem>> {
     const repository = await this.repository();
     await repository.flush();
     return listQuarantine(repository.replica, this.flags);
   }
 
-  protected render(page: Page<Quarantined>, out: TextOutput): void {
+  protected render(page: Page<QuarantineItem>, out: TextOutput): void {
     const { style } = out;
     out.table(
       page.items.map(({ commit, time, by, byName, msg, paths }) => [

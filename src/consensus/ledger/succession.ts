@@ -9,7 +9,7 @@ import { assert } from '../../core/errors.js';
 import { encodeRecord, readRecord } from '../../core/model/frame.js';
 import { mappedStorage } from '../../core/mappedStorage.js';
 import type { Path, Storage } from '../../core/ports.js';
-import { agreementOf } from '../../core/model/successions.js';
+import { compareSuccessions } from '../../core/model/successions.js';
 import { castVote } from '../strong/certificate.js';
 import { entryHash } from '../strong/entry.js';
 import { evaluate } from '../strong/evaluate.js';
@@ -128,7 +128,7 @@ export async function successorIn({
   const { successions, index } = other.state;
   const bytes = await next.read(LOG);
   await clear(next);
-  if (agreementOf(successions, ours.state.successions).counts !== 'ours') return null;
+  if (compareSuccessions(successions, ours.state.successions).counts !== 'ours') return null;
   const put = async (): Promise<void> => {
     assert(bytes !== null, 'a log that was just written');
     const name = `${after + 1}-${toHex(ours.state.entryHash).slice(0, 16)}`;

@@ -6,7 +6,7 @@
 import { ACT, hasActs, type Act } from '../../caps/acts.js';
 import { findCap, isWithin, verifyChain, withCaps, type CapView } from '../../caps/attenuate.js';
 import { decodeCap, type Cap, type CarriedCap, type SignedCap } from '../../caps/cap.js';
-import { demand, holderFault } from '../../caps/verdict.js';
+import { requireRight, whyHolderMayNotUse } from '../../caps/verdict.js';
 import { equalBytes } from '../../core/bytes.js';
 import { orNull } from '../../core/errors.js';
 import { nodeId, type CapId, type DeviceId, type NodeId } from '../../core/model/ids.js';
@@ -44,7 +44,7 @@ export function heldCap(
   timeMs: number,
 ): Cap | null {
   const leaf = chainLeaf(group, id, caps);
-  return leaf === null || holderFault(leaf, device, timeMs) !== null ? null : leaf.cap;
+  return leaf === null || whyHolderMayNotUse(leaf, device, timeMs) !== null ? null : leaf.cap;
 }
 
 interface Checked {
@@ -186,7 +186,7 @@ function lacks(
 ): Reason | null {
   const home = homes.get(node);
   if (home === undefined) return 'home';
-  return demand(act, home, { cap, scope: cap.home }, field) === null ? null : 'right';
+  return requireRight(act, home, { cap, scope: cap.home }, field) === null ? null : 'right';
 }
 
 /**

@@ -180,7 +180,7 @@ export function writeCanonical(value: Canonical): Uint8Array {
 }
 
 /** Encodes a value after `prefix` and passes both to `look` without copying them. */
-export function writeBehind<T>(
+export function writeAfterPrefix<T>(
   prefix: Uint8Array,
   value: Canonical,
   look: (bytes: Uint8Array) => T,

@@ -5,7 +5,7 @@
  *
  * The checksum distinguishes damage from forgery. Both are big-endian.
  */
-import { mailedWord } from '../bytes.js';
+import { extractPastedWord } from '../bytes.js';
 import { crc32c } from './crc32c.js';
 
 export interface LineFormat {
@@ -31,7 +31,7 @@ export function decodeLine(
   { kind, lengthBytes }: LineFormat,
   text: string,
 ): Uint8Array | LineFault {
-  const line = mailedWord(text);
+  const line = extractPastedWord(text);
   const [, version, encoded = ''] = new RegExp(`^wn-${kind}-(\\d+)\\.(.*)`).exec(line) ?? [];
   if (version !== '1') return version === undefined ? 'other' : 'newer';
   const bytes = Buffer.from(encoded, 'base64url');

@@ -277,7 +277,7 @@ function stampGroup(
 }
 
 /** Checks whether the commit has ops other than control ops. */
-export function bearsOnWorknodes({ header }: Commit): boolean {
+export function changesWorknodes({ header }: Commit): boolean {
   return header.groups.some((group) => group.form !== 'control' && group.ops > 0);
 }
 

@@ -9,8 +9,8 @@ import * as crypto from 'node:crypto';
 import fastSha256 from 'fast-sha256';
 import { fromHex, toHex, utf8 } from '../bytes.js';
 import type { Canonical } from '../encoding/canonical.js';
-import { writeBehind } from '../encoding/cborWriter.js';
-import { remembered } from '../collections.js';
+import { writeAfterPrefix } from '../encoding/cborWriter.js';
+import { memoize } from '../collections.js';
 import { WnError } from '../errors.js';
 
 /** Domain tags. They keep a hash of one kind of content from passing for another kind. */
@@ -67,7 +67,7 @@ const ONE_SHOT_BYTES_MAX = 16 * 1024;
 
 /** More than the number of `HashTag`s, so the cache never overflows. */
 const TAGS_MAX = 256;
-const prefixOf = remembered(TAGS_MAX, (tag: HashTag) => utf8(`${tag}\0`));
+const prefixOf = memoize(TAGS_MAX, (tag: HashTag) => utf8(`${tag}\0`));
 
 /** SHA-256 of tag, one zero byte, then the parts in order. 32 bytes. */
 export function hash(tag: HashTag, ...parts: readonly Uint8Array[]): Uint8Array {
@@ -95,12 +95,12 @@ function sha256Hex(bytes: Uint8Array): string {
 
 /** Hashes the canonical encoding of a value without keeping that encoding. Returns hex. */
 export function hashEncodedHex(tag: HashTag, value: Canonical): string {
-  return writeBehind(prefixOf(tag), value, sha256Hex);
+  return writeAfterPrefix(prefixOf(tag), value, sha256Hex);
 }
 
 /** Like `hashEncodedHex`, but returns 32 bytes. */
 export function hashEncoded(tag: HashTag, value: Canonical): Uint8Array {
-  return writeBehind(prefixOf(tag), value, sha256);
+  return writeAfterPrefix(prefixOf(tag), value, sha256);
 }
 
 /**
@@ -209,7 +209,7 @@ export function badPublicKey(publicKey: string): string | null {
 
 const KEYS_CACHED_MAX = 1_024;
 /** By the public key in hex. Null for an unusable key. */
-const verifyingKey = remembered(KEYS_CACHED_MAX, (hex: string) =>
+const verifyingKey = memoize(KEYS_CACHED_MAX, (hex: string) =>
   badPublicKey(hex) === null ? publicKey('Ed25519', fromHex(hex)) : null,
 );
 

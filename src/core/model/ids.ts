@@ -3,7 +3,7 @@
  * hex, so that string order is byte order.
  */
 import { fromBase32, fromHex, hexToBase32, idBytes, toHex } from '../bytes.js';
-import { remembered } from '../collections.js';
+import { memoize } from '../collections.js';
 import { hashEncodedHex, hashHex } from './crypto.js';
 import { WnError } from '../errors.js';
 
@@ -50,7 +50,7 @@ export function nodeId(device: DeviceId, salt: Uint8Array, index: number, parent
 const ROOTS_CACHED_MAX = 1_024;
 
 /** The root worknode of a workspace. Each step through a tree needs it. */
-export const rootNode = remembered(ROOTS_CACHED_MAX, (workspace: WorkspaceId): NodeId =>
+export const rootNode = memoize(ROOTS_CACHED_MAX, (workspace: WorkspaceId): NodeId =>
   hashHex('wn/root/1', fromHex(workspace)).slice(0, 32),
 );
 

@@ -93,12 +93,15 @@ export function nameStep(name: string) {
  * condition that nobody has done so since. So only one of several simultaneous creates with the
  * same name succeeds.
  */
-export function nameHolder(parent: NodeId, name: string): NodeId {
+export function namePlaceholderId(parent: NodeId, name: string): NodeId {
   const { device, salt, index } = nameStep(name);
   return nodeId(device, salt, index, parent);
 }
 
 /** Checks for the effect that only reserves a name. It adds nothing to the creation itself. */
-export function isOfName(effect: { readonly effect: string; readonly path?: FieldPath }): boolean {
+export function isNameReservation(effect: {
+  readonly effect: string;
+  readonly path?: FieldPath;
+}): boolean {
   return effect.effect === 'set' && effect.path?.[0] === ATTRIBUTE.name;
 }

@@ -38,21 +38,24 @@ export interface Agreement {
  * Of two recovered groups, one chosen by the recovery key wins, else the one that kept more
  * entries.
  */
-export function agreementOf(ours: readonly Succession[], theirs: readonly Succession[]): Agreement {
+export function compareSuccessions(
+  ours: readonly Succession[],
+  theirs: readonly Succession[],
+): Agreement {
   let at = 0;
   while (at < ours.length && ours[at]?.group === theirs[at]?.group) at += 1;
   const [own, other] = [ours.slice(at), theirs.slice(at)];
   const [first, second] = [own[0], other[0]];
   if (first === undefined && second === undefined) return { upTo: Infinity, counts: 'both' };
   const upTo = Math.min(first?.index ?? Infinity, second?.index ?? Infinity) - 1;
-  return { upTo, counts: weight(own) > weight(other) ? 'ours' : 'theirs' };
+  return { upTo, counts: precedenceKey(own) > precedenceKey(other) ? 'ours' : 'theirs' };
 }
 
 /**
  * Sort key, compared as text: first signed by the recovery key, then most entries kept, then the
  * group's id.
  */
-function weight(successions: readonly Succession[]): string {
+function precedenceKey(successions: readonly Succession[]): string {
   const [first] = successions;
   if (first === undefined) return '';
   const chosen = successions.some((one) => one.chosen) ? '1' : '0';

@@ -70,7 +70,7 @@ export function mergedForm(base: TextForm, mine: TextForm, theirs: TextForm): Te
  * Decodes a file that people write for `wn` to read, without its byte order mark. Without that of
  * UTF-16, which PowerShell's `>` writes, the file is UTF-8. Reads CR alone as a line end, too.
  */
-export function settingsText(bytes: Uint8Array): string {
+export function decodeSettingsFile(bytes: Uint8Array): string {
   return decodedText(bytes).replace(/\r(?!\n)/g, '\n');
 }
 

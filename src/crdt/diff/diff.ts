@@ -7,7 +7,14 @@ import { DIFF_CONTEXT_LINES } from '../../core/limits.js';
 import { countCodePoints, toCodePoints } from './codepoints.js';
 import { widenToClusters } from './graphemes.js';
 import { diffByLine, linesOf, withLineEnd, type LineDiff } from './lines.js';
-import { editScript, newEffort, shiftEdit, slide, type DiffEdit, type Passes } from './myers.js';
+import {
+  editScript,
+  newDiffBudget,
+  shiftEdit,
+  slide,
+  type DiffEdit,
+  type MaySlide,
+} from './myers.js';
 import type { TextRun } from '../../core/model/op.js';
 
 /**
@@ -127,7 +134,7 @@ function sharedBytes(a: string, b: string): number {
 
 /** Edits as ranges of code units. */
 function unitEdits(before: string, after: string): DiffEdit[] {
-  const effort = newEffort();
+  const effort = newDiffBudget();
   const { edits, aStarts, bStarts } = diffByLine(before, after, effort);
   /** Works on code points, because two halves of surrogate pairs have nothing in common. */
   const within = (hunk: DiffEdit) => {
@@ -135,9 +142,9 @@ function unitEdits(before: string, after: string): DiffEdit[] {
     const b = toCodePoints(after.slice(bStarts[hunk.bStart], bStarts[hunk.bEnd]));
     const { edits, isShortest } = editScript(a, b, effort);
     const toUnits = unitsFrom(a, b, aStarts[hunk.aStart]!, bStarts[hunk.bStart]!);
-    const slid = slide(edits, inLine(a), inLine(b), a.length);
-    const whole = slid.map((edit, at) => toWord(edit, slid[at - 1]?.aEnd ?? -1, a, b));
-    return { isShortest, edits: absorb(whole, a).map(toUnits) };
+    const slid = slide(edits, keepInLine(a), keepInLine(b), a.length);
+    const whole = slid.map((edit, at) => slideToWordBoundary(edit, slid[at - 1]?.aEnd ?? -1, a, b));
+    return { isShortest, edits: joinNearbyEdits(whole, a).map(toUnits) };
   };
   return edits.flatMap((hunk) => {
     const script = within(hunk);
@@ -189,7 +196,7 @@ function unitCounter(points: Uint32Array, start: number): (upTo: number) => numb
  * of `a` are never joined in: deleting and inserting a line again on two devices would duplicate
  * it.
  */
-function absorb(edits: readonly DiffEdit[], a: Uint32Array): DiffEdit[] {
+function joinNearbyEdits(edits: readonly DiffEdit[], a: Uint32Array): DiffEdit[] {
   const joined: DiffEdit[] = [];
   for (let edit of edits) {
     for (let last = joined.at(-1); last !== undefined; last = joined.at(-1)) {
@@ -210,7 +217,7 @@ function sizeOf({ aStart, aEnd, bStart, bEnd }: DiffEdit): number {
 const NEWLINE = 10;
 
 /** Prevents edits from moving to another line. */
-function inLine(points: Uint32Array): Passes {
+function keepInLine(points: Uint32Array): MaySlide {
   return (one, other) =>
     points[one] === points[other] && !points.subarray(one, other + 1).includes(NEWLINE);
 }
@@ -220,7 +227,12 @@ function inLine(points: Uint32Array): Passes {
  * two three" it deletes "two " and not "wo t". A concurrent change of the next word would otherwise
  * leave fragments.
  */
-function toWord(edit: DiffEdit, previousEnd: number, a: Uint32Array, b: Uint32Array): DiffEdit {
+function slideToWordBoundary(
+  edit: DiffEdit,
+  previousEnd: number,
+  a: Uint32Array,
+  b: Uint32Array,
+): DiffEdit {
   const { aStart, aEnd, bStart, bEnd } = edit;
   if (aStart < aEnd && bStart < bEnd) return edit;
   const [points, start, end] = aStart === aEnd ? [b, bStart, bEnd] : [a, aStart, aEnd];

@@ -24,14 +24,14 @@ export function clusterAround(text: string, at: number): Cluster | undefined {
   if (at <= 0 || at >= text.length) return undefined;
   const before = text.charCodeAt(at - 1);
   const after = text.charCodeAt(at);
-  if (isAlone(before) && isAlone(after)) {
+  if (neverJoinsLeft(before) && neverJoinsLeft(after)) {
     const isLineEnd = before === 0x0d && after === 0x0a;
     return isLineEnd ? { start: at - 1, end: at + 1 } : undefined;
   }
   // Text before a character that never joins to its left doesn't matter.
   const limit = Math.max(0, at - GRAPHEME_LOOKAROUND_MAX);
   let from = at - 1;
-  while (from > limit && !isAlone(text.charCodeAt(from))) from -= 1;
+  while (from > limit && !neverJoinsLeft(text.charCodeAt(from))) from -= 1;
   segmenter ??= new Intl.Segmenter('en', { granularity: 'grapheme' });
   const segments = segmenter.segment(text.slice(from, at + GRAPHEME_LOOKAROUND_MAX));
   const found = segments.containing(at - from);
@@ -44,7 +44,7 @@ export function clusterAround(text: string, at: number): Cluster | undefined {
  * Latin letters without combining marks, and ideographs: they never join to their left. © and ®
  * may, because they are pictographs.
  */
-function isAlone(unit: number): boolean {
+function neverJoinsLeft(unit: number): boolean {
   if (unit === 0xa9 || unit === 0xae) return false;
   return unit < 0x300 || (unit >= 0x3400 && unit <= 0x9fff);
 }

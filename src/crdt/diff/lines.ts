@@ -3,9 +3,16 @@
  * once in both texts (patience diff, Bram Cohen). Parts that are still too different are replaced.
  * A line includes its `\n`.
  */
-import { firstFrom, numberOf } from '../../core/collections.js';
+import { lowerBound, internKey } from '../../core/collections.js';
 import { DIFF_LINES_MAX } from '../../core/limits.js';
-import { editScript, newEffort, shiftEdit, slide, type DiffEdit, type Passes } from './myers.js';
+import {
+  editScript,
+  newDiffBudget,
+  shiftEdit,
+  slide,
+  type DiffEdit,
+  type MaySlide,
+} from './myers.js';
 
 /** The result of a line diff. */
 export interface LineDiff {
@@ -19,7 +26,7 @@ export interface LineDiff {
  * Edits in ascending order. If more than `DIFF_LINES_MAX` lines remain between the common ends,
  * they are replaced.
  */
-export function diffByLine(a: string, b: string, effort = newEffort()): LineDiff {
+export function diffByLine(a: string, b: string, effort = newDiffBudget()): LineDiff {
   const aStarts = lineStarts(a);
   const bStarts = lineStarts(b);
   const { aStart, aEnd, bStart, bEnd } = commonEnds(a, b, aStarts, bStarts);
@@ -36,7 +43,7 @@ export function diffByLine(a: string, b: string, effort = newEffort()): LineDiff
   return { edits, aStarts, bStarts };
 }
 
-function equalLines(text: string, starts: Int32Array): Passes {
+function equalLines(text: string, starts: Int32Array): MaySlide {
   const line = (at: number): string => text.slice(starts[at], starts[at + 1]);
   return (one, other) => line(one) === line(other);
 }
@@ -44,7 +51,7 @@ function equalLines(text: string, starts: Int32Array): Passes {
 export function sequenceEdits(
   a: Int32Array,
   b: Int32Array,
-  effort = newEffort(),
+  effort = newDiffBudget(),
 ): readonly DiffEdit[] {
   const script = editScript(a, b, effort);
   if (script.isShortest) return script.edits;
@@ -119,15 +126,15 @@ function commonEnds(a: string, b: string, aStarts: Int32Array, bStarts: Int32Arr
 /** Numbers the lines, with equal numbers for equal lines. */
 function numberLines(text: string, starts: Int32Array, idOf: Map<string, number>): Int32Array {
   return Int32Array.from({ length: starts.length - 1 }, (_, line) =>
-    numberOf(text.slice(starts[line], starts[line + 1]), idOf),
+    internKey(text.slice(starts[line], starts[line + 1]), idOf),
   );
 }
 
 /** Pairs of equal lines that occur once in each text: the longest series that ascends in both. */
 function anchors(a: Int32Array, b: Int32Array): (readonly [number, number])[] {
-  const inB = placesOfUnique(b);
+  const inB = uniquePositions(b);
   const pairs: (readonly [number, number])[] = [];
-  for (const [id, at] of placesOfUnique(a)) {
+  for (const [id, at] of uniquePositions(a)) {
     const other = inB.get(id);
     if (other !== undefined) pairs.push([at, other]);
   }
@@ -135,7 +142,7 @@ function anchors(a: Int32Array, b: Int32Array): (readonly [number, number])[] {
   const tops: number[] = [];
   const previous = new Int32Array(pairs.length);
   pairs.forEach(([, place], pair) => {
-    const low = firstFrom(tops.length, (at) => pairs[tops[at]!]![1] < place);
+    const low = lowerBound(tops.length, (at) => pairs[tops[at]!]![1] < place);
     previous[pair] = low === 0 ? -1 : tops[low - 1]!;
     tops[low] = pair;
   });
@@ -148,7 +155,7 @@ function anchors(a: Int32Array, b: Int32Array): (readonly [number, number])[] {
  * Positions of the ids that occur once, in ascending order. If `isCounted` is given, only these
  * positions count.
  */
-export function placesOfUnique(
+export function uniquePositions(
   ids: Int32Array,
   isCounted?: (at: number) => boolean,
 ): ReadonlyMap<number, number> {

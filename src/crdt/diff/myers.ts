@@ -1,5 +1,5 @@
 /** Finds the shortest edit script between two sequences of numbers. Gives up beyond a limit. */
-import { numberOf } from '../../core/collections.js';
+import { internKey } from '../../core/collections.js';
 import { DIFF_EDITS_MAX, DIFF_STEPS_MAX } from '../../core/limits.js';
 
 /** Replaces `[aStart, aEnd)` of one sequence by `[bStart, bEnd)` of the other. */
@@ -13,11 +13,11 @@ export interface DiffEdit {
 export type Sequence = Int32Array | Uint32Array;
 
 /** Comparisons that a diff may still make, for all its hunks together. */
-export interface Effort {
+export interface DiffBudget {
   stepsLeft: number;
 }
 
-export function newEffort(): Effort {
+export function newDiffBudget(): DiffBudget {
   return { stepsLeft: DIFF_STEPS_MAX };
 }
 
@@ -29,7 +29,7 @@ export interface EditScript {
 }
 
 /** Gives up if more than `DIFF_EDITS_MAX` elements differ or the effort is used up. */
-export function editScript(a: Sequence, b: Sequence, effort = newEffort()): EditScript {
+export function editScript(a: Sequence, b: Sequence, effort = newDiffBudget()): EditScript {
   const middle = trimEnds(a, b);
   if (middle === undefined) return { edits: [], isShortest: true };
   const { aStart, aEnd, bStart, bEnd } = middle;
@@ -45,11 +45,11 @@ export function diffTexts(
   after: readonly string[],
 ): readonly DiffEdit[] {
   const numbers = new Map<string, number>();
-  const number = (text: string): number => numberOf(text, numbers);
+  const number = (text: string): number => internKey(text, numbers);
   return editScript(Int32Array.from(before, number), Int32Array.from(after, number)).edits;
 }
 
-function shortestEdits(a: Sequence, b: Sequence, effort: Effort): DiffEdit[] | undefined {
+function shortestEdits(a: Sequence, b: Sequence, effort: DiffBudget): DiffEdit[] | undefined {
   const max = Math.min(a.length + b.length, DIFF_EDITS_MAX);
   // The furthest position in `a` on each diagonal. Diagonal 0 is at index `zero`.
   const zero = max + 1;
@@ -110,7 +110,7 @@ function trimEnds(a: Sequence, b: Sequence): DiffEdit | undefined {
 }
 
 /** Checks whether two elements are equal and edits may move across them. */
-export type Passes = (one: number, other: number) => boolean;
+export type MaySlide = (one: number, other: number) => boolean;
 
 /**
  * Moves pure insertions and deletions as far towards the end as the result stays the same: of "aa",
@@ -119,8 +119,8 @@ export type Passes = (one: number, other: number) => boolean;
  */
 export function slide(
   edits: readonly DiffEdit[],
-  a: Passes,
-  b: Passes,
+  a: MaySlide,
+  b: MaySlide,
   aLength: number,
 ): DiffEdit[] {
   let limit = aLength + 1;

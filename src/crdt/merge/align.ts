@@ -4,7 +4,7 @@
  */
 import { diffTexts, type DiffEdit } from '../diff/myers.js';
 import { bestPairs } from './bestPairs.js';
-import { keyOf, likeness } from './units.js';
+import { keyOf, similarity } from './units.js';
 
 const LIKE = 0.5;
 /** With more pairs to compare, a changed range counts as a single edit. */
@@ -29,7 +29,7 @@ function pairUp(
   if (rows === 0 || columns === 0 || rows * columns > PAIRS_MAX) return [edit];
   if (rows === 1 && columns === 1) return [edit];
   const pairs = bestPairs(rows, columns, (row, column) => {
-    const alike = likeness(before[aStart + row]!, after[bStart + column]!);
+    const alike = similarity(before[aStart + row]!, after[bStart + column]!);
     return alike < LIKE ? 0 : alike;
   });
   if (pairs.length === 0) return [edit];

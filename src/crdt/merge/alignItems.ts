@@ -3,7 +3,7 @@
  * position. If both sides add items at the same position, the later side's come first, as in most
  * manual merges. A sorted list stays sorted.
  */
-import { numberOf } from '../../core/collections.js';
+import { internKey } from '../../core/collections.js';
 import type { Collection, Item } from './dataTree.js';
 import { labelItems, type Labels } from './labelItems.js';
 import { equalPairs, Match } from './matchItems.js';
@@ -166,7 +166,7 @@ class Order {
   ): void {
     if (earlier.length + later.length === 0) return;
     const numbers = new Map<number | AlignedItem, number>();
-    const number = (unit: AlignedItem): number => numberOf(this.newLabel(unit) ?? unit, numbers);
+    const number = (unit: AlignedItem): number => internKey(this.newLabel(unit) ?? unit, numbers);
     const pairs = equalPairs(Int32Array.from(earlier, number), Int32Array.from(later, number));
     let [from, to] = [0, 0];
     for (const [nextFrom, nextTo] of [...pairs, [earlier.length, later.length] as const]) {

@@ -4,7 +4,7 @@
  * create these trees.
  */
 
-import { numberOf } from '../../core/collections.js';
+import { internKey } from '../../core/collections.js';
 
 export type DataNode = ScalarNode | Collection;
 
@@ -66,20 +66,20 @@ export interface DataDocument {
 }
 
 /** Thrown if the text isn't valid in its format. */
-export class Unreadable extends Error {}
+export class MalformedData extends Error {}
 
 /**
  * Thrown if the text may be valid but isn't supported here, because it is too large or very
  * unusual.
  */
-export class Unread extends Unreadable {}
+export class UnsupportedData extends MalformedData {}
 
 /** The document that `read` returns. Null if the text can't be read. */
 export function readOrNull(read: () => DataDocument): DataDocument | null {
   try {
     return read();
   } catch (error) {
-    if (error instanceof Unreadable) return null;
+    if (error instanceof MalformedData) return null;
     throw error;
   }
 }
@@ -94,7 +94,7 @@ export interface KeyedValue {
  * Assigns ids to values: two values have the same id only if they are equal. Also caches scalars
  * and small collections by their text, so that versions share common parts.
  */
-export class Ids {
+export class ValueIds {
   readonly collections = new Map<string, Collection>();
   private readonly scalars = new Map<string, ScalarNode>();
   private readonly ids = new Map<string, number>();
@@ -104,7 +104,7 @@ export class Ids {
   scalar(text: string, valueOf: () => string): ScalarNode {
     let scalar = this.scalars.get(text);
     if (scalar === undefined) {
-      scalar = { kind: 'scalar', id: numberOf(valueOf(), this.ids), text };
+      scalar = { kind: 'scalar', id: internKey(valueOf(), this.ids), text };
       this.scalars.set(text, scalar);
     }
     return scalar;
@@ -113,9 +113,9 @@ export class Ids {
   /** Ignores the order of a map's keys. A key may occur twice. */
   collection(kind: 'map' | 'list', mark: string, entries: readonly KeyedValue[]): number {
     const parts = entries.map(({ key = '', value }) =>
-      kind === 'map' ? `${numberOf(key, this.keys)}:${value.id}` : `${value.id}`,
+      kind === 'map' ? `${internKey(key, this.keys)}:${value.id}` : `${value.id}`,
     );
     if (kind === 'map') parts.sort();
-    return numberOf(`${kind === 'map' ? '{' : '['}${mark} ${parts.join()}`, this.ids);
+    return internKey(`${kind === 'map' ? '{' : '['}${mark} ${parts.join()}`, this.ids);
   }
 }

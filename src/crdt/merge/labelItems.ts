@@ -3,7 +3,7 @@
  * comes from a map item's key, from the field that identifies an object in a list, or else from the
  * value.
  */
-import { numberOf } from '../../core/collections.js';
+import { internKey } from '../../core/collections.js';
 import type { Collection, DataNode, Item } from './dataTree.js';
 
 /** Names of fields that usually identify objects. */
@@ -24,7 +24,7 @@ export interface Labels {
 export function labelItems(versions: readonly Collection[]): Labels {
   if (versions[0]!.kind === 'map') {
     const keys = new Map<string, number>();
-    const of = ({ key = '' }: Item): number => numberOf(key, keys);
+    const of = ({ key = '' }: Item): number => internKey(key, keys);
     return { of, nameOf: ({ key = '' }) => key, isNamed: () => true };
   }
   const field = identifyingField(versions);

@@ -38,7 +38,7 @@ function isSuccessor(before: DataNode, after: DataNode): boolean {
     old!.length < young!.length ? [old!, new Set(young)] : [young!, new Set(old)];
   return (
     (fewer.length > 0 && fewer.every((key) => more.has(key))) ||
-    likeness(contentOf(before), contentOf(after)) > 0
+    similarity(contentOf(before), contentOf(after)) > 0
   );
 }
 
@@ -61,7 +61,7 @@ function pairComparable(
   const parts = [...old, ...young].reduce((sum, { size }) => sum + size + 1, 0);
   if (parts * Math.max(rows.length, columns.length) > DATA_COMPARISONS_MAX) return undefined;
   const pairs = find(rows.length, columns.length, (row, column) =>
-    likeness(old[row]!, young[column]!),
+    similarity(old[row]!, young[column]!),
   );
   return pairs.map(([row, column]) => [rows[row]!, columns[column]!]);
 }
@@ -107,7 +107,7 @@ function contentOf(node: DataNode): Content {
 /**
  * The common content of two values as a share of the larger one. 0 if it is below the threshold.
  */
-function likeness(one: Content, other: Content): number {
+function similarity(one: Content, other: Content): number {
   let common = 0;
   for (const [part, length] of one) common += Math.min(length, other.get(part) ?? 0);
   const share = common / Math.max(lengthOf(one), lengthOf(other), 1);

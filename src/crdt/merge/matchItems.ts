@@ -1,5 +1,5 @@
 /** The items of a list or map that one side kept, and those that it moved. */
-import { placesOfUnique, sequenceEdits } from '../diff/lines.js';
+import { uniquePositions, sequenceEdits } from '../diff/lines.js';
 import type { IndexPair } from './bestPairs.js';
 import type { DataNode, Item } from './dataTree.js';
 import type { Labels } from './labelItems.js';
@@ -36,8 +36,8 @@ export class Match {
     const after = Int32Array.from(this.side, this.labels.of);
     const inPlace = equalPairs(before, after);
     for (const [from, to] of inPlace) this.add(from, to);
-    const elsewhere = placesOfUnique(after, (at) => this.origins[at] === -1);
-    for (const [label, from] of placesOfUnique(before, (at) => this.places[at] === -1)) {
+    const elsewhere = uniquePositions(after, (at) => this.origins[at] === -1);
+    for (const [label, from] of uniquePositions(before, (at) => this.places[at] === -1)) {
       const to = elsewhere.get(label);
       if (to !== undefined) this.add(from, to, true);
     }

@@ -9,7 +9,13 @@ import {
   DATA_YAML_CHARS_MAX,
   DATA_YAML_VALUES_MAX,
 } from '../../core/limits.js';
-import { Ids, readOrNull, Unread, Unreadable, type DataDocument } from './dataTree.js';
+import {
+  ValueIds,
+  readOrNull,
+  UnsupportedData,
+  MalformedData,
+  type DataDocument,
+} from './dataTree.js';
 import { withReplaced, type Merged } from './merged.js';
 import { mergeLines } from './mergeLines.js';
 import { mergeTrees } from './mergeTrees.js';
@@ -51,7 +57,7 @@ export function mergeData(
 ): Merged | null {
   const format = formatOf(path, Math.max(base.length, earlier.length, later.length));
   if (format === undefined) return null;
-  const ids = new Ids();
+  const ids = new ValueIds();
   // The merged text may hold the values of all three versions.
   const read = (text: string, files: number): DataDocument | null =>
     readOrNull(() => format.read(text, ids, files * format.valuesMax));
@@ -86,9 +92,9 @@ export function isValidData(path: string, text: string): boolean {
   const format = formatOf(path, text.length);
   if (format === undefined) return true;
   try {
-    return format.read(text, new Ids(), format.valuesMax).isUsual;
+    return format.read(text, new ValueIds(), format.valuesMax).isUsual;
   } catch (error) {
-    if (error instanceof Unreadable) return error instanceof Unread;
+    if (error instanceof MalformedData) return error instanceof UnsupportedData;
     throw error;
   }
 }

@@ -4,7 +4,7 @@
  * result has the elements of both.
  */
 import { DATA_VALUES_MAX } from '../../core/limits.js';
-import { Ids, readOrNull, type Collection, type DataNode } from './dataTree.js';
+import { ValueIds, readOrNull, type Collection, type DataNode } from './dataTree.js';
 import { withReplaced, type Clash, type Merged, type Replacement } from './merged.js';
 import { mergeData } from './mergeData.js';
 import { mergeText } from './mergeText.js';
@@ -84,7 +84,7 @@ function comparable(
   earlier: string,
   later: string,
 ): readonly [string, string, string] | null {
-  const ids = new Ids();
+  const ids = new ValueIds();
   const [was, one, other] = [base, earlier, later].map((text) => valuesOf(text, ids));
   if (was == null || one == null || other == null) return null;
   const ofBase: Replacement[] = [];
@@ -116,7 +116,7 @@ function isFieldValue({ node }: Value): boolean {
 }
 
 /** Null unless the text is a block of `key: value` with unique keys. */
-function valuesOf(text: string, ids: Ids): ReadonlyMap<string, Value> | null {
+function valuesOf(text: string, ids: ValueIds): ReadonlyMap<string, Value> | null {
   const document = readOrNull(() => readYaml(text, ids, DATA_VALUES_MAX));
   if (document?.isStrict !== true) return null;
   const { head, items } = document.root;

@@ -17,7 +17,7 @@ export function mergeText(path: string, base: string, earlier: string, later: st
   if (earlier === later || earlier === base) return { text: later, clashes: [] };
   if (later === base) return { text: earlier, clashes: [] };
   const [was, one, other] = [base, earlier, later].map((text) => withLineEnd(joinEncoded(text)));
-  const merging = new Merging(path);
+  const merging = new TextMerger(path);
   merging.merge({ base: was!, earlier: one!, later: other! });
   const isEnded = (text: string): boolean => text === '' || text.endsWith('\n');
   const merged = isEnded(earlier) === isEnded(base) ? isEnded(later) : isEnded(earlier);
@@ -52,7 +52,7 @@ type Span = readonly [start: number, end: number];
 
 /** Combines edits of both sides that overlap or touch. */
 function* regionsOf(earlier: readonly DiffEdit[], later: readonly DiffEdit[]): Iterable<Region> {
-  const [one, other] = [new Shifting(earlier), new Shifting(later)];
+  const [one, other] = [new EditCursor(earlier), new EditCursor(later)];
   for (;;) {
     const start = Math.min(one.next, other.next);
     if (start === Infinity) return;
@@ -71,7 +71,7 @@ function* regionsOf(earlier: readonly DiffEdit[], later: readonly DiffEdit[]): I
 }
 
 /** Iterates over the edits of one side. */
-class Shifting {
+class EditCursor {
   private at = 0;
   /** Number of lines that this side has added so far, minus those that it deleted. */
   shift = 0;
@@ -94,7 +94,7 @@ class Shifting {
   }
 }
 
-class Merging {
+class TextMerger {
   private readonly prose: boolean;
   /** Lines are independent of those around them. */
   private readonly isList: boolean;

@@ -3,7 +3,7 @@
  * texts.
  */
 import { alignItems, itemOf, shownBy, type AlignedItem } from './alignItems.js';
-import type { Collection, DataNode, KeyedValue, Ids } from './dataTree.js';
+import type { Collection, DataNode, KeyedValue, ValueIds } from './dataTree.js';
 import { Layout, sideOf } from './layout.js';
 import type { Clash, Merged, MergeSide, ThreeWay } from './merged.js';
 
@@ -13,7 +13,7 @@ export interface MergedTree extends Merged {
 }
 
 /** Null if it is unclear which of several documents correspond. */
-export function mergeTrees(versions: ThreeWay<Collection>, ids: Ids): MergedTree | null {
+export function mergeTrees(versions: ThreeWay<Collection>, ids: ValueIds): MergedTree | null {
   const writer = new TreeWriter('later', ids);
   const id = writer.writeRoot(versions);
   return id === undefined ? null : { text: writer.text, clashes: writer.clashes, id };
@@ -29,7 +29,7 @@ class TreeWriter {
 
   constructor(
     private readonly winner: MergeSide,
-    private readonly ids: Ids,
+    private readonly ids: ValueIds,
   ) {}
 
   get text(): string {

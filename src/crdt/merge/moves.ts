@@ -8,7 +8,7 @@ import { linesOf } from '../diff/lines.js';
 import type { DiffEdit } from '../diff/myers.js';
 import { alignUnits } from './align.js';
 import type { ThreeWay } from './merged.js';
-import { keyOf, likeness } from './units.js';
+import { keyOf, similarity } from './units.js';
 
 /**
  * From this similarity on, a deleted line and one inserted elsewhere count as one line that was
@@ -77,7 +77,7 @@ function movesOf(base: readonly string[], mover: Side, other: Side): readonly Mo
     gone.filter((from) => !pairs.has(from)),
     come.filter((to) => !found.has(to)),
   ] as const;
-  for (const [from, to] of likePairs(...left)) {
+  for (const [from, to] of similarPairs(...left)) {
     if (!contested.has(from) || pairs.has(from) || found.has(to)) continue;
     pairs.set(from, to);
     found.add(to);
@@ -103,7 +103,7 @@ function candidates(
   return lines
     .slice(start, end)
     .map((text, at): Candidate => ({ line: start + at, edit, text }))
-    .filter(({ text }) => isTelling(text));
+    .filter(({ text }) => isDistinctive(text));
 }
 
 function isChanged(line: number, { edits }: Side): boolean {
@@ -125,10 +125,10 @@ function* equalPairs(gone: readonly Candidate[], come: readonly Candidate[]): It
 }
 
 /** Lines that were moved and edited, the most similar first. Lines edited in place aren't moved. */
-function likePairs(gone: readonly Candidate[], come: readonly Candidate[]): readonly Pair[] {
+function similarPairs(gone: readonly Candidate[], come: readonly Candidate[]): readonly Pair[] {
   if (gone.length * come.length > PAIRS_MAX) return [];
   const pairs = gone
-    .flatMap((from) => come.map((to) => ({ from, to, like: likeness(from.text, to.text) })))
+    .flatMap((from) => come.map((to) => ({ from, to, like: similarity(from.text, to.text) })))
     .filter(({ like }) => like >= LIKE);
   const inPlace = pairs.filter(({ from, to }) => from.edit === to.edit);
   const edited = new Set(inPlace.flatMap(({ from, to }) => [from, to]));
@@ -139,7 +139,7 @@ function likePairs(gone: readonly Candidate[], come: readonly Candidate[]): read
 }
 
 /** Checks that a line has enough letters to be distinguishable. */
-function isTelling(line: string): boolean {
+function isDistinctive(line: string): boolean {
   return (line.match(/[\p{L}\p{N}]/gu) ?? []).length >= 4;
 }
 

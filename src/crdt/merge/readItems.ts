@@ -1,5 +1,5 @@
 /** Decides which comments and white space of a list or map belong to which item. */
-import type { Collection, DataNode, Ids, Item } from './dataTree.js';
+import type { Collection, DataNode, ValueIds, Item } from './dataTree.js';
 
 /** The position of an item in a text. */
 export interface ItemPosition {
@@ -16,7 +16,7 @@ export interface ItemPosition {
 /** A collection without brackets and marks. */
 export const PLAIN = { separator: '', mark: '', open: '', close: '', empty: '' } as const;
 
-type Around = Pick<Collection, 'head' | 'items' | 'end' | 'isTrailed' | 'gap'>;
+type BareCollection = Pick<Collection, 'head' | 'items' | 'end' | 'isTrailed' | 'gap'>;
 
 /**
  * `start` is the position after the opening bracket, and `end` the one before the closing bracket.
@@ -26,7 +26,7 @@ export function readItems(
   start: number,
   parts: readonly ItemPosition[],
   end: number,
-): Around {
+): BareCollection {
   const items: Item[] = [];
   let rest = text.slice(start, parts[0]?.start ?? end);
   const first = parts.length === 0 ? 0 : endOfHead(rest);
@@ -53,7 +53,7 @@ export function readItems(
 }
 
 /** Reads the text around a file's value or values. */
-export function readRoot(text: string, parts: readonly ItemPosition[], ids: Ids): Collection {
+export function readRoot(text: string, parts: readonly ItemPosition[], ids: ValueIds): Collection {
   const around = readItems(text, 0, parts, text.length);
   const id = ids.collection('list', '', around.items);
   return { ...PLAIN, ...around, kind: 'list', id, text };

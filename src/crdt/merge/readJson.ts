@@ -2,12 +2,12 @@
 import { createScanner, type JSONScanner } from 'jsonc-parser';
 import { DATA_DEPTH_MAX } from '../../core/limits.js';
 import {
-  Unread,
-  Unreadable,
+  UnsupportedData,
+  MalformedData,
   type Collection,
   type DataDocument,
   type DataNode,
-  type Ids,
+  type ValueIds,
 } from './dataTree.js';
 import { PLAIN, readItems, readRoot, type ItemPosition } from './readItems.js';
 
@@ -33,8 +33,8 @@ const TOKEN = {
 /** Lists and maps up to this length are cached by their text. */
 const KNOWN_CHARS_MAX = 4_096;
 
-/** Throws `Unreadable`. */
-export function readJson(text: string, ids: Ids, valuesMax: number): DataDocument {
+/** Throws `MalformedData`. */
+export function readJson(text: string, ids: ValueIds, valuesMax: number): DataDocument {
   return new JsonReader(text, ids, valuesMax).document();
 }
 
@@ -51,7 +51,7 @@ class JsonReader {
 
   constructor(
     private readonly text: string,
-    private readonly ids: Ids,
+    private readonly ids: ValueIds,
     private valuesLeft: number,
   ) {
     this.scanner = createScanner(text, false);
@@ -60,7 +60,7 @@ class JsonReader {
   document(): DataDocument {
     this.next();
     const part = this.part(undefined, this.start, 0);
-    if (this.token !== TOKEN.end) throw new Unreadable();
+    if (this.token !== TOKEN.end) throw new MalformedData();
     return {
       root: readRoot(this.text, [part], this.ids),
       isStrict: this.isStrict,
@@ -72,7 +72,7 @@ class JsonReader {
     this.behind = this.scanner.getPosition();
     do {
       this.token = this.scanner.scan();
-      if (Number(this.scanner.getTokenError()) !== 0) throw new Unreadable();
+      if (Number(this.scanner.getTokenError()) !== 0) throw new MalformedData();
       if (this.token === TOKEN.lineComment || this.token === TOKEN.blockComment) {
         this.isStrict = false;
         this.hasComments = true;
@@ -82,7 +82,7 @@ class JsonReader {
   }
 
   private skip(token: number): void {
-    if (this.token !== token) throw new Unreadable();
+    if (this.token !== token) throw new MalformedData();
     this.next();
   }
 
@@ -97,7 +97,7 @@ class JsonReader {
   }
 
   private value(depth: number): DataNode {
-    if (this.valuesLeft === 0) throw new Unread();
+    if (this.valuesLeft === 0) throw new UnsupportedData();
     this.valuesLeft -= 1;
     switch (this.token) {
       case TOKEN.openBrace:
@@ -116,7 +116,7 @@ class JsonReader {
         return scalar;
       }
       default:
-        throw new Unreadable();
+        throw new MalformedData();
     }
   }
 
@@ -131,7 +131,7 @@ class JsonReader {
   }
 
   private collection(depth: number): Collection {
-    if (depth === DATA_DEPTH_MAX) throw new Unread();
+    if (depth === DATA_DEPTH_MAX) throw new UnsupportedData();
     const start = this.start;
     const isMap = this.token === TOKEN.openBrace;
     const wasStrict = this.isStrict;
@@ -140,7 +140,7 @@ class JsonReader {
     const inner = this.behind;
     const parts: ItemPosition[] = [];
     while (this.token !== (isMap ? TOKEN.closeBrace : TOKEN.closeBracket)) {
-      if (parts.length > 0 && parts.at(-1)!.comma === undefined) throw new Unreadable();
+      if (parts.length > 0 && parts.at(-1)!.comma === undefined) throw new MalformedData();
       const itemStart = this.start;
       parts.push(this.part(isMap ? this.key() : undefined, itemStart, depth + 1));
     }

@@ -6,12 +6,12 @@
 import { ParseError, parseTOML, type AST } from 'toml-eslint-parser';
 import { DATA_DEPTH_MAX, DATA_TOML_TOKEN_CHARS_MAX } from '../../core/limits.js';
 import {
-  Unread,
-  Unreadable,
+  UnsupportedData,
+  MalformedData,
   type Collection,
   type DataDocument,
   type DataNode,
-  type Ids,
+  type ValueIds,
 } from './dataTree.js';
 import {
   endOfLine,
@@ -40,19 +40,19 @@ function checkSizes(text: string, valuesMax: number): void {
     else if (token === ']' || token === '}') depth -= 1;
     const isLong = token.length > DATA_TOML_TOKEN_CHARS_MAX;
     // Each value has at most one key and two brackets.
-    if (isLong || depth > DATA_DEPTH_MAX || count > 4 * valuesMax) throw new Unread();
+    if (isLong || depth > DATA_DEPTH_MAX || count > 4 * valuesMax) throw new UnsupportedData();
   }
 }
 
-/** Throws `Unreadable`. */
-export function readToml(text: string, ids: Ids, valuesMax: number): DataDocument {
+/** Throws `MalformedData`. */
+export function readToml(text: string, ids: ValueIds, valuesMax: number): DataDocument {
   return new TomlReader(text, ids, valuesMax).document();
 }
 
 class TomlReader {
   constructor(
     private readonly text: string,
-    private readonly ids: Ids,
+    private readonly ids: ValueIds,
     private valuesLeft: number,
   ) {}
 
@@ -71,7 +71,7 @@ class TomlReader {
     try {
       return parseTOML(this.text);
     } catch (error) {
-      if (error instanceof ParseError) throw new Unreadable();
+      if (error instanceof ParseError) throw new MalformedData();
       throw error;
     }
   }
@@ -91,7 +91,7 @@ class TomlReader {
         continue;
       }
       // Other tables may come between those of an array.
-      if (arrays.has(name)) throw new Unread();
+      if (arrays.has(name)) throw new UnsupportedData();
       arrays.add(name);
       let end = at + 1;
       while (end < tables.length && nameOf(tables[end]!, depth) === name) end += 1;
@@ -148,7 +148,7 @@ class TomlReader {
   }
 
   private value(node: AST.TOMLContentNode): DataNode {
-    if (this.valuesLeft === 0) throw new Unread();
+    if (this.valuesLeft === 0) throw new UnsupportedData();
     this.valuesLeft -= 1;
     if (node.type === 'TOMLArray') {
       const parts = node.elements.map((element) => this.part(undefined, element.range[0], element));
@@ -167,7 +167,7 @@ class TomlReader {
     [start, end]: AST.Range,
     items: readonly ItemPosition[],
   ): Collection {
-    const parts = items.map((part) => ({ ...part, comma: this.commaBehind(part.end) }));
+    const parts = items.map((part) => ({ ...part, comma: this.commaAfter(part.end) }));
     const { gap, ...around } = readItems(this.text, start + 1, parts, end - 1);
     const text = this.text.slice(start, end);
     return {
@@ -184,7 +184,7 @@ class TomlReader {
     };
   }
 
-  private commaBehind(end: number): number | undefined {
+  private commaAfter(end: number): number | undefined {
     for (let at = end; ; at = endOfLine(this.text, at)) {
       at = endOfSpace(this.text, at);
       if (this.text[at] !== '#') return this.text[at] === ',' ? at : undefined;

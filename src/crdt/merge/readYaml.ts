@@ -2,11 +2,11 @@
 import { Composer, CST, Lexer, Parser } from 'yaml';
 import { DATA_DEPTH_MAX } from '../../core/limits.js';
 import {
-  Unread,
-  Unreadable,
+  UnsupportedData,
+  MalformedData,
   type Collection,
   type DataDocument,
-  type Ids,
+  type ValueIds,
   type ScalarNode,
 } from './dataTree.js';
 import { endOfLine, endOfSpace, readItems, readRoot, type ItemPosition } from './readItems.js';
@@ -15,8 +15,8 @@ import { endOfLine, endOfSpace, readItems, readRoot, type ItemPosition } from '.
 const TEXT = /^(?!(?:true|false|yes|no|on|off|y|n|null)$)(?:[a-z_/]|[^\0-\x7f])/i;
 const NULL = /^(?:~|null|Null|NULL|)$/;
 
-/** Throws `Unreadable`. */
-export function readYaml(text: string, ids: Ids, valuesMax: number): DataDocument {
+/** Throws `MalformedData`. */
+export function readYaml(text: string, ids: ValueIds, valuesMax: number): DataDocument {
   return new YamlReader(text, ids, valuesMax).document();
 }
 
@@ -38,13 +38,13 @@ class YamlReader {
 
   constructor(
     private readonly text: string,
-    private readonly ids: Ids,
+    private readonly ids: ValueIds,
     private valuesLeft: number,
   ) {}
 
   document(): DataDocument {
     const tokens = this.parse();
-    if (tokens.some(({ type }) => type === 'doc-end')) throw new Unread();
+    if (tokens.some(({ type }) => type === 'doc-end')) throw new UnsupportedData();
     const documents = tokens.filter((token) => token.type === 'document');
     const parts = documents.map((token) => this.documentPart(token));
     if (parts.length === 0) parts.push(this.nothing());
@@ -60,20 +60,20 @@ class YamlReader {
     let texts = 0;
     for (const lexeme of new Lexer().lex(this.text)) {
       for (const token of parser.next(lexeme)) tokens.push(token);
-      if (parser.stack.length > DATA_DEPTH_MAX) throw new Unread();
+      if (parser.stack.length > DATA_DEPTH_MAX) throw new UnsupportedData();
       if (lexeme === CST.DOCUMENT) anchors.clear();
       if (!isText && lexeme.startsWith('&')) anchors.add(lexeme.slice(1));
       const isAlias = !isText && lexeme.startsWith('*');
-      if (isAlias && !anchors.has(lexeme.slice(1))) throw new Unreadable();
+      if (isAlias && !anchors.has(lexeme.slice(1))) throw new MalformedData();
       isText = lexeme === CST.SCALAR;
       if (isText) texts += 1;
       // Counts keys and values.
-      if (texts > 2 * this.valuesLeft) throw new Unread();
+      if (texts > 2 * this.valuesLeft) throw new UnsupportedData();
     }
     for (const token of parser.end()) tokens.push(token);
     const options = { uniqueKeys: false, schema: 'failsafe', logLevel: 'error' } as const;
     for (const { errors } of new Composer(options).compose(tokens)) {
-      if (errors.length > 0) throw new Unreadable();
+      if (errors.length > 0) throw new MalformedData();
     }
     return tokens;
   }
@@ -96,7 +96,7 @@ class YamlReader {
   }
 
   private value(token: CST.Token | null | undefined, place: Place): Value {
-    if (this.valuesLeft === 0) throw new Unread();
+    if (this.valuesLeft === 0) throw new UnsupportedData();
     this.valuesLeft -= 1;
     switch (token?.type) {
       case 'block-map':
@@ -119,7 +119,7 @@ class YamlReader {
         return this.scalar(meaningOf(token), place, end);
       }
       default:
-        throw new Unread();
+        throw new UnsupportedData();
     }
   }
 
@@ -189,7 +189,7 @@ class YamlReader {
     let valueStart = sign === -1 ? start : endOf(around[sign]!);
     let name: string | undefined;
     if (kind === 'map') {
-      if (!isScalar(key)) throw new Unread();
+      if (!isScalar(key)) throw new UnsupportedData();
       name = key.type === 'alias' ? key.source : CST.resolveAsScalar(key).value;
       if (sign === -1) valueStart = endOf(key);
     }
@@ -278,7 +278,7 @@ function sourceOf(marks: readonly CST.SourceToken[]): string {
 /** The start of a key or value, including its anchor and tag. */
 function startOf(before: readonly CST.SourceToken[], token: CST.Token | null | undefined): number {
   const first = before.find((one) => isMark(one) || one.type === 'explicit-key-ind') ?? token;
-  if (first == null) throw new Unread();
+  if (first == null) throw new UnsupportedData();
   return first.offset;
 }
 

@@ -66,7 +66,7 @@ export function keyOf(unit: string): string {
 }
 
 /** The fraction of words that two units have in common, from 0 to 1. */
-export function likeness(one: string, other: string): number {
+export function similarity(one: string, other: string): number {
   const [a, b] = [wordsOf(one), wordsOf(other)];
   if (a.length + b.length === 0) return 0;
   const left = new Map<string, number>();

@@ -40,7 +40,7 @@ function decides(edit: DiffEdit, { range, lost }: Clash, before: string, after: 
   if (aStart > end || aEnd < start) return false;
   if (aStart < aEnd) return aStart < end && aEnd > start;
   const added = after.slice(edit.bStart, edit.bEnd);
-  if (lost.trim() !== '' && has(added, lost.trim())) return true;
+  if (lost.trim() !== '' && containsWholeWords(added, lost.trim())) return true;
   const isWithin = start === end || (aStart > start && aStart < end);
   return isWithin && (added === '' || !isOfLines(added, before, aStart));
 }
@@ -53,7 +53,7 @@ function isOfLines(added: string, before: string, at: number): boolean {
 }
 
 /** Adds the clashes that were open on either side, unless one side has decided them. */
-export function withOpen(
+export function mergeOpenClashes(
   text: string,
   fresh: readonly OpenClash[],
   base: TextState,
@@ -83,7 +83,7 @@ function nameOf({ keptBy, lostBy, lost }: OpenClash): string {
 }
 
 /** Checks whether a text contains a piece that isn't part of longer words. */
-export function has(text: string, piece: string): boolean {
+export function containsWholeWords(text: string, piece: string): boolean {
   const isWord = (at: number): boolean => /[\p{L}\p{N}_]/u.test(text.charAt(at));
   for (let at = text.indexOf(piece); at >= 0; at = text.indexOf(piece, at + 1)) {
     const end = at + piece.length;

@@ -38,7 +38,10 @@ export class DiamondEngine implements MergeEngine {
 
   append({ log, runs }: TextOp): void {
     if (log !== this.#agent) {
-      assert(log.length <= AGENT_BYTES_MAX, () => `Diamond Types takes agent names up to ${AGENT_BYTES_MAX} bytes, got ${log}`);
+      assert(
+        log.length <= AGENT_BYTES_MAX,
+        () => `Diamond Types takes agent names up to ${AGENT_BYTES_MAX} bytes, got ${log}`,
+      );
       this.#log.setAgent(log);
       this.#agent = log;
     }

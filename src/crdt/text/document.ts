@@ -47,7 +47,10 @@ export class TextDocument {
 
   private constructor(options: TextDocumentOptions) {
     const { snapshot, history } = options;
-    assert(snapshot === undefined || history !== undefined, 'a document that opens from a snapshot needs the option history');
+    assert(
+      snapshot === undefined || history !== undefined,
+      'a document that opens from a snapshot needs the option history',
+    );
     this.#options = options;
     this.#heads = snapshot?.heads ?? [];
     this.#text = snapshot?.text ?? '';
@@ -167,7 +170,7 @@ export class TextDocument {
       this.#options.name ?? '',
     );
     for (const op of ops()) this.#merged.add(op);
-    if (before !== null && !this.#merged.hasDead) this.#merged.know(this.#heads, before);
+    if (before !== null && !this.#merged.hasDead) this.#merged.cacheText(this.#heads, before);
     this.#text = undefined;
     this.#buffer = undefined;
   }

@@ -5,7 +5,7 @@
  *
  * Source: Gentle and Kleppmann, "Collaborative Text Editing with Eg-walker", EuroSys 2025.
  */
-import { firstFrom } from '../../core/collections.js';
+import { lowerBound } from '../../core/collections.js';
 import { assert } from '../../core/errors.js';
 import { MaxHeap } from './heap.js';
 import { compareHeads, type Head } from './op.js';
@@ -68,7 +68,7 @@ export class EventGraph {
 
   find(name: Head): number | undefined {
     const log = this.logs.get(name.log) ?? [];
-    const found = log[firstFrom(log.length, (at) => compareHeads(this.name(log[at]!), name) < 0)];
+    const found = log[lowerBound(log.length, (at) => compareHeads(this.name(log[at]!), name) < 0)];
     return found !== undefined && compareHeads(this.name(found), name) === 0 ? found : undefined;
   }
 

@@ -110,7 +110,10 @@ export class MergedText {
 
   /** Adding a known op again changes nothing. */
   add(change: TextOp): Added {
-    assert(this.usesWalker || !MergedText.needsWalker(change), 'got an op that needs the walker while Diamond Types is the merge engine');
+    assert(
+      this.usesWalker || !MergedText.needsWalker(change),
+      'got an op that needs the walker while Diamond Types is the merge engine',
+    );
     const known = this.#graph.find(change);
     if (known !== undefined) return this.#malformed.get(known) ?? OK;
 
@@ -157,7 +160,7 @@ export class MergedText {
   }
 
   /** Caches a known text, which saves replaying its ops. */
-  know(heads: readonly Head[], text: string): void {
+  cacheText(heads: readonly Head[], text: string): void {
     const ops = heads.map((head) => this.#graph.find(head));
     if (ops.every((op) => op !== undefined)) this.#keep(this.#graph.version(ops).join(), text);
   }

@@ -9,7 +9,13 @@
  */
 import { editsBetween } from '../diff/diff.js';
 import type { EventGraph, Version } from './graph.js';
-import { has, openAfter, withOpen, type OpenClash, type TextState } from './clashes.js';
+import {
+  containsWholeWords,
+  openAfter,
+  mergeOpenClashes,
+  type OpenClash,
+  type TextState,
+} from './clashes.js';
 import type { TextRun } from './op.js';
 import type { DiffEdit } from '../diff/myers.js';
 import type { Merged } from '../merge/merged.js';
@@ -96,7 +102,7 @@ export class TextVersions {
       ? { text: letters(version), clashes: [] }
       : mergeFile(this.path, base.text, earlier.text, later.text);
     const settled = this.settle(merged, base.text, onlyA, onlyB);
-    return withOpen(settled.text, settled.clashes, base, [earlier, later]);
+    return mergeOpenClashes(settled.text, settled.clashes, base, [earlier, later]);
   }
 
   /** Shows the latest version in each clash, and adds the authors. */
@@ -114,8 +120,8 @@ export class TextVersions {
       settled += text.slice(done, range[0]);
       [, done] = range;
       // If one side once had the other's version and then changed it, there is no clash.
-      const isOver = !this.passed(lost, base, later) && this.passed(kept, base, earlier);
-      if (isOver || this.passed(lost, base, later)) {
+      const isOver = !this.hasReplaced(lost, base, later) && this.hasReplaced(kept, base, earlier);
+      if (isOver || this.hasReplaced(lost, base, later)) {
         settled += isOver ? lost : kept;
         continue;
       }
@@ -145,10 +151,10 @@ export class TextVersions {
   }
 
   /** Checks whether a side once had a new piece of text and has replaced it since. */
-  private passed(text: string, base: string, ops: readonly number[]): boolean {
+  private hasReplaced(text: string, base: string, ops: readonly number[]): boolean {
     const piece = text.trim();
-    if (ops.length < 2 || piece === '' || has(base, piece)) return false;
-    return this.newestOf(ops).some((op) => has(this.history.letters([op]), piece));
+    if (ops.length < 2 || piece === '' || containsWholeWords(base, piece)) return false;
+    return this.newestOf(ops).some((op) => containsWholeWords(this.history.letters([op]), piece));
   }
 
   /** The newest common version, given the ops that only one of two versions includes. */
@@ -177,7 +183,8 @@ export class TextVersions {
     const { graph, letters } = this.history;
     const piece = text.trim();
     const newest = this.newestOf(ops);
-    const isIn = (version: Version): boolean => version.length > 0 && has(letters(version), piece);
+    const isIn = (version: Version): boolean =>
+      version.length > 0 && containsWholeWords(letters(version), piece);
     const author = newest.find((op) => isIn([op]) && !isIn(graph.parents(op)));
     return (piece === '' || ops.length === 1 ? undefined : author) ?? newest[0]!;
   }

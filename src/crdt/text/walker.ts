@@ -166,7 +166,10 @@ export class Walker implements MergeEngine {
     // A deleted item is no longer visible, so the next one moves to its position.
     for (let done = 0; done < count;) {
       const place = this.#list.at(unit === 'visible' ? pos : pos + done, unit);
-      assert(place !== undefined, () => `op ${op} deletes at ${pos}, beyond the text that it was checked against`);
+      assert(
+        place !== undefined,
+        () => `op ${op} deletes at ${pos}, beyond the text that it was checked against`,
+      );
       const start = place.span.id + place.offset;
       const { length } = this.#list.isolate(start, count - done);
       this.#list.shift(start, length, 1);
@@ -183,7 +186,10 @@ export class Walker implements MergeEngine {
     let originLeft = START;
     if (pos > 0) {
       const place = this.#list.at(pos - 1, unit);
-      assert(place !== undefined, () => `op ${op} inserts at ${pos}, beyond the text that it was checked against`);
+      assert(
+        place !== undefined,
+        () => `op ${op} inserts at ${pos}, beyond the text that it was checked against`,
+      );
       originLeft = place.span.id + place.offset;
       const isInside = place.offset + 1 < place.span.length;
       left = isInside ? this.#list.split(place.span, place.offset + 1)[0] : place.span;

@@ -22,14 +22,14 @@ import { hex, list, record, uint } from '../../core/encoding/codec.js';
 export const PACKS_FOLDER: Path = 'blobs/packs';
 
 /** A range of bytes in a pack. */
-interface Place {
+interface PackRange {
   readonly file: Path;
   readonly offset: number;
   readonly length: number;
 }
 
 /** The position of a chunk. */
-export interface PackedChunk extends Place {
+export interface PackedChunk extends PackRange {
   readonly hash: string;
 }
 
@@ -47,7 +47,7 @@ export async function writePack(
   const table = encodeCanonical(TABLE.encode(held));
   const file = `${PACKS_FOLDER}/${hashHex('wn/blob/1', table)}`;
   await storage.replace(file, [encodeRecord(table), ...chunks.map(({ bytes }) => bytes)]);
-  return placesIn(file, table);
+  return parsePackTable(file, table);
 }
 
 /** Reads a pack's own list of chunks. Null if it is damaged. */
@@ -59,10 +59,10 @@ export function readPackTable(storage: Storage, file: Path): readonly PackedChun
     storage.readSync(file, 0, RECORD_HEAD_BYTES + length) ?? new Uint8Array(),
     0,
   );
-  return read.ok ? orNull(() => placesIn(file, read.payload)) : null;
+  return read.ok ? orNull(() => parsePackTable(file, read.payload)) : null;
 }
 
-function placesIn(file: Path, table: Uint8Array): readonly PackedChunk[] {
+function parsePackTable(file: Path, table: Uint8Array): readonly PackedChunk[] {
   let offset = RECORD_HEAD_BYTES + table.byteLength;
   return TABLE.decode(decodeCanonical(table)).map(({ hash, length }) => {
     offset += length;
@@ -70,7 +70,10 @@ function placesIn(file: Path, table: Uint8Array): readonly PackedChunk[] {
   });
 }
 
-export function readPacked(storage: Storage, { file, offset, length }: Place): Uint8Array | null {
+export function readPacked(
+  storage: Storage,
+  { file, offset, length }: PackRange,
+): Uint8Array | null {
   const bytes = storage.readSync(file, offset, offset + length);
   return bytes?.byteLength === length ? bytes : null;
 }
@@ -104,7 +107,7 @@ export function findPacked(tables: Tables, hash: string): PackedChunk | null {
 /** Chunks that are adjacent in one pack, or a single chunk outside of packs. */
 interface Run {
   readonly hashes: readonly string[];
-  readonly place: Place | null;
+  readonly place: PackRange | null;
 }
 
 /** Groups chunks that are adjacent in a pack. Keeps their order. */
@@ -120,7 +123,7 @@ export function* runsOf(tables: Tables, hashes: readonly string[]): Generator<Ru
   if (run.hashes.length > 0) yield run;
 }
 
-function joined({ file, offset, length }: Place, next: Place): Place | null {
+function joined({ file, offset, length }: PackRange, next: PackRange): PackRange | null {
   const follows = next.file === file && next.offset === offset + length;
   return follows ? { file, offset, length: length + next.length } : null;
 }

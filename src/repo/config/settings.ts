@@ -61,14 +61,18 @@ export async function readConfig(storage: Storage): Promise<Config> {
   const value = await readJson(storage, 'config');
   const config = parseConfig(value);
   if (config !== null) return config;
-  throw new WnError('damage', `the config file of this repository is wrong: ${faultIn(value)}`, {
-    hint: 'nothing was changed; correct .wn/config, restore it from a backup, or join the workspace again',
-  });
+  throw new WnError(
+    'damage',
+    `the config file of this repository is wrong: ${whyInvalidConfig(value)}`,
+    {
+      hint: 'nothing was changed; correct .wn/config, restore it from a backup, or join the workspace again',
+    },
+  );
 }
 
 /** Null for an invalid configuration. */
 export function parseConfig(value: object): Config | null {
-  if (faultIn(value) !== null) return null;
+  if (whyInvalidConfig(value) !== null) return null;
   const { workspace, name, device, remotes, settings, commandsMark } = value as Config;
   const config = { workspace, name, device, remotes: remotes ?? [], settings: settings ?? {} };
   return commandsMark === undefined ? config : { ...config, commandsMark };
@@ -78,7 +82,7 @@ export function parseConfig(value: object): Config | null {
  * Returns what makes the file unusable, or null. People edit it by hand. Settings are checked one
  * by one elsewhere.
  */
-function faultIn(value: object): string | null {
+function whyInvalidConfig(value: object): string | null {
   const { workspace, name, device, remotes, settings } = value as Record<keyof Config, unknown>;
   if (!isId(workspace) || !isId(device)) return 'workspace and device are 64 hex digits each';
   if (typeof name !== 'string') return 'the workspace has no name';
@@ -108,7 +112,7 @@ export async function readPlace(storage: Storage): Promise<CopyIdentity | null> 
   return seated === true ? { epoch, mark, seated } : { epoch, mark };
 }
 
-export async function writePlace(storage: Storage, place: CopyIdentity): Promise<void> {
+export async function writeCopyIdentity(storage: Storage, place: CopyIdentity): Promise<void> {
   await storage.replace('place', utf8(`${JSON.stringify(place)}\n`));
 }
 

@@ -13,13 +13,13 @@ import type { CommitRef, History } from '../history/history.js';
 import { touchesOf } from '../index/touches.js';
 import type { Tables } from '../index/tables.js';
 import { nodeWith, type PlaceOp, type NodeRecord } from './node.js';
-import { opAt, type Groups } from './ops.js';
+import { opAt, type GroupCache } from './ops.js';
 
 export class Deletes {
   constructor(
     private readonly tables: Tables,
     private readonly history: History,
-    private readonly groups: Groups,
+    private readonly groups: GroupCache,
     private readonly node: (id: NodeId) => NodeRecord,
   ) {}
 
@@ -67,7 +67,7 @@ export class Deletes {
   // Queries
 
   /** Checks that no delete hides a worknode. */
-  leave(node: NodeRecord): boolean {
+  leavesVisible(node: NodeRecord): boolean {
     return node.deletes.every((deleted) => !this.stands(node, deleted));
   }
 
@@ -162,11 +162,11 @@ export class Deletes {
       (later) =>
         this.answers(later, deleted) &&
         !this.isUnseen(record, later) &&
-        this.liesIn(placed, folder, later),
+        this.isInside(placed, folder, later),
     );
   }
 
-  private liesIn(placed: Placement | null, folder: NodeId, seenBy: CommitRef): boolean {
+  private isInside(placed: Placement | null, folder: NodeId, seenBy: CommitRef): boolean {
     const passed = new Set<NodeId>();
     let at = placed?.parent;
     while (at !== undefined && at !== folder && !passed.has(at)) {
@@ -202,7 +202,7 @@ function isSame(a: CommitRef, b: CommitRef): boolean {
 }
 
 /** Deletes of a folder whose effect on the folder's content may have changed. */
-export function doubtedBy(before: NodeRecord, after: NodeRecord): readonly CommitRef[] {
+export function deletesToRecheck(before: NodeRecord, after: NodeRecord): readonly CommitRef[] {
   if (before.kept.length + after.kept.length === 0) return [];
   const isAlike = before.deletes === after.deletes && before.touches === after.touches;
   return isAlike && before.kept === after.kept ? [] : [...before.kept, ...after.kept];

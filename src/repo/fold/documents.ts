@@ -16,7 +16,7 @@ import { decodeClashes, encodeClashes } from '../index/clashes.js';
 import { key, type Tables } from '../index/tables.js';
 import { touchesOf } from '../index/touches.js';
 import type { DocumentHeads, NodeRecord } from './node.js';
-import { readOp, type Groups } from './ops.js';
+import { readOp, type GroupCache } from './ops.js';
 
 type TextOpOf = Extract<Op, { op: 'text' }>;
 
@@ -32,7 +32,7 @@ export class Documents {
   constructor(
     private readonly tables: Tables,
     private readonly history: History,
-    private readonly groups: Groups,
+    private readonly groups: GroupCache,
     private readonly diamondTypes: () => DiamondTypes,
     private readonly recordOf: (node: NodeId) => Pick<NodeRecord, 'created'>,
   ) {}

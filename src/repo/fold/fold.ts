@@ -17,7 +17,7 @@ import type { CommitRef, History } from '../history/history.js';
 import { PRESENT } from '../index/records.js';
 import { key, type Tables } from '../index/tables.js';
 import { touchesOf, TouchLog } from '../index/touches.js';
-import { Deletes, doubtedBy, lostMoves } from './deletes.js';
+import { Deletes, deletesToRecheck, lostMoves } from './deletes.js';
 import { Documents } from './documents.js';
 import { FolderPlaces } from './folders.js';
 import { hiddenText, hidesWhole } from './hiddenText.js';
@@ -30,7 +30,7 @@ import {
   touch,
   type NodeRecord,
 } from './node.js';
-import { Groups, opAt } from './ops.js';
+import { GroupCache, opAt } from './ops.js';
 import { seenBy } from './seen.js';
 import {
   counts,
@@ -43,16 +43,16 @@ import {
   wroteAt,
   type StrongNode,
 } from './strong.js';
-import { Unseen } from './unseen.js';
+import { UnseenChanges } from './unseen.js';
 import { WholeTexts } from './wholeTexts.js';
 
 const NODES_CACHED_MAX = 20_000;
 
 export class Fold {
   readonly documents: Documents;
-  readonly groups = new Groups();
+  readonly groups = new GroupCache();
   readonly wholeTexts: WholeTexts;
-  readonly unseen: Unseen;
+  readonly unseen: UnseenChanges;
   readonly deletes: Deletes;
   /** Deletes in folders that other authors have moved. Their effect has to be checked again. */
   private readonly doubted: CommitRef[] = [];
@@ -72,7 +72,7 @@ export class Fold {
       this.node(node),
     );
     this.wholeTexts = new WholeTexts(tables, history, this.groups);
-    this.unseen = new Unseen(tables, history);
+    this.unseen = new UnseenChanges(tables, history);
     this.deletes = new Deletes(tables, history, this.groups, (node) => this.node(node));
     this.touches = new TouchLog(tables);
     this.folders = new FolderPlaces(tables, history, (node) => this.node(node).created);
@@ -109,12 +109,12 @@ export class Fold {
       const { kids } = this.node(node);
       this.put(node, after.kids === kids ? after : nodeWith(after, { kids }));
     }
-    this.settleDoubted();
+    this.recheckDeletes();
   }
 
   /** Handles a `seen` op, which itself changes nothing. */
   private applySeen(at: CommitRef, index: number, by: DeviceId): void {
-    const written = this.unseen.tell(at, index);
+    const written = this.unseen.noteSeen(at, index);
     for (const id of written) if (wroteAt(this.node(id).strong, index, by)) this.refold(id);
   }
 
@@ -130,11 +130,11 @@ export class Fold {
       }
     }
     for (const node of touched) this.refold(node);
-    this.settleDoubted();
+    this.recheckDeletes();
   }
 
   /** Updates the worknodes that were deleted together with a moved folder. */
-  protected settleDoubted(): void {
+  protected recheckDeletes(): void {
     while (this.doubted.length > 0) {
       const nodes = this.deletes.deletedWith(this.doubted.splice(0));
       for (const node of nodes) this.put(node, this.node(node));
@@ -146,7 +146,7 @@ export class Fold {
     this.documents.reset(id);
     const moves: FolderMove[] = [];
     const { kids, shown, strong } = this.node(id);
-    let node = strong === null ? EMPTY_NODE : beginning(withoutIgnored(strong));
+    let node = strong === null ? EMPTY_NODE : initialState(withoutIgnored(strong));
     for (const { time, log, seq } of touchesOf(this.tables, id)) {
       const at = { log: this.history.logOfNumber(log), seq };
       const record = this.history.record(at);
@@ -196,7 +196,7 @@ export class Fold {
       else this.tables.put(key.claim(id), PRESENT);
       this.refold(id);
     }
-    this.settleDoubted();
+    this.recheckDeletes();
   }
 
   /** Applies one op to a worknode. A void op only leaves an anchor for positions. */
@@ -280,7 +280,7 @@ export class Fold {
    * Stores a worknode and updates everything that follows from it: its visibility and its folder.
    */
   private put(id: NodeId, node: NodeRecord, before: NodeRecord = this.node(id)): void {
-    const shown = this.showsItself(node) || node.kids > 0;
+    const shown = this.isVisibleByItself(node) || node.kids > 0;
     const conflict =
       hasLosers(node.fields) ||
       hasIgnored(node.strong) ||
@@ -292,7 +292,7 @@ export class Fold {
     const after = isSame ? node : nodeWith(node, { shown, conflict });
     this.nodes.set(id, after);
     this.changed.add(id);
-    this.doubted.push(...doubtedBy(before, node));
+    this.doubted.push(...deletesToRecheck(before, node));
     if (before.conflict !== conflict) this.flagConflict(id, after);
     const [from, to] = [before.placed, after.placed];
     const moved = from?.parent !== to?.parent || from?.name !== to?.name;
@@ -331,12 +331,12 @@ export class Fold {
   }
 
   /** A worknode is visible by itself if a live op touched it and no delete hides it. */
-  private showsItself(node: NodeRecord): boolean {
+  private isVisibleByItself(node: NodeRecord): boolean {
     if (node.strong !== null) {
       if (node.strong.deleted || node.created === null) return false;
       if (ownsAny(node.strong)) return true;
     }
-    return node.touches.size > 0 && this.deletes.leave(node);
+    return node.touches.size > 0 && this.deletes.leavesVisible(node);
   }
 
   private flagConflict(id: NodeId, node: NodeRecord): void {
@@ -378,7 +378,7 @@ export function nodeOf(commit: Commit, stamped: StampedOp): NodeId | null {
 }
 
 /** A worknode's state from the strong log alone, before any ordinary op. */
-function beginning(strong: StrongNode): NodeRecord {
+function initialState(strong: StrongNode): NodeRecord {
   const { created: made } = strong;
   const created =
     made === null ? null : { at: made.at, parent: made.parent, name: made.name, type: made.type };

@@ -9,7 +9,7 @@ const GROUPS_CACHED_MIN = 128;
 
 type Cached = Map<CommitId, readonly (OpGroup | null)[]>;
 
-export class Groups {
+export class GroupCache {
   /** Two generations. Evicting single entries would be slower. */
   private fresh: Cached = new Map();
   private old: Cached = new Map();
@@ -60,7 +60,12 @@ export function opAt(
   return null;
 }
 
-export function readOp(history: History, groups: Groups, at: CommitRef, index: number): Op | null {
+export function readOp(
+  history: History,
+  groups: GroupCache,
+  at: CommitRef,
+  index: number,
+): Op | null {
   const commit = history.commit(at);
   return opAt(commit, groups.of(commit), index)?.op ?? null;
 }

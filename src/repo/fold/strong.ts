@@ -104,7 +104,7 @@ function draftOf(node: StrongNode | null): StrongDraft {
   return { created, deleted, fields: new Map(fields), claim };
 }
 
-interface Laid {
+interface EffectContext {
   readonly change: StrongChange;
   /** Stamp of the change. */
   readonly at: Stamp;
@@ -113,7 +113,11 @@ interface Laid {
 }
 
 /** Applies one effect to a draft. */
-function applyEffect(draft: StrongDraft, effect: StrongEffect, { change, at, token }: Laid): void {
+function applyEffect(
+  draft: StrongDraft,
+  effect: StrongEffect,
+  { change, at, token }: EffectContext,
+): void {
   const { index, author, timeMs } = change;
   switch (effect.effect) {
     case 'set': {
@@ -208,7 +212,7 @@ export function counts(node: StrongNode, path: FieldPath, seen: () => number): b
 }
 
 /** The newest entry that an op on a worknode may depend on; 0 for none. */
-export function restsOn(node: StrongNode | null): number {
+export function newestDependency(node: StrongNode | null): number {
   if (node === null) return 0;
   let index = node.created?.index ?? 0;
   for (const { released } of node.fields.values()) index = Math.max(index, released ?? 0);

@@ -10,7 +10,7 @@ import { PRESENT } from '../index/records.js';
 import { key, seqOfKey, type Tables } from '../index/tables.js';
 import type { StrongField } from './strong.js';
 
-export class Unseen {
+export class UnseenChanges {
   constructor(
     private readonly tables: Tables,
     private readonly history: History,
@@ -26,7 +26,7 @@ export class Unseen {
    * because their state may change. Only the first such commit of each log counts, since a log
    * could repeat it without end.
    */
-  tell(at: CommitRef, index: number): readonly NodeId[] {
+  noteSeen(at: CommitRef, index: number): readonly NodeId[] {
     const number = this.history.log(at.log)?.number;
     if (number === undefined) return [];
     for (const _ of this.tables.prefix(key.strongWitnessesIn(index, number))) return [];

@@ -14,14 +14,14 @@ import { decodeBlobRef, type BlobRef } from '../blobs/blobs.js';
 import type { History } from '../history/history.js';
 import { key, seqOfKey, type Tables } from '../index/tables.js';
 import { touchesOf } from '../index/touches.js';
-import { readOp, type Groups } from './ops.js';
+import { readOp, type GroupCache } from './ops.js';
 import { STRONG_LOG } from './strong.js';
 
 export class WholeTexts {
   constructor(
     private readonly tables: Tables,
     private readonly history: History,
-    private readonly groups: Groups,
+    private readonly groups: GroupCache,
   ) {}
 
   /** Stores a file's content from the strong log. For long content, stores the chunk references. */

@@ -8,7 +8,7 @@ import { stampLog, stampTime, type Hlc, type Stamp } from '../../core/model/hlc.
 import type { LogId } from '../../core/model/ids.js';
 import type { CommitRef, History } from './history.js';
 import type { CommitRecord, LogRecord } from '../index/records.js';
-import { firstFrom, merged } from '../../core/collections.js';
+import { lowerBound, mergeSorted } from '../../core/collections.js';
 
 export type Frontier = ReadonlyMap<LogId, number>;
 
@@ -48,7 +48,7 @@ export function seqAt(history: History, log: LogId, time: Hlc): number {
   const { firstSeq, folded } = record;
   const isBy = (at: number): boolean =>
     (history.record({ log, seq: firstSeq + at })?.hlc ?? 0n) <= time;
-  return firstSeq + firstFrom(folded + 1 - firstSeq, isBy) - 1;
+  return firstSeq + lowerBound(folded + 1 - firstSeq, isBy) - 1;
 }
 
 /** The commit that an op's stamp belongs to. Null if it isn't held. */
@@ -87,7 +87,7 @@ export function countBeyond(history: History, frontier: Frontier, other: Frontie
   return count;
 }
 
-export interface Dated extends CommitRef {
+export interface StampedCommit extends CommitRef {
   readonly record: CommitRecord;
 }
 
@@ -96,16 +96,16 @@ export function newestFirst(
   history: History,
   frontier: Frontier,
   other: Frontier = new Map(),
-): Generator<Dated> {
+): Generator<StampedCommit> {
   const logs = [...frontier].map(([log, seq]) => backwards(history, { log, seq }, other));
-  return merged(logs, isNewer);
+  return mergeSorted(logs, isNewer);
 }
 
 function* backwards(
   history: History,
   { log, seq: last }: CommitRef,
   other: Frontier,
-): Generator<Dated> {
+): Generator<StampedCommit> {
   for (let seq = last; seq > (other.get(log) ?? -1); seq--) {
     const record = history.record({ log, seq });
     if (record === null) return;
@@ -113,6 +113,6 @@ function* backwards(
   }
 }
 
-function isNewer(a: Dated, b: Dated): boolean {
+function isNewer(a: StampedCommit, b: StampedCommit): boolean {
   return a.record.hlc > b.record.hlc || (a.record.hlc === b.record.hlc && a.log > b.log);
 }

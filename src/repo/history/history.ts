@@ -38,7 +38,7 @@ interface Unwritten {
 }
 
 /** A commit with its position on disk. */
-export interface Placed {
+export interface PlacedCommit {
   readonly commit: Commit;
   readonly position: RecordPosition;
 }
@@ -268,7 +268,10 @@ export class History {
     assert(log !== null, () => `got a commit of log ${commit.log} before that log began`);
     if (position === null) {
       const last = this.unwritten.at(-1)?.commit;
-      assert(last === undefined || last.id === header.prev, () => `unwritten commits must form one chain, but ${commit.id} doesn’t follow ${last?.id}`);
+      assert(
+        last === undefined || last.id === header.prev,
+        () => `unwritten commits must form one chain, but ${commit.id} doesn’t follow ${last?.id}`,
+      );
       this.unwritten.push({ commit, state });
     } else {
       this.putRecord(log.number, header.seq, recordOf(commit, state, position));
@@ -286,10 +289,16 @@ export class History {
   learn(commit: Commit, state: CommitState): void {
     const { header } = commit;
     const log = this.log(commit.log);
-    assert(log !== null && log.folded === header.seq - 1, () => `commits must be folded in order, got seq ${header.seq} after ${log?.folded}`);
+    assert(
+      log !== null && log.folded === header.seq - 1,
+      () => `commits must be folded in order, got seq ${header.seq} after ${log?.folded}`,
+    );
     for (const dep of header.deps) {
       const ref = this.find(dep);
-      assert(ref !== null, () => `commit ${commit.id} was folded before one of its deps was stored`);
+      assert(
+        ref !== null,
+        () => `commit ${commit.id} was folded before one of its deps was stored`,
+      );
       const of = this.log(ref.log)?.number ?? 0;
       this.tables.put(key.knowledge(log.number, of, header.seq), encodeSeq(ref.seq));
     }
@@ -299,10 +308,13 @@ export class History {
   }
 
   /** Records the disk positions of all unwritten commits. */
-  written(log: LogId, placed: readonly Placed[]): void {
+  written(log: LogId, placed: readonly PlacedCommit[]): void {
     const record = this.log(log);
     const last = placed.at(-1);
-    assert(record !== null && last !== undefined, () => `expected written commits of a known log, got ${placed.length} of log ${log}`);
+    assert(
+      record !== null && last !== undefined,
+      () => `expected written commits of a known log, got ${placed.length} of log ${log}`,
+    );
     let index = 0;
     for (const { commit, position } of placed) {
       const state = this.unwritten[index++]?.state ?? 'live';
@@ -327,7 +339,10 @@ export class History {
     }
     const log = this.log(at.log);
     const record = this.record(at);
-    assert(log !== null && record !== null, () => `can’t set the state of commit ${at.seq} of log ${at.log}, which isn’t stored`);
+    assert(
+      log !== null && record !== null,
+      () => `can’t set the state of commit ${at.seq} of log ${at.log}, which isn’t stored`,
+    );
     this.putRecord(log.number, at.seq, { ...record, state });
   }
 
@@ -379,7 +394,7 @@ export class History {
 const NOWHERE: RecordPosition = { segment: 0, offset: 0, length: 0 };
 
 /** Tells commits apart in sets and maps. */
-export function placeName({ log, seq }: CommitRef): string {
+export function commitKey({ log, seq }: CommitRef): string {
   return `${log}/${seq}`;
 }
 

@@ -32,7 +32,7 @@ interface Part {
 
 const ROOM_BYTES = 1024;
 
-export class Appending {
+export class AppendBuffer {
   /** In order. Only the last one grows. */
   private readonly parts: Part[] = [];
 

@@ -53,13 +53,13 @@ export interface CheckOptions {
 }
 
 export async function checkLogs(store: LogStore, options: CheckOptions): Promise<LogCheck> {
-  const check = new Check(options);
+  const check = new LogChecker(options);
   const logs = await store.logs();
   for (const log of logs) await check.log(store, log);
   return { logs: logs.length, ...check.result() };
 }
 
-class Check {
+class LogChecker {
   private commits = 0;
   private problemsTotal = 0;
   private readonly problems: LogProblem[] = [];

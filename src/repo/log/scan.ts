@@ -5,7 +5,7 @@
  */
 import { readRecord, type FramePosition } from '../../core/model/frame.js';
 import type { Deflate, Path, Storage } from '../../core/ports.js';
-import { unseal, type Unsealed } from './sealed.js';
+import { unseal, type UnsealResult } from './sealed.js';
 import {
   isBefore,
   readSegmentHeader,
@@ -131,7 +131,7 @@ interface Part {
   /** Number of commits in the whole segment, if its header says so. */
   readonly commits: number | null;
   /** The reason why `bytes` end early, with an offset in the file. */
-  readonly damage: Unsealed['damage'];
+  readonly damage: UnsealResult['damage'];
 }
 
 async function readPart(

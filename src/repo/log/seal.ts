@@ -6,10 +6,10 @@
 import { equalBytes } from '../../core/bytes.js';
 import { readRecord } from '../../core/model/frame.js';
 import type { Deflate, Path, Storage } from '../../core/ports.js';
-import { encodeSealed, unseal, type Unsealed } from './sealed.js';
+import { encodeSealed, unseal, type UnsealResult } from './sealed.js';
 import { readSegmentHeader, segmentPath, STREAM_BYTES_MAX, type LogKey } from './segment.js';
 
-export type Sealed =
+export type SealResult =
   | {
       readonly kind: 'sealed';
       readonly file: Path;
@@ -27,7 +27,7 @@ export async function sealTail(
   deflate: Deflate,
   log: LogKey,
   first: number,
-): Promise<Sealed | null> {
+): Promise<SealResult | null> {
   const tail = segmentPath(log, first, 'tail');
   const file = segmentPath(log, first, 'sealed');
   const stream = await storage.read(tail, 0, STREAM_BYTES_MAX + 1);
@@ -55,14 +55,14 @@ export async function sealTail(
   return { kind: 'sealed', file, before: stream.byteLength, after: bytes.byteLength };
 }
 
-function kept(file: Path, offset: number, what: string): Sealed {
+function kept(file: Path, offset: number, what: string): SealResult {
   return { kind: 'kept', file, offset, what };
 }
 
 /**
  * Checks that a sealed file is intact and holds every commit of a tail, whose commits end at `end`.
  */
-function holds(sealed: Unsealed, tail: Uint8Array, end: number): boolean {
+function holds(sealed: UnsealResult, tail: Uint8Array, end: number): boolean {
   if (sealed.damage !== null || sealed.stream.byteLength < tail.byteLength) return false;
   return startsWith(sealed.stream, tail.subarray(0, end));
 }
@@ -89,7 +89,7 @@ async function readSealed(
   storage: Storage,
   deflate: Deflate,
   file: Path,
-): Promise<(Unsealed & { readonly file: Uint8Array }) | null> {
+): Promise<(UnsealResult & { readonly file: Uint8Array }) | null> {
   const bytes = await storage.read(file, 0, 2 * STREAM_BYTES_MAX);
   return bytes === null ? null : { ...unseal(bytes, deflate), file: bytes };
 }

@@ -53,7 +53,10 @@ export async function encodeSealed(
   commits: number,
   deflate: Deflate,
 ): Promise<Uint8Array> {
-  assert(stream.byteLength > 0 && stream.byteLength <= STREAM_BYTES_MAX, () => `a segment to seal must have 1 to ${STREAM_BYTES_MAX} bytes, got ${stream.byteLength}`);
+  assert(
+    stream.byteLength > 0 && stream.byteLength <= STREAM_BYTES_MAX,
+    () => `a segment to seal must have 1 to ${STREAM_BYTES_MAX} bytes, got ${stream.byteLength}`,
+  );
   const blocks: Uint8Array[] = [];
   for (let at = 0; at < stream.byteLength; at += SEALED_BLOCK_BYTES) {
     blocks.push(await deflate.deflateRaw(stream.subarray(at, at + SEALED_BLOCK_BYTES)));
@@ -61,7 +64,10 @@ export async function encodeSealed(
   const table = blocks.map((block) => ({ bytes: block.byteLength, crc: crc32c(block) }));
   const fields = HEAD.encode({ streamBytes: stream.byteLength, commits, table });
   const head = encodeRecord(encodeCanonical(fields));
-  assert(SEALED_MAGIC.byteLength + head.byteLength <= SEALED_HEAD_BYTES_MAX, () => `a table of ${head.byteLength} bytes doesn’t fit the head of a sealed segment`);
+  assert(
+    SEALED_MAGIC.byteLength + head.byteLength <= SEALED_HEAD_BYTES_MAX,
+    () => `a table of ${head.byteLength} bytes doesn’t fit the head of a sealed segment`,
+  );
   return concat([SEALED_MAGIC, head, ...blocks]);
 }
 
@@ -100,7 +106,7 @@ export function inflateBlock(
 }
 
 /** The readable part of a sealed file. */
-export interface Unsealed {
+export interface UnsealResult {
   /** The stream up to the first damage. */
   readonly stream: Uint8Array;
   /** Null if the head is damaged. */
@@ -110,14 +116,14 @@ export interface Unsealed {
 }
 
 /** Reads a whole sealed file. Never throws. */
-export function unseal(file: Uint8Array, deflate: Deflate): Unsealed {
+export function unseal(file: Uint8Array, deflate: Deflate): UnsealResult {
   const head = readSealedHead(file.subarray(0, SEALED_HEAD_BYTES_MAX));
   if (head === null) {
     const damage = { offset: 0, what: 'the head of the sealed segment is damaged' };
     return { stream: new Uint8Array(0), commits: null, damage };
   }
   const parts: Uint8Array[] = [];
-  let damage: Unsealed['damage'] = null;
+  let damage: UnsealResult['damage'] = null;
   for (const block of head.blocks) {
     const deflated = file.subarray(block.offset, block.offset + block.bytes);
     const part = inflateBlock(block, deflated, deflate);

@@ -83,7 +83,10 @@ export function encodeSegment(place: FramePosition, payloads: readonly Uint8Arra
 
 /** Magic bytes and header. `place.ws` is the workspace's id, even before a genesis commit. */
 export function encodeSegmentHeader(place: FramePosition): Uint8Array {
-  assert(place.ws.length === 64, () => `a segment’s header needs a whole workspace id, got "${place.ws}"`);
+  assert(
+    place.ws.length === 64,
+    () => `a segment’s header needs a whole workspace id, got "${place.ws}"`,
+  );
   return concat([SEGMENT_MAGIC, encodeRecord(encodeCanonical(HEADER.encode(place)))]);
 }
 
@@ -108,7 +111,10 @@ export function logFolder(log: LogKey): Path {
 }
 
 export function segmentPath(log: LogKey, first: number, form: 'tail' | 'sealed'): Path {
-  assert(first >= 0 && first < 10 ** SEQ_DIGITS, `a segment’s first seq must have at most ${SEQ_DIGITS} digits, got ${first}`);
+  assert(
+    first >= 0 && first < 10 ** SEQ_DIGITS,
+    `a segment’s first seq must have at most ${SEQ_DIGITS} digits, got ${first}`,
+  );
   const name = String(first).padStart(SEQ_DIGITS, '0');
   return `${logFolder(log)}/${name}.${form === 'tail' ? 'seg' : 'segz'}`;
 }

@@ -8,7 +8,7 @@ import { assert, WnError } from '../../core/errors.js';
 import { readRecord, type FramePosition } from '../../core/model/frame.js';
 import { OPEN_FILES_MAX, SEALED_HEAD_BYTES_MAX, SEGMENT_BYTES_MAX } from '../../core/limits.js';
 import type { Deflate, Path, Storage } from '../../core/ports.js';
-import { Appending, type FileAppend } from './append.js';
+import { AppendBuffer, type FileAppend } from './append.js';
 import { damage, RecordReader } from './records.js';
 import {
   scanSegments,
@@ -17,7 +17,7 @@ import {
   type LogSource,
   type Torn,
 } from './scan.js';
-import { measure, sealTail, startsWith, type Sealed } from './seal.js';
+import { measure, sealTail, startsWith, type SealResult } from './seal.js';
 import { readSealedHead, unseal } from './sealed.js';
 import {
   logFolder,
@@ -41,7 +41,7 @@ export class LogStore {
   private readonly records: RecordReader;
   private readonly source: LogSource;
   /** Unwritten records, by the log's folder. */
-  private readonly appending = new Map<Path, Appending>();
+  private readonly appending = new Map<Path, AppendBuffer>();
   /** Buffer for reuse: touching new memory costs more than encoding the records. */
   private room: Buffer | null = null;
 
@@ -104,12 +104,12 @@ export class LogStore {
    * that never returned, and are cut. Callers must read new commits first (`scan`): an intact
    * commit after `after` is a bug of theirs.
    */
-  async begin(place: FramePosition, after: LogOffset | null): Promise<Appending> {
+  async begin(place: FramePosition, after: LogOffset | null): Promise<AppendBuffer> {
     const folder = logFolder(place);
     const open = this.appending.get(folder);
     if (open !== undefined) return open;
     const end = await this.openTail(place, after);
-    const begun = new Appending({ dev: place.dev, epoch: place.epoch }, end, this.room);
+    const begun = new AppendBuffer({ dev: place.dev, epoch: place.epoch }, end, this.room);
     this.room = null;
     this.appending.set(folder, begun);
     return begun;
@@ -134,12 +134,12 @@ export class LogStore {
       if (round.length === 0) break;
       const besides = this.beside.splice(0);
       await this.storage.appendAll([...round.flatMap((log) => log.next() ?? []), ...besides]);
-      for (const log of round) this.keepRoom(log.written());
+      for (const log of round) this.recycleBuffer(log.written());
     }
     this.appending.clear();
   }
 
-  private keepRoom(room: Buffer | null): void {
+  private recycleBuffer(room: Buffer | null): void {
     if (room === null || room.byteLength > ROOM_BYTES_KEPT) return;
     if (room.byteLength > (this.room?.byteLength ?? 0)) this.room = room;
   }
@@ -171,7 +171,10 @@ export class LogStore {
     const start = await this.storage.read(sealed, 0, SEALED_HEAD_BYTES_MAX);
     const head = start === null ? null : readSealedHead(start);
     if (head === null) throw damage(sealed, 0, 'the head of the sealed segment is damaged');
-    assert(first + head.commits === seq, () => `the next seq of this log is ${first + head.commits}, but the append begins at ${seq}`);
+    assert(
+      first + head.commits === seq,
+      () => `the next seq of this log is ${first + head.commits}, but the append begins at ${seq}`,
+    );
   }
 
   private async cutToEnd(log: LogKey, end: LogOffset): Promise<void> {
@@ -189,7 +192,10 @@ export class LogStore {
     const file = segmentPath(log, end.segment, 'tail');
     const stream = (await this.storage.read(file, end.offset, STREAM_BYTES_MAX + 1)) ?? NONE;
     const first = end.offset === 0 ? (readSegmentHeader(stream)?.next ?? 0) : 0;
-    assert(!readRecord(stream, first).ok, 'the log has an intact commit after its acknowledged end; scan it before appending');
+    assert(
+      !readRecord(stream, first).ok,
+      'the log has an intact commit after its acknowledged end; scan it before appending',
+    );
     const rest = stream.subarray(first);
     const at = { segment: end.segment, offset: end.offset + first };
     if (rest.byteLength > 0 && !isTorn(rest, at, known)) {
@@ -221,8 +227,8 @@ export class LogStore {
   }
 
   /** Seals the tails of at least `bytesMin` bytes. New records go into a new tail. */
-  async seal(log: LogKey, bytesMin: number = SEGMENT_BYTES_MAX): Promise<readonly Sealed[]> {
-    const sealed: Sealed[] = [];
+  async seal(log: LogKey, bytesMin: number = SEGMENT_BYTES_MAX): Promise<readonly SealResult[]> {
+    const sealed: SealResult[] = [];
     for (const file of await this.storage.list(logFolder(log))) {
       const info = parseSegmentPath(file)?.info;
       if (info === undefined || info.sealed) continue;
@@ -257,7 +263,7 @@ export class LogStore {
     }
     const tail = segmentPath(log, place.seq, 'tail');
     const sealed = segmentPath(log, place.seq, 'sealed');
-    if (!startsWith(stream, await this.goodPart(log, place.seq))) {
+    if (!startsWith(stream, await this.intactPrefix(log, place.seq))) {
       throw new WnError('invalid', 'a sealed segment that lacks commits held here');
     }
     await this.storage.replace(sealed, file);
@@ -267,7 +273,7 @@ export class LogStore {
   }
 
   /** A segment's stream up to its first damage. Empty if there is no segment. */
-  private async goodPart(log: LogKey, first: number): Promise<Uint8Array> {
+  private async intactPrefix(log: LogKey, first: number): Promise<Uint8Array> {
     const sealed = await this.readSealed(log, first);
     const tail = segmentPath(log, first, 'tail');
     const stream =

@@ -3,7 +3,7 @@
  * allows needs several commits. This class decides where the next one begins.
  */
 import type { SignedCap } from '../../caps/cap.js';
-import { whyNot, type AuthorityView } from '../../caps/verdict.js';
+import { whyOpDenied, type AuthorityView } from '../../caps/verdict.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { Op } from '../../core/model/op.js';
 import { denied } from './denied.js';
@@ -27,7 +27,7 @@ export class DraftRights {
    */
   allowTogether(op: Op): boolean {
     const view = { ws: this.authority.ws, homeOf: (node: NodeId) => this.homeOf(node) };
-    const reasons = this.caps.map(({ cap }) => whyNot(cap, op, view));
+    const reasons = this.caps.map(({ cap }) => whyOpDenied(cap, op, view));
     const allowing = this.caps.filter((_, at) => reasons[at] === null);
     if (allowing.length === 0) throw denied(reasons[0] ?? 'no capability');
     const both = this.able.filter((cap) => allowing.includes(cap));

@@ -8,10 +8,10 @@ import {
   cutIn,
   endedBy,
   ends,
-  isIdle,
+  isRedundant,
   isVoid,
-  standing,
-  type ByCap,
+  effectiveRevocations,
+  type RevocationsByCap,
   type Revocation,
 } from '../../caps/revocation.js';
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
@@ -23,7 +23,7 @@ import { citationsIn } from '../index/citations.js';
 import { key, type Tables } from '../index/tables.js';
 import { id, record, uint } from '../../core/encoding/codec.js';
 
-export type Revoking = Extract<Op, { readonly op: 'revoke' }>;
+export type RevokeOp = Extract<Op, { readonly op: 'revoke' }>;
 
 const KEPT = record('revocation', {
   log: id('log', 16),
@@ -59,7 +59,7 @@ export class Revocations {
   }
 
   private get counting(): Map<CapId, Revocation[]> {
-    this.standing ??= standing(allIn(this.known), this.knows);
+    this.standing ??= effectiveRevocations(allIn(this.known), this.knows);
     return this.standing;
   }
 
@@ -100,7 +100,7 @@ export class Revocations {
     for (const op of groups.flatMap((group) => group?.ops ?? [])) {
       if (op.op !== 'revoke') continue;
       const one = { at, by, cap: op.cap, cut: op.cut, spared: op.spared };
-      if (isIdle(one, known)) continue;
+      if (isRedundant(one, known)) continue;
       const value = KEPT.encode({ ...at, by: header.cap ?? '', op });
       this.tables.put(key.revocation(number, header.seq, added.length), encodeCanonical(value));
       addTo(known, one);
@@ -112,14 +112,14 @@ export class Revocations {
   /** Returns the revocations that change because `more` now count. */
   private addCounting(more: readonly Revocation[]): readonly Revocation[] {
     const { all: before, counting } = this;
-    const byCap = standing(more, this.knows);
+    const byCap = effectiveRevocations(more, this.knows);
     // Usually nobody whose rights end has revoked anything. Then the other revocations keep their
     // effect.
     if (!before.some((one) => isVoid(one, byCap, this.knows))) {
       for (const one of more) addTo(counting, one);
       return more;
     }
-    this.standing = standing(allIn(this.known), this.knows);
+    this.standing = effectiveRevocations(allIn(this.known), this.knows);
     const after = new Set(this.all);
     const fallen = before.filter((one) => !after.delete(one));
     return [...fallen, ...after];
@@ -147,7 +147,7 @@ export class Revocations {
    * Checks whether a planned revocation would void a commit that is here. Without a cut it never
    * does.
    */
-  wouldVoid({ cap, cut, spared }: Revoking): boolean {
+  wouldVoid({ cap, cut, spared }: RevokeOp): boolean {
     if (cut === null) return false;
     for (const { at } of this.concerned([{ at: FUTURE, by: [], cap, cut, spared }])) {
       if (this.history.record(at)?.state === 'live') return true;
@@ -161,6 +161,6 @@ export class Revocations {
   }
 }
 
-function allIn(byCap: ByCap): readonly Revocation[] {
+function allIn(byCap: RevocationsByCap): readonly Revocation[] {
   return [...byCap.values()].flat();
 }

@@ -53,7 +53,7 @@ export async function fsck(replica: Replica, { full, progress }: InspectOptions)
       const end = history.log(logId(log.dev, log.epoch))?.end;
       return end === undefined || end.offset === 0 ? null : end;
     },
-    ...(full && { inspect: (commit: Commit) => wrongWith(replica, commit) }),
+    ...(full && { inspect: (commit: Commit) => whyCommitInvalid(replica, commit) }),
     ...(progress && {
       onProgress: ({ commits }) => {
         progress(commits);
@@ -84,7 +84,7 @@ export async function fsck(replica: Replica, { full, progress }: InspectOptions)
   };
 }
 
-function wrongWith(replica: Replica, commit: Commit): string | null {
+function whyCommitInvalid(replica: Replica, commit: Commit): string | null {
   try {
     replica.check(commit);
   } catch (error) {
@@ -239,13 +239,13 @@ async function lastLost(replica: Replica, damage: Damage): Promise<number> {
   if (to !== null) return to - 1;
   // The damage is in the segment's header, before all records, or in one record.
   const damaged = damage.offset === 0 ? 0 : 1;
-  return from + damaged + (await recordsBehind(replica, damage)) - 1;
+  return from + damaged + (await recordsAfterDamage(replica, damage)) - 1;
 }
 
 /**
  * Counts intact records after a damage at the end of a log. The index may not know these commits.
  */
-async function recordsBehind({ ports }: Replica, { file, offset }: Damage): Promise<number> {
+async function recordsAfterDamage({ ports }: Replica, { file, offset }: Damage): Promise<number> {
   const rest = (await ports.storage.read(file, offset, STREAM_BYTES_MAX)) ?? new Uint8Array(0);
   let count = 0;
   for (let at = 1; at < rest.byteLength;) {

@@ -2,8 +2,8 @@
  * Changes made under a right that was revoked, by authors who didn't know that yet. They count on
  * no device. Some of this is honest work, which another member can adopt (`tree/history/adopt.ts`).
  */
-import { authorize, whyNot } from '../../caps/verdict.js';
-import { bearsOnWorknodes } from '../../core/model/commit.js';
+import { authorize, whyOpDenied } from '../../caps/verdict.js';
+import { changesWorknodes } from '../../core/model/commit.js';
 import type { Hlc } from '../../core/model/hlc.js';
 import type { CommitId, LogId, NodeId } from '../../core/model/ids.js';
 import type { Op } from '../../core/model/op.js';
@@ -29,7 +29,7 @@ export function revokedChanges(replica: ReplicaState): readonly RevokedChange[] 
   if (authority.revocations.all.length === 0) return [];
   const changes = history.allLogs().flatMap((record) => [...revokedIn(replica, record)]);
   return changes
-    .filter((change) => commitsOf(change).some((ref) => bearsOnWorknodes(history.commit(ref))))
+    .filter((change) => commitsOf(change).some((ref) => changesWorknodes(history.commit(ref))))
     .sort((a, b) => (a.hlc === b.hlc ? (a.id < b.id ? 1 : -1) : a.hlc < b.hlc ? 1 : -1));
 }
 
@@ -64,6 +64,6 @@ export function commitsOf({ log, first, last }: RevokedChange): readonly CommitR
 /** The reason why this device isn't allowed to make a change itself. Null if it is. */
 export function whyDenied({ author, authority }: Replica, op: Op): string | null {
   const view = { ws: authority.ws, homeOf: (node: NodeId) => authority.homeOf(node) };
-  const reasons = author.held.map(({ cap }) => whyNot(cap, op, view));
+  const reasons = author.held.map(({ cap }) => whyOpDenied(cap, op, view));
   return reasons.includes(null) ? null : (reasons[0] ?? 'this device has no rights here');
 }

@@ -15,7 +15,7 @@ import type { EncodedGroup } from '../draft.js';
 import type { CommitRef } from '../history/history.js';
 import type { Replica } from '../replica.js';
 
-interface Remaking {
+interface RemakeState {
   readonly replica: Replica;
   /** The first commit to make again. */
   readonly first: CommitRef;
@@ -40,9 +40,9 @@ export interface Remade {
  */
 export function remake(replica: Replica, first: CommitRef, last: number): Remade {
   const into = replica.author.writingLog();
-  const times: Remaking['times'] = [];
+  const times: RemakeState['times'] = [];
   const left = new Set<NodeId>();
-  const remaking: Remaking = { replica, first, into, times, typed: new Set(), left };
+  const remaking: RemakeState = { replica, first, into, times, typed: new Set(), left };
   for (let seq = first.seq; seq <= last; seq++) {
     const commit = replica.history.commit({ log: first.log, seq });
     const made = replica.author.remake(commit, remadeGroups(remaking, commit));
@@ -71,7 +71,7 @@ export function wasRemade({ history, fold }: Replica, first: CommitRef): boolean
 
 const NONE = new Uint8Array();
 
-function remadeGroups(remaking: Remaking, commit: Commit): readonly EncodedGroup[] {
+function remadeGroups(remaking: RemakeState, commit: Commit): readonly EncodedGroup[] {
   return remaking.replica.fold.groups.of(commit).flatMap((old, index) => {
     if (old === null) return [];
     const group = { ...old, ops: old.ops.map((op) => translated(remaking, op)) };
@@ -81,10 +81,10 @@ function remadeGroups(remaking: Remaking, commit: Commit): readonly EncodedGroup
 }
 
 /** Changes an op's references from the old commits to the new ones. */
-function translated(remaking: Remaking, op: Op): Op {
+function translated(remaking: RemakeState, op: Op): Op {
   switch (op.op) {
     case 'text':
-      return textAgain(remaking, op);
+      return remakeTextOp(remaking, op);
     case 'field':
       return { ...op, arg: argOf(remaking, op) };
     case 'revoke':
@@ -96,7 +96,7 @@ function translated(remaking: Remaking, op: Op): Op {
 
 type OpOf<Kind extends Op['op']> = Extract<Op, { op: Kind }>;
 
-function textAgain(remaking: Remaking, op: OpOf<'text'>): Op {
+function remakeTextOp(remaking: RemakeState, op: OpOf<'text'>): Op {
   const { typed, left } = remaking;
   const { node, instead = [] } = op;
   if (left.has(node) || ![...(op.base ?? []), ...instead].every((ref) => isHere(remaking, ref))) {
@@ -110,7 +110,7 @@ function textAgain(remaking: Remaking, op: OpOf<'text'>): Op {
   return { ...op, base, instead: instead.map((ref) => refTo(remaking, ref)) };
 }
 
-function isHere({ replica, first }: Remaking, { log, seq }: BaseRef): boolean {
+function isHere({ replica, first }: RemakeState, { log, seq }: BaseRef): boolean {
   const name = log ?? first.log;
   return name === first.log || seq <= (replica.history.log(name)?.folded ?? -1);
 }
@@ -118,7 +118,7 @@ function isHere({ replica, first }: Remaking, { log, seq }: BaseRef): boolean {
 /**
  * A null base means the author's previous run. If the new log has none yet, it is in the old log.
  */
-function baseOf(remaking: Remaking, { node, base }: OpOf<'text'>): OpOf<'text'>['base'] {
+function baseOf(remaking: RemakeState, { node, base }: OpOf<'text'>): OpOf<'text'>['base'] {
   const { typed, first, replica } = remaking;
   if (base !== null) return base.map((ref) => refTo(remaking, ref));
   if (typed.has(node)) return null;
@@ -126,14 +126,14 @@ function baseOf(remaking: Remaking, { node, base }: OpOf<'text'>): OpOf<'text'>[
   return last === undefined ? null : [{ log: first.log, seq: last.seq }];
 }
 
-function refTo({ replica, first, into }: Remaking, { log, seq }: BaseRef): BaseRef {
+function refTo({ replica, first, into }: RemakeState, { log, seq }: BaseRef): BaseRef {
   if (log !== null && log !== first.log) return { log, seq };
   if (seq < first.seq) return { log: first.log, seq };
   return { log: null, seq: seq - first.seq + (replica.history.log(into)?.firstSeq ?? 0) };
 }
 
 /** Leaves an unreadable argument unchanged, since it has no effect anyway. */
-function argOf(remaking: Remaking, { type: number, arg }: OpOf<'field'>): OpOf<'field'>['arg'] {
+function argOf(remaking: RemakeState, { type: number, arg }: OpOf<'field'>): OpOf<'field'>['arg'] {
   const { first, into } = remaking;
   const type = fieldType(number);
   if (type === undefined) return arg;
@@ -144,13 +144,13 @@ function argOf(remaking: Remaking, { type: number, arg }: OpOf<'field'>): OpOf<'
   return restamped ?? arg;
 }
 
-function stampFor({ first, into, times }: Remaking, at: Stamp): Stamp {
+function stampFor({ first, into, times }: RemakeState, at: Stamp): Stamp {
   const time = stampTime(at);
   const made = stampLog(at) === first.log ? times.findLast(({ old }) => old <= time) : undefined;
   return made === undefined ? at : stamp(time - made.old + made.now, into);
 }
 
-function cutAt({ replica, first, into }: Remaking, at: CutEntry): readonly CutEntry[] {
+function cutAt({ replica, first, into }: RemakeState, at: CutEntry): readonly CutEntry[] {
   if (at.log !== first.log || at.seq < first.seq) return [at];
   const seq = at.seq - first.seq + (replica.history.log(into)?.firstSeq ?? 0);
   return [

@@ -113,6 +113,9 @@ function sealKey(
 function paddedSize(bytes: number): number {
   let size = MAILBOX_ITEM_BYTES_MIN;
   while (size < bytes) size *= 2;
-  assert(size <= MAILBOX_ITEM_BYTES_MAX, () => `a mailbox item has at most ${MAILBOX_ITEM_BYTES_MAX} bytes, got ${size}`);
+  assert(
+    size <= MAILBOX_ITEM_BYTES_MAX,
+    () => `a mailbox item has at most ${MAILBOX_ITEM_BYTES_MAX} bytes, got ${size}`,
+  );
   return size;
 }

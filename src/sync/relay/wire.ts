@@ -81,6 +81,9 @@ export type NoCode = (typeof NO)[keyof typeof NO];
 
 export function encodeRecord(kind: number, ...parts: readonly Uint8Array[]): Uint8Array {
   const body = concat(parts);
-  assert(body.byteLength < 2 ** 24, () => `the length of a relay record must fit 24 bits, got ${body.byteLength}`);
+  assert(
+    body.byteLength < 2 ** 24,
+    () => `the length of a relay record must fit 24 bits, got ${body.byteLength}`,
+  );
   return concat([encodeHead(kind, body.byteLength), body]);
 }

@@ -100,15 +100,15 @@ export const ADVISORY_FROM = 128;
  */
 export type SyncMode = 'push' | 'pull' | 'sync' | 'follow';
 
-const PURPOSES = ['group', 'member', 'host'] as const;
+const CALL_KINDS = ['group', 'member', 'host'] as const;
 /**
  * Other uses of a channel after the greetings (`handover.ts`): ask the consensus group, connect as
  * its member, or have an anchor host a workspace.
  */
-export type CallKind = (typeof PURPOSES)[number];
+export type CallKind = (typeof CALL_KINDS)[number];
 
 export function isPurpose(mode: SyncMode | CallKind): mode is CallKind {
-  return (PURPOSES as readonly string[]).includes(mode);
+  return (CALL_KINDS as readonly string[]).includes(mode);
 }
 
 /** Reasons for ending a session early. */
@@ -215,7 +215,7 @@ const MESSAGES = {
     versions: list('versions', uint('version'), SYNC_VERSIONS_MAX),
     workspace: id('workspace'),
     device: id('device'),
-    mode: word('mode', ['push', 'pull', 'sync', 'follow', ...PURPOSES]),
+    mode: word('mode', ['push', 'pull', 'sync', 'follow', ...CALL_KINDS]),
     credential: CREDENTIAL,
     nonce: bytes('nonce', NONCE_BYTES),
   },

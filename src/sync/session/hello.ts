@@ -32,7 +32,11 @@ export function notAdmitted(): WnError {
 export function makeHello(config: GreetingConfig, mode: Hello['mode']): Hello {
   const { store, versions, nonce } = config;
   const credential = store.credential();
-  assert(credential.byteLength <= SYNC_CREDENTIAL_BYTES_MAX, () => `a credential has at most ${SYNC_CREDENTIAL_BYTES_MAX} bytes, got ${credential.byteLength}`);
+  assert(
+    credential.byteLength <= SYNC_CREDENTIAL_BYTES_MAX,
+    () =>
+      `a credential has at most ${SYNC_CREDENTIAL_BYTES_MAX} bytes, got ${credential.byteLength}`,
+  );
   const { workspace, device } = store;
   return { type: 'hello', versions, workspace, device, mode, credential, nonce };
 }

@@ -60,8 +60,14 @@ export function* packRuns(runs: Iterable<CommitRun>): Generator<PackedFrame> {
 function sizeOf(run: CommitRun): number {
   const bytes = run.payloads.reduce((sum, payload) => sum + payload.byteLength, 0);
   const count = run.payloads.length;
-  assert(count > 0 && count <= SYNC_RUN_COMMITS_MAX, `a run must have 1 to ${SYNC_RUN_COMMITS_MAX} commits, got ${count}`);
-  assert(bytes <= SYNC_RUN_BYTES_MAX, `a run has at most ${SYNC_RUN_BYTES_MAX} bytes, got ${bytes}`);
+  assert(
+    count > 0 && count <= SYNC_RUN_COMMITS_MAX,
+    `a run must have 1 to ${SYNC_RUN_COMMITS_MAX} commits, got ${count}`,
+  );
+  assert(
+    bytes <= SYNC_RUN_BYTES_MAX,
+    `a run has at most ${SYNC_RUN_BYTES_MAX} bytes, got ${bytes}`,
+  );
   return RUN_OVERHEAD_BYTES + bytes + count * PAYLOAD_OVERHEAD_BYTES;
 }
 

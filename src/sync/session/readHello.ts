@@ -7,8 +7,8 @@ import { SYNC_ADMISSION_MS, SYNC_UNPROVEN_FRAME_BYTES } from '../../core/limits.
 import type { Clock, SecureChannel } from '../../core/ports.js';
 import { decodeMessage, encodeMessage, type Hello } from './frames.js';
 import { notAdmitted } from './hello.js';
-import { cutShort, refusal, refusalOf, tellable } from './refusal.js';
-import { wrapped, resumed } from '../../core/channels.js';
+import { cutShort, refusal, refusalOf, withoutLocalDetails } from './refusal.js';
+import { wrapped, prependFrames } from '../../core/channels.js';
 
 export interface Greeting {
   readonly hello: Hello;
@@ -66,7 +66,7 @@ export function admitNobody(channel: SecureChannel): Promise<void> {
 
 /** Sends the reason without details of this machine, and closes the channel. */
 export async function refuse(channel: SecureChannel, why: WnError): Promise<void> {
-  const reason = tellable(why);
+  const reason = withoutLocalDetails(why);
   const frame = encodeMessage({ type: 'error', code: refusalOf(reason), text: reason.message });
   try {
     await channel.send(frame);
@@ -83,5 +83,5 @@ export function continued(
   before: readonly Uint8Array[],
   rest: AsyncIterator<Uint8Array>,
 ): SecureChannel {
-  return wrapped(channel, { frames: () => resumed(before, rest) });
+  return wrapped(channel, { frames: () => prependFrames(before, rest) });
 }

@@ -49,7 +49,7 @@ export function storeFailed({ code }: WnError): WnError {
  * Returns an error that is safe to send: details about the peer's messages, but none about this
  * machine.
  */
-export function tellable(error: WnError): WnError {
+export function withoutLocalDetails(error: WnError): WnError {
   const aboutPeer = error.code === 'invalid' || error.details['refusal'] !== undefined;
   return aboutPeer ? error : storeFailed(error);
 }

@@ -43,7 +43,7 @@ import {
   refusalOf,
   refusedByPeer,
   storeFailed,
-  tellable,
+  withoutLocalDetails,
 } from './refusal.js';
 import type { HaveEntry } from './store.js';
 import { StrongLogTransfer } from './strong.js';
@@ -100,7 +100,7 @@ export class SyncSession {
       return this.on(event);
     } catch (error) {
       if (!(error instanceof WnError)) throw error;
-      return this.fail(error, tellable(error));
+      return this.fail(error, withoutLocalDetails(error));
     }
   }
 
@@ -360,7 +360,10 @@ export class SyncSession {
 
   private settle(event: Extract<SyncEvent, { on: 'ingested' | 'kept' | 'storeFailed' }>): void {
     const incoming = this.halves?.incoming;
-    assert(incoming?.busy === true, () => `got the store’s result "${event.on}" while no write was running`);
+    assert(
+      incoming?.busy === true,
+      () => `got the store’s result "${event.on}" while no write was running`,
+    );
     if (event.on === 'ingested') incoming.ingested(event.result);
     else if (event.on === 'kept') incoming.kept(event.refused);
     else incoming.stored();

@@ -7,7 +7,11 @@ import { concat } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import { encodeRecord, readRecord } from '../../core/model/frame.js';
 import { STRONG_TAKEN_BYTES_MAX, SYNC_FRAME_BYTES_MAX } from '../../core/limits.js';
-import { agreementOf, type Agreement, type Succession } from '../../core/model/successions.js';
+import {
+  compareSuccessions,
+  type Agreement,
+  type Succession,
+} from '../../core/model/successions.js';
 import type { StrongEvent, SyncEffect } from './effects.js';
 import { encodeMessage, RECOVERED_FROM, type MessageOf, type OfStrongLog } from './frames.js';
 import type { StrongExchange } from './store.js';
@@ -90,7 +94,7 @@ export class StrongLogTransfer {
   }
 
   private agreement(): Agreement {
-    return agreementOf(this.store?.successions() ?? [], this.successions);
+    return compareSuccessions(this.store?.successions() ?? [], this.successions);
   }
 
   /** Throws `invalid`. */

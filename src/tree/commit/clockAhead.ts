@@ -12,10 +12,10 @@ import { CLOCK_AHEAD_MAX_MS, CLOCK_DRIFT_MAX_MS } from '../../core/limits.js';
 import type { CommitRef } from '../../repo/history/history.js';
 import { remake, wasRemade, type Remade } from '../../repo/upkeep/remake.js';
 import type { Replica } from '../../repo/replica.js';
-import { shownAs } from '../text/renderFile.js';
+import { renderNode } from '../text/renderFile.js';
 import type { WorkCopy } from './workCopy.js';
 
-interface Ahead {
+interface FutureCommits {
   /** The first commit from the future in this copy's own log. */
   readonly own: CommitRef | null;
   /** The first such commit in each log of other copies, if it is folded here. */
@@ -23,7 +23,7 @@ interface Ahead {
 }
 
 /** Null if there are none, or if this clock is behind instead. */
-function findAhead(replica: Replica, isTrusted: boolean): Ahead | null {
+function findFutureCommits(replica: Replica, isTrusted: boolean): FutureCommits | null {
   const { history, author } = replica;
   const all = firstAhead(replica);
   const isOwn = ({ log }: CommitRef): boolean => log === author.log;
@@ -87,7 +87,7 @@ export async function leaveRemade(work: WorkCopy): Promise<void> {
  */
 export async function restampFutureCommits(work: WorkCopy, isTrusted = false): Promise<number> {
   const { replica } = work;
-  if (findAhead(replica, isTrusted) === null) return 0;
+  if (findFutureCommits(replica, isTrusted) === null) return 0;
   // Writes all folded changes to disk, so that any later difference there is the user's edit.
   await work.updateFiles();
   return replica.transact(async () => {
@@ -105,14 +105,14 @@ async function setAside(
   signer: () => Promise<Signer>,
   isTrusted: boolean,
 ): Promise<Remade> {
-  const ahead = findAhead(replica, isTrusted);
+  const ahead = findFutureCommits(replica, isTrusted);
   if (ahead === null) return NOTHING;
   const { own } = ahead;
   const last = own === null ? 0 : (replica.history.log(own.log)?.stored.seq ?? 0);
   await replica.renew();
   if (own === null) return NOTHING;
   const isDone = wasRemade(replica, own);
-  await replica.author.leaveLog();
+  await replica.author.startNewLog();
   const remade = isDone ? NOTHING : remake(replica, own, last);
   await replica.flush(isDone ? null : await signer());
   await replica.author.keepPlace();
@@ -129,7 +129,7 @@ async function keepAsEdits(work: WorkCopy, nodes: ReadonlySet<NodeId>): Promise<
   const state = await work.treeState();
   const put = [...nodes].flatMap((node) => {
     const entry = state.entries.get(state.pathOf(node) ?? '');
-    const shown = entry === undefined ? null : shownAs(replica, node, entry.path);
+    const shown = entry === undefined ? null : renderNode(replica, node, entry.path);
     if (entry === undefined || shown?.type !== 'file') return [];
     return [{ ...entry, hash: shown.hash, base: shown.base, stamp: null }];
   });

@@ -127,7 +127,7 @@ export function moveWorknode<Done>(
     const node = nodeAt(work.replica, from);
     const target = to === '' ? null : view.entry(to);
     const into = to === '' || target?.type === 'folder';
-    if (target !== null && into && target.node !== node) refuseGone(work, target);
+    if (target !== null && into && target.node !== node) refuseMissingFolder(work, target);
     const path = into && target?.node !== node ? joinPath(to, baseName(from)) : to;
     refuseBadPath(path);
     const taken = view.entry(path);
@@ -144,13 +144,13 @@ export function moveWorknode<Done>(
     ) {
       throw new WnError('exists', `${path} exists already`, { hint: 'nothing was changed' });
     }
-    refuseLeadingOut(work, from, path);
+    refuseEscapingLink(work, from, path);
     const parent = foldersFor(work, draft, parentPath(path));
     for (const each of view.entry(from)?.united ?? []) {
-      refuseTaking(work.replica, each, from);
+      refuseMoveOut(work.replica, each, from);
       draft.add({ op: 'place', node: each, parent, name: baseName(path) });
-      for (const op of respelled(work, draft, each, from, path)) {
-        refuseWithoutEffect(work.replica, op, releasing(from, op));
+      for (const op of opsForNewExtension(work, draft, each, from, path)) {
+        refuseWithoutEffect(work.replica, op, releaseHint(from, op));
         draft.add(op);
       }
     }
@@ -158,7 +158,7 @@ export function moveWorknode<Done>(
 }
 
 /** The hint for a move that would write a field that the strong log owns. */
-function releasing(path: string, op: Op): string {
+function releaseHint(path: string, op: Op): string {
   const [name] = op.op === 'field' ? op.path : [];
   const field = quotedIfNeeded(typeof name === 'string' ? name : 'body');
   return `nothing was moved; the move changes that field, so first release it: wn strong release ${quotedIfNeeded(path)} ${field}`;
@@ -168,7 +168,7 @@ function releasing(path: string, op: Op): string {
  * Operations that keep a file's content when a new ending changes whether the file has fields.
  * Fields that no longer show become text; text that now shows as fields sets them.
  */
-function respelled(
+function opsForNewExtension(
   work: WorkFolder,
   draft: Edits,
   node: NodeId,
@@ -191,7 +191,7 @@ function respelled(
  * by the place where it was created: its present path depends on moves, and those depend on
  * verdicts.
  */
-function refuseTaking(replica: Replica, node: NodeId, from: string): void {
+function refuseMoveOut(replica: Replica, node: NodeId, from: string): void {
   const { authority, device, view, ports } = replica;
   const { placed } = view.record(node);
   if (placed === null || authority.mayDeleteIn(placed.parent, device, ports.clock.wallMs())) return;
@@ -202,7 +202,7 @@ function refuseTaking(replica: Replica, node: NodeId, from: string): void {
  * Refuses to move into a folder that the user has moved or deleted on disk, though the workspace
  * still has it.
  */
-function refuseGone({ replica, dir }: WorkFolder, { path, node }: Entry): void {
+function refuseMissingFolder({ replica, dir }: WorkFolder, { path, node }: Entry): void {
   // In a batch, the folder may not be written to disk yet.
   if (statOf(dir, path)?.kind === 'folder' || replica.tables.has(key.dirty(node))) return;
   throw new WnError('exists', `${path} was moved or deleted on disk, which isn’t committed yet`, {
@@ -214,7 +214,7 @@ function refuseGone({ replica, dir }: WorkFolder, { path, node }: Entry): void {
  * Refuses a move after which a link would lead out of the workspace, since no copy would write that
  * link.
  */
-function refuseLeadingOut({ replica: { view } }: WorkFolder, from: string, to: string): void {
+function refuseEscapingLink({ replica: { view } }: WorkFolder, from: string, to: string): void {
   const top = view.entry(from);
   for (const { path, node, type } of [...(top === null ? [] : [top]), ...view.walk(from)]) {
     const content = type === 'symlink' ? view.content(node) : null;

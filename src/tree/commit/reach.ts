@@ -14,16 +14,22 @@ import { baseName, parentPath, type Refused } from '../paths/names.js';
 import type { Found, Scan } from '../scan/scan.js';
 import type { PlanInput } from '../write/plan.js';
 
-type Places = Pick<PlanInput, 'replica' | 'state'>;
+type RightsInput = Pick<PlanInput, 'replica' | 'state'>;
 
 /**
  * Moves changes beyond this device's rights to `refused`. Throws `denied` if there are any and the
  * device may change nothing at all, unless `leavesAll`.
  */
-export function withinReach(places: Places, found: Scan, moves: Moves, leavesAll = false): Scan {
-  const refused = new Map(beyondReach(places, found, moves).map((each) => [each.path, each]));
+export function withoutForbidden(
+  places: RightsInput,
+  found: Scan,
+  moves: Moves,
+  leavesAll = false,
+): Scan {
+  const refused = new Map(forbiddenChanges(places, found, moves).map((each) => [each.path, each]));
   const { author } = places.replica;
-  if (refused.size > 0 && !author.mayChange && !leavesAll) throw nothingTaken(author, refused);
+  if (refused.size > 0 && !author.mayChange && !leavesAll)
+    throw nothingAllowedError(author, refused);
   const isWithin = ({ path }: { readonly path: string }): boolean => !refused.has(path);
   return {
     ...found,
@@ -34,7 +40,7 @@ export function withinReach(places: Places, found: Scan, moves: Moves, leavesAll
   };
 }
 
-function nothingTaken(author: CommitAuthor, refused: ReadonlyMap<string, Refused>): WnError {
+function nothingAllowedError(author: CommitAuthor, refused: ReadonlyMap<string, Refused>): WnError {
   const { code, message, hint } = denied(whyNone(author));
   return new WnError(code, message, {
     hint: `${hint}; to drop a change: wn restore PATH --at @`,
@@ -43,7 +49,11 @@ function nothingTaken(author: CommitAuthor, refused: ReadonlyMap<string, Refused
 }
 
 /** Changes that no right of this device allows, each with a way to resolve it. */
-export function beyondReach(places: Places, found: Scan, { moved }: Moves): readonly Refused[] {
+export function forbiddenChanges(
+  places: RightsInput,
+  found: Scan,
+  { moved }: Moves,
+): readonly Refused[] {
   const { replica, state } = places;
   if (replica.author.may(CHANGING, [replica.root])) return [];
   const hasMoved = new Set(moved.values());
@@ -61,14 +71,14 @@ export function beyondReach(places: Places, found: Scan, { moved }: Moves): read
 }
 
 /** Why an item may not be new at a path, or have moved there; null if it may. */
-function whyNotHere(places: Places, item: Found, moved: Moves['moved']): string | null {
+function whyNotHere(places: RightsInput, item: Found, moved: Moves['moved']): string | null {
   const { author, authority } = places.replica;
   const folder = folderOf(places, item.path, moved);
   const from = moved.get(item.path);
   if (from === undefined) {
     const isEmpty = item.type === 'folder' || item.stat.size === 0;
     if (author.may(isEmpty ? ['create'] : ['create', 'write'], [folder])) return null;
-    return whyNowhere(places.replica) ?? NOT_IN_FOLDER;
+    return whyNoWriteRight(places.replica) ?? NOT_IN_FOLDER;
   }
   const isEdited = item.hash !== from.hash;
   const wentAlong =
@@ -79,25 +89,25 @@ function whyNotHere(places: Places, item: Found, moved: Moves['moved']): string 
   // Taking it away requires the right to delete in the folder where it was created.
   const madeIn = authority.homeOf(from.node)?.at(-2) ?? from.node;
   if (author.may(CHANGING, [folder, madeIn])) return null;
-  if (!author.may(['create'], [folder])) return whyNowhere(places.replica) ?? NOT_IN_FOLDER;
+  if (!author.may(['create'], [folder])) return whyNoWriteRight(places.replica) ?? NOT_IN_FOLDER;
   if (!author.may(['write', 'delete'], [madeIn])) return whyNotDeleted(places, from);
   return 'no single right of this device covers both folders; copy it there and commit, then delete the old one';
 }
 
 const NOT_IN_FOLDER = 'this device has no rights in that folder; move it to one where it has';
 
-function whyNotChanged({ replica }: Places, { path, node }: TreeEntry): string | null {
+function whyNotChanged({ replica }: RightsInput, { path, node }: TreeEntry): string | null {
   if (replica.author.may(['write'], [node])) return null;
-  return whyLeft(replica, path, replica.view.pathOf(node) === null);
+  return whyLeftOut(replica, path, replica.view.pathOf(node) === null);
 }
 
-function whyNotDeleted({ replica }: Places, { path, node }: TreeEntry): string | null {
-  return replica.author.may(['delete'], [node]) ? null : whyLeft(replica, path);
+function whyNotDeleted({ replica }: RightsInput, { path, node }: TreeEntry): string | null {
+  return replica.author.may(['delete'], [node]) ? null : whyLeftOut(replica, path);
 }
 
 /** Why a change to an existing file is left out, and how to drop it. */
-function whyLeft(replica: Replica, path: string, isDeleted = false): string {
-  const why = whyNowhere(replica) ?? 'it was made where this device has no rights';
+function whyLeftOut(replica: Replica, path: string, isDeleted = false): string {
+  const why = whyNoWriteRight(replica) ?? 'it was made where this device has no rights';
   return `${why}; ${dropping(path, isDeleted)}`;
 }
 
@@ -112,7 +122,7 @@ export function dropping(path: string, isDeleted: boolean): string {
  * Why this device may change nothing at all, and how to get the right; null if it may change
  * something.
  */
-function whyNowhere({ author }: Replica): string | null {
+function whyNoWriteRight({ author }: Replica): string | null {
   if (author.mayChange) return null;
   return `${whyNone(author)}; to commit it, ask for the right: wn request`;
 }
@@ -122,7 +132,7 @@ function whyNone({ held }: CommitAuthor): string {
 }
 
 /** The nearest known folder above a path. */
-function folderOf(places: Places, path: string, moved: Moves['moved']): NodeId {
+function folderOf(places: RightsInput, path: string, moved: Moves['moved']): NodeId {
   const folder = parentPath(path);
   if (folder === '') return places.replica.root;
   const known = moved.get(folder) ?? places.state.entries.get(folder);

@@ -16,20 +16,27 @@ import type { Edits } from '../../repo/draft.js';
 import { PRESENT } from '../../repo/index/records.js';
 import { key } from '../../repo/index/tables.js';
 import type { Replica } from '../../repo/replica.js';
-import { packBase, stampOf, type TreeEntry } from '../snapshot/entry.js';
+import { packBase, statSignatureOf, type TreeEntry } from '../snapshot/entry.js';
 import { isSeen, knownFolder, recordCrossed, worknodesAt } from '../write/crossed.js';
 import { namedBase, openedBase } from '../text/editedBase.js';
 import { fieldOps, op, writeRegister } from '../fields/fieldOps.js';
-import { bodyHash, isInStep } from '../write/inStep.js';
+import { bodyHash, isUpToDate } from '../write/inStep.js';
 import { invalidFields, whyTextInvalid } from '../text/invalid.js';
 import { readReplaced, type Replaced } from '../text/staleSave.js';
 import { listedEntries } from '../scan/listedFolders.js';
 import { mergeMoved } from '../write/mergeEdits.js';
 import type { Moves } from '../scan/moves.js';
 import { baseName, parentPath, type Refused } from '../paths/names.js';
-import { declaredStrong, whyKept, whyOwned } from '../fields/owned.js';
+import { declaredStrong, whyDeleteIgnored, whyOwned } from '../fields/owned.js';
 import { supportsFields } from '../text/renderFields.js';
-import { currentBase, EMPTY_BASE, isTextOf, project, shownAs, textAt } from '../text/renderFile.js';
+import {
+  currentBase,
+  EMPTY_BASE,
+  isTextOf,
+  project,
+  renderNode,
+  textAt,
+} from '../text/renderFile.js';
 import { readBack } from '../text/parseFile.js';
 import { isOneValue, readContent, type ScannedContent } from '../scan/readContent.js';
 import type { Found, Scan } from '../scan/scan.js';
@@ -57,7 +64,7 @@ export interface RecordedEntries extends SnapshotChanges {
   readonly texts: ReadonlySet<NodeId>;
 }
 
-type Recording = ReturnType<typeof begin>;
+type RecordState = ReturnType<typeof begin>;
 
 function begin(input: RecordInput, replaced: Replaced, refused: readonly Refused[]) {
   return {
@@ -111,11 +118,11 @@ export async function record(
 }
 
 /** The worknode of the folder at a path: known, or created earlier in this draft. */
-function folderAt(recording: Recording, path: string): NodeId | null {
+function folderAt(recording: RecordState, path: string): NodeId | null {
   return recording.folders.get(path) ?? knownFolder(recording, path);
 }
 
-async function recordNew(recording: Recording, item: Found): Promise<void> {
+async function recordNew(recording: RecordState, item: Found): Promise<void> {
   const { draft } = recording;
   const parent = folderAt(recording, parentPath(item.path));
   if (parent === null) {
@@ -134,7 +141,7 @@ async function recordNew(recording: Recording, item: Found): Promise<void> {
   await writeContent(recording, node, item, content, null);
 }
 
-async function recordMove(recording: Recording, item: Found, from: TreeEntry): Promise<void> {
+async function recordMove(recording: RecordState, item: Found, from: TreeEntry): Promise<void> {
   const parent = folderAt(recording, parentPath(item.path));
   if (parent === null) return;
   const { node } = from;
@@ -166,7 +173,7 @@ async function recordMove(recording: Recording, item: Found, from: TreeEntry): P
 }
 
 /** The new folder may declare another type. */
-function isInvalidAt({ dir, schema }: Recording, path: string, from: TreeEntry): boolean {
+function isInvalidAt({ dir, schema }: RecordState, path: string, from: TreeEntry): boolean {
   if (from.base === null || schema.typeOf(path) === schema.typeOf(from.path)) return from.invalid;
   return invalidFields(dir, [path], schema).length > 0;
 }
@@ -181,7 +188,7 @@ function showsAlike(path: string, other: string): boolean {
   return supportsFields(path) === supportsFields(other);
 }
 
-async function recordEdit(recording: Recording, item: Found): Promise<void> {
+async function recordEdit(recording: RecordState, item: Found): Promise<void> {
   const entry = recording.state.entries.get(item.path);
   if (entry === undefined) return;
   const { node, path } = entry;
@@ -204,10 +211,10 @@ async function recordEdit(recording: Recording, item: Found): Promise<void> {
  * deliberate revert of those changes. Throws `conflict`.
  */
 function refuseUnseen(replica: Replica, entry: TreeEntry): void {
-  if (isInStep(replica, entry)) return;
+  if (isUpToDate(replica, entry)) return;
   const { node, path } = entry;
   const yours = 'to replace it with yours: wn commit --strong --force';
-  if (shownAs(replica, node, path) === null) {
+  if (renderNode(replica, node, path) === null) {
     throw new WnError(
       'conflict',
       `${path}: somebody else’s version was accepted, but isn’t here yet`,
@@ -226,11 +233,11 @@ function refuseUnseen(replica: Replica, entry: TreeEntry): void {
 }
 
 /** `stays`: others have worked on the file since, so their work brings it back. */
-function recordDelete(recording: Recording, entry: TreeEntry, stays: boolean): void {
+function recordDelete(recording: RecordState, entry: TreeEntry, stays: boolean): void {
   const { replica, draft, refused, removed } = recording;
   const { shown, strong } = replica.view.record(entry.node);
   const isMeant = shown && isSeen(recording, entry);
-  const why = draft.whole || !isMeant ? null : whyKept(strong);
+  const why = draft.whole || !isMeant ? null : whyDeleteIgnored(strong);
   if (why !== null) {
     refused.push({ path: entry.path, why: `${why}; ${STRONGLY}` });
     return;
@@ -244,19 +251,19 @@ function recordDelete(recording: Recording, entry: TreeEntry, stays: boolean): v
 }
 
 function keep(
-  recording: Recording,
+  recording: RecordState,
   item: Found,
   node: NodeId,
   base: Uint8Array | null,
   invalid = false,
 ): void {
   const { path, type, hash, stat } = item;
-  const stamp = stampOf(stat, recording.nowMs);
+  const stamp = statSignatureOf(stat, recording.nowMs);
   recording.put.push({ path, node, type, hash, base, stamp, invalid });
 }
 
 async function writeContent(
-  recording: Recording,
+  recording: RecordState,
   node: NodeId,
   item: Found,
   content: ScannedContent,
@@ -284,7 +291,7 @@ async function writeContent(
 }
 
 function writeText(
-  recording: Recording,
+  recording: RecordState,
   node: NodeId,
   item: Found,
   content: Extract<ScannedContent, { kind: 'text' }>,
@@ -353,7 +360,7 @@ function textOfWhole({ view }: Replica, known: TreeEntry): string | null {
 
 /** Whether a text has changes that weren't on disk when its file was replaced. */
 function hasUnseenText(
-  { replica, literal }: Recording,
+  { replica, literal }: RecordState,
   node: NodeId,
   from: TreeEntry | null,
 ): boolean {
@@ -365,7 +372,7 @@ function hasUnseenText(
 
 /** Leaves out a file if only a strong commit may record its edits, and reports it. */
 function refusesOwned(
-  { replica, draft, refused }: Recording,
+  { replica, draft, refused }: RecordState,
   node: NodeId,
   path: string,
   written: readonly FieldPath[],
@@ -378,7 +385,7 @@ function refusesOwned(
 
 /** The same for fields that `wn.yaml` reserves for strong commits. A new file may set them. */
 function refusesDeclared(
-  { draft, schema, refused }: Recording,
+  { draft, schema, refused }: RecordState,
   path: string,
   written: readonly FieldPath[],
 ): boolean {
@@ -394,7 +401,7 @@ function refusesDeclared(
  * undefined if the file is text now.
  */
 function setBody(
-  recording: Recording,
+  recording: RecordState,
   node: NodeId,
   value: Value | undefined,
   from: TreeEntry | null,
@@ -407,7 +414,7 @@ function setBody(
   } else draft.add(op(replica, node, BODY, register, { replaces: [], value }));
 }
 
-function setAttribute(recording: Recording, node: NodeId, attribute: number, value: Value): void {
+function setAttribute(recording: RecordState, node: NodeId, attribute: number, value: Value): void {
   const { replica, draft } = recording;
   const seen = replica.view.attribute(node, attribute);
   draft.add(writeRegister(replica, node, [attribute], value, seen));

@@ -8,7 +8,7 @@ import type { Replica } from '../../repo/replica.js';
 import type { Entry } from '../../repo/view.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { lastPath } from '../paths/lastPath.js';
-import { shownAs } from '../text/renderFile.js';
+import { renderNode } from '../text/renderFile.js';
 import type { TreeState } from '../snapshot/state.js';
 
 /** Files that a restore has written. Text that they lack counts as deleted on purpose. */
@@ -27,15 +27,15 @@ export function deletedAmong(replica: Replica, wanted: Iterable<Entry>): readonl
       const isGone = view.entry(path) === null && !shown && strong?.deleted !== true;
       return isGone && lastPath(view, node) === path && author.may(['write'], [node]);
     })
-    .map((entry) => asItWas(replica, entry));
+    .map((entry) => staleEntry(replica, entry));
 }
 
 /** No file has this time, so the next scan reads each of these files. */
 const UNREAD = { size: 0, mtimeMs: -1, ctimeMs: 0, birthtimeMs: 0, ino: 0 };
 
-function asItWas(replica: Replica, { node, path, type }: Entry): TreeEntry {
+function staleEntry(replica: Replica, { node, path, type }: Entry): TreeEntry {
   const entry = { path, node, type, stamp: null, hash: '', base: null, invalid: false };
-  const last = shownAs(replica, node, path);
+  const last = renderNode(replica, node, path);
   if (last === null || last.type === 'folder') return entry;
   const { executable, base } = last.type === 'file' ? last : { executable: false, base: null };
   return { ...entry, stamp: { ...UNREAD, executable }, hash: last.hash, base };

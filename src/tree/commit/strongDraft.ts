@@ -7,7 +7,7 @@ import { WnError } from '../../core/errors.js';
 import { stamp, type Stamp } from '../../core/model/hlc.js';
 import { nodeId, type NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, type FieldPath, type NodeType, type Op } from '../../core/model/op.js';
-import { nameHolder, type StrongWrite } from '../../core/model/strong.js';
+import { namePlaceholderId, type StrongWrite } from '../../core/model/strong.js';
 import {
   applyField,
   emptyFields,
@@ -50,7 +50,7 @@ export class StrongDraft implements Edits {
     // A folder made by this draft is unknown to others, so no name in it can be taken.
     if (!this.made.has(parent)) {
       const path = [ATTRIBUTE.name];
-      const holder = nameHolder(parent, name);
+      const holder = namePlaceholderId(parent, name);
       this.names.push({ action: 'set', node: holder, path, type: register.number, value: name });
     }
     this.made.add(node);

@@ -9,18 +9,18 @@ import { utf8 } from '../../core/bytes.js';
 import type { FileStat, Storage, WorkDir } from '../../core/ports.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Entry } from '../../repo/view.js';
-import { stampOf, type TreeEntry } from '../snapshot/entry.js';
+import { statSignatureOf, type TreeEntry } from '../snapshot/entry.js';
 import { whyInvalid } from '../text/invalid.js';
 import { IGNORE_FILES, isIgnored } from '../scan/scan.js';
 import { looksSecret } from '../scan/secrets.js';
 import { savedPath, type MaterialiseInput } from '../write/materialise.js';
 import { badPath, baseName, joinPath, parentPath } from '../paths/names.js';
 import { attempt, statOf } from '../write/onDisk.js';
-import { fileHash, shownAs, type ShownFile } from '../text/renderFile.js';
+import { fileHash, renderNode, type RenderedFile } from '../text/renderFile.js';
 import { uniteCopies } from './uniteCopies.js';
 
 /** A file that differs: the workspace's version keeps the name, and the local one gets another. */
-export interface KeptApart {
+export interface RenamedCopy {
   readonly path: string;
   readonly kept: string;
 }
@@ -30,7 +30,7 @@ export interface TakenIn {
   readonly equal: number;
   /** Files that have the lines of both now. */
   readonly merged: readonly string[];
-  readonly apart: readonly KeptApart[];
+  readonly apart: readonly RenamedCopy[];
   /** Files of the workspace that weren't here. */
   readonly newThere: number;
 }
@@ -41,7 +41,7 @@ const ENTRIES_PER_RECORD = 512;
 const ENDING_CHARS_MAX = 16;
 const DEVICE_CHARS_MAX = 32;
 
-interface Noted extends TakenIn {
+interface AdoptionMarker extends TakenIn {
   /** The device's name, which files that differ get as a suffix. */
   readonly name: string;
 }
@@ -53,20 +53,22 @@ export async function beginTakingIn(storage: Storage, name: string): Promise<voi
 
 /** Ends the comparison and returns its results; null if the folder was empty. */
 export async function endTakingIn(storage: Storage): Promise<TakenIn | null> {
-  const noted = readNoted(storage);
+  const noted = readMarker(storage);
   if (noted === null) return null;
   await storage.remove(NOTED);
   const { equal, merged, apart, newThere } = noted;
   return { equal, merged, apart, newThere };
 }
 
-async function note(storage: Storage, noted: Noted): Promise<void> {
+async function note(storage: Storage, noted: AdoptionMarker): Promise<void> {
   await storage.replace(NOTED, utf8(JSON.stringify(noted)));
 }
 
-function readNoted(storage: Storage): Noted | null {
+function readMarker(storage: Storage): AdoptionMarker | null {
   const bytes = storage.readSync(NOTED);
-  return bytes === null ? null : (JSON.parse(Buffer.from(bytes).toString('utf8')) as Noted);
+  return bytes === null
+    ? null
+    : (JSON.parse(Buffer.from(bytes).toString('utf8')) as AdoptionMarker);
 }
 
 /**
@@ -76,7 +78,7 @@ function readNoted(storage: Storage): Noted | null {
 export async function adoptFiles(input: MaterialiseInput): Promise<void> {
   const { replica, state } = input;
   const { storage } = replica.ports;
-  const noted = readNoted(storage);
+  const noted = readMarker(storage);
   if (noted === null) return;
   const seen = {
     equal: noted.equal,
@@ -95,7 +97,7 @@ export async function adoptFiles(input: MaterialiseInput): Promise<void> {
     const { path } = entry;
     if (state.entries.has(path) || badPath(path) !== null) continue;
     // A file that can't be read or written waits, like anything else that is in the way.
-    const met = attempt(faults, path, () => meet(input, entry, noted.name));
+    const met = attempt(faults, path, () => compareWithLocal(input, entry, noted.name));
     if (met === null || met === 'left') continue;
     if (met === 'free') seen.newThere += entry.type === 'folder' ? 0 : 1;
     else if ('kept' in met) seen.apart.push(met);
@@ -109,18 +111,19 @@ export async function adoptFiles(input: MaterialiseInput): Promise<void> {
   await record();
 }
 
-type Met = 'free' | 'left' | KeptApart | { readonly entry: TreeEntry; readonly isMerged: boolean };
+type Comparison =
+  'free' | 'left' | RenamedCopy | { readonly entry: TreeEntry; readonly isMerged: boolean };
 
-function meet(input: MaterialiseInput, entry: Entry, name: string): Met {
+function compareWithLocal(input: MaterialiseInput, entry: Entry, name: string): Comparison {
   const { replica, dir, nowMs } = input;
   const { path, node, type } = entry;
   const stat = statOf(dir, path) ?? respelled(input, path);
   if (stat === null) return 'free';
   if (stat.kind === 'other' || (type === 'folder' && stat.kind === 'folder')) return 'left';
-  const shown = shownAs(replica, node, path);
+  const shown = renderNode(replica, node, path);
   if (shown === null) return 'left';
   if (shown.type === 'symlink' && dir.readLink(path) === shown.target) {
-    const stamp = stampOf(stat, nowMs());
+    const stamp = statSignatureOf(stat, nowMs());
     const { hash } = shown;
     return {
       entry: { path, node, type, stamp, hash, base: null, invalid: false },
@@ -159,7 +162,7 @@ function respelled({ replica, dir }: MaterialiseInput, path: string): FileStat |
 function put(
   { replica, dir, schema, nowMs }: MaterialiseInput,
   { path, node }: Entry,
-  { hash, base, executable }: ShownFile,
+  { hash, base, executable }: RenderedFile,
   bytes: Uint8Array,
   united: Uint8Array,
 ): TreeEntry {
@@ -169,7 +172,7 @@ function put(
     ? dir.setExecutable(path, executable)
     : dir.write(path, united, { executable, saveAs });
   const isEdited = fileHash(united) !== hash;
-  const stamp = { ...stampOf(stat, nowMs()), executable, ...(isEdited && { mtimeMs: -1 }) };
+  const stamp = { ...statSignatureOf(stat, nowMs()), executable, ...(isEdited && { mtimeMs: -1 }) };
   const invalid = whyInvalid(path, united, schema) !== null;
   return { path, node, type: 'file', stamp, hash, base, invalid };
 }
@@ -183,7 +186,7 @@ function keepApart(
   path: string,
   name: string,
   isPrivate: boolean,
-): KeptApart {
+): RenamedCopy {
   const free = freeName(path, name, (other) => isFree(replica, dir, other));
   const kept = isPrivate ? joinPath(free, baseName(path)) : free;
   if (isPrivate) {

@@ -20,7 +20,7 @@ import { IGNORE_FILES } from '../scan/scan.js';
 import { bodyHash } from '../write/inStep.js';
 import { whyInvalid } from '../text/invalid.js';
 import type { PlanInput } from '../write/plan.js';
-import { fieldsShown, fileHash, project, type ShownFile } from '../text/renderFile.js';
+import { fieldsShown, fileHash, project, type RenderedFile } from '../text/renderFile.js';
 
 /** The limit for comparing a text's earlier versions with a file, in characters. */
 const VERSIONS_CHARS_MAX = 16 * 2 ** 20;
@@ -29,7 +29,7 @@ const VERSIONS_CHARS_MAX = 16 * 2 ** 20;
 export function uniteCopies(
   { replica, schema }: Pick<PlanInput, 'replica' | 'schema'>,
   { path, node }: Pick<Entry, 'path' | 'node'>,
-  shown: ShownFile,
+  shown: RenderedFile,
   bytes: Uint8Array,
 ): Uint8Array | null {
   const theirs = shown.read();

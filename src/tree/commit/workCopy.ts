@@ -13,14 +13,19 @@ import type { Draft, Edits } from '../../repo/draft.js';
 import type { Replica } from '../../repo/replica.js';
 import { restampFutureCommits } from './clockAhead.js';
 import { stopMassChange, withoutLargeOrSecret } from '../scan/doubtful.js';
-import { decodeText, settingsText } from '../../core/text/textForm.js';
+import { decodeText, decodeSettingsFile } from '../../core/text/textForm.js';
 import { SCHEMA_PATH } from '../fields/committedSchema.js';
-import { invalidFields, invalidSchema, judgeable, type Invalid } from '../text/invalid.js';
+import {
+  invalidFields,
+  invalidSchema,
+  filesToValidate,
+  type InvalidFile,
+} from '../text/invalid.js';
 import { changesOf, type TreeStatus } from '../scan/uncommitted.js';
 import { isSeen } from '../write/crossed.js';
 import { materialise, since, type Materialised } from '../write/materialise.js';
 import { findMoves, type Moves } from '../scan/moves.js';
-import { beyondReach, withinReach } from './reach.js';
+import { forbiddenChanges, withoutForbidden } from './reach.js';
 import { rebased, textOfEntry } from '../text/editedBase.js';
 import { record, type RecordedEntries } from './record.js';
 import { recoverIntents } from '../write/recover.js';
@@ -71,7 +76,7 @@ export interface Committed {
   /** Files whose editor was opened before changes arrived; the files have those changes again. */
   readonly late?: readonly string[];
   /** Committed files whose fields can't be read or aren't allowed. */
-  readonly invalid?: readonly Invalid[];
+  readonly invalid?: readonly InvalidFile[];
   /** Number of commits with a time from a clock ahead that were made again first. */
   readonly remade?: number;
   readonly materialised: Materialised | null;
@@ -116,7 +121,7 @@ export class WorkCopy {
   schema(): Schema {
     if (this.grouped && this.replica.inGroup && this.parsed !== null) return this.parsed.schema;
     const bytes = this.dir.read(SCHEMA_PATH);
-    const text = bytes === null ? '' : settingsText(bytes);
+    const text = bytes === null ? '' : decodeSettingsFile(bytes);
     if (text !== this.parsed?.text) this.parsed = { text, schema: parseSchema(text) };
     return this.parsed.schema;
   }
@@ -140,15 +145,15 @@ export class WorkCopy {
     await recoverIntents(this.materialiseInput(state));
     await adoptFiles(this.materialiseInput(state));
     const result = await work(state, await this.materialise(state));
-    if (hashOfSchema(state) !== schemaHash) await this.judgeAnew(state);
+    if (hashOfSchema(state) !== schemaHash) await this.revalidateFields(state);
     await state.compact();
     return result;
   }
 
   /** After a change of the schema, checks again which files have fields that it doesn't allow. */
-  private async judgeAnew(state: TreeState): Promise<void> {
+  private async revalidateFields(state: TreeState): Promise<void> {
     const schema = this.schemaOrNone();
-    const judged = judgeable(state, schema).map((entry) => {
+    const judged = filesToValidate(state, schema).map((entry) => {
       const invalid = invalidFields(this.dir, [entry.path], schema).length > 0;
       return invalid === entry.invalid ? entry : { ...entry, invalid };
     });
@@ -192,7 +197,7 @@ export class WorkCopy {
     return {
       changes: changesOf({ ...limited, vanished }, moves),
       refused: limited.refused,
-      denied: beyondReach({ replica: this.replica, state }, limited, moves),
+      denied: forbiddenChanges({ replica: this.replica, state }, limited, moves),
       ambiguous: moves.ambiguous,
       invalid: this.invalid(state, limited, under),
       skippedPatterns: found.skippedPatterns,
@@ -205,14 +210,14 @@ export class WorkCopy {
     state: TreeState,
     { added, modified, vanished }: Scan,
     under?: readonly string[],
-  ): readonly Invalid[] {
+  ): readonly InvalidFile[] {
     const broken = invalidSchema(SCHEMA_PATH, () => this.schema());
     const schema = this.schemaOrNone();
     const edited = [...added, ...modified].filter(({ type }) => type === 'file');
     const changed = new Set([...edited, ...vanished].map(({ path }) => path));
     // The other files were judged by the committed schema, and the record has the result.
     const others = changed.has(SCHEMA_PATH)
-      ? judgeable(state, schema).map(({ path }) => path)
+      ? filesToValidate(state, schema).map(({ path }) => path)
       : state.entries.invalidPaths();
     const paths = others.filter((path) => isUnder(path, under));
     const all = [...edited.map(({ path }) => path), ...paths.filter((path) => !changed.has(path))];
@@ -281,7 +286,7 @@ export class WorkCopy {
     const meant = force ? found : withoutLargeOrSecret(this, found, moves, restored?.paths);
     // A restore must not fail because of files that it didn't write.
     const leavesAll = options.leavesAll ?? (restored && !isAnyChanged(meant, restored.paths));
-    const allowed = withinReach({ replica, state }, meant, moves, leavesAll);
+    const allowed = withoutForbidden({ replica, state }, meant, moves, leavesAll);
     const isLeft = ({ path }: TreeEntry): boolean => undeleted.has(path);
     const isAsLeft = (entry: TreeEntry): boolean =>
       isSeen({ replica, state }, entry) && !isElsewhere(replica, entry);

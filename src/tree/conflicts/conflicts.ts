@@ -19,7 +19,7 @@ import { withLatest } from '../fields/latestDate.js';
 import { joinPath, parentPath, isUnder } from '../paths/names.js';
 import { textClashes, type TextClash } from './textClashes.js';
 import { overruled } from '../fields/owned.js';
-import { movesBeside, undoneDeletes } from './treeConflicts.js';
+import { losingMoves, undoneDeletes } from './treeConflicts.js';
 import { contestedNodes } from '../fields/contested.js';
 
 export type Conflict = { readonly node: NodeId; readonly path: string } & (
@@ -93,7 +93,7 @@ function* inWorknode(replica: Replica, node: NodeId, path: string): Iterable<Con
   }
   const deletes = undoneDeletes(replica, node);
   if (deletes.length > 0) yield { node, path, kind: 'delete', deletes };
-  const moves = movesBeside(replica, node);
+  const moves = losingMoves(replica, node);
   if (moves.length > 0) yield { node, path, kind: 'move', moves };
 }
 

@@ -12,7 +12,7 @@ import type { Replica } from '../../repo/replica.js';
 import { listConflicts, type Conflict } from './conflicts.js';
 import { lastPath } from '../paths/lastPath.js';
 import { joinPath } from '../paths/names.js';
-import { newsIn } from './treeConflicts.js';
+import { unseenChildOf } from './treeConflicts.js';
 
 export interface Overridden {
   readonly node: NodeId;
@@ -76,7 +76,7 @@ function deleteIn(replica: Replica, node: NodeId, path: string, deleted: CommitR
   const [first = deleted] = commitsOfChange(history, deleted);
   const before = { log: first.log, seq: first.seq - 1 };
   const was = fold.deletes.placementBy(node, before);
-  const news = newsIn(replica, node, deleted);
+  const news = unseenChildOf(replica, node, deleted);
   return {
     node,
     kind: 'delete',

@@ -58,7 +58,7 @@ export async function resolveConflicts(
   const { replica } = work;
   const { path, choice } = options;
   const matching = (): readonly Conflict[] =>
-    answeredBy(choice, listConflicts(replica, [path]).filter(options.matches));
+    conflictsForChoice(choice, listConflicts(replica, [path]).filter(options.matches));
   let resolved = 0;
   const committed = await by.change(`resolve ${path}: ${choice.take}`, (draft) => {
     const conflicts = matching();
@@ -69,7 +69,7 @@ export async function resolveConflicts(
     for (const op of textOpsOf(replica, conflicts, choice)) draft.add(op);
     for (const conflict of conflicts) {
       const ops = resolutionOps(work, conflict, choice, path);
-      addAll(draft, replica, ops, strongly(conflict, choice));
+      addAll(draft, replica, ops, strongResolutionHint(conflict, choice));
     }
   });
   // A renamed folder can be there again, though its last file goes: the same choice settles that.
@@ -80,7 +80,7 @@ export async function resolveConflicts(
 }
 
 /** A typed value applies only to the conflicts that can take a value, if there are any. */
-function answeredBy({ take }: Choice, conflicts: readonly Conflict[]): readonly Conflict[] {
+function conflictsForChoice({ take }: Choice, conflicts: readonly Conflict[]): readonly Conflict[] {
   const valued = conflicts.filter(({ kind }) => kind !== 'delete' && kind !== 'move');
   return take === 'value' && valued.length > 0 ? valued : conflicts;
 }
@@ -101,7 +101,7 @@ function checkMatches(path: string, { take }: Choice, conflicts: readonly Confli
 }
 
 /** Only the group can settle conflicts about its own decisions. */
-function strongly(conflict: Conflict, choice: Choice): string {
+function strongResolutionHint(conflict: Conflict, choice: Choice): string {
   const answer = quotedIfNeeded(choice.take === 'value' ? choice.text : choice.take);
   const key = 'field' in conflict ? conflict.field.path : [];
   const field = typeof key[0] === 'string' ? ` --field ${quotedIfNeeded(key.join('.'))}` : '';

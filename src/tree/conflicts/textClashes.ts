@@ -38,8 +38,8 @@ export function textClashes({ view, fold }: Replica, node: NodeId): readonly Tex
       clash,
       line: lines.length,
       kept: text.slice(start, end),
-      before: lines.findLast(isFilled) ?? null,
-      after: text.slice(end).split('\n').find(isFilled) ?? null,
+      before: lines.findLast(isNotBlank) ?? null,
+      after: text.slice(end).split('\n').find(isNotBlank) ?? null,
     };
   });
 }
@@ -56,7 +56,7 @@ export function clashingIn(replica: Replica, { log, seq }: CommitRef): readonly 
   });
 }
 
-function isFilled(line: string): boolean {
+function isNotBlank(line: string): boolean {
   return line.trim() !== '';
 }
 

@@ -27,12 +27,12 @@ export function undoneDeletes(replica: Replica, node: NodeId): readonly CommitRe
   return fold.deletes
     .undecided(record)
     .filter((deleted) => !staysWithFolder(replica, record, deleted))
-    .filter((deleted) => open.has(deleted) || newsIn(replica, node, deleted) !== null)
+    .filter((deleted) => open.has(deleted) || unseenChildOf(replica, node, deleted) !== null)
     .toSorted((a, b) => (a.log === b.log ? a.seq - b.seq : a.log < b.log ? -1 : 1));
 }
 
 /** A child of a deleted folder that the deleting person hadn't seen; null if there is none. */
-export function newsIn(replica: Replica, folder: NodeId, deleted: CommitRef): NodeId | null {
+export function unseenChildOf(replica: Replica, folder: NodeId, deleted: CommitRef): NodeId | null {
   const { tables, view, fold, history } = replica;
   if (view.typeOf(folder) !== 'folder') return null;
   for (const [at] of tables.prefix(key.children(folder))) {
@@ -57,7 +57,7 @@ function staysWithFolder(
 }
 
 /** Concurrent moves of a worknode that lost against the one that shows, newest first. */
-export function movesBeside(replica: Replica, node: NodeId): readonly Placement[] {
+export function losingMoves(replica: Replica, node: NodeId): readonly Placement[] {
   const record = replica.view.record(node);
   return lostMoves(record)
     .map((move) => firstMoveTo(replica, node, move, record.moves))

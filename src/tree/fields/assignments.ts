@@ -108,7 +108,7 @@ function assigned(run: Run, now: Field | null, kind: FieldKind | null): Field | 
       return run.reduce((field, each) => {
         const by = numeral(valueOf(each));
         if (by === null || !Number.isSafeInteger(by))
-          throw unfit(key, `${each.text} isn’t a whole number`);
+          throw typeMismatchError(key, `${each.text} isn’t a whole number`);
         return counted(key, field, kind, operator === '+=' ? by : -by);
       }, now);
     }
@@ -122,7 +122,7 @@ function assigned(run: Run, now: Field | null, kind: FieldKind | null): Field | 
 function counted(key: string, now: Field | null, kind: FieldKind | null, by: number): Field {
   const count = now?.value ?? 0;
   if (typeof count !== 'number' || !Number.isSafeInteger(count + by)) {
-    throw unfit(key, 'it isn’t a whole number');
+    throw typeMismatchError(key, 'it isn’t a whole number');
   }
   const crdt: Crdt = kind === null ? 'counter' : crdtOfKind(kind);
   return asField(count + by, crdt);
@@ -137,10 +137,10 @@ function withElements(
   kind: FieldKind | null,
 ): Field {
   if (kind !== null && crdtOfKind(kind) !== 'set')
-    throw unfit(key, `wn.yaml declares it as a ${kind}`);
-  if (typeof now?.value === 'number') throw unfit(key, 'it holds a number');
+    throw typeMismatchError(key, `wn.yaml declares it as a ${kind}`);
+  if (typeof now?.value === 'number') throw typeMismatchError(key, 'it holds a number');
   const had = asField(now?.value ?? null, 'set');
-  if (had.crdt !== 'set') throw unfit(key, 'it holds a mapping');
+  if (had.crdt !== 'set') throw typeMismatchError(key, 'it holds a mapping');
   const elements = new Map(had.value.map((element) => [identityOf(element), element]));
   for (const value of values) {
     for (const form of formsOf(value)) elements.delete(identityOf(form));
@@ -162,7 +162,7 @@ function formsOf(value: FieldValue): readonly FieldValue[] {
   return parsed?.ok === true ? [value, nodeValue(parsed.doc.contents) ?? value] : [value];
 }
 
-function unfit(key: string, why: string): WnError {
+function typeMismatchError(key: string, why: string): WnError {
   return new WnError('invalid', `${key} can’t be changed so: ${why}; nothing was changed`, {
     hint: `to set it as a whole: ${key}=V`,
   });

@@ -4,7 +4,7 @@
  */
 import { parseDate } from './dates.js';
 import { equalValues, isList, isScalar, type Crdt, type FieldValue } from './field.js';
-import { flowText, shownText } from './yamlText.js';
+import { flowText, valueForMessage } from './yamlText.js';
 import { numeral } from './yaml.js';
 
 const isText = (value: FieldValue): value is string => typeof value === 'string';
@@ -57,25 +57,29 @@ export function crdtOfKind(kind: FieldKind): Crdt {
  * Describes the values that the field takes, if it refuses `value`; else null. A null value means
  * none, which only a counter refuses.
  */
-export function refusal(spec: FieldSpec, value: FieldValue): string | null {
+export function whyValueRefused(spec: FieldSpec, value: FieldValue): string | null {
   if (value === null) return spec.kind === 'counter' ? 'a whole number' : null;
   const elements = crdtOfKind(spec.kind) === 'set' && isList(value) ? value : [value];
   for (const element of elements) {
     const [isOfKind, description] = KINDS[spec.kind];
     if (!isOfKind(element)) return description;
     if (spec.values !== null && !includes(spec.values, element)) {
-      return `one of ${spec.values.map(shownText).join(', ')}`;
+      return `one of ${spec.values.map(valueForMessage).join(', ')}`;
     }
   }
   return null;
 }
 
 /** Describes the values allowed after `old`, if `value` isn't one of them; else null. */
-export function badStep(spec: FieldSpec, old: FieldValue, value: FieldValue): string | null {
+export function whyTransitionRefused(
+  spec: FieldSpec,
+  old: FieldValue,
+  value: FieldValue,
+): string | null {
   const next = spec.transitions.get(flowText(old));
   if (next === undefined || includes([...next, old], value)) return null;
-  const allowed = next.map(shownText).join(', ');
-  return `${allowed === '' ? 'nothing else' : allowed} after ${shownText(old)}`;
+  const allowed = next.map(valueForMessage).join(', ');
+  return `${allowed === '' ? 'nothing else' : allowed} after ${valueForMessage(old)}`;
 }
 
 function includes(values: readonly FieldValue[], value: FieldValue): boolean {

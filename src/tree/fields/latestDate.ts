@@ -78,7 +78,7 @@ const LAST_CHANGE =
   /^(?:date)?(?:last)?(?:modified|updated|edited|changed)(?:at|on|date|time)?$|^(?:lastmod|lastupdate|lastedit|modificationdate|moddatetime|mtime)$/;
 
 /** Whether a field of this name tells when the file was last changed. */
-export function tellsLastChange(name: string): boolean {
+export function isModifiedTimeField(name: string): boolean {
   return LAST_CHANGE.test(name.toLowerCase().replace(/[\s_-]/g, ''));
 }
 
@@ -87,7 +87,7 @@ function takesLatest(folded: Folded, node: NodeId, name: string): boolean {
   const { strong } = view.record(node);
   if (strong !== null && isOwned(strong, [name])) return false;
   const declared = committedSchema(folded).fieldOf(lastPath(view, node), null, name)?.latest;
-  return declared ?? tellsLastChange(name);
+  return declared ?? isModifiedTimeField(name);
 }
 
 /** The last value that all the writers had seen; undefined if it can't be determined. */

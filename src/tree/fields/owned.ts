@@ -38,14 +38,14 @@ export function declaredStrong(
 }
 
 /** Why a delete would have no effect; null if it would have one. */
-export function whyKept(strong: StrongNode | null): string | null {
+export function whyDeleteIgnored(strong: StrongNode | null): string | null {
   if (strong === null || !ownsAny(strong)) return null;
   return 'only a strong commit can delete it';
 }
 
 /** Why an operation would have no effect in an ordinary commit; null if it would have one. */
 export function whyNoEffect({ view }: Replica, op: Op): string | null {
-  if (op.op === 'delete') return whyKept(view.record(op.node).strong);
+  if (op.op === 'delete') return whyDeleteIgnored(view.record(op.node).strong);
   if (op.op === 'field') return whyOwned(view.record(op.node).strong, [op.path]);
   return op.op === 'text' ? whyOwned(view.record(op.node).strong, [BODY]) : null;
 }

@@ -5,11 +5,11 @@
 import { isMap, isScalar, isSeq, type Pair } from 'yaml';
 import { WnError } from '../../core/errors.js';
 import { isFieldKey, isList, type FieldValue } from './field.js';
-import { FIELD_KINDS, refusal, type FieldSpec } from './fieldSpec.js';
+import { FIELD_KINDS, whyValueRefused, type FieldSpec } from './fieldSpec.js';
 import { compilePatterns, isBounded } from './patterns.js';
 import { Schema, type TypeSpec } from './schema.js';
 import { keyText, nodeValue, parseYaml, plainValue } from './yaml.js';
-import { flowText, shownText } from './yamlText.js';
+import { flowText, valueForMessage } from './yamlText.js';
 
 /** A value in the file, with its text and its position for messages. */
 interface Node {
@@ -24,7 +24,7 @@ export function parseSchema(text: string): Schema {
   // Most workspaces have no schema, and the parser takes longer to load than a short command runs.
   if (source === '') return new Schema([]);
   const parsed = parseYaml(source);
-  if (!parsed.ok) throw broken({ source, node: null, at: parsed.at }, parsed.why);
+  if (!parsed.ok) throw schemaError({ source, node: null, at: parsed.at }, parsed.why);
   const top: Node = { source, node: parsed.doc.contents, at: 0 };
   if (top.node === null) return new Schema([]);
   const types = entriesOf(top, 'wn.yaml', ['types']).get('types');
@@ -35,7 +35,7 @@ export function parseSchema(text: string): Schema {
 function readType(name: string, node: Node): TypeSpec {
   const parts = entriesOf(node, `type ${name}`, ['match', 'fields', 'merge']);
   const match = parts.get('match');
-  if (match === undefined) throw broken(node, `type ${name} needs \`match: "tasks/**/*.md"\``);
+  if (match === undefined) throw schemaError(node, `type ${name} needs \`match: "tasks/**/*.md"\``);
   const merge = parts.get('merge');
   const fields = parts.get('fields');
   const declared = fields === undefined ? [] : [...entriesOf(fields, `fields of ${name}`)];
@@ -51,16 +51,17 @@ function readPatterns(node: Node): readonly string[] {
   const value = valueOf(node, 'match');
   const patterns = isList(value) ? value : [value];
   return patterns.map((pattern) => {
-    if (typeof pattern !== 'string' || pattern === '') throw broken(node, 'match isn’t a pattern');
+    if (typeof pattern !== 'string' || pattern === '')
+      throw schemaError(node, 'match isn’t a pattern');
     if (pattern.includes('{'))
-      throw broken(node, 'match doesn’t support braces; give a list of patterns');
-    if (!isBounded(pattern)) throw broken(node, `the pattern ${pattern} would take too long`);
+      throw schemaError(node, 'match doesn’t support braces; give a list of patterns');
+    if (!isBounded(pattern)) throw schemaError(node, `the pattern ${pattern} would take too long`);
     return pattern;
   });
 }
 
 function readField(what: string, key: string, node: Node): FieldSpec {
-  if (!isFieldKey(key)) throw broken(node, 'a field can’t have this name');
+  if (!isFieldKey(key)) throw schemaError(node, 'a field can’t have this name');
   const known = ['type', 'values', 'transitions', 'default', 'strong', 'latest'];
   const parts = entriesOf(node, what, known);
   const [kind, values, transitions] = ['type', 'values', 'transitions'].map((k) => parts.get(k));
@@ -77,11 +78,14 @@ function readField(what: string, key: string, node: Node): FieldSpec {
     latest: latest === undefined ? null : booleanOf(latest, `latest of ${what}`),
   };
   if (latest !== undefined && spec.kind !== 'date') {
-    throw broken(latest, `latest is for dates: give ${what} \`type: date\``);
+    throw schemaError(latest, `latest is for dates: give ${what} \`type: date\``);
   }
-  const allowed = refusal(spec, spec.default);
+  const allowed = whyValueRefused(spec, spec.default);
   if (preset !== undefined && spec.default !== null && allowed !== null) {
-    throw broken(preset, `default of ${what} is ${shownText(spec.default)}, not ${allowed}`);
+    throw schemaError(
+      preset,
+      `default of ${what} is ${valueForMessage(spec.default)}, not ${allowed}`,
+    );
   }
   return spec;
 }
@@ -117,15 +121,16 @@ function entriesOf(
   what: string,
   known?: readonly string[],
 ): ReadonlyMap<string, Node> {
-  if (!isMap<unknown, unknown>(node)) throw broken({ source, node, at }, `${what} is no mapping`);
+  if (!isMap<unknown, unknown>(node))
+    throw schemaError({ source, node, at }, `${what} is no mapping`);
   const entries = new Map<string, Node>();
   for (const pair of node.items) {
     const key = keyText(pair.key);
     const here: Node = { source, node: pair.value, at: startOf(pair) };
-    if (key === undefined) throw broken(here, `a key of ${what} is no word`);
-    if (entries.has(key)) throw broken(here, `${what} has ${key} twice`);
+    if (key === undefined) throw schemaError(here, `a key of ${what} is no word`);
+    if (entries.has(key)) throw schemaError(here, `${what} has ${key} twice`);
     if (known !== undefined && !known.includes(key)) {
-      throw broken(here, `${what} has no \`${key}\`; it has ${known.join(', ')}`);
+      throw schemaError(here, `${what} has no \`${key}\`; it has ${known.join(', ')}`);
     }
     entries.set(key, here);
   }
@@ -139,30 +144,30 @@ function startOf({ key, value }: Pair<unknown, unknown>): number {
 
 function valueOf(node: Node, what: string): FieldValue {
   const value = nodeValue(node.node);
-  if (value === undefined) throw broken(node, `${what} is nothing that a field can hold`);
+  if (value === undefined) throw schemaError(node, `${what} is nothing that a field can hold`);
   return value;
 }
 
 function listOf(node: Node, what: string): readonly FieldValue[] {
   const value = valueOf(node, what);
-  if (!isList(value)) throw broken(node, `${what} is no list`);
+  if (!isList(value)) throw schemaError(node, `${what} is no list`);
   return value;
 }
 
 function booleanOf(node: Node, what: string): boolean {
   const value = valueOf(node, what);
-  if (typeof value !== 'boolean') throw broken(node, `${what} is neither true nor false`);
+  if (typeof value !== 'boolean') throw schemaError(node, `${what} is neither true nor false`);
   return value;
 }
 
 function oneOf<Word extends string>(node: Node, what: string, words: readonly Word[]): Word {
   const value = valueOf(node, what);
   const word = words.find((each) => each === value);
-  if (word === undefined) throw broken(node, `${what} is none of ${words.join(', ')}`);
+  if (word === undefined) throw schemaError(node, `${what} is none of ${words.join(', ')}`);
   return word;
 }
 
-function broken({ source, at }: Node, why: string): WnError {
+function schemaError({ source, at }: Node, why: string): WnError {
   const before = source.slice(0, at).split('\n');
   const column = (before.at(-1)?.length ?? 0) + 1;
   return new WnError('invalid', `wn.yaml:${before.length}:${column}: ${why}`, {

@@ -6,9 +6,15 @@
  */
 import { WnError } from '../../core/errors.js';
 import { asField, type Crdt, type Field, type FieldResult, type FieldValue } from './field.js';
-import { badStep, crdtOfKind, refusal, type FieldKind, type FieldSpec } from './fieldSpec.js';
+import {
+  whyTransitionRefused,
+  crdtOfKind,
+  whyValueRefused,
+  type FieldKind,
+  type FieldSpec,
+} from './fieldSpec.js';
 import type { Patterns } from './patterns.js';
-import { shownText } from './yamlText.js';
+import { valueForMessage } from './yamlText.js';
 
 export interface TypeSpec {
   readonly name: string;
@@ -82,9 +88,11 @@ export class Schema {
     const spec = this.fieldOf(path, type, key);
     if (spec === null) return;
     const old = before === undefined || before === 'unset' ? null : before.value;
-    const allowed = refusal(spec, value) ?? (old === null ? null : badStep(spec, old, value));
+    const allowed =
+      whyValueRefused(spec, value) ??
+      (old === null ? null : whyTransitionRefused(spec, old, value));
     if (allowed === null) return;
-    throw new WnError('invalid', `${key} can’t be ${shownText(value)}; nothing was changed`, {
+    throw new WnError('invalid', `${key} can’t be ${valueForMessage(value)}; nothing was changed`, {
       hint: `wn.yaml allows ${allowed}`,
     });
   }

@@ -19,7 +19,7 @@ export function flowText(value: FieldValue, quote: Quote = 'plain'): string {
 }
 
 /** For messages: quotes a word only if `wn` itself would read it as something else. */
-export function shownText(value: FieldValue): string {
+export function valueForMessage(value: FieldValue): string {
   const isWord =
     typeof value === 'string' && isPlainSafe(value, false) && plainValue(value) === value;
   return isWord ? value : flowText(value);
@@ -67,7 +67,7 @@ export function keySpelling(key: string): string {
 function scalarText(value: Scalar, inFlow: boolean, quote: Quote): string {
   if (typeof value !== 'string') return String(value);
   if (quote === 'single' && isPrintable(value)) return `'${value.replaceAll("'", "''")}'`;
-  const isPlain = quote === 'plain' && isPlainSafe(value, inFlow) && !isRetyped(value);
+  const isPlain = quote === 'plain' && isPlainSafe(value, inFlow) && !readsAsOtherType(value);
   return isPlain ? value : doubleQuoted(value);
 }
 
@@ -84,7 +84,7 @@ const TIMESTAMP =
  * them as strings, and other programs expect them so. But a day that doesn't exist would stop some
  * readers.
  */
-function isRetyped(text: string): boolean {
+function readsAsOtherType(text: string): boolean {
   if (WORD.test(text) || NUMBER.test(text)) return true;
   return TIMESTAMP.test(text) && parseDate(text) === null;
 }

@@ -15,7 +15,7 @@ import type { Placement } from '../../crdt/tree.js';
 import { denied } from '../../repo/rights/denied.js';
 import type { Draft } from '../../repo/draft.js';
 import { commitOf } from '../../repo/history/frontier.js';
-import { placeName, type CommitRef } from '../../repo/history/history.js';
+import { commitKey, type CommitRef } from '../../repo/history/history.js';
 import { presentIf, touches, type Folded } from '../../repo/past.js';
 import { commitsOf, whyDenied, type RevokedChange } from '../../repo/upkeep/quarantine.js';
 import type { Replica } from '../../repo/replica.js';
@@ -23,7 +23,7 @@ import { blobsIn } from '../../repo/blobs/wanted.js';
 import { adoptField } from './adoptField.js';
 import { adoptionMessage, quarantineOf, type Quarantine } from './adoptions.js';
 import { restampFutureCommits } from '../commit/clockAhead.js';
-import { isOfUse, tell, type NotUndone } from './inverse.js';
+import { hasEffect, reportNotUndone, type NotUndone } from './inverse.js';
 import { lastPath } from '../paths/lastPath.js';
 import { textOps } from '../text/textOps.js';
 import { nameOf } from './undo.js';
@@ -37,7 +37,7 @@ export interface Adopted extends Committed {
   readonly left: readonly { readonly change: RevokedChange; readonly why: string }[];
 }
 
-export interface Adopting {
+export interface AdoptionState {
   readonly replica: Replica;
   /**
    * Today's view, in which changes adopted earlier count themselves, and the commits that adopted
@@ -70,12 +70,12 @@ export async function adopt(
     const [first] = left;
     if (adopted.length === 0 && first !== undefined) throw first.error;
     const own = adopted.flatMap(commitsOf);
-    const names = new Set(own.map(placeName));
-    const adopting: Adopting = {
+    const names = new Set(own.map(commitKey));
+    const adopting: AdoptionState = {
       replica,
       before,
       after: presentIf(replica, [...earlier, ...own], quarantine.standIns),
-      isOwn: (ref) => names.has(placeName(ref)),
+      isOwn: (ref) => names.has(commitKey(ref)),
       notUndone: [],
     };
     const message = adoptionMessage(replica, adopted);
@@ -102,9 +102,9 @@ function sort(replica: Replica, before: Folded, chosen: readonly RevokedChange[]
   const left: { change: RevokedChange; error: WnError }[] = [];
   const names = new Set<string>();
   for (const change of chosen.toSorted((a, b) => (a.hlc < b.hlc ? -1 : 1))) {
-    const commits = commitsOf(change).map(placeName);
+    const commits = commitsOf(change).map(commitKey);
     for (const name of commits) names.add(name);
-    const error = whyLeft(replica, before, change, names);
+    const error = whyNotAdoptable(replica, before, change, names);
     if (error === null) {
       adopted.push(change);
       continue;
@@ -115,7 +115,7 @@ function sort(replica: Replica, before: Folded, chosen: readonly RevokedChange[]
   return { adopted, left };
 }
 
-function whyLeft(
+function whyNotAdoptable(
   replica: Replica,
   before: Folded,
   change: RevokedChange,
@@ -137,7 +137,7 @@ function whyLeft(
     const { created } = view.record(node);
     const isTouched = before.view.record(node).touches.size > 0;
     const maker = created === null || isTouched ? null : commitOf(history, created.at);
-    if (op.op === 'delete' || maker === null || adopted.has(placeName(maker))) continue;
+    if (op.op === 'delete' || maker === null || adopted.has(commitKey(maker))) continue;
     const made = showId(history.record(maker)?.id ?? '').slice(0, 10);
     return new WnError('invalid', `${nameOf(change.id)} changes ${path}, which ${made} made`, {
       hint: `nothing was changed; adopt both: wn quarantine adopt ${made} ${nameOf(change.id)}`,
@@ -146,7 +146,7 @@ function whyLeft(
   return null;
 }
 
-function fill(draft: Draft, adopting: Adopting, adopted: readonly RevokedChange[]): void {
+function fill(draft: Draft, adopting: AdoptionState, adopted: readonly RevokedChange[]): void {
   const changes = touches(adopting.replica, adopted.flatMap(commitsOf));
   // From the top down: a folder moved before the one that it goes into could end up in itself.
   const { view } = adopting.after;
@@ -158,22 +158,23 @@ function fill(draft: Draft, adopting: Adopting, adopted: readonly RevokedChange[
   // Deletes come last: touching a worknode after its delete would revive it.
   const isDelete = ({ op }: Op): boolean => op === 'delete';
   const ops = [...planned.filter((op) => !isDelete(op)), ...planned.filter(isDelete)];
-  for (const op of ops) if (isOfUse(adopting, op)) draft.add(op);
+  for (const op of ops) if (hasEffect(adopting, op)) draft.add(op);
   // Commits even without operations, since the message marks these changes as adopted.
   if (adopted.length > 0) draft.keep();
 }
 
 /** `changes`: the operations on this worknode, in order. */
-function opsFor(adopting: Adopting, node: NodeId, changes: readonly Op[]): readonly Op[] {
+function opsFor(adopting: AdoptionState, node: NodeId, changes: readonly Op[]): readonly Op[] {
   const { replica } = adopting;
   const [was, is] = [adopting.before, adopting.after].map(({ view }) => view.record(node));
   const now = replica.view.record(node);
   if (is?.shown !== true) {
     if (was?.shown === true) return now.shown ? [{ op: 'delete', node }] : [];
-    if (changes.every(({ op }) => op !== 'delete')) tell(adopting, node, 'deleted since');
+    if (changes.every(({ op }) => op !== 'delete'))
+      reportNotUndone(adopting, node, 'deleted since');
     return [];
   }
-  if (changes.at(-1)?.op === 'delete') tell(adopting, node, 'changed since');
+  if (changes.at(-1)?.op === 'delete') reportNotUndone(adopting, node, 'changed since');
   const isNew = !now.shown || now.touches.size === 0;
   return [
     ...(isNew ? [{ op: 'revive', node } as const] : []),
@@ -183,20 +184,20 @@ function opsFor(adopting: Adopting, node: NodeId, changes: readonly Op[]): reado
   ];
 }
 
-function fieldOps(adopting: Adopting, node: NodeId, changes: readonly Op[]): readonly Op[] {
+function fieldOps(adopting: AdoptionState, node: NodeId, changes: readonly Op[]): readonly Op[] {
   const written = changes.filter((op) => op.op === 'field');
   return [...groupBy(written, ({ path }) => pathKey(path)).values()].flatMap((ops) =>
     adoptField(adopting, node, ops[0]!.path, ops),
   );
 }
 
-function placeOps(adopting: Adopting, node: NodeId, changes: readonly Op[]): readonly Op[] {
+function placeOps(adopting: AdoptionState, node: NodeId, changes: readonly Op[]): readonly Op[] {
   const to = changes.findLast((op) => op.op === 'place');
   const { placed: is } = adopting.after.view.record(node);
   const { placed: now } = adopting.replica.view.record(node);
   if (to === undefined || is === null || isSamePlace(now, to)) return [];
   if (isSamePlace(is, to)) return [{ op: 'place', node, parent: is.parent, name: is.name }];
-  tell(adopting, node, 'moved again since');
+  reportNotUndone(adopting, node, 'moved again since');
   return [];
 }
 
@@ -206,7 +207,7 @@ function isSamePlace(a: Place | null, b: Place): boolean {
   return a?.parent === b.parent && a.name === b.name;
 }
 
-function textChange(adopting: Adopting, node: NodeId): readonly Op[] {
+function textChange(adopting: AdoptionState, node: NodeId): readonly Op[] {
   const { replica, before, after } = adopting;
   const heads = replica.view.record(node).document?.heads ?? [];
   const done = lastTyped(adopting, node);
@@ -215,12 +216,12 @@ function textChange(adopting: Adopting, node: NodeId): readonly Op[] {
   const at = isNewest ? undefined : done;
   const [was, is, now] = [textOf(before, node, at), textOf(after, node, at), textOf(replica, node)];
   const { text, clashes } = mergeFile(lastPath(replica.view, node), was, is, now);
-  if (clashes.length > 0) tell(adopting, node, 'changed since');
+  if (clashes.length > 0) reportNotUndone(adopting, node, 'changed since');
   return text === now ? [] : textOps(replica, node, heads, diffText(now, text));
 }
 
 /** For each log, the last text op that is adopted, or whose author saw adopted text. */
-function lastTyped({ replica, after, isOwn }: Adopting, node: NodeId): readonly Head[] {
+function lastTyped({ replica, after, isOwn }: AdoptionState, node: NodeId): readonly Head[] {
   const { document } = after.view.record(node);
   const [first, last] = [new Map<LogId, Head>(), new Map<LogId, Head>()];
   for (const op of document === null ? [] : after.fold.documents.ops(node, document)) {

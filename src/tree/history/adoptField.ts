@@ -13,16 +13,16 @@ import { set } from '../../crdt/set.js';
 import { sameValue } from '../../crdt/value.js';
 import { commitOf } from '../../repo/history/frontier.js';
 import type { Replica } from '../../repo/replica.js';
-import type { Adopting } from './adopt.js';
+import type { AdoptionState } from './adopt.js';
 import { changeOps, op, showType, writeRegister } from '../fields/fieldOps.js';
-import { tell } from './inverse.js';
+import { reportNotUndone } from './inverse.js';
 import { withLast } from './inverseField.js';
 
 type FieldOp = Extract<Op, { op: 'field' }>;
 
 /** `changes`: the adopted writes to this field, in order. */
 export function adoptField(
-  adopting: Adopting,
+  adopting: AdoptionState,
   node: NodeId,
   path: FieldPath,
   changes: readonly FieldOp[],
@@ -39,17 +39,17 @@ export function adoptField(
 }
 
 /** Reports a malformed write, which no honest program makes, and goes on with the other changes. */
-function attempt(adopting: Adopting, written: FieldOp, type: AnyFieldType): readonly Op[] {
+function attempt(adopting: AdoptionState, written: FieldOp, type: AnyFieldType): readonly Op[] {
   try {
     return stepOf(adopting, written, type);
   } catch (error) {
     if (!(error instanceof WnError)) throw error;
-    tell(adopting, written.node, error.message, written.path);
+    reportNotUndone(adopting, written.node, error.message, written.path);
     return [];
   }
 }
 
-function stepOf(adopting: Adopting, written: FieldOp, type: AnyFieldType): readonly Op[] {
+function stepOf(adopting: AdoptionState, written: FieldOp, type: AnyFieldType): readonly Op[] {
   if (type.number === register.number) return writeOps(adopting, written);
   const { replica, before, after } = adopting;
   const { node, path } = written;
@@ -63,7 +63,7 @@ function stepOf(adopting: Adopting, written: FieldOp, type: AnyFieldType): reado
   return delta === 0n ? [] : [op(replica, node, path, counter, increment(Number(delta)))];
 }
 
-function writeOps(adopting: Adopting, { node, path, arg }: FieldOp): readonly Op[] {
+function writeOps(adopting: AdoptionState, { node, path, arg }: FieldOp): readonly Op[] {
   const { replica, after, isOwn } = adopting;
   const { entries } = fieldState(after.view.record(node).fields, path, register);
   const [shown] = entries;
@@ -78,7 +78,7 @@ function writeOps(adopting: Adopting, { node, path, arg }: FieldOp): readonly Op
     (each) => counts(replica, each.at) && !sameValue(each.value, value),
   );
   if (isShown && !isUnseen) return [writeRegister(replica, node, path, value, now?.value)];
-  tell(adopting, node, 'written again since', path);
+  reportNotUndone(adopting, node, 'written again since', path);
   return [];
 }
 

@@ -13,7 +13,7 @@ import type { Replica } from '../../repo/replica.js';
 import { splitPath } from '../paths/names.js';
 
 /** The time during which a worknode had one parent and name, from one stamp to the next. */
-interface Stay {
+interface PlacementInterval {
   readonly node: NodeId;
   readonly since: Stamp;
   readonly until: Stamp;
@@ -25,17 +25,17 @@ const [FIRST, LAST] = ['', '~'];
 /** The first query reads the whole tree, and the operations on every worknode that was moved. */
 export class FormerPaths {
   /** By parent and name. */
-  private stays: ReadonlyMap<string, readonly Stay[]> | null = null;
+  private stays: ReadonlyMap<string, readonly PlacementInterval[]> | null = null;
 
   constructor(private readonly replica: Replica) {}
 
   /** Worknodes that had this path below a folder; the last to leave it comes last. */
   at(path: string, folder: NodeId = this.replica.root): readonly NodeId[] {
-    this.stays ??= staysIn(this.replica);
-    let there: readonly Stay[] = [{ node: folder, since: FIRST, until: LAST }];
+    this.stays ??= placementIntervals(this.replica);
+    let there: readonly PlacementInterval[] = [{ node: folder, since: FIRST, until: LAST }];
     for (const name of splitPath(path)) {
       there = there.flatMap((above) =>
-        (this.stays?.get(placeOf(above.node, name)) ?? []).flatMap((stay) => together(above, stay)),
+        (this.stays?.get(placeOf(above.node, name)) ?? []).flatMap((stay) => overlap(above, stay)),
       );
     }
     const byEnd = [...there].sort((a, b) => (a.until < b.until ? -1 : 1));
@@ -43,7 +43,7 @@ export class FormerPaths {
   }
 }
 
-function staysIn(replica: Replica): ReadonlyMap<string, readonly Stay[]> {
+function placementIntervals(replica: Replica): ReadonlyMap<string, readonly PlacementInterval[]> {
   const stays = [...replica.tables.prefix(key.table('node'))].flatMap(([at, bytes]) => {
     const node = at.slice(2);
     const placements = placementsOf(replica, node, decodeNode(bytes));
@@ -74,7 +74,10 @@ export function placementsOf(
 }
 
 /** The part of an interval during which the parent folder was at the wanted path, too. */
-function together(folder: Stay, { node, since, until }: Stay): readonly Stay[] {
+function overlap(
+  folder: PlacementInterval,
+  { node, since, until }: PlacementInterval,
+): readonly PlacementInterval[] {
   const from = since > folder.since ? since : folder.since;
   const to = until < folder.until ? until : folder.until;
   return from < to ? [{ node, since: from, until: to }] : [];

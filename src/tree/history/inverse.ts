@@ -12,9 +12,9 @@ import { pathKey } from '../../crdt/registry.js';
 import { makesCycle, type Placement } from '../../crdt/tree.js';
 import { nodeOf } from '../../repo/fold/fold.js';
 import { commitOf } from '../../repo/history/frontier.js';
-import { placeName, type CommitRef } from '../../repo/history/history.js';
+import { commitKey, type CommitRef } from '../../repo/history/history.js';
 import { key } from '../../repo/index/tables.js';
-import { opsOn, placesOn, type NodeOp } from '../../repo/nodeOps.js';
+import { opsOn, opLocationsOn, type NodeOp } from '../../repo/nodeOps.js';
 import type { Replica } from '../../repo/replica.js';
 import { inverseField } from './inverseField.js';
 import { inverseText } from './inverseText.js';
@@ -40,22 +40,22 @@ export interface ChangeOp<O extends Op = Op> extends NodeOp {
 
 type OpOf<Kind extends Op['op']> = Extract<Op, { op: Kind }>;
 
-type Taking = ReturnType<typeof begin>;
+type InverseState = ReturnType<typeof begin>;
 
 function begin(replica: Replica, chain: readonly CommitRef[], neutral: ReadonlySet<string>) {
   const changes = chain.flatMap((ref) => changesIn(replica, ref));
-  const passedOver = new Set([...neutral, ...chain.map(placeName)]);
+  const passedOver = new Set([...neutral, ...chain.map(commitKey)]);
   return {
     replica,
     /**
      * Whether to ignore a commit: it belongs to the change, or is a later one of this device that
      * others cancel out.
      */
-    isPassedOver: (ref: CommitRef) => passedOver.has(placeName(ref)),
+    isPassedOver: (ref: CommitRef) => passedOver.has(commitKey(ref)),
     last: chain.at(-1) ?? { log: '', seq: -1 },
     changes,
     created: new Set(changes.filter(({ op }) => op.op === 'create').map(({ node }) => node)),
-    stayed: stayedIn(changes),
+    stayed: revivedByOthers(changes),
     hiding: new Set<NodeId>(),
     deleting: new Set<NodeId>(),
     reviving: new Set<NodeId>(),
@@ -69,7 +69,7 @@ function begin(replica: Replica, chain: readonly CommitRef[], neutral: ReadonlyS
 }
 
 /**
- * `chain`: the commits of one change, in order. `neutral`: the names (`placeName`) of commits that
+ * `chain`: the commits of one change, in order. `neutral`: the names (`commitKey`) of commits that
  * cancel each other out.
  */
 export function inverseOf(
@@ -78,32 +78,32 @@ export function inverseOf(
   neutral: ReadonlySet<string>,
 ): Inverse {
   const taking = begin(replica, chain, neutral);
-  for (const change of taking.changes.toReversed()) takeBack(taking, change);
+  for (const change of taking.changes.toReversed()) invertOp(taking, change);
   hideEmptied(taking);
   // Deletes come last, even across several commits: touching a worknode after its delete would
   // revive it.
   const deletes = [...taking.deleting].map((node): Op => ({ op: 'delete', node }));
-  const ops = [...taking.ops, ...deletes].filter((op) => isOfUse(taking, op));
-  if (ops.length === 0 && taking.notUndone.length === 0) tellSettled(taking);
+  const ops = [...taking.ops, ...deletes].filter((op) => hasEffect(taking, op));
+  if (ops.length === 0 && taking.notUndone.length === 0) reportSettled(taking);
   return { ops, notUndone: taking.notUndone };
 }
 
 /** A delete or move that was decided on can't be opened again. The file is as it was before. */
-function tellSettled(taking: Taking): void {
+function reportSettled(taking: InverseState): void {
   const ways: Partial<Record<Op['op'], string>> = {
     revive: 'to delete the file: wn rm',
     place: 'to rename the file: wn mv',
   };
   for (const { op, node } of taking.changes) {
     const way = ways[op.op];
-    if (way !== undefined) tell(taking, node, `this decision can’t be undone; ${way}`);
+    if (way !== undefined) reportNotUndone(taking, node, `this decision can’t be undone; ${way}`);
   }
 }
 
 /** Whether an operation has any effect. If the strong log owns its target, reports why not. */
-export function isOfUse(taking: Pick<Taking, 'replica' | 'notUndone'>, op: Op): boolean {
+export function hasEffect(taking: Pick<InverseState, 'replica' | 'notUndone'>, op: Op): boolean {
   const why = whyNoEffect(taking.replica, op);
-  if (why !== null && 'node' in op) tell(taking, op.node, why);
+  if (why !== null && 'node' in op) reportNotUndone(taking, op.node, why);
   return why === null;
 }
 
@@ -117,7 +117,7 @@ function changesIn({ history, fold }: Replica, ref: CommitRef): readonly ChangeO
 }
 
 /** Worknodes that the change deleted and revived, since others had worked on them (`crossed.ts`). */
-function stayedIn(changes: readonly ChangeOp[]): ReadonlySet<NodeId> {
+function revivedByOthers(changes: readonly ChangeOp[]): ReadonlySet<NodeId> {
   const deleted = new Set<NodeId>();
   const stayed = new Set<NodeId>();
   for (const { op, node } of changes) {
@@ -127,14 +127,14 @@ function stayedIn(changes: readonly ChangeOp[]): ReadonlySet<NodeId> {
   return stayed;
 }
 
-function takeBack(taking: Taking, change: ChangeOp): void {
+function invertOp(taking: InverseState, change: ChangeOp): void {
   const { op, node } = change;
   if (taking.stayed.has(node) && (op.op === 'delete' || op.op === 'revive')) return;
   switch (op.op) {
     case 'create':
       return hide(taking, node);
     case 'delete':
-      return bringBack(taking, change);
+      return reviveDeleted(taking, change);
     case 'revive':
       if (isAdopted(taking, node)) return hide(taking, node);
       // If others' work had kept the worknode as well, this revive only settled a conflict.
@@ -145,14 +145,14 @@ function takeBack(taking: Taking, change: ChangeOp): void {
       });
     case 'field':
       return once(taking, node, pathKey(op.path), () => {
-        takeBackField(taking, node, op.path);
+        invertField(taking, node, op.path);
       });
     case 'text':
       return once(taking, node, 'text', () => {
         const own = taking.changes.filter((each) => isOn(each, node, 'text'));
         const { ops, isPartial } = inverseText(taking.replica, node, own);
         taking.ops.push(...ops);
-        if (isPartial) tell(taking, node, 'changed since');
+        if (isPartial) reportNotUndone(taking, node, 'changed since');
       });
     default:
       return undefined;
@@ -168,7 +168,7 @@ function isOn<Kind extends Op['op']>(
 }
 
 /** Undoes all ops of the change on one field, text or placement together. */
-function once(taking: Taking, node: NodeId, what: string, work: () => void): void {
+function once(taking: InverseState, node: NodeId, what: string, work: () => void): void {
   const name = `${node} ${what}`;
   if (taking.created.has(node) || taking.done.has(name)) return;
   taking.done.add(name);
@@ -178,7 +178,7 @@ function once(taking: Taking, node: NodeId, what: string, work: () => void): voi
   const isHidden = wasHidden(taking, node);
   // A worknode that comes back later must also be as it was before the change.
   if (shown || taking.reviving.has(node)) work();
-  else if (!isHidden) tell(taking, node, 'deleted since');
+  else if (!isHidden) reportNotUndone(taking, node, 'deleted since');
   if (isHidden) hideAgain(taking, node);
 }
 
@@ -186,43 +186,43 @@ function once(taking: Taking, node: NodeId, what: string, work: () => void): voi
  * Whether the change made a worknode count for the first time. A void commit had created it, so an
  * adoption revives it, though nothing has deleted it.
  */
-function isAdopted({ replica, last, isPassedOver }: Taking, node: NodeId): boolean {
+function isAdopted({ replica, last, isPassedOver }: InverseState, node: NodeId): boolean {
   const { history, view } = replica;
   const { created } = view.record(node);
   const maker = created === null ? null : commitOf(history, created.at);
   if (maker === null || history.record(maker)?.state === 'live') return false;
-  return [...placesOn(replica, node)].every(
+  return [...opLocationsOn(replica, node)].every(
     ({ ref }) => isPassedOver(ref) || !history.inPast(ref, last),
   );
 }
 
 /** Whether the change alone brought the worknode back from a delete. */
-function wasHidden(taking: Taking, node: NodeId): boolean {
-  return unanswered(taking, node).some((deleted) => !taking.isPassedOver(deleted));
+function wasHidden(taking: InverseState, node: NodeId): boolean {
+  return liveDeletes(taking, node).some((deleted) => !taking.isPassedOver(deleted));
 }
 
 /**
  * Deletes of a worknode that nothing has undone, except the change itself and commits that cancel
  * out.
  */
-function unanswered({ replica, isPassedOver }: Taking, node: NodeId): readonly CommitRef[] {
+function liveDeletes({ replica, isPassedOver }: InverseState, node: NodeId): readonly CommitRef[] {
   const { deletes } = replica.view.record(node);
   const isDelete = ({ log, seq }: CommitRef): boolean =>
     deletes.some((deleted) => deleted.log === log && deleted.seq === seq);
-  const places = deletes.length === 0 ? [] : [...placesOn(replica, node)];
+  const places = deletes.length === 0 ? [] : [...opLocationsOn(replica, node)];
   const touches = places.filter(({ ref }) => !isDelete(ref) && !isPassedOver(ref));
   return deletes.filter((deleted) =>
     touches.every(({ ref }) => replica.history.inPast(ref, deleted)),
   );
 }
 
-function hideAgain({ replica, deleting }: Taking, node: NodeId): void {
+function hideAgain({ replica, deleting }: InverseState, node: NodeId): void {
   if (replica.view.record(node).shown) deleting.add(node);
 }
 
 /** Reports each reason once. */
-export function tell(
-  { replica, notUndone }: Pick<Taking, 'replica' | 'notUndone'>,
+export function reportNotUndone(
+  { replica, notUndone }: Pick<InverseState, 'replica' | 'notUndone'>,
   node: NodeId,
   why: string,
   field?: FieldPath,
@@ -234,14 +234,14 @@ export function tell(
 }
 
 /** Deletes what the change made or brought back, unless others have worked on it. */
-function hide(taking: Taking, node: NodeId): void {
+function hide(taking: InverseState, node: NodeId): void {
   if (!taking.replica.view.record(node).shown) return;
-  if (isTouchedSince(taking, node)) tell(taking, node, 'changed since');
+  if (isTouchedSince(taking, node)) reportNotUndone(taking, node, 'changed since');
   else taking.hiding.add(node);
 }
 
 /** Runs at the end, when it is known which children leave a folder. Deletes from the inside out. */
-function hideEmptied(taking: Taking): void {
+function hideEmptied(taking: InverseState): void {
   const { hiding, deleting } = taking;
   let before: number;
   do {
@@ -252,18 +252,18 @@ function hideEmptied(taking: Taking): void {
       deleting.add(node);
     }
   } while (hiding.size < before);
-  for (const node of hiding) tell(taking, node, 'holds newer files');
+  for (const node of hiding) reportNotUndone(taking, node, 'holds newer files');
 }
 
 /** Whether a commit that the change hadn't seen, or that came after it, touched the worknode. */
-function isTouchedSince({ replica, last, isPassedOver }: Taking, node: NodeId): boolean {
-  for (const { ref } of placesOn(replica, node)) {
+function isTouchedSince({ replica, last, isPassedOver }: InverseState, node: NodeId): boolean {
+  for (const { ref } of opLocationsOn(replica, node)) {
     if (!replica.history.inPast(ref, last) && !isPassedOver(ref)) return true;
   }
   return false;
 }
 
-function hasOtherChildren({ replica, deleting, leaving }: Taking, node: NodeId): boolean {
+function hasOtherChildren({ replica, deleting, leaving }: InverseState, node: NodeId): boolean {
   for (const [at] of replica.tables.prefix(key.children(node))) {
     const child = at.slice(-node.length);
     if (!deleting.has(child) && (leaving.get(child) ?? node) === node) return true;
@@ -272,33 +272,35 @@ function hasOtherChildren({ replica, deleting, leaving }: Taking, node: NodeId):
 }
 
 /** Revives what the change deleted, unless another delete hides it too. */
-function bringBack(taking: Taking, { node, ref }: ChangeOp): void {
+function reviveDeleted(taking: InverseState, { node, ref }: ChangeOp): void {
   const { isPassedOver, reviving } = taking;
-  const hiding = unanswered(taking, node);
+  const hiding = liveDeletes(taking, node);
   if (!hiding.some((deleted) => deleted.log === ref.log && deleted.seq === ref.seq)) return;
-  if (!hiding.every(isPassedOver)) return tell(taking, node, 'deleted by another commit, too');
+  if (!hiding.every(isPassedOver))
+    return reportNotUndone(taking, node, 'deleted by another commit, too');
   reviving.add(node);
   taking.ops.push({ op: 'revive', node });
 }
 
-function moveBack(taking: Taking, { node }: ChangeOp): void {
+function moveBack(taking: InverseState, { node }: ChangeOp): void {
   const { replica } = taking;
   const { placed } = replica.view.record(node);
   const own = taking.changes.filter((each) => isOn(each, node, 'place'));
   const before = placementBefore(replica, node, own[0]?.at ?? '');
   if (before === null) return;
-  if (!isWhereItWasPut(taking, placed, own.at(-1))) return tell(taking, node, 'moved again since');
+  if (!isWhereItWasPut(taking, placed, own.at(-1)))
+    return reportNotUndone(taking, node, 'moved again since');
   if (placed?.parent === before.parent && placed.name === before.name) return;
   const placementOf = (id: NodeId): Placement | null => replica.view.record(id).placed;
   if (makesCycle(node, before.parent, placementOf)) {
-    return tell(taking, node, 'its old folder is inside it now');
+    return reportNotUndone(taking, node, 'its old folder is inside it now');
   }
   taking.leaving.set(node, before.parent);
   taking.ops.push({ op: 'place', node, parent: before.parent, name: before.name });
 }
 
 function isWhereItWasPut(
-  { replica, isPassedOver }: Taking,
+  { replica, isPassedOver }: InverseState,
   placed: Placement | null,
   last: ChangeOp<OpOf<'place'>> | undefined,
 ): boolean {
@@ -321,7 +323,7 @@ function placementBefore(replica: Replica, node: NodeId, at: Stamp): Placement |
   return newest;
 }
 
-function takeBackField(taking: Taking, node: NodeId, path: FieldPath): void {
+function invertField(taking: InverseState, node: NodeId, path: FieldPath): void {
   const { replica, isPassedOver } = taking;
   const [first, ...others] = taking.changes
     .filter((each) => isOn(each, node, 'field'))
@@ -335,5 +337,5 @@ function takeBackField(taking: Taking, node: NodeId, path: FieldPath): void {
     isPassedOver,
   });
   taking.ops.push(...ops);
-  if (missed) tell(taking, node, 'written again since', path);
+  if (missed) reportNotUndone(taking, node, 'written again since', path);
 }

@@ -17,8 +17,8 @@ import type { Moment } from '../../repo/strongPast.js';
 import type { Entry } from '../../repo/view.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { savedPath } from '../write/materialise.js';
-import { look, obstacle, statOf } from '../write/onDisk.js';
-import { fileHash, shownAs, type Shown } from '../text/renderFile.js';
+import { compareWithDisk, obstacle, statOf } from '../write/onDisk.js';
+import { fileHash, renderNode, type RenderedNode } from '../text/renderFile.js';
 import { deletedAmong } from '../commit/revival.js';
 import type { TreeState } from '../snapshot/state.js';
 import { nodeAt, type Committed, type CommitOptions, type WorkCopy } from '../commit/workCopy.js';
@@ -45,12 +45,14 @@ export async function restoreAt(
   const { replica, dir } = work;
   const before = await pastAt(replica, moment);
   const wanted = entriesAt(before, path);
-  for (const { node, path: at } of wanted) readThrough(dir, at, shownAs(before, node, at));
+  for (const { node, path: at } of wanted) checkReadable(dir, at, renderNode(before, node, at));
   const under = path === '' ? {} : { under: [path] };
   const unkept = await keepUncommitted(work, wanted, under);
   const past = await pastAt(replica, moment);
   refuseLoss(
-    unkept.filter(({ entry }) => !isThere(dir, entry.path, shownAs(past, entry.node, entry.path))),
+    unkept.filter(
+      ({ entry }) => !isThere(dir, entry.path, renderNode(past, entry.node, entry.path)),
+    ),
   );
   // The strong log can't revive worknodes, so an ordinary commit does that first.
   const revived = strong ? await reviveFirst(work, wanted, message) : null;
@@ -96,7 +98,7 @@ export async function restoreSaved(
   }
   const under = { under: [path] };
   refuseLoss(await keepUncommitted(work, [entry], under));
-  await work.transact(async (state) => dir.write(path, bytes, keeping(work, state, entry)));
+  await work.transact(async (state) => dir.write(path, bytes, backupOptions(work, state, entry)));
   return commitRestored(by, replica, [entry], { message, ...under });
 }
 
@@ -147,7 +149,7 @@ async function keepUncommitted(
   work: WorkCopy,
   wanted: readonly Entry[],
   under: { readonly under?: readonly string[] },
-): Promise<readonly Unkept[]> {
+): Promise<readonly UncommittableFile[]> {
   for (const entry of wanted) checkKind(work.dir, entry);
   // Changes by others wait while their folder is missing, and would then meet the restored file.
   const folder = parentPath(wanted[0]?.path ?? '');
@@ -167,17 +169,17 @@ async function keepUncommitted(
 }
 
 /** A file that no commit takes, and the reason. */
-interface Unkept {
+interface UncommittableFile {
   readonly entry: Entry;
   readonly left: Refused;
 }
 
 function isCommitted(dir: WorkDir, known: TreeEntry | undefined): boolean {
-  return known !== undefined && look(dir, known).is === 'same';
+  return known !== undefined && compareWithDisk(dir, known).is === 'same';
 }
 
 /** Throws `exists` before anything is written. */
-function refuseLoss([lost]: readonly Unkept[]): void {
+function refuseLoss([lost]: readonly UncommittableFile[]): void {
   if (lost === undefined) return;
   const { path, why } = lost.left;
   throw new WnError('exists', `${path} can’t be committed: ${why}`, {
@@ -207,13 +209,13 @@ function isSaved({ dir, replica }: WorkCopy, path: string): boolean {
 }
 
 /** Throws `damage` if content that would be written can't be read. */
-function readThrough(dir: WorkDir, path: string, shown: Shown | null): void {
+function checkReadable(dir: WorkDir, path: string, shown: RenderedNode | null): void {
   if (shown?.type !== 'file' || isThere(dir, path, shown)) return;
   const pieces = shown.pieces()[Symbol.iterator]();
   while (pieces.next().done !== true);
 }
 
-function isThere(dir: WorkDir, path: string, shown: Shown | null): boolean {
+function isThere(dir: WorkDir, path: string, shown: RenderedNode | null): boolean {
   const now = dir.stat(path);
   if (shown === null || now?.kind !== shown.type) return false;
   if (shown.type === 'folder') return true;
@@ -231,7 +233,7 @@ function writeOut(
 ): readonly Refused[] {
   const { dir } = work;
   const { node, path } = entry;
-  const shown = shownAs(past, node, path);
+  const shown = renderNode(past, node, path);
   if (shown === null) return [{ path, why: 'not all of its content is here; try after: wn sync' }];
   if (isThere(dir, path, shown)) return [];
   if (shown.type === 'folder') {
@@ -241,7 +243,7 @@ function writeOut(
   const why = shown.type === 'symlink' ? whyNoLink(path, shown.target) : null;
   if (why !== null)
     return [{ path, why: `${why}; choose another version: wn log ${pathWord(path)}` }];
-  const saved = keeping(work, state, entry);
+  const saved = backupOptions(work, state, entry);
   if (shown.type === 'symlink' || dir.stat(path)?.kind === 'symlink') dir.remove(path, saved);
   if (shown.type === 'symlink') dir.symlink(path, shown.target);
   else dir.write(path, shown.pieces(), { executable: shown.executable, ...saved });
@@ -256,7 +258,7 @@ function whyNoLink(path: string, target: string): string | null {
  * Keeps a copy of the present file unless it is committed. This device may lack the right, or
  * somebody may have typed since.
  */
-function keeping(
+function backupOptions(
   { dir, replica }: WorkCopy,
   { entries }: TreeState,
   { node, path }: Entry,

@@ -4,12 +4,12 @@
  * and an undo that is itself undone doesn't count. `inverse.ts` undoes single operations. Strong
  * commits aren't undone here.
  */
-import { bearsOnWorknodes, stampedOps } from '../../core/model/commit.js';
+import { changesWorknodes, stampedOps } from '../../core/model/commit.js';
 import { WnError } from '../../core/errors.js';
 import { showId, type CommitId } from '../../core/model/ids.js';
 import { commitsOfChange } from '../../repo/history/change.js';
-import { frontierNow, newestFirst, type Dated } from '../../repo/history/frontier.js';
-import { placeName, type CommitRef } from '../../repo/history/history.js';
+import { frontierNow, newestFirst, type StampedCommit } from '../../repo/history/frontier.js';
+import { commitKey, type CommitRef } from '../../repo/history/history.js';
 import { commitByPrefix } from '../../repo/prefix.js';
 import type { Replica } from '../../repo/replica.js';
 import { restampFutureCommits } from '../commit/clockAhead.js';
@@ -30,29 +30,29 @@ export function undo(work: WorkCopy, wished: CommitRef | null): Promise<UndoComm
   const { replica } = work;
   const whole =
     wished === null ? null : (commitsOfChange(replica.history, wished).at(-1) ?? wished);
-  return takeBack(work, () => targetOf(replica, whole, 'change'));
+  return undoTarget(work, () => targetOf(replica, whole, 'change'));
 }
 
 /** Undoes the newest undo of this device. Throws `not_found`. */
 export function redo(work: WorkCopy): Promise<UndoCommit> {
-  return takeBack(work, () => targetOf(work.replica, null, 'undo'));
+  return undoTarget(work, () => targetOf(work.replica, null, 'undo'));
 }
 
 /**
  * The change that an undo without a name takes back: this device's newest change that isn't undone.
  */
-export function newestChange(replica: Replica): Dated | null {
+export function newestChange(replica: Replica): StampedCommit | null {
   for (const commit of ownCommits(replica)) if (commit.stands === 'change') return commit;
   return null;
 }
 
 interface Target {
   readonly ref: CommitRef;
-  /** This device's later commits that cancel each other out, by `placeName`. */
+  /** This device's later commits that cancel each other out, by `commitKey`. */
   readonly neutral: ReadonlySet<string>;
 }
 
-async function takeBack(work: WorkCopy, find: () => Target): Promise<UndoCommit> {
+async function undoTarget(work: WorkCopy, find: () => Target): Promise<UndoCommit> {
   const { replica } = work;
   await restampFutureCommits(work);
   const { ref } = find();
@@ -80,12 +80,12 @@ function targetOf(replica: Replica, wished: CommitRef | null, kind: 'change' | '
     const here = commit.log === wished?.log && commit.seq === wished.seq;
     if (here && commit.stands === 'void') throw alreadyUndone(commit);
     if (wished === null && commit.stands === kind)
-      return { ref: commit, neutral: neutralIn(replica, since) };
+      return { ref: commit, neutral: cancellingCommits(replica, since) };
     if (hlc !== null && commit.record.hlc <= hlc) break;
     since.push(commit);
   }
   if (wished !== null)
-    return { ref: checkedTarget(replica, wished), neutral: neutralIn(replica, since) };
+    return { ref: checkedTarget(replica, wished), neutral: cancellingCommits(replica, since) };
   const what = kind === 'change' ? 'undo' : 'redo';
   throw new WnError(
     'not_found',
@@ -100,16 +100,16 @@ function targetOf(replica: Replica, wished: CommitRef | null, kind: 'change' | '
 }
 
 /** Commits that cancel each other out: each undone one, and the one that undid it. */
-function neutralIn(replica: Replica, since: readonly OwnCommit[]): ReadonlySet<string> {
+function cancellingCommits(replica: Replica, since: readonly OwnCommit[]): ReadonlySet<string> {
   const names = new Set(since.map((commit) => commit.name));
   const neutral = since.filter(
     ({ stands, undoes }) => stands === 'void' || (undoes !== null && names.has(undoes)),
   );
   const commits = neutral.flatMap((commit) => commitsOfChange(replica.history, commit));
-  return new Set(commits.map(placeName));
+  return new Set(commits.map(commitKey));
 }
 
-function alreadyUndone({ record }: Dated): WnError {
+function alreadyUndone({ record }: StampedCommit): WnError {
   return new WnError('invalid', `${nameOf(record.id)} is undone already`, {
     hint: 'nothing was changed; to have it back: wn redo, or wn undo the commit that undid it',
   });
@@ -122,7 +122,7 @@ function checkedTarget({ history }: Replica, ref: CommitRef): CommitRef {
   });
 }
 
-interface OwnCommit extends Dated {
+interface OwnCommit extends StampedCommit {
   /** The first characters of its id. */
   readonly name: string;
   /** The name of the commit that this one undoes; null if it isn't an undo. */
@@ -140,10 +140,10 @@ function* ownCommits(replica: Replica): Iterable<OwnCommit> {
     if (
       commit.record.part ||
       commit.record.state !== 'live' ||
-      !bearsOnWorknodes(history.commit(commit))
+      !changesWorknodes(history.commit(commit))
     )
       continue;
-    if (isSettling(replica, commit)) continue;
+    if (isDeduplication(replica, commit)) continue;
     const name = nameOf(commit.record.id);
     const undoes = undoneBy(replica, commit);
     const isVoid = undone.has(name);
@@ -157,7 +157,7 @@ function* ownCommits(replica: Replica): Iterable<OwnCommit> {
  * Whether a commit only removes duplicates of equal concurrent edits. Early programs made such
  * commits, not users. Their text ops name the commits whose text stands for the removed one.
  */
-function isSettling({ history, fold }: Replica, ref: CommitRef): boolean {
+function isDeduplication({ history, fold }: Replica, ref: CommitRef): boolean {
   const commit = history.commit(ref);
   const ops = stampedOps(commit, fold.groups.of(commit)).map(({ op }) => op);
   return ops.length > 0 && ops.every((op) => op.op === 'text' && (op.instead?.length ?? 0) > 0);

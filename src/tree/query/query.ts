@@ -274,7 +274,7 @@ function isProperty(key: string): key is 'path' | 'name' | 'id' | 'type' {
 }
 
 /** The fields that a query compares with a time. */
-export function fieldsInTime(query: Query): readonly string[] {
+export function fieldsComparedToTime(query: Query): readonly string[] {
   const keys = leavesOf(query).flatMap((leaf) => {
     const isInTime = leaf.kind === 'compare' && leaf.literal.timeMs !== null;
     return isInTime && leaf.operator in ORDERS && leaf.operator !== '=' ? [leaf.key] : [];
@@ -286,7 +286,7 @@ export function fieldsInTime(query: Query): readonly string[] {
 const LIKE_A_TIME = /^\d{4}(?:-\d\d(?:-\d\d(?:\D.*)?)?)?$/s;
 
 /** Whether a value can be compared with a time. `01/02/2026` can't. */
-export function isInTime(value: FieldValue): boolean {
+export function isComparableToTime(value: FieldValue): boolean {
   return typeof value !== 'string' || parseDateRoughly(value) !== null || LIKE_A_TIME.test(value);
 }
 
@@ -345,7 +345,7 @@ function orderOf(value: FieldValue, literal: Literal, nowMs: number): number {
   if (timeMs !== null && literal.timeMs !== null) {
     return timeMs - (literal.isSpan ? nowMs + literal.timeMs : literal.timeMs);
   }
-  if (literal.isSpan || (literal.timeMs !== null && !isInTime(value))) return Number.NaN;
+  if (literal.isSpan || (literal.timeMs !== null && !isComparableToTime(value))) return Number.NaN;
   const [number, limit] = [numeral(value), numeral(literal.value)];
   if (number !== null && limit !== null) return number - limit;
   const other = typeof value === 'string' ? literal.text : literal.value;

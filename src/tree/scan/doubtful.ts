@@ -12,7 +12,7 @@ import type { Found, Scan } from './scan.js';
 import { looksSecret } from './secrets.js';
 import type { Refused } from '../paths/names.js';
 
-interface Places {
+interface GuardInput {
   readonly replica: Replica;
   readonly dir: WorkDir;
 }
@@ -22,7 +22,7 @@ interface Places {
  * held back.
  */
 export function withoutLargeOrSecret(
-  { replica, dir }: Places,
+  { replica, dir }: GuardInput,
   found: Scan,
   { moved }: Moves,
   meant: ReadonlySet<string> = new Set(),
@@ -31,14 +31,18 @@ export function withoutLargeOrSecret(
   const refused: Refused[] = [...found.refused];
   const added = found.added.filter((item) => {
     const isMeant = moved.has(item.path) || meant.has(item.path);
-    const why = isMeant ? null : whyDoubtful(dir, item, bytesMax);
+    const why = isMeant ? null : whyLargeOrSecret(dir, item, bytesMax);
     if (why !== null) refused.push({ path: item.path, why });
     return why === null;
   });
   return { ...found, added, refused };
 }
 
-function whyDoubtful(dir: WorkDir, { path, type, stat }: Found, bytesMax: number): string | null {
+function whyLargeOrSecret(
+  dir: WorkDir,
+  { path, type, stat }: Found,
+  bytesMax: number,
+): string | null {
   if (type !== 'file') return null;
   if (stat.size > bytesMax) {
     return `a new file of ${stat.size} bytes, over ${bytesMax}; wn commit --force takes it, .wnignore leaves it out for good`;

@@ -10,7 +10,7 @@ import { IGNORE_PATTERNS_MAX } from '../../core/limits.js';
 import type { OuterRules } from '../../core/ports.js';
 import { baseName, isOwnName, splitPath } from '../paths/names.js';
 import { compilePatterns, isBounded, type Patterns } from '../fields/patterns.js';
-import { isScratch } from './temporaryNames.js';
+import { isTemporaryName } from './temporaryNames.js';
 
 /** Prefix of files that are being written; they are renamed when complete. */
 const TEMPORARY_PREFIX = '.wn-tmp-';
@@ -138,7 +138,7 @@ export class IgnoreRules {
       const matched = matchIn(this.levels[at] as Level, path, isFolder);
       if (matched !== null) return matched;
     }
-    return !named && isScratch(name, isFolder);
+    return !named && isTemporaryName(name, isFolder);
   }
 }
 

@@ -39,7 +39,7 @@ export function findMoves({ added, vanished }: Scan, texts: Texts): Moves {
   const ambiguous = pairBy(open(), left, contentKey, take);
   pairFolders(open(), left, moved, take);
   pairInFolders(open(), left, moved, take);
-  pairAlike(open(), left, texts, take);
+  pairSimilar(open(), left, texts, take);
   pairFolders(open(), left, moved, take);
   return { moved, ambiguous: ambiguous.filter((path) => !moved.has(path)) };
 }
@@ -117,7 +117,7 @@ function pairInFolders(
 /**
  * Pairs files that were moved and edited: those with the same name first, then the most similar.
  */
-function pairAlike(
+function pairSimilar(
   added: readonly Found[],
   vanished: ReadonlySet<TreeEntry>,
   texts: Texts,

@@ -8,8 +8,8 @@ import { utf8 } from '../../core/bytes.js';
 import type { NodeType } from '../../core/model/op.js';
 import { TREE_DEPTH_MAX, WORKDIR_FILE_BYTES_MAX, WORKNODES_MAX } from '../../core/limits.js';
 import type { DirEntry, FileStat, WorkDir } from '../../core/ports.js';
-import { stampOf, type TreeEntry } from '../snapshot/entry.js';
-import { settingsText } from '../../core/text/textForm.js';
+import { statSignatureOf, type TreeEntry } from '../snapshot/entry.js';
+import { decodeSettingsFile } from '../../core/text/textForm.js';
 import { IgnoreRules } from './ignore.js';
 import type { ListedFolder } from './listedFolders.js';
 import {
@@ -138,9 +138,9 @@ function leadsTo(path: string, under: readonly string[] | undefined): boolean {
 }
 
 /** Returns the state of an untracked folder. A folder with a repository of its own is left out. */
-function enter(walk: Walk, folder: string, above: IgnoreRules, depth: number): Met {
+function enter(walk: Walk, folder: string, above: IgnoreRules, depth: number): NameState {
   try {
-    return lookThrough(walk, folder, above, depth);
+    return listFolder(walk, folder, above, depth);
   } catch (error) {
     if (folder === '') throw error;
     faultOfPath(error);
@@ -150,10 +150,10 @@ function enter(walk: Walk, folder: string, above: IgnoreRules, depth: number): M
   }
 }
 
-function lookThrough(walk: Walk, folder: string, above: IgnoreRules, depth: number): Met {
+function listFolder(walk: Walk, folder: string, above: IgnoreRules, depth: number): NameState {
   // Taken before the listing, so that a later change gives the folder a newer time.
   const stat = walk.options.under === undefined ? walk.dir.stat(folder) : null;
-  if (stat !== null && passThrough(walk, folder, stat, above, depth)) return 'new';
+  if (stat !== null && checkTrackedOnly(walk, folder, stat, above, depth)) return 'new';
   const entries = walk.dir.list(folder);
   if (entries === null) return 'new';
   const dotted = entries.filter(({ name }) => name.startsWith('.'));
@@ -166,9 +166,9 @@ function lookThrough(walk: Walk, folder: string, above: IgnoreRules, depth: numb
   }
   const rules = rulesIn(walk, folder, above, holds);
   const place = { folder, rules, depth, taken: new Map<string, string>() };
-  const met = entries.map((entry) => meet(walk, place, entry));
+  const met = entries.map((entry) => visitName(walk, place, entry));
   if (stat !== null && !met.includes('open') && !met.includes('idle')) {
-    const stamp = stampOf(stat, walk.options.nowMs);
+    const stamp = statSignatureOf(stat, walk.options.nowMs);
     const added = met.filter((each) => each === 'new').length;
     if (stamp.mtimeMs >= 0) walk.listed.push({ path: folder, stamp, rules: rules.digest, added });
   }
@@ -190,7 +190,7 @@ function rulesIn(
 }
 
 /** Checks only tracked names if there can't be others; false if the folder must be listed. */
-function passThrough(
+function checkTrackedOnly(
   walk: Walk,
   folder: string,
   stat: FileStat,
@@ -213,7 +213,7 @@ function passThrough(
   return true;
 }
 
-interface Place {
+interface FolderScan {
   readonly folder: string;
   readonly rules: IgnoreRules;
   readonly depth: number;
@@ -226,9 +226,13 @@ interface Place {
  * for an `idle` folder, whose content is all ignored: the rest of a moved or deleted folder isn't
  * new.
  */
-type Met = 'tracked' | 'ignored' | 'new' | 'open' | 'idle';
+type NameState = 'tracked' | 'ignored' | 'new' | 'open' | 'idle';
 
-function meet(walk: Walk, { folder, rules, depth, taken }: Place, { name, kind }: DirEntry): Met {
+function visitName(
+  walk: Walk,
+  { folder, rules, depth, taken }: FolderScan,
+  { name, kind }: DirEntry,
+): NameState {
   const known = walk.state.entries.findIn(folder, name);
   if (kind !== 'folder' && known >= 0 && wasSeenUntouched(walk, known)) return 'tracked';
   const path = joinPath(folder, name);
@@ -275,7 +279,7 @@ function isOddSpelling(name: string): boolean {
 
 function readText(dir: WorkDir, path: string): string | undefined {
   const bytes = dir.read(path);
-  return bytes === null ? undefined : settingsText(bytes);
+  return bytes === null ? undefined : decodeSettingsFile(bytes);
 }
 
 /** Whether something new may have this name in this place. */
@@ -386,7 +390,7 @@ function visitTouched(walk: Walk, path: string, at: number, stat: FileStat): voi
   } else if (known.hash !== hash || known.stamp?.executable !== stat.executable) {
     walk.modified.push({ path, type, stat, hash });
   } else {
-    walk.restamped.push({ ...known, stamp: stampOf(stat, walk.options.nowMs) });
+    walk.restamped.push({ ...known, stamp: statSignatureOf(stat, walk.options.nowMs) });
   }
 }
 

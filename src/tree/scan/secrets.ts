@@ -5,9 +5,9 @@
  */
 import { SECRET_HEAD_BYTES } from '../../core/limits.js';
 
-type Sign = readonly [pattern: RegExp, what: string];
+type SecretPattern = readonly [pattern: RegExp, what: string];
 
-const NAMES: readonly Sign[] = [
+const NAMES: readonly SecretPattern[] = [
   [/^\.env(?:\.(?!(?:example|sample|template|dist)$).+)?$/i, 'an environment file with secrets'],
   [/^id_(?:rsa|dsa|ecdsa|ed25519)(?:_sk)?$/i, 'a private SSH key'],
   [/^(?:[._]netrc|\.pgpass|\.git-credentials)$/i, 'a file of passwords'],
@@ -15,7 +15,7 @@ const NAMES: readonly Sign[] = [
 ];
 
 /** A pattern matches enough of the real thing to leave out a mention in prose. */
-const CONTENTS: readonly Sign[] = [
+const CONTENTS: readonly SecretPattern[] = [
   [
     /-----BEGIN (?:[A-Z0-9]+ ){0,4}PRIVATE KEY(?: BLOCK)?-----\s{1,4}(?:[A-Za-z-]+: [^\n]*\n){0,4}\s{0,4}[A-Za-z0-9+/=]{32}/,
     'a private key',

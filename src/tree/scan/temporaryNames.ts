@@ -46,7 +46,7 @@ const FOLDERS: readonly (readonly [program: string, pattern: RegExp])[] = [
 ];
 
 /** Whether a new file or folder of this name belongs to a program. */
-export function isScratch(name: string, isFolder: boolean): boolean {
+export function isTemporaryName(name: string, isFolder: boolean): boolean {
   return (isFolder ? FOLDERS : FILES).some(([, pattern]) => pattern.test(name));
 }
 

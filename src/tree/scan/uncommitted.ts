@@ -1,5 +1,5 @@
 /** Uncommitted changes as `wn status` lists them. A move is one change. */
-import type { Invalid } from '../text/invalid.js';
+import type { InvalidFile } from '../text/invalid.js';
 import type { Moves } from './moves.js';
 import type { Scan, SkippedPatterns } from './scan.js';
 import type { Refused } from '../paths/names.js';
@@ -18,7 +18,7 @@ export interface TreeStatus {
   /** New paths that could be moves of several vanished ones. They count as new. */
   readonly ambiguous: readonly string[];
   /** Files whose fields can't be read or aren't allowed, and a broken `wn.yaml`. */
-  readonly invalid: readonly Invalid[];
+  readonly invalid: readonly InvalidFile[];
   /** By folder, ignore patterns that are skipped because they are too many or too slow. */
   readonly skippedPatterns: readonly SkippedPatterns[];
   /** The number of new files that a commit takes. */

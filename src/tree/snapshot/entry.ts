@@ -43,7 +43,7 @@ const FAT_STEP_MS = 2_000;
  * The stamp to record. If a file changed so recently that another change could leave the same stamp
  * ("racy Git"), its time becomes -1. No file has that time, so the next scan reads the file again.
  */
-export function stampOf(stat: FileStat, nowMs: number): StatSignature {
+export function statSignatureOf(stat: FileStat, nowMs: number): StatSignature {
   const { size, ctimeMs, birthtimeMs, ino, executable } = stat;
   const stepMs = stat.mtimeMs % 1_000 === 0 ? FAT_STEP_MS : 0;
   const racy = Math.max(stat.mtimeMs, ctimeMs) >= nowMs - stepMs - RACY_MS;

@@ -4,7 +4,7 @@
  * meets them: each folder, then its content, siblings by the bytes of their names. `entries.ts`
  * holds the changes since.
  */
-import { firstFrom, remembered } from '../../core/collections.js';
+import { lowerBound, memoize } from '../../core/collections.js';
 import { assert } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { NodeType } from '../../core/model/op.js';
@@ -134,7 +134,7 @@ export class PackedEntries {
       this.sought = Buffer.alloc(path.length * UTF8_BYTES_PER_UNIT_MAX);
     }
     const length = this.sought.write(path);
-    const at = firstFrom(this.count, (number) => this.compareSought(length, number) > 0);
+    const at = lowerBound(this.count, (number) => this.compareSought(length, number) > 0);
     return at < this.count && this.compareSought(length, at) === 0 ? at : ~at;
   }
 
@@ -151,9 +151,12 @@ export class PackedEntries {
   }
 
   /** Unpacks an entry at first use, and returns the same object each time. */
-  readonly entry = remembered(Infinity, (number: number): TreeEntry => {
+  readonly entry = memoize(Infinity, (number: number): TreeEntry => {
     const unpacked = unpackEntry(this.bytes, this.offset(number));
-    assert(unpacked !== null, 'an entry that was valid when the snapshot was loaded can’t be unpacked');
+    assert(
+      unpacked !== null,
+      'an entry that was valid when the snapshot was loaded can’t be unpacked',
+    );
     return unpacked;
   });
 

@@ -29,7 +29,7 @@ import type { FileAppend } from '../../repo/log/append.js';
 import { TreeEntries } from './entries.js';
 import { packEntry, unpackEntry, type TreeEntry } from './entry.js';
 import { PackedEntries } from './packedEntries.js';
-import { Whereabouts } from './whereabouts.js';
+import { NodePaths } from './whereabouts.js';
 
 /** A file that is about to be written. */
 export interface Intent {
@@ -58,7 +58,7 @@ export async function removeTreeRecord(storage: Storage): Promise<void> {
 
 export class TreeState {
   readonly entries = new TreeEntries();
-  private readonly whereabouts = new Whereabouts(this.entries);
+  private readonly whereabouts = new NodePaths(this.entries);
   /** Files that were about to be written when the process ended, by path. */
   readonly intents = new Map<string, Intent>();
   /** Paths whose files were about to be removed then. */

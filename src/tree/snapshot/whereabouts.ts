@@ -13,7 +13,7 @@ interface Change {
   readonly after: NodeId | null;
 }
 
-export class Whereabouts {
+export class NodePaths {
   private paths: Map<NodeId, string> | null = null;
   private readonly noted: Change[] = [];
   private readonly left = new Set<string>();

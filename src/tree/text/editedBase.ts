@@ -12,28 +12,28 @@ import { currentBase, project, textAt } from './renderFile.js';
 import type { SnapshotChanges } from '../snapshot/state.js';
 
 /** Whether a version rests on pending commits. */
-function isWaiting({ history }: Replica, { heads }: Pick<Base, 'heads'>): boolean {
+function isPending({ history }: Replica, { heads }: Pick<Base, 'heads'>): boolean {
   return heads.some(({ log, seq }) => seq > (history.log(log)?.folded ?? seq));
 }
 
 /** Whether the base of an entry rests on pending commits. */
-export function restsOnWaiting(replica: Replica, entry: TreeEntry | null): boolean {
-  return entry?.base != null && isWaiting(replica, unpackBase(entry.base));
+export function dependsOnPending(replica: Replica, entry: TreeEntry | null): boolean {
+  return entry?.base != null && isPending(replica, unpackBase(entry.base));
 }
 
 /**
  * Whether the base rests on pending commits of this copy. The next commit makes them again, so the
  * file must stay.
  */
-export function isToBeRemade(replica: Replica, entry: TreeEntry | null): boolean {
-  if (entry?.base == null || !restsOnWaiting(replica, entry)) return false;
+export function willBeRestamped(replica: Replica, entry: TreeEntry | null): boolean {
+  if (entry?.base == null || !dependsOnPending(replica, entry)) return false;
   return unpackBase(entry.base).heads.some(({ log }) => log === replica.author.log);
 }
 
 /** The base that a file's entry names, or the version shown if that base is pending. */
 export function namedBase(replica: Replica, node: NodeId, packed: Uint8Array): Base {
   const named = unpackBase(packed);
-  return isWaiting(replica, named) ? currentBase(replica, node) : named;
+  return isPending(replica, named) ? currentBase(replica, node) : named;
 }
 
 /** Text of a file that is unchanged since its entry was recorded; null if it isn't text. */
@@ -57,7 +57,7 @@ export function openedBase(
   const current = namedBase(replica, node, packed);
   const earlier = (replaced.get(node) ?? [])
     .map(({ base, isRecent }) => ({ base: unpackBase(base), isRecent }))
-    .filter(({ base }) => !isWaiting(replica, base));
+    .filter(({ base }) => !isPending(replica, base));
   if (earlier.length === 0) return current;
   const textOf = ({ heads, fields }: Base): string =>
     project(textAt(replica, node, heads), path, fields).text;

@@ -8,7 +8,7 @@ import { WnError } from '../../core/errors.js';
 import type { WorkDir } from '../../core/ports.js';
 import { decodeText, type DecodedText, type Eol } from '../../core/text/textForm.js';
 import type { TreeEntry } from '../snapshot/entry.js';
-import { refusal } from '../fields/fieldSpec.js';
+import { whyValueRefused } from '../fields/fieldSpec.js';
 import {
   closingDots,
   itemBelow,
@@ -19,9 +19,9 @@ import {
 import { supportsFields } from './renderFields.js';
 import type { Schema } from '../fields/schema.js';
 import type { TreeState } from '../snapshot/state.js';
-import { shownText } from '../fields/yamlText.js';
+import { valueForMessage } from '../fields/yamlText.js';
 
-export interface Invalid {
+export interface InvalidFile {
   readonly path: string;
   readonly code: 'invalid-fields' | 'invalid-schema';
   readonly why: string;
@@ -32,8 +32,8 @@ export function invalidFields(
   dir: WorkDir,
   paths: Iterable<string>,
   schema: Schema,
-): readonly Invalid[] {
-  const found: Invalid[] = [];
+): readonly InvalidFile[] {
+  const found: InvalidFile[] = [];
   for (const path of paths) {
     const bytes = supportsFields(path) ? dir.read(path) : null;
     const why = bytes === null ? null : whyInvalid(path, bytes, schema);
@@ -64,7 +64,11 @@ export function whyInvalid(path: string, bytes: Uint8Array, schema: Schema): str
  * Why a Markdown file that holds `bytes` can't show these fields; null if it can. `eol` is that of
  * its worknode. Earlier programs committed texts with CR alone as `raw`.
  */
-export function whyUnshown(bytes: Uint8Array, keys: readonly string[], eol: Eol): string | null {
+export function whyFieldsCannotShow(
+  bytes: Uint8Array,
+  keys: readonly string[],
+  eol: Eol,
+): string | null {
   const decoded = decodeText(bytes);
   if (!decoded.ok) return WHY_NO_TEXT[decoded.why];
   if (decoded.eol === 'cr' && eol === 'raw') return 'its lines end in CR; save it with LF';
@@ -94,8 +98,9 @@ export function whyTextInvalid(path: string, text: string, schema: Schema): stri
   if (specs === undefined) return null;
   for (const { key, value } of matter.entries) {
     const spec = specs.get(key);
-    const allowed = spec === undefined || value === undefined ? null : refusal(spec, value);
-    if (allowed !== null) return `${key} is ${shownText(value ?? null)}; wn.yaml allows ${allowed}`;
+    const allowed = spec === undefined || value === undefined ? null : whyValueRefused(spec, value);
+    if (allowed !== null)
+      return `${key} is ${valueForMessage(value ?? null)}; wn.yaml allows ${allowed}`;
   }
   return null;
 }
@@ -113,7 +118,7 @@ function whyUnread(text: string, matter: FrontMatter, keys?: readonly string[]):
 }
 
 /** Calls `read` and reports the `invalid` that it throws for an unreadable schema. */
-export function invalidSchema(path: string, read: () => unknown): readonly Invalid[] {
+export function invalidSchema(path: string, read: () => unknown): readonly InvalidFile[] {
   try {
     read();
     return [];
@@ -124,7 +129,7 @@ export function invalidSchema(path: string, read: () => unknown): readonly Inval
 }
 
 /** Text files that the schema covers, or that had an error before. */
-export function judgeable({ entries }: TreeState, schema: Schema): readonly TreeEntry[] {
+export function filesToValidate({ entries }: TreeState, schema: Schema): readonly TreeEntry[] {
   return [...entries.values()].filter(
     ({ path, base, invalid }) => base !== null && (invalid || schema.typeOf(path) !== null),
   );

@@ -16,12 +16,12 @@ import { fromValue, type Field, type FieldResult } from '../fields/field.js';
 import { readFieldOf, readFieldsOf } from '../fields/latestDate.js';
 import { render, supportsFields, type Projection } from './renderFields.js';
 
-export type Shown =
+export type RenderedNode =
   | { readonly type: 'folder' }
   | { readonly type: 'symlink'; readonly target: string; readonly hash: string }
-  | ShownFile;
+  | RenderedFile;
 
-export interface ShownFile {
+export interface RenderedFile {
   readonly type: 'file';
   /** Reads all bytes, which may be many. Throws `damage`. */
   readonly read: () => Uint8Array;
@@ -36,7 +36,7 @@ export interface ShownFile {
 }
 
 /** A worknode's content as shown at a path; null if part of it isn't here. */
-export function shownAs(replica: Folded, node: NodeId, path: string): Shown | null {
+export function renderNode(replica: Folded, node: NodeId, path: string): RenderedNode | null {
   const { view } = replica;
   const content = view.content(node);
   switch (content.kind) {
@@ -57,7 +57,10 @@ export function shownAs(replica: Folded, node: NodeId, path: string): Shown | nu
       const { ref } = content;
       const read = (): Uint8Array => {
         const bytes = view.blob(ref);
-        assert(bytes !== null, () => `the content of ${path} was complete when it was checked, but is missing now`);
+        assert(
+          bytes !== null,
+          () => `the content of ${path} was complete when it was checked, but is missing now`,
+        );
         return bytes;
       };
       const pieces = (): Iterable<Uint8Array> => view.blobPieces(ref);
@@ -73,7 +76,7 @@ function file(
   read: () => Uint8Array,
   base: Uint8Array | null,
   pieces: () => Iterable<Uint8Array> = () => [read()],
-): ShownFile {
+): RenderedFile {
   const executable = view.attribute(node, ATTRIBUTE.executable) === true;
   return { type: 'file', read, pieces, executable, hash, base, isOnlyFields: false };
 }

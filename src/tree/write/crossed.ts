@@ -8,12 +8,12 @@ import type { NodeId } from '../../core/model/ids.js';
 import type { Placement } from '../../crdt/tree.js';
 import type { Edits } from '../../repo/draft.js';
 import type { TreeEntry } from '../snapshot/entry.js';
-import { isInStep, showsSame } from './inStep.js';
+import { isUpToDate, showsSame } from './inStep.js';
 import type { Moves } from '../scan/moves.js';
 import { baseName, parentPath, parseDisplayName } from '../paths/names.js';
-import { whyKept } from '../fields/owned.js';
+import { whyDeleteIgnored } from '../fields/owned.js';
 import type { Scan } from '../scan/scan.js';
-import { restsOnWaiting } from '../text/editedBase.js';
+import { dependsOnPending } from '../text/editedBase.js';
 import type { PlanInput } from './plan.js';
 
 type Places = Pick<PlanInput, 'replica' | 'state'>;
@@ -31,11 +31,11 @@ export function recordCrossed(
   if (draft.whole) return new Set();
   const before = draft.size;
   const sources = new Set(moved.values());
-  const staying = vanished.filter((entry) => !sources.has(entry) && staysFor(places, entry));
+  const staying = vanished.filter((entry) => !sources.has(entry) && isKeptByOthers(places, entry));
   for (const entry of staying)
     for (const node of worknodesAt(places, entry)) draft.add({ op: 'delete', node });
   for (const [path, entry] of moved) {
-    if (!isRivalled(places, moved, path, entry)) continue;
+    if (!wasMovedElsewhere(places, moved, path, entry)) continue;
     const { placed } = places.replica.view.record(entry.node);
     if (placed !== null)
       draft.add({ op: 'place', node: entry.node, parent: placed.parent, name: placed.name });
@@ -49,8 +49,8 @@ export function recordCrossed(
 /** Whether the user had seen everything that shows at the path of a deleted entry. */
 export function isSeen(places: Places, entry: TreeEntry): boolean {
   const { replica } = places;
-  const isRemade = restsOnWaiting(replica, entry) && showsSame(replica, entry);
-  return (isRemade || isInStep(replica, entry)) && isWhereItWas(places, entry);
+  const isRemade = dependsOnPending(replica, entry) && showsSame(replica, entry);
+  return (isRemade || isUpToDate(replica, entry)) && isWhereItWas(places, entry);
 }
 
 /** Worknodes that show as this entry and have no files of their own: they are deleted with it. */
@@ -75,16 +75,16 @@ function hiddenFolders(
 }
 
 /** Whether others' work keeps a file that the user deleted. */
-function staysFor(places: Places, entry: TreeEntry): boolean {
+function isKeptByOthers(places: Places, entry: TreeEntry): boolean {
   const { shown, strong } = places.replica.view.record(entry.node);
-  return shown && whyKept(strong) === null && !isSeen(places, entry);
+  return shown && whyDeleteIgnored(strong) === null && !isSeen(places, entry);
 }
 
 /**
  * Whether others have moved an entry elsewhere than the user did. An entry that only followed its
  * folder wasn't moved by the user.
  */
-function isRivalled(
+function wasMovedElsewhere(
   places: Places,
   moved: Moves['moved'],
   path: string,

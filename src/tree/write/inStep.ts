@@ -10,12 +10,12 @@ import type { Replica } from '../../repo/replica.js';
 import { unpackBase, type Base, type TreeEntry } from '../snapshot/entry.js';
 import { equalShown } from '../fields/field.js';
 import { statOf } from './onDisk.js';
-import { currentBase, fileHash, headsOf, shownAs } from '../text/renderFile.js';
+import { currentBase, fileHash, headsOf, renderNode } from '../text/renderFile.js';
 import type { TreeState } from '../snapshot/state.js';
 import { targetsOf } from './targets.js';
 
 /** Whether an entry has the content that its worknode shows now, regardless of the path. */
-export function isInStep(replica: Replica, known: TreeEntry): boolean {
+export function isUpToDate(replica: Replica, known: TreeEntry): boolean {
   if (known.type === 'folder') return true;
   const { view } = replica;
   const body = view.attribute(known.node, ATTRIBUTE.body);
@@ -46,7 +46,8 @@ export function unwrittenPaths(
   const paths = new Set(state.leftovers);
   for (const [node, entry] of targetsOf(replica, state, replica.dirtyNodes())) {
     const known = state.entries.get(state.pathOf(node) ?? '');
-    const isDone = known?.path === entry?.path && (known === undefined || isInStep(replica, known));
+    const isDone =
+      known?.path === entry?.path && (known === undefined || isUpToDate(replica, known));
     const path = entry?.path ?? known?.path;
     if (isDone || path === undefined) continue;
     if (entry !== null || statOf(dir, path) !== null) paths.add(path);
@@ -63,7 +64,7 @@ export function isIncomplete({ view }: Replica, path: string): boolean {
 
 /** Renders the file, which is slow but certain. */
 export function showsSame(replica: Replica, { node, path, hash }: TreeEntry): boolean {
-  const shown = shownAs(replica, node, path);
+  const shown = renderNode(replica, node, path);
   return shown?.type === 'file' && shown.hash === hash;
 }
 

@@ -8,7 +8,7 @@ import type { Replica } from '../../repo/replica.js';
 import { classify, HEAD_BYTES } from '../text/content.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { decodeText, encodeText, mergedForm, type TextForm } from '../../core/text/textForm.js';
-import { project, textOnDisk, type ShownFile } from '../text/renderFile.js';
+import { project, textOnDisk, type RenderedFile } from '../text/renderFile.js';
 import { namedBase } from '../text/editedBase.js';
 import type { Schema } from '../fields/schema.js';
 import { BODY } from '../../core/model/op.js';
@@ -24,7 +24,7 @@ export function mergeWhole(
   replica: Replica,
   schema: Schema,
   known: TreeEntry,
-  shown: ShownFile,
+  shown: RenderedFile,
   edited: Uint8Array,
 ): Uint8Array | null {
   if (replica.view.record(known.node).strong?.fields.has(pathKey(BODY)) !== true) return null;

@@ -15,9 +15,9 @@ import { assert, WnError } from '../../core/errors.js';
 import { isSameFile } from '../../core/fileStat.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { FileStat, FileWrite, WorkDir } from '../../core/ports.js';
-import { stampOf, type StatSignature, type TreeEntry } from '../snapshot/entry.js';
+import { statSignatureOf, type StatSignature, type TreeEntry } from '../snapshot/entry.js';
 import { noteReplaced } from '../text/staleSave.js';
-import { attempt, look, obstacle, statOf, strayAt } from './onDisk.js';
+import { attempt, compareWithDisk, obstacle, statOf, permanentObstacleAt } from './onDisk.js';
 import {
   isRespelled,
   makePlan,
@@ -28,7 +28,7 @@ import {
 } from './plan.js';
 import { fileHash } from '../text/renderFile.js';
 import { removeFile, removeFolder } from './removal.js';
-import { whyRivalled } from './rivals.js';
+import { whyCaseCollision } from './rivals.js';
 import { readSent } from '../text/sent.js';
 import type { Intent, TreeState } from '../snapshot/state.js';
 import type { Refused } from '../paths/names.js';
@@ -101,7 +101,11 @@ export async function materialise(input: MaterialiseInput): Promise<Materialised
   if (last === null) return done;
   const { faults, incomplete, crossings } = last;
   const waiting = [...last.waiting, ...last.overtaken].filter((path) => {
-    const stray = attempt(faults, path, () => strayAt(input.dir, path) ?? whyRivalled(input, path));
+    const stray = attempt(
+      faults,
+      path,
+      () => permanentObstacleAt(input.dir, path) ?? whyCaseCollision(input, path),
+    );
     if (stray !== null) faults.set(path, stray);
     return !faults.has(path);
   });
@@ -127,7 +131,7 @@ async function materialiseOnce(input: MaterialiseInput): Promise<Pass | null> {
   await writeAll(pass, pass.free);
   await clear(pass, [...pass.hidden, ...leftoversOf(state), ...sourcesInTheWay(pass)]);
   const unblocked = pass.blocked.flatMap(
-    (step) => attempt(pass.faults, step.entry.path, () => withRoom(pass, step)) ?? [],
+    (step) => attempt(pass.faults, step.entry.path, () => withReplacedFile(pass, step)) ?? [],
   );
   await writeAll(pass, unblocked);
   await clear(pass, leftoversOf(state));
@@ -202,7 +206,7 @@ function stampAfter(
   // If the file has vanished since it was written, the user removed it.
   const stat = now ?? then;
   if (stat === null || stat.kind === 'folder') return null;
-  const stamp = stampOf(stat, nowMs());
+  const stamp = statSignatureOf(stat, nowMs());
   const isOurs = mine === null && isSameFile(then, now);
   if (shown.type !== 'file') return isOurs ? stamp : { ...stamp, mtimeMs: -1 };
   const { executable } = shown;
@@ -305,7 +309,7 @@ export function savedPath(
  * Updates a step with the file that it replaces; null if the step must wait. Reads the disk again:
  * a folder may hold unknown files, or the user may have been quicker.
  */
-function withRoom({ dir, state, waiting }: Pass, step: WriteStep): WriteStep | null {
+function withReplacedFile({ dir, state, waiting }: Pass, step: WriteStep): WriteStep | null {
   const { entry, from } = step;
   const { path, type } = entry;
   const at = obstacle(dir, path, type);
@@ -314,7 +318,7 @@ function withRoom({ dir, state, waiting }: Pass, step: WriteStep): WriteStep | n
   const there = state.entries.get(path);
   const isOld = at === path && type !== 'folder' && there?.type === type;
   const isMerged = type === 'file' && there?.node === from?.node;
-  if (isOld && (isMerged || look(dir, there).is === 'same')) {
+  if (isOld && (isMerged || compareWithDisk(dir, there).is === 'same')) {
     return { ...step, over };
   }
   waiting.push(path);

@@ -16,13 +16,13 @@ import { equalShown, type FieldResult } from '../fields/field.js';
 import { render, supportsFields } from '../text/renderFields.js';
 import { currentBase, fieldsShown, isWhole, project, textOnDisk } from '../text/renderFile.js';
 import { namedBase } from '../text/editedBase.js';
-import { isInStep } from './inStep.js';
+import { isUpToDate } from './inStep.js';
 import { readBack } from '../text/parseFile.js';
 import type { ScannedContent } from '../scan/readContent.js';
 import type { Schema } from '../fields/schema.js';
 import { readSent, textSent, type Sent } from '../text/sent.js';
 
-interface Merging {
+interface MergeInput {
   readonly replica: Replica;
   readonly schema: Schema;
   readonly sent: Sent;
@@ -40,7 +40,7 @@ interface Merged {
  * place. In that case the file waits until the user commits, and the commit reports the conflict.
  */
 export function mergeEdits(
-  { replica, schema, sent }: Merging,
+  { replica, schema, sent }: MergeInput,
   entry: TreeEntry,
   known: TreeEntry,
   edited: Uint8Array,
@@ -95,7 +95,7 @@ export async function mergeMoved(
   content: ScannedContent,
 ): Promise<{ readonly content: ScannedContent; readonly from: TreeEntry }> {
   const asFound = { content, from: known };
-  if (content.kind !== 'text' || isInStep(replica, known)) return asFound;
+  if (content.kind !== 'text' || isUpToDate(replica, known)) return asFound;
   const sent = await readSent(replica.ports.storage);
   const edited = encodeText(content.text, content.form);
   const merged = mergeEdits({ replica, schema, sent }, known, known, edited);

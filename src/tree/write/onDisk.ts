@@ -19,7 +19,7 @@ export type FileState =
 const SAME: FileState = { is: 'same' };
 const REPLACED: FileState = { is: 'replaced' };
 
-export function look(dir: WorkDir, known: TreeEntry): FileState {
+export function compareWithDisk(dir: WorkDir, known: TreeEntry): FileState {
   const stat = statOf(dir, known.path);
   if (stat === null || stat.kind !== known.type) return REPLACED;
   if (known.type === 'folder') return SAME;
@@ -64,7 +64,7 @@ export function attempt<T>(faults: Map<string, string>, path: string, run: () =>
  * Describes something at `path` that blocks it for good, since no commit can take it. Null if there
  * is no such thing.
  */
-export function strayAt(dir: WorkDir, path: string): string | null {
+export function permanentObstacleAt(dir: WorkDir, path: string): string | null {
   const at = obstacle(dir, path, 'file');
   const kind = at === null ? undefined : dir.stat(at)?.kind;
   if (at === null || (kind !== 'other' && kind !== 'symlink')) return null;

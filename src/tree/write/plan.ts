@@ -12,10 +12,10 @@ import type { TreeEntry } from '../snapshot/entry.js';
 import { whyInvalid } from '../text/invalid.js';
 import { keepUnseen, mergeEdits } from './mergeEdits.js';
 import { badPath, badTarget, foldName, isWithin, leadsInside } from '../paths/names.js';
-import { attempt, look, obstacle, statOf, type FileState } from './onDisk.js';
-import { isInStep } from './inStep.js';
-import { fileHash, shownAs, type Shown, type ShownFile } from '../text/renderFile.js';
-import { isToBeRemade } from '../text/editedBase.js';
+import { attempt, compareWithDisk, obstacle, statOf, type FileState } from './onDisk.js';
+import { isUpToDate } from './inStep.js';
+import { fileHash, renderNode, type RenderedNode, type RenderedFile } from '../text/renderFile.js';
+import { willBeRestamped } from '../text/editedBase.js';
 import { mergeWhole } from './longText.js';
 import { supportsFields } from '../text/renderFields.js';
 import type { Schema } from '../fields/schema.js';
@@ -34,7 +34,7 @@ export interface PlanInput {
 export interface WriteStep {
   /** The entry to record afterwards. If its stamp is null, the stamp is taken then. */
   readonly entry: TreeEntry;
-  readonly shown: Shown;
+  readonly shown: RenderedNode;
   /** The user's own bytes, or a merge of them with arriving changes; null to write `shown`. */
   readonly mine: Uint8Array | null;
   /** The new mode of the file, which the user may have changed without committing. */
@@ -68,7 +68,7 @@ export interface Crossing {
 
 export type WritePlan = ReturnType<typeof makePlan>;
 
-type Planning = ReturnType<typeof begin>;
+type PlanState = ReturnType<typeof begin>;
 
 function begin(input: PlanInput, dirty: readonly NodeId[], sent: Sent) {
   /** Paths that can't be read or written, and why. */
@@ -105,21 +105,21 @@ export function makePlan(input: PlanInput, dirty: readonly NodeId[], sent: Sent)
     const path = input.state.pathOf(node);
     const known = path === null ? null : (input.state.entries.get(path) ?? null);
     if (entry !== null) {
-      lookAt(planning, node, path ?? entry.path, () =>
+      readOrDefer(planning, node, path ?? entry.path, () =>
         planShown(planning, entry, known ?? newlySent(planning, entry)),
       );
     } else if (known !== null) {
-      lookAt(planning, node, known.path, () => planHidden(planning, known));
+      readOrDefer(planning, node, known.path, () => planHidden(planning, known));
     } else {
       planning.settled.push(node);
     }
   }
-  return { ...planning, ...sortOut(planning) };
+  return { ...planning, ...orderSteps(planning) };
 }
 
 /** Makes a worknode wait if reading its path fails, and nothing else does. */
-function lookAt(
-  { steps, staying, faults }: Planning,
+function readOrDefer(
+  { steps, staying, faults }: PlanState,
   node: NodeId,
   path: string,
   run: () => void,
@@ -133,7 +133,7 @@ function lookAt(
  * Whether a name or link is dangerous: it could leave the folder, shadow `.git`, fool a system, or
  * lead out of the tree. No honest program commits one, and none is written to disk.
  */
-function isHostile(path: string, shown: Shown): boolean {
+function isHostile(path: string, shown: RenderedNode): boolean {
   if (badPath(path) !== null) return true;
   return shown.type === 'symlink' && !leadsInside(path, shown.target);
 }
@@ -142,15 +142,18 @@ function isHostile(path: string, shown: Shown): boolean {
 function releasedOf({ state, dir }: PlanInput, faults: Map<string, string>): string[] {
   return [...state.leftovers].filter((path) => {
     const known = state.entries.get(path);
-    return known !== undefined && attempt(faults, path, () => look(dir, known))?.is === 'edited';
+    return (
+      known !== undefined &&
+      attempt(faults, path, () => compareWithDisk(dir, known))?.is === 'edited'
+    );
   });
 }
 
 /** The entry of a new file in a strong commit, as it was sent. */
-function newlySent({ sent, state, dir }: Planning, { node, path }: Entry): TreeEntry | null {
+function newlySent({ sent, state, dir }: PlanState, { node, path }: Entry): TreeEntry | null {
   const known = sent.get(node)?.[0]?.entry;
   if (known?.path !== path || state.entries.has(path)) return null;
-  return look(dir, known).is === 'replaced' ? null : known;
+  return compareWithDisk(dir, known).is === 'replaced' ? null : known;
 }
 
 function withRight({ author }: Replica, node: NodeId, crossing: Crossing): Crossing {
@@ -163,11 +166,11 @@ function withRight({ author }: Replica, node: NodeId, crossing: Crossing): Cross
  * nothing: if it was moved, committing the move may bring the worknode back as well.
  */
 function planHidden(
-  { replica, dir, hiding, staying, crossings }: Planning,
+  { replica, dir, hiding, staying, crossings }: PlanState,
   known: TreeEntry,
 ): void {
   const { node, path } = known;
-  if (look(dir, known).is === 'same') hiding.set(node, known);
+  if (compareWithDisk(dir, known).is === 'same') hiding.set(node, known);
   else if (statOf(dir, path)?.kind === known.type) {
     staying.set(node, path);
     const crossing = { path, to: path, here: 'changed', elsewhere: 'deleted' } as const;
@@ -175,15 +178,19 @@ function planHidden(
   }
 }
 
-function planShown(planning: Planning, { path, node, type }: Entry, known: TreeEntry | null): void {
+function planShown(
+  planning: PlanState,
+  { path, node, type }: Entry,
+  known: TreeEntry | null,
+): void {
   const { replica, dir, schema, state } = planning;
-  if (isToBeRemade(replica, known)) return void planning.staying.set(node, path);
-  if (known?.path === path && state.pathOf(node) === path && isInStep(replica, known)) {
+  if (willBeRestamped(replica, known)) return void planning.staying.set(node, path);
+  if (known?.path === path && state.pathOf(node) === path && isUpToDate(replica, known)) {
     if (type === 'folder' && statOf(dir, path) === null) planning.gone.add(path);
     else planning.settled.push(node);
     return;
   }
-  const shown = shownAs(replica, node, path);
+  const shown = renderNode(replica, node, path);
   if (shown === null || isHostile(path, shown)) {
     planning.incomplete.push(path);
     planning.staying.set(node, path);
@@ -200,7 +207,7 @@ function planShown(planning: Planning, { path, node, type }: Entry, known: TreeE
   }
   const stays = known !== null && (known.path === path || isRespelled(dir, known.path, path));
   const over = stays ? statOf(dir, known.path) : null;
-  const seen = known === null ? null : look(dir, known);
+  const seen = known === null ? null : compareWithDisk(dir, known);
   if (known !== null && seen?.is === 'replaced') {
     planning.staying.set(node, path);
     const here = statOf(dir, known.path)?.kind === type ? 'changed' : 'gone';
@@ -212,14 +219,14 @@ function planShown(planning: Planning, { path, node, type }: Entry, known: TreeE
   const base = shown.type === 'file' ? shown.base : null;
   const invalid = shown.type === 'file' && isInvalid(path, shown, schema);
   const entry: TreeEntry = { path, node, type, stamp: null, hash, base, invalid };
-  const step = stepTo(planning, entry, withFewBytes(planning, entry, shown), known, seen);
+  const step = stepTo(planning, entry, withLazyBytes(planning, entry, shown), known, seen);
   // The edits can't be committed here. Once the user drops them, the file must be written.
   if (step.entry === known && !replica.author.may(['write'], [node]))
     planning.staying.set(node, path);
   else planning.steps.set(node, { ...step, over });
 }
 
-function isInvalid(path: string, shown: ShownFile, schema: Schema): boolean {
+function isInvalid(path: string, shown: RenderedFile, schema: Schema): boolean {
   if (!supportsFields(path)) return false;
   const bytes = shown.read();
   // Parsing is the slowest step. Fields that `wn` rendered always parse, so only a schema can make
@@ -232,7 +239,11 @@ function isInvalid(path: string, shown: ShownFile, schema: Schema): boolean {
 const [KEPT_FILE_BYTES_MAX, KEPT_BYTES_MAX] = [16 * 1024, 4 * 1024 * 1024];
 
 /** Like `shown`, but renders a large file again when it is written: all may not fit into memory. */
-function withFewBytes(planning: Planning, { node, path }: TreeEntry, shown: Shown): Shown {
+function withLazyBytes(
+  planning: PlanState,
+  { node, path }: TreeEntry,
+  shown: RenderedNode,
+): RenderedNode {
   if (shown.type !== 'file') return shown;
   const { replica, keptBytes } = planning;
   const size = shown.base === null ? Infinity : shown.read().byteLength;
@@ -240,18 +251,21 @@ function withFewBytes(planning: Planning, { node, path }: TreeEntry, shown: Show
     planning.keptBytes += size;
     return shown;
   }
-  const again = (): ShownFile => {
-    const now = shownAs(replica, node, path);
-    assert(now?.type === 'file' && now.hash === shown.hash, () => `the committed content of ${path} changed while the writer lock was held`);
+  const again = (): RenderedFile => {
+    const now = renderNode(replica, node, path);
+    assert(
+      now?.type === 'file' && now.hash === shown.hash,
+      () => `the committed content of ${path} changed while the writer lock was held`,
+    );
     return now;
   };
   return { ...shown, read: () => again().read(), pieces: () => again().pieces() };
 }
 
 function stepTo(
-  planning: Planning,
+  planning: PlanState,
   entry: TreeEntry,
-  shown: Shown,
+  shown: RenderedNode,
   known: TreeEntry | null,
   seen: FileState | null,
 ): Omit<WriteStep, 'over'> {
@@ -309,15 +323,15 @@ function stepTo(
 // Order of the steps
 
 /** Decides which steps are free, which follow others, and which must wait. */
-function sortOut(planning: Planning) {
+function orderSteps(planning: PlanState) {
   const { dir, state, steps, staying, hiding, incomplete } = planning;
-  stopInFolders(planning);
+  deferInMissingFolders(planning);
   const obstacles = new Map<NodeId, string>();
   for (const [node, step] of [...steps]) {
     const { path, type } = step.entry;
     if (step.from !== null && (step.from.path === path || isRespelled(dir, step.from.path, path)))
       continue;
-    lookAt(planning, node, path, () => {
+    readOrDefer(planning, node, path, () => {
       const at = obstacle(dir, path, type);
       if (at === null) return;
       if (at === path && isUnowned(planning, path) && isThere(planning, step)) {
@@ -328,8 +342,8 @@ function sortOut(planning: Planning) {
       }
     });
   }
-  stopRivals(planning);
-  while (stopSome(planning, obstacles));
+  deferCaseCollisions(planning);
+  while (deferBlocked(planning, obstacles));
   const inOrder = [...steps.values()].sort((a, b) => (a.entry.path < b.entry.path ? -1 : 1));
   const waiting = [...staying.values(), ...planning.unmerged];
   return {
@@ -348,14 +362,14 @@ export function isRespelled({ traits }: WorkDir, from: string, to: string): bool
 }
 
 /** Whether no worknode needs the file at a path. A delete by the strong log is final. */
-function isUnowned({ replica, state, staying }: Planning, path: string): boolean {
+function isUnowned({ replica, state, staying }: PlanState, path: string): boolean {
   const owner = state.entries.get(path)?.node;
   if (owner === undefined) return true;
   return staying.has(owner) && replica.view.record(owner).strong?.deleted === true;
 }
 
 /** Whether an unknown file of the user's already has the bytes that this step would write. */
-function isThere({ dir }: Planning, { entry, shown, mine }: WriteStep): boolean {
+function isThere({ dir }: PlanState, { entry, shown, mine }: WriteStep): boolean {
   if (shown.type !== 'file' || mine !== null) return false;
   const bytes = dir.read(entry.path);
   return bytes !== null && fileHash(bytes) === shown.hash;
@@ -365,7 +379,7 @@ function isThere({ dir }: Planning, { entry, shown, mine }: WriteStep): boolean 
  * Makes steps wait if they belong into a folder that the user has moved or deleted. Writing them
  * would create the folder again, and the next commit would take it for a new one.
  */
-function stopInFolders({ replica, steps, staying, gone, crossings }: Planning): void {
+function deferInMissingFolders({ replica, steps, staying, gone, crossings }: PlanState): void {
   const folders = [...staying].filter(([node]) => replica.view.typeOf(node) === 'folder');
   const waiting = new Set([...folders.map(([, path]) => path), ...gone]);
   const stopped = [...steps].filter(([, { entry }]) => isWithin(entry.path, waiting));
@@ -383,7 +397,7 @@ function stopInFolders({ replica, steps, staying, gone, crossings }: Planning): 
 }
 
 /** If this file system takes two names for the same, the first one gets the place. */
-function stopRivals({ dir, steps, staying }: Planning): void {
+function deferCaseCollisions({ dir, steps, staying }: PlanState): void {
   if (!dir.traits.caseInsensitive && !dir.traits.normalises) return;
   const taken = new Set<string>();
   for (const [node, { entry }] of [...steps]) {
@@ -394,13 +408,13 @@ function stopRivals({ dir, steps, staying }: Planning): void {
 }
 
 /** Makes steps wait whose place won't become free. True if that may affect other steps. */
-function stopSome(planning: Planning, obstacles: Map<NodeId, string>): boolean {
+function deferBlocked(planning: PlanState, obstacles: Map<NodeId, string>): boolean {
   let stopped = false;
   for (const [node, at] of [...obstacles]) {
     const step = planning.steps.get(node);
     if (step === undefined) continue;
     // The user's edits are safe only once written, so they can't free their place first.
-    if (step.mine === null && leaves(planning, at)) continue;
+    if (step.mine === null && removesFile(planning, at)) continue;
     planning.steps.delete(node);
     obstacles.delete(node);
     planning.staying.set(node, step.entry.path);
@@ -410,7 +424,7 @@ function stopSome(planning: Planning, obstacles: Map<NodeId, string>): boolean {
 }
 
 /** Whether this plan removes the file at a path. */
-function leaves({ state, targets, staying, released }: Planning, path: string): boolean {
+function removesFile({ state, targets, staying, released }: PlanState, path: string): boolean {
   const owner = state.entries.get(path);
   if (owner === undefined || released.includes(path)) return false;
   if (state.leftovers.has(path)) return true;

@@ -11,9 +11,9 @@ import { SIMILARITY_CANDIDATES_MAX } from '../../core/limits.js';
 import type { FileStat } from '../../core/ports.js';
 import { bytesOfLines, keptShare } from '../../crdt/diff/diff.js';
 import { withLineEnd } from '../../crdt/diff/lines.js';
-import { stampOf, type TreeEntry } from '../snapshot/entry.js';
+import { statSignatureOf, type TreeEntry } from '../snapshot/entry.js';
 import { decodeText } from '../../core/text/textForm.js';
-import { attempt, look, statOf } from './onDisk.js';
+import { attempt, compareWithDisk, statOf } from './onDisk.js';
 import type { MaterialiseInput } from './materialise.js';
 import { LIKENESS_MIN } from '../scan/moves.js';
 import { parentPath } from '../paths/names.js';
@@ -50,13 +50,13 @@ function written(recovery: Recovery, intent: Intent): readonly TreeEntry[] {
   const { dir, state, nowMs } = recovery;
   const { entry, hash } = intent;
   if (hasOldSpelling(recovery, entry)) return [];
-  const seen = look(dir, { ...entry, hash, stamp: null });
+  const seen = compareWithDisk(dir, { ...entry, hash, stamp: null });
   if (seen.is === 'replaced') return movedAway(recovery, intent);
   const stat = dir.stat(entry.path);
   if (stat === null) return [];
   if (seen.is === 'edited' && !isEditOf(recovery, intent, stat, seen.bytes)) return [];
   const isMine = hash !== entry.hash || seen.is === 'edited';
-  const stamp = entry.type === 'folder' ? null : stampOf(stat, nowMs());
+  const stamp = entry.type === 'folder' ? null : statSignatureOf(stat, nowMs());
   const now = { ...entry, stamp: stamp !== null && isMine ? { ...stamp, mtimeMs: -1 } : stamp };
   const before = state.entries.get(state.pathOf(entry.node) ?? entry.path);
   const isLeft = hash !== entry.hash && before !== undefined && before.path !== entry.path;
@@ -76,7 +76,7 @@ function hasOldSpelling({ dir, state }: Recovery, { node, path }: TreeEntry): bo
 
 /** An edited file's old path still has the content that was merged, which isn't a new file. */
 function leftFrom(dir: MaterialiseInput['dir'], from: TreeEntry): TreeEntry {
-  const seen = look(dir, from);
+  const seen = compareWithDisk(dir, from);
   return seen.is === 'edited' ? { ...from, hash: fileHash(seen.bytes), stamp: null } : from;
 }
 
@@ -85,20 +85,20 @@ function movedAway(recovery: Recovery, intent: Intent): readonly TreeEntry[] {
   const { dir, nowMs } = recovery;
   const { entry } = intent;
   if (entry.type !== 'file' || statOf(dir, entry.path) !== null) return [];
-  recovery.strays ??= straysOf(recovery);
-  const found = recovery.strays.filter((stray) => isIt(recovery, intent, stray));
+  recovery.strays ??= otherNewFiles(recovery);
+  const found = recovery.strays.filter((stray) => isWrittenFile(recovery, intent, stray));
   const [only] = found;
   if (only === undefined || found.length > 1) return [];
-  return [{ ...entry, stamp: { ...stampOf(only.stat, nowMs()), mtimeMs: -1 } }];
+  return [{ ...entry, stamp: { ...statSignatureOf(only.stat, nowMs()), mtimeMs: -1 } }];
 }
 
-function straysOf({ dir, state, nowMs }: Recovery): readonly Found[] {
+function otherNewFiles({ dir, state, nowMs }: Recovery): readonly Found[] {
   return scan(dir, state, { nowMs: nowMs() }).added.filter(
     ({ path, type, hash }) => type === 'file' && state.intents.get(path)?.hash !== hash,
   );
 }
 
-function isIt(recovery: Recovery, intent: Intent, { path, hash, stat }: Found): boolean {
+function isWrittenFile(recovery: Recovery, intent: Intent, { path, hash, stat }: Found): boolean {
   if (hash === intent.hash) return true;
   // If another file was being written there, this is rather an edit of that one.
   if (recovery.state.intents.has(path)) return false;
@@ -123,9 +123,9 @@ function isEditOf(
   const isLike = keptShare(text, decoded.text) >= LIKENESS_MIN;
   const before = known === undefined ? null : textOfEntry(input.replica, known);
   if (known === undefined || before === null) return isLike;
-  const balance = balanceOf(before, text, decoded.text);
+  const balance = versionScore(before, text, decoded.text);
   // The old file is still in its place, so this one appeared beside it.
-  const isBeside = known.path !== entry.path && look(dir, known).is !== 'replaced';
+  const isBeside = known.path !== entry.path && compareWithDisk(dir, known).is !== 'replaced';
   return isBeside ? isLike && balance >= 0 : balance > 0;
 }
 
@@ -140,7 +140,7 @@ function isSameInode({ stamp }: TreeEntry, { ino, birthtimeMs }: FileStat): bool
  * that is new in `after` counts for `before` if it is missing. A missing line of `before` says
  * nothing, since the author may have removed it.
  */
-function balanceOf(before: string, after: string, edited: string): number {
+function versionScore(before: string, after: string, edited: string): number {
   const linesOf = (text: string) => bytesOfLines(withLineEnd(text));
   const [was, is, now] = [linesOf(before), linesOf(after), linesOf(edited)];
   let balance = 0;

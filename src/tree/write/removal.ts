@@ -2,7 +2,7 @@
 import type { WorkDir } from '../../core/ports.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { foldName } from '../paths/names.js';
-import { look } from './onDisk.js';
+import { compareWithDisk } from './onDisk.js';
 import { scan } from '../scan/scan.js';
 import type { MaterialiseInput } from './materialise.js';
 import type { PlanInput } from './plan.js';
@@ -10,7 +10,7 @@ import type { TreeState } from '../snapshot/state.js';
 
 /** False if it was edited meanwhile. */
 export function removeFile({ dir, state }: PlanInput, entry: TreeEntry): boolean {
-  const seen = look(dir, entry);
+  const seen = compareWithDisk(dir, entry);
   if (seen.is === 'edited') return false;
   if (seen.is === 'same' && !isSpelledElsewhere(dir, state, entry)) dir.remove(entry.path);
   return true;

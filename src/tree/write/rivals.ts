@@ -11,30 +11,36 @@ import type { Scan } from '../scan/scan.js';
 import type { TreeState } from '../snapshot/state.js';
 import type { PlanInput } from './plan.js';
 
-type Places = Pick<PlanInput, 'replica' | 'dir' | 'state'>;
+type CollisionInput = Pick<PlanInput, 'replica' | 'dir' | 'state'>;
 
 /** Why a path can't be written while another name has its place; null if none has. */
-export function whyRivalled({ dir, state }: Omit<Places, 'replica'>, path: string): string | null {
-  const rival = rivalOf(dir, state, path);
+export function whyCaseCollision(
+  { dir, state }: Omit<CollisionInput, 'replica'>,
+  path: string,
+): string | null {
+  const rival = collidingPath(dir, state, path);
   if (rival === null) return null;
   return `this disk can’t tell its name from ${rival}; to have both, rename one: wn mv ${pathWord(path)} NEW-NAME`;
 }
 
 /** Leaves out vanished folders whose place another name has, since the user didn't delete them. */
-export function withoutCaseCollisions(places: Places, found: Scan): Scan {
+export function withoutCaseCollisions(places: CollisionInput, found: Scan): Scan {
   const { dir } = places;
   if (!dir.traits.caseInsensitive && !dir.traits.normalises) return found;
-  return { ...found, vanished: found.vanished.filter((entry) => !isRivalled(places, entry)) };
+  return { ...found, vanished: found.vanished.filter((entry) => !hasCaseCollision(places, entry)) };
 }
 
-function isRivalled({ replica, dir, state }: Places, { path, type }: TreeEntry): boolean {
+function hasCaseCollision(
+  { replica, dir, state }: CollisionInput,
+  { path, type }: TreeEntry,
+): boolean {
   if (type !== 'folder' || statOf(dir, path)?.kind !== 'folder') return false;
-  if (rivalOf(dir, state, path) === null) return false;
+  if (collidingPath(dir, state, path) === null) return false;
   return (replica.view.children(path) ?? []).some(({ node }) => state.pathOf(node) === null);
 }
 
 /** The tracked path that has the place of `path`, or of a folder above it, on this disk. */
-function rivalOf(dir: WorkDir, state: TreeState, path: string): string | null {
+function collidingPath(dir: WorkDir, state: TreeState, path: string): string | null {
   if (!dir.traits.caseInsensitive && !dir.traits.normalises) return null;
   if (path === '' || statOf(dir, path) === null) return null;
   const [folder, name] = [parentPath(path), baseName(path)];
@@ -44,5 +50,5 @@ function rivalOf(dir: WorkDir, state: TreeState, path: string): string | null {
     if (other !== name && foldName(other, dir.traits) === folded && state.entries.has(rival))
       return rival;
   }
-  return rivalOf(dir, state, folder);
+  return collidingPath(dir, state, folder);
 }

@@ -4,7 +4,7 @@
  * share a name with one that came, went or changed. A new `wn.yaml` may also settle concurrent
  * writes otherwise (`latestDate.ts`).
  */
-import { firstFrom } from '../../core/collections.js';
+import { lowerBound } from '../../core/collections.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { NodeRecord } from '../../repo/fold/node.js';
 import type { Replica } from '../../repo/replica.js';
@@ -69,7 +69,7 @@ function namesakes(
 /** The paths below a folder, from a sorted list. */
 export function* pathsBelow(sorted: readonly string[], folder: string): Iterable<string> {
   const prefix = `${folder}/`;
-  const first = firstFrom(sorted.length, (at) => (sorted[at] ?? '') < prefix);
+  const first = lowerBound(sorted.length, (at) => (sorted[at] ?? '') < prefix);
   for (let at = first; at < sorted.length; at++) {
     const path = sorted[at] ?? '';
     if (!path.startsWith(prefix)) return;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Signer } from '../../../src/core/model/crypto.js';
-import { agreementOf } from '../../../src/core/model/successions.js';
+import { compareSuccessions } from '../../../src/core/model/successions.js';
 import type { Ledger } from '../../../src/consensus/ledger/ledger.js';
 import { Ledger as Opened } from '../../../src/consensus/ledger/ledger.js';
 import { encodeLedgerRecord } from '../../../src/consensus/ledger/records.js';
@@ -199,7 +199,7 @@ describe('a group that was recovered', () => {
     await certify(ledger, log);
     await recover(ledger); // by the creator, and it kept more
     await recover(other, recovery);
-    const { upTo, counts } = agreementOf(ledger.state.successions, other.state.successions);
+    const { upTo, counts } = compareSuccessions(ledger.state.successions, other.state.successions);
     assert.deepEqual([upTo, counts], [other.head().index - 1, 'theirs']);
     const [ours, theirs] = [await everything(ledger, upTo), await everything(other, upTo)];
     const at = { genesis: GENESIS, after: upTo };

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { DIFF_EDITS_MAX } from '../../../src/core/limits.js';
-import { editScript, newEffort, type DiffEdit } from '../../../src/crdt/diff/myers.js';
+import { editScript, newDiffBudget, type DiffEdit } from '../../../src/crdt/diff/myers.js';
 import { FUZZ_RUNS } from '../text/histories.js';
 
 const sequence = fc.array(fc.nat(3), { maxLength: 25 }).map((items) => Int32Array.from(items));
@@ -30,7 +30,7 @@ describe('editScript', () => {
   it('leads from one sequence to the other by the fewest changes', () => {
     fc.assert(
       fc.property(sequence, sequence, (a, b) => {
-        const { edits, isShortest } = editScript(a, b, newEffort());
+        const { edits, isShortest } = editScript(a, b, newDiffBudget());
         const result: number[] = [];
         let at = 0;
         for (const edit of edits) {
@@ -50,11 +50,11 @@ describe('editScript', () => {
     // Every second element has been deleted.
     const long = (edits: number) => Int32Array.from({ length: 2 * edits + 1 }, (_, i) => i);
     const short = (edits: number) => long(edits).filter((_, i) => i % 2 === 0);
-    const at = editScript(long(DIFF_EDITS_MAX), short(DIFF_EDITS_MAX), newEffort());
+    const at = editScript(long(DIFF_EDITS_MAX), short(DIFF_EDITS_MAX), newDiffBudget());
     assert.ok(at.isShortest);
     assert.equal(at.edits.length, DIFF_EDITS_MAX);
     const past = DIFF_EDITS_MAX + 1;
-    assert.deepEqual(editScript(long(past), short(past), newEffort()), {
+    assert.deepEqual(editScript(long(past), short(past), newDiffBudget()), {
       edits: [{ aStart: 1, aEnd: 2 * past, bStart: 1, bEnd: past }],
       isShortest: false,
     });
@@ -63,9 +63,9 @@ describe('editScript', () => {
   it('is given up when the effort is used up, which scripts share', () => {
     const a = Int32Array.of(1, 2, 3, 9);
     const b = Int32Array.of(1, 3, 4, 9);
-    const effort = newEffort();
+    const effort = newDiffBudget();
     editScript(a, b, effort);
-    const spent = newEffort().stepsLeft - effort.stepsLeft;
+    const spent = newDiffBudget().stepsLeft - effort.stepsLeft;
     assert.ok(spent > 0);
     const shared = { stepsLeft: spent };
     assert.ok(editScript(a, b, shared).isShortest);

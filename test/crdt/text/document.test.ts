@@ -423,6 +423,9 @@ describe('TextDocument, malformed ops', () => {
     const document = TextDocument.open({});
     document.add(root);
     document.add(op(B, 5, [root], [0, 'x']));
-    assert.throws(() => document.add(op(B, 4, [root], [0, 'y'])), /bug: the text ops of log \w+ must arrive in order/);
+    assert.throws(
+      () => document.add(op(B, 4, [root], [0, 'y'])),
+      /bug: the text ops of log \w+ must arrive in order/,
+    );
   });
 });

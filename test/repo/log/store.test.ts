@@ -134,7 +134,10 @@ describe('log store: appending and reading', () => {
     const empty = append(store, [{ ...batch, payloads: [new Uint8Array(0)] }]);
     await assert.rejects(empty, /bug: a commit of \d+ bytes doesn’t fit/);
     const long = new Uint8Array(2 * 1024 * 1024 + 1);
-    await assert.rejects(append(store, [{ ...batch, payloads: [long] }]), /bug: a commit of \d+ bytes doesn’t fit/);
+    await assert.rejects(
+      append(store, [{ ...batch, payloads: [long] }]),
+      /bug: a commit of \d+ bytes doesn’t fit/,
+    );
   });
 
   it('reads what waits to be written, until that is written or given up', async () => {
@@ -231,7 +234,10 @@ describe('log store: the end of a log', () => {
     const end = lastEnd(positions);
     await write(open(storage), chain, 1, end);
     const before = storage.files.get(segmentPath(chain.key, 0, 'tail'));
-    await assert.rejects(write(open(storage), chain, 1, end), /bug: the log has an intact commit after its acknowledged end/);
+    await assert.rejects(
+      write(open(storage), chain, 1, end),
+      /bug: the log has an intact commit after its acknowledged end/,
+    );
     assert.equal(storage.files.get(segmentPath(chain.key, 0, 'tail')), before);
   });
 

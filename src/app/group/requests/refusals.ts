@@ -3,7 +3,7 @@ import { WnError, type ErrorCode } from '../../../core/errors.js';
 import { hlcFromMs, showTime } from '../../../core/model/hlc.js';
 import type { Settled } from '../../../consensus/ledger/ledgerIndex.js';
 import type { Effect, Reason, Winner } from '../../../consensus/strong/types.js';
-import { isOfName } from '../../../core/model/strong.js';
+import { isNameReservation } from '../../../core/model/strong.js';
 import type { Replica } from '../../../repo/replica.js';
 import { authorName, deviceShown } from '../../results/authorship.js';
 import { tokenOfEntry } from './claimsHere.js';
@@ -12,7 +12,8 @@ import { tokenOfEntry } from './claimsHere.js';
  * The effects of an accepted request. Throws `conflict`, `fenced` or `denied` for a rejected one.
  */
 export function effectsOf(replica: Replica, { outcome }: Settled, what: string): readonly Effect[] {
-  if (outcome.outcome === 'accepted') return outcome.effects.filter((one) => !isOfName(one));
+  if (outcome.outcome === 'accepted')
+    return outcome.effects.filter((one) => !isNameReservation(one));
   if (outcome.outcome === 'repeat') return [];
   throw refusal(replica, outcome.reason, outcome.winner, what);
 }

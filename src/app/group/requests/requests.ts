@@ -16,8 +16,8 @@ import type {
   Request,
   SignedRequest,
 } from '../../../consensus/strong/types.js';
-import { nameHolder, nameStep } from '../../../core/model/strong.js';
-import { checkOwn } from '../../../repo/rights/denied.js';
+import { namePlaceholderId, nameStep } from '../../../core/model/strong.js';
+import { checkOwnKey } from '../../../repo/rights/denied.js';
 import type { Replica } from '../../../repo/replica.js';
 import { claimOn, hasToken } from './claimsHere.js';
 import { creationSteps } from './creationChains.js';
@@ -71,7 +71,7 @@ function encoded(
   signer: Signer,
   { nonce, ...wanted }: Proposal,
 ): Uint8Array {
-  checkOwn(replica.device, signer);
+  checkOwnKey(replica.device, signer);
   const author = signer.publicKey;
   const ofGroup = {
     ...wanted,
@@ -116,7 +116,8 @@ function stepsTo(
   actions: readonly Action[],
 ): readonly HomeStep[] {
   for (const action of actions) {
-    if (action.action !== 'create' || nameHolder(action.parent, action.name) !== node) continue;
+    if (action.action !== 'create' || namePlaceholderId(action.parent, action.name) !== node)
+      continue;
     return [...creationSteps(replica, ledger, action.parent), nameStep(action.name)];
   }
   return creationSteps(replica, ledger, node);

@@ -60,9 +60,9 @@ async function dialSsh2(
   patience?: DialOptions,
 ): Promise<Connection> {
   const asking = {
-    passphrase: (file: string) => context.asking.secret(context, `Passphrase for ${file}:`),
+    passphrase: (file: string) => context.prompter.secret(context, `Passphrase for ${file}:`),
     trust: (host: string, key: string) =>
-      context.asking.confirm(context, {
+      context.prompter.confirm(context, {
         text: `${host} is not known here. Its key is ${key}. Trust it`,
         flag: 'its line in ~/.ssh/known_hosts',
       }),
