@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { Machine, workspaceOfTwo, type Json } from './machine.js';
+import { sharedClock } from './clock.js';
 
 const DAY_MS = 86_400_000;
 
 describe('wn cap', function () {
   this.timeout(60_000);
-  const { now } = Date;
   let desk: Machine;
   let lap: Machine;
   let dispose = (): void => undefined;
@@ -17,10 +17,7 @@ describe('wn cap', function () {
     await lap.ok('set', 'a.md', 'k=1');
     await lap.ok('sync');
   });
-  afterEach(() => {
-    Date.now = now;
-    dispose();
-  });
+  afterEach(() => dispose());
 
   async function capOf(name: string): Promise<Json> {
     const { items } = await desk.ok('cap', 'list');
@@ -73,7 +70,7 @@ describe('wn cap', function () {
   it('verifies link by link, and says which has ended', async () => {
     assert.equal((await lap.ok('cap', 'verify')).valid, true);
     const { cap } = await capOf('lap');
-    Date.now = () => now() + 8 * DAY_MS;
+    sharedClock(desk).aheadMs = 8 * DAY_MS;
     const { exit, result, failure } = await desk.run('cap', 'verify', cap);
     assert.deepEqual([exit, result.valid, result.why], [1, false, 'The capability has expired.']);
     assert.match(failure?.message ?? '', /expired/);

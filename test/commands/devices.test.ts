@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { Machine, workspaceOfTwo, type Json } from './machine.js';
+import { sharedClock } from './clock.js';
 
 const DAY_MS = 86_400_000;
 
 describe('wn device', function () {
   this.timeout(60_000);
-  const { now } = Date;
   let desk: Machine;
   let lap: Machine;
   let dispose = (): void => undefined;
@@ -15,10 +15,7 @@ describe('wn device', function () {
   beforeEach(async () => {
     ({ desk, lap, dispose } = await workspaceOfTwo({ 'a.md': 'a\n', 'tasks/1.md': '1\n' }));
   });
-  afterEach(() => {
-    Date.now = now;
-    dispose();
-  });
+  afterEach(() => dispose());
 
   async function named(machine: Machine, name: string): Promise<Json> {
     const { items } = await machine.ok('device', 'list');
@@ -51,7 +48,7 @@ describe('wn device', function () {
   it('says so where a right has ended', async () => {
     await lap.ok('set', 'a.md', 'k=1');
     await lap.ok('sync');
-    Date.now = () => now() + 8 * DAY_MS;
+    sharedClock(desk).aheadMs = 8 * DAY_MS;
     const { right } = await named(desk, 'lap');
     assert.deepEqual([right.valid, right.why], [false, 'The capability has expired.']);
     assert.match(await desk.text('device', 'list'), /lap .*\(expired\)/);

@@ -7,12 +7,12 @@ import { join } from 'node:path';
 import { removeFolder } from '../conform/tempdir.js';
 import { Machine, workspaceOfTwo, type Json } from './machine.js';
 import { recoverable } from './recoverable.js';
+import { sharedClock } from './clock.js';
 
 const HOUR_MS = 3_600_000;
 
 describe('ending rights further', function () {
   this.timeout(120_000);
-  const { now } = Date;
   let desk: Machine;
   let lap: Machine;
   let dispose = (): void => undefined;
@@ -22,10 +22,7 @@ describe('ending rights further', function () {
     await lap.ok('set', 'a.md', 'k=1');
     await lap.ok('sync');
   });
-  afterEach(() => {
-    Date.now = now;
-    dispose();
-  });
+  afterEach(() => dispose());
 
   async function letIn(name: string, by: Machine, ...more: readonly string[]): Promise<Machine> {
     const ticket = join(desk.root, `for ${name}`);
@@ -67,10 +64,10 @@ describe('ending rights further', function () {
 
   it('a time is what those who stay had seen by then, whatever clock a thief has', async () => {
     await desk.ok('set', 'b.md', 'seen=1');
-    const theft = new Date(now() + HOUR_MS).toISOString();
-    Date.now = () => now() + HOUR_MS / 2;
+    const theft = new Date(Date.now() + HOUR_MS).toISOString();
+    sharedClock(desk).aheadMs = HOUR_MS / 2;
     await lap.ok('set', 'b.md', 'evil=1');
-    Date.now = () => now() + 2 * HOUR_MS;
+    sharedClock(desk).aheadMs = 2 * HOUR_MS;
     await lap.ok('sync');
     assert.equal((await desk.ok('show', 'b.md')).fields.evil, 1);
     await desk.ok('device', 'revoke', 'lap', '--since', theft);
@@ -80,11 +77,11 @@ describe('ending rights further', function () {
   });
 
   it('a time keeps what had arrived by then, also where nobody else has committed since', async () => {
-    Date.now = () => now() + HOUR_MS;
+    sharedClock(desk).aheadMs = HOUR_MS;
     await lap.ok('set', 'b.md', 'honest=1');
     await lap.ok('sync');
-    const theft = new Date(now() + 2 * HOUR_MS).toISOString();
-    Date.now = () => now() + 3 * HOUR_MS;
+    const theft = new Date(Date.now() + 2 * HOUR_MS).toISOString();
+    sharedClock(desk).aheadMs = 3 * HOUR_MS;
     await lap.ok('set', 'b.md', 'evil=1');
     await lap.ok('sync');
     await desk.ok('device', 'revoke', 'lap', '--since', theft);
@@ -95,7 +92,7 @@ describe('ending rights further', function () {
   it('strong commits that stay are listed, and so is what it has claimed', async () => {
     const agent = await letIn('agent', desk, '--act', 'write,strong');
     const { commit } = (await desk.ok('log')).items[0];
-    Date.now = () => now() + HOUR_MS;
+    sharedClock(desk).aheadMs = HOUR_MS;
     await agent.ok('set', 'b.md', 'status=hacked', '--strong');
     const { token } = await agent.ok('claim', 'a.md');
     const { text, result } = await desk.run('device', 'revoke', 'agent', '--since', commit);
@@ -179,7 +176,7 @@ describe('ending rights further', function () {
 
   it('wn status says when a right is about to end', async () => {
     assert.doesNotMatch(await lap.text('status'), /may commit here until/);
-    Date.now = () => now() + 6 * 24 * HOUR_MS;
+    sharedClock(desk).aheadMs = 6 * 24 * HOUR_MS;
     assert.match(await lap.text('status'), /may commit here until .* wn request/);
     assert.doesNotMatch(await desk.text('status'), /may commit here until/);
   });

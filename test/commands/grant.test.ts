@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Machine, workspaceOfOne, workspaceOfTwo, type Json } from './machine.js';
+import { sharedClock } from './clock.js';
 
 const DAY_MS = 86_400_000;
 
 describe('wn request and wn cap grant', function () {
   this.timeout(60_000);
-  const { now } = Date;
   let desk: Machine;
   let lap: Machine;
   let dispose = (): void => undefined;
@@ -17,10 +17,7 @@ describe('wn request and wn cap grant', function () {
     ({ desk, dispose } = await workspaceOfOne({ 'a.md': 'a\n', 'tasks/1.md': '1\n' }));
     lap = new Machine(desk.root, 'lap');
   });
-  afterEach(() => {
-    Date.now = now;
-    dispose();
-  });
+  afterEach(() => dispose());
 
   async function grants(to: Machine, ...wish: readonly string[]): Promise<Json> {
     const { request } = await to.ok('request');
@@ -100,10 +97,6 @@ describe('wn request and wn cap grant', function () {
 
 describe('wn cap grant to a member', function () {
   this.timeout(60_000);
-  const { now } = Date;
-  afterEach(() => {
-    Date.now = now;
-  });
 
   it('gives more, or again what has ended, in the copy that it has', async () => {
     const { desk, lap, dispose } = await workspaceOfTwo({ 'a.md': 'a\n' });
@@ -117,7 +110,7 @@ describe('wn cap grant to a member', function () {
       await lap.ok('sync');
       await lap.ok('claim', 'a.md');
 
-      Date.now = () => now() + 8 * DAY_MS;
+      sharedClock(desk).aheadMs = 8 * DAY_MS;
       assert.equal((await lap.run('sync')).exit, 12);
       await desk.ok('cap', 'grant', request);
       await lap.ok('sync');

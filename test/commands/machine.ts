@@ -8,9 +8,9 @@ import { join } from 'node:path';
 
 import type { CommandEnding } from '../../src/app/workspace/outcome.js';
 import type { WnError } from '../../src/core/errors.js';
-import { nodeClock } from '../../src/node/clock.js';
 import { memoryContext, memorySink, type MemoryContext } from '../cli/memory.js';
 import { removeFolder, tempFolder } from '../conform/tempdir.js';
+import { sharedClock } from './clock.js';
 
 const LOCK_TIMEOUT_MS = 10_000;
 
@@ -95,7 +95,7 @@ export class Machine {
       cwd: fs.existsSync(this.folder) ? this.folder : this.root,
       env: { WN_HOME: this.home, CI: 'true', ...this.env },
       lockTimeoutMs: LOCK_TIMEOUT_MS,
-      clock: nodeClock,
+      clock: sharedClock(this),
       interactive: this.interactive,
       ...more,
     });

@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Machine, workspaceOfOne, workspaceOfTwo } from './machine.js';
+import { sharedClock } from './clock.js';
 
 const WEEK_MS = 7 * 86_400_000;
 
 describe('a new ticket for a copy that is there', function () {
   this.timeout(60_000);
-  const { now } = Date;
   let desk: Machine;
   let lap: Machine;
   let dispose = (): void => undefined;
@@ -16,14 +16,11 @@ describe('a new ticket for a copy that is there', function () {
   beforeEach(async () => {
     ({ desk, lap, dispose } = await workspaceOfTwo({ 'a.md': 'a\n', 'mine/m.md': 'm\n' }));
   });
-  afterEach(() => {
-    Date.now = now;
-    dispose();
-  });
+  afterEach(() => dispose());
 
   /** Moves the clock so far that tickets with the usual term have ended. */
   function aWeekLater(): void {
-    Date.now = () => now() + WEEK_MS;
+    sharedClock(desk).aheadMs = WEEK_MS;
   }
 
   let tickets = 0;

@@ -4,23 +4,10 @@ import { renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '../support/anchor.js';
 import { Machine, workspaceOfOne, type Json } from './machine.js';
+import { sharedClock } from './clock.js';
 
 const task = (status: string, blockedBy = ''): string =>
   `---\nstatus: ${status}\n${blockedBy && `blocked_by: [${blockedBy}]\n`}---\n`;
-
-/** Stops the clocks, so that a short lease outlasts `work` on a busy machine, too. */
-async function inNoTime(work: () => Promise<void>): Promise<void> {
-  const [{ now }, { hrtime }] = [Date, process];
-  const [wallMs, monotonic] = [now(), hrtime()];
-  Date.now = () => wallMs;
-  process.hrtime = Object.assign(() => monotonic, { bigint: hrtime.bigint });
-  try {
-    await work();
-  } finally {
-    Date.now = now;
-    process.hrtime = hrtime;
-  }
-}
 
 describe('a ready task', function () {
   this.timeout(60_000);
@@ -44,7 +31,7 @@ describe('a ready task', function () {
   it('is listed again once its lease is over, in every copy', async () => {
     await workspace({ 'a.md': task('todo') });
     const agent = await copy();
-    await inNoTime(async () => {
+    await sharedClock(desk).whileStopped(async () => {
       await desk.ok('claim', 'a.md', '--for', '1s');
       await agent('sync');
       const claimed = [await ready(), paths((await agent('list', 'ready')).result)];
@@ -59,7 +46,7 @@ describe('a ready task', function () {
 
   it('is listed again once its lease is over, though the machine was restarted', async () => {
     await workspace({ 'a.md': task('todo') });
-    await inNoTime(async () => {
+    await sharedClock(desk).whileStopped(async () => {
       await desk.ok('claim', 'a.md', '--for', '1s');
       // A restart voids the index, and the lease runs anew.
       rmSync(join(desk.folder, '.wn/index'), { recursive: true });
@@ -71,7 +58,7 @@ describe('a ready task', function () {
   it('stays hidden while its lease is renewed', async () => {
     await workspace({ 'a.md': task('todo') });
     const agent = await copy();
-    await inNoTime(async () => {
+    await sharedClock(desk).whileStopped(async () => {
       const { token } = await desk.ok('claim', 'a.md', '--for', '1s');
       await agent('sync');
       await desk.ok('renew', '--token', String(token), '--for', '1m');

@@ -5,12 +5,12 @@ import { join } from 'node:path';
 import { removeFolder } from '../conform/tempdir.js';
 import { Machine } from './machine.js';
 import { recoverable } from './recoverable.js';
+import { sharedClock } from './clock.js';
 
 const WEEK_MS = 7 * 86_400_000;
 
 describe('wn recover', function () {
   this.timeout(120_000);
-  const { now } = Date;
   let root: string;
   let desk: Machine;
   let lap: Machine;
@@ -19,10 +19,7 @@ describe('wn recover', function () {
   beforeEach(async () => {
     ({ root, desk, lap, key } = await recoverable('read'));
   });
-  afterEach(() => {
-    Date.now = now;
-    removeFolder(root);
-  });
+  afterEach(() => removeFolder(root));
 
   async function failure(
     machine: Machine,
@@ -33,7 +30,7 @@ describe('wn recover', function () {
   }
 
   it('gives a reader whose right has ended everything, when all others are lost', async () => {
-    Date.now = () => now() + WEEK_MS;
+    sharedClock(desk).aheadMs = WEEK_MS;
     renameSync(desk.folder, `${desk.folder}-away`);
     lap.write('tasks/2.md', 'mine\n');
     assert.equal((await failure(lap, 'commit'))[0], 'denied');

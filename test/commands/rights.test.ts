@@ -10,6 +10,7 @@ import { nodeClock } from '../../src/node/clock.js';
 import { nodeAt } from '../../src/tree/commit/workCopy.js';
 import { memoryContext } from '../cli/memory.js';
 import { Machine, workspaceOfOne, type Json } from './machine.js';
+import { sharedClock } from './clock.js';
 
 const TASK = '---\nstatus: todo\n---\nBody.\n';
 
@@ -138,23 +139,18 @@ describe('a device with several rights', function () {
   });
 
   it('gives up all of them when it leaves, whether one covers the other or has expired', async () => {
-    const { now } = Date;
-    try {
-      await takes('--expires', '1d');
-      await takes('--expires', '7d');
-      await takes('--expires', '30d');
-      Date.now = () => now() + 2 * 86_400_000;
-      await lap.ok('leave');
-      await refused('set', 'tasks/1.md', 'k=1');
-      const { items } = await desk.ok('cap', 'list');
-      const own = items.filter(({ deviceName }: Json) => deviceName === 'lap');
-      assert.deepEqual(
-        own.map(({ valid }: Json) => valid),
-        [false, false, false],
-      );
-    } finally {
-      Date.now = now;
-    }
+    await takes('--expires', '1d');
+    await takes('--expires', '7d');
+    await takes('--expires', '30d');
+    sharedClock(desk).aheadMs = 2 * 86_400_000;
+    await lap.ok('leave');
+    await refused('set', 'tasks/1.md', 'k=1');
+    const { items } = await desk.ok('cap', 'list');
+    const own = items.filter(({ deviceName }: Json) => deviceName === 'lap');
+    assert.deepEqual(
+      own.map(({ valid }: Json) => valid),
+      [false, false, false],
+    );
   });
 
   it('ends at once what it gave somebody under each of them', async () => {

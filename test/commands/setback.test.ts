@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { Machine, workspaceOfOne } from './machine.js';
+import { sharedClock } from './clock.js';
 
 describe('a repository that was set back in place', function () {
   this.timeout(60_000);
@@ -62,30 +63,25 @@ describe('a repository that was set back in place', function () {
   });
 
   it('gives greater tokens than ever, also from an older backup and with its clock set back', async () => {
-    const { now } = Date;
     const tokens: number[] = [];
     const claim = async (): Promise<void> => {
       const { token } = await desk.ok('claim', 'b.md');
       tokens.push(token);
       await desk.ok('release', 'b.md');
     };
-    try {
-      save('older');
-      await claim();
-      setBack('older');
-      await claim();
-      save('newer');
-      await claim();
-      setBack('newer');
-      await claim();
-      setBack('older');
-      await claim();
-      Date.now = () => now() - 90 * 86_400_000;
-      setBack('older');
-      await claim();
-    } finally {
-      Date.now = now;
-    }
+    save('older');
+    await claim();
+    setBack('older');
+    await claim();
+    save('newer');
+    await claim();
+    setBack('newer');
+    await claim();
+    setBack('older');
+    await claim();
+    sharedClock(desk).aheadMs = -90 * 86_400_000;
+    setBack('older');
+    await claim();
     assert.deepEqual(
       tokens,
       [...new Set(tokens)].sort((a, b) => a - b),

@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { Machine, workspaceOfOne, type Json } from './machine.js';
+import { sharedClock } from './clock.js';
 
 const DAY_MS = 86_400_000;
 
 describe('an edit that this device may not commit', function () {
   this.timeout(60_000);
-  const { now } = Date;
   let desk: Machine;
   let lap: Machine;
   let dispose = (): void => undefined;
@@ -17,10 +17,7 @@ describe('an edit that this device may not commit', function () {
     ({ desk, dispose } = await workspaceOfOne(files));
     lap = new Machine(desk.root, 'lap');
   });
-  afterEach(() => {
-    Date.now = now;
-    dispose();
-  });
+  afterEach(() => dispose());
 
   async function joins(...wish: readonly string[]): Promise<void> {
     const ticket = join(desk.root, 'ticket');
@@ -91,7 +88,7 @@ describe('an edit that this device may not commit', function () {
 
   it('after its right has ended goes out by the first scheduled run that finds a new one', async () => {
     await joins('--expires', '1d');
-    Date.now = () => now() + 2 * DAY_MS;
+    sharedClock(desk).aheadMs = 2 * DAY_MS;
     lap.write('a.md', 'a, late\n');
     const { request } = await lap.ok('request');
     await desk.ok('cap', 'grant', request);

@@ -3,20 +3,10 @@ import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Machine, workspaceOfOne, type Answer } from './machine.js';
 import { unheard } from './unheard.js';
+import { sharedClock } from './clock.js';
 
 const TASK = '---\nstatus: todo\n---\nBody.\n';
 const FILES = { 'tasks/1.md': TASK, 'tasks/2.md': TASK, 'notes.md': 'one\n' };
-
-/** Runs `work` under a wall clock that is ahead. */
-async function ahead(ms: number, work: () => Promise<unknown>): Promise<void> {
-  const { now } = Date;
-  Date.now = () => now() + ms;
-  try {
-    await work();
-  } finally {
-    Date.now = now;
-  }
-}
 
 describe('strong commits and claims', function () {
   this.timeout(120_000);
@@ -300,9 +290,11 @@ describe('strong commits and claims', function () {
 
   it('a clock that was wrong once blocks no strong commits once it is right', async () => {
     const hour = 3_600_000;
-    await ahead(3 * hour, () => lap.ok('set', 'notes.md', 'by=lap'));
+    await sharedClock(desk).whileAhead(3 * hour, () => lap.ok('set', 'notes.md', 'by=lap'));
     await lap.ok('set', 'tasks/1.md', 'status=doing', '--strong', '-m', 'in time');
-    await ahead(26 * hour, () => desk.ok('set', 'tasks/2.md', 'status=doing', '--strong'));
+    await sharedClock(desk).whileAhead(26 * hour, () =>
+      desk.ok('set', 'tasks/2.md', 'status=doing', '--strong'),
+    );
     await desk.ok('set', 'tasks/2.md', 'status=done', '--strong');
     const behind = lap.run('set', 'tasks/2.md', 'status=late', '--strong');
     await refused(1, 'clock', behind);
@@ -344,7 +336,7 @@ describe('strong commits and claims', function () {
     const beforeMs = Date.now();
     await unheard(desk, 'claim', 'tasks/1.md', '--for', '1m');
     const askedMs = Date.now();
-    await ahead(30_000, async () => {
+    await sharedClock(desk).whileAhead(30_000, async () => {
       const untilMs = Date.parse((await desk.ok('commit', '--resume')).until);
       assert.ok(untilMs >= beforeMs + 60_000 && untilMs <= askedMs + 60_000, `${untilMs}`);
     });

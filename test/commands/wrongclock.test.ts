@@ -10,29 +10,25 @@ import { SharedReplica } from '../../src/sync/shared.js';
 import { World } from '../simulation/world.js';
 import { eventually } from '../support/anchor.js';
 import { Machine, workspaceOfOne, workspaceOfTwo } from './machine.js';
+import { sharedClock } from './clock.js';
+import { removeFolder, tempFolder } from '../conform/tempdir.js';
 
 const HOUR_MS = 3_600_000;
-
-/** Runs `work` under a wall clock that is ahead. */
-async function ahead<T>(ms: number, work: () => Promise<T>): Promise<T> {
-  const { now } = Date;
-  Date.now = () => now() + ms;
-  try {
-    return await work();
-  } finally {
-    Date.now = now;
-  }
-}
 
 describe('a workspace that was made while the clock was ahead', function () {
   this.timeout(60_000);
 
   it('says so at join, sync and commit, and both ways out work', async () => {
-    const { desk, dispose } = await ahead(3 * HOUR_MS, () => workspaceOfOne({ 'a.md': 'a\n' }));
+    const desk = new Machine(tempFolder(), 'desk');
     try {
+      desk.write('a.md', 'a\n');
+      await sharedClock(desk).whileAhead(3 * HOUR_MS, async () => {
+        await desk.ok('init');
+        await desk.ok('commit', '-m', 'import');
+      });
       const ticket = join(desk.root, 'ticket');
       const invite = ['invite', '--act', 'write', '--via', desk.folder, '--out', ticket];
-      await ahead(3 * HOUR_MS, () => desk.ok(...invite));
+      await sharedClock(desk).whileAhead(3 * HOUR_MS, () => desk.ok(...invite));
       const lap = new Machine(desk.root, 'lap');
       const told = /but the workspace was made at .*wait until .*run wn init there/;
       assert.match(await lap.text('join', ticket, lap.folder), told);
@@ -44,7 +40,7 @@ describe('a workspace that was made while the clock was ahead', function () {
         assert.equal(failure?.code, 'clock');
         assert.match(`${failure.message} ${failure.hint}`, told);
         const untilMs = Date.parse(String(failure.details?.['until']));
-        await ahead(untilMs - Date.now() + 1, () =>
+        await sharedClock(desk).whileAhead(untilMs - Date.now() + 1, () =>
           machine.ok(machine === lap ? 'sync' : 'commit', '-m', 'later'),
         );
       }
@@ -55,7 +51,7 @@ describe('a workspace that was made while the clock was ahead', function () {
       await desk.ok('-C', anew, 'init');
       assert.notEqual((await desk.ok('-C', anew, 'commit')).commit, null);
     } finally {
-      dispose();
+      removeFolder(desk.root);
     }
   });
 });
@@ -67,23 +63,15 @@ describe('a lease that began after a clock was ahead', function () {
   async function expectReady(other: string, earlyMs: number, total: number): Promise<void> {
     const { desk, dispose } = await workspaceOfOne({ 'a.md': task, 'b.md': other });
     try {
-      await ahead(3 * HOUR_MS, async () => {
+      await sharedClock(desk).whileAhead(3 * HOUR_MS, async () => {
         await desk.ok('claim', 'b.md');
         await desk.ok('release', 'b.md');
       });
       await desk.ok('claim', 'a.md', '--for', '1s');
-      const { now } = Date;
       const { until } = (await desk.ok('show', 'a.md')).claim;
       // The wall clock stands still this long before the end that the stamp suggests.
-      Date.now = () => Date.parse(until) - earlyMs;
-      try {
-        await eventually(
-          'it is ready',
-          async () => (await desk.ok('list', 'ready')).total === total,
-        );
-      } finally {
-        Date.now = now;
-      }
+      sharedClock(desk).stoppedAtMs = Date.parse(until) - earlyMs;
+      await eventually('it is ready', async () => (await desk.ok('list', 'ready')).total === total);
     } finally {
       dispose();
     }
@@ -104,10 +92,10 @@ describe('what was committed while a clock was ahead', function () {
       const tab = new Machine(desk.root, 'tab');
       await tab.ok('join', ticket, tab.folder);
       lap.write('a.md', 'later\n');
-      await ahead(HOUR_MS, () => lap.ok('commit'));
+      await sharedClock(desk).whileAhead(HOUR_MS, () => lap.ok('commit'));
       await lap.ok('sync');
       assert.equal(desk.read('a.md'), 'one\n');
-      await ahead(2 * HOUR_MS, () => tab.ok('pull'));
+      await sharedClock(desk).whileAhead(2 * HOUR_MS, () => tab.ok('pull'));
       assert.equal(tab.read('a.md'), 'later\n');
     } finally {
       dispose();
@@ -120,7 +108,9 @@ describe('what was committed while a clock was ahead', function () {
       lap.write('a.md', 'one lap\n\ntwo\n');
       lap.write('b.md', 'b\n');
       lap.remove('c.md');
-      const { result } = await ahead(3 * HOUR_MS, () => lap.run('sync', '-m', 'ahead'));
+      const { result } = await sharedClock(desk).whileAhead(3 * HOUR_MS, () =>
+        lap.run('sync', '-m', 'ahead'),
+      );
       assert.match(
         result.note,
         /^this clock is 3 hours ahead of that of origin: .*: wn commit && wn sync$/,
@@ -143,7 +133,7 @@ describe('what was committed while a clock was ahead', function () {
     const files = { 'a.md': 'one\n', 'c.md': 'c\n', 'm.md': 'm\n', 't.md': '---\ns: 1\n---\n' };
     const { desk, lap, dispose } = await workspaceOfTwo(files);
     try {
-      await ahead(3 * HOUR_MS, async () => {
+      await sharedClock(desk).whileAhead(3 * HOUR_MS, async () => {
         lap.write('a.md', 'one\ntwo\n');
         lap.write('b.md', 'b\n');
         await lap.ok('commit', '-m', 'first');
@@ -172,7 +162,7 @@ describe('what was committed while a clock was ahead', function () {
       shows(lap);
       const status = await desk.ok('status');
       assert.deepEqual([status.pending, status.early], [0, undefined]);
-      await ahead(4 * HOUR_MS, async () => {
+      await sharedClock(desk).whileAhead(4 * HOUR_MS, async () => {
         await lap.ok('sync');
         await lap.ok('sync');
         assert.equal((await desk.ok('status')).conflicts, 0);
@@ -188,11 +178,11 @@ describe('what was committed while a clock was ahead', function () {
     const { desk, lap, dispose } = await workspaceOfTwo({ 'a.md': 'one\n' });
     try {
       lap.write('b.md', 'b\n');
-      await ahead(HOUR_MS, () => lap.ok('sync', '-m', 'first'));
+      await sharedClock(desk).whileAhead(HOUR_MS, () => lap.ok('sync', '-m', 'first'));
       await lap.ok('commit');
       // By then the first one counts, too, and both are united.
       lap.write('b.md', 'b\nmore\n');
-      await ahead(2 * HOUR_MS, () => lap.ok('commit', '-m', 'second'));
+      await sharedClock(desk).whileAhead(2 * HOUR_MS, () => lap.ok('commit', '-m', 'second'));
       assert.equal((await lap.ok('commit')).remade > 0, true);
       await lap.ok('sync');
       assert.deepEqual([lap.read('b.md'), desk.read('b.md')], ['b\nmore\n', 'b\nmore\n']);
@@ -206,7 +196,9 @@ describe('what was committed while a clock was ahead', function () {
     const { desk, lap, dispose } = await workspaceOfTwo({ 'a.md': 'one\n' });
     try {
       desk.write('b.md', 'b\n');
-      await ahead(20 * 365 * 24 * HOUR_MS, () => desk.ok('commit', '-m', 'far ahead'));
+      await sharedClock(desk).whileAhead(20 * 365 * 24 * HOUR_MS, () =>
+        desk.ok('commit', '-m', 'far ahead'),
+      );
       await desk.ok('reindex');
       assert.equal(desk.read('b.md'), 'b\n');
       desk.write('b.md', 'b\nmore\n');
@@ -227,7 +219,9 @@ describe('what was committed while a clock was ahead', function () {
       desk.write('a.md', 'two\n');
       await desk.ok('commit');
       lap.write('b.md', 'b\n');
-      const { exit, failure, text } = await ahead(-HOUR_MS, () => lap.run('sync', '-m', 'behind'));
+      const { exit, failure, text } = await sharedClock(desk).whileAhead(-HOUR_MS, () =>
+        lap.run('sync', '-m', 'behind'),
+      );
       assert.deepEqual([exit, failure?.message], [3, 'the commit waits; the rest is done']);
       assert.match(text, /the commit waits until \d{4}-.*: this clock says .*, but /);
       assert.deepEqual([lap.read('a.md'), lap.read('b.md')], ['one\n', 'b\n']);
@@ -264,24 +258,19 @@ describe('what was committed while a clock was ahead', function () {
 describe('two clocks that were ahead, once one is corrected', function () {
   this.timeout(60_000);
   const MINUTE_MS = 60_000;
-  const { now } = Date;
   let dispose = (): void => undefined;
-  afterEach(() => {
-    Date.now = now;
-    dispose();
-  });
+  afterEach(() => dispose());
 
   /** Each has committed under its wrong clock, and `lap` has synced. Then the clock stands still. */
   async function afterSkews(lapMs: number, deskMs: number) {
     const made = await workspaceOfTwo({ 'a.md': 'one\n' });
     const { desk, lap } = made;
     dispose = made.dispose;
-    const startMs = now();
-    Date.now = () => startMs;
+    sharedClock(desk).stoppedAtMs = Date.now();
     desk.write('desk.md', 'desk\n');
-    await ahead(deskMs, () => desk.ok('commit'));
+    await sharedClock(desk).whileAhead(deskMs, () => desk.ok('commit'));
     lap.write('lap.md', 'lap\n');
-    await ahead(lapMs, () => lap.ok('sync', '--commit'));
+    await sharedClock(desk).whileAhead(lapMs, () => lap.ok('sync', '--commit'));
     for (const machine of [desk, lap]) machine.write(`${machine.name}-2.md`, 'right\n');
     return made;
   }
