@@ -66,6 +66,11 @@ const SOAKS: Readonly<Record<string, Soak>> = {
     n: 10,
     run: (seed) => runTests([], { SEED: `${seed}`, MEASURED: '' }),
   },
+  processes: {
+    what: 'runs of the system tier in which every command is a process of the built wn',
+    n: 1,
+    run: () => runTests(['--system'], { PROCESSES: '1', MEASURED: '' }),
+  },
   measured: {
     what: 'runs of the tests that have limits on time or memory, one file at a time',
     n: 1,

@@ -6,24 +6,16 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 
-import type { CommandEnding } from '../../src/app/workspace/outcome.js';
+import { closeSession } from '../../src/app/workspace/context.js';
+import { toFailure } from '../../src/app/workspace/failure.js';
+import { endingOfError, type CommandEnding } from '../../src/app/workspace/outcome.js';
+import { prepare } from '../../src/cli/run.js';
 import type { WnError } from '../../src/core/errors.js';
 import { memoryContext, memorySink, type MemoryContext } from '../cli/memory.js';
 import { removeFolder, tempFolder } from '../conform/tempdir.js';
 import { sharedClock } from './clock.js';
 
 const LOCK_TIMEOUT_MS = 10_000;
-
-/** Loaded by `import()`, like the commands: mocha has its own instances of these modules. */
-async function program() {
-  return {
-    ...(await import('../../src/app/workspace/context.js')),
-    ...(await import('../../src/app/workspace/failure.js')),
-    ...(await import('../../src/app/workspace/outcome.js')),
-    ...(await import('../../src/cli/output.js')),
-    ...(await import('../../src/cli/run.js')),
-  };
-}
 
 /** The outcome of a command: its `result` with `--json`, its text for people, its failure. */
 export interface Answer<Result = Json> {
@@ -101,9 +93,7 @@ export class Machine {
     });
   }
 
-  private async answer(argv: readonly string[], given: MemoryContext): Promise<Answer> {
-    const { closeSession, endingOfError, PLAIN_STYLE, prepare, toFailure } = await program();
-    const context = { ...given, style: PLAIN_STYLE };
+  private async answer(argv: readonly string[], context: MemoryContext): Promise<Answer> {
     let ending: CommandEnding;
     let text = '';
     try {

@@ -28,19 +28,23 @@ export class Device {
     this.home = join(homes, `home-${name}`);
   }
 
+  private get Kind(): typeof Device {
+    return this.constructor as typeof Device;
+  }
+
   /** The same device with more in its environment. */
   with(env: Readonly<Record<string, string>>): Device {
-    return new Device(this.root, this.name, this.homes, { ...this.env, ...env }, this.launcher);
+    return new this.Kind(this.root, this.name, this.homes, { ...this.env, ...env }, this.launcher);
   }
 
   /** The same device with another working directory. */
   in(folder: string): Device {
-    return new Device(folder, this.name, this.homes, this.env, this.launcher);
+    return new this.Kind(folder, this.name, this.homes, this.env, this.launcher);
   }
 
   /** The same device, with these words before its commands. */
   startedBy(launcher: readonly string[]): Device {
-    return new Device(this.root, this.name, this.homes, this.env, launcher);
+    return new this.Kind(this.root, this.name, this.homes, this.env, launcher);
   }
 
   /** Runs a command as a person would. */
@@ -50,9 +54,13 @@ export class Device {
     return wn(['-C', this.root, ...line], { input, env, launcher });
   }
 
+  protected runJson(line: readonly string[]): Promise<Finished> {
+    return this.run(['--json', ...line]);
+  }
+
   /** Adds `--json`. Fails the test unless the command exits with `exit` and prints one document. */
   async json(line: readonly string[], exit = 0): Promise<Document> {
-    const { status, stdout, stderr } = await this.run(['--json', ...line]);
+    const { status, stdout, stderr } = await this.runJson(line);
     assert.equal(status, exit, `wn ${line.join(' ')}: ${stdout}${stderr}`);
     return onlyDocument(stdout);
   }
@@ -71,16 +79,19 @@ export class Device {
 }
 
 /** A workspace with one committed file on the first device, joined by the second. */
-export async function twoDevices(folder: string): Promise<readonly [Device, Device]> {
-  const a = new Device(join(folder, 'a'), 'a');
+export async function twoDevices(
+  folder: string,
+  Kind = Device,
+): Promise<readonly [Device, Device]> {
+  const a = new Kind(join(folder, 'a'), 'a');
   mkdirSync(a.root);
   a.write('a.md', '---\nstatus: todo\n---\none\n\ntwo\n\nthree\n');
   await a.json(['init']);
   await a.json(['commit', '-m', 'import']);
   const ticket = join(folder, 'ticket');
   await a.json(['invite', '--act', 'write', '--via', a.root, '--out', ticket]);
-  const joiner = new Device(folder, 'b', folder);
-  const b = new Device(join(folder, 'b'), 'b');
+  const joiner = new Kind(folder, 'b', folder);
+  const b = new Kind(join(folder, 'b'), 'b');
   await joiner.json(['join', ticket, b.root]);
   return [a, b];
 }

@@ -31,7 +31,7 @@ export interface RunOptions {
 }
 
 /** Leaves out variables of the person who runs the tests. */
-function environment(extra: Readonly<Record<string, string>> = {}): NodeJS.ProcessEnv {
+export function environment(extra: Readonly<Record<string, string>> = {}): NodeJS.ProcessEnv {
   const { PATH, HOME, TMPDIR } = process.env;
   return { PATH, HOME, TMPDIR, ...extra };
 }

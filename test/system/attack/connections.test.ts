@@ -4,13 +4,14 @@ import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
-import { Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
 import { daemon, portOf, serveThrough, startRelay, type Daemon } from '../product/relayed.js';
 import { allow, eventually } from '../../support/anchor.js';
 import { descriptorsOf, peakOf } from '../../support/usage.js';
 import { Honest } from './honest.js';
 import { MEMORY_MAX } from './stage.js';
 import { assertMeasured } from '../../support/measured.js';
+import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 const CALLERS = 300;
 /** Includes the 64 unauthenticated connections that each daemon admits. */
@@ -72,7 +73,7 @@ for (const [name, start] of Object.entries(DAEMONS)) {
 
     before(async () => {
       folder = scratch();
-      const desk = new Device(join(folder, 'desk'), 'desk');
+      const desk = new InProcessDevice(join(folder, 'desk'), 'desk');
       fs.mkdirSync(desk.root);
       desk.write('a.md', 'one\n');
       await desk.json(['init']);
@@ -82,7 +83,7 @@ for (const [name, start] of Object.entries(DAEMONS)) {
       const ticket = join(folder, 'ticket');
       await desk.json(['invite', '--act', 'write', '--via', attacked.address, '--out', ticket]);
       if (name === 'wn anchor') await desk.json(['sync', 'anchor']);
-      lap = new Device(join(folder, 'lap'), 'lap');
+      lap = new InProcessDevice(join(folder, 'lap'), 'lap');
       await lap.in(folder).json(['join', ticket, lap.root]);
     });
     after(() => {

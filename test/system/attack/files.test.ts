@@ -7,13 +7,14 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { nodeId, rootNode, type NodeId } from '../../../src/core/model/ids.js';
 import { ATTRIBUTE, type NodeType, type Op } from '../../../src/core/model/op.js';
-import { Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
 import { daemon, type Daemon } from '../product/relayed.js';
 import { peakOf } from '../../support/usage.js';
 import { Honest } from './honest.js';
 import { Member, targetOf } from '../../support/hostileMember.js';
 import { MEMORY_MAX } from './stage.js';
 import { assertMeasured } from '../../support/measured.js';
+import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 /**
  * Names that would leave the folder, stand for Git's or our own data, or mislead a terminal or
@@ -55,13 +56,13 @@ describe('wn serve, sent files that no honest program makes', function () {
 
   before(async () => {
     folder = scratch();
-    desk = new Device(join(folder, 'desk'), 'desk');
+    desk = new InProcessDevice(join(folder, 'desk'), 'desk');
     desk.write('a.md', 'one\n');
     await desk.json(['init']);
     await desk.json(['commit']);
     served = await daemon(['-C', desk.root, 'serve', '--listen', '127.0.0.1:0'], desk.home);
     const joined = async (name: string): Promise<Device> => {
-      const device = new Device(join(folder, name), name);
+      const device = new InProcessDevice(join(folder, name), name);
       const ticket = join(folder, `ticket-${name}`);
       await desk.json(['invite', '--act', 'write', '--via', served.address, '--out', ticket]);
       await device.in(folder).json(['join', ticket, device.root]);

@@ -5,8 +5,9 @@
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
 import { allow, AnchorProcess } from '../../support/anchor.js';
+import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 describe('an anchor whose heads went back', function () {
   this.timeout(PRODUCT_TEST_MS);
@@ -19,7 +20,7 @@ describe('an anchor whose heads went back', function () {
   });
 
   it('is told of, and gets all again that it has lost', async () => {
-    const desk = new Device(join(folder, 'desk'), 'desk');
+    const desk = new InProcessDevice(join(folder, 'desk'), 'desk');
     const root = join(folder, 'anchor');
     for (const path of [desk.root, root]) fs.mkdirSync(path);
     desk.write('a.md', 'one\n');
@@ -52,7 +53,7 @@ describe('an anchor whose heads went back', function () {
     const ticket = join(folder, 'ticket');
     await desk.json(['invite', '--act', 'write', '--via', address, '--out', ticket]);
     await desk.json(['sync']);
-    const lap = new Device(join(folder, 'lap'), 'lap');
+    const lap = new InProcessDevice(join(folder, 'lap'), 'lap');
     await lap.in(folder).json(['join', ticket, lap.root]);
     assert.equal(fs.readFileSync(join(lap.root, 'b.md'), 'utf8'), 'two\n');
   });

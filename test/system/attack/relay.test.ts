@@ -14,13 +14,14 @@ import {
 import { listen, nextOffer, reach } from '../../../src/sync/relay/client.js';
 import { openMailbox } from '../../../src/sync/relay/mailClient.js';
 import { listenerName } from '../../../src/sync/relay/proof.js';
-import { Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
 import { portOf, serveThrough, startRelay, type Daemon } from '../product/relayed.js';
 import { eventually } from '../../support/anchor.js';
 import { descriptorsOf, peakOf } from '../../support/usage.js';
 import { Honest } from './honest.js';
 import { MEMORY_MAX } from './stage.js';
 import { assertMeasured } from '../../support/measured.js';
+import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 describe('wn relay, filled up', function () {
   this.timeout(PRODUCT_TEST_MS);
@@ -31,7 +32,7 @@ describe('wn relay, filled up', function () {
 
   before(async () => {
     folder = scratch();
-    const desk = new Device(join(folder, 'desk'), 'desk');
+    const desk = new InProcessDevice(join(folder, 'desk'), 'desk');
     desk.write('a.md', 'one\n');
     await desk.json(['init']);
     await desk.json(['commit']);
@@ -39,7 +40,7 @@ describe('wn relay, filled up', function () {
     served = await serveThrough(desk, relay.address);
     const ticket = join(folder, 'ticket');
     await desk.json(['invite', '--act', 'write', '--via', served.address, '--out', ticket]);
-    lap = new Device(join(folder, 'lap'), 'lap');
+    lap = new InProcessDevice(join(folder, 'lap'), 'lap');
     await lap.in(folder).json(['join', ticket, lap.root]);
   });
   after(() => {

@@ -2,11 +2,12 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { OPEN_FILES_MAX } from '../../../src/core/limits.js';
-import { Device, discard, scratch } from '../../support/device.js';
+import { type Device, discard, scratch } from '../../support/device.js';
 import { allow, AnchorProcess, eventually, type LogLine } from '../../support/anchor.js';
 import { peakOf } from '../../support/usage.js';
 import { Honest } from './honest.js';
 import { Member, targetOf, type Target } from '../../support/hostileMember.js';
+import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 /** An idle anchor uses about 75 MiB of this. */
 export const MEMORY_MAX = 256 * 2 ** 20;
@@ -26,8 +27,8 @@ export class Stage {
   /** With `votes`, the anchor and the desk decide strong commits. */
   static async set({ votes = false } = {}): Promise<Stage> {
     const folder = scratch();
-    const desk = new Device(join(folder, 'desk'), 'desk');
-    const attacker = new Device(join(folder, 'mallory'), 'mallory');
+    const desk = new InProcessDevice(join(folder, 'desk'), 'desk');
+    const attacker = new InProcessDevice(join(folder, 'mallory'), 'mallory');
     fs.mkdirSync(desk.root);
     desk.write('a.md', 'one\n');
     await desk.json(['init']);

@@ -2,9 +2,10 @@ import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Board, Card, WorkspaceInfo } from '../../../src/board/api.js';
-import { discard, Device, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { discard, type Device, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
 import { AnchorProcess, eventually } from '../../support/anchor.js';
 import { BoardProcess, Browser } from '../../support/browser.js';
+import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 describe('the board of an anchor', function () {
   this.timeout(PRODUCT_TEST_MS);
@@ -19,7 +20,7 @@ describe('the board of an anchor', function () {
     const root = join(folder, 'anchor');
     mkdirSync(root);
     anchor = await AnchorProcess.start(root, { board: '127.0.0.1:0' });
-    device = new Device(join(folder, 'a'), 'a');
+    device = new InProcessDevice(join(folder, 'a'), 'a');
     device.write(
       'wn.yaml',
       'types: { task: { match: "*.md", fields: { status: { values: [a, b] }, owner: { strong: true } } } }\n',

@@ -2,9 +2,10 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Board, Card, CardLine, People, Work, WorkspaceInfo } from '../../../src/board/api.js';
-import { discard, Device, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { discard, type Device, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
 import { BoardProcess, Browser } from '../../support/browser.js';
 import { assertMeasured } from '../../support/measured.js';
+import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 /** The time within which a change must be on the board, or in the file. */
 const SOON_MS = 1_000;
@@ -18,7 +19,7 @@ describe('the board', function () {
 
   before(async () => {
     folder = scratch();
-    device = new Device(join(folder, 'a'), 'a');
+    device = new InProcessDevice(join(folder, 'a'), 'a');
     device.write(
       'tasks/keys.md',
       '---\nstatus: todo\nlabels: [ci]\n---\n# Rotate the keys\n\nOne\n\nTwo\n',

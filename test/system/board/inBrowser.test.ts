@@ -4,10 +4,11 @@ import { join } from 'node:path';
 
 import type { Browser, BrowserContextOptions, Locator, Page } from 'playwright-core';
 
-import { Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
 import { eventually } from '../../support/anchor.js';
 import { dragByTouch, faultsOf, openBrowser } from '../support/chromium.js';
 import { BoardProcess } from '../../support/browser.js';
+import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 /** Much longer than anything takes, since other tests may keep the machine busy. */
 const WAIT_MS = 10_000;
@@ -56,7 +57,7 @@ describe('the board in a browser', function () {
   before(async function () {
     browser = await openBrowser(this);
     folder = scratch();
-    device = new Device(join(folder, 'a'), 'ann');
+    device = new InProcessDevice(join(folder, 'a'), 'ann');
     device.write('wn.yaml', SCHEMA);
     for (const name of ['cake', 'lamps', 'music', 'map']) {
       device.write(

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import type { Board, Card, People, WorkspaceInfo } from '../../../src/board/api.js';
-import { discard, Device, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { discard, type Device, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
 import { Authority } from '../../support/authority.js';
 import { BoardProcess, Browser } from '../../support/browser.js';
+import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 const PHONE = ['--phone', '--host', '127.0.0.1', '--path', 'tasks', '--act', 'write,strong'];
 
@@ -16,7 +17,7 @@ describe('a phone at the board', function () {
 
   before(async () => {
     folder = scratch();
-    device = new Device(join(folder, 'a'), 'a');
+    device = new InProcessDevice(join(folder, 'a'), 'a');
     device.write('tasks/1.md', '---\nstatus: todo\n---\nOne\n');
     device.write('notes/2.md', '---\nstatus: todo\n---\nTwo\n');
     await device.json(['init']);

@@ -12,6 +12,7 @@ import {
 import { eventually } from '../../support/anchor.js';
 import { BoardProcess, Browser } from '../../support/browser.js';
 import { assertMeasured } from '../../support/measured.js';
+import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 /** The time within which a change must be on the other device's board. */
 const SOON_MS = 5_000;
@@ -25,7 +26,7 @@ describe('boards of two devices', function () {
 
   before(async () => {
     folder = scratch();
-    [desk, lap] = await twoDevices(folder);
+    [desk, lap] = await twoDevices(folder, InProcessDevice);
     await lap.json(['remote', 'add', 'usb', join(folder, 'unplugged')]);
     for (const device of [desk, lap]) boards.push(await BoardProcess.start(device));
   });

@@ -2,8 +2,9 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Card } from '../../../src/board/api.js';
-import { discard, Device, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { discard, type Device, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
 import { BoardProcess, Browser } from '../../support/browser.js';
+import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 const SCHEMA = `types:
   task:
@@ -20,7 +21,7 @@ describe('a field on the board that only the group may change', function () {
 
   before(async () => {
     folder = scratch();
-    device = new Device(join(folder, 'a'), 'a');
+    device = new InProcessDevice(join(folder, 'a'), 'a');
     device.write('tasks/1.md', '---\nstatus: todo\n---\n# One\n');
     await device.json(['init']);
     await device.json(['commit']);

@@ -7,7 +7,8 @@ import { join } from 'node:path';
 import { allow, AnchorProcess, eventually } from '../../support/anchor.js';
 import { parseMetrics } from '../support/metrics.js';
 import { startWn } from '../../support/program.js';
-import { Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 const NOT_ADMITTED = /no such workspace here, or no right to it/;
 
@@ -37,8 +38,8 @@ describe('wn anchor', function () {
     folder = scratch();
     root = join(folder, 'anchor');
     fs.mkdirSync(root);
-    desk = new Device(join(folder, 'desk'), 'desk');
-    lap = new Device(join(folder, 'lap'), 'lap');
+    desk = new InProcessDevice(join(folder, 'desk'), 'desk');
+    lap = new InProcessDevice(join(folder, 'lap'), 'lap');
     fs.mkdirSync(desk.root);
     desk.write('a.md', 'one\n');
     await desk.json(['init']);
@@ -58,7 +59,7 @@ describe('wn anchor', function () {
   });
 
   it('is filled by a member alone: before that too a stranger is told nothing', async () => {
-    const stranger = new Device(folder, 'stranger', folder);
+    const stranger = new InProcessDevice(folder, 'stranger', folder);
     const text = await stranger.refuses(['clone', address, join(folder, 'no')], 12, 'denied');
     assert.match(text, NOT_ADMITTED);
     assert.equal(anchor.log('refused').at(-1)?.['reason'], 'denied');
@@ -93,7 +94,7 @@ describe('wn anchor', function () {
   });
 
   it('holds several workspaces apart', async () => {
-    const other = new Device(join(folder, 'other'), 'other');
+    const other = new InProcessDevice(join(folder, 'other'), 'other');
     fs.mkdirSync(other.root);
     other.write('o.md', 'another\n');
     await other.json(['init']);
@@ -147,7 +148,7 @@ describe('wn anchor', function () {
     await restart();
     const there = join(desk.root, 'c.md');
     await eventually('what was made meanwhile', () => fs.existsSync(there));
-    const held = new Device(join(root, address.replace(/.*\//, '')), 'inspector', folder);
+    const held = new InProcessDevice(join(root, address.replace(/.*\//, '')), 'inspector', folder);
     const { result } = await held.json(['fsck', '--full']);
     assert.deepEqual(result?.['problems'], []);
   });

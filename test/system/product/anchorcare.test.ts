@@ -4,7 +4,8 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { wn } from '../../support/program.js';
 import { allow, AnchorProcess, eventually } from '../../support/anchor.js';
-import { Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 describe('an anchor that is looked after', function () {
   this.timeout(PRODUCT_TEST_MS);
@@ -17,7 +18,7 @@ describe('an anchor that is looked after', function () {
   before(async () => {
     folder = scratch();
     root = join(folder, 'anchor');
-    desk = new Device(join(folder, 'desk'), 'desk');
+    desk = new InProcessDevice(join(folder, 'desk'), 'desk');
     fs.mkdirSync(desk.root);
     await desk.json(['init', '--no-recovery-key']);
     workspace = await allow(root, desk, join(folder, 'ticket'));
@@ -70,7 +71,7 @@ describe('an anchor that is looked after', function () {
   });
 
   it('tells who may not bring a workspace who may', async () => {
-    const other = new Device(join(folder, 'other'), 'other');
+    const other = new InProcessDevice(join(folder, 'other'), 'other');
     fs.mkdirSync(other.root);
     await other.json(['init', '--no-recovery-key']);
     const add = ['anchors', 'add', anchor.address.replace('[::]', '127.0.0.1')];

@@ -12,6 +12,7 @@ import {
   twoDevices,
   type Device,
 } from '../../support/device.js';
+import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 describe('beside a remote that fails', function () {
   this.timeout(PRODUCT_TEST_MS);
@@ -21,7 +22,7 @@ describe('beside a remote that fails', function () {
 
   beforeEach(async () => {
     folder = scratch();
-    [desk, lap] = await twoDevices(folder);
+    [desk, lap] = await twoDevices(folder, InProcessDevice);
   });
   afterEach(() => discard(folder));
 

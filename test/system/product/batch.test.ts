@@ -15,6 +15,7 @@ import {
   twoDevices,
   type Device,
 } from '../../support/device.js';
+import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 const LINES = [
   'pull',
@@ -41,7 +42,7 @@ describe('wn batch', function () {
   let desk: Device;
   before(async () => {
     folder = scratch();
-    [desk] = await twoDevices(folder);
+    [desk] = await twoDevices(folder, InProcessDevice);
     await desk.json(['remote', 'add', 'other', join(folder, 'b')]);
   });
   after(() => discard(folder));

@@ -7,7 +7,8 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSy
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { skip, whyNo } from '../../support/skip.js';
-import { Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 const PARTY = '# Party\n\n- Ann brings cake\n';
 const PICTURE_BYTES = 700_000;
@@ -27,8 +28,8 @@ describe('a folder that rclone carries', function () {
     folder = scratch();
     writeFileSync(join(folder, 'rclone.conf'), '');
     for (const name of ['desk', 'lap', 'cloud']) mkdirSync(join(folder, `drive-${name}`));
-    desk = new Device(join(folder, 'desk'), 'desk', folder);
-    lap = new Device(join(folder, 'lap'), 'lap', folder);
+    desk = new InProcessDevice(join(folder, 'desk'), 'desk', folder);
+    lap = new InProcessDevice(join(folder, 'lap'), 'lap', folder);
     desk.write('party.md', PARTY);
     await desk.json(['init', '--no-recovery-key']);
     await desk.json(['remote', 'add', 'origin', `file:${drive('desk')}`]);

@@ -4,7 +4,14 @@ import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { skip } from '../../support/skip.js';
-import { Device, discard, PRODUCT_TEST_MS, scratch, twoDevices } from '../../support/device.js';
+import {
+  type Device,
+  discard,
+  PRODUCT_TEST_MS,
+  scratch,
+  twoDevices,
+} from '../../support/device.js';
+import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 /** A place where nobody can make a folder. Node's own `mkdir -p` never ends there. */
 const NOWHERE = process.platform === 'linux' ? '/proc/none' : '/dev/null/none';
@@ -20,9 +27,9 @@ describe('a refused command', function () {
   const at = (name: string): string => join(folder, name);
   before(async () => {
     folder = scratch();
-    [a] = await twoDevices(folder);
-    stranger = new Device(folder, 'c', folder);
-    request = (await new Device(folder, 'd', folder).run(['request'])).stdout.trim();
+    [a] = await twoDevices(folder, InProcessDevice);
+    stranger = new InProcessDevice(folder, 'c', folder);
+    request = (await new InProcessDevice(folder, 'd', folder).run(['request'])).stdout.trim();
     fs.writeFileSync(at('file'), 'x');
     await a.json(['invite', '--via', a.root, '--out', at('good')]);
     await a.json(['invite', '--via', at('gone'), '--out', at('far')]);

@@ -2,7 +2,14 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Device, discard, PRODUCT_TEST_MS, scratch, twoDevices } from '../../support/device.js';
+import {
+  type Device,
+  discard,
+  PRODUCT_TEST_MS,
+  scratch,
+  twoDevices,
+} from '../../support/device.js';
+import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 interface Exchanged {
   readonly sent: number;
@@ -16,7 +23,7 @@ describe('equal changes of several', function () {
   let b: Device;
   before(async () => {
     folder = scratch();
-    [a, b] = await twoDevices(folder);
+    [a, b] = await twoDevices(folder, InProcessDevice);
   });
   after(() => {
     discard(folder);
@@ -126,8 +133,8 @@ describe('equal changes of several', function () {
   it('of three devices', async () => {
     const ticket = join(folder, 'ticket-c');
     await a.json(['invite', '--act', 'write', '--via', a.root, '--out', ticket]);
-    const c = new Device(join(folder, 'c'), 'c');
-    await new Device(folder, 'c', folder).json(['join', ticket, c.root]);
+    const c = new InProcessDevice(join(folder, 'c'), 'c');
+    await new InProcessDevice(folder, 'c', folder).json(['join', ticket, c.root]);
     const all = [a, b, c];
     await share('three.md', 'fro teh cat\n', [b, c]);
     for (const device of all) await save(device, 'three.md', 'for the cat\n');
@@ -140,8 +147,8 @@ describe('equal changes of several', function () {
     const ticket = join(folder, 'ticket-r');
     await share('read.md', 'teh\n');
     await a.json(['invite', '--act', 'read', '--via', a.root, '--out', ticket]);
-    const reader = new Device(join(folder, 'r'), 'r');
-    await new Device(folder, 'r', folder).json(['join', ticket, reader.root]);
+    const reader = new InProcessDevice(join(folder, 'r'), 'r');
+    await new InProcessDevice(folder, 'r', folder).json(['join', ticket, reader.root]);
     for (const device of [a, b]) await save(device, 'read.md', 'the\n');
     const bundle = join(folder, 'changes');
     await b.json(['bundle', bundle]);

@@ -6,7 +6,8 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { finished, startWn, type Document } from '../../support/program.js';
 import { allow, AnchorProcess, eventually } from '../../support/anchor.js';
-import { Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 describe('wn sync --follow', function () {
   this.timeout(PRODUCT_TEST_MS);
@@ -42,8 +43,8 @@ describe('wn sync --follow', function () {
 
   before(async () => {
     folder = scratch();
-    desk = new Device(join(folder, 'desk'), 'desk');
-    lap = new Device(join(folder, 'lap'), 'lap');
+    desk = new InProcessDevice(join(folder, 'desk'), 'desk');
+    lap = new InProcessDevice(join(folder, 'lap'), 'lap');
     fs.mkdirSync(desk.root);
     desk.write('a.md', 'one\n');
     await desk.json(['init']);

@@ -4,7 +4,14 @@ import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { skip } from '../../support/skip.js';
-import { Device, discard, PRODUCT_TEST_MS, scratch, twoDevices } from '../../support/device.js';
+import {
+  type Device,
+  discard,
+  PRODUCT_TEST_MS,
+  scratch,
+  twoDevices,
+} from '../../support/device.js';
+import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 describe('a hint', function () {
   this.timeout(PRODUCT_TEST_MS);
@@ -13,7 +20,7 @@ describe('a hint', function () {
   let b: Device;
   beforeEach(async () => {
     folder = scratch();
-    [a, b] = await twoDevices(folder);
+    [a, b] = await twoDevices(folder, InProcessDevice);
   });
   afterEach(() => {
     discard(folder);
@@ -35,7 +42,7 @@ describe('a hint', function () {
 
   it('to make a workspace leads to one', async () => {
     fs.mkdirSync(at('new'));
-    const device = new Device(at('new'), 'a');
+    const device = new InProcessDevice(at('new'), 'a');
     await follow(device, await device.refuses(['status'], 10, 'no_repository'), /wn init/);
     await device.json(['status']);
   });
@@ -43,8 +50,8 @@ describe('a hint', function () {
   it('to ask for a right leads to it, by a ticket and by a request', async () => {
     await a.json(['invite', '--act', 'read', '--out', at('read')]);
     for (const name of ['c', 'd']) {
-      await new Device(folder, name, folder).json(['join', at('read'), at(name)]);
-      const reader = new Device(at(name), name);
+      await new InProcessDevice(folder, name, folder).json(['join', at('read'), at(name)]);
+      const reader = new InProcessDevice(at(name), name);
       const set = ['set', 'a.md', `${name}=1`];
       const refusal = await reader.refuses(set, 12, 'denied');
       if (name === 'c') {
@@ -118,15 +125,15 @@ describe('a hint', function () {
 
   it('to restore a copy for this device leads to one that can be recovered', async () => {
     await a.json(['backup', at('backup')]);
-    const other = new Device(a.root, 'e', folder);
+    const other = new InProcessDevice(a.root, 'e', folder);
     const key = at('key');
-    const made = new Device(at('f'), 'a');
+    const made = new InProcessDevice(at('f'), 'a');
     fs.mkdirSync(made.root);
     await made.json(['init', '--recovery-key', key]);
-    const guest = new Device(made.root, 'e', folder);
+    const guest = new InProcessDevice(made.root, 'e', folder);
     const refusal = await guest.refuses(['recover', '--key', key], 1, 'exists');
     await follow(guest, refusal, /wn backup FILE/, { FILE: at('file') });
     await follow(other, refusal, /wn restore-backup FILE DIR/, { FILE: at('file'), DIR: at('g') });
-    await new Device(at('g'), 'e').json(['recover', '--key', key]);
+    await new InProcessDevice(at('g'), 'e').json(['recover', '--key', key]);
   });
 });

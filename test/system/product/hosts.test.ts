@@ -8,10 +8,11 @@ import { realWorld } from '../../../src/node/world/world.js';
 import { Hosts } from '../../../src/app/servers/hosts.js';
 import { parseId } from '../../../src/core/model/ids.js';
 import { nodeClock } from '../../../src/node/clock.js';
-import { Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
 import { skip } from '../../support/skip.js';
 import { memoryContext } from '../../cli/memory.js';
 import { ROOT } from '../../support/program.js';
+import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 const NOBODY = 65_534;
 
@@ -25,7 +26,7 @@ describe('a workspace that an anchor hosts', function () {
   beforeEach(async () => {
     folder = scratch();
     root = join(folder, 'anchor');
-    desk = new Device(join(folder, 'desk'), 'desk');
+    desk = new InProcessDevice(join(folder, 'desk'), 'desk');
     for (const made of [root, desk.root]) fs.mkdirSync(made, { mode: 0o700 });
     await desk.json(['init']);
   });

@@ -6,7 +6,8 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { finished, startWn } from '../../support/program.js';
 import { eventually } from '../../support/anchor.js';
-import { Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 const EXAMPLES = join(import.meta.dirname, '../../../examples/jobs');
 
@@ -21,7 +22,7 @@ describe('the examples of jobs', function () {
 
   before(async () => {
     folder = scratch();
-    desk = new Device(join(folder, 'desk'), 'desk');
+    desk = new InProcessDevice(join(folder, 'desk'), 'desk');
     mkdirSync(desk.root);
     for (const name of readdirSync(EXAMPLES)) {
       copyFileSync(join(EXAMPLES, name), join(desk.root, name));

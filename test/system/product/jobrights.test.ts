@@ -7,7 +7,8 @@ import type { Worked } from '../../../src/jobs/worker/worker.js';
 import { memoryContext } from '../../cli/memory.js';
 import { finished, startWn } from '../../support/program.js';
 import { eventually } from '../../support/anchor.js';
-import { Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 describe('a device that may write, but not execute', function () {
   this.timeout(PRODUCT_TEST_MS);
@@ -17,8 +18,8 @@ describe('a device that may write, but not execute', function () {
 
   before(async () => {
     folder = scratch();
-    desk = new Device(join(folder, 'desk'), 'desk');
-    lap = new Device(join(folder, 'lap'), 'lap');
+    desk = new InProcessDevice(join(folder, 'desk'), 'desk');
+    lap = new InProcessDevice(join(folder, 'lap'), 'lap');
     mkdirSync(desk.root);
     await desk.json(['init']);
     await desk.json(['job', 'submit', '--name', 'done', '--', 'true']);

@@ -5,8 +5,9 @@ import { join } from 'node:path';
 import { finished, startWn, type Document, type Finished } from '../../support/program.js';
 import { eventually } from '../../support/anchor.js';
 import { AnchorGroup } from '../support/anchorgroup.js';
-import { Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
 import { suspendBetweenWrites } from './suspend.js';
+import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 /** Only for tests of leases that end or are renewed. A busy machine can lose so short a lease. */
 const SHORT_LEASE = ['--for', '3s'];
@@ -19,7 +20,7 @@ describe('a job', function () {
 
   before(async () => {
     folder = scratch();
-    desk = new Device(join(folder, 'desk'), 'desk');
+    desk = new InProcessDevice(join(folder, 'desk'), 'desk');
     mkdirSync(desk.root);
     await desk.json(['init']);
     for (const name of ['a1', 'a2', 'a3', 'a4']) {
@@ -282,7 +283,7 @@ describe('a job in a folder of another', function () {
   it('is left to others by a worker whose right doesn’t reach there', async () => {
     const folder = scratch();
     try {
-      const desk = new Device(join(folder, 'desk'), 'desk');
+      const desk = new InProcessDevice(join(folder, 'desk'), 'desk');
       mkdirSync(desk.root);
       await desk.json(['init']);
       const [lap, agent] = [desk.in(join(folder, 'lap')), desk.in(join(folder, 'agent'))];
@@ -312,7 +313,7 @@ describe('a workspace with a file called jobs', function () {
   it('takes none, and says so', async () => {
     const folder = scratch();
     try {
-      const desk = new Device(join(folder, 'desk'), 'desk');
+      const desk = new InProcessDevice(join(folder, 'desk'), 'desk');
       desk.write('jobs', 'mine\n');
       await desk.json(['init']);
       await desk.json(['commit']);
@@ -339,7 +340,7 @@ describe('a job from another machine, with an anchor between', function () {
       const ticket = join(folder, 'ticket');
       const terms = ['--act', 'write,strong,execute', '--via', origin?.url ?? ''];
       await desk.json(['invite', ...terms, '--out', ticket]);
-      const lap = new Device(join(folder, 'lap'), 'lap');
+      const lap = new InProcessDevice(join(folder, 'lap'), 'lap');
       await lap.in(folder).json(['join', ticket, lap.root]);
       const env = { WN_HOME: desk.home };
       const worker = startWn(['-C', desk.root, 'worker'], { env });

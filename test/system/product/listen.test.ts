@@ -6,7 +6,8 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { startWn } from '../../support/program.js';
 import { eventually } from '../../support/anchor.js';
-import { Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 type Server = ReturnType<typeof startWn>;
 
@@ -29,8 +30,8 @@ describe('wn serve --listen', function () {
 
   before(async () => {
     folder = scratch();
-    desk = new Device(join(folder, 'desk'), 'desk');
-    lap = new Device(join(folder, 'lap'), 'lap');
+    desk = new InProcessDevice(join(folder, 'desk'), 'desk');
+    lap = new InProcessDevice(join(folder, 'lap'), 'lap');
     fs.mkdirSync(desk.root);
     desk.write('a.md', 'one\n');
     await desk.json(['init']);
@@ -89,7 +90,7 @@ describe('wn serve --listen', function () {
   });
 
   it('tells a stranger nothing, and a member nothing of another workspace', async () => {
-    const stranger = new Device(folder, 'stranger', folder);
+    const stranger = new InProcessDevice(folder, 'stranger', folder);
     const text = await stranger.refuses(['clone', address, join(folder, 'no')], 12, 'denied');
     assert.match(text, /no such workspace here, or no right to it/);
     const other = address.replace(/[^/]+$/, (id) =>

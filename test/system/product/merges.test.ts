@@ -9,6 +9,7 @@ import {
   scratch,
   twoDevices,
 } from '../../support/device.js';
+import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 describe('a text that two change at once', function () {
   this.timeout(PRODUCT_TEST_MS);
@@ -17,7 +18,7 @@ describe('a text that two change at once', function () {
   let b: Device;
   before(async () => {
     folder = scratch();
-    [a, b] = await twoDevices(folder);
+    [a, b] = await twoDevices(folder, InProcessDevice);
   });
   after(() => {
     discard(folder);

@@ -5,8 +5,9 @@ import { createServer, type AddressInfo } from 'node:net';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { httpProxy, type HttpProxy } from '../../support/httpproxy.js';
-import { Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
 import { daemon, portOf, serveThrough, startRelay, type Daemon } from './relayed.js';
+import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 const PASSWORD = 'p@ss:word/geheim';
 const LOGIN = `user:${PASSWORD}`;
@@ -26,7 +27,7 @@ describe('an HTTP proxy', function () {
   before(async () => {
     folder = scratch();
     relay = await startRelay(join(folder, 'home-relay'));
-    desk = new Device(join(folder, 'desk'), 'desk');
+    desk = new InProcessDevice(join(folder, 'desk'), 'desk');
     fs.mkdirSync(desk.root);
     desk.write('a.md', 'one\n');
     await desk.json(['init']);

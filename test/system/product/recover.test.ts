@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { AnchorGroup } from '../support/anchorgroup.js';
 import { eventually, type AnchorProcess } from '../../support/anchor.js';
-import { Device, PRODUCT_TEST_MS } from '../../support/device.js';
+import { PRODUCT_TEST_MS } from '../../support/device.js';
+import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 describe('a group whose majority is lost', function () {
   this.timeout(2 * PRODUCT_TEST_MS);
@@ -25,7 +26,7 @@ describe('a group whose majority is lost', function () {
       AnchorProcess,
       AnchorProcess,
     ];
-    const lap = new Device(join(group.folder, 'lap'), 'lap');
+    const lap = new InProcessDevice(join(group.folder, 'lap'), 'lap');
     const ticket = join(group.folder, 'ticket');
     const remotes = (await desk.json(['remote', 'list'])).result?.['items'] as { url: string }[];
     const { url = '' } = remotes.find((one) => one.url.startsWith(left.address)) ?? {};

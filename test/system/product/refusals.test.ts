@@ -4,7 +4,14 @@ import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { skip } from '../../support/skip.js';
-import { Device, discard, PRODUCT_TEST_MS, scratch, twoDevices } from '../../support/device.js';
+import {
+  type Device,
+  discard,
+  PRODUCT_TEST_MS,
+  scratch,
+  twoDevices,
+} from '../../support/device.js';
+import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 interface Named {
   readonly path: string;
@@ -19,7 +26,7 @@ describe('bad input', function () {
   let b: Device;
   before(async () => {
     folder = scratch();
-    [a, b] = await twoDevices(folder);
+    [a, b] = await twoDevices(folder, InProcessDevice);
   });
   after(() => {
     discard(folder);
@@ -28,7 +35,7 @@ describe('bad input', function () {
     document.result?.[key] as readonly Named[];
 
   it('no repository is exit 10', async () => {
-    const nowhere = new Device(folder, 'none');
+    const nowhere = new InProcessDevice(folder, 'none');
     assert.match(await nowhere.refuses(['status'], 10, 'no_repository'), /wn init.*wn join/);
   });
 
@@ -245,8 +252,8 @@ describe('bad input', function () {
     const ticket = join(folder, 'narrow');
     const via = ['--path', 'mine', '--via', a.root, '--out', ticket];
     await a.json(['invite', '--act', 'write', ...via]);
-    const d = new Device(join(folder, 'd'), 'd');
-    await new Device(folder, 'd', folder).json(['join', ticket, d.root]);
+    const d = new InProcessDevice(join(folder, 'd'), 'd');
+    await new InProcessDevice(folder, 'd', folder).json(['join', ticket, d.root]);
     await d.json(['set', 'theirs/x.md', 'k=1']);
     assert.match(await d.refuses(['mv', 'theirs/x.md', 'mine/x.md'], 12, 'denied'), /nothing was/);
   });
@@ -255,7 +262,7 @@ describe('bad input', function () {
     const ticket = join(folder, 'good');
     await a.json(['invite', '--act', 'write', '--out', ticket]);
     const good = fs.readFileSync(ticket, 'utf8');
-    const c = new Device(folder, 'c', folder);
+    const c = new InProcessDevice(folder, 'c', folder);
     const tries: [string, RegExp][] = [
       [good.slice(0, 100), /cut short/],
       [`${good.slice(0, 60)}${good[60] === 'A' ? 'B' : 'A'}${good.slice(61)}`, /damaged/],

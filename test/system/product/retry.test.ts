@@ -14,6 +14,7 @@ import {
   twoDevices,
 } from '../../support/device.js';
 import { daemon, portOf, type Daemon } from './relayed.js';
+import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 /** A way to a port that turns away the first few callers, some of them in mid-sentence. */
 class Gate {
@@ -62,7 +63,7 @@ describe('a remote that is away for a while', function () {
   let served: Daemon;
   before(async () => {
     folder = scratch();
-    [a, b] = await twoDevices(folder);
+    [a, b] = await twoDevices(folder, InProcessDevice);
     served = await daemon(['-C', a.root, 'serve', '--listen', '127.0.0.1:0'], a.home);
   });
   after(async () => {

@@ -9,7 +9,8 @@ import { allow, AnchorProcess, eventually } from '../../support/anchor.js';
 import { AnchorGroup } from '../support/anchorgroup.js';
 import { skip } from '../../support/skip.js';
 import { served, Sshd, whyNoSshd } from '../support/sshd.js';
-import { Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 describe('a device that is revoked', function () {
   this.timeout(PRODUCT_TEST_MS);
@@ -19,7 +20,7 @@ describe('a device that is revoked', function () {
 
   beforeEach(async () => {
     folder = scratch();
-    desk = new Device(join(folder, 'desk'), 'desk');
+    desk = new InProcessDevice(join(folder, 'desk'), 'desk');
     mkdirSync(desk.root);
     desk.write('a.md', 'one\n');
     await desk.json(['init']);
@@ -51,8 +52,8 @@ describe('a device that is revoked', function () {
     const ticket = join(folder, 'ticket');
     await desk.json(['invite', '--act', 'write', '--via', address, '--out', ticket]);
     await desk.json(['sync']);
-    const ann = new Device(join(folder, 'ann'), 'ann').with(env);
-    const bob = new Device(join(folder, 'bob'), 'bob').with(env);
+    const ann = new InProcessDevice(join(folder, 'ann'), 'ann').with(env);
+    const bob = new InProcessDevice(join(folder, 'bob'), 'bob').with(env);
     for (const one of [ann, bob]) {
       await one.in(folder).json(['join', ticket, one.root, ...more]);
       one.write(`${one.name}.md`, 'here I am\n');
@@ -99,7 +100,7 @@ describe('a device that is revoked', function () {
   it('as a remote is said to be one, with how to leave it out', async () => {
     const ticket = join(folder, 'ticket');
     await desk.json(['invite', '--act', 'write', '--via', desk.root, '--out', ticket]);
-    const ann = new Device(join(folder, 'ann'), 'ann');
+    const ann = new InProcessDevice(join(folder, 'ann'), 'ann');
     await ann.in(folder).json(['join', ticket, ann.root]);
     ann.write('ann.md', 'here I am\n');
     await ann.json(['sync', '-m', 'first']);
@@ -132,7 +133,7 @@ describe('a group of anchors', function () {
     const rights = ['--act', 'write,strong', '--via', unheard.url];
     await desk.json(['invite', ...rights, '--out', ticket]);
     await desk.json(['sync']);
-    const ann = new Device(join(folder, 'ann'), 'ann');
+    const ann = new InProcessDevice(join(folder, 'ann'), 'ann');
     await ann.in(folder).json(['join', ticket, ann.root]);
     const { token } = (await ann.json(['claim', 'tasks/1.md'])).result ?? {};
     await ann.json(['release', '--token', String(token)]);

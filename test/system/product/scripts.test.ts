@@ -9,8 +9,9 @@ import wabt from 'wabt';
 import { finished, startWn } from '../../support/program.js';
 import { eventually } from '../../support/anchor.js';
 import { skip } from '../../support/skip.js';
-import { Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
 import { suspendBetweenWrites } from './suspend.js';
+import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 /** Only for tests of leases that end or are renewed. A busy machine can lose so short a lease. */
 const SHORT_LEASE = ['--for', '3s'];
@@ -46,7 +47,7 @@ describe('a script as a job', function () {
 
   before(async () => {
     folder = scratch();
-    desk = new Device(join(folder, 'desk'), 'desk');
+    desk = new InProcessDevice(join(folder, 'desk'), 'desk');
     mkdirSync(desk.root);
     await desk.json(['init']);
     agent = desk.in(join(folder, 'agent'));

@@ -4,7 +4,8 @@ import { connect, createServer, type AddressInfo, type Server, type Socket } fro
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { startWn } from '../../support/program.js';
-import { Device, discard, scratch } from '../../support/device.js';
+import { type Device, discard, scratch } from '../../support/device.js';
+import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 export interface ServedGroup {
   readonly folder: string;
@@ -19,8 +20,8 @@ export async function serveGroup(
   wire = (address: string): Promise<string> => Promise.resolve(address),
 ): Promise<ServedGroup> {
   const folder = scratch();
-  const desk = new Device(join(folder, 'desk'), 'desk');
-  const lap = new Device(join(folder, 'lap'), 'lap');
+  const desk = new InProcessDevice(join(folder, 'desk'), 'desk');
+  const lap = new InProcessDevice(join(folder, 'lap'), 'lap');
   for (const name of ['a', 'b', 'c', 'd', 'e']) desk.write(`${name}.md`, `${name}\n`);
   await desk.json(['init']);
   await desk.json(['commit']);

@@ -10,8 +10,9 @@ import type { Context } from '../../../src/app/workspace/context.js';
 import type { Engine } from '../../../src/jobs/engine/types.js';
 import { nodeClock } from '../../../src/node/clock.js';
 import { startWn } from '../../support/program.js';
-import { Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
 import { answer, play, startOf, stepsOf } from '../../engine/scripts.js';
+import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 type Server = ReturnType<typeof startWn>;
 
@@ -89,7 +90,7 @@ describe('a shared engine', function () {
   });
 
   it('serves members of its workspace with the right execute', async () => {
-    const desk = new Device(join(folder, 'desk'), 'desk');
+    const desk = new InProcessDevice(join(folder, 'desk'), 'desk');
     fs.mkdirSync(desk.root);
     await desk.json(['init']);
     const address = await serve(desk.root, '127.0.0.1:0', desk.home);

@@ -7,8 +7,9 @@ import { join } from 'node:path';
 import { connect, createServer } from 'node:tls';
 import { eventually } from '../../support/anchor.js';
 import { Authority, selfSigned, type Certificate } from '../../support/authority.js';
-import { Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
 import { portOf, serveThrough, startRelay, type Daemon } from './relayed.js';
+import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 const HOUR_MS = 3_600_000;
 const HERE = ['127.0.0.1'];
@@ -32,7 +33,7 @@ describe('wn relay with a certificate', function () {
     }
     const files = ['--tls-cert', join(folder, 'cert.pem'), '--tls-key', join(folder, 'key.pem')];
     relay = await startRelay(join(folder, 'home-relay'), '127.0.0.1:0', files);
-    desk = new Device(join(folder, 'desk'), 'desk').with({
+    desk = new InProcessDevice(join(folder, 'desk'), 'desk').with({
       NODE_EXTRA_CA_CERTS: join(folder, 'ca.pem'),
     });
     fs.mkdirSync(desk.root);

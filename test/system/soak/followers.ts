@@ -9,9 +9,10 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { finished, startWn } from '../../support/program.js';
-import { Device } from '../../support/device.js';
+import { type Device } from '../../support/device.js';
 import { eventually } from '../../support/anchor.js';
 import { assertMeasured } from '../../support/measured.js';
+import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 const MIB = 1024 * 1024;
 const CLIENT_RSS_MAX = 100 * MIB;
@@ -76,7 +77,7 @@ export async function keepInStep(
   try {
     const devices: Device[] = [];
     for (let at = 0; at < nodes; at++) {
-      const device = new Device(join(folder, `n${at}`), `n${at}`, folder);
+      const device = new InProcessDevice(join(folder, `n${at}`), `n${at}`, folder);
       await device.in(folder).json(['join', ticket, device.root]);
       devices.push(device);
     }

@@ -9,9 +9,10 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { openWorkspace } from '../../../src/library/openWorkspace.js';
 import { finished, startWn } from '../../support/program.js';
-import { Device, discard, scratch } from '../../support/device.js';
+import { discard, scratch } from '../../support/device.js';
 import { Seeded } from '../../sim/random.js';
 import { rssOf } from '../../support/usage.js';
+import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 const SCRIPT = `export default async function (job, { pause }) {
   for (let n = 0; n < 3; n++) await job.read('note.md');
@@ -37,7 +38,7 @@ export function runJobs(options: { readonly seconds: number; readonly perSecond:
 
 async function lay({ seconds, perSecond }: Parameters<typeof runJobs>[0]): Promise<Run> {
   const folder = scratch();
-  const desk = new Device(join(folder, 'desk'), 'desk');
+  const desk = new InProcessDevice(join(folder, 'desk'), 'desk');
   mkdirSync(desk.root);
   desk.write('note.md', 'a note\n');
   desk.write('steps.js', SCRIPT);

@@ -7,11 +7,12 @@ import assert from 'node:assert/strict';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { finished, onlyDocument, startWn } from '../../support/program.js';
-import { Device, discard, scratch } from '../../support/device.js';
+import { type Device, discard, scratch } from '../../support/device.js';
 import { portOf, serveThrough, startRelay, type Daemon } from '../product/relayed.js';
 import { Seeded } from '../../sim/random.js';
 import { keepInStep, type Pace } from './followers.js';
 import { Moments } from './moments.js';
+import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 const ROUNDS = 8;
 /** Large enough that the transfer takes some time. */
@@ -19,7 +20,7 @@ const FILE_BYTES_MAX = 4_000_000;
 
 class Ground {
   readonly folder = scratch();
-  readonly desk = new Device(join(this.folder, 'desk'), 'desk', this.folder);
+  readonly desk = new InProcessDevice(join(this.folder, 'desk'), 'desk', this.folder);
   readonly ticket = join(this.folder, 'ticket');
   relay!: Daemon;
   served!: Daemon;
@@ -70,7 +71,7 @@ export async function runRelayKills(seed: number, rounds = ROUNDS): Promise<stri
   const moments = new Moments();
   const ground = new Ground();
   await ground.lay();
-  const lap = new Device(join(ground.folder, 'lap'), 'lap', ground.folder);
+  const lap = new InProcessDevice(join(ground.folder, 'lap'), 'lap', ground.folder);
   let hits = 0;
   try {
     await lap.in(ground.folder).json(['join', ground.ticket, lap.root]);

@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { Device, discard, scratch } from '../../support/device.js';
+import { type Device, discard, scratch } from '../../support/device.js';
 import { AnchorProcess, eventually, type AnchorOptions } from '../../support/anchor.js';
+import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 export interface MemberShown {
   readonly device: string;
@@ -19,7 +20,7 @@ export class AnchorGroup {
   private roots = 0;
 
   private constructor(launcher: readonly string[]) {
-    this.desk = new Device(join(this.folder, 'desk'), 'desk').startedBy(launcher);
+    this.desk = new InProcessDevice(join(this.folder, 'desk'), 'desk').startedBy(launcher);
   }
 
   /**
