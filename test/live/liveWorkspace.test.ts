@@ -1,0 +1,180 @@
+/** A live workspace on a real disk, with a virtual clock and notifications that the test sends. */
+import assert from 'node:assert/strict';
+import { committedSince } from '../../src/app/live/changes.js';
+import { LiveWorkspace, type LiveOptions } from '../../src/app/live/liveWorkspace.js';
+import { commitSaves } from '../../src/app/live/saves.js';
+import { closeSession } from '../../src/app/workspace/context.js';
+import { openRepository } from '../../src/app/workspace/repository.js';
+import { WnError } from '../../src/core/errors.js';
+import { memoryContext } from '../cli/memory.js';
+import { workspaceOfOne } from '../commands/machine.js';
+import { settle, SimClock } from '../sim/clock.js';
+
+interface FakeWatch {
+  folders: readonly string[];
+  isClosed: boolean;
+  readonly notify: () => void;
+}
+
+async function untilDiskIsIdle(): Promise<void> {
+  do await settle();
+  while (process.getActiveResourcesInfo().some((name) => /^(FSReq|CloseReq)/.test(name)));
+}
+
+describe('a live workspace', () => {
+  const cleanUps: (() => unknown)[] = [];
+  afterEach(async () => {
+    for (const cleanUp of cleanUps.splice(0)) await cleanUp();
+  });
+
+  async function open({ isWhole = true, ...options }: LiveOptions & { isWhole?: boolean } = {}) {
+    const { desk, dispose } = await workspaceOfOne({ 'a.md': 'a\n' });
+    const clock = new SimClock({ settle: untilDiskIsIdle });
+    // Commits of other processes have real times, which mustn't be in this clock's future.
+    clock.jump(Date.now() - clock.wallMs());
+    const watches = new Map<string, FakeWatch>();
+    const context = memoryContext({
+      ...{ cwd: desk.folder, env: { WN_HOME: desk.home, CI: 'true' }, clock },
+      watchFolders: (root, notify) => {
+        const watch: FakeWatch = { folders: [], isClosed: false, notify };
+        watches.set(root, watch);
+        return {
+          isWhole,
+          follow: (folders) => void (watch.folders = [...folders]),
+          close: () => void (watch.isClosed = true),
+        };
+      },
+    });
+    const repository = await openRepository(context);
+    cleanUps.push(() => closeSession(context), dispose);
+    /** Lets time pass until `promise` is settled. */
+    const finish = async <T>(promise: Promise<T>): Promise<T> => {
+      let isDone = false;
+      promise.finally(() => (isDone = true)).catch(() => undefined);
+      await clock.runUntil(() => isDone);
+      return promise;
+    };
+    return {
+      ...{ desk, clock, finish, live: new LiveWorkspace(context, repository, options) },
+      indexWatch: () => watches.get(repository.location.data)!,
+      filesWatch: () => watches.get(repository.location.root)!,
+      has: (path: string) => repository.replica.view.entry(path) !== null,
+      commitElsewhere: async (path: string) => {
+        desk.write(path, 'text\n');
+        await desk.ok('commit', '-m', path);
+      },
+    };
+  }
+
+  it('notices another process at once by a notification, and else by polling', async () => {
+    const { live, clock, indexWatch, commitElsewhere } = await open();
+    let calls = 0;
+    live.subscribe(() => (calls += 1));
+    await clock.advance(10);
+    await commitElsewhere('b.md');
+    indexWatch().notify();
+    await clock.advance(1);
+    assert.equal(calls, 1);
+    await commitElsewhere('c.md');
+    await clock.advance(100);
+    assert.equal(calls, 2);
+    await clock.advance(1_000);
+    assert.equal(calls, 2);
+  });
+
+  it('notices another process whose commit a write of its own has read first', async () => {
+    const { live, clock, finish, has, commitElsewhere } = await open();
+    let calls = 0;
+    live.subscribe(() => (calls += 1));
+    await clock.advance(10);
+    await commitElsewhere('b.md');
+    await finish(live.files.flush());
+    assert.deepEqual([has('b.md'), calls], [true, 0]);
+    await clock.advance(100);
+    assert.equal(calls, 1);
+  });
+
+  it('neither polls nor watches after its last subscriber has left', async () => {
+    const { live, clock, indexWatch } = await open();
+    const [first, second] = [live.subscribe(() => undefined), live.subscribe(() => undefined)];
+    await clock.advance(250);
+    first();
+    first();
+    assert.equal(indexWatch().isClosed, false);
+    second();
+    assert.equal(indexWatch().isClosed, true);
+    await clock.runUntilIdle();
+  });
+
+  it('gives a slow subscriber all changes since its last step', async () => {
+    const { live, clock, finish, commitElsewhere } = await open();
+    const { replica } = live.repository;
+    const changes = live.changes(({ frontier }) =>
+      Array.from(committedSince(replica, frontier), ({ node }) => replica.view.pathOf(node)),
+    );
+    assert.deepEqual((await changes.next()).value, []);
+    for (const path of ['b.md', 'c.md']) {
+      await commitElsewhere(path);
+      await clock.advance(500);
+    }
+    assert.deepEqual((await finish(changes.next())).value, ['b.md', 'c.md']);
+    const last = changes.next();
+    await finish(live.close());
+    assert.equal((await last).done, true);
+  });
+
+  it('ends its subscribers with an error of background work', async () => {
+    const { live, finish } = await open();
+    const changes = live.changes(() => null);
+    await changes.next();
+    live.start(() => Promise.reject(new Error('broken')));
+    await assert.rejects(finish(changes.next()), /broken/);
+    await assert.rejects(finish(live.close()), /broken/);
+  });
+
+  it('keeps running after such an error if it has a handler', async () => {
+    const errors: unknown[] = [];
+    const { live, clock, finish } = await open({ onError: (error) => errors.push(error) });
+    live.start(() => Promise.reject(new Error('broken')));
+    await clock.advance(1);
+    assert.deepEqual([errors.length, live.signal.aborted], [1, false]);
+    await finish(live.close());
+  });
+
+  it('tries a failed update of the files again, and finishes a scheduled one at its close', async () => {
+    let updates = 0;
+    const updateFiles = (): Promise<void> =>
+      ++updates === 1 ? Promise.reject(new WnError('busy', 'locked')) : Promise.resolve();
+    const { live, clock, finish } = await open({ updateFiles });
+    live.files.schedule();
+    await clock.advance(10_000);
+    assert.equal(updates, 2);
+    live.files.schedule(60_000);
+    await finish(live.close());
+    assert.equal(updates, 3);
+  });
+
+  it('commits a save after its notification, and then watches the new folder', async () => {
+    const { live, desk, clock, finish, has, filesWatch } = await open();
+    commitSaves(live, (error) => assert.fail(error));
+    await clock.advance(1_000);
+    desk.write('new/b.md', 'b\n');
+    await clock.advance(5_000);
+    assert.equal(has('new/b.md'), false);
+    filesWatch().notify();
+    await clock.advance(150);
+    assert.deepEqual([has('new/b.md'), filesWatch().folders], [true, ['', 'new']]);
+    await finish(live.close());
+    assert.equal(filesWatch().isClosed, true);
+  });
+
+  it('commits a save within a second where the system can’t watch', async () => {
+    const { live, desk, clock, finish, has } = await open({ isWhole: false });
+    commitSaves(live, (error) => assert.fail(error));
+    await clock.advance(100);
+    desk.write('b.md', 'b\n');
+    await clock.advance(1_000);
+    assert.equal(has('b.md'), true);
+    await finish(live.close());
+  });
+});
