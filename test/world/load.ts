@@ -27,8 +27,8 @@ const REPLACED: Readonly<Record<string, string>> = {
   'jobs/node/engineProcess.js': 'engineProcess.ts',
 };
 
-/** The first two need the stand-in for WebAssembly. `require` can't load the third. */
-const BUNDLED_PACKAGES = /^(quickjs-wasi|es-module-lexer|cborg)\b/;
+/** The first two need the stand-in for WebAssembly. `require` can't load the others. */
+const BUNDLED_PACKAGES = /^(quickjs-wasi|es-module-lexer|cborg|toml-eslint-parser)\b/;
 
 /** A bug to plant: `replacement` takes the place of `pattern` in a file of `src`. */
 export interface PlantedFault {
