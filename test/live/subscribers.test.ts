@@ -82,7 +82,10 @@ describe('wn sync --follow', () => {
       const [ann, ben] = await served(world);
       ben.start('sync', '--follow');
       await world.advance(2_000);
-      for (const [from, to] of [[ann, ben], [ben, ann]] as const) {
+      for (const [from, to] of [
+        [ann, ben],
+        [ben, ann],
+      ] as const) {
         await commitFile(from, `${from.name}.md`);
         await world.until(() => to.has(`${from.name}.md`), 300);
       }
@@ -99,7 +102,10 @@ describe('wn sync --follow', () => {
         await commitFile(ann, path);
         await world.advance(240_000);
         const lines = follow.stdout.slice(before).trimEnd().split('\n');
-        assert.ok(lines.every((line) => /"error":"/.test(line)), follow.stdout);
+        assert.ok(
+          lines.every((line) => /"error":"/.test(line)),
+          follow.stdout,
+        );
         assert.deepEqual(lines, [...new Set(lines)]);
         world.network.heal();
         await world.until(() => ben.has(path), 60_000);
@@ -130,7 +136,9 @@ describe('a worker', () => {
         await world.until(() => count(worker.stdout, '"running"') === attempt, 10_000);
         startsMs.push(world.clock.monotonicMs());
       }
-      const pausesMs = startsMs.slice(1).map((ms, at) => Math.round((ms - startsMs[at]!) / 100) * 100);
+      const pausesMs = startsMs
+        .slice(1)
+        .map((ms, at) => Math.round((ms - startsMs[at]!) / 100) * 100);
       assert.deepEqual(pausesMs, [1_000, 4_000]);
     }));
 

@@ -27,7 +27,9 @@ class Timeline {
   readonly #timers: Timer[] = [];
 
   add(delayMs: number, run: () => void): () => void {
-    const timer: Timer = { dueMs: this.nowMs + Math.max(0, delayMs), run };
+    // A remainder such as 1e-12 ms would vanish in the sum, and its caller would wait for it for ever.
+    const dueMs = this.nowMs + (delayMs > 0 ? Math.max(delayMs, 1e-3) : 0);
+    const timer: Timer = { dueMs, run };
     let [low, high] = [0, this.#timers.length];
     while (low < high) {
       const middle = (low + high) >> 1;
