@@ -1,8 +1,9 @@
 /** Makes a ticket: one line that lets another device join. */
 import { resolve } from 'node:path';
 import { Flags, WnCommand, type TextOutput } from '../cli/command.js';
-import { showPlaces, storagesOf } from '../app/remotes/connect/address.js';
+import { showPlaces } from '../app/remotes/connect/address.js';
 import { shareKeys } from '../app/remotes/shareKeys.js';
+import { storagesOf } from '../app/remotes/endpoint.js';
 import { revokeUnlessPrinted } from '../app/rights/lostTicket.js';
 import { issueTicket, TICKET_EXPIRES_MS } from '../app/rights/tickets.js';
 import { rightFlags } from '../cli/options/rightFlags.js';

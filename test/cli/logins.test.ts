@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
-import { Logins } from '../../src/app/remotes/connect/loginQueue.js';
+import { LoginQueue } from '../../src/app/remotes/connect/logins.js';
 import { joinedChannels } from '../../src/sync/path.js';
 
 const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 describe('logins that may ask', () => {
   /** A login over a channel of its own, which reads until the other side closes. */
-  function login(logins: Logins, mayAsk: boolean, begun: string[], name: string) {
+  function login(logins: LoginQueue, mayAsk: boolean, begun: string[], name: string) {
     const [near, far] = joinedChannels();
-    const done = logins.oneAtATime(mayAsk, async (through) => {
+    const done = logins.run(mayAsk, async (through) => {
       begun.push(name);
       const heard: string[] = [];
       for await (const frame of through(near).frames()) heard.push(Buffer.from(frame).toString());
@@ -18,7 +18,7 @@ describe('logins that may ask', () => {
   }
 
   it('begin one after the other: when the one before has been let in, or is over', async () => {
-    const logins = new Logins();
+    const logins = new LoginQueue();
     const begun: string[] = [];
     const [a, b, c] = ['a', 'b', 'c'].map((name) => login(logins, true, begun, name));
     await settle();
@@ -36,15 +36,15 @@ describe('logins that may ask', () => {
   });
 
   it('let the next one begin when they fail', async () => {
-    const logins = new Logins();
-    const failing = logins.oneAtATime(true, () => Promise.reject(new Error('no route')));
-    const next = logins.oneAtATime(true, () => Promise.resolve('in'));
+    const logins = new LoginQueue();
+    const failing = logins.run(true, () => Promise.reject(new Error('no route')));
+    const next = logins.run(true, () => Promise.resolve('in'));
     await assert.rejects(failing, /no route/);
     assert.equal(await next, 'in');
   });
 
   it('are not waited for by those that ask nothing', async () => {
-    const logins = new Logins();
+    const logins = new LoginQueue();
     const begun: string[] = [];
     const all = [true, false, false].map((mayAsk, i) => login(logins, mayAsk, begun, `${i}`));
     await settle();

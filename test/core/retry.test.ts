@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { EXCHANGE_RETRIES } from '../../src/app/remotes/exchanges.js';
+import { EXCHANGE_RETRIES } from '../../src/app/remotes/exchangeOne.js';
 import { ERROR_EXIT, WnError, type ErrorCode } from '../../src/core/errors.js';
 import {
   backOffMs,

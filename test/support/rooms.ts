@@ -19,11 +19,10 @@ export const INTERFACES: Readonly<Record<string, string>> = {
     'changes follow follower liveGroup liveWorkspace problemFilter remoteSync saves wakeUp ' +
     'watch',
   'app/remotes':
-    'adviceFor catchUp exchange exchanges gitBranch hosting lag lan mailbox remoteEnd remotes ' +
-    'shareKeys',
+    'advice catchUp endpoint exchangeAll exchangeContext exchangeOne gitBranch hostRequest ' +
+    'lag lan mailbox overFolder refusals remotes shareKeys',
   'app/remotes/connect':
-    'address dial dialRelay earlyLogin lanMembers loginQueue openStorage prepareStorage ' +
-    'refusedLogins storageAddress',
+    'address dialRelay dialSsh earlyLogin lanMembers logins openStorage storageAddress',
   'app/results':
     'ago authorship capabilities clocks commit committed conflict counted fileDiff finding ' +
     'listing operations overridden paging quarantined revision statistics strongCommit ' +

@@ -21,20 +21,20 @@ import type {
   Member,
   Seat,
 } from '../../consensus/strong/types.js';
-import { askToHost } from '../remotes/hosting.js';
+import { askToHost } from '../remotes/hostRequest.js';
 import {
   checkCallable,
   inAnchor,
-  parseAddress,
+  parseAddressOfKind,
   showWnAddress,
   type WnAddress,
 } from '../remotes/connect/address.js';
 import { deviceShown } from '../results/authorship.js';
 import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
-import { dial } from '../remotes/connect/dial.js';
-import { exchange } from '../remotes/exchanges.js';
+import { exchange } from '../remotes/exchangeAll.js';
 import { putRemote } from '../remotes/remotes.js';
+import { endpointOf } from '../remotes/endpoint.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Repository } from '../workspace/repository.js';
 import { statusFrom } from '../group/callMember.js';
@@ -101,8 +101,8 @@ export async function addAnchor(
 function anchorAt({ replica, location }: Repository, url: string): WnAddress {
   const whole = inAnchor(url, replica.ws);
   checkCallable(whole);
-  const address = parseAddress(whole, location.root);
-  if (address.kind === 'wn' && address.workspace === replica.ws) return address;
+  const address = parseAddressOfKind('wn', whole, location.root);
+  if (address?.workspace === replica.ws) return address;
   throw new WnError('usage', `not the address of an anchor for this workspace: ${url}`, {
     hint: 'nothing was changed; take the address that wn anchor prints: wn://KEY@HOST:PORT',
   });
@@ -155,7 +155,7 @@ async function host(
   caps: Chain,
 ): Promise<Seat> {
   const { ports, config } = replica;
-  const { channel } = await dial(context, config, {}, address);
+  const { channel } = await endpointOf(showWnAddress(address), context.cwd).open(context, config);
   const greeting = {
     ...{ store: new ReplicaStore(replica), peer: channel.peer, expected: address.device },
     ...{ likely: null, nonce: ports.rng.bytes(NONCE_BYTES), versions: SYNC_VERSIONS },

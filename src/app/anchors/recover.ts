@@ -14,7 +14,7 @@ import { loneVoter } from '../group/local.js';
 import type { ConsensusClient } from '../group/client.js';
 import { missingHistory } from '../group/ledgerCopy.js';
 import { needsRecovery, rightlessMembers } from '../group/membership.js';
-import { wasRevoked } from '../remotes/exchange.js';
+import { wasRevoked } from '../remotes/refusals.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import { growLedger } from '../workspace/ledger.js';
 import { hasRight } from '../group/requests/rights.js';

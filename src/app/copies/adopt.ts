@@ -24,12 +24,13 @@ import {
 import { beginTakingIn } from '../../tree/commit/takeIn.js';
 import { askWorkspace } from '../../sync/ask.js';
 import { rememberStorage, type StorageMemory } from '../../sync/storage/memory.js';
-import { folderNameOf, parseAddress, showAddress } from '../remotes/connect/address.js';
+import { folderNameOf, showAddress } from '../remotes/connect/address.js';
 import { checkEmpty, holdsFiles, placeFor } from './create.js';
 import type { Context } from '../workspace/context.js';
-import { checkServeCommand, dial, type StreamAddress } from '../remotes/connect/dial.js';
-import type { OpenedLine } from '../remotes/exchange.js';
-import { exchange } from '../remotes/exchanges.js';
+import { checkServeCommand } from '../remotes/connect/dialSsh.js';
+import type { OpenedConnection } from '../remotes/exchangeContext.js';
+import { exchange } from '../remotes/exchangeAll.js';
+import { endpointOf, type Endpoint } from '../remotes/endpoint.js';
 import { repositoryAt, type Location } from '../workspace/location.js';
 import { tellEarly, waitingForTime } from '../results/clocks.js';
 import { showTakenIn, type TakenInResult } from '../results/takenIn.js';
@@ -98,9 +99,9 @@ async function storedAt(
   seed: Uint8Array,
   workspace: WorkspaceId | null,
 ): Promise<Partial<Stored>> {
-  const address = parseAddress(origin.url, context.cwd);
-  if (address.kind !== 'storage') return {};
-  return (await import('./stored.js')).findStored(context, address.storage, seed, workspace);
+  const { storage } = endpointOf(origin, context.cwd);
+  if (storage === null) return {};
+  return (await import('./stored.js')).findStored(context, storage, seed, workspace);
 }
 
 /** Makes another copy for this device. The copy writes to a log of its own. */
@@ -153,7 +154,7 @@ interface Standing extends Partial<Stored> {
   /** Capabilities that this device received but hasn't committed yet, so no log carries them. */
   readonly caps?: readonly SignedCap[];
   /** The connection that gave the answer, for reuse. */
-  readonly opened?: OpenedLine;
+  readonly opened?: OpenedConnection;
 }
 
 /** Finds out which workspace is at an address. A remote machine tells only members. */
@@ -163,18 +164,19 @@ async function standingAt(
   seed: Uint8Array,
   device: string,
 ): Promise<Standing> {
-  const address = parseAddress(origin.url, context.cwd);
-  if (address.kind === 'storage') {
-    return (await import('./stored.js')).findStored(context, address.storage, seed, null);
+  const endpoint = endpointOf(origin, context.cwd);
+  const { storage, folder, workspace } = endpoint;
+  const name = folderNameOf(endpoint.address);
+  if (storage !== null) {
+    return (await import('./stored.js')).findStored(context, storage, seed, null);
   }
-  if (address.kind === 'wn' || address.kind === 'relay') {
-    const { workspace } = address;
-    if (workspace !== null) return { workspace, name: folderNameOf(address) };
+  if (workspace !== null) return { workspace, name };
+  if (endpoint.device !== null) {
     throw new WnError('usage', `${origin.url} doesn’t say which workspace of that device`, {
       hint: 'take the whole address, as wn serve --relay prints it: wn+relay://RELAY/DEVICE/WORKSPACE',
     });
   }
-  if (address.kind === 'mdns') {
+  if (endpoint.needsHistory) {
     throw new WnError(
       'usage',
       'members find each other by the history that they share, and there is none here yet',
@@ -183,13 +185,10 @@ async function standingAt(
       },
     );
   }
-  if (address.kind === 'ssh') {
-    const { workspace, line } = await askOver(context, origin, address, device);
-    return { workspace, name: folderNameOf(address), opened: line };
-  }
-  const from = repositoryAt(address.folder);
+  if (folder === null) return { name, ...(await askOver(context, endpoint, device)) };
+  const from = repositoryAt(folder);
   if (from !== null) return standingIn(portsOf(context, from).storage, device);
-  throw new WnError('unreachable', `no wn repository at ${address.folder}`, {
+  throw new WnError('unreachable', `no wn repository at ${folder}`, {
     hint: 'nothing was changed',
   });
 }
@@ -202,17 +201,16 @@ async function standingIn(storage: Storage, device: string): Promise<Standing> {
 
 async function askOver(
   context: Context,
-  origin: Remote,
-  address: StreamAddress,
+  endpoint: Endpoint,
   device: string,
-): Promise<{ readonly workspace: WorkspaceId; readonly line: OpenedLine }> {
-  const line = await dial(context, null, origin, address);
+): Promise<{ readonly workspace: WorkspaceId; readonly opened: OpenedConnection }> {
+  const line = await endpoint.open(context, null);
   try {
     const ports = { clock: context.clock, rng: context.rng };
     const asked = await askWorkspace(line.channel, device, ports, SSH_LOGIN_MS);
     const { workspace, hello, channel } = asked;
     const [fault, gone] = [() => line.fault(), () => line.gone()];
-    return { workspace, line: { hello, channel, fault, gone } };
+    return { workspace, opened: { hello, channel, fault, gone } };
   } catch (error) {
     throw (await line.fault()) ?? error;
   }
@@ -236,7 +234,7 @@ export async function adoptFrom(
   root: string,
   beginning: Beginning | ((location: Location) => Promise<Beginning>),
   origin: Remote,
-  opened: OpenedLine | null = null,
+  opened: OpenedConnection | null = null,
 ): Promise<Joined> {
   const hasFiles = holdsFiles(root);
   const location = await placeFor(context, root, hasFiles);

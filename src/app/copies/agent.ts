@@ -3,7 +3,7 @@ import { relative, resolve } from 'node:path';
 import { redeem } from '../../caps/ticket.js';
 import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
-import { parseAddress } from '../remotes/connect/address.js';
+import { endpointOf } from '../remotes/endpoint.js';
 import { adoptFrom, originAt, type Joined } from './adopt.js';
 import { checkEmpty } from './create.js';
 import type { Context } from '../workspace/context.js';
@@ -37,8 +37,8 @@ export async function cloneAs(
     });
   }
   const origin = originAt(context, address, undefined);
-  const parsed = parseAddress(origin.url, context.cwd);
-  const from = parsed.kind === 'path' ? repositoryAt(parsed.folder) : null;
+  const { folder } = endpointOf(origin, context.cwd);
+  const from = folder === null ? null : repositoryAt(folder);
   if (from === null) {
     throw new WnError('usage', `${address} is not a workspace in a folder on this machine`, {
       hint: 'for a workspace on another machine, run wn invite there and wn join here',

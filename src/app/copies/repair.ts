@@ -13,13 +13,11 @@ import { changedHere } from '../../repo/trustedCommands.js';
 import type { LogProblem } from '../../repo/log/check.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Remote } from '../../repo/config/settings.js';
-import { SharedReplica } from '../../sync/shared.js';
 import type { Context } from '../workspace/context.js';
 import { repositoryAt, type Location } from '../workspace/location.js';
-import { parseAddress } from '../remotes/connect/address.js';
-import { exchangeWith } from '../remotes/exchange.js';
-import { Logins } from '../remotes/connect/loginQueue.js';
-import { LanDiscovery } from '../remotes/connect/lanMembers.js';
+import { endpointOf } from '../remotes/endpoint.js';
+import { runSession } from '../remotes/exchangeOne.js';
+import { ExchangeContext } from '../remotes/exchangeContext.js';
 import {
   deviceKey,
   portsOf,
@@ -78,8 +76,9 @@ async function withPeer<T>(
   remote: Remote,
   work: (peer: Replica) => Promise<T>,
 ): Promise<T> {
-  const address = parseAddress(remote.url, damaged.location.root);
-  if (address.kind === 'mdns') {
+  const endpoint = endpointOf(remote, damaged.location.root);
+  const { folder, needsHistory } = endpoint;
+  if (needsHistory) {
     throw new WnError(
       'unreachable',
       'wn doesn’t fetch damaged data from devices that it finds in the local network',
@@ -88,10 +87,10 @@ async function withPeer<T>(
       },
     );
   }
-  if (address.kind !== 'path') return withCopy(context, damaged, remote, work);
-  const there = repositoryAt(address.folder);
+  if (folder === null) return withCopy(context, damaged, remote, work);
+  const there = repositoryAt(folder);
   if (there === null) {
-    throw new WnError('unreachable', `no wn repository at ${address.folder}`, {
+    throw new WnError('unreachable', `no wn repository at ${folder}`, {
       hint: 'is the disk there?',
     });
   }
@@ -160,15 +159,7 @@ async function emptyCopy(
 
 /** Fetches commits and content. Writes no files, since only `Repository.work` does that. */
 async function fetchAll(context: Context, here: Repository, remote: Remote): Promise<void> {
-  const exchanging = {
-    context,
-    here,
-    shared: new SharedReplica(here.replica, here.replica.ports.clock),
-    logins: new Logins(),
-    neighbourhood: new LanDiscovery(context, here.replica),
-    warnings: [],
-    opened: () => null,
-  };
-  const { error } = await exchangeWith(exchanging, remote, 'pull');
+  const endpoint = endpointOf(remote, here.location.root);
+  const { error } = await runSession(new ExchangeContext(context, here), endpoint, 'pull');
   if (error !== null) throw error;
 }

@@ -1,5 +1,5 @@
 /** Calls another member of the group at its address in the ledger. */
-import { orNull, WnError } from '../../core/errors.js';
+import { WnError } from '../../core/errors.js';
 import { STRONG_CALL_MS } from '../../consensus/limits.js';
 import type { SecureChannel } from '../../core/ports.js';
 import { RpcClient } from '../../consensus/driver/rpcClient.js';
@@ -10,9 +10,8 @@ import type { Replica } from '../../repo/replica.js';
 import type { CallKind } from '../../sync/session/frames.js';
 import { callFor } from '../../sync/handover.js';
 import { ReplicaStore } from '../../sync/replicaStore.js';
-import { parseAddress } from '../remotes/connect/address.js';
 import type { Context } from '../workspace/context.js';
-import { dial } from '../remotes/connect/dial.js';
+import { endpointOf, endpointOrNull } from '../remotes/endpoint.js';
 
 /** Throws `unreachable` or `denied`. */
 export async function callMember(
@@ -22,12 +21,12 @@ export async function callMember(
   purpose: CallKind,
   patience?: DialOptions,
 ): Promise<SecureChannel> {
-  const address = parseAddress(url, context.cwd);
-  // Only these addresses prove the callee's device. Behind another one could be an impostor.
-  if (address.kind !== 'wn' && address.kind !== 'relay') {
+  const endpoint = endpointOf(url, context.cwd);
+  // Behind an address that doesn't prove the callee's device could be an impostor.
+  if (endpoint.device === null) {
     throw new WnError('unreachable', `no member is reached at ${url}`);
   }
-  const { channel } = await dial(context, replica.config, {}, address, patience);
+  const { channel } = await endpoint.open(context, replica.config, patience);
   const options = { timeoutMs: STRONG_CALL_MS, expected: device };
   const store = new ReplicaStore(replica);
   return (await callFor(purpose, store, channel, replica.ports, options)).channel;
@@ -43,8 +42,8 @@ export async function callAnywhere(
   { address, device }: Pick<Member, 'address' | 'device'>,
 ): Promise<SecureChannel> {
   const remotes = replica.config.remotes.filter(({ url }) => {
-    const known = orNull(() => parseAddress(url, context.cwd));
-    return known?.kind === 'wn' && known.device === device;
+    const known = endpointOrNull(url, context.cwd);
+    return known?.device === device && known.mailbox === null;
   });
   const calls = [...new Set([address, ...remotes.map(({ url }) => url)])].map((url) =>
     callMember(context, replica, { address: url, device }, 'member'),

@@ -5,7 +5,7 @@
  * a repository without an address, only a remote or a folder leads to it, so voters come last.
  * Connections never prompt for a passphrase, because a claim would time out meanwhile.
  */
-import { orNull, WnError } from '../../core/errors.js';
+import { WnError } from '../../core/errors.js';
 import { RpcClient } from '../../consensus/driver/rpcClient.js';
 import type {
   CallOptions,
@@ -18,10 +18,9 @@ import type { Attestation, Inquiry, SignedRequest } from '../../consensus/strong
 import type { Remote } from '../../repo/config/settings.js';
 import { callFor } from '../../sync/handover.js';
 import { ReplicaStore } from '../../sync/replicaStore.js';
-import { parseAddress } from '../remotes/connect/address.js';
 import type { Context } from '../workspace/context.js';
-import { dial, type StreamAddress } from '../remotes/connect/dial.js';
-import { openRemote, receiveIn } from '../remotes/exchange.js';
+import { openRemote, receiveIn } from '../remotes/overFolder.js';
+import { endpointOrNull, type Endpoint } from '../remotes/endpoint.js';
 import { repositoryAt } from '../workspace/location.js';
 import type { Repository } from '../workspace/repository.js';
 import type { ConsensusClient } from './client.js';
@@ -55,23 +54,21 @@ export function contactsOf(
   const remotes: Dialer[] = [];
   const folders: Dialer[] = [];
   for (const { device, address: url } of [...voters, ...outgoing]) {
-    const address = orNull(() => parseAddress(url, location.root));
-    if (device === replica.device || address === null || known.has(url)) continue;
+    const endpoint = endpointOrNull(url, location.root);
+    if (device === replica.device || endpoint === null || known.has(url)) continue;
     // These addresses come from other people, so only those that prove the device are safe to call.
-    const isProven =
-      (address.kind === 'wn' || address.kind === 'relay') && address.device === device;
-    if (isProven) called.push((signal) => overLine(asking, { url }, address, signal));
+    if (endpoint.device === device) called.push((signal) => overLine(asking, endpoint, signal));
     known.add(url);
   }
   for (const remote of replica.config.remotes) {
-    const address = orNull(() => parseAddress(remote.url, location.root));
-    if (address === null || known.has(remote.url)) continue;
-    if (address.kind === 'mdns' || address.kind === 'storage') continue;
-    if (address.kind === 'path') {
-      const there = repositoryAt(address.folder);
+    const endpoint = endpointOrNull(remote, location.root);
+    if (endpoint === null || !endpoint.canDecide || known.has(remote.url)) continue;
+    const { folder } = endpoint;
+    if (folder !== null) {
+      const there = repositoryAt(folder);
       if (there !== null && asking.visited.includes(there.data)) continue;
-      folders.push(() => inFolder(asking, remote, address.folder));
-    } else remotes.push((signal) => overLine(asking, remote, address, signal));
+      folders.push(() => inFolder(asking, remote, folder));
+    } else remotes.push((signal) => overLine(asking, endpoint, signal));
   }
   const reachable = new Set(
     [...voters, ...outgoing]
@@ -84,20 +81,13 @@ export function contactsOf(
 
 async function overLine(
   { context, here, timeoutMs }: ContactOptions,
-  remote: Pick<Remote, 'url' | 'servePath'>,
-  address: StreamAddress,
+  endpoint: Endpoint,
   signal: AbortSignal,
 ): Promise<DeciderConnection> {
   const { replica } = here;
   const { clock } = replica.ports;
   const patience = { connectMs: timeoutMs, signal };
-  const line = await dial(
-    { ...context, interactive: false },
-    replica.config,
-    remote,
-    address,
-    patience,
-  );
+  const line = await endpoint.open({ ...context, interactive: false }, replica.config, patience);
   const hangUp = (): void => void line.channel.close();
   signal.addEventListener('abort', hangUp);
   try {

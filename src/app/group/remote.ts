@@ -21,8 +21,8 @@ import type {
 } from '../../consensus/strong/types.js';
 import { WnError } from '../../core/errors.js';
 import { isDeviceRefused } from '../../core/retry.js';
-import { storagesOf } from '../remotes/connect/address.js';
 import type { Context } from '../workspace/context.js';
+import { storagesOf } from '../remotes/endpoint.js';
 import type { GroupAccess, ReadOptions } from './access.js';
 import { decidesAlone } from './local.js';
 import { askAnyone } from './askMembers.js';

@@ -14,14 +14,12 @@ import { isUnavailable } from '../../sync/relay/client.js';
 import { countConflicts } from '../../tree/conflicts/conflicts.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import { tellOverridden, type OverriddenResult } from '../results/overridden.js';
-import { parseAddress } from '../remotes/connect/address.js';
 import type { Context } from '../workspace/context.js';
-import { dial, type StreamAddress } from '../remotes/connect/dial.js';
-import { explained, isRefusal } from '../remotes/exchange.js';
-import { MAILED, mailAfter, mailBefore, relayOf } from '../remotes/mailbox.js';
+import { endpointOf, type Endpoint } from '../remotes/endpoint.js';
+import { explainDenial, isRefusal } from '../remotes/refusals.js';
+import { MAILED, mailAfter, mailBefore } from '../remotes/mailbox.js';
 import { rememberMet, rememberRefusal, rememberRemote } from '../remotes/remotes.js';
-import type { Repository } from '../workspace/repository.js';
-import { isRefusedLogin, pauseAfter } from '../remotes/connect/refusedLogins.js';
+import { isRefusedLogin, pauseAfter } from '../remotes/connect/logins.js';
 import type { Refused } from '../../tree/paths/names.js';
 import { debug } from '../workspace/debugLog.js';
 import type { LiveWorkspace } from './liveWorkspace.js';
@@ -56,6 +54,7 @@ export class Follower {
   private readonly problems = new ProblemFilter();
   /** Writes received changes to disk and reports them. */
   private readonly reporter: BackgroundTask;
+  private parsed: Endpoint | null = null;
   /** The numbers of consecutive failed connections, and of refused logins among the last ones. */
   private failures = 0;
   private refusedLogins = 0;
@@ -82,16 +81,21 @@ export class Follower {
     );
   }
 
+  /** Parsed at the first use, so that an invalid address fails `run`, not the constructor. */
+  private get endpoint(): Endpoint {
+    return (this.parsed ??= endpointOf(this.remote, this.live.repository.location.root));
+  }
+
   /** Runs until `stop` is called. Throws errors that a retry can't fix. */
   async run(): Promise<void> {
     const { signal } = this.stopping;
-    const address = addressToFollow(this.remote, this.live.repository);
+    checkCanFollow(this.endpoint);
     const unsubscribe = this.live.subscribe(() => this.unmailed.abort());
     this.unmailed.abort();
     let error: WnError | null = null;
     try {
       while (!signal.aborted) {
-        error = await this.connectOnce(address).catch(rethrowIfBug);
+        error = await this.connectOnce().catch(rethrowIfBug);
         await this.reporter.drain();
         if (signal.aborted) break;
         if (error?.code === 'denied' || error?.code === 'usage') throw error;
@@ -120,7 +124,7 @@ export class Follower {
     const { repository } = this.live;
     const { ports } = repository.replica;
     await rememberRemote(ports, this.remote.name, have, inSyncMs);
-    const device = relayOf(repository, this.remote)?.device;
+    const device = this.endpoint.mailbox?.device;
     if (device !== undefined) await rememberMet(ports.storage, device, have);
   }
 
@@ -164,10 +168,10 @@ export class Follower {
    * there is no connection.
    */
   private async leaveMail(error: WnError | null): Promise<string> {
-    const { context, remote } = this;
+    const { context } = this;
     const { repository: here, shared } = this.live;
     this.unmailed = new AbortController();
-    const mailed = await mailAfter({ context, here, shared }, remote, 'follow', error).catch(
+    const mailed = await mailAfter({ context, here, shared }, this.endpoint, 'follow', error).catch(
       rethrowIfBug,
     );
     if (mailed === true) return MAILED;
@@ -176,13 +180,13 @@ export class Follower {
   }
 
   /** Returns the error that ended the connection, or null if a side closed it. */
-  private async connectOnce(address: StreamAddress): Promise<WnError | null> {
+  private async connectOnce(): Promise<WnError | null> {
     const { context, live, remote } = this;
     const { repository: here, shared } = live;
     const { clock, rng, storage } = here.replica.ports;
-    const mailed = await mailBefore({ context, here, shared }, remote, 'follow');
+    const mailed = await mailBefore({ context, here, shared }, this.endpoint, 'follow');
     if (mailed > 0) this.countChanges(mailed, 0, 0);
-    const connection = await dial(context, here.replica.config, remote, address);
+    const connection = await this.endpoint.open(context, here.replica.config);
     const run = (): ReturnType<typeof runSync> =>
       runSync(
         shared.store(this.checkpoints),
@@ -210,7 +214,7 @@ export class Follower {
     const { error } = await live.read(run);
     if (isRefusal(error)) await rememberRefusal(here.replica.ports, remote.name);
     const fault = error?.code === 'unreachable' ? await connection.fault() : null;
-    return fault ?? explained(here, remote, error);
+    return fault ?? explainDenial(here, remote, error);
   }
 
   private countChanges(received: number, sent: number, chunks: number): void {
@@ -249,18 +253,10 @@ export class Follower {
   }
 }
 
-/** Throws `usage` for a folder or the local network, which have nobody to stay connected to. */
-function addressToFollow({ name, url }: Remote, here: Repository): StreamAddress {
-  const address = parseAddress(url, here.location.root);
-  if (address.kind !== 'path' && address.kind !== 'mdns' && address.kind !== 'storage') {
-    return address;
-  }
-  const what = {
-    path: 'a folder',
-    mdns: 'found in the local network each time',
-    storage: 'a storage',
-  }[address.kind];
-  throw new WnError('usage', `${name} is ${what}, so wn can’t stay connected to it`, {
+/** Throws `usage` if there is nobody to stay connected to, as in a folder. */
+function checkCanFollow({ remote, description, canFollow }: Endpoint): void {
+  if (canFollow) return;
+  throw new WnError('usage', `${remote.name} is ${description}, so wn can’t stay connected to it`, {
     hint: 'nothing was exchanged; sync with it without --follow',
   });
 }

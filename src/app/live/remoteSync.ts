@@ -4,9 +4,10 @@
  */
 import { WnError } from '../../core/errors.js';
 import type { Remote } from '../../repo/config/settings.js';
-import { isWholeLan, parseAddress } from '../remotes/connect/address.js';
-import { exchange } from '../remotes/exchanges.js';
+import { isWholeLan } from '../remotes/connect/address.js';
+import { exchange } from '../remotes/exchangeAll.js';
 import { remotesNow } from '../remotes/remotes.js';
+import { endpointOf } from '../remotes/endpoint.js';
 import { interruptedBy, type Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import { follow } from './follow.js';
@@ -91,9 +92,8 @@ export class RemoteSync {
     return all.filter(({ url }) => !isWholeLan(url));
   }
 
-  private canFollow({ url }: Remote): boolean {
-    const { kind } = parseAddress(url, this.live.repository.location.root);
-    return kind !== 'path' && kind !== 'storage';
+  private canFollow(remote: Remote): boolean {
+    return endpointOf(remote, this.live.repository.location.root).canFollow;
   }
 
   private async report(remote: string, error: string | null): Promise<void> {

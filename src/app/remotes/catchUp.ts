@@ -8,7 +8,7 @@ import { interruptedBy, type Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import type { SharedReplica } from '../../sync/shared.js';
-import { exchange, type ExchangeOptions } from './exchanges.js';
+import { exchange, type ExchangeOptions } from './exchangeAll.js';
 import { isUnsent, remotesNow, remoteStatuses } from './remotes.js';
 
 /** Returns a line for each remote that failed: its name and the cause. */

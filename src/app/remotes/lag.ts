@@ -3,7 +3,7 @@ import { ago } from '../results/ago.js';
 import { shortTime } from '../results/authorship.js';
 import { counted } from '../results/counted.js';
 import type { RemoteStatus } from './remotes.js';
-import { ifNewAnchor } from './adviceFor.js';
+import { ifNewAnchor } from './advice.js';
 
 /**
  * A revoked device can't read its own revocation in a storage. So it can't tell that from a key that

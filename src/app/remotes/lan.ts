@@ -6,10 +6,9 @@ import { WnError } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { Remote } from '../../repo/config/settings.js';
 import { showLanAddress } from './connect/address.js';
-import type { Exchanging } from './exchange.js';
 import type { LanDiscovery } from './connect/lanMembers.js';
-import { NOTHING, type RemoteEnd } from './remoteEnd.js';
 import { rememberRemote } from './remotes.js';
+import { NOTHING_EXCHANGED, type ExchangeContext, type RemoteOutcome } from './exchangeContext.js';
 
 /** Options for the search in the local network. */
 export interface LanOptions {
@@ -21,62 +20,61 @@ export interface LanOptions {
   readonly required: boolean;
 }
 
-interface Met {
+interface LanOutcomes {
   readonly remotes: readonly Remote[];
-  readonly ends: readonly RemoteEnd[];
+  readonly ends: readonly RemoteOutcome[];
 }
 
 /**
- * Finds all members and exchanges with them by `each`. If the search fails, returns that error as a
+ * Finds all members and exchanges with them by `exchangeWithEach`. If the search fails, returns that error as a
  * result.
  */
-export async function meet(
-  neighbourhood: LanDiscovery,
+export async function exchangeWithLan(
+  lan: LanDiscovery,
   { name, required }: LanOptions,
-  each: (remotes: readonly Remote[]) => Promise<readonly RemoteEnd[]>,
-): Promise<Met> {
-  const failed = (error: WnError): Met => ({
+  exchangeWithEach: (remotes: readonly Remote[]) => Promise<readonly RemoteOutcome[]>,
+): Promise<LanOutcomes> {
+  const failed = (error: WnError): LanOutcomes => ({
     remotes: required ? [{ name, url: 'mdns:' }] : [],
-    ends: required ? [{ name, ...NOTHING, error }] : [],
+    ends: required ? [{ name, ...NOTHING_EXCHANGED, error }] : [],
   });
   let devices: readonly DeviceId[];
   try {
-    devices = await neighbourhood.look();
+    devices = await lan.findMembers();
   } catch (error) {
     if (error instanceof WnError) return failed(error);
     throw error;
   }
-  if (devices.length === 0) return failed(nobody());
+  if (devices.length === 0) return failed(noMemberFound());
   // Longer than any remote's name, so that stored data of the two can't collide.
   const remotes = devices.map((each) => ({ name: `lan-${each}`, url: showLanAddress(each) }));
-  return { remotes, ends: await each(remotes) };
+  return { remotes, ends: await exchangeWithEach(remotes) };
 }
 
 /**
  * Replaces the temporary names by those of the members. Drops unreachable members unless they were
  * required.
  */
-export async function endsOfLan(
-  { here, neighbourhood }: Exchanging,
+export async function nameLanOutcomes(
+  { here, lan }: ExchangeContext,
   { name, remembered, required }: LanOptions,
-  before: number,
-  ends: readonly RemoteEnd[],
-): Promise<readonly RemoteEnd[]> {
-  const shown: RemoteEnd[] = [...ends.slice(0, before)];
-  for (const end of ends.slice(before)) {
+  /** The outcomes of the configured remotes come first, and stay as they are. */
+  configuredCount: number,
+  ends: readonly RemoteOutcome[],
+): Promise<readonly RemoteOutcome[]> {
+  const named: RemoteOutcome[] = [...ends.slice(0, configuredCount)];
+  for (const end of ends.slice(configuredCount)) {
     if (!required && end.error?.code === 'unreachable') continue;
     const device = /^lan-([0-9a-f]{64})$/.exec(end.name)?.[1];
-    shown.push(
-      device === undefined ? end : { ...end, name: `${name}/${neighbourhood.nameOf(device)}` },
-    );
+    named.push(device === undefined ? end : { ...end, name: `${name}/${lan.nameOf(device)}` });
     if (remembered && end.error === null) {
       await rememberRemote(here.replica.ports, name, end.holds ?? []);
     }
   }
-  return shown;
+  return named;
 }
 
-function nobody(): WnError {
+function noMemberFound(): WnError {
   return new WnError('unreachable', 'no member of this workspace answers in the local network', {
     hint: 'is wn serve --lan running on another device, in the same network?',
     details: { reason: 'no_connection' },

@@ -3,7 +3,7 @@
  * behind a relay uses them.
  */
 import { ACT, hasActs } from '../../caps/acts.js';
-import { WnError, orNull } from '../../core/errors.js';
+import { WnError } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import { MAILBOX_SENDERS_MAX } from '../../core/limits.js';
 import type { Replica } from '../../repo/replica.js';
@@ -23,18 +23,20 @@ import { openMailbox, type OwnEnd } from '../../sync/relay/mailClient.js';
 import { mailboxOf, type Mailbox } from '../../sync/relay/seal.js';
 import type { SharedReplica } from '../../sync/shared.js';
 import type { RelayPlace } from '../../node/relay/relayLine.js';
-import { parseAddress, showRelayPlace, type RelayAddress } from './connect/address.js';
+import { showRelayPlace, type RelayAddress } from './connect/address.js';
 import type { Context } from '../workspace/context.js';
 import { greetRelay } from './connect/dialRelay.js';
-import { rightIsOver, type Exchanging } from './exchange.js';
+import type { Endpoint } from './endpoint.js';
+import type { ExchangeContext } from './exchangeContext.js';
+import { rightIsOver } from './refusals.js';
 import { metDevices, recallMet, recallRemote, rememberMet, rememberRemote } from './remotes.js';
-import { deviceKey, type Repository } from '../workspace/repository.js';
+import { deviceKey } from '../workspace/repository.js';
 import { recall, remember, remoteFile } from '../../sync/remoteFiles.js';
 
 /** The message after leaving mail for a remote. */
 export const MAILED = 'offline; the commits for it wait in its mailbox at the relay';
 
-export type Mailing = Pick<Exchanging, 'context' | 'here' | 'shared'>;
+type MailContext = Pick<ExchangeContext, 'context' | 'here' | 'shared'>;
 
 /**
  * Messages that this process needn't read again, by mailbox. `--follow` looks into the same
@@ -47,7 +49,7 @@ const uselessIn = new Map<string, OwnEnd['useless']>();
  * mailbox.
  */
 async function leaveMail(
-  { context, here: { replica }, shared }: Mailing,
+  { context, here: { replica }, shared }: MailContext,
   remote: Remote,
   address: RelayAddress,
 ): Promise<boolean> {
@@ -56,30 +58,30 @@ async function leaveMail(
   // Without an earlier exchange through a relay, uses the remote's state from any other exchange.
   const known = (await recallMet(storage, address.device)) ?? remembered?.have ?? [];
   /** Stores the state that a receipt gives, as after an exchange with the remote. */
-  const hasSaid = (have: Left['have']): Promise<void> =>
+  const recordReceipt = (have: Left['have']): Promise<void> =>
     rememberRemote(replica.ports, remote.name, have);
   // The state may come from an exchange under another name or address.
-  if (!covers(vectorOf(remembered?.have ?? []), vectorOf(known))) await hasSaid(known);
+  if (!covers(vectorOf(remembered?.have ?? []), vectorOf(known))) await recordReceipt(known);
   const store = shared.store();
-  const leftIn = remoteFile(remote.name, 'mailbox');
+  const stateFile = remoteFile(remote.name, 'mailbox');
   const sending = {
     have: await shared.read(() => store.have()),
     bundle: async (since: Left['have']) => shared.read(() => gather(store, since)),
-    keep: async ({ known: told, left: now }: SenderMemory) => {
-      await rememberMet(storage, address.device, told);
-      if (told !== known) await hasSaid(told);
-      await remember(storage, leftIn, now);
+    keep: async ({ known: confirmed, left: now }: SenderMemory) => {
+      await rememberMet(storage, address.device, confirmed);
+      if (confirmed !== known) await recordReceipt(confirmed);
+      await remember(storage, stateFile, now);
     },
     nowMs: clock.wallMs(),
     rng,
   };
   // Without this state, the remote gets more than it needs.
-  const left = { ...NOTHING_LEFT, ...(await recall<Left>(storage, leftIn)) };
+  const left = { ...NOTHING_LEFT, ...(await recall<Left>(storage, stateFile)) };
   const ends = { from: replica.device, to: address.device };
-  const isThere = await withMailbox(context, replica.ws, address, ends, (end) =>
+  const deposited = await withMailbox(context, replica.ws, address, ends, (end) =>
     deposit(end, { known, left }, sending),
   );
-  return isThere !== null;
+  return deposited !== null;
 }
 
 /**
@@ -147,45 +149,43 @@ async function withMailbox<T>(
  * commits. Throws `unreachable` if the relay doesn't respond, so that nobody waits for it twice.
  */
 export async function mailBefore(
-  { context, here, shared }: Mailing,
-  remote: Remote,
+  { context, shared }: MailContext,
+  { mailbox: address }: Endpoint,
   mode: SyncMode,
 ): Promise<number> {
-  const address = relayOf(here, remote);
   if (address === null || mode === 'push') return 0;
   try {
     return await collectMail(context, shared, address, [address.device]);
   } catch (error) {
     // Connecting to the remote reports any other problem with the relay.
     if (!(error instanceof WnError) || error.code !== 'unreachable') throw error;
-    if (SILENT.has(error.details['reason'])) throw error;
+    if (RELAY_SILENT.has(error.details['reason'])) throw error;
     return 0;
   }
 }
 
-const SILENT: ReadonlySet<unknown> = new Set(['no_connection', 'no_tls', 'no_answer']);
+const RELAY_SILENT: ReadonlySet<unknown> = new Set(['no_connection', 'no_tls', 'no_answer']);
 
 /**
  * Leaves mail for an absent device that lacks something. False if mail can't reach it. Throws
  * `unreachable` if the mailbox is full, `denied` if the device's right has ended.
  */
 export async function mailAfter(
-  mailing: Mailing,
-  remote: Remote,
+  mailContext: MailContext,
+  { remote, mailbox: address }: Endpoint,
   mode: SyncMode,
   error: WnError | null,
 ): Promise<boolean> {
-  const address = relayOf(mailing.here, remote);
   if (address === null || mode === 'pull' || !isUnavailable(error)) return false;
-  const { replica } = mailing.here;
-  if (mayReadNoMore(replica, address.device)) {
+  const { replica } = mailContext.here;
+  if (hasLostReadRight(replica, address.device)) {
     throw rightIsOver(replica, remote, address.device, error);
   }
   try {
-    return await leaveMail(mailing, remote, address);
+    return await leaveMail(mailContext, remote, address);
   } catch (fault) {
     if (!(fault instanceof WnError) || fault.code !== 'unreachable') throw fault;
-    if (fault.details['reason'] === 'full') throw full(fault);
+    if (fault.details['reason'] === 'full') throw mailboxFull(fault);
     return false;
   }
 }
@@ -194,13 +194,13 @@ export async function mailAfter(
  * True if this copy knows the device and its right to read has ended. An unknown device may have
  * joined just now.
  */
-function mayReadNoMore({ authority, ports }: Replica, device: DeviceId): boolean {
+function hasLostReadRight({ authority, ports }: Replica, device: DeviceId): boolean {
   const acting = [...authority.actingCaps(device, ports.clock.wallMs())];
   const isKnown = authority.deviceOf(device).caps.length > 0;
   return isKnown && !acting.some(({ cap }) => hasActs(cap.act, ACT.read));
 }
 
-function full(cause: WnError): WnError {
+function mailboxFull(cause: WnError): WnError {
   return new WnError(
     'unreachable',
     'the device is offline, and its mailbox at the relay has no room for the commits',
@@ -212,12 +212,4 @@ function full(cause: WnError): WnError {
       cause,
     },
   );
-}
-
-/**
- * The remote's address if it is behind a relay, else null. The exchange reports invalid addresses.
- */
-export function relayOf({ location }: Repository, { url }: Remote): RelayAddress | null {
-  const address = orNull(() => parseAddress(url, location.root));
-  return address?.kind === 'relay' ? address : null;
 }

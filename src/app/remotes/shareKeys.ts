@@ -1,8 +1,8 @@
 /** Gives a new ticket the keys to the storages that its addresses name. */
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
-import { storagesOf } from './connect/address.js';
-import { exchange } from './exchanges.js';
+import { exchange } from './exchangeAll.js';
+import { storagesOf } from './endpoint.js';
 
 /** Returns a message for each storage that couldn't be reached. */
 export async function shareKeys(

@@ -17,7 +17,7 @@ import type { Context } from '../workspace/context.js';
 import type { Location } from '../workspace/location.js';
 import { deviceKeyIn, portsOf } from '../workspace/repository.js';
 import { readAddress } from './anchorAddress.js';
-import type { Brought } from '../remotes/hosting.js';
+import type { Brought } from '../remotes/hostRequest.js';
 import { isHosted, placeOfWorkspace } from './hosts.js';
 
 export interface Allowed {

@@ -25,7 +25,7 @@ import type { SharedReplica } from '../../sync/shared.js';
 import type { Context } from '../workspace/context.js';
 import { placeOf, untilStopped } from './serve.js';
 import { isEverywhere, NAME_ANCHOR, showPlace } from '../remotes/connect/address.js';
-import { LET_IT_HOST, wrongWith } from '../remotes/adviceFor.js';
+import { LET_IT_HOST, wrongWith } from '../remotes/advice.js';
 import { anchorAddress, keepAddress } from './anchorAddress.js';
 import { anchorKey } from './allow.js';
 import { Callers, type Caller } from './callers.js';

@@ -20,7 +20,7 @@ import { portsOf } from '../workspace/repository.js';
 import { readSeat, SEAT_BYTES, writeAnchorSeat } from '../../repo/seat.js';
 import { hostWorkspace } from './allow.js';
 import type { Caller } from './callers.js';
-import { answerHosting, mayBring, type Brought } from '../remotes/hosting.js';
+import { answerHosting, mayBring, type Brought } from '../remotes/hostRequest.js';
 import { placeOfWorkspace, type Hosted, type Hosts } from './hosts.js';
 import type { Voters } from './voters.js';
 import type { AnchorConfig } from './anchorConfig.js';

@@ -13,11 +13,11 @@ import { KeptCheckpoints, peerCheckpointPath } from '../../sync/checkpointStore.
 import { SharedReplica } from '../../sync/shared.js';
 import type { Context } from '../workspace/context.js';
 import type { RelayPlace } from '../../node/relay/relayLine.js';
-import { receiveIn } from '../remotes/exchange.js';
+import { receiveIn } from '../remotes/overFolder.js';
 import { collectMail } from '../remotes/mailbox.js';
 import type { Location } from '../workspace/location.js';
 import { openAt, type Repository } from '../workspace/repository.js';
-import { wrongWith } from '../remotes/adviceFor.js';
+import { wrongWith } from '../remotes/advice.js';
 import { wrapped } from '../../core/channels.js';
 import { sleep } from '../../core/retry.js';
 

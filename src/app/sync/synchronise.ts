@@ -15,14 +15,14 @@ import { showTakenIn, type TakenInResult } from '../results/takenIn.js';
 import type { Context } from '../workspace/context.js';
 import { counted } from '../results/counted.js';
 import { isWholeLan } from '../remotes/connect/address.js';
-import { exchange, introduceFirst, withNext, type Exchanged } from '../remotes/exchanges.js';
+import { exchange, introduceFirst, withNext, type Exchanged } from '../remotes/exchangeAll.js';
 import { commitOnBranch } from '../remotes/gitBranch.js';
 import { follow } from '../live/follow.js';
 import { withLiveWorkspace } from '../live/liveWorkspace.js';
 import type { FollowReport } from '../live/follower.js';
 import type { LanOptions } from '../remotes/lan.js';
 import { Outcome } from '../workspace/outcome.js';
-import type { RemoteEnd } from '../remotes/remoteEnd.js';
+import type { RemoteOutcome } from '../remotes/exchangeContext.js';
 import { recallRemote, remotesNow } from '../remotes/remotes.js';
 import { openRepository, type Repository } from '../workspace/repository.js';
 import { committerOf } from '../strong/commitLevel.js';
@@ -33,7 +33,7 @@ import { CHANGING } from '../../repo/author.js';
 import type { WrittenOut } from '../workspace/fileUpdater.js';
 
 export interface RemoteResult extends Pick<
-  RemoteEnd,
+  RemoteOutcome,
   'name' | 'sent' | 'received' | 'bytes' | 'ms'
 > {
   readonly ok: boolean;
@@ -301,7 +301,7 @@ function chosen({ replica }: Repository, names: readonly string[] | null): reado
 
 async function resultOf(
   repository: Repository,
-  { name, sent, received, bytes, ms, error, mailbox }: RemoteEnd,
+  { name, sent, received, bytes, ms, error, mailbox }: RemoteOutcome,
   tolerateMs: number,
 ): Promise<RemoteResult> {
   const counts = { sent, received, bytes, ms };

@@ -1,9 +1,9 @@
 /** Adds a remote. */
 import { checkCallable, inAnchor, showAddress } from '../../app/remotes/connect/address.js';
 import { Args, Flags, WnCommand, type TextOutput } from '../../cli/command.js';
-import { checkServeCommand } from '../../app/remotes/connect/dial.js';
+import { checkServeCommand } from '../../app/remotes/connect/dialSsh.js';
 import { checkRemoteName, putRemote } from '../../app/remotes/remotes.js';
-import { prepareStorage } from '../../app/remotes/connect/prepareStorage.js';
+import { endpointOf } from '../../app/remotes/endpoint.js';
 import { withEndpoint } from '../../app/remotes/connect/storageAddress.js';
 
 interface RemoteAddResult {
@@ -54,7 +54,7 @@ export default class RemoteAdd extends WnCommand<typeof RemoteAdd, RemoteAddResu
     const url = withEndpoint(showAddress(inAnchor(this.args.url, repository.replica.ws), cwd), env);
     checkCallable(url);
     const servePath = checkServeCommand(this.flags['serve-command'], url);
-    prepareStorage(url, cwd);
+    endpointOf(url, cwd).prepare();
     await putRemote(repository.replica, { name, url, ...servePath });
     return { name, url };
   }

@@ -1,10 +1,9 @@
 /** The engine that a worker uses: `wn worker --engine …`. */
 import { resolve } from 'node:path';
 import { WnError } from '../../core/errors.js';
+import { endpointOf } from '../../app/remotes/endpoint.js';
 import { RemoteEngine, type Dial } from '../engine/remote/remoteEngine.js';
 import type { Engine } from '../engine/types.js';
-import { parseAddress } from '../../app/remotes/connect/address.js';
-import { dial } from '../../app/remotes/connect/dial.js';
 import type { Context } from '../../app/workspace/context.js';
 import { embeddedEngine } from './embedded.js';
 import { isPath } from './listen.js';
@@ -26,14 +25,15 @@ function dialOf(context: Context, address: string): Dial {
       return { channel, end: () => void channel.close() };
     };
   }
-  const parsed = parseAddress(address, context.cwd);
-  if (parsed.kind !== 'wn') {
+  const endpoint = endpointOf(address, context.cwd);
+  // Scripts go only to a device that proves its key, and relays carry no calls to engines.
+  if (endpoint.device === null || endpoint.mailbox !== null) {
     throw new WnError('usage', `not the address of an engine: ${address}`, {
       hint: 'start one and take the address that it prints: wn engine --listen :5002',
     });
   }
   return async () => {
-    const { channel } = await dial(context, null, {}, parsed);
+    const { channel } = await endpoint.open(context, null);
     return { channel, end: () => void channel.close() };
   };
 }

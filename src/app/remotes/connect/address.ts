@@ -2,13 +2,13 @@
  * Addresses of remotes: a folder, a host for `ssh`, a `wn serve --listen`, a device behind a relay,
  * members in the local network, or a storage. Rejects everything that `ssh` or the program behind it could
  * take for an option (CVE-2017-1000117). This check covers addresses from users, tickets and
- * configurations alike.
+ * configurations alike. `../endpoint.ts` says what each kind of remote can do.
  */
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { isAbsolute, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { WnError, orNull } from '../../../core/errors.js';
+import { WnError } from '../../../core/errors.js';
 import {
   parseDevice,
   parseId,
@@ -19,9 +19,7 @@ import {
 } from '../../../core/model/ids.js';
 import type { HostPort } from '../../../node/net/tcp.js';
 import type { StorageAddress } from '../../../node/storage/openFileStorage.js';
-import type { Remote } from '../../../repo/config/settings.js';
 import { repositoryAt } from '../../workspace/location.js';
-import type { Repository } from '../../workspace/repository.js';
 import { gitAddress, isGit, s3Address } from './storageAddress.js';
 import type { SshPlace } from '../../../node/ssh/systemSsh.js';
 import type { RelayPlace } from '../../../node/relay/relayLine.js';
@@ -113,6 +111,21 @@ export function parseAddress(text: string, cwd: string): Address {
   const [, user, host, path] = SCP_LIKE.exec(text) ?? [];
   if (host === undefined || path === undefined) throw badAddress(text);
   return orGit(checked(text, user, host, undefined, path));
+}
+
+/** For callers that can use one kind only. Null for other kinds. Throws as `parseAddress` does. */
+export function parseAddressOfKind<Kind extends Address['kind']>(
+  kind: Kind,
+  text: string,
+  cwd: string,
+): Extract<Address, { kind: Kind }> | null {
+  const address = parseAddress(text, cwd);
+  return address.kind === kind ? (address as Extract<Address, { kind: Kind }>) : null;
+}
+
+/** True for `wn://…`, the only kind of address that an anchor has. */
+export function mayBeAnchor(text: string): boolean {
+  return /^wn:\/\//i.test(text);
 }
 
 function orGit(address: SshAddress): SshAddress | StoredAddress {
@@ -312,13 +325,6 @@ export function checkCallable(url: string): void {
   throw new WnError('usage', `others can’t reach this address: ${url}`, {
     hint: `nothing was changed; give the name or the IP address of the machine; ${NAME_ANCHOR}`,
   });
-}
-
-/** The remotes that only keep files. Invalid addresses are left out. */
-export function storagesOf({ replica, location }: Repository): readonly Remote[] {
-  return replica.config.remotes.filter(
-    ({ url }) => orNull(() => parseAddress(url, location.root))?.kind === 'storage',
-  );
 }
 
 /** A name for a new folder: the address's last part. */

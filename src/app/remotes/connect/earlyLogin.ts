@@ -15,7 +15,7 @@ import { withTrustedCommands } from '../../../repo/trustedCommands.js';
 import { FORMAT_LINE, parseConfig, type Config } from '../../../repo/config/settings.js';
 import { lookForRepository } from '../../workspace/location.js';
 import { isInteractive } from '../../../node/tty.js';
-import { parseAddress } from './address.js';
+import { parseAddressOfKind } from './address.js';
 import { sshCall } from './sshCall.js';
 
 /** Flags for other remotes, or for another repository in a form that isn't parsed here. */
@@ -36,8 +36,8 @@ export function beginLogin(argv: readonly string[]): EarlyLogin | null {
     const [name, ...others] = named.length > 0 ? named : remotes.map((remote) => remote.name);
     const remote = remotes.find((each) => each.name === name);
     if (remote === undefined || others.length > 0) return null;
-    const address = parseAddress(remote.url, location.root);
-    if (address.kind !== 'ssh') return null;
+    const address = parseAddressOfKind('ssh', remote.url, location.root);
+    if (address === null) return null;
     const context = { env, interactive: isInteractive(argv, env) };
     const { command, remote: served } = sshCall(context, config, remote, address);
     return new EarlyLogin(sshStart(command, address, commandLine(served)), SYNC_ADMISSION_MS / 2);

@@ -21,10 +21,11 @@ import type { Context } from '../../workspace/context.js';
 import { counted } from '../../results/counted.js';
 import { semaphore } from '../../../core/pool.js';
 import { deviceKey } from '../../workspace/repository.js';
+import { debug } from '../../workspace/debugLog.js';
 
 export class LanDiscovery {
   private readonly places = new Map<DeviceId, readonly LanEndpoint[]>();
-  private readonly told = new Set<string>();
+  private readonly warnings = new Set<string>();
   private readonly dialling = semaphore(LAN_DIALS_AT_ONCE_MAX);
 
   constructor(
@@ -34,7 +35,7 @@ export class LanDiscovery {
 
   /** Messages about members or announcements that the search skipped. */
   get notes(): readonly string[] {
-    return [...this.told];
+    return [...this.warnings];
   }
 
   /** A member's name for people, or the end of its key. */
@@ -45,29 +46,29 @@ export class LanDiscovery {
   /**
    * Finds members that announce themselves. Throws `unreachable` if there is no network to search.
    */
-  async look(): Promise<readonly DeviceId[]> {
-    const { neighbours } = await this.around(null, false);
+  async findMembers(): Promise<readonly DeviceId[]> {
+    const { neighbours } = await this.browse(null, false);
     return neighbours.map(({ device }) => device);
   }
 
   /** Connects to a member, wherever it is. Throws `unreachable`. */
-  reach(device: DeviceId): Promise<Connection> {
+  connect(device: DeviceId): Promise<Connection> {
     return this.dialling(async () => {
       const untilMs = this.context.clock.monotonicMs() + LAN_REACH_MS;
       const tried = new Set<string>();
-      if (!this.places.has(device)) await this.around(device, false);
-      const line = await this.firstOf(device, tried, untilMs);
-      if (line !== null) return line;
+      if (!this.places.has(device)) await this.browse(device, false);
+      const connection = await this.dialFirst(device, tried, untilMs);
+      if (connection !== null) return connection;
       // The address may be outdated or forged, so this waits for an announcement by the device
       // itself.
-      if (tried.size > 0) await this.around(device, true);
-      const later = await this.firstOf(device, tried, untilMs);
+      if (tried.size > 0) await this.browse(device, true);
+      const later = await this.dialFirst(device, tried, untilMs);
       if (later !== null) return later;
-      throw this.unreached(device, tried.size > 0);
+      throw this.unreachable(device, tried.size > 0);
     });
   }
 
-  private async around(wanted: DeviceId | null, patient: boolean): Promise<Around> {
+  private async browse(wanted: DeviceId | null, patient: boolean): Promise<Around> {
     const { context, replica } = this;
     const key = lanKeyOf(replica);
     if (key === null) {
@@ -79,26 +80,26 @@ export class LanDiscovery {
     const { signal } = context.interruption;
     const around = await lookAround(await context.network.lan(), context.clock, looking, signal);
     for (const { device, places } of around.neighbours) this.places.set(device, places);
-    this.note(around);
+    this.warnAbout(around);
     return around;
   }
 
-  private note({ left, used, unknown, flooded }: Around): void {
+  private warnAbout({ left, used, unknown, flooded }: Around): void {
     if (left > 0) {
       const more = counted(left, 'more announcement');
-      this.told.add(
+      this.warnings.add(
         `${used} announcements in the local network were used, which is the bound (${PEERS_MAX}); ` +
           `${more} of this workspace ${left === 1 ? 'was' : 'were'} not`,
       );
     }
     if (unknown > 0) {
-      this.told.add(
+      this.warnings.add(
         `${counted(unknown, 'device')} in the local network ${unknown === 1 ? 'is' : 'are'} of this ` +
           'workspace, but not known here yet; let it sync with this one, or fetch from another',
       );
     }
     if (flooded) {
-      this.told.add('the local network has too many announcements, so wn skips some');
+      this.warnings.add('the local network has too many announcements, so wn skips some');
     }
   }
 
@@ -106,7 +107,7 @@ export class LanDiscovery {
    * Connects to the first address at which the device proves its key. Adds all tried addresses to
    * `tried`.
    */
-  private async firstOf(
+  private async dialFirst(
     device: DeviceId,
     tried: Set<string>,
     untilMs: number,
@@ -117,10 +118,12 @@ export class LanDiscovery {
       if (tried.has(name)) continue;
       if (interruption.signal.aborted || clock.monotonicMs() >= untilMs) return null;
       tried.add(name);
+      debug(this.context, 'connection', () => `dialing ${this.nameOf(device)} at ${name}`);
       try {
         return await this.dial(device, place);
       } catch (error) {
         if (!(error instanceof WnError) || error.code !== 'unreachable') throw error;
+        debug(this.context, 'connection', () => `${name} failed: ${error.message}`);
       }
     }
     return null;
@@ -134,7 +137,7 @@ export class LanDiscovery {
     return this.context.network.dialLan({ ...place, device }, { seed, sharedKey }, timeouts);
   }
 
-  private unreached(device: DeviceId, seen: boolean): WnError {
+  private unreachable(device: DeviceId, seen: boolean): WnError {
     const name = this.nameOf(device);
     const message = seen
       ? `${name} was announced in the local network, but does not answer where it was`

@@ -1,13 +1,17 @@
 /** Opens a storage with the user's environment and settings. */
+import { existsSync, mkdirSync, statSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { WnError } from '../../../core/errors.js';
 import type { FileStorage } from '../../../core/ports.js';
 import type { StorageAddress } from '../../../node/storage/openFileStorage.js';
 import type { Replica } from '../../../repo/replica.js';
 import { remoteFile } from '../../../sync/remoteFiles.js';
 import { cacheFile } from '../../../sync/storage/memory.js';
+import { atPath } from '../../../node/disk/faults.js';
 import type { Context } from '../../workspace/context.js';
 import { sshCommand } from './sshCall.js';
 
-/** `replica` keeps notes for the next time under the remote's name. Without it, there are none. */
+/** With `replica`, the adapter caches what it has read, under the name of the `remote`. */
 export function openStorage(
   context: Context,
   address: StorageAddress,
@@ -18,4 +22,24 @@ export function openStorage(
   const ssh = sshCommand(context, replica?.config ?? null);
   const cache = replica ? cacheFile(replica.ports.storage, remoteFile(remote, 'stored')) : null;
   return context.network.openStorage(address, { env, interactive, ssh, cache });
+}
+
+/**
+ * Creates the folder of a new `file:` remote. Exchanges never do, since a missing folder then means
+ * a missing disk. Throws `exists` for a file, and `not_found` if the parent folder is missing.
+ */
+export function createStorageFolder(folder: string): void {
+  const stat = statSync(folder, { throwIfNoEntry: false });
+  if (stat?.isDirectory() === true) return;
+  if (stat !== undefined) {
+    throw new WnError('exists', `${folder} is no folder`, {
+      hint: 'nothing was changed; name another',
+    });
+  }
+  if (!existsSync(dirname(folder))) {
+    throw new WnError('not_found', `there is no folder ${dirname(folder)}`, {
+      hint: 'nothing was changed; is its disk there, and is the name right?',
+    });
+  }
+  atPath(folder, () => mkdirSync(folder));
 }

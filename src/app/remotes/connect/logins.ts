@@ -1,16 +1,17 @@
 /**
- * Pauses after refused logins, longer each time, for runs without a user. Many hosts block a client
- * for hours after five failures in ten minutes.
+ * Paces SSH logins. Those that may prompt the user run one at a time. Runs without a user pause after
+ * a refused login, because many hosts block a client for hours after five failures in ten minutes.
  */
 import { WnError } from '../../../core/errors.js';
-import type { Clock, Storage } from '../../../core/ports.js';
+import type { Clock, SecureChannel, Storage } from '../../../core/ports.js';
 import { backOffMs, type BackOff } from '../../../core/retry.js';
+import { wrapped } from '../../../core/channels.js';
 import { REFUSED_LOGIN } from '../../../node/ssh/remoteCommand.js';
 import { recall, remember, remoteFile } from '../../../sync/remoteFiles.js';
 
 const REFUSED_LOGIN_BACK_OFF: BackOff = { firstMs: 60_000, maxMs: 3_600_000 };
 
-interface Refusals {
+interface RefusedLogins {
   /** The number of consecutive refusals. */
   readonly count: number;
   readonly lastMs: number;
@@ -27,8 +28,12 @@ export function pauseAfter(refusals: number): number {
 }
 
 /** Throws the host's last error if it is too early for another login. */
-export async function checkPause(storage: Storage, clock: Clock, remote: string): Promise<void> {
-  const refusals = await recall<Refusals>(storage, remoteFile(remote, 'logins'));
+export async function checkLoginPause(
+  storage: Storage,
+  clock: Clock,
+  remote: string,
+): Promise<void> {
+  const refusals = await recall<RefusedLogins>(storage, remoteFile(remote, 'logins'));
   if (refusals === null) return;
   const leftMs = refusals.lastMs + pauseAfter(refusals.count) - clock.wallMs();
   // Ignores an impossible pause, which comes from a clock that was set back.
@@ -41,7 +46,7 @@ export async function checkPause(storage: Storage, clock: Clock, remote: string)
 }
 
 /** Stores a refused login. `rememberRemote` removes the record after a successful exchange. */
-export async function noteLogin(
+export async function recordRefusedLogin(
   storage: Storage,
   clock: Clock,
   remote: string,
@@ -49,6 +54,39 @@ export async function noteLogin(
 ): Promise<void> {
   if (!isRefusedLogin(error)) return;
   const file = remoteFile(remote, 'logins');
-  const count = ((await recall<Refusals>(storage, file))?.count ?? 0) + 1;
+  const count = ((await recall<RefusedLogins>(storage, file))?.count ?? 0) + 1;
   await remember(storage, file, { count, lastMs: clock.wallMs(), message: error.message });
+}
+
+/** Runs logins that may prompt the user one at a time, because there is only one terminal. */
+export class LoginQueue {
+  private last: Promise<void> = Promise.resolve();
+
+  /**
+   * Runs `work`. If it `mayPrompt`, first waits for the login before it. A login is complete when the
+   * first frame arrives on the channel that `watchLogin` wraps, or when its work ends.
+   */
+  async run<T>(
+    mayPrompt: boolean,
+    work: (watchLogin: (channel: SecureChannel) => SecureChannel) => Promise<T>,
+  ): Promise<T> {
+    if (!mayPrompt) return work((channel) => channel);
+    const before = this.last;
+    let release: () => void = () => undefined;
+    this.last = new Promise((resolve) => (release = resolve));
+    await before;
+    try {
+      return await work((channel) => {
+        const frames = async function* (): AsyncGenerator<Uint8Array> {
+          for await (const frame of channel.frames()) {
+            release();
+            yield frame;
+          }
+        };
+        return wrapped(channel, { frames });
+      });
+    } finally {
+      release();
+    }
+  }
 }

@@ -14,14 +14,14 @@ import { readersOf } from '../../sync/storage/members.js';
 import { cacheFile, recallStorage, rememberStorage } from '../../sync/storage/memory.js';
 import { counted } from '../results/counted.js';
 import { deviceKey } from '../workspace/repository.js';
-import type { Exchanging } from './exchange.js';
+import type { ExchangeContext } from './exchangeContext.js';
 import { openStorage } from './connect/openStorage.js';
 import { TO_GET_KEY } from './lag.js';
 import { rememberLocked } from './remotes.js';
 import { remoteFile } from '../../sync/remoteFiles.js';
 
-export async function overStorage(
-  { context, here, shared, warnings }: Exchanging,
+export async function exchangeOverStorage(
+  { context, here, shared, warnings }: ExchangeContext,
   remote: Remote,
   address: StorageAddress,
   mode: SyncMode,
@@ -56,7 +56,8 @@ export async function overStorage(
         mode === 'follow' ? 'sync' : mode,
       ),
     );
-    for (const doubt of doubtsOf(outcome.troubles)) warnings.push(`${remote.name}: ${doubt}`);
+    for (const warning of warningsAbout(outcome.troubles))
+      warnings.push(`${remote.name}: ${warning}`);
     const { error, sent, added, pending, rejected, chunks, forks, have } = outcome;
     const isLocked = outcome.troubles.locked > 0;
     // An exchange that failed may not have reached the locked segments.
@@ -95,8 +96,8 @@ function measured(storage: FileStorage, traffic: { bytes: number; requests: numb
   };
 }
 
-/** What a user should know of files that couldn't be used. Nothing here changes because of them. */
-function doubtsOf({ gone, damaged, late, locked }: Troubles): readonly string[] {
+/** Warnings about files in the storage that couldn't be used. They leave this copy as it is. */
+function warningsAbout({ gone, damaged, late, locked }: Troubles): readonly string[] {
   const of = (count: number, text: string): readonly string[] =>
     count === 0 ? [] : [`${counted(count, 'file')} there ${text}`];
   return [

@@ -1,36 +1,17 @@
-/** Connects to a remote on another machine: by `ssh`, or directly by its device's key. */
+/** Starts `wn` on another machine by SSH, and connects to it. */
 import { WnError } from '../../../core/errors.js';
 import type { Connection } from '../../../node/net/connection.js';
 import type { RemoteCommand } from '../../../node/ssh/remoteCommand.js';
 import type { DialOptions } from '../../../node/net/tcp.js';
 import { SETTINGS } from '../../../repo/config/setting.js';
 import type { Config, Remote } from '../../../repo/config/settings.js';
-import { holdsControls, type Address, type SshAddress } from './address.js';
+import { holdsControls, type SshAddress } from './address.js';
 import type { Context } from '../../workspace/context.js';
-import { deviceKey } from '../../workspace/repository.js';
 import { splitWords } from '../../../core/text/shellWords.js';
 import { sshCall } from './sshCall.js';
 
-/** Addresses that lead to a byte stream. */
-export type StreamAddress = Exclude<Address, { kind: 'path' | 'mdns' | 'storage' }>;
-
 /** Throws `unreachable`. Most failures appear later, in `Connection.fault`. */
-export async function dial(
-  context: Context,
-  config: Config | null,
-  remote: Pick<Remote, 'servePath'>,
-  address: StreamAddress,
-  patience?: DialOptions,
-): Promise<Connection> {
-  if (address.kind === 'ssh') return dialSsh(context, config, remote, address, patience);
-  if (address.kind === 'relay') {
-    return (await import('./dialRelay.js')).dialThroughRelay(context, config, address, patience);
-  }
-  const { seed } = await deviceKey(context);
-  return context.network.dial(address, seed, patience);
-}
-
-async function dialSsh(
+export async function dialSsh(
   context: Context,
   config: Config | null,
   served: Pick<Remote, 'servePath'>,
@@ -38,8 +19,13 @@ async function dialSsh(
   patience?: DialOptions,
 ): Promise<Connection> {
   const { command, remote } = sshCall(context, config, served, address, patience);
-  const line = await context.network.dialSystemSsh(command, address, remote, context.earlyLogin);
-  if (line !== null) return line;
+  const connection = await context.network.dialSystemSsh(
+    command,
+    address,
+    remote,
+    context.earlyLogin,
+  );
+  if (connection !== null) return connection;
   const [program = '', ...given] = command.words;
   if (program === SETTINGS['core.sshCommand'].default && given.length === 0)
     return dialSsh2(context, address, remote, patience);

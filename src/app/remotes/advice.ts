@@ -1,17 +1,18 @@
 /** Finds problems in an exchange that a user should know of, and puts them in one sentence. */
 import type { SyncReport } from '../../sync/driver.js';
+import { mayBeAnchor } from './connect/address.js';
 
 /** Null if nothing is wrong. */
 export function wrongWith(report: SyncReport): string | null {
   const { error, rejected } = report;
   const [bad] = rejected;
-  return error?.message ?? (bad === undefined ? doubtful(report) : `${bad.what}: ${bad.why}`);
+  return error?.message ?? (bad === undefined ? peerWarning(report) : `${bad.what}: ${bad.why}`);
 }
 
 /**
  * Signs that a peer was restored from a copy or is dishonest. This copy loses nothing by either.
  */
-export function doubtful({ forks, forksProven, wentBack }: SyncReport): string | null {
+export function peerWarning({ forks, forksProven, wentBack }: SyncReport): string | null {
   if (forks.length + forksProven > 0) {
     return (
       'a device has two histories: its machine was cloned, or it is forging commits; to go on with ' +
@@ -27,7 +28,7 @@ export function doubtful({ forks, forksProven, wentBack }: SyncReport): string |
  * doesn't host in the same words.
  */
 export function ifNewAnchor({ url }: { readonly url: string }): string {
-  return url.startsWith('wn://') ? `; if it is a new anchor, ${LET_IT_HOST}` : '';
+  return mayBeAnchor(url) ? `; if it is a new anchor, ${LET_IT_HOST}` : '';
 }
 
 export const LET_IT_HOST =

@@ -1,0 +1,210 @@
+/**
+ * The table of the kinds of remotes. `endpointOf` parses an address and returns its kind's record,
+ * which says what the remote can do and how to reach it. Other code asks the record and never tests
+ * the kind. So a new kind needs its syntax in `connect/address.ts`, and one more entry in `KINDS`.
+ */
+import { assert, orNull, WnError } from '../../core/errors.js';
+import type { DeviceId, WorkspaceId } from '../../core/model/ids.js';
+import type { Connection } from '../../node/net/connection.js';
+import type { DialOptions } from '../../node/net/tcp.js';
+import type { StorageAddress } from '../../node/storage/openFileStorage.js';
+import type { Config, Remote } from '../../repo/config/settings.js';
+import type { SyncReport } from '../../sync/driver.js';
+import type { SyncMode } from '../../sync/session/frames.js';
+import type { Context } from '../workspace/context.js';
+import { debug } from '../workspace/debugLog.js';
+import { deviceKey, type Repository } from '../workspace/repository.js';
+import { parseAddress, type Address, type RelayAddress } from './connect/address.js';
+import { dialSsh } from './connect/dialSsh.js';
+import { createStorageFolder } from './connect/openStorage.js';
+import type { ExchangeContext } from './exchangeContext.js';
+import { exchangeOverFolder } from './overFolder.js';
+import { exchangeOverStream } from './overStream.js';
+
+/** A remote with its address parsed. */
+export interface Endpoint {
+  readonly remote: Remote;
+  readonly address: Address;
+  /** Completes "NAME is …" in messages. */
+  readonly description: string;
+  /** True if wn can stay connected by `open` and hear of changes. Other remotes must be polled. */
+  readonly canFollow: boolean;
+  /** True if it can take requests for the consensus group, in its `folder` or else by `open`. */
+  readonly canDecide: boolean;
+  /** False if it checks its own credentials, not our capabilities: its refusal means a bad login. */
+  readonly checksRights: boolean;
+  /** True if only a copy with the workspace's history can find it. A new copy can't start there. */
+  readonly needsHistory: boolean;
+  /** The device that `open` makes the other side prove. Null if any device may answer. */
+  readonly device: DeviceId | null;
+  /** Null unless the address names a workspace. */
+  readonly workspace: WorkspaceId | null;
+  /** Set for a copy on this machine, which this process opens itself. */
+  readonly folder: string | null;
+  /** Set for a place that only keeps files. */
+  readonly storage: StorageAddress | null;
+  /** Set if a relay keeps mail for the device while it is offline. */
+  readonly mailbox: RelayAddress | null;
+  /**
+   * Connects to the `wn` there. `config` is null if there is no repository here yet. Throws
+   * `unreachable`, but most failures appear later, in `Connection.fault`.
+   */
+  open(context: Context, config: Config | null, options?: DialOptions): Promise<Connection>;
+  /** Runs one session. Throws errors that prevent it from starting. */
+  exchange(exchange: ExchangeContext, mode: SyncMode): Promise<SyncReport>;
+  /** Creates what a new remote needs on this machine. */
+  prepare(): void;
+}
+
+/** A kind's record leaves out what `DEFAULTS` says. */
+type KindRecord = Pick<Endpoint, 'description' | 'canFollow' | 'canDecide' | 'exchange'> &
+  Partial<Omit<Endpoint, 'remote' | 'address'>>;
+
+type AddressOfKind = { [Each in Address as Each['kind']]: Each };
+
+const DEFAULTS = {
+  checksRights: true,
+  needsHistory: false,
+  device: null,
+  workspace: null,
+  folder: null,
+  storage: null,
+  mailbox: null,
+  open: () => Promise.reject(new WnError('unreachable', 'no wn answers calls at such an address')),
+  prepare: () => undefined,
+} satisfies Partial<Endpoint>;
+
+const KINDS: {
+  readonly [Kind in keyof AddressOfKind]: (
+    address: AddressOfKind[Kind],
+    remote: Remote,
+  ) => KindRecord;
+} = {
+  path: ({ folder }, remote) => ({
+    description: 'a folder',
+    canFollow: false,
+    canDecide: true,
+    folder,
+    exchange: (exchange, mode) => exchangeOverFolder(exchange, remote, folder, mode),
+  }),
+
+  ssh: (address, remote) =>
+    streamRecord(remote, {
+      description: 'a host that ssh reaches',
+      mayPrompt: true,
+      open: (context, config, options) => dialSsh(context, config, remote, address, options),
+    }),
+
+  wn: (address, remote) =>
+    streamRecord(remote, {
+      description: 'a device that listens for calls',
+      device: address.device,
+      workspace: address.workspace,
+      open: async (context, _config, options) =>
+        context.network.dial(address, (await deviceKey(context)).seed, options),
+    }),
+
+  relay: (address, remote) =>
+    streamRecord(remote, {
+      description: 'a device behind a relay',
+      device: address.device,
+      workspace: address.workspace,
+      mailbox: address,
+      open: async (context, config, options) =>
+        (await import('./connect/dialRelay.js')).dialThroughRelay(
+          context,
+          config,
+          address,
+          options,
+        ),
+    }),
+
+  mdns: ({ device }, remote) => ({
+    description: 'found in the local network each time',
+    canFollow: false,
+    canDecide: false,
+    needsHistory: true,
+    exchange(exchange, mode) {
+      assert(device !== null, `remote ${remote.name} means all members nearby, not one device`);
+      const connect = (): Promise<Connection> => exchange.lan.connect(device);
+      return exchangeOverStream(exchange, remote, { connect }, mode);
+    },
+  }),
+
+  storage: ({ storage }, remote) => ({
+    description: 'a storage',
+    canFollow: false,
+    canDecide: false,
+    checksRights: false,
+    storage,
+    prepare: () => (storage.kind === 'folder' ? createStorageFolder(storage.folder) : undefined),
+    exchange: async (exchange, mode) =>
+      (await import('./overStorage.js')).exchangeOverStorage(exchange, remote, storage, mode),
+  }),
+};
+
+interface StreamKind
+  extends
+    Pick<Endpoint, 'description' | 'open'>,
+    Partial<Pick<Endpoint, 'device' | 'workspace' | 'mailbox'>> {
+  /** True if connecting may ask the user for a passphrase. */
+  readonly mayPrompt?: boolean;
+}
+
+/** The record of a kind whose `open` leads to a `wn` on another machine. */
+function streamRecord(remote: Remote, { mayPrompt = false, ...kind }: StreamKind): KindRecord {
+  const open: Endpoint['open'] = async (context, config, options) => {
+    debug(context, 'connection', () => `dialing ${remote.url}`);
+    try {
+      return await kind.open(context, config, options);
+    } catch (error) {
+      if (error instanceof WnError) {
+        debug(context, 'connection', () => `${remote.url} failed: ${error.message}`);
+      }
+      throw error;
+    }
+  };
+  return {
+    ...kind,
+    canFollow: true,
+    canDecide: true,
+    open,
+    exchange(exchange, mode) {
+      const { context, here, dialOptions } = exchange;
+      if ((kind.workspace ?? here.replica.ws) !== here.replica.ws) throw otherWorkspace(remote);
+      const connect = (): Promise<Connection> => open(context, here.replica.config, dialOptions);
+      return exchangeOverStream(exchange, remote, { connect, mayPrompt }, mode);
+    },
+  };
+}
+
+function otherWorkspace({ name }: Remote): WnError {
+  return new WnError('unreachable', `the address of ${name} is of another workspace`, {
+    hint: 'nothing was exchanged; change the address with: wn remote add',
+  });
+}
+
+function recordOf<Kind extends keyof AddressOfKind>(
+  kind: Kind,
+  address: AddressOfKind[Kind],
+  remote: Remote,
+): KindRecord {
+  return KINDS[kind](address, remote);
+}
+
+/** Takes a remote or a bare address. Resolves relative folders against `cwd`. Throws `usage`. */
+export function endpointOf(target: Remote | string, cwd: string): Endpoint {
+  const remote = typeof target === 'string' ? { name: target, url: target } : target;
+  const address = parseAddress(remote.url, cwd);
+  return { ...DEFAULTS, ...recordOf(address.kind, address, remote), remote, address };
+}
+
+/** Like `endpointOf`, but null for an invalid address. */
+export function endpointOrNull(target: Remote | string, cwd: string): Endpoint | null {
+  return orNull(() => endpointOf(target, cwd));
+}
+
+/** The remotes that only keep files. Leaves out invalid addresses. */
+export function storagesOf({ replica, location }: Repository): readonly Remote[] {
+  return replica.config.remotes.filter((remote) => endpointOrNull(remote, location.root)?.storage);
+}

@@ -1,0 +1,156 @@
+/**
+ * Exchanges with several remotes at the same time, including their mailboxes. A slow or failed
+ * remote doesn't delay the others or their files. At the end, forwards what one remote sent to
+ * those that lack it.
+ */
+import { WnError } from '../../core/errors.js';
+import { REMOTES_AT_ONCE_MAX } from '../../core/limits.js';
+import { have } from '../../repo/runs.js';
+import { introduce } from '../../repo/introduction.js';
+import type { Remote } from '../../repo/config/settings.js';
+import type { SyncMode } from '../../sync/session/frames.js';
+import { countConflicts } from '../../tree/conflicts/conflicts.js';
+import { endTakingIn, type TakenIn } from '../../tree/commit/takeIn.js';
+import type { Context } from '../workspace/context.js';
+import { FileUpdater, type WrittenOut } from '../workspace/fileUpdater.js';
+import { exchangeWithLan, nameLanOutcomes, type LanOptions } from './lan.js';
+import { mapConcurrent } from '../../core/pool.js';
+import { beyond } from './remotes.js';
+import {
+  addOutcomes,
+  ExchangeContext,
+  NOTHING_EXCHANGED,
+  type ExchangeSettings,
+  type RemoteOutcome,
+} from './exchangeContext.js';
+import { exchangeOne } from './exchangeOne.js';
+import type { Repository } from '../workspace/repository.js';
+import { tellEarly, waitingForTime } from '../results/clocks.js';
+import { quarantinedSince, quarantineText } from '../results/quarantined.js';
+
+/** Files are written once, after all exchanges, unless a remote takes this much longer than another. */
+const SLOW_REMOTE_MS = 2_000;
+
+export interface Exchanged extends WrittenOut {
+  /** In the order of the remotes. */
+  readonly ends: readonly RemoteOutcome[];
+  readonly conflicts: number;
+  /** The result for files that were in the folder before it joined. */
+  readonly takenIn?: TakenIn;
+  /** Messages about skipped members in the local network, and about suspicious remotes. */
+  readonly notes: readonly string[];
+}
+
+export interface ExchangeOptions extends ExchangeSettings {
+  /** Set to exchange with members in the local network, too. */
+  readonly lan?: LanOptions | null;
+}
+
+/**
+ * Runs `mode` with each remote, and at the same time with members in the local network. The results
+ * list remotes first, then members. Never throws for a remote's failure.
+ */
+export async function exchange(
+  context: Context,
+  here: Repository,
+  remotes: readonly Remote[],
+  mode: SyncMode,
+  options: ExchangeOptions = {},
+): Promise<Exchanged> {
+  const { lan = null } = options;
+  const state = new ExchangeContext(context, here, options);
+  const { shared, warnings } = state;
+  // Commits the earlier lines of a batch first, so that the exchange sends them.
+  await here.work.flushGroup();
+  if (mode !== 'pull') await shared.write(() => introduceFirst(context, here));
+  const { voided } = here.replica.history;
+  await shared.settle();
+  const { pending } = here.replica.view.waiting();
+  // An error of an early update happens again in `flush`, which throws it.
+  const updater = new FileUpdater(
+    shared,
+    context.clock,
+    () => here.work.updateFiles(),
+    () => undefined,
+  );
+  const exchangeWithEach = (all: readonly Remote[]): Promise<RemoteOutcome[]> =>
+    mapConcurrent(REMOTES_AT_ONCE_MAX, all, async (remote) => {
+      const end = await exchangeOne(state, remote, mode);
+      // New commits, entries of the strong log, or content.
+      if (here.replica.dirtyNodes().length > 0) updater.schedule(SLOW_REMOTE_MS);
+      return end;
+    });
+  const [named, nearby] = await Promise.all([
+    exchangeWithEach(remotes),
+    lan && exchangeWithLan(state.lan, lan, exchangeWithEach),
+  ]);
+  // Closes the connection if no exchange has used it, because of an interruption.
+  await state.takeOpened()?.channel.close();
+  const all = [...remotes, ...(nearby?.remotes ?? [])];
+  const first = [...named, ...(nearby?.ends ?? [])];
+  const forwarded = mode === 'sync' ? await forwardToOthers(state, all, first) : first;
+  const ends =
+    lan === null ? forwarded : await nameLanOutcomes(state, lan, remotes.length, forwarded);
+  const files = await updater.flush();
+  const allSucceeded = ends.every(({ error }) => error === null);
+  const takenIn = allSucceeded ? await endTakingIn(here.replica.ports.storage) : null;
+  const conflicts = countConflicts(here.replica);
+  const lost = await quarantinedSince(here.replica, voided);
+  const hasMore = here.replica.view.waiting().pending > pending;
+  // Without its genesis commit a copy shows nothing, so each exchange says why.
+  const isEmpty = here.replica.authority.genesis() === null;
+  const early =
+    hasMore || isEmpty ? tellEarly(here.replica, waitingForTime(here.replica).early) : [];
+  const notes = [
+    ...state.lan.notes,
+    ...new Set(warnings),
+    ...early,
+    ...(lost > 0 ? [quarantineText(lost)] : []),
+  ];
+  return { ends, ...files, conflicts, notes, ...(takenIn && { takenIn }) };
+}
+
+/**
+ * Commits this device's introduction. A device that can't commit now still exchanges, and a later
+ * exchange introduces it.
+ */
+export async function introduceFirst(
+  { lockTimeoutMs }: Context,
+  { replica, signer }: Repository,
+): Promise<void> {
+  try {
+    await introduce(replica, signer, lockTimeoutMs);
+  } catch (error) {
+    if (!(error instanceof WnError)) throw error;
+  }
+}
+
+/** Sends new changes to remotes whose exchange ended before those changes arrived. */
+async function forwardToOthers(
+  state: ExchangeContext,
+  remotes: readonly Remote[],
+  ends: readonly RemoteOutcome[],
+): Promise<readonly RemoteOutcome[]> {
+  if (remotes.length < 2 || ends.every(({ received }) => received === 0)) return ends;
+  const { replica } = state.here;
+  const ours = have(replica.history);
+  const lacking = remotes.filter((_, i) => {
+    const { error, holds, mailbox } = ends[i] ?? NOTHING_EXCHANGED;
+    return mailbox || (error === null && holds !== null && beyond(replica, ours, holds) > 0);
+  });
+  const again = await mapConcurrent(REMOTES_AT_ONCE_MAX, lacking, (remote) =>
+    exchangeOne(state, remote, 'push'),
+  );
+  return withNext(ends, again);
+}
+
+/** Combines the results of a second round with those of the first. */
+export function withNext(
+  ends: readonly RemoteOutcome[],
+  again: readonly RemoteOutcome[],
+): readonly RemoteOutcome[] {
+  return ends.map((end) => {
+    const next = again.find(({ name }) => name === end.name);
+    return next === undefined ? end : addOutcomes(end, next);
+  });
+}

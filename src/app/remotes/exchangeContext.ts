@@ -1,0 +1,100 @@
+/** The state that all exchanges of one command share, and the result of each exchange. */
+import type { WnError } from '../../core/errors.js';
+import type { Connection } from '../../node/net/connection.js';
+import type { DialOptions } from '../../node/net/tcp.js';
+import type { HaveEntry } from '../../repo/history/travel.js';
+import { SharedReplica } from '../../sync/shared.js';
+import type { Context } from '../workspace/context.js';
+import type { Repository } from '../workspace/repository.js';
+import { LanDiscovery } from './connect/lanMembers.js';
+import { LoginQueue } from './connect/logins.js';
+
+/** A connection that is open before its exchange starts, as after `wn clone` asked for the workspace. */
+export interface OpenedConnection extends Connection {
+  /** The remote's first frame, if it was read already. */
+  readonly hello?: Uint8Array;
+}
+
+export interface ExchangeSettings {
+  /** The time for retries after transient errors. Default: no retries. */
+  readonly retryMs?: number;
+  /**
+   * True for runs without a user. They pause after refused logins, so that the host doesn't block
+   * this machine.
+   */
+  readonly backOffAfterRefusedLogin?: boolean;
+  /** The time limit for connecting to a remote. */
+  readonly connectMs?: number;
+  /** Set if others in this process share the replica. */
+  readonly shared?: SharedReplica;
+  /** An open connection to the only remote. */
+  readonly opened?: OpenedConnection | null;
+}
+
+/** Several exchanges may use it at the same time. */
+export class ExchangeContext {
+  /** Wraps `here.replica`. One session writes to it at a time, while others wait for the network. */
+  readonly shared: SharedReplica;
+  readonly logins = new LoginQueue();
+  readonly lan: LanDiscovery;
+  /** Messages about remotes that look suspicious but didn't fail. */
+  readonly warnings: string[] = [];
+  readonly dialOptions: DialOptions;
+  private opened: OpenedConnection | null;
+
+  constructor(
+    readonly context: Context,
+    readonly here: Repository,
+    readonly settings: ExchangeSettings = {},
+  ) {
+    const { connectMs, shared, opened = null } = settings;
+    const { signal } = context.interruption;
+    this.shared = shared ?? new SharedReplica(here.replica, here.replica.ports.clock);
+    this.lan = new LanDiscovery(context, here.replica);
+    this.dialOptions = connectMs === undefined ? {} : { connectMs, signal };
+    this.opened = opened;
+  }
+
+  /** Returns `settings.opened` at the first call. Later calls get null, and must dial. */
+  takeOpened(): OpenedConnection | null {
+    const { opened } = this;
+    this.opened = null;
+    return opened;
+  }
+}
+
+/** The result of the exchange with one remote, over all its attempts. */
+export interface RemoteOutcome {
+  readonly name: string;
+  readonly sent: number;
+  readonly received: number;
+  readonly bytes: number;
+  readonly ms: number;
+  /** Null if each side knows that the other has everything. */
+  readonly error: WnError | null;
+  /** What the remote holds after the exchange. Null if unknown. */
+  readonly holds: readonly HaveEntry[] | null;
+  /** True if the device was offline and its mailbox has all that it is known to lack. */
+  readonly mailbox: boolean;
+}
+
+export const NOTHING_EXCHANGED: Omit<RemoteOutcome, 'name'> = {
+  sent: 0,
+  received: 0,
+  bytes: 0,
+  ms: 0,
+  error: null,
+  holds: null,
+  mailbox: false,
+};
+
+/** Adds up the counts of two attempts. The rest is that of the later attempt. */
+export function addOutcomes(before: RemoteOutcome, after: RemoteOutcome): RemoteOutcome {
+  return {
+    ...after,
+    sent: before.sent + after.sent,
+    received: before.received + after.received,
+    bytes: before.bytes + after.bytes,
+    ms: before.ms + after.ms,
+  };
+}

@@ -1,0 +1,133 @@
+/**
+ * Exchanges commits with one remote: collects its mail, runs sessions until one succeeds or the
+ * retries end, and leaves mail if the device is offline. `exchangeAll.ts` does this for several
+ * remotes, and writes the files here.
+ */
+import { WnError } from '../../core/errors.js';
+import { isTransient, retry, type RetryPolicy } from '../../core/retry.js';
+import type { Remote } from '../../repo/config/settings.js';
+import type { SyncReport } from '../../sync/driver.js';
+import { isUnavailable } from '../../sync/relay/client.js';
+import type { SyncMode } from '../../sync/session/frames.js';
+import { counted } from '../results/counted.js';
+import { debug } from '../workspace/debugLog.js';
+import { interrupted, rethrowIfBug } from '../workspace/failure.js';
+import { peerWarning } from './advice.js';
+import { checkLoginPause, recordRefusedLogin } from './connect/logins.js';
+import { endpointOf, type Endpoint } from './endpoint.js';
+import {
+  addOutcomes,
+  NOTHING_EXCHANGED,
+  type ExchangeContext,
+  type RemoteOutcome,
+} from './exchangeContext.js';
+import { mailAfter, mailBefore } from './mailbox.js';
+import { explainDenial, isRefusal } from './refusals.js';
+import { rememberMet, rememberRefusal, rememberRemote } from './remotes.js';
+
+export const EXCHANGE_RETRIES: RetryPolicy = {
+  backOff: { firstMs: 500, maxMs: 30_000 },
+  retryIf: isTransient,
+  retriesMax: 64,
+};
+
+/** Returns every `WnError` in the outcome, so that one remote can't fail the others. */
+export async function exchangeOne(
+  exchange: ExchangeContext,
+  remote: Remote,
+  mode: SyncMode,
+): Promise<RemoteOutcome> {
+  const { context, here, settings } = exchange;
+  const { clock, rng, storage } = here.replica.ports;
+  const { name } = remote;
+  let total: RemoteOutcome = { name, ...NOTHING_EXCHANGED };
+  try {
+    const endpoint = endpointOf(remote, here.location.root);
+    const mail = await mailBefore(exchange, endpoint, mode).catch(rethrowIfBug);
+    const mailed = typeof mail === 'number' ? mail : 0;
+    total = { ...total, received: mailed };
+    // If the relay didn't answer, a session would wait for it in vain, too. So that failure counts
+    // as the first attempt.
+    let relayError = typeof mail === 'number' ? null : mail;
+    const attempt = async (): Promise<WnError | null> => {
+      const outcome = relayError
+        ? failed(name, relayError)
+        : await trySession(exchange, endpoint, mode);
+      relayError = null;
+      total = addOutcomes(total, outcome);
+      debug(context, 'exchange', () => `${mode} with ${name}: ${describe(outcome)}`);
+      return outcome.error;
+    };
+    if (settings.backOffAfterRefusedLogin === true) await checkLoginPause(storage, clock, name);
+    await retry({ clock, rng }, retryPolicy(exchange, name), async () => {
+      const error = await attempt();
+      if (error !== null) throw error;
+    }).catch(rethrowIfBug);
+    await recordRefusedLogin(storage, clock, name, total.error);
+    const mailbox = await mailAfter(exchange, endpoint, mode, total.error);
+    // The device may have come online and emptied its mailbox just before our mail arrived.
+    if (mailbox && (await attempt()) === null) return total;
+    const isDoneByMail = mailbox || (mailed > 0 && isUnavailable(total.error));
+    return isDoneByMail ? { ...total, error: null, mailbox } : total;
+  } catch (error) {
+    return { ...total, error: rethrowIfBug(error) };
+  }
+}
+
+function retryPolicy({ context, settings }: ExchangeContext, name: string): RetryPolicy {
+  return {
+    ...EXCHANGE_RETRIES,
+    forMs: settings.retryMs ?? 0,
+    signal: context.interruption.signal,
+    onRetry: ({ message }, delayMs) =>
+      debug(context, 'retry', () => `${name} in ${Math.round(delayMs)} ms, after: ${message}`),
+  };
+}
+
+function failed(name: string, error: WnError): RemoteOutcome {
+  return { name, ...NOTHING_EXCHANGED, error };
+}
+
+function describe({ sent, received, bytes, ms, error }: RemoteOutcome): string {
+  const counts = `sent ${counted(sent, 'commit')}, received ${received}, ${bytes} bytes, ${ms} ms`;
+  return error === null ? counts : `${counts}; failed: ${error.message}`;
+}
+
+async function trySession(
+  exchange: ExchangeContext,
+  endpoint: Endpoint,
+  mode: SyncMode,
+): Promise<RemoteOutcome> {
+  const { name } = endpoint.remote;
+  try {
+    if (exchange.context.interruption.signal.aborted) throw interrupted();
+    const report = await runSession(exchange, endpoint, mode);
+    const { sent, received, bytes, ms, error, peerHave: holds } = report;
+    const warning = peerWarning(report);
+    if (warning !== null) exchange.warnings.push(`${name}: ${warning}`);
+    return { name, sent, received, bytes, ms: Math.round(ms), error, holds, mailbox: false };
+  } catch (error) {
+    return failed(name, rethrowIfBug(error));
+  }
+}
+
+/**
+ * Runs a single session, and stores the remote's state for `wn status`. Throws errors that prevent
+ * the session from starting.
+ */
+export async function runSession(
+  exchange: ExchangeContext,
+  endpoint: Endpoint,
+  mode: SyncMode,
+): Promise<SyncReport> {
+  const { remote, mailbox, checksRights } = endpoint;
+  const { ports } = exchange.here.replica;
+  const report = await endpoint.exchange(exchange, mode);
+  const have = report.peerHave ?? [];
+  await Promise.all([
+    report.ok && rememberRemote(ports, remote.name, have),
+    checksRights && isRefusal(report.error) && rememberRefusal(ports, remote.name),
+    report.ok && mailbox !== null && rememberMet(ports.storage, mailbox.device, have),
+  ]);
+  return { ...report, error: explainDenial(exchange.here, remote, report.error) };
+}

@@ -1,0 +1,125 @@
+/**
+ * Exchanges commits with another copy on this machine, such as one on a USB drive. This process runs
+ * both sides of the session, and updates the files there.
+ */
+import { WnError } from '../../core/errors.js';
+import { quotedIfNeeded } from '../../core/text/shellWord.js';
+import { CLOCK_AHEAD_MAX_MS } from '../../core/limits.js';
+import { diskTimeMs } from '../../node/disk/diskClock.js';
+import { settleDue } from '../../repo/runs.js';
+import { settingOf } from '../../repo/config/setting.js';
+import type { Remote } from '../../repo/config/settings.js';
+import type { SyncReport } from '../../sync/driver.js';
+import type { SyncMode } from '../../sync/session/frames.js';
+import { KeptCheckpoints, peerCheckpointPath } from '../../sync/checkpointStore.js';
+import { syncStores, takeFrom } from '../../sync/path.js';
+import { ReplicaStore } from '../../sync/replicaStore.js';
+import { leaveRemade } from '../../tree/commit/clockAhead.js';
+import type { Context } from '../workspace/context.js';
+import { repositoryAt } from '../workspace/location.js';
+import { isLeftBehind } from '../workspace/worktree.js';
+import { asThere, openAt, type Repository } from '../workspace/repository.js';
+import { tellApart } from '../results/clocks.js';
+import { remoteFile } from '../../sync/remoteFiles.js';
+import type { ExchangeContext } from './exchangeContext.js';
+import { ITS_RIGHT_IS_OVER } from './refusals.js';
+
+export async function exchangeOverFolder(
+  { context, here, shared, warnings }: ExchangeContext,
+  remote: Remote,
+  folder: string,
+  mode: SyncMode,
+): Promise<SyncReport> {
+  const there = await asRemoteFault(remote, () => openRemote(context, here, remote, folder));
+  try {
+    await settleDue(there.replica);
+    const { clock, rng, storage } = here.replica.ports;
+    const nearCheckpoints = new KeptCheckpoints(storage, () =>
+      remoteFile(remote.name, 'checkpoint'),
+    );
+    const farCheckpoints = new KeptCheckpoints(there.replica.ports.storage, peerCheckpointPath);
+    const near = shared.store(nearCheckpoints);
+    const far = new ReplicaStore(there.replica, farCheckpoints);
+    const { signal } = context.interruption;
+    const hasFarLostRight = !near.admit(far.device, far.credential()).ok;
+    if (hasFarLostRight && mode !== 'push' && far.admit(near.device, near.credential()).ok) {
+      warnings.push(`${remote.name}: ${ITS_RIGHT_IS_OVER}, so nothing was sent there`);
+      const taken = await shared.read(() => takeFrom(near, far, { clock }));
+      await nearCheckpoints.save();
+      return taken;
+    }
+    const { near: report } = await shared.read(() =>
+      syncStores(near, far, mode, { clock, rng }, { signal }, (end) => shared.channel(end)),
+    );
+    if (mode !== 'pull') {
+      await asRemoteFault(remote, async () => {
+        await leaveRemade(there.own);
+        await receiveIn(there);
+      });
+    }
+    await Promise.all([nearCheckpoints.save(), farCheckpoints.save()]);
+    const aheadMs = clock.wallMs() - (diskTimeMs(there.location.data) ?? clock.wallMs());
+    if (Math.abs(aheadMs) > CLOCK_AHEAD_MAX_MS) warnings.push(tellApart(remote.name, aheadMs));
+    return report;
+  } finally {
+    await there.close();
+  }
+}
+
+/** Updates the files of a copy that others push to, unless its owner has disabled that. */
+export async function receiveIn({ location, replica, work }: Repository): Promise<void> {
+  // The data of a removed Git worktree takes commits, but has no files.
+  if (isLeftBehind(location)) return;
+  if (settingOf(replica.config, 'receive.materialise')) await work.updateFiles();
+}
+
+/** Errors with the same meaning on both sides. */
+const SAME_ON_BOTH_SIDES: ReadonlySet<string> = new Set([
+  'unreachable',
+  'denied',
+  'busy',
+  'interrupted',
+  'usage',
+]);
+
+/** Turns errors of the remote's disk or data into `unreachable`, because this copy is fine. */
+async function asRemoteFault<T>(remote: Remote, work: () => Promise<T>): Promise<T> {
+  try {
+    return await work();
+  } catch (error) {
+    if (!(error instanceof WnError) || SAME_ON_BOTH_SIDES.has(error.code)) throw error;
+    throw new WnError('unreachable', `at ${remote.name}: ${error.message}`, {
+      hint: error.hint ?? 'what arrived is kept; fix that, then run the command again',
+      details: { reason: error.code },
+      cause: error,
+    });
+  }
+}
+
+/** Opens the copy in `folder`. Throws `unreachable` unless it is another copy of this workspace. */
+export async function openRemote(
+  context: Context,
+  here: Repository,
+  remote: Remote,
+  folder: string,
+): Promise<Repository> {
+  const location = repositoryAt(folder);
+  if (location === null) {
+    throw new WnError('unreachable', `no wn repository at ${folder}`, {
+      hint:
+        `nothing was exchanged; is the disk there? to make a first copy on it: wn clone . ${quotedIfNeeded(folder)}; ` +
+        `if another program carries the folder to other machines: wn remote add ${remote.name} ${quotedIfNeeded(`file:${folder}`)}`,
+    });
+  }
+  if (location.data === here.location.data) {
+    throw new WnError('unreachable', `${remote.name} is this repository itself`, {
+      hint: 'remove it: wn remote remove',
+    });
+  }
+  const there = await openAt(asThere(context, location), location);
+  if (there.replica.ws === here.replica.ws) return there;
+  await there.close();
+  throw new WnError('unreachable', `${folder} holds another workspace`, {
+    hint: 'nothing was exchanged; change the address with: wn remote add',
+  });
+}

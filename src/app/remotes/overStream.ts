@@ -1,0 +1,58 @@
+/** Exchanges commits with a `wn` on another machine, over any connection that leads to it. */
+import { SSH_LOGIN_MS } from '../../core/limits.js';
+import type { Connection } from '../../node/net/connection.js';
+import type { Remote } from '../../repo/config/settings.js';
+import { KeptCheckpoints, lastPeer } from '../../sync/checkpointStore.js';
+import { runSync, type SyncReport } from '../../sync/driver.js';
+import { remoteFile } from '../../sync/remoteFiles.js';
+import type { SyncMode } from '../../sync/session/frames.js';
+import { tellHeldBack } from '../results/clocks.js';
+import type { ExchangeContext, OpenedConnection } from './exchangeContext.js';
+
+interface StreamDialer {
+  readonly connect: () => Promise<Connection>;
+  /** True if connecting may ask the user for a passphrase. */
+  readonly mayPrompt?: boolean;
+}
+
+export async function exchangeOverStream(
+  exchange: ExchangeContext,
+  remote: Remote,
+  { connect, mayPrompt = false }: StreamDialer,
+  mode: SyncMode,
+): Promise<SyncReport> {
+  const { context, here, shared, logins, warnings } = exchange;
+  const { clock, rng, storage } = here.replica.ports;
+  const checkpoints = new KeptCheckpoints(storage, () => remoteFile(remote.name, 'checkpoint'));
+  const store = shared.store(checkpoints);
+  const { connection, report } = await logins.run(
+    mayPrompt && context.interactive,
+    async (watchLogin) => {
+      const connection: OpenedConnection = exchange.takeOpened() ?? (await connect());
+      const { channel, hello } = connection;
+      const report = await shared.read(() =>
+        runSync(
+          store,
+          shared.channel(watchLogin(channel)),
+          { clock, rng },
+          {
+            mode,
+            likely: lastPeer(storage, remote.name),
+            ...(hello !== undefined && { hello }),
+            // The user may be typing a passphrase, or a jump host may be slow.
+            admissionMs: SSH_LOGIN_MS,
+            signal: context.interruption.signal,
+          },
+        ),
+      );
+      return { connection, report };
+    },
+  );
+  if (report.heldBack > 0)
+    warnings.push(tellHeldBack(remote.name, report.heldBack, clock.wallMs()));
+  // Waits until the remote has updated its files, so that they are current when the command ends.
+  if (report.ok && report.sent + report.blobsSent > 0) await connection.gone();
+  const fault = report.error?.code === 'unreachable' ? await connection.fault() : null;
+  await checkpoints.save();
+  return fault === null ? report : { ...report, error: fault };
+}

@@ -1,0 +1,57 @@
+/** Explains exchanges that ended with `denied`: which side lacks a right, and what to do. */
+import { WnError } from '../../core/errors.js';
+import type { DeviceId } from '../../core/model/ids.js';
+import type { Replica } from '../../repo/replica.js';
+import type { Remote } from '../../repo/config/settings.js';
+import { lastPeer } from '../../sync/checkpointStore.js';
+import type { Repository } from '../workspace/repository.js';
+import { widestOf } from '../results/capabilities.js';
+import { ifNewAnchor } from './advice.js';
+
+/** True if the remote refused this device. Only that kind of `denied` comes with a hint. */
+export function isRefusal(error: WnError | null): boolean {
+  return error?.code === 'denied' && error.hint !== undefined;
+}
+
+export const ITS_RIGHT_IS_OVER = 'its device has no valid right to this workspace';
+
+/**
+ * Adds a hint to a `denied` error. If this side refused the remote, the session's error says little,
+ * because the remote gets to read it too. Returns other errors as they are.
+ */
+export function explainDenial(
+  { replica }: Repository,
+  remote: Remote,
+  error: WnError | null,
+): WnError | null {
+  if (error?.code !== 'denied') return error;
+  if (isRefusal(error)) {
+    const { message, hint = '', details } = error;
+    return new WnError('denied', message, { hint: hint + ifNewAnchor(remote), details });
+  }
+  return rightIsOver(replica, remote, lastPeer(replica.ports.storage, remote.name), error);
+}
+
+/** The error for a remote whose right has ended. `device` is the remote's device, if known. */
+export function rightIsOver(
+  replica: Replica,
+  { name }: Remote,
+  device: DeviceId | null,
+  cause: WnError | null,
+): WnError {
+  const hint =
+    device !== null && wasRevoked(replica, device)
+      ? `its right was revoked; to remove it: wn remote remove ${name}; to let it in again, run there ` +
+        'wn request, and here wn cap grant LINE'
+      : 'to fetch its earlier commits, run there wn bundle FILE, and here wn unbundle FILE; ' +
+        'to renew its right, run here wn invite, and there wn join TICKET or wn anchor allow TICKET';
+  return new WnError('denied', ITS_RIGHT_IS_OVER, { hint, details: cause?.details ?? {}, cause });
+}
+
+/** True if the right was revoked, false if it expired. */
+export function wasRevoked(replica: Replica, device: DeviceId): boolean {
+  const { authority } = replica;
+  const last = widestOf(replica, device);
+  const chain = last && authority.chainOf(last.id);
+  return chain !== null && authority.isRevoked(chain, null);
+}
