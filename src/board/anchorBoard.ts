@@ -8,7 +8,8 @@ import { NewsFeed, type BoardSession } from './cards/session.js';
 import { Guests } from './cards/guests.js';
 import type { GuestHost } from '../app/group/guest.js';
 import { readBrowserTicket } from '../app/rights/tickets.js';
-import { placeOfWorkspace, type Hosted, type Hosts } from '../app/servers/hosts.js';
+import type { RunningBoard } from '../app/servers/anchor.js';
+import type { AnchorWorkspaces, HostedWorkspace } from '../app/servers/anchorWorkspaces.js';
 import type { Context } from '../app/workspace/context.js';
 import { toFailure } from '../app/workspace/failure.js';
 import { repositoryOf } from '../app/workspace/repository.js';
@@ -26,22 +27,14 @@ export interface AnchorBoardWish {
   readonly readTls: () => Tls | null;
 }
 
-export interface AnchorBoard {
-  readonly address: string;
-  /** Throws if the certificate's files are invalid, and keeps the old certificate. */
-  reload(): void;
-  close(): Promise<void>;
-}
-
-/** `root` is the anchor's folder. `note` receives problems for the log. */
+/** `note` receives problems for the log. */
 export async function serveAnchorBoard(
   context: Context,
-  root: string,
-  hosts: Hosts,
+  workspaces: AnchorWorkspaces,
   { host, port, tls, readTls }: AnchorBoardWish,
   note: (text: string) => Promise<void>,
-): Promise<AnchorBoard> {
-  const sites = new Sites(context, root, hosts, note);
+): Promise<RunningBoard> {
+  const sites = new Sites(context, workspaces, note);
   const siteAt = (path: string): Promise<Site | null> => sites.at(path);
   const board = new BoardServer({ clock: context.clock, siteAt, hasOtherNames: true });
   const advice = `${ADVICE}: --board HOST:PORT`;
@@ -67,8 +60,7 @@ class Sites {
 
   constructor(
     private readonly context: Context,
-    private readonly root: string,
-    private readonly hosts: Hosts,
+    private readonly workspaces: AnchorWorkspaces,
     private readonly note: (text: string) => Promise<void>,
   ) {
     // Each open board adds a listener, so many listeners aren't a leak.
@@ -81,8 +73,10 @@ class Sites {
     if (workspace === null) return null;
     const known = this.open.get(workspace);
     if (known !== undefined) return known;
-    const hosted = await this.hosts.enter(workspace);
+    const hosted = await this.workspaces.acquire(workspace);
     if (hosted === null) return null;
+    // Another request may have opened the site meanwhile.
+    if (this.open.has(workspace)) hosted.release();
     const opening = this.open.get(workspace) ?? this.enter(workspace, hosted);
     this.open.set(workspace, opening);
     opening.catch(() => this.open.delete(workspace));
@@ -94,10 +88,13 @@ class Sites {
     for (const site of this.open.values()) await (await site.catch(() => null))?.close();
   }
 
-  private async enter(workspace: WorkspaceId, { shared, leave }: Hosted): Promise<OpenSite> {
+  private async enter(
+    workspace: WorkspaceId,
+    { shared, release }: HostedWorkspace,
+  ): Promise<OpenSite> {
     const { context } = this;
     const onError = (error: unknown): void => void this.note(toFailure(error).message);
-    const location = placeOfWorkspace(this.root, workspace);
+    const location = this.workspaces.folder.locate(workspace);
     const repository = repositoryOf(context, location, shared.replica);
     const live = new LiveWorkspace(context, repository, {
       shared,
@@ -120,7 +117,7 @@ class Sites {
       await running;
       await live.close();
       await guests.close();
-      leave();
+      release();
     };
     return { path, signIn, close };
   }

@@ -1,7 +1,7 @@
 /** `wn anchor`: runs an always-on peer for many workspaces. */
 import { Flags, ServerCommand } from '../cli/command.js';
 import { runAnchor, type AnchorOptions } from '../app/servers/anchor.js';
-import { placeOf } from '../app/servers/serve.js';
+import { parseListenAddress } from '../app/servers/listen.js';
 import { serveAnchorBoard } from '../board/anchorBoard.js';
 import { readTls, type Tls } from '../board/server.js';
 import { isEverywhere, NAME_ANCHOR } from '../app/remotes/connect/address.js';
@@ -71,19 +71,19 @@ export default class Anchor extends ServerCommand<typeof Anchor> {
 
   protected async execute(): Promise<void> {
     const { root, listen, http, board } = this.flags;
-    const beside = board === undefined ? {} : { beside: this.boardAt(board) };
-    await runAnchor(this.context, { root, listen, http: http ?? null, ...beside }, (said) => {
-      const next = isEverywhere(said.address) ? `; ${NAME_ANCHOR}` : '';
-      const all = [said.address, said.http, ...(said.board === undefined ? [] : [said.board])];
-      return this.announce({ ...said }, `listening: ${all.join(', ')}${next}`);
+    const withBoard = board === undefined ? {} : { startBoard: this.boardAt(board) };
+    await runAnchor(this.context, { root, listen, http: http ?? null, ...withBoard }, (ready) => {
+      const next = isEverywhere(ready.address) ? `; ${NAME_ANCHOR}` : '';
+      const all = [ready.address, ready.http, ...(ready.board === undefined ? [] : [ready.board])];
+      return this.announce({ ...ready }, `listening: ${all.join(', ')}${next}`);
     });
   }
 
-  private boardAt(place: string): NonNullable<AnchorOptions['beside']> {
+  private boardAt(place: string): NonNullable<AnchorOptions['startBoard']> {
     const { 'tls-cert': cert, 'tls-key': key } = this.flags;
     const read = (): Tls | null => readTls(this.context.cwd, cert, key);
-    const options = { ...placeOf(place), tls: read(), readTls: read };
-    return (context, root, hosts) =>
-      serveAnchorBoard(context, root, hosts, options, (text) => this.notice(text));
+    const options = { ...parseListenAddress(place), tls: read(), readTls: read };
+    return (context, workspaces) =>
+      serveAnchorBoard(context, workspaces, options, (text) => this.notice(text));
   }
 }

@@ -5,7 +5,7 @@ import { DEFAULT_QUEUE } from '../jobs/client/load.js';
 import { nothingDue, Worker as JobWorker, type Worked } from '../jobs/worker/worker.js';
 import { sandboxFor } from '../jobs/worker/sandbox.js';
 import { showPlace } from '../app/remotes/connect/address.js';
-import { placeOf } from '../app/servers/serve.js';
+import { parseListenAddress } from '../app/servers/listen.js';
 import { deviceKey } from '../app/workspace/repository.js';
 import { leaseOf, timeoutFlag } from '../cli/options/groupFlags.js';
 import { JOB_DRAIN_MS_MAX, JOB_LEASE_MS } from '../jobs/model/limits.js';
@@ -91,7 +91,7 @@ export default class Worker extends WnCommand<typeof Worker, Worked> {
       confine,
     );
     if (http !== undefined) {
-      const { host, port } = await worker.serveStatus(placeOf(http));
+      const { host, port } = await worker.serveStatus(parseListenAddress(http));
       await this.notice(`status at http://${showPlace({ host, port })}/metrics`);
     }
     if (!once) {

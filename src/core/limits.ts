@@ -322,8 +322,6 @@ export const RELAY_BUFFERED_BYTES_MAX = 64 * MIB;
 export const RELAY_UNPROVEN_BYTES_MAX = 256;
 /** When the relay stops, running sessions get this long to finish. */
 export const RELAY_DRAIN_MS = 10_000;
-/** Log lines of one kind in a second. Further ones are only counted. */
-export const RELAY_LOG_LINES_PER_SECOND = 20;
 
 // Daemons with an HTTP status page, and the anchor (src/app/servers)
 export const HTTP_CONNECTIONS_MAX = 32;
@@ -358,15 +356,10 @@ export const ANCHOR_SIGNATURES_SHARE = 0.2;
  */
 export const ANCHOR_SIGNATURES_PER_ASKED = 4;
 export const ANCHOR_ASKED_BYTES_PER_SIGNATURE = 1 * KIB;
-/** Workspaces without connections that stay open. */
-export const ANCHOR_IDLE_OPEN_MAX = 32;
 export const ANCHOR_CONFIG_BYTES_MAX = 64 * KIB;
 export const ANCHOR_DEVICES_MAX = 1_024;
 /** When the anchor stops, running exchanges get this long to finish. */
 export const ANCHOR_DRAIN_MS = 9_000;
-/** Log lines about refusals in a second. Further ones are only counted. */
-export const ANCHOR_REFUSAL_LINES_PER_SECOND = 20;
-export const LOG_TEXT_CHARS_MAX = 500;
 
 // Anchors that vote (src/app/group/voter.ts)
 /** Consensus groups with a label of their own in the metrics. */
@@ -376,8 +369,6 @@ export const ANCHOR_GROUP_LABELS_MAX = 64;
 export const LIVE_SIGNS_PER_IDLE_TIME = 3;
 /** Followers get new commits at once, but at most once within this time. */
 export const FORWARD_MS = 100;
-/** Interval at which a follower checks for new local commits. */
-export const FOLLOW_LOOK_MS = 100;
 /** Interval at which a process that keeps running asks the consensus group for new decisions. */
 export const WATCH_GROUP_MS = 1_000;
 

@@ -2,11 +2,12 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
-import { Hosts, placeOfWorkspace } from '../../src/app/servers/hosts.js';
-import { realWorld } from '../../src/node/world/world.js';
+import { AnchorFolder } from '../../src/app/servers/anchorFolder.js';
+import { AnchorWorkspaces } from '../../src/app/servers/anchorWorkspaces.js';
 import { repositoryAt, type Location } from '../../src/app/workspace/location.js';
 import { openAt, workingIn } from '../../src/app/workspace/repository.js';
-import { WorkspaceServer } from '../../src/app/servers/workspaceServer.js';
+import { CopyHost } from '../../src/app/servers/copyHost.js';
+import { encodeMessage, NONCE_BYTES, SYNC_VERSIONS } from '../../src/sync/session/frames.js';
 import { nodeClock } from '../../src/node/clock.js';
 import { joinedChannels } from '../../src/sync/path.js';
 import { Device, discard, PRODUCT_TEST_MS, scratch } from '../support/device.js';
@@ -14,6 +15,16 @@ import { openingNoneTwice } from '../support/openonce.js';
 import { memoryContext } from './memory.js';
 
 const CALLERS = 40;
+/** The server opens its workspace only for a caller that has greeted. */
+const STRANGERS_GREETING = encodeMessage({
+  type: 'hello',
+  versions: SYNC_VERSIONS,
+  workspace: '11'.repeat(32),
+  device: '22'.repeat(32),
+  mode: 'pull',
+  credential: new Uint8Array(),
+  nonce: new Uint8Array(NONCE_BYTES),
+});
 
 describe('a workspace that closes when the last has left', function () {
   this.timeout(PRODUCT_TEST_MS);
@@ -35,17 +46,17 @@ describe('a workspace that closes when the last has left', function () {
   const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
   it('is not opened again before that, whenever somebody calls', async () => {
-    const served = new WorkspaceServer(context, location, assert.ifError);
+    const served = new CopyHost(context, location, assert.ifError);
     const answers: Promise<unknown>[] = [];
     await openingNoneTwice(async () => {
       for (let caller = 0; caller < CALLERS; caller++) {
         const [near, far] = joinedChannels();
-        await near.close();
-        answers.push(served.answer(far));
+        await near.send(STRANGERS_GREETING);
+        answers.push(served.answer(far, 'a stranger'));
         for (let turns = 0; turns < caller % 8; turns++) await turn();
       }
       for (const error of await Promise.all(answers)) {
-        assert.match(String(error), /ended too early/);
+        assert.match(String(error), /no such workspace here/);
       }
     });
   });
@@ -65,22 +76,20 @@ describe('a workspace that closes when the last has left', function () {
     const repository = await openAt(context, location);
     const { ws } = repository.replica;
     await repository.close();
-    const place = placeOfWorkspace(join(folder, 'anchor'), ws);
+    const anchorFolder = new AnchorFolder(join(folder, 'anchor'));
+    const place = anchorFolder.locate(ws);
     mkdirSync(place.root, { recursive: true });
     renameSync(location.data, place.data);
-    const hosts = new Hosts(
-      memoryContext({ ...realWorld, lockTimeoutMs: 10_000 }),
-      join(folder, 'anchor'),
-    );
+    const hosts = new AnchorWorkspaces(context, anchorFolder, assert.ifError);
     await openingNoneTwice(async () => {
       for (let caller = 0; caller < CALLERS; caller++) {
-        const hosted = await hosts.enter(ws);
+        const hosted = await hosts.acquire(ws);
         assert.equal(hosted?.shared.replica.ws, ws);
-        hosted.leave();
-        hosts.closeIdle(0);
+        hosted.release();
+        hosts.pool.closeIdle(0);
         if (caller % 2 === 0) await turn();
       }
-      await hosts.closeAll();
+      await hosts.pool.closeAll();
     });
   });
 });

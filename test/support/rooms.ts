@@ -31,7 +31,7 @@ export const INTERFACES: Readonly<Record<string, string>> = {
     'audit chains delegating devices ending granting holders leaving lostTicket quarantine ' +
     'revoking sorting tickets',
   'app/schedule': 'schedule unattended',
-  'app/servers': 'allow anchor hosts relay serve serveLan serveRelay',
+  'app/servers': 'allow anchor anchorWorkspaces listen log relay serve serveLan serveRelay',
   'app/strong': 'commitLevel makeReceipt resume strongCommit undoHint verifyReceipt',
   'app/sync': 'synchronise',
   'app/workspace':

@@ -7,8 +7,6 @@
  *   asked    = [name, [[cap, sig]…]]      follows a greeting for `host`; the anchor's own capability is last
  *   answered = [seat]                      or an ERROR of a session
  */
-import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import {
   asArray,
   asBytes,
@@ -18,14 +16,13 @@ import {
 } from '../../core/encoding/canonical.js';
 import { idBytes, toHex, utf8 } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
-import { parseDevice, showDevice, type DeviceId, type WorkspaceId } from '../../core/model/ids.js';
+import type { WorkspaceId } from '../../core/model/ids.js';
 import { CAP_DEPTH_MAX, NAME_BYTES_MAX, SYNC_UNPROVEN_FRAME_BYTES } from '../../core/limits.js';
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import type { Clock, SecureChannel } from '../../core/ports.js';
 import { decodeCap, encodeCap, type SignedCap } from '../../caps/cap.js';
 import { isSigned } from '../../caps/attenuate.js';
 import type { Seat } from '../../consensus/strong/types.js';
-import { createFile } from '../../node/disk/durable.js';
 import { decodeMessage, encodeMessage, type Hello } from '../../sync/session/frames.js';
 import { refuse, type Greeting } from '../../sync/session/readHello.js';
 import { notAdmitted } from '../../sync/session/hello.js';
@@ -115,22 +112,4 @@ function broughtIn(frame: Uint8Array, workspace: WorkspaceId): Brought {
     throw new WnError('invalid', 'no right to host a workspace under');
   }
   return { workspace, name: text, caps };
-}
-
-const OWNER_FILE = 'owner';
-
-/**
- * Checks that a device may bring workspaces. If the configuration names no owners, the first device
- * that comes to an empty anchor becomes its owner for good.
- */
-export async function mayBring(
-  root: string,
-  owners: ReadonlySet<DeviceId> | null,
-  device: DeviceId,
-  hostsNothing: boolean,
-): Promise<boolean> {
-  if (owners !== null) return owners.has(device);
-  const file = join(root, OWNER_FILE);
-  if (hostsNothing && (await createFile(file, utf8(`${showDevice(device)}\n`)))) return true;
-  return existsSync(file) && parseDevice(readFileSync(file, 'utf8').trimEnd()) === device;
 }

@@ -2,25 +2,17 @@
  * `wn anchor allow`: lets an anchor host a workspace, by a ticket. Works offline. The first member
  * that syncs sends the data; the ticket's root capability proves its membership.
  */
-import { closeSync, mkdirSync, openSync, rmSync, statSync, type Stats } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { closeSync, openSync, statSync, type Stats } from 'node:fs';
+import { resolve } from 'node:path';
 import { decodeTicket, redeem, type Ticket } from '../../caps/ticket.js';
 import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import { hlcFromMs, showTime } from '../../core/model/hlc.js';
 import { showId } from '../../core/model/ids.js';
-import type { DeviceKey } from '../../node/home.js';
-import { createRoot } from '../../node/disk/trustedRoot.js';
-import { adoptWorkspace } from '../../repo/birth.js';
-import { writeJoining } from '../../repo/config/settings.js';
 import type { Context } from '../workspace/context.js';
-import type { Location } from '../workspace/location.js';
-import { deviceKeyIn, portsOf } from '../workspace/repository.js';
-import { readAddress } from './anchorAddress.js';
-import type { Brought } from '../remotes/hostRequest.js';
-import { isHosted, placeOfWorkspace } from './hosts.js';
+import { AnchorFolder } from './anchorFolder.js';
 
-export interface Allowed {
+export interface AllowResult {
   readonly workspace: string;
   readonly name: string;
   readonly path: string;
@@ -32,17 +24,12 @@ export interface Allowed {
   readonly renewed: boolean;
 }
 
-/** The anchor's own device key, stored in its root folder. */
-export function anchorKey(root: string, context: Context): Promise<DeviceKey> {
-  return deviceKeyIn(context, join(root, 'device'));
-}
-
 /** Throws `not_found`, `invalid_ticket`, `expired` or `denied`. */
 export async function allowWorkspace(
   context: Context,
   folder: string,
   ticketText: string,
-): Promise<Allowed> {
+): Promise<AllowResult> {
   const root = resolve(context.cwd, folder);
   const ticket = decodeTicket(ticketText, context.clock.wallMs());
   const owner = statSync(root, { throwIfNoEntry: false });
@@ -52,7 +39,7 @@ export async function allowWorkspace(
       hint: 'nothing was changed; give the --root of the anchor, or make a new folder: mkdir -m 700 DIR',
     });
   }
-  return asOwner(root, owner, () => allowAt(context, root, ticket));
+  return asOwner(root, owner, () => addByTicket(context, new AnchorFolder(root), ticket));
 }
 
 /**
@@ -63,7 +50,7 @@ async function asOwner<T>(root: string, { uid, gid }: Stats, work: () => Promise
   const [own, ownGroup] = [process.geteuid?.(), process.getegid?.()];
   if (own !== 0 || ownGroup === undefined || uid === own) return work();
   try {
-    become(root, uid, gid);
+    switchUser(root, uid, gid);
     return await work();
   } finally {
     process.seteuid?.(own);
@@ -75,7 +62,7 @@ async function asOwner<T>(root: string, { uid, gid }: Stats, work: () => Promise
  * Switches the user, and checks that this user can read the program. Parts of it load only when
  * they are used.
  */
-function become(root: string, uid: number, gid: number): void {
+function switchUser(root: string, uid: number, gid: number): void {
   const [, program] = process.argv;
   try {
     process.setegid?.(gid);
@@ -89,44 +76,24 @@ function become(root: string, uid: number, gid: number): void {
   }
 }
 
-async function allowAt(context: Context, root: string, ticket: Ticket): Promise<Allowed> {
-  const key = await anchorKey(root, context);
+async function addByTicket(
+  context: Context,
+  folder: AnchorFolder,
+  ticket: Ticket,
+): Promise<AllowResult> {
+  const key = await folder.loadKey(context);
   const device = toHex(key.publicKey);
   const caps = redeem(ticket, device, context.clock.wallMs(), context.rng);
   const exp = caps.at(-1)?.cap.exp ?? null;
   const { ws: workspace, name } = ticket;
-  const { place, renewed } = await hostWorkspace(context, root, key, { workspace, name, caps });
-  const base = readAddress(root);
+  const { renewed } = await folder.add(context, key, { workspace, name, caps });
+  const base = folder.readAddress();
   return {
     workspace: showId(workspace),
     name,
-    path: place.root,
+    path: folder.locate(workspace).root,
     address: base === null ? null : `${base}/${showId(workspace)}`,
     expires: exp === null ? null : showTime(hlcFromMs(exp)),
     renewed,
   };
-}
-
-/** Creates a copy for a workspace. If the anchor already hosts it, only replaces its capability. */
-export async function hostWorkspace(
-  context: Context,
-  root: string,
-  key: DeviceKey,
-  { workspace, name, caps }: Brought,
-): Promise<{ readonly place: Location; readonly renewed: boolean }> {
-  const place = placeOfWorkspace(root, workspace);
-  const joining = { deviceName: key.name, caps };
-  if (isHosted(place)) {
-    await writeJoining(portsOf(context, place).storage, joining);
-    return { place, renewed: true };
-  }
-  rmSync(place.data, { recursive: true, force: true });
-  mkdirSync(place.root, { recursive: true, mode: 0o700 });
-  await createRoot(place.data);
-  const device = toHex(key.publicKey);
-  const settings = { 'receive.materialise': false };
-  const config = { workspace, name, device, remotes: [], settings };
-  const replica = await adoptWorkspace(portsOf(context, place), config, joining);
-  await replica.close();
-  return { place, renewed: false };
 }

@@ -1,31 +1,28 @@
 /**
- * Tracks the callers connected to an anchor. Rate limits apply per device, so its connections share
- * them.
+ * The callers that are connected to an anchor. All connections of a device share its rate limits,
+ * or it could raise them by connecting more often.
  */
 import type { DeviceId } from '../../core/model/ids.js';
 import type { Clock } from '../../core/ports.js';
 import { TokenBucket } from '../../sync/tokenBucket.js';
-import type { RateLimiter } from '../../sync/shared.js';
 import type { AnchorConfig } from './anchorConfig.js';
+import type { Caller } from './sessionServer.js';
 
-export interface Caller {
-  readonly device: DeviceId;
-  readonly toll: RateLimiter;
-  readonly signal: AbortSignal;
-  /** True while it only waits for new commits, so that it can be disconnected at any time. */
-  following: boolean;
-  readonly leave: () => void;
-}
-
-interface Allowance {
+interface DeviceLimits {
   readonly bytes: TokenBucket;
   readonly signatures: TokenBucket;
-  users: number;
+  connections: number;
+}
+
+interface CallerState {
+  readonly device: DeviceId;
+  readonly limits: DeviceLimits;
+  readonly controller: AbortController;
 }
 
 export class Callers {
-  private readonly all = new Map<Caller, AbortController>();
-  private readonly allowances = new Map<DeviceId, Allowance>();
+  private readonly connected = new Map<Caller, CallerState>();
+  private readonly limits = new Map<DeviceId, DeviceLimits>();
 
   constructor(
     private readonly clock: Clock,
@@ -33,70 +30,68 @@ export class Callers {
   ) {}
 
   get size(): number {
-    return this.all.size;
+    return this.connected.size;
   }
 
-  get following(): number {
-    return [...this.all.keys()].filter((caller) => caller.following).length;
+  get followers(): number {
+    return [...this.connected.keys()].filter((caller) => caller.isFollowing).length;
   }
 
-  /** `heard` receives the size of all incoming data. */
-  enter(device: DeviceId, heard: (bytes: number) => void): Caller {
-    const allowance = this.allowanceOf(device);
-    allowance.users += 1;
+  /** `onBytes` receives the size of each frame that arrives in an exchange. */
+  add(device: DeviceId, from: string, onBytes: (count: number) => void): Caller {
+    const limits = this.limitsOf(device);
+    limits.connections += 1;
     const controller = new AbortController();
     const caller: Caller = {
-      device,
+      from,
       signal: controller.signal,
-      following: false,
-      toll: {
+      isFollowing: false,
+      rateLimiter: {
         bytes: (count) => {
-          heard(count);
-          return allowance.bytes.take(count);
+          onBytes(count);
+          return limits.bytes.take(count);
         },
-        signatures: (count) => allowance.signatures.take(count),
-      },
-      leave: () => {
-        if (!this.all.delete(caller)) return;
-        allowance.users -= 1;
-        this.forgetFull();
+        signatures: (count) => limits.signatures.take(count),
       },
     };
-    this.all.set(caller, controller);
+    this.connected.set(caller, { device, limits, controller });
     return caller;
   }
 
-  /** Ends the sessions of the selected callers. Keeps what they have sent. */
-  sendOff(who: (caller: Caller) => boolean): void {
-    for (const [caller, controller] of this.all) if (who(caller)) controller.abort();
+  remove(caller: Caller): void {
+    const state = this.connected.get(caller);
+    if (state === undefined) return;
+    this.connected.delete(caller);
+    state.limits.connections -= 1;
+    // A bucket stays until it is full again. Otherwise reconnecting would refill it.
+    for (const [device, { bytes, signatures, connections }] of this.limits) {
+      if (connections === 0 && bytes.isFull && signatures.isFull) this.limits.delete(device);
+    }
   }
 
-  change(config: AnchorConfig): void {
+  /** Ends the sessions of the selected callers. The anchor keeps what they have sent. */
+  disconnect(isSelected: (caller: Caller, device: DeviceId) => boolean): void {
+    for (const [caller, { device, controller }] of this.connected) {
+      if (isSelected(caller, device)) controller.abort();
+    }
+  }
+
+  reconfigure(config: AnchorConfig): void {
     this.config = config;
-    for (const { bytes, signatures } of this.allowances.values()) {
+    for (const { bytes, signatures } of this.limits.values()) {
       bytes.change(config.bytes);
       signatures.change(config.signatures);
     }
-    this.sendOff(({ device }) => config.refuse.has(device));
+    this.disconnect((_caller, device) => config.refuse.has(device));
   }
 
-  private allowanceOf(device: DeviceId): Allowance {
-    const known = this.allowances.get(device);
-    if (known !== undefined) return known;
-    const { bytes, signatures } = this.config;
-    const made = {
-      bytes: new TokenBucket(this.clock, bytes),
-      signatures: new TokenBucket(this.clock, signatures),
-      users: 0,
+  private limitsOf(device: DeviceId): DeviceLimits {
+    const limits = this.limits.get(device) ?? {
+      bytes: new TokenBucket(this.clock, this.config.bytes),
+      signatures: new TokenBucket(this.clock, this.config.signatures),
+      connections: 0,
     };
-    this.allowances.set(device, made);
-    return made;
-  }
-
-  /** Forgets a device's limits once they are fully restored. */
-  private forgetFull(): void {
-    for (const [device, { bytes, signatures, users }] of this.allowances) {
-      if (users === 0 && bytes.isFull && signatures.isFull) this.allowances.delete(device);
-    }
+    this.limits.set(device, limits);
+    return limits;
   }
 }

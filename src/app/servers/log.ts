@@ -1,55 +1,105 @@
 /**
- * A server's log: one line of JSON per event, on standard error. Text from outside is shortened and
- * escaped. Frequent refusals are only counted, so that callers can't fill the disk.
+ * What servers write to standard error. Callers control both the number of events and some of their
+ * text. So lines are rate-limited, or a flood could fill the disk, and text is shortened and escaped.
  */
-import { ANCHOR_REFUSAL_LINES_PER_SECOND, LOG_TEXT_CHARS_MAX } from '../../core/limits.js';
+import { WnError } from '../../core/errors.js';
 import type { Clock } from '../../core/ports.js';
-import { TokenBucket } from '../../sync/tokenBucket.js';
 import { escapeTerminal } from '../../core/text/escapeTerminal.js';
-import type { Sink } from '../workspace/sink.js';
+import { TokenBucket, type Rate } from '../../sync/tokenBucket.js';
+import type { Context } from '../workspace/context.js';
 
-export type Facts = Readonly<Record<string, string | number | boolean | null | undefined>>;
+/** For each kind of line. */
+const LINE_RATE: Rate = { perSecond: 20, burst: 40 };
+const TEXT_CHARS_MAX = 500;
+const FORGET_EVERY_MS = 1_000;
 
-export class Log {
-  private readonly lines: TokenBucket;
-  private unwritten = 0;
+export type LogFields = Readonly<Record<string, string | number | boolean | null | undefined>>;
 
-  constructor(
-    private readonly sink: Sink,
-    private readonly clock: Clock,
-  ) {
-    const lines = ANCHOR_REFUSAL_LINES_PER_SECOND;
-    this.lines = new TokenBucket(clock, { perSecond: lines, burst: 2 * lines });
+type LogContext = Pick<Context, 'stderr' | 'clock'>;
+
+/** The log of an anchor or a relay: one line of JSON for each event. */
+export class ServerLog {
+  constructor(private readonly context: LogContext) {}
+
+  info(event: string, fields: LogFields = {}): void {
+    this.write('info', event, fields);
   }
 
-  info(event: string, facts: Facts = {}): void {
-    this.write('info', event, facts);
+  warn(event: string, fields: LogFields = {}): void {
+    this.write('warn', event, fields);
   }
 
-  error(event: string, facts: Facts = {}): void {
-    this.write('error', event, facts);
+  error(event: string, fields: LogFields = {}): void {
+    this.write('error', event, fields);
   }
 
-  /** Logs that a caller was refused. */
-  refused(facts: Facts & { readonly reason: string }): void {
-    if (!this.lines.tryTake(1)) {
-      this.unwritten += 1;
-      return;
+  private write(level: string, event: string, fields: LogFields): void {
+    const time = new Date(this.context.clock.wallMs()).toISOString();
+    const line: Record<string, unknown> = { time, level, event };
+    for (const [name, value] of Object.entries(fields)) {
+      line[name] = typeof value === 'string' ? safeText(value) : value;
     }
-    const { unwritten } = this;
-    this.unwritten = 0;
-    this.write('warn', 'refused', unwritten === 0 ? facts : { ...facts, unwritten });
-  }
-
-  private write(level: string, event: string, facts: Facts): void {
-    const time = new Date(this.clock.wallMs()).toISOString();
-    const safe = Object.entries(facts).map(([name, value]) => [name, bounded(value)]);
-    const line = { time, level, event, ...(Object.fromEntries(safe) as Facts) };
-    // The server continues even if its log can't be written.
-    this.sink.write(`${JSON.stringify(line)}\n`).catch(() => undefined);
+    writeLine(this.context, JSON.stringify(line));
   }
 }
 
-function bounded(value: Facts[string]): Facts[string] {
-  return typeof value === 'string' ? escapeTerminal(value.slice(0, LOG_TEXT_CHARS_MAX)) : value;
+/** Limits the lines that callers cause. A flood of one kind doesn't hide lines of other kinds. */
+export class LineLimiter {
+  private readonly buckets = new Map<string, TokenBucket>();
+  private dropped = new Map<string, number>();
+  private forgottenAtMs = -Infinity;
+
+  constructor(private readonly clock: Clock) {}
+
+  /**
+   * Returns null if the line must be dropped. Otherwise returns how many lines of each kind were
+   * dropped since the last one that passed, so that the log can show the gap.
+   */
+  admit(kind = ''): ReadonlyMap<string, number> | null {
+    this.forgetQuietKinds();
+    const bucket = this.buckets.get(kind) ?? new TokenBucket(this.clock, LINE_RATE);
+    this.buckets.set(kind, bucket);
+    const { dropped } = this;
+    if (bucket.tryTake(1)) {
+      this.dropped = new Map();
+      return dropped;
+    }
+    dropped.set(kind, (dropped.get(kind) ?? 0) + 1);
+    return null;
+  }
+
+  /** A kind can contain a number that the caller chose, so the kinds would pile up. */
+  private forgetQuietKinds(): void {
+    const nowMs = this.clock.monotonicMs();
+    if (nowMs - this.forgottenAtMs < FORGET_EVERY_MS) return;
+    this.forgottenAtMs = nowMs;
+    for (const [kind, bucket] of this.buckets) if (bucket.isFull) this.buckets.delete(kind);
+  }
+}
+
+/** Takes an error, or a message. */
+export type ReportError = (error: unknown) => void;
+
+/** Reports errors as plain lines, for a server that a person runs in a terminal. */
+export function errorReporter(context: LogContext): ReportError {
+  const limiter = new LineLimiter(context.clock);
+  return (error) => {
+    if (limiter.admit() === null) return;
+    writeLine(context, safeText(error instanceof WnError ? error.message : String(error)));
+  };
+}
+
+/** For the field `why`. An unexpected error is a bug, and its stack helps to find it. */
+export function describeError(error: unknown): string {
+  if (error instanceof WnError) return error.message;
+  return error instanceof Error ? (error.stack ?? error.message) : String(error);
+}
+
+function safeText(text: string): string {
+  return escapeTerminal(text.slice(0, TEXT_CHARS_MAX));
+}
+
+/** The server continues even if its log can't be written. */
+function writeLine({ stderr }: LogContext, line: string): void {
+  stderr.write(`${line}\n`).catch(() => undefined);
 }

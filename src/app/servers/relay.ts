@@ -2,19 +2,19 @@
 import { join, resolve } from 'node:path';
 import type { SecureContext } from 'node:tls';
 import { WnError } from '../../core/errors.js';
-import { RELAY_DRAIN_MS, RELAY_LOG_LINES_PER_SECOND } from '../../core/limits.js';
+import { RELAY_DRAIN_MS } from '../../core/limits.js';
 import { every } from '../../core/retry.js';
 import { ensureFolder } from '../../node/disk/durable.js';
 import { worldFault } from '../../node/disk/faults.js';
 import { homeFolder } from '../../node/home.js';
 import { openStorage } from '../../node/disk/storage.js';
 import { loadCertificate } from '../../node/net/tlsLine.js';
-import { Boxes, type MailAnswer, type MailRequest } from '../../sync/relay/boxes.js';
-import type { LogEntry } from '../../sync/relay/connection.js';
+import { Boxes, type MailAnswer } from '../../sync/relay/boxes.js';
 import { RelayHub } from '../../sync/relay/hub.js';
 import { showRelayPlace } from '../remotes/connect/address.js';
 import type { Context } from '../workspace/context.js';
-import { placeOf, untilStopped } from './serve.js';
+import { parseListenAddress, untilStopped } from './listen.js';
+import { LineLimiter, ServerLog, type LogFields } from './log.js';
 
 const DAY_MS = 24 * 3_600_000;
 
@@ -37,23 +37,29 @@ export async function runRelay(
     return loadCertificate(resolve(context.cwd, files.cert), resolve(context.cwd, files.key));
   };
   let tls = load();
+  const log = new ServerLog(context);
+  const logLimited = limitedLog(log, new LineLimiter(context.clock));
   const boxes = await openBoxes(context, root);
   const server = await context.network.startRelay({
-    place: placeOf(listen),
+    place: parseListenAddress(listen),
     hub: new RelayHub(context.rng),
-    mail: (box, request) => askBoxes(context, boxes, box, request),
-    log: relayLog(context),
+    mail: (box, request) =>
+      boxes.answer(box, request, context.clock.wallMs()).catch((error: unknown): MailAnswer => {
+        logLimited('error', 'disk', {
+          why: error instanceof WnError ? error.message : String(error),
+        });
+        return { type: 'failed' };
+      }),
+    log: ({ event, ...fields }) => logLimited(event === 'refused' ? 'warn' : 'info', event, fields),
     tls: () => tls,
   });
   const reload = (): void => {
-    const said = (event: string, why?: string): void =>
-      void context.stderr.write(`${JSON.stringify({ time: timeOf(context.clock), event, why })}\n`);
     try {
       tls = load();
-      said('reloaded');
+      log.info('reloaded');
     } catch (error) {
       // Keeps the previous certificate, which may still be valid.
-      said('not_reloaded', error instanceof Error ? error.message : String(error));
+      log.error('not_reloaded', { why: error instanceof Error ? error.message : String(error) });
     }
   };
   process.on('SIGHUP', reload);
@@ -66,8 +72,6 @@ export async function runRelay(
   endSweeping();
   await server.close(RELAY_DRAIN_MS);
 }
-
-const timeOf = (clock: Context['clock']): string => new Date(clock.wallMs()).toISOString();
 
 async function openBoxes(context: Context, root: string | undefined): Promise<Boxes> {
   const folder = resolve(context.cwd, root ?? join(homeFolder(context.env), 'relay'));
@@ -90,43 +94,13 @@ async function openBoxes(context: Context, root: string | undefined): Promise<Bo
   return boxes;
 }
 
-async function askBoxes(
-  { clock, stderr }: Context,
-  boxes: Boxes,
-  box: string,
-  request: MailRequest,
-): Promise<MailAnswer> {
-  try {
-    return await boxes.answer(box, request, clock.wallMs());
-  } catch (error) {
-    const why = error instanceof WnError ? error.message : String(error);
-    await stderr.write(`${JSON.stringify({ event: 'disk', why })}\n`);
-    return { type: 'failed' };
-  }
-}
-
-/**
- * Writes a line of JSON for each entry. Limits the lines of each kind per second, so that a flood
- * can't fill the disk, and logs the number of dropped lines.
- */
-function relayLog({ stderr, clock }: Pick<Context, 'stderr' | 'clock'>) {
-  const written = new Map<string, number>();
-  let second = -1;
-  return (entry: LogEntry): void => {
-    const now = clock.wallMs();
-    if (Math.floor(now / 1_000) !== second) {
-      for (const [kind, count] of written) {
-        const left = count - RELAY_LOG_LINES_PER_SECOND;
-        if (left > 0)
-          void stderr.write(`${JSON.stringify({ event: 'left_out', kind, count: left })}\n`);
-      }
-      written.clear();
-      second = Math.floor(now / 1_000);
-    }
-    const kind = entry.why === undefined ? entry.event : `${entry.event}: ${entry.why}`;
-    const count = (written.get(kind) ?? 0) + 1;
-    written.set(kind, count);
-    if (count > RELAY_LOG_LINES_PER_SECOND) return;
-    void stderr.write(`${JSON.stringify({ time: timeOf(clock), ...entry })}\n`);
+/** Logs the events that callers cause. A line `left_out` counts the dropped lines of a kind. */
+function limitedLog(log: ServerLog, limiter: LineLimiter) {
+  return (level: 'info' | 'warn' | 'error', event: string, fields: LogFields): void => {
+    const { why } = fields;
+    const dropped = limiter.admit(why === undefined ? event : `${event}: ${why}`);
+    if (dropped === null) return;
+    for (const [kind, count] of dropped) log.warn('left_out', { kind, count });
+    log[level](event, fields);
   };
 }

@@ -8,7 +8,8 @@ import { showLanAddress } from '../remotes/connect/address.js';
 import type { Context } from '../workspace/context.js';
 import type { Location } from '../workspace/location.js';
 import { deviceKey, workingIn } from '../workspace/repository.js';
-import { answering, locationOf, placeOf, servedAt, teller, untilStopped } from './serve.js';
+import { parseListenAddress, untilStopped } from './listen.js';
+import { hostCopy, listenerCallbacks } from './serve.js';
 
 const LOOPBACK = /^(127\.|::1$|localhost$)/;
 
@@ -19,22 +20,21 @@ export async function serveLan(
   listen: string,
   ready: (address: string) => Promise<void>,
 ): Promise<void> {
-  const place = placeOf(listen);
+  const place = parseListenAddress(listen);
   if (LOOPBACK.test(place.host)) {
     throw new WnError('usage', `the local network can’t reach ${place.host}`, {
       hint: 'nothing is served; give --listen an address of a network, or :PORT',
     });
   }
-  const location = locationOf(context, folder);
-  const key = await keyAt(context, location);
+  const host = hostCopy(context, folder);
+  const key = await readLanKey(context, host.location);
   const { seed, publicKey } = await deviceKey(context);
   const device = toHex(publicKey);
-  const served = servedAt(context, location);
   const listener = await context.network.listen({
     place,
     seed,
     sharedKey: lanVeilKey(key, device),
-    ...answering(served, teller(context)),
+    ...listenerCallbacks(host),
   });
   const { port } = listener.place;
   try {
@@ -48,7 +48,7 @@ export async function serveLan(
   }
 }
 
-async function keyAt(context: Context, location: Location): Promise<Uint8Array> {
+async function readLanKey(context: Context, location: Location): Promise<Uint8Array> {
   const key = await workingIn(context, location, async ({ replica }) => lanKeyOf(replica));
   if (key !== null) return key;
   throw new WnError('unreachable', 'this copy has no history yet', {

@@ -19,11 +19,12 @@ import { readConfig } from '../../repo/config/settings.js';
 import { join, listen, nextOffer, ping } from '../../sync/relay/client.js';
 import { listenerKey, veilKey } from '../../sync/relay/proof.js';
 import type { RelayPlace } from '../../node/relay/relayLine.js';
-import { parseRelayPlace, showRelayAddress } from '../remotes/connect/address.js';
+import { parseRelayPlace, showRelayAddress, showRelayPlace } from '../remotes/connect/address.js';
 import type { Context } from '../workspace/context.js';
 import { greetRelay, overRelay } from '../remotes/connect/dialRelay.js';
+import { debug } from '../workspace/debugLog.js';
 import { deviceKey, portsOf } from '../workspace/repository.js';
-import { locationOf, servedAt, teller } from './serve.js';
+import { hostCopy } from './serve.js';
 
 const RELAY_BACK_OFF: BackOff = { firstMs: 500, maxMs: 60_000 };
 
@@ -35,47 +36,46 @@ export async function serveRelayed(
   ready: (address: string) => Promise<void>,
 ): Promise<void> {
   const place = parseRelayPlace(relay);
-  const location = locationOf(context, folder);
-  const { workspace } = await readConfig(portsOf(context, location).storage);
+  const host = hostCopy(context, folder);
+  const { workspace } = await readConfig(portsOf(context, host.location).storage);
   const { seed, publicKey } = await deviceKey(context);
   const device = toHex(publicKey);
   const key = listenerKey(device, workspace);
-  const served = servedAt(context, location);
-  const tell = teller(context);
-  const working = new Set<Promise<void>>();
+  const running = new Set<Promise<void>>();
   const answerCall = async (token: Uint8Array): Promise<void> => {
     const pipe = await overRelay(context.network, place, ({ line }) => join(line, token));
     const stream = await wrapTlsPsk(pipe, veilKey(device, workspace), false);
-    const error = await served.answer(await acceptSecure(stream, { seed }));
+    const error = await host.answer(await acceptSecure(stream, { seed }), 'the relay');
     if (error !== null) throw error;
   };
-  // Ignores callers that disconnect or fail to prove themselves.
-  const keepTo = (begun: Promise<void>): void => {
-    const work = begun.catch((error: unknown) => {
-      if (!(error instanceof WnError) || error.code !== 'unreachable') tell(error);
+  // Callers that disconnect or fail to authenticate aren't worth a report.
+  const track = (started: Promise<void>): void => {
+    const work = started.catch((error: unknown) => {
+      if (!(error instanceof WnError) || error.code !== 'unreachable') host.onError(error);
     });
-    working.add(work);
-    void work.then(() => working.delete(work));
+    running.add(work);
+    void work.then(() => running.delete(work));
   };
   const onOffer = (token: Uint8Array): void => {
-    if (working.size < RELAY_SESSIONS_PER_LISTENER_MAX) keepTo(answerCall(token));
+    if (running.size < RELAY_SESSIONS_PER_LISTENER_MAX) track(answerCall(token));
   };
   const first = await register(context, place, key);
-  await served.takeMail(place);
+  await host.collectMail(place);
   await ready(showRelayAddress({ kind: 'relay', ...place, device, workspace }));
   await stayRegistered(context, first, onOffer, async () => {
     const line = await register(context, place, key);
-    // Collects mail from the time without a connection. From now on, others call instead.
-    keepTo(served.takeMail(place));
+    // While this copy was disconnected, others left mail instead of calling.
+    track(host.collectMail(place));
     return line;
   });
   const { clock } = context;
   const expired = sleep(clock, SERVE_DRAIN_MS);
-  if (working.size > 0) await Promise.race([Promise.all(working), expired]);
+  if (running.size > 0) await Promise.race([Promise.all(running), expired]);
 }
 
-async function register({ network }: Context, place: RelayPlace, key: Signer): Promise<SocketLine> {
-  const greeted = await greetRelay(network, place);
+async function register(context: Context, place: RelayPlace, key: Signer): Promise<SocketLine> {
+  debug(context, 'connection', () => `registering at the relay ${showRelayPlace(place)}`);
+  const greeted = await greetRelay(context.network, place);
   const { line } = greeted;
   try {
     await listen(greeted, key);
@@ -102,7 +102,7 @@ async function stayRegistered(
     try {
       line ??= await registerAgain();
       const sinceMs = context.clock.monotonicMs();
-      await hearOffers(context, line, onOffer).finally(() => {
+      await receiveOffers(context, line, onOffer).finally(() => {
         // Two copies that displace each other at the relay must slow down, not reconnect at once
         // for ever.
         const stayedMs = context.clock.monotonicMs() - sinceMs;
@@ -122,7 +122,7 @@ async function stayRegistered(
 }
 
 /** Ends when the connection fails or the command is interrupted. */
-async function hearOffers(
+async function receiveOffers(
   { clock, interruption: { signal } }: Context,
   line: SocketLine,
   onOffer: (token: Uint8Array) => void,

@@ -21,15 +21,15 @@ import { openLedger } from '../workspace/ledger.js';
 import { giveUpSeat, noteLedgerSize, readSeat, writeAnchorSeat } from '../../repo/seat.js';
 import { rightlessMembers } from '../group/membership.js';
 import { Voter, type VoterOptions } from '../group/voter.js';
-import type { Hosts, Hosted } from './hosts.js';
-import type { Log } from './log.js';
+import type { AnchorWorkspaces, HostedWorkspace } from './anchorWorkspaces.js';
+import type { ServerLog } from './log.js';
 
 export interface VotersOptions {
   /** Its `WN_HOME` has the anchor's own key. */
   readonly context: Context;
-  readonly hosts: Hosts;
+  readonly workspaces: AnchorWorkspaces;
   readonly signer: Signer;
-  readonly log: Log;
+  readonly log: ServerLog;
   readonly metrics: Pick<AnchorMetrics, 'decided' | 'synced'>;
 }
 
@@ -60,7 +60,9 @@ export class Voters {
 
   /** Starts a voter for each workspace whose ledger has this anchor as a member. */
   async begin(): Promise<void> {
-    await Promise.all(this.options.hosts.all().map((workspace) => this.look(workspace)));
+    await Promise.all(
+      this.options.workspaces.folder.hosted().map((workspace) => this.look(workspace)),
+    );
   }
 
   /**
@@ -78,8 +80,8 @@ export class Voters {
   }
 
   private async start(workspace: WorkspaceId, call: MemberCall | null): Promise<Voter | null> {
-    const { context, hosts, signer, log, metrics } = this.options;
-    const hosted = await hosts.enter(workspace);
+    const { context, workspaces, signer, log, metrics } = this.options;
+    const hosted = await workspaces.acquire(workspace);
     if (hosted === null) return null;
     const { shared } = hosted;
     let voter: Voter | null = null;
@@ -119,7 +121,7 @@ export class Voters {
       log.info('votes', { workspace: showId(workspace), member: voter.self.id });
       return voter;
     } finally {
-      if (voter === null) hosted.leave();
+      if (voter === null) hosted.release();
     }
   }
 
@@ -151,7 +153,7 @@ export class Voters {
    * Stops a voter that was removed from its group. First answers other members for a while, since
    * they may not know yet.
    */
-  private async leave(workspace: WorkspaceId, hosted: Hosted): Promise<void> {
+  private async leave(workspace: WorkspaceId, hosted: HostedWorkspace): Promise<void> {
     const { context, log } = this.options;
     log.info('left', { workspace: showId(workspace) });
     const voter = await this.of(workspace);
@@ -168,7 +170,11 @@ export class Voters {
   }
 
   /** Handles a voter that has stopped by itself. */
-  private async ended(workspace: WorkspaceId, hosted: Hosted, error: unknown): Promise<void> {
+  private async ended(
+    workspace: WorkspaceId,
+    hosted: HostedWorkspace,
+    error: unknown,
+  ): Promise<void> {
     const { replica } = hosted.shared;
     try {
       if (!(error instanceof WnError) || error.details['forgotten'] !== true) throw error;
@@ -183,10 +189,10 @@ export class Voters {
     this.forget(workspace, hosted);
   }
 
-  private forget(workspace: WorkspaceId, hosted: Hosted): void {
+  private forget(workspace: WorkspaceId, hosted: HostedWorkspace): void {
     this.voters.delete(workspace);
     this.live.delete(workspace);
-    hosted.leave();
+    hosted.release();
   }
 
   private failed(workspace: WorkspaceId, error: unknown): void {

@@ -1,10 +1,10 @@
 /** Lets an anchor host a workspace. */
 import { Args, Flags, WnCommand, type TextOutput } from '../../cli/command.js';
-import { allowWorkspace, type Allowed } from '../../app/servers/allow.js';
+import { allowWorkspace, type AllowResult } from '../../app/servers/allow.js';
 import { isEverywhere, NAME_ANCHOR } from '../../app/remotes/connect/address.js';
 import { readTicketArgument } from '../../app/rights/tickets.js';
 
-export default class AnchorAllow extends WnCommand<typeof AnchorAllow, Allowed> {
+export default class AnchorAllow extends WnCommand<typeof AnchorAllow, AllowResult> {
   static override readonly summary = 'Let an anchor host a workspace';
   static override readonly purpose = 'sync';
   static override readonly description =
@@ -34,7 +34,7 @@ export default class AnchorAllow extends WnCommand<typeof AnchorAllow, Allowed> 
   ];
   static override readonly result = '{workspace, name, path, address, expires, renewed}';
 
-  protected async execute(): Promise<Allowed> {
+  protected async execute(): Promise<AllowResult> {
     const { text, literal } = await readTicketArgument(this.context, this.args.ticket);
     if (literal)
       await this.notice(
@@ -43,7 +43,7 @@ export default class AnchorAllow extends WnCommand<typeof AnchorAllow, Allowed> 
     return allowWorkspace(this.context, this.flags.root, text);
   }
 
-  protected render({ name, address, renewed, expires }: Allowed, out: TextOutput): void {
+  protected render({ name, address, renewed, expires }: AllowResult, out: TextOutput): void {
     const until = expires === null ? '' : `, until ${expires}`;
     out.line`${renewed ? 'renewed' : 'hosted'}: ${out.style.bold(name)}${until}`;
     if (address === null) out.line`the anchor has no address yet: start it with wn anchor`;

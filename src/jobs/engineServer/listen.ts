@@ -15,7 +15,8 @@ import type { HostPort } from '../../node/net/tcp.js';
 import { readConfig } from '../../repo/config/settings.js';
 import { SharedReplica } from '../../sync/shared.js';
 import { showWnAddress } from '../../app/remotes/connect/address.js';
-import { placeOf, teller, untilStopped } from '../../app/servers/serve.js';
+import { parseListenAddress, untilStopped } from '../../app/servers/listen.js';
+import { errorReporter } from '../../app/servers/log.js';
 import type { Context } from '../../app/workspace/context.js';
 import { rethrowIfBug } from '../../app/workspace/failure.js';
 import { MeasuredEngine } from './measuredEngine.js';
@@ -44,7 +45,8 @@ export async function serveWorkers(
   );
   const pool = new RemoteEngine(processes, context);
   const engine = new MeasuredEngine(pool, context.clock);
-  const status = http === undefined ? null : await serveMetrics(context, engine, placeOf(http));
+  const status =
+    http === undefined ? null : await serveMetrics(context, engine, parseListenAddress(http));
   const tell = (address: string): Promise<void> => ready(address, status?.place ?? null);
   try {
     if (isPath(listen)) await serveLocal(context, engine, resolve(context.cwd, listen), tell);
@@ -75,7 +77,7 @@ export function isPath(address: string): boolean {
 }
 
 async function serveLocal(context: Context, engine: MeasuredEngine, path: string, ready: Ready) {
-  const tell = teller(context);
+  const tell = errorReporter(context);
   const stop = await context.network.listenLocal(path, (channel) => {
     serveOne(context, engine, channel).catch(tell);
   });
@@ -100,9 +102,9 @@ async function serveMembers(
     const caps = device === null ? [] : authority.actingCaps(device, ports.clock.wallMs());
     return [...caps].some(({ cap }) => hasActs(cap.act, ACT.execute));
   };
-  const tell = teller(context);
+  const tell = errorReporter(context);
   const listener = await context.network.listen({
-    place: placeOf(listen),
+    place: parseListenAddress(listen),
     seed,
     serve: async (channel, from) => {
       if (await mayUse(channel.peer)) return serveOne(context, engine, channel);

@@ -4,8 +4,8 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { allowWorkspace } from '../../../src/app/servers/allow.js';
-import { realWorld } from '../../../src/node/world/world.js';
-import { Hosts } from '../../../src/app/servers/hosts.js';
+import { AnchorFolder } from '../../../src/app/servers/anchorFolder.js';
+import { AnchorWorkspaces } from '../../../src/app/servers/anchorWorkspaces.js';
 import { parseId } from '../../../src/core/model/ids.js';
 import { nodeClock } from '../../../src/node/clock.js';
 import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
@@ -41,20 +41,20 @@ describe('a workspace that an anchor hosts', function () {
 
   it('has its renewed right at once, also while somebody is connected', async () => {
     const ws = parseId((await allow('1w')).workspace);
-    const hosts = new Hosts(memoryContext({ ...realWorld, lockTimeoutMs: 10_000 }), root);
+    const hosts = new AnchorWorkspaces(context, new AnchorFolder(root), assert.ifError);
     const right = async (): Promise<string> => {
-      const hosted = await hosts.enter(ws);
+      const hosted = await hosts.acquire(ws);
       assert(hosted !== null);
       const shown = Buffer.from(hosted.shared.store().credential()).toString('hex');
-      hosted.leave();
+      hosted.release();
       return shown;
     };
-    const staying = await hosts.enter(ws);
+    const staying = await hosts.acquire(ws);
     const old = await right();
     assert.equal((await allow('52w')).renewed, true);
     assert.notEqual(await right(), old);
-    staying?.leave();
-    await hosts.closeAll();
+    staying?.release();
+    await hosts.pool.closeAll();
   });
 
   it('belongs to whom the root belongs to, when the superuser allows it', async function () {
@@ -100,8 +100,8 @@ describe('a workspace that an anchor hosts', function () {
     const data = join(path, '.wn');
     fs.rmSync(data, { recursive: true });
     fs.symlinkSync(data, data);
-    const hosts = new Hosts(memoryContext({ ...realWorld, lockTimeoutMs: 10_000 }), root);
-    assert.deepEqual(hosts.all(), [parseId(workspace)]);
-    await assert.rejects(hosts.enter(parseId(workspace)), { code: 'unsafe_mode' });
+    const hosts = new AnchorWorkspaces(context, new AnchorFolder(root), assert.ifError);
+    assert.deepEqual(hosts.folder.hosted(), [parseId(workspace)]);
+    await assert.rejects(hosts.acquire(parseId(workspace)), { code: 'unsafe_mode' });
   });
 });

@@ -1,6 +1,6 @@
 /** Reads the ledgers of running anchors from their disks. */
 import { join } from 'node:path';
-import { placeOfWorkspace } from '../../../src/app/servers/hosts.js';
+import { AnchorFolder } from '../../../src/app/servers/anchorFolder.js';
 import { realWorld } from '../../../src/node/world/world.js';
 import { portsOf } from '../../../src/app/workspace/repository.js';
 import { genesisOf } from '../../../src/consensus/strong/group.js';
@@ -28,7 +28,7 @@ export class Ledgers {
 
   /** Returns all written values of the anchor at `root`, with their entries, in order. */
   async written(root: string): Promise<readonly (readonly [value: unknown, index: number])[]> {
-    const storage = openStorage(placeOfWorkspace(root, this.workspace).data);
+    const storage = openStorage(new AnchorFolder(root).locate(this.workspace).data);
     const ledger = await Ledger.open({ storage, genesis: this.genesis, writer: false });
     return [...ledger.effects(0)].flatMap(({ index, outcome }) => {
       const effects = outcome.outcome === 'accepted' ? outcome.effects : [];

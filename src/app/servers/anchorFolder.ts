@@ -1,0 +1,140 @@
+/**
+ * The root folder of an anchor:
+ *
+ *   anchor.json    the operator's settings (`anchorConfig.ts`)
+ *   device/        the anchor's own key
+ *   address        its address at its last start, for `wn anchor allow`
+ *   owner          the device that brought the first workspace
+ *   lock           held while the anchor runs
+ *   WORKSPACE/.wn  a copy without files, for each hosted workspace
+ */
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { toHex, utf8 } from '../../core/bytes.js';
+import { WnError } from '../../core/errors.js';
+import {
+  parseDevice,
+  parseId,
+  showDevice,
+  showId,
+  type DeviceId,
+  type WorkspaceId,
+} from '../../core/model/ids.js';
+import { createFile, replaceFile } from '../../node/disk/durable.js';
+import { worldFault } from '../../node/disk/faults.js';
+import { tryLock } from '../../node/disk/lock.js';
+import { readText } from '../../node/disk/readFile.js';
+import { createRoot } from '../../node/disk/trustedRoot.js';
+import type { DeviceKey } from '../../node/home.js';
+import { adoptWorkspace } from '../../repo/birth.js';
+import { writeJoining } from '../../repo/config/settings.js';
+import type { Brought } from '../remotes/hostRequest.js';
+import type { Context } from '../workspace/context.js';
+import type { Location } from '../workspace/location.js';
+import { deviceKeyIn, portsOf } from '../workspace/repository.js';
+
+export class AnchorFolder {
+  constructor(readonly root: string) {}
+
+  /** The anchor's `WN_HOME`. */
+  get home(): string {
+    return join(this.root, 'device');
+  }
+
+  /** Creates the key, and the folder, at first use. */
+  loadKey(context: Context): Promise<DeviceKey> {
+    return deviceKeyIn(context, this.home);
+  }
+
+  /** Returns a function that unlocks. Throws `busy` if another anchor runs in this folder. */
+  async lock(): Promise<() => void> {
+    const file = join(this.root, 'lock');
+    const unlock = await tryLock(file).catch((error: unknown) => {
+      throw worldFault(error, file);
+    });
+    if (unlock !== null) return unlock;
+    throw new WnError('busy', `another wn anchor runs with ${this.root}`, {
+      hint: 'nothing was changed, and that one goes on; stop it first, or give another --root',
+    });
+  }
+
+  /** Null until the anchor has run once. */
+  readAddress(): string | null {
+    return readText(join(this.root, 'address'))?.trimEnd() ?? null;
+  }
+
+  async writeAddress(address: string): Promise<void> {
+    await replaceFile(join(this.root, 'address'), utf8(`${address}\n`));
+  }
+
+  /**
+   * For an anchor whose settings name no owners: the first device that comes while it hosts nothing
+   * becomes its owner for good. Returns true for that device.
+   */
+  async claimOwnership(device: DeviceId): Promise<boolean> {
+    const file = join(this.root, 'owner');
+    const isEmpty = this.hosted().length === 0;
+    if (isEmpty && (await createFile(file, utf8(`${showDevice(device)}\n`)))) return true;
+    return existsSync(file) && parseDevice(readFileSync(file, 'utf8').trimEnd()) === device;
+  }
+
+  /** Where a workspace is, or would be. */
+  locate(workspace: WorkspaceId): Location {
+    const root = join(this.root, showId(workspace));
+    return { root, data: join(root, '.wn') };
+  }
+
+  /** The reverse of `locate`. */
+  workspaceAt({ root }: Location): WorkspaceId {
+    return parseId(basename(root));
+  }
+
+  /** True also if its folder is unreadable, so that opening the workspace reports the reason. */
+  isHosted(workspace: WorkspaceId): boolean {
+    const format = join(this.locate(workspace).data, 'format');
+    try {
+      return statSync(format, { throwIfNoEntry: false }) !== undefined;
+    } catch {
+      return true;
+    }
+  }
+
+  hosted(): readonly WorkspaceId[] {
+    return readdirSync(this.root)
+      .flatMap(parseFolderName)
+      .filter((workspace) => this.isHosted(workspace));
+  }
+
+  /** Creates an empty copy of a workspace. If it is hosted already, only replaces the capability. */
+  async add(
+    context: Context,
+    key: DeviceKey,
+    { workspace, name, caps }: Brought,
+  ): Promise<{ readonly renewed: boolean }> {
+    const location = this.locate(workspace);
+    const joining = { deviceName: key.name, caps };
+    if (this.isHosted(workspace)) {
+      await writeJoining(portsOf(context, location).storage, joining);
+      return { renewed: true };
+    }
+    // An interrupted attempt may have left a part of a copy.
+    rmSync(location.data, { recursive: true, force: true });
+    mkdirSync(location.root, { recursive: true, mode: 0o700 });
+    await createRoot(location.data);
+    const device = toHex(key.publicKey);
+    const settings = { 'receive.materialise': false };
+    const config = { workspace, name, device, remotes: [], settings };
+    const replica = await adoptWorkspace(portsOf(context, location), config, joining);
+    await replica.close();
+    return { renewed: false };
+  }
+}
+
+/** Empty for the other entries of the root. */
+function parseFolderName(name: string): readonly WorkspaceId[] {
+  try {
+    return [parseId(name)];
+  } catch {
+    return [];
+  }
+}

@@ -1,0 +1,240 @@
+/**
+ * What an anchor hosts: many workspaces without files, and a voter in some of them. Adds rate limits
+ * to each session, and writes its result to the log and the metrics.
+ */
+import { refusingDecider, type Decider } from '../../consensus/driver/decider.js';
+import { RequestQuotas } from '../../consensus/driver/quotas.js';
+import type { Seat, SignedRequest } from '../../consensus/strong/types.js';
+import { toHex } from '../../core/bytes.js';
+import { assert, WnError } from '../../core/errors.js';
+import {
+  ANCHOR_ASKED_BYTES_PER_SIGNATURE,
+  ANCHOR_SIGNATURES_PER_ASKED,
+} from '../../core/limits.js';
+import { signerFromSeed, type Signer } from '../../core/model/crypto.js';
+import { showDevice, showId, type DeviceId, type WorkspaceId } from '../../core/model/ids.js';
+import type { SecureChannel } from '../../core/ports.js';
+import type { DeviceKey } from '../../node/home.js';
+import type { AnchorMetrics } from '../../node/net/metrics.js';
+import { introduce, isUnintroduced } from '../../repo/introduction.js';
+import { readSeat, SEAT_BYTES, writeAnchorSeat } from '../../repo/seat.js';
+import type { SyncReport } from '../../sync/driver.js';
+import { ANY_WORKSPACE } from '../../sync/session/frames.js';
+import { admitNobody, type Greeting } from '../../sync/session/readHello.js';
+import { LET_IT_HOST, wrongWith } from '../remotes/advice.js';
+import { answerHosting, type Brought } from '../remotes/hostRequest.js';
+import type { Context } from '../workspace/context.js';
+import { portsOf } from '../workspace/repository.js';
+import type { AnchorConfig } from './anchorConfig.js';
+import type { AnchorFolder } from './anchorFolder.js';
+import { AnchorWorkspaces, type HostedWorkspace } from './anchorWorkspaces.js';
+import { Callers } from './callers.js';
+import { describeError, LineLimiter, ServerLog, type LogFields } from './log.js';
+import {
+  SessionServer,
+  type Caller,
+  type SessionHost,
+  type SessionResult,
+} from './sessionServer.js';
+import { Voters } from './voters.js';
+
+/** The label `reason` in the log and the metrics. */
+type RefusalReason = 'connection' | 'device' | 'greeting' | 'workspace' | 'denied';
+
+export class AnchorHost implements SessionHost<HostedWorkspace> {
+  readonly log: ServerLog;
+  readonly callers: Callers;
+  readonly workspaces: AnchorWorkspaces;
+  readonly voters: Voters;
+  private readonly server: SessionServer<HostedWorkspace>;
+  private readonly refusalLines: LineLimiter;
+  private readonly quotas = new RequestQuotas();
+  private readonly signer: Signer;
+
+  constructor(
+    /** Its `WN_HOME` has the anchor's own key. */
+    private readonly context: Context,
+    private readonly folder: AnchorFolder,
+    private readonly key: DeviceKey,
+    public config: AnchorConfig,
+    private readonly metrics: AnchorMetrics,
+  ) {
+    this.log = new ServerLog(context);
+    this.refusalLines = new LineLimiter(context.clock);
+    this.callers = new Callers(context.clock, config);
+    this.workspaces = new AnchorWorkspaces(context, folder, this.onError);
+    this.signer = signerFromSeed(key.seed);
+    const { workspaces, log, signer } = this;
+    this.voters = new Voters({ context, workspaces, log, metrics, signer });
+    this.server = new SessionServer(context, this);
+  }
+
+  /** Serves a caller whose device the transport has proven. */
+  async answer(channel: SecureChannel, from: string): Promise<void> {
+    const device = provenDevice(channel);
+    const who = { from, device: showDevice(device) };
+    if (this.config.refuse.has(device)) {
+      this.logRefusal('device', who);
+      await admitNobody(channel);
+      return;
+    }
+    const caller = this.callers.add(device, from, (bytes) => this.metrics.bytes(bytes));
+    try {
+      const result = await this.server.answer(channel, caller);
+      this.logResult(result, who);
+      // The exchange may have brought the entry that makes this anchor a voter.
+      if (result.kind === 'exchange') await this.voters.look(result.workspace);
+    } finally {
+      this.callers.remove(caller);
+    }
+  }
+
+  /** Applies to connected callers too. */
+  reconfigure(config: AnchorConfig): void {
+    this.config = config;
+    this.callers.reconfigure(config);
+    this.workspaces.pool.closeIdle(0);
+  }
+
+  async acquire(workspace: WorkspaceId): Promise<HostedWorkspace | null> {
+    // For an unknown workspace, another one checks the credential and refuses. A quicker refusal
+    // would show a stranger which workspaces are here.
+    const { workspaces } = this;
+    const hosted = (await workspaces.acquire(workspace)) ?? (await workspaces.acquireAny());
+    if (workspace !== ANY_WORKSPACE) return hosted;
+    // Any workspace would admit its members under this name, but an anchor can host several.
+    hosted?.release();
+    return null;
+  }
+
+  async deciderFor(
+    { shared }: HostedWorkspace,
+    { hello }: Greeting,
+    { rateLimiter }: Caller,
+  ): Promise<Decider> {
+    const voter = await this.voters.of(shared.replica.ws);
+    if (voter === null) return NOT_A_VOTER;
+    return this.quotas.of(hello.device, voter, async (requests) => {
+      await rateLimiter?.signatures(costInSignatures(requests));
+    });
+  }
+
+  readonly acceptVoter = (workspace: WorkspaceId, channel: SecureChannel): Promise<void> =>
+    this.voters.accept(workspace, channel);
+
+  /** Takes a new workspace from an owner. Other members may only ask for the anchor's seat. */
+  readonly acceptHosting = (greeting: Greeting): Promise<void> =>
+    answerHosting(greeting, this.context.clock, async (request) => {
+      const device = provenDevice(greeting.channel);
+      const { workspace, credential } = greeting.hello;
+      const hosted = await this.workspaces.acquire(workspace);
+      try {
+        const isMember = hosted?.shared.store().admit(device, credential).ok === true;
+        const isOwner =
+          this.config.owners?.has(device) ?? (await this.folder.claimOwnership(device));
+        return isOwner || isMember ? await this.seatFor(request, isOwner) : null;
+      } finally {
+        hosted?.release();
+      }
+    });
+
+  readonly onCommits = (received: number, sent: number): void => {
+    this.metrics.moved('in', received);
+    this.metrics.moved('out', sent);
+  };
+
+  /**
+   * Commits the anchor's name and capability, if it hasn't yet. Members get them with their next
+   * exchange. After a failure, the next exchange tries again.
+   */
+  readonly afterExchange = async ({ shared }: HostedWorkspace): Promise<void> => {
+    try {
+      if (!(await shared.read(() => isUnintroduced(shared.replica)))) return;
+      const signer = (): Promise<Signer> => Promise.resolve(this.signer);
+      if (await shared.write(() => introduce(shared.replica, signer))) shared.announce();
+    } catch (error) {
+      this.onError(error);
+    }
+  };
+
+  readonly onError = (error: unknown): void => {
+    this.log.error('failed', { why: describeError(error) });
+  };
+
+  /** The metrics count every refusal. In the log, `unwritten` counts the lines that were dropped. */
+  logRefusal(reason: RefusalReason, fields: LogFields): void {
+    this.metrics.refused(reason);
+    const dropped = this.refusalLines.admit('refused');
+    if (dropped === null) return;
+    this.log.warn('refused', { reason, ...fields, unwritten: dropped.get('refused') });
+  }
+
+  private async seatFor(request: Brought, isOwner: boolean): Promise<Seat> {
+    const { context, folder, key } = this;
+    if (request.caps.at(-1)?.cap.aud !== toHex(key.publicKey)) {
+      throw new WnError('invalid', 'the capability was issued to another device than this anchor');
+    }
+    if (isOwner) await folder.add(context, key, request);
+    const ports = portsOf(context, folder.locate(request.workspace));
+    const known = await readSeat(ports);
+    if (known !== null) return known;
+    const seat = toHex(ports.rng.bytes(SEAT_BYTES));
+    await writeAnchorSeat(ports, seat);
+    return seat;
+  }
+
+  private logResult(result: SessionResult, caller: LogFields): void {
+    if (result.kind === 'no_greeting') {
+      return this.logRefusal('greeting', { ...caller, why: result.error.message });
+    }
+    const workspace = showId(result.workspace);
+    const who = { ...caller, workspace };
+    switch (result.kind) {
+      case 'cannot_open':
+        return this.log.error('failed', { workspace, why: describeError(result.error) });
+      case 'unknown_workspace': {
+        const next = `if this anchor should host the workspace, ${LET_IT_HOST}`;
+        return this.logRefusal('workspace', { ...who, next });
+      }
+      case 'call': {
+        if (result.error === null) return;
+        const { code, message } = result.error;
+        return this.logRefusal(code === 'denied' ? code : 'greeting', { ...who, why: message });
+      }
+      case 'exchange':
+        return this.logExchange(result.report, who);
+    }
+  }
+
+  private logExchange(report: SyncReport, who: LogFields): void {
+    const { sent, received, pending, bytes, ms, error } = report;
+    if (error?.code === 'denied') return this.logRefusal('denied', who);
+    const end = error?.code ?? 'ok';
+    this.metrics.session(end);
+    const waits = pending > 0 ? 'what waits is ahead of the clock or lacks its past' : null;
+    const why = [wrongWith(report), waits].filter((each) => each !== null).join('; ') || undefined;
+    this.log.info('session', {
+      ...who,
+      sent,
+      received,
+      pending,
+      bytes,
+      ms: Math.round(ms),
+      end,
+      why,
+    });
+  }
+}
+
+function provenDevice({ peer }: SecureChannel): DeviceId {
+  assert(peer !== null, 'the listener passed on a connection whose device it has not proven');
+  return peer;
+}
+
+/** Answers instead of hanging up, so that callers don't take the anchor for unreachable. */
+const NOT_A_VOTER = refusingDecider(() => new WnError('no_quorum', 'this anchor does not vote'));
+
+function costInSignatures(requests: readonly SignedRequest[]): number {
+  const size = requests.reduce((sum, { bytes }) => sum + bytes.byteLength, 0);
+  return requests.length * ANCHOR_SIGNATURES_PER_ASKED + size / ANCHOR_ASKED_BYTES_PER_SIGNATURE;
+}

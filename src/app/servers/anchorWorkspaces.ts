@@ -1,0 +1,59 @@
+/** Opens an anchor's workspaces for its sessions, its voters and its board. Checks no rights. */
+import type { WorkspaceId } from '../../core/model/ids.js';
+import { checkFormat } from '../../repo/config/settings.js';
+import { Replica } from '../../repo/replica.js';
+import { giveUpIfRolledBack } from '../../repo/seat.js';
+import { SharedReplica } from '../../sync/shared.js';
+import type { Context } from '../workspace/context.js';
+import type { Location } from '../workspace/location.js';
+import { portsOf } from '../workspace/repository.js';
+import type { AnchorFolder } from './anchorFolder.js';
+import { WorkspacePool, type Acquired, type PooledWorkspace } from './workspacePool.js';
+
+/** Workspaces without users that stay open. */
+const IDLE_OPEN_MAX = 32;
+
+export type HostedWorkspace = Acquired<PooledWorkspace>;
+
+export class AnchorWorkspaces {
+  readonly pool: WorkspacePool<PooledWorkspace>;
+
+  constructor(
+    context: Context,
+    readonly folder: AnchorFolder,
+    onError: (error: unknown) => void,
+  ) {
+    const open = (location: Location): Promise<PooledWorkspace> => openReplica(context, location);
+    this.pool = new WorkspacePool({ open, idleMax: IDLE_OPEN_MAX, onError });
+  }
+
+  /** Null if the workspace isn't hosted here. Throws if it can't be opened. */
+  async acquire(workspace: WorkspaceId): Promise<HostedWorkspace | null> {
+    if (!this.folder.isHosted(workspace)) return null;
+    const hosted = await this.pool.acquire(this.folder.locate(workspace));
+    try {
+      // `wn anchor allow` may have renewed the anchor's right, from another process.
+      await hosted.shared.replica.author.reloadJoining();
+      await hosted.shared.settle();
+      return hosted;
+    } catch (error) {
+      hosted.release();
+      throw error;
+    }
+  }
+
+  /** Any workspace that is open already. Null if there is none. */
+  async acquireAny(): Promise<HostedWorkspace | null> {
+    const { oldest } = this.pool;
+    return oldest === null ? null : this.acquire(this.folder.workspaceAt(oldest));
+  }
+}
+
+async function openReplica(context: Context, location: Location): Promise<PooledWorkspace> {
+  const ports = portsOf(context, location);
+  await checkFormat(ports.storage);
+  await giveUpIfRolledBack(ports);
+  const replica = await Replica.open(ports, context.lockTimeoutMs);
+  const shared = new SharedReplica(replica, context.clock);
+  return { shared, close: () => shared.write(() => replica.close()) };
+}

@@ -1,0 +1,120 @@
+/**
+ * What `wn serve` hosts: one working copy, with its files. The copy is open only while there are
+ * callers.
+ */
+import type { Decider } from '../../consensus/driver/decider.js';
+import { WnError } from '../../core/errors.js';
+import type { SecureChannel } from '../../core/ports.js';
+import type { RelayPlace } from '../../node/relay/relayLine.js';
+import type { SharedReplica } from '../../sync/shared.js';
+import { notAdmitted } from '../../sync/session/hello.js';
+import { LiveWorkspace } from '../live/liveWorkspace.js';
+import { wrongWith } from '../remotes/advice.js';
+import { receiveIn } from '../remotes/overFolder.js';
+import { collectMail } from '../remotes/mailbox.js';
+import type { Context } from '../workspace/context.js';
+import type { Location } from '../workspace/location.js';
+import { openAt } from '../workspace/repository.js';
+import { errorReporter, type ReportError } from './log.js';
+import { SessionServer, type SessionHost, type SessionResult } from './sessionServer.js';
+import { WorkspacePool, type Acquired } from './workspacePool.js';
+
+interface OpenCopy {
+  readonly shared: SharedReplica;
+  readonly live: LiveWorkspace;
+  readonly close: () => Promise<void>;
+}
+
+export class CopyHost implements SessionHost<Acquired<OpenCopy>> {
+  private readonly pool: WorkspacePool<OpenCopy>;
+  private readonly server: SessionServer<Acquired<OpenCopy>>;
+
+  constructor(
+    private readonly context: Context,
+    readonly location: Location,
+    /** Receives what no caller is told: files that couldn't be written, and suspicious data. */
+    readonly onError: ReportError = errorReporter(context),
+  ) {
+    this.pool = new WorkspacePool({ open: () => this.open(), idleMax: 0, onError });
+    this.server = new SessionServer(context, this);
+  }
+
+  /**
+   * Runs one session, updates the files and closes the channel. Returns the error that ended the
+   * session, or null. Throws if the copy can't be opened.
+   */
+  async answer(channel: SecureChannel, from: string): Promise<WnError | null> {
+    const caller = { from, signal: this.context.interruption.signal, isFollowing: false };
+    try {
+      return this.errorOf(await this.server.answer(channel, caller));
+    } finally {
+      await this.pool.closed();
+      await channel.close();
+    }
+  }
+
+  /** Collects mail from a relay, and updates the files. */
+  async collectMail(relay: RelayPlace): Promise<void> {
+    const { shared, live, release } = await this.acquire();
+    try {
+      await collectMail(this.context, shared, relay);
+      // Mail can also bring the missing content of earlier commits, so a count of commits won't do.
+      if (shared.replica.dirtyNodes().length > 0) onReceived(live);
+      await live.files.drain();
+    } finally {
+      release();
+      await this.pool.closed();
+    }
+  }
+
+  /** Ignores which workspace the caller names. The session refuses any other than this one. */
+  async acquire(): Promise<Acquired<OpenCopy>> {
+    const copy = await this.pool.acquire(this.location);
+    try {
+      await copy.live.poll();
+      if (await copy.shared.settle()) copy.live.files.schedule();
+      return copy;
+    } catch (error) {
+      copy.release();
+      throw error;
+    }
+  }
+
+  /** This copy decides, or passes the requests on to a member that does. */
+  async deciderFor({ live }: Acquired<OpenCopy>): Promise<Decider> {
+    const { gatewayTo } = await import('../group/route.js');
+    const { replica } = live.repository;
+    return gatewayTo(this.context, live.repository, async (work) => {
+      const before = replica.strong.index;
+      const result = await live.write(work);
+      if (replica.strong.index !== before) onReceived(live);
+      return result;
+    });
+  }
+
+  private async open(): Promise<OpenCopy> {
+    const { context, onError } = this;
+    const repository = await openAt(context, this.location);
+    const updateFiles = (): Promise<void> => receiveIn(repository);
+    const live = new LiveWorkspace(context, repository, { updateFiles, onError });
+    const close = (): Promise<void> =>
+      live.close().finally(() => live.write(() => repository.close()));
+    return { shared: live.shared, live, close };
+  }
+
+  private errorOf(result: SessionResult): WnError | null {
+    if (result.kind === 'cannot_open') throw result.error;
+    if (result.kind === 'unknown_workspace') return notAdmitted();
+    if (result.kind !== 'exchange') return result.error;
+    const { report } = result;
+    const warning = report.error === null ? wrongWith(report) : null;
+    if (warning !== null) this.onError(new WnError('invalid', warning));
+    return report.error;
+  }
+}
+
+/** Passes new data on to the followers and to the files. */
+function onReceived(live: LiveWorkspace): void {
+  live.shared.announce();
+  live.files.schedule();
+}

@@ -1,0 +1,238 @@
+/**
+ * Answers callers, for `wn serve` and for an anchor alike. The caller's first
+ * frame, its greeting, names the workspace and the kind of session, and carries its credential.
+ *
+ * A caller without a right must not learn which workspaces are here. So every refusal before
+ * admission has the same text, and the true reason goes only to the server's own log.
+ */
+import type { Decider } from '../../consensus/driver/decider.js';
+import { wrapped } from '../../core/channels.js';
+import { WnError } from '../../core/errors.js';
+import { showDevice, type WorkspaceId } from '../../core/model/ids.js';
+import type { SecureChannel } from '../../core/ports.js';
+import { KeptCheckpoints, peerCheckpointPath } from '../../sync/checkpointStore.js';
+import { runSync, type LiveOptions, type SyncReport } from '../../sync/driver.js';
+import { answerFor } from '../../sync/handover.js';
+import { admitNobody, readGreeting, type Greeting } from '../../sync/session/readHello.js';
+import type { RateLimiter, SharedReplica } from '../../sync/shared.js';
+import type { LiveWorkspace } from '../live/liveWorkspace.js';
+import type { Context } from '../workspace/context.js';
+import { debug } from '../workspace/debugLog.js';
+
+/** An open workspace, for the length of one session. */
+export interface ServedWorkspace {
+  readonly shared: SharedReplica;
+  /** Set for a working copy, which has files to update and which other processes write to. */
+  readonly live?: LiveWorkspace;
+  readonly release: () => void;
+}
+
+/** The other side of one connection. */
+export interface Caller {
+  /** Its network address, for logs. */
+  readonly from: string;
+  /** Ends its session. The server keeps what has arrived. */
+  readonly signal: AbortSignal;
+  readonly rateLimiter?: RateLimiter;
+  /** True once it only waits for new commits, so that disconnecting it interrupts nothing. */
+  isFollowing: boolean;
+}
+
+/** What differs between `wn serve` and an anchor. */
+export interface SessionHost<Workspace extends ServedWorkspace> {
+  /**
+   * Opens the workspace that answers a caller who names `workspace`. If that is another one, the
+   * session refuses the caller. Null refuses it at once.
+   */
+  acquire(workspace: WorkspaceId): Promise<Workspace | null>;
+  /** Returns who answers an admitted caller's requests to the consensus group. */
+  deciderFor(workspace: Workspace, greeting: Greeting, caller: Caller): Promise<Decider>;
+  /** Serves the connection of another voter. Only an anchor takes these. */
+  readonly acceptVoter?: (workspace: WorkspaceId, channel: SecureChannel) => Promise<void>;
+  /** Answers a request to host a workspace. Only an anchor takes these. */
+  readonly acceptHosting?: (greeting: Greeting) => Promise<void>;
+  /** Receives the numbers of commits that moved since the last call. */
+  readonly onCommits?: (received: number, sent: number) => void;
+  /** Runs once both sides are up to date, also if the caller stays to follow. Must not reject. */
+  readonly afterExchange?: (workspace: Workspace) => Promise<void>;
+  /** Receives the errors of work that no session waits for. */
+  readonly onError: (error: unknown) => void;
+}
+
+export type SessionResult =
+  /** The caller sent no valid greeting. */
+  | { readonly kind: 'no_greeting'; readonly error: WnError }
+  | ({ readonly workspace: WorkspaceId } & WorkspaceSessionResult);
+
+type WorkspaceSessionResult =
+  | { readonly kind: 'unknown_workspace' }
+  | { readonly kind: 'cannot_open'; readonly error: unknown }
+  /** An exchange of commits. The report says whether it failed or was refused. */
+  | { readonly kind: 'exchange'; readonly report: SyncReport }
+  /** Any other kind of session. */
+  | { readonly kind: 'call'; readonly error: WnError | null };
+
+export class SessionServer<Workspace extends ServedWorkspace> {
+  constructor(
+    private readonly context: Context,
+    private readonly host: SessionHost<Workspace>,
+  ) {}
+
+  /** Runs one session. Afterwards `channel` may still be open, and the host must close it. */
+  async answer(channel: SecureChannel, caller: Caller): Promise<SessionResult> {
+    const { context } = this;
+    const greeting = await readGreeting(channel, context.clock, caller.signal);
+    if ('fault' in greeting) {
+      debug(context, 'connection', () => `from ${caller.from}: ${greeting.fault.message}`);
+      return { kind: 'no_greeting', error: greeting.fault };
+    }
+    const { workspace, device, mode } = greeting.hello;
+    debug(context, 'connection', () => `from ${caller.from}: ${showDevice(device)} wants ${mode}`);
+    const result = await this.dispatch(greeting, caller);
+    const topic = result.kind === 'exchange' ? 'exchange' : 'connection';
+    debug(context, topic, () => `from ${caller.from}: ${describeResult(result)}`);
+    return { ...result, workspace };
+  }
+
+  private async dispatch(greeting: Greeting, caller: Caller): Promise<WorkspaceSessionResult> {
+    const { host } = this;
+    const { acceptHosting, acceptVoter } = host;
+    const { mode, workspace: id } = greeting.hello;
+    if (mode === 'host' && acceptHosting !== undefined) return asCall(acceptHosting(greeting));
+    let workspace: Workspace | null;
+    try {
+      workspace = await host.acquire(id);
+    } catch (error) {
+      return { kind: 'cannot_open', error };
+    }
+    if (workspace === null) {
+      await admitNobody(greeting.channel);
+      return { kind: 'unknown_workspace' };
+    }
+    try {
+      if (mode === 'group') return await asCall(this.answerRequests(workspace, greeting, caller));
+      if (mode === 'member' && acceptVoter !== undefined) {
+        const accept = (channel: SecureChannel): Promise<void> => acceptVoter(id, channel);
+        return await asCall(whileAdmitted(workspace.shared, greeting, caller, accept));
+      }
+      // The sync session also refuses the kinds of call that this host doesn't take.
+      const report = await this.exchange(workspace, greeting.channel, caller);
+      return { kind: 'exchange', report };
+    } finally {
+      workspace.release();
+    }
+  }
+
+  /** Answers requests to the consensus group until the connection ends. */
+  private answerRequests(workspace: Workspace, greeting: Greeting, caller: Caller): Promise<void> {
+    const { shared } = workspace;
+    const { device, credential } = greeting.hello;
+    const store = shared.store();
+    // The caller's right can end while it is connected.
+    const mayAsk = (): Promise<boolean> => shared.read(() => store.admit(device, credential).ok);
+    return whileAdmitted(shared, greeting, caller, async (channel) => {
+      // Loaded here, because most sessions are exchanges and start faster without the consensus code.
+      const { serveRpc } = await import('../../consensus/driver/rpcServer.js');
+      const decider = await this.host.deciderFor(workspace, greeting, caller);
+      await serveRpc(channel, decider, this.context.clock, mayAsk);
+    });
+  }
+
+  private async exchange(
+    workspace: Workspace,
+    channel: SecureChannel,
+    caller: Caller,
+  ): Promise<SyncReport> {
+    const { host } = this;
+    const { shared, live } = workspace;
+    const { signal, rateLimiter } = caller;
+    const { clock, rng, storage } = shared.replica.ports;
+    const checkpoints = new KeptCheckpoints(storage, peerCheckpointPath);
+    const counted = { received: 0, sent: 0 };
+    const onProgress = (received: number, sent: number, chunks: number): void => {
+      counted.received += received;
+      counted.sent += sent;
+      host.onCommits?.(received, sent);
+      if (received + chunks === 0) return;
+      shared.announce();
+      live?.files.schedule();
+    };
+    const following: LiveOptions = {
+      listen: (listener) =>
+        live === undefined ? shared.listen(listener) : live.subscribe(listener),
+      settled: ({ received, sent, blobsReceived }) => {
+        caller.isFollowing = true;
+        onProgress(received, sent, blobsReceived);
+        checkpoints.save().catch(host.onError);
+        void host.afterExchange?.(workspace);
+      },
+      moved: onProgress,
+    };
+    // The caller takes the end of the connection as the sign that the files here are up to date.
+    const session = live === undefined ? channel : wrapped(channel, { close: async () => {} });
+    const report = await shared.read(() =>
+      runSync(
+        shared.store(checkpoints, rateLimiter),
+        shared.channel(session, rateLimiter),
+        { clock, rng },
+        { mode: 'answer', signal, live: following },
+      ),
+    );
+    // The report has totals, of which a follower's progress has counted a part.
+    const received = Math.max(0, report.received - counted.received);
+    onProgress(received, Math.max(0, report.sent - counted.sent), report.blobsReceived);
+    // Without new data, the files can still be behind the entries of another caller's request.
+    const hasReceived = report.received + report.blobsReceived > 0;
+    await Promise.all([
+      checkpoints.save(),
+      hasReceived ? live?.files.flush() : live?.files.drain(),
+    ]);
+    await host.afterExchange?.(workspace);
+    return report;
+  }
+}
+
+/** Admits the caller, and runs `serve` with the channel after the greetings. Throws `denied`. */
+async function whileAdmitted(
+  shared: SharedReplica,
+  greeting: Greeting,
+  { signal }: Caller,
+  serve: (channel: SecureChannel) => Promise<void>,
+): Promise<void> {
+  const { ports } = shared.replica;
+  const { channel } = await shared.read(() => answerFor(shared.store(), greeting, ports));
+  const hangUp = (): void => void channel.close();
+  signal.addEventListener('abort', hangUp);
+  try {
+    if (!signal.aborted) await serve(channel);
+  } finally {
+    signal.removeEventListener('abort', hangUp);
+    await channel.close();
+  }
+}
+
+async function asCall(call: Promise<void>): Promise<WorkspaceSessionResult> {
+  try {
+    await call;
+    return { kind: 'call', error: null };
+  } catch (error) {
+    if (!(error instanceof WnError)) throw error;
+    return { kind: 'call', error };
+  }
+}
+
+function describeResult(result: WorkspaceSessionResult): string {
+  switch (result.kind) {
+    case 'unknown_workspace':
+      return 'refused, because the workspace is not here';
+    case 'cannot_open':
+      return `can’t open the workspace: ${String(result.error)}`;
+    case 'call':
+      return result.error?.message ?? 'ended';
+    case 'exchange': {
+      const { sent, received, ms, error } = result.report;
+      const moved = `commits sent ${sent}, received ${received}, ${Math.round(ms)} ms`;
+      return error === null ? moved : `${moved}; ${error.message}`;
+    }
+  }
+}

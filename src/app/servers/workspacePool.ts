@@ -1,0 +1,106 @@
+/**
+ * The workspaces that a server has open. All users of a workspace share one open replica, because a
+ * process can't open an index twice. Checks no rights.
+ */
+import type { SharedReplica } from '../../sync/shared.js';
+import type { Location } from '../workspace/location.js';
+
+export interface PooledWorkspace {
+  readonly shared: SharedReplica;
+  close(): Promise<void>;
+}
+
+/** A workspace that stays open at least until `release` is called. Further calls do nothing. */
+export type Acquired<Workspace> = Omit<Workspace, 'close'> & { readonly release: () => void };
+
+export interface PoolOptions<Workspace> {
+  readonly open: (location: Location) => Promise<Workspace>;
+  /** How many workspaces stay open without users. */
+  readonly idleMax: number;
+  /** Receives the errors of closing, which happens after the last user has left. */
+  readonly onError: (error: unknown) => void;
+}
+
+interface Slot<Workspace> {
+  readonly location: Location;
+  readonly workspace: Promise<Workspace>;
+  users: number;
+}
+
+export class WorkspacePool<Workspace extends PooledWorkspace> {
+  /** By data folder, in the order of last use, oldest first. */
+  private readonly slots = new Map<string, Slot<Workspace>>();
+  /** By data folder. A new user waits for this before the workspace opens again. */
+  private readonly closing = new Map<string, Promise<void>>();
+
+  constructor(private readonly options: PoolOptions<Workspace>) {}
+
+  get size(): number {
+    return this.slots.size;
+  }
+
+  /** The open workspace that was used longest ago. Null if none is open. */
+  get oldest(): Location | null {
+    const [slot] = this.slots.values();
+    return slot?.location ?? null;
+  }
+
+  /** Opens the workspace unless it is open. Throws if that fails. */
+  async acquire(location: Location): Promise<Acquired<Workspace>> {
+    const key = location.data;
+    const slot = this.slots.get(key) ?? { location, workspace: this.open(location), users: 0 };
+    slot.users += 1;
+    this.slots.delete(key);
+    this.slots.set(key, slot);
+    const workspace = await slot.workspace.catch((error: unknown) => {
+      // The next user tries again.
+      if (this.slots.get(key) === slot) this.slots.delete(key);
+      throw error;
+    });
+    let isReleased = false;
+    const release = (): void => {
+      if (isReleased) return;
+      isReleased = true;
+      slot.users -= 1;
+      this.closeIdle(this.options.idleMax);
+    };
+    return { ...workspace, release };
+  }
+
+  /** Closes the workspaces without users, except for the `keep` most recently used ones. */
+  closeIdle(keep: number): void {
+    const idle = [...this.slots.values()].filter(({ users }) => users === 0);
+    for (const slot of idle.slice(0, Math.max(0, idle.length - keep))) this.close(slot);
+  }
+
+  /** Also closes workspaces that are in use. */
+  async closeAll(): Promise<void> {
+    for (const slot of [...this.slots.values()]) this.close(slot);
+    await this.closed();
+  }
+
+  /** Waits for the workspaces that are closing now. */
+  async closed(): Promise<void> {
+    await Promise.all(this.closing.values());
+  }
+
+  private async open(location: Location): Promise<Workspace> {
+    await this.closing.get(location.data);
+    return this.options.open(location);
+  }
+
+  private close({ location: { data: key }, workspace }: Slot<Workspace>): void {
+    this.slots.delete(key);
+    const closing = workspace
+      // If opening failed, `acquire` has thrown the error.
+      .then(
+        (opened) => opened.close(),
+        () => undefined,
+      )
+      .catch(this.options.onError)
+      .finally(() => {
+        if (this.closing.get(key) === closing) this.closing.delete(key);
+      });
+    this.closing.set(key, closing);
+  }
+}
