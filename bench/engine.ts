@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { RemoteEngine } from '../src/jobs/engine/remote/remoteEngine.js';
-import type { Execution, Recorded } from '../src/jobs/engine/types.js';
+import type { Execution, RecordedStep } from '../src/jobs/engine/engine.js';
 import { nodeClock } from '../src/node/clock.js';
 import { nodeRng } from '../src/node/rng.js';
 import { startEngineProcess, type EngineProcess } from '../src/jobs/node/engineProcess.js';
@@ -30,15 +30,15 @@ const engine = new RemoteEngine([() => Promise.resolve((engineProcess = startEng
 });
 let count = 0;
 
-function start(steps: number, records: readonly Recorded[] = []): Promise<Execution> {
+function start(steps: number, records: readonly RecordedStep[] = []): Promise<Execution> {
   const program = { entry: 'job.js', files: { 'job.js': Buffer.from(SCRIPT) }, input: { steps } };
   return engine.start({ program, seed: String(count++), startMs: 0, records });
 }
 
 /** Steps a second, one after the other, as a worker without any delay would make them. */
-async function live(steps = STEPS): Promise<Recorded[]> {
+async function live(steps = STEPS): Promise<RecordedStep[]> {
   const execution = await start(steps);
-  const records: Recorded[] = [];
+  const records: RecordedStep[] = [];
   for (let turn = execution.first; turn.state === 'waits';) {
     const given = turn.steps.map((step) => ({ ...step, timeMs: 0, result: { exit: 0 } }));
     records.push(...given);

@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { chooseEngine } from '../src/jobs/engineServer/chooseEngine.js';
-import type { Engine } from '../src/jobs/engine/types.js';
+import type { Engine } from '../src/jobs/engine/engine.js';
 import { nodeClock } from '../src/node/clock.js';
 import { memoryContext } from '../test/cli/memory.js';
 import { startWn } from '../test/support/program.js';

@@ -9,8 +9,8 @@ import { cardOf } from './cards/cardOf.js';
 import { createCard, editCard, resolveConflict, undoChange } from './cards/editCard.js';
 import { columnFields, declaredFields } from './cards/fieldInfo.js';
 import { peopleOf, revokeRight } from './cards/peopleOf.js';
-import { cancelJob, claimCard, jobLog, releaseCard, retryJob, workOf } from './cards/workOf.js';
-import { answerJob } from '../jobs/client/answer.js';
+import { claimCard, jobLog, releaseCard, workOf } from './cards/workOf.js';
+import { answerJob, cancelJob, retryJob } from '../jobs/client/control.js';
 import type { BoardSession } from './cards/session.js';
 import type * as api from './api.js';
 
@@ -54,7 +54,7 @@ const ROUTES: Readonly<Record<string, Route>> = {
 
 /** A route whose change the consensus group decides. The answer is what `show` gives then. */
 function decided(
-  change: (group: BoardSession['group'], name: string) => Promise<void>,
+  change: (group: BoardSession['group'], name: string) => Promise<unknown>,
   show: (desk: BoardSession, name: string) => Promise<unknown>,
 ): Route {
   return async (desk, { parts: [name = ''] }) => {

@@ -1,7 +1,6 @@
 /** Runs the scripts of jobs for workers. */
 import { Flags, ServerCommand, WnError } from '../cli/command.js';
-import { runModuleThread } from '../jobs/engineServer/runModuleThread.js';
-import { serveScripts } from '../jobs/engineServer/serveScripts.js';
+import { runModuleThread, serveScripts } from '../jobs/engineServer/serveScripts.js';
 import { showPlace } from '../app/remotes/connect/address.js';
 
 export default class Engine extends ServerCommand<typeof Engine> {

@@ -2,7 +2,7 @@
 import { Flags, WnCommand, type TextOutput } from '../cli/command.js';
 import { checkMayRun } from '../jobs/client/submit.js';
 import { DEFAULT_QUEUE } from '../jobs/client/load.js';
-import { nothingDue, Worker as JobWorker, type Worked } from '../jobs/worker/worker.js';
+import { nothingDue, Worker as JobWorker, type WorkerEvent } from '../jobs/worker/worker.js';
 import { sandboxFor } from '../jobs/worker/sandbox.js';
 import { showPlace } from '../app/remotes/connect/address.js';
 import { parseListenAddress } from '../app/servers/listen.js';
@@ -11,7 +11,7 @@ import { leaseOf, timeoutFlag } from '../cli/options/groupFlags.js';
 import { JOB_DRAIN_MS_MAX, JOB_LEASE_MS } from '../jobs/model/limits.js';
 import { introduce } from '../repo/introduction.js';
 
-export default class Worker extends WnCommand<typeof Worker, Worked> {
+export default class Worker extends WnCommand<typeof Worker, WorkerEvent> {
   static override readonly summary = 'Run submitted jobs';
   static override readonly purpose = 'tasks';
   static override readonly description =
@@ -101,7 +101,7 @@ export default class Worker extends WnCommand<typeof Worker, Worked> {
     if ((await worker.run()) === 0 && once) throw nothingDue(queue);
   }
 
-  protected render({ job, attempt, state, exit, reason }: Worked, out: TextOutput): void {
+  protected render({ job, attempt, state, exit, reason }: WorkerEvent, out: TextOutput): void {
     const { style } = out;
     const paint =
       state === 'succeeded' ? style.green : state === 'running' ? style.cyan : style.yellow;

@@ -11,14 +11,14 @@ import { schemaForReading, worknodeResult } from '../app/results/worknode.js';
 import { claimPath, release, renew } from '../app/claims/claims.js';
 import { findCurrentItems } from '../app/claims/findCurrent.js';
 import { ConsensusClient } from '../app/group/client.js';
-import { shownJob } from '../jobs/client/control.js';
-import { packProgram, type Packed } from '../jobs/client/program.js';
+import { describeJob } from '../jobs/client/control.js';
+import { packProgram, type PackedProgram } from '../jobs/client/program.js';
 import {
   checkMayRun,
-  nameFor,
+  randomJobName,
   runValue,
   scriptValue,
-  submitHere,
+  submitByCommit,
   type Submission,
 } from '../jobs/client/submit.js';
 import { commitOnBranch } from '../app/remotes/gitBranch.js';
@@ -44,7 +44,7 @@ interface Asked {
 }
 
 type Work = Pick<Submission, 'run' | 'program'>;
-type Pack = (path: string) => Promise<Packed>;
+type Pack = (path: string) => Promise<PackedProgram>;
 
 /** So that a commit with programs of the largest size stays small enough. */
 const JOBS_PER_COMMIT = 100;
@@ -193,8 +193,8 @@ class OpenedWorkspace implements api.Workspace {
   async #submitAsked(repository: Repository): Promise<void> {
     const { replica } = repository;
     const asked = this.#asked.splice(0);
-    const packed = new Map<string, Promise<Packed>>();
-    const pack = (path: string): Promise<Packed> => {
+    const packed = new Map<string, Promise<PackedProgram>>();
+    const pack = (path: string): Promise<PackedProgram> => {
       const program = packed.get(path) ?? packProgram(this.root, path);
       packed.set(path, program);
       return program;
@@ -204,7 +204,7 @@ class OpenedWorkspace implements api.Workspace {
       for (const one of asked.splice(0, JOBS_PER_COMMIT)) {
         try {
           checkMayRun(replica);
-          const name = nameFor(replica, one.command);
+          const name = randomJobName(replica, one.command);
           const work = await one.make(repository, pack);
           made.push({ one, wish: { name, isKey: false, ...work, timeoutMs: STRONG_TIMEOUT_MS } });
         } catch (error) {
@@ -214,9 +214,9 @@ class OpenedWorkspace implements api.Workspace {
       if (made.length === 0) continue;
       const wishes = made.map(({ wish }) => wish);
       try {
-        await submitHere(this.#context, repository, wishes);
+        await submitByCommit(this.#context, repository, wishes);
         const nowMs = this.#context.clock.wallMs();
-        for (const { one, wish } of made) one.resolve(shownJob(replica, wish.name, nowMs));
+        for (const { one, wish } of made) one.resolve(describeJob(replica, wish.name, nowMs));
       } catch (error) {
         for (const { one } of made) one.reject(error);
       }
@@ -224,7 +224,7 @@ class OpenedWorkspace implements api.Workspace {
   }
 
   job(name: string): Promise<api.JobAnswer> {
-    return this.#next(({ replica }) => shownJob(replica, name, this.#context.clock.wallMs()));
+    return this.#next(({ replica }) => describeJob(replica, name, this.#context.clock.wallMs()));
   }
 
   async close(): Promise<void> {

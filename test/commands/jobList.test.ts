@@ -1,6 +1,6 @@
 /** What a worker keeps in memory of the workspace's jobs. */
 import assert from 'node:assert/strict';
-import { JobList } from '../../src/jobs/client/jobList.js';
+import { JobList } from '../../src/jobs/worker/jobList.js';
 import { openRepository } from '../../src/app/workspace/repository.js';
 import { nodeClock } from '../../src/node/clock.js';
 import { memoryContext } from '../cli/memory.js';
@@ -22,9 +22,9 @@ describe('the jobs that a worker knows', function () {
       const known = (): readonly string[] => [...jobs.all()].map(({ job }) => job.name);
       jobs.readAll();
       assert.deepEqual(known(), [next]);
-      const found = jobs.soundNamed(first);
+      const found = jobs.findRunnable(first);
       assert.equal(found?.state, 'failed');
-      assert.equal(jobs.soundNamed(first), found, 'it is read only once');
+      assert.equal(jobs.findRunnable(first), found, 'it is read only once');
       const { node } = jobs.find(next)!;
       await desk.ok('job', 'cancel', next);
       replica.catchUp();

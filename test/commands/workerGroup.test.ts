@@ -2,17 +2,17 @@
 import assert from 'node:assert/strict';
 import { renameSync } from 'node:fs';
 import { join } from 'node:path';
-import { take } from '../../src/jobs/client/transitions.js';
+import { claimJob } from '../../src/jobs/client/transitions.js';
 import { jobNamed } from '../../src/jobs/client/load.js';
-import { firstLink, Recorder, recordOn } from '../../src/jobs/client/recorder.js';
+import { firstLink, Recorder, loadRecord } from '../../src/jobs/client/recorder.js';
 import { openGroup } from '../../src/app/live/liveGroup.js';
 import { LiveWorkspace } from '../../src/app/live/liveWorkspace.js';
 import { eventsSince, positionNow } from '../../src/app/live/changes.js';
 import { closeSession } from '../../src/app/workspace/context.js';
 import { openRepository } from '../../src/app/workspace/repository.js';
 import type { WnError } from '../../src/core/errors.js';
-import { taken } from '../../src/jobs/model/job.js';
-import type { Line } from '../../src/jobs/model/record.js';
+import { changesForStart } from '../../src/jobs/model/job.js';
+import type { RecordLine } from '../../src/jobs/model/record.js';
 import { nodeClock } from '../../src/node/clock.js';
 import { memoryContext } from '../cli/memory.js';
 import { wn } from '../support/program.js';
@@ -20,7 +20,7 @@ import { workspaceOfOne } from './machine.js';
 
 const TERMS = { leaseMs: 600_000, timeoutMs: 10_000 };
 
-const step = (number: number, result: unknown): Line => ({
+const step = (number: number, result: unknown): RecordLine => ({
   ended: { step: number, call: 'read', args: [], fromMs: 0, timeMs: 0, result },
 });
 
@@ -37,10 +37,16 @@ async function working(count: number) {
     names.map(async (name) => {
       const found = jobNamed(repository.replica, name);
       const first = [firstLink(found.node, 0)];
-      const { claim } = await take(group, found, taken(found.job, 'w', 0), TERMS, first);
+      const { claim } = await claimJob(
+        group,
+        found,
+        changesForStart(found.job, 'w', 0),
+        TERMS,
+        first,
+      );
       const recorder = new Recorder(group, found, claim.token, claim.entry, TERMS.timeoutMs);
       const results = async (): Promise<unknown> =>
-        (await recordOn(group, found)).ended.map(({ result }) => result);
+        (await loadRecord(group, found)).ended.map(({ result }) => result);
       return { name, token: claim.token, recorder, results };
     }),
   );
@@ -128,7 +134,7 @@ describe('the steps that a worker records', function () {
   it('end their job with a clear error if they are forged, and the worker goes on', async () => {
     const { desk, jobs, end } = await working(3);
     try {
-      await jobs[0]?.recorder.append([{ forged: true } as unknown as Line], []);
+      await jobs[0]?.recorder.append([{ forged: true } as unknown as RecordLine], []);
       await jobs[1]?.recorder.append([step(1, 'a step that the script never makes')], []);
       for (const { token } of jobs) await desk.ok('release', '--token', String(token));
       const worker = ['-C', desk.folder, 'worker', '--once', '--slots', '3'];

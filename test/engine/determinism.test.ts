@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 
 import { scriptEngine } from '../../src/jobs/engineServer/serveScripts.js';
-import type { Engine, Recorded, Step, Turn } from '../../src/jobs/engine/types.js';
+import type { Engine, RecordedStep, Step, Turn } from '../../src/jobs/engine/engine.js';
 import { startOf } from './scripts.js';
 
 /** Statements that ask for steps in every way. `log` prints, so that all values count. */
@@ -29,7 +29,7 @@ const statement = fc.letrec<{ readonly one: string; readonly all: string }>((tie
 const setup = `const seen = [], later = []; let count = 0; const run = () => job.run([String(count++)]);`;
 
 interface Look {
-  readonly records: readonly Recorded[];
+  readonly records: readonly RecordedStep[];
   /** Steps without an outcome at this time. */
   readonly open: readonly Step[];
   readonly turn: Turn;
@@ -43,7 +43,7 @@ async function live(
 ): Promise<readonly Look[]> {
   const execution = await engine.start(startOf(source));
   const looks: Look[] = [];
-  let [open, records, turn]: [readonly Step[], readonly Recorded[], Turn] = [
+  let [open, records, turn]: [readonly Step[], readonly RecordedStep[], Turn] = [
     [],
     [],
     execution.first,

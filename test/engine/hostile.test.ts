@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 
 import { scriptEngine } from '../../src/jobs/engineServer/serveScripts.js';
-import type { Engine } from '../../src/jobs/engine/types.js';
+import type { Engine } from '../../src/jobs/engine/engine.js';
 import { answer, endOf, startOf, stepsOf } from './scripts.js';
 
 describe('a hostile script', function () {

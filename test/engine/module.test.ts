@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 
-import { embeddedEngine } from '../../src/jobs/engineServer/embedded.js';
-import type { Engine, Program, Turn } from '../../src/jobs/engine/types.js';
+import { embeddedEngine } from '../../src/jobs/engineServer/chooseEngine.js';
+import type { Engine, Program, Turn } from '../../src/jobs/engine/engine.js';
 import { nodeClock } from '../../src/node/clock.js';
 import { nodeRng } from '../../src/node/rng.js';
 import { moduleOf } from './modules.js';

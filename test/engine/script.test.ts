@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 
 import { scriptEngine } from '../../src/jobs/engineServer/serveScripts.js';
-import type { Engine, Turn } from '../../src/jobs/engine/types.js';
+import type { Engine, Turn } from '../../src/jobs/engine/engine.js';
 import { answer, endOf, fault, play, startOf, stepsOf } from './scripts.js';
 
 function errorOf(turn: Turn): {

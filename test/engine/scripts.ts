@@ -4,11 +4,11 @@ import type {
   Engine,
   Execution,
   Program,
-  Recorded,
-  Start,
+  RecordedStep,
+  ExecutionStart,
   Step,
   Turn,
-} from '../../src/jobs/engine/types.js';
+} from '../../src/jobs/engine/engine.js';
 
 export type Files = Readonly<Record<string, string>>;
 
@@ -24,8 +24,8 @@ export function programOf(source: string | Files, input: unknown = {}): Program 
 
 export function startOf(
   source: string | Files,
-  more: Partial<Start> & { input?: unknown } = {},
-): Start {
+  more: Partial<ExecutionStart> & { input?: unknown } = {},
+): ExecutionStart {
   const { input, ...rest } = more;
   return {
     program: programOf(source, input),
@@ -36,11 +36,11 @@ export function startOf(
   };
 }
 
-export function answer(step: Step, result: unknown = null, timeMs = 2_000): Recorded {
+export function answer(step: Step, result: unknown = null, timeMs = 2_000): RecordedStep {
   return { ...step, timeMs, result };
 }
 
-export function fault(step: Step, message: string, more: object = {}): Recorded {
+export function fault(step: Step, message: string, more: object = {}): RecordedStep {
   return { ...step, timeMs: 2_000, error: { name: 'CommandFailed', message, ...more } };
 }
 
@@ -53,8 +53,8 @@ export function stepsOf(turn: Turn): readonly Step[] {
 export async function play(
   execution: Execution,
   results: (step: Step) => unknown = () => null,
-): Promise<{ readonly turn: Turn; readonly records: readonly Recorded[] }> {
-  const records: Recorded[] = [];
+): Promise<{ readonly turn: Turn; readonly records: readonly RecordedStep[] }> {
+  const records: RecordedStep[] = [];
   let turn = execution.first;
   while (turn.state === 'waits') {
     const given = turn.steps.map((step) => answer(step, results(step), 2_000 + step.step));

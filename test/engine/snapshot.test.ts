@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 
-import { embeddedEngine } from '../../src/jobs/engineServer/embedded.js';
+import { embeddedEngine } from '../../src/jobs/engineServer/chooseEngine.js';
 import { scriptEngine } from '../../src/jobs/engineServer/serveScripts.js';
-import type { Engine, Recorded, Turn } from '../../src/jobs/engine/types.js';
+import type { Engine, RecordedStep, Turn } from '../../src/jobs/engine/engine.js';
 import { nodeClock } from '../../src/node/clock.js';
 import { nodeRng } from '../../src/node/rng.js';
 import { answer, play, startOf, stepsOf } from './scripts.js';
@@ -41,7 +41,7 @@ describe('a snapshot', function () {
     const engine: Engine = embeddedEngine({ clock: nodeClock, rng: nodeRng });
     const long = `for (let i = 0; i < 1500; i++) await job.run([i]); return Math.random()`;
     const execution = await engine.start(startOf(long));
-    const records: Recorded[] = [];
+    const records: RecordedStep[] = [];
     let turn = execution.first;
     while (records.length < 1_200) {
       const given = stepsOf(turn).map((step) => answer(step, records.length));

@@ -9,9 +9,16 @@ import {
   JOB_OUTPUT_TAIL_MAX,
   JOB_RETRY,
 } from '../../src/jobs/model/limits.js';
-import { again, cancelling, ended, retryMs, taken, type Job } from '../../src/jobs/model/job.js';
-import { mixed, takeable, waitOf } from '../../src/jobs/model/next.js';
-import { Output } from '../../src/jobs/model/output.js';
+import {
+  changesForRetry,
+  changesForCancel,
+  changesForCommandEnd,
+  retryDelayMs,
+  changesForStart,
+  type Job,
+} from '../../src/jobs/model/job.js';
+import { shuffleWithinPriority, dueJobs, waitReason } from '../../src/jobs/model/scheduling.js';
+import { BoundedOutput } from '../../src/jobs/model/output.js';
 import { Seeded } from '../sim/random.js';
 
 const NOW_MS = Date.UTC(2026, 10, 20);
@@ -38,17 +45,20 @@ describe('a job that ends', () => {
   const exit = (code: number | null) => ({ exit: code, stop: null, printed: 0 });
 
   it('is tried again as often as it may fail, after ever longer waits', () => {
-    const first = ended(job({ retries: 1 }), exit(1), NOW_MS);
+    const first = changesForCommandEnd(job({ retries: 1 }), exit(1), NOW_MS);
     assert.deepEqual([first['state'], first['due']], ['queued', '2026-11-20T00:00:01.000Z']);
-    assert.equal(ended(job({ retries: 1, failures: 1 }), exit(1), NOW_MS)['state'], 'failed');
-    assert.deepEqual([1, 2, 3, 99].map(retryMs), [1_000, 4_000, 16_000, JOB_RETRY.maxMs]);
+    assert.equal(
+      changesForCommandEnd(job({ retries: 1, failures: 1 }), exit(1), NOW_MS)['state'],
+      'failed',
+    );
+    assert.deepEqual([1, 2, 3, 99].map(retryDelayMs), [1_000, 4_000, 16_000, JOB_RETRY.maxMs]);
   });
 
   it('has succeeded only where nobody stopped it', () => {
-    assert.equal(ended(job(), exit(0), NOW_MS)['state'], 'succeeded');
+    assert.equal(changesForCommandEnd(job(), exit(0), NOW_MS)['state'], 'succeeded');
     const stopped = { exit: 0, printed: 0 };
     const states = (['timeout', 'cancelled', 'drained'] as const).map(
-      (stop) => ended(job(), { ...stopped, stop }, NOW_MS)['state'],
+      (stop) => changesForCommandEnd(job(), { ...stopped, stop }, NOW_MS)['state'],
     );
     assert.deepEqual(states, ['failed', 'cancelled', 'queued']);
   });
@@ -58,24 +68,27 @@ describe('a job without its worker', () => {
   const orphan = job({ state: 'running', attempt: 1 });
 
   it('is taken by another, and by nobody once it has cost too many', () => {
-    const next = taken(orphan, 'b', NOW_MS);
+    const next = changesForStart(orphan, 'b', NOW_MS);
     assert.deepEqual([next['state'], next['attempt'], next['lost']], ['running', 2, 1]);
-    const last = taken({ ...orphan, lost: JOB_LOST_MAX - 1 }, 'b', NOW_MS);
+    const last = changesForStart({ ...orphan, lost: JOB_LOST_MAX - 1 }, 'b', NOW_MS);
     assert.deepEqual([last['state'], last['lost']], ['quarantined', JOB_LOST_MAX]);
   });
 
   it('that was being cancelled is cancelled', () => {
-    assert.equal(taken({ ...orphan, state: 'cancelling' }, 'b', NOW_MS)['state'], 'cancelled');
-    assert.equal(cancelling(orphan, NOW_MS)['state'], 'cancelled');
-    assert.equal(cancelling({ ...orphan, claimed: true }, NOW_MS)['state'], 'cancelling');
-    assert.equal(again()['state'], 'queued');
+    assert.equal(
+      changesForStart({ ...orphan, state: 'cancelling' }, 'b', NOW_MS)['state'],
+      'cancelled',
+    );
+    assert.equal(changesForCancel(orphan, NOW_MS)['state'], 'cancelled');
+    assert.equal(changesForCancel({ ...orphan, claimed: true }, NOW_MS)['state'], 'cancelling');
+    assert.equal(changesForRetry()['state'], 'queued');
   });
 });
 
 describe('the next job', () => {
   const order = (...jobs: readonly Job[]): readonly string[] => {
     const find = (name: string): Job | null => jobs.find((one) => one.name === name) ?? null;
-    return takeable(jobs, find, 'default', NOW_MS).map(({ name }) => name);
+    return dueJobs(jobs, find, 'default', NOW_MS).map(({ name }) => name);
   };
 
   it('is that of the greatest priority, then the oldest', () => {
@@ -88,7 +101,9 @@ describe('the next job', () => {
     const random = new Seeded(1);
     const orders = new Set<string>();
     for (let n = 0; n < 200; n++) {
-      const names = mixed(due, 5, (count) => random.int(0, count - 1)).map(({ at }) => at);
+      const names = shuffleWithinPriority(due, 5, (count) => random.int(0, count - 1)).map(
+        ({ at }) => at,
+      );
       assert.match(names.join(''), /^(?!.*(.).*\1)[012]{3}[34]{2}56$/);
       orders.add(names.join(''));
     }
@@ -105,7 +120,7 @@ describe('the next job', () => {
     const done = job({ name: 'done', state: 'succeeded' });
     assert.deepEqual(order(later, elsewhere, held, over, behind, freed, done), ['freed']);
     assert.deepEqual(
-      waitOf(behind, () => null, NOW_MS),
+      waitReason(behind, () => null, NOW_MS),
       { for: 'job', name: 'over' },
     );
   });
@@ -113,7 +128,7 @@ describe('the next job', () => {
 
 describe('the output of a job', () => {
   it('is whole up to its bound', () => {
-    const output = new Output();
+    const output = new BoundedOutput();
     const text = 'é'.repeat(JOB_OUTPUT_HEAD_MAX);
     const bytes = Buffer.from(text);
     output.add(bytes.subarray(0, 7));
@@ -123,7 +138,7 @@ describe('the output of a job', () => {
   });
 
   it('beyond it keeps beginning and end, and says what is missing', () => {
-    const output = new Output();
+    const output = new BoundedOutput();
     const lines = Array.from({ length: 100_000 }, (_, line) => `line ${line}\n`);
     for (const line of lines) output.add(Buffer.from(line));
     output.end();

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import {
   decodeLink,
   encodeLink,
-  partsOf,
+  splitIntoParts,
   readRecord,
-  type Line,
+  type RecordLine,
 } from '../../src/jobs/model/record.js';
 import { JOB_LINK_CHARS_MAX } from '../../src/jobs/model/limits.js';
 
@@ -13,21 +13,24 @@ const asked = (step: number) => ({ step, call: 'run', args: ['make'], fromMs: 5 
 
 describe('the record of a script', () => {
   it('tells which steps have ended, and which have only begun', () => {
-    const lines: readonly Line[] = [
+    const lines: readonly RecordLine[] = [
       { beginMs: 1 },
       { begun: asked(1) },
       { begun: asked(2) },
       { ended: { ...asked(3), timeMs: 7, result: { exit: 0 } } },
       { ended: { ...asked(1), timeMs: 8, error: { name: 'Error', message: 'no\n' } } },
     ];
-    const { beginMs, ended, begun } = readRecord(partsOf(lines).join(''));
+    const { beginMs, ended, begun } = readRecord(splitIntoParts(lines).join(''));
     assert.deepEqual([beginMs, ended.map(({ step }) => step), [...begun.keys()]], [1, [3, 1], [2]]);
     assert.equal(ended[1]?.error?.message, 'no\n');
   });
 
   it('is cut into parts that hold whole characters', () => {
     const text = '😀'.repeat(JOB_LINK_CHARS_MAX);
-    const parts = partsOf([{ beginMs: 1 }, { ended: { ...asked(1), timeMs: 2, result: text } }]);
+    const parts = splitIntoParts([
+      { beginMs: 1 },
+      { ended: { ...asked(1), timeMs: 2, result: text } },
+    ]);
     assert.ok(parts.length > 2);
     assert.ok(
       parts.every(

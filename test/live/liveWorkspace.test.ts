@@ -1,7 +1,7 @@
 /** A live workspace on a real disk, with a virtual clock and notifications that the test sends. */
 import assert from 'node:assert/strict';
 import { committedSince } from '../../src/app/live/changes.js';
-import { LiveWorkspace, type LiveOptions } from '../../src/app/live/liveWorkspace.js';
+import { LiveWorkspace, type LiveWorkspaceOptions } from '../../src/app/live/liveWorkspace.js';
 import { commitSaves } from '../../src/app/live/saves.js';
 import { closeSession } from '../../src/app/workspace/context.js';
 import { openRepository } from '../../src/app/workspace/repository.js';
@@ -27,7 +27,10 @@ describe('a live workspace', () => {
     for (const cleanUp of cleanUps.splice(0)) await cleanUp();
   });
 
-  async function open({ isWhole = true, ...options }: LiveOptions & { isWhole?: boolean } = {}) {
+  async function open({
+    isWhole = true,
+    ...options
+  }: LiveWorkspaceOptions & { isWhole?: boolean } = {}) {
     const { desk, dispose } = await workspaceOfOne({ 'a.md': 'a\n' });
     const clock = new SimClock({ settle: untilDiskIsIdle });
     // Commits of other processes have real times, which mustn't be in this clock's future.

@@ -29,7 +29,7 @@ const CHANGES_GAP_MS = 100;
 /** Pause before files are updated again after a failure. */
 const FILES_RETRY_MS = 2_000;
 
-export interface LiveOptions {
+export interface LiveWorkspaceOptions {
   /** Set if others in this process use the replica, too. */
   readonly shared?: SharedReplica | undefined;
   /** Replaces the usual update of the files on disk, for a copy that has none or may refuse it. */
@@ -64,7 +64,7 @@ export class LiveWorkspace {
   constructor(
     readonly context: Context,
     readonly repository: Repository,
-    private readonly options: LiveOptions = {},
+    private readonly options: LiveWorkspaceOptions = {},
   ) {
     const { clock } = context;
     const { updateFiles = () => repository.own.updateFiles() } = options;
@@ -174,7 +174,7 @@ export class LiveWorkspace {
     return task;
   }
 
-  /** Takes an error that background work can't handle. See `LiveOptions.onError`. */
+  /** Takes an error that background work can't handle. See `LiveWorkspaceOptions.onError`. */
   fail(error: unknown): void {
     if (this.options.onError !== undefined) return this.options.onError(error);
     this.failure ??= { error };

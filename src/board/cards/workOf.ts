@@ -4,9 +4,9 @@ import { CARD_LEASE_MS } from '../../core/limits.js';
 import { claimPath, release, renew } from '../../app/claims/claims.js';
 import { claimOn } from '../../app/group/requests/claimsHere.js';
 import type { ConsensusClient } from '../../app/group/client.js';
-import { outputOf } from '../../jobs/client/logs.js';
+import { readOutput } from '../../jobs/client/logs.js';
 import { findJob, jobNamed } from '../../jobs/client/load.js';
-import { cancel, retry, shownJobs } from '../../jobs/client/control.js';
+import { listJobs } from '../../jobs/client/control.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import { entryWith } from './cardOf.js';
 import { claimsShown } from './claimsShown.js';
@@ -14,7 +14,7 @@ import type { Job, JobLog, Work } from './types.js';
 
 export function workOf(repository: Repository, nowMs: number): Work {
   const { replica } = repository;
-  const jobs = shownJobs(replica, nowMs).map((shown): Job => {
+  const jobs = listJobs(replica, nowMs).map((shown): Job => {
     const { job: name, state, waits = null, command, attempt } = shown;
     const { wake = null, woken = false } = findJob(replica, name)?.job ?? {};
     const question = wake === null || woken ? null : wake.question;
@@ -26,7 +26,7 @@ export function workOf(repository: Repository, nowMs: number): Work {
 /** The output of a job's last attempt, from a character on. */
 export function jobLog({ replica }: Repository, name: string, from: number): JobLog {
   const { job } = jobNamed(replica, name);
-  const output = outputOf(replica, job.name, job.attempt);
+  const output = readOutput(replica, job.name, job.attempt);
   return { attempt: job.attempt, text: output.slice(from), next: output.length };
 }
 
@@ -45,12 +45,4 @@ export async function releaseCard(group: ConsensusClient, id: string): Promise<v
   const { replica } = group.repository;
   const held = claimOn(replica, entryWith(group.repository, id).node);
   await release(group, held?.owner === replica.device ? held.token : 0, STRONG_TIMEOUT_MS);
-}
-
-export async function cancelJob(group: ConsensusClient, name: string): Promise<void> {
-  await cancel(group, name, STRONG_TIMEOUT_MS);
-}
-
-export async function retryJob(group: ConsensusClient, name: string): Promise<void> {
-  await retry(group, name, STRONG_TIMEOUT_MS);
 }

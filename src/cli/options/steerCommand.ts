@@ -3,7 +3,7 @@ import { Args, WnCommand, type TextOutput } from '../command.js';
 import { timeoutFlag } from './groupFlags.js';
 import { ConsensusClient } from '../../app/group/client.js';
 import { ownCommits } from '../../app/strong/commitLevel.js';
-import { shownJob, type cancel, type JobResult } from '../../jobs/client/control.js';
+import { describeJob, type cancelJob, type JobResult } from '../../jobs/client/control.js';
 
 const steerArgs = {
   job: Args.string({ required: true, description: 'The job’s name, or the path of its file.' }),
@@ -19,7 +19,7 @@ export abstract class JobControlCommand extends WnCommand<
   static override readonly reports = true;
   static override readonly result = '{job, path, state, waits?, attempt, command, queue, priority}';
 
-  protected abstract readonly steer: typeof cancel;
+  protected abstract readonly steer: typeof cancelJob;
 
   protected async execute(): Promise<JobResult> {
     const repository = await this.repository();
@@ -27,7 +27,7 @@ export abstract class JobControlCommand extends WnCommand<
     await ownCommits(this.context, repository, { token: undefined });
     const group = new ConsensusClient(this.context, repository);
     const { job } = await this.steer(group, this.args.job, this.flags.timeout);
-    return shownJob(repository.replica, job.name, this.context.clock.wallMs());
+    return describeJob(repository.replica, job.name, this.context.clock.wallMs());
   }
 
   protected render({ job, state }: JobResult, out: TextOutput): void {

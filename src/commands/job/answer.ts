@@ -1,8 +1,8 @@
 /** Answers a job's question. */
 import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
-import { answerJob, type Answered } from '../../jobs/client/answer.js';
+import { answerJob, type AnswerResult } from '../../jobs/client/control.js';
 
-export default class JobAnswer extends WnCommand<typeof JobAnswer, Answered> {
+export default class JobAnswer extends WnCommand<typeof JobAnswer, AnswerResult> {
   static override readonly summary = 'Answer a job’s question';
   static override readonly purpose = 'tasks';
   static override readonly description =
@@ -17,12 +17,12 @@ export default class JobAnswer extends WnCommand<typeof JobAnswer, Answered> {
   static override readonly examples = ['wn job answer release yes'];
   static override readonly result = '{job, path, question, answer}';
 
-  protected async execute(): Promise<Answered> {
+  protected async execute(): Promise<AnswerResult> {
     const repository = await this.repository();
     return answerJob(this.context, repository, this.args.job, this.args.answer);
   }
 
-  protected render({ job, question, answer }: Answered, out: TextOutput): void {
+  protected render({ job, question, answer }: AnswerResult, out: TextOutput): void {
     out.line`${out.style.bold(job)}: ${question} ${answer}`;
   }
 }

@@ -1,6 +1,6 @@
 /** Cancels a waiting or running job. */
 import { JobControlCommand } from '../../cli/options/steerCommand.js';
-import { cancel } from '../../jobs/client/control.js';
+import { cancelJob } from '../../jobs/client/control.js';
 
 export default class JobCancel extends JobControlCommand {
   static override readonly summary = 'Cancel a waiting or running job';
@@ -12,5 +12,5 @@ export default class JobCancel extends JobControlCommand {
     'This needs the consensus group.';
   static override readonly examples = ['wn job cancel nightly'];
 
-  protected readonly steer = cancel;
+  protected readonly steer = cancelJob;
 }

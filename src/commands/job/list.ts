@@ -1,8 +1,8 @@
 /** Lists jobs. */
 import { Flags, WnCommand, type TextOutput } from '../../cli/command.js';
-import { shownJobs, type JobResult } from '../../jobs/client/control.js';
+import { listJobs, type JobResult } from '../../jobs/client/control.js';
 import { pageOf, type Page } from '../../app/results/paging.js';
-import { STATES } from '../../jobs/model/job.js';
+import { JOB_STATES } from '../../jobs/model/job.js';
 import { pageFlags, renderMore } from '../../cli/render/pages.js';
 
 export default class JobList extends WnCommand<typeof JobList, Page<JobResult>> {
@@ -14,9 +14,9 @@ export default class JobList extends WnCommand<typeof JobList, Page<JobResult>> 
     'so wn list, wn log and wn watch work on them, too.';
   static override readonly flags = {
     state: Flags.option({
-      options: STATES,
+      options: JOB_STATES,
       helpValue: 'STATE',
-      description: `Only jobs in this state: ${STATES.join(', ')}.`,
+      description: `Only jobs in this state: ${JOB_STATES.join(', ')}.`,
     })(),
     ...pageFlags,
   };
@@ -27,7 +27,7 @@ export default class JobList extends WnCommand<typeof JobList, Page<JobResult>> 
   protected async execute(): Promise<Page<JobResult>> {
     const { replica } = await this.repository();
     const { state } = this.flags;
-    const all = shownJobs(replica, this.context.clock.wallMs());
+    const all = listJobs(replica, this.context.clock.wallMs());
     const jobs = all.filter((job) => state === undefined || job.state === state);
     const places = new Map(all.map(({ job }, place) => [job, place]));
     const placeOf = (name: string): number => places.get(name) ?? -1;

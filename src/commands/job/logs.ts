@@ -1,9 +1,9 @@
 /** Shows the output of a job. */
 import { Args, EXIT, Flags, Outcome, WnCommand, type TextOutput } from '../../cli/command.js';
-import { isCut, newBehind, outputOf } from '../../jobs/client/logs.js';
+import { isOutputIncomplete, afterCommonPrefix, readOutput } from '../../jobs/client/logs.js';
 import { jobNamed } from '../../jobs/client/load.js';
-import { hasOutput, watchJob } from '../../jobs/client/wait.js';
-import { isOver } from '../../jobs/model/job.js';
+import { waitForOutput, watchJob } from '../../jobs/client/wait.js';
+import { isFinished } from '../../jobs/model/job.js';
 
 interface LogsResult {
   readonly job: string;
@@ -46,8 +46,8 @@ export default class JobLogs extends WnCommand<typeof JobLogs, LogsResult> {
     const attempt = asked ?? job.attempt;
     const note = (text: string): Promise<void> => this.notice(text);
     if (!follow) {
-      const isWhole = await hasOutput(this.context, repository, name, attempt, note);
-      const logged = { job: name, attempt, text: outputOf(replica, name, attempt) };
+      const isWhole = await waitForOutput(this.context, repository, name, attempt, note);
+      const logged = { job: name, attempt, text: readOutput(replica, name, attempt) };
       if (isWhole) return logged;
       const missing = 'not all of its output is here; its worker has yet to send the rest';
       return new Outcome(logged, EXIT.unreachable, missing);
@@ -55,15 +55,18 @@ export default class JobLogs extends WnCommand<typeof JobLogs, LogsResult> {
     let [shown, told] = [attempt, ''];
     await watchJob(this.context, repository, name, note, async (found) => {
       for (; ; [shown, told] = [shown + 1, '']) {
-        const text = outputOf(replica, name, shown);
+        const text = readOutput(replica, name, shown);
         if (text !== told) {
-          await this.print({ job: name, attempt: shown, text: newBehind(told, text) });
+          await this.print({ job: name, attempt: shown, text: afterCommonPrefix(told, text) });
         }
         told = text;
         if (shown >= (asked ?? found.job.attempt)) break;
       }
       // The job's result can arrive before the end of its output.
-      return (isOver(found.job) || shown < found.job.attempt) && !isCut(replica, found, shown);
+      return (
+        (isFinished(found.job) || shown < found.job.attempt) &&
+        !isOutputIncomplete(replica, found, shown)
+      );
     });
   }
 

@@ -1,13 +1,13 @@
 /** Computes a script again on its recorded results. */
 import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
-import { embeddedEngine } from '../../jobs/engineServer/embedded.js';
+import { embeddedEngine } from '../../jobs/engineServer/chooseEngine.js';
 import { ConsensusClient } from '../../app/group/client.js';
 import { jobNamed } from '../../jobs/client/load.js';
 import { packProgram } from '../../jobs/client/program.js';
-import { replayJob, type Replayed } from '../../jobs/client/replay.js';
+import { replayJob, type ReplayResult } from '../../jobs/client/replay.js';
 import { renderSteps } from '../../cli/render/steps.js';
 
-export default class JobReplay extends WnCommand<typeof JobReplay, Replayed> {
+export default class JobReplay extends WnCommand<typeof JobReplay, ReplayResult> {
   static override readonly summary = 'Run a script again on its recorded results';
   static override readonly purpose = 'tasks';
   static override readonly description =
@@ -23,7 +23,7 @@ export default class JobReplay extends WnCommand<typeof JobReplay, Replayed> {
   static override readonly result =
     '{job, attempt, steps: [{step, call, args, started, ms?, result?, error?}], turn: {state, steps?, result?, error?}}';
 
-  protected async execute(): Promise<Replayed> {
+  protected async execute(): Promise<ReplayResult> {
     const repository = await this.repository();
     const group = new ConsensusClient(this.context, repository);
     const { job, script } = this.args;
@@ -38,7 +38,7 @@ export default class JobReplay extends WnCommand<typeof JobReplay, Replayed> {
     }
   }
 
-  protected render({ steps, turn }: Replayed, out: TextOutput): void {
+  protected render({ steps, turn }: ReplayResult, out: TextOutput): void {
     renderSteps(steps, out);
     switch (turn.state) {
       case 'waits': {

@@ -1,6 +1,6 @@
 /** Queues an ended job again. */
 import { JobControlCommand } from '../../cli/options/steerCommand.js';
-import { retry } from '../../jobs/client/control.js';
+import { retryJob } from '../../jobs/client/control.js';
 
 export default class JobRetry extends JobControlCommand {
   static override readonly summary = 'Run an ended job again';
@@ -10,5 +10,5 @@ export default class JobRetry extends JobControlCommand {
     'keep their numbers and their output. This needs the right execute and the consensus group.';
   static override readonly examples = ['wn job retry nightly'];
 
-  protected readonly steer = retry;
+  protected readonly steer = retryJob;
 }

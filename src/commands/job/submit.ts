@@ -1,19 +1,19 @@
 /** Submits a command or a script as a job. */
 import { Args, Flags, Outcome, WnCommand, WnError, type TextOutput } from '../../cli/command.js';
 import { DEFAULT_QUEUE } from '../../jobs/client/load.js';
-import { shownJob, type JobResult } from '../../jobs/client/control.js';
-import { isProgram, packProgram, type Packed } from '../../jobs/client/program.js';
+import { describeJob, type JobResult } from '../../jobs/client/control.js';
+import { isProgram, packProgram, type PackedProgram } from '../../jobs/client/program.js';
 import {
   checkMayRun,
-  nameFor,
+  randomJobName,
   runValue,
   scriptValue,
   submit,
-  variable,
+  parseVariable,
 } from '../../jobs/client/submit.js';
 import { isUnsent } from '../../app/remotes/remotes.js';
 import { waitForJob } from '../../jobs/client/wait.js';
-import { isModule } from '../../jobs/engine/programs.js';
+import { isModule } from '../../jobs/engine/engine.js';
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { quotedIfNeeded } from '../../core/text/shellWord.js';
 
@@ -111,20 +111,25 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
     const repository = await this.repository();
     const { replica, location } = repository;
     checkMayRun(replica);
-    const { key, name = key ?? nameFor(replica, command), wait, input: inputs = [] } = this.flags;
-    let program: Packed | null = null;
+    const {
+      key,
+      name = key ?? randomJobName(replica, command),
+      wait,
+      input: inputs = [],
+    } = this.flags;
+    let program: PackedProgram | null = null;
     let run = runValue(replica, command, this.flags);
     if (script !== undefined) {
       const path = repository.path(script);
       const args = [...words, ...this.trailing];
-      const input = isModule(path) ? args : Object.fromEntries(inputs.map(variable));
+      const input = isModule(path) ? args : Object.fromEntries(inputs.map(parseVariable));
       program = await packProgram(location.root, path, args);
       run = scriptValue(replica, path, program, input, this.flags);
     }
     const options = { name, isKey: key !== undefined, run, program, timeoutMs: STRONG_TIMEOUT_MS };
     const created = await submit(this.context, repository, options);
     const shown = (): SubmitResult => {
-      return { ...shownJob(replica, name, this.context.clock.wallMs()), created };
+      return { ...describeJob(replica, name, this.context.clock.wallMs()), created };
     };
     if (!wait) {
       const isHereOnly = await isUnsent(replica, shown().path);

@@ -1,20 +1,33 @@
-/** Lists jobs, cancels them and retries them. */
+/** Lists jobs, cancels and retries them, and answers their questions. */
+import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { WnError } from '../../core/errors.js';
 import { hlcFromMs, showTime } from '../../core/model/hlc.js';
-import { again, cancelling, isLost, isOver, type Changes, type Job } from '../model/job.js';
-import { waitOf, type Wait } from '../model/next.js';
+import {
+  changesForRetry,
+  changesForCancel,
+  isLost,
+  isFinished,
+  type JobChanges,
+  type Job,
+} from '../model/job.js';
+import { waitReason, type WaitReason } from '../model/scheduling.js';
 import type { Replica } from '../../repo/replica.js';
 import { rethrowIfBug } from '../../app/workspace/failure.js';
 import type { ConsensusClient } from '../../app/group/client.js';
-import { change } from './transitions.js';
-import { findJob, jobNamed, jobsIn, type FoundJob } from './load.js';
+import { changeWithoutClaim } from './transitions.js';
+import { findJob, jobNamed, jobsIn, readJobField, type FoundJob } from './load.js';
 import { checkMayRun } from './submit.js';
+import { shownAt } from '../../crdt/registry.js';
+import { writeRegister } from '../../tree/fields/fieldOps.js';
+import type { Context } from '../../app/workspace/context.js';
+import type { Repository } from '../../app/workspace/repository.js';
+import { ownCommits } from '../../app/strong/commitLevel.js';
 
 export interface JobResult {
   readonly job: string;
   readonly path: string;
   readonly state: Job['state'];
-  /** Another reason to wait than a missing worker, or the reason why no worker will run it. */
+  /** What the job waits for besides a free worker, or why no worker will run it. */
   readonly waits?: string;
   readonly attempt: number;
   readonly command: readonly string[];
@@ -23,36 +36,38 @@ export interface JobResult {
 }
 
 /** Newest first. */
-export function shownJobs(replica: Replica, nowMs: number): readonly JobResult[] {
+export function listJobs(replica: Replica, nowMs: number): readonly JobResult[] {
   const jobs = new Map([...jobsIn(replica)].map((found) => [found.job.name, found]));
   const newestFirst = [...jobs.values()].sort(
     ({ job: a }, { job: b }) => b.submittedMs - a.submittedMs || (a.name < b.name ? -1 : 1),
   );
-  return newestFirst.map((found) => shown(found, (name) => jobs.get(name), nowMs));
+  return newestFirst.map((found) => toJobResult(found, (name) => jobs.get(name), nowMs));
 }
 
-export function shownJob(replica: Replica, name: string, nowMs: number): JobResult {
-  return shown(jobNamed(replica, name), (other) => findJob(replica, other), nowMs);
+export function describeJob(replica: Replica, name: string, nowMs: number): JobResult {
+  return toJobResult(jobNamed(replica, name), (other) => findJob(replica, other), nowMs);
 }
 
-function shown(
-  { job, path, fault }: FoundJob,
+function toJobResult(
+  { job, path, refusal }: FoundJob,
   find: (name: string) => FoundJob | null | undefined,
   nowMs: number,
 ): JobResult {
   const { name, state, attempt, command, queue, priority } = job;
-  const sound = (other: string): Job | null => {
+  const findRunnable = (other: string): Job | null => {
     const found = find(other);
-    return found?.fault === null ? found.job : null;
+    return found?.refusal === null ? found.job : null;
   };
-  const waits = isOver(job) ? null : (fault ?? waitText(waitOf(job, sound, nowMs)));
+  const waits = isFinished(job)
+    ? null
+    : (refusal ?? waitText(waitReason(job, findRunnable, nowMs)));
   return {
     ...{ job: name, path, state, ...(waits !== null && { waits }) },
     ...{ attempt, command, queue, priority },
   };
 }
 
-function waitText(wait: Wait | null): string | null {
+function waitText(wait: WaitReason | null): string | null {
   switch (wait?.for) {
     case 'time':
       return `until ${showTime(hlcFromMs(wait.untilMs))}`;
@@ -71,14 +86,14 @@ function waitText(wait: Wait | null): string | null {
 }
 
 /** Returns the job after the change. Throws `conflict` if it has already ended in another way. */
-export async function cancel(
+export async function cancelJob(
   group: ConsensusClient,
   name: string,
-  timeoutMs: number,
+  timeoutMs = STRONG_TIMEOUT_MS,
 ): Promise<FoundJob> {
-  return steer(group, name, timeoutMs, ({ job }, nowMs) => {
+  return changeWithRetries(group, name, timeoutMs, ({ job }, nowMs) => {
     if (job.state === 'cancelled' || (job.state === 'cancelling' && job.claimed)) return null;
-    if (!isOver(job)) return cancelling(job, nowMs);
+    if (!isFinished(job)) return changesForCancel(job, nowMs);
     throw new WnError('conflict', `${name} has ended: ${job.state}`, {
       hint: `nothing was changed; see how: wn job show ${name}`,
     });
@@ -86,14 +101,15 @@ export async function cancel(
 }
 
 /** Throws `denied` without the `execute` right, `conflict` if the job is waiting or running. */
-export async function retry(
+export async function retryJob(
   group: ConsensusClient,
   name: string,
-  timeoutMs: number,
+  timeoutMs = STRONG_TIMEOUT_MS,
 ): Promise<FoundJob> {
   checkMayRun(group.repository.replica);
-  return steer(group, name, timeoutMs, ({ job, fault }) => {
-    if (isOver(job) || isLost(job) || (fault !== null && !job.claimed)) return again();
+  return changeWithRetries(group, name, timeoutMs, ({ job, refusal }) => {
+    if (isFinished(job) || isLost(job) || (refusal !== null && !job.claimed))
+      return changesForRetry();
     throw new WnError('conflict', `${name} has not ended: ${job.state}`, {
       hint: `nothing was changed; end it first: wn job cancel ${name}`,
     });
@@ -103,11 +119,11 @@ export async function retry(
 const TRIES_MAX = 5;
 
 /** Reads the job again and retries if somebody else changed it at the same time. */
-async function steer(
+async function changeWithRetries(
   group: ConsensusClient,
   name: string,
   timeoutMs: number,
-  decide: (found: FoundJob, nowMs: number) => Changes | null,
+  decide: (found: FoundJob, nowMs: number) => JobChanges | null,
 ): Promise<FoundJob> {
   const { replica } = group.repository;
   for (let tries = 1; ; tries++) {
@@ -116,11 +132,42 @@ async function steer(
     const changes = decide(found, replica.ports.clock.wallMs());
     if (changes === null) return found;
     try {
-      await change(group, found, changes, timeoutMs);
+      await changeWithoutClaim(group, found, changes, timeoutMs);
       await group.updateFiles();
       return jobNamed(replica, name);
     } catch (error) {
       if (rethrowIfBug(error).code !== 'conflict' || tries === TRIES_MAX) throw error;
     }
   }
+}
+
+export interface AnswerResult {
+  readonly job: string;
+  readonly path: string;
+  readonly question: string;
+  readonly answer: string;
+}
+
+/** Answers the question of a waiting script. Throws `conflict` if the job asks nothing. */
+export async function answerJob(
+  context: Context,
+  repository: Repository,
+  name: string,
+  answer: string,
+): Promise<AnswerResult> {
+  const { replica } = repository;
+  const { node, path, job } = jobNamed(replica, name);
+  const question = readJobField(replica, node, 'question');
+  if (typeof question !== 'string') {
+    throw new WnError('conflict', `${job.name} asks nothing`, {
+      hint: `nothing was changed; see what it does: wn job show ${job.name}`,
+    });
+  }
+  const committer = await ownCommits(context, repository, { token: undefined });
+  // A new write counts as a new answer, even if it is equal to the last one.
+  await committer.change(null, (draft) => {
+    const seen = shownAt(replica.view.record(node).fields, ['answer'])?.value;
+    draft.add(writeRegister(replica, node, ['answer'], answer, seen));
+  });
+  return { job: job.name, path, question, answer };
 }

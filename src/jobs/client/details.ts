@@ -1,15 +1,15 @@
 /** A job in all detail, as `wn job show` shows it. */
-import type { Spec } from '../model/job.js';
+import type { JobSpec } from '../model/job.js';
 import { deviceShown } from '../../app/results/authorship.js';
 import { strongFacts, type StrongFacts } from '../../app/results/strongFacts.js';
 import type { ConsensusClient } from '../../app/group/client.js';
 import { toJson } from '../../tree/fields/field.js';
-import { stepsOf, type StepJson } from './replay.js';
+import { recordedSteps, type StepResult } from './replay.js';
 import { outputPath } from './logs.js';
-import { fieldOf, jobNamed, submitterOf } from './load.js';
-import { shownJob, type JobResult } from './control.js';
+import { readJobField, jobNamed, submitterOf } from './load.js';
+import { describeJob, type JobResult } from './control.js';
 
-export interface JobDetails extends JobResult, Pick<Spec, 'env' | 'retries'> {
+export interface JobDetails extends JobResult, Pick<JobSpec, 'env' | 'retries'> {
   readonly after: readonly string[];
   readonly timeoutMs?: number;
   /** The device that wrote the job's command. */
@@ -25,13 +25,21 @@ export interface JobDetails extends JobResult, Pick<Spec, 'env' | 'retries'> {
   readonly question?: unknown;
   readonly input?: unknown;
   /** The steps of a script's last attempt. Missing for a command. */
-  readonly steps?: readonly StepJson[];
+  readonly steps?: readonly StepResult[];
   /** The worker's claim, which ends at `until` unless the worker renews it. */
   readonly claim?: StrongFacts['claim'];
   readonly outputs: readonly { readonly attempt: number; readonly path: string }[];
 }
 
-const TOLD = ['worker', 'started', 'finished', 'exit', 'reason', 'result', 'question'] as const;
+const RESULT_FIELDS = [
+  'worker',
+  'started',
+  'finished',
+  'exit',
+  'reason',
+  'result',
+  'question',
+] as const;
 
 /** Throws `not_found` for an unknown job. */
 export async function jobDetails(
@@ -44,17 +52,20 @@ export async function jobDetails(
   const { node, job } = found;
   const { env, after, retries, timeoutMs } = job;
   const { device, deviceName } = deviceShown(replica, submitterOf(replica, node) ?? '');
-  const told = TOLD.map((key) => [key, fieldOf(replica, node, key)] as const);
+  const fields = RESULT_FIELDS.map((key) => [key, readJobField(replica, node, key)] as const);
   const { claim } = strongFacts(replica, replica.view.record(node).strong);
   const attempts = Array.from({ length: job.attempt }, (_, before) => before + 1);
   return {
-    ...shownJob(replica, name, nowMs),
+    ...describeJob(replica, name, nowMs),
     ...{ env, after: Object.keys(after), retries, ...(timeoutMs !== null && { timeoutMs }) },
     ...{ by: device, byName: deviceName },
     ...Object.fromEntries(
-      told.flatMap(([key, value]) => (value === null ? [] : [[key, toJson(value)]])),
+      fields.flatMap(([key, value]) => (value === null ? [] : [[key, toJson(value)]])),
     ),
-    ...(job.script !== null && { input: job.script.input, steps: await stepsOf(group, found) }),
+    ...(job.script !== null && {
+      input: job.script.input,
+      steps: await recordedSteps(group, found),
+    }),
     ...(claim !== undefined && { claim }),
     outputs: attempts
       .map((attempt) => ({ attempt, path: outputPath(job.name, attempt) }))

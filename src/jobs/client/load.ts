@@ -8,18 +8,17 @@ import { permits } from '../../caps/verdict.js';
 import { WnError } from '../../core/errors.js';
 import { hlcMs, stampLog, stampTime } from '../../core/model/hlc.js';
 import { showId, type DeviceId, type NodeId } from '../../core/model/ids.js';
-import { JOB_ATTEMPTS_MAX } from '../model/limits.js';
 import { pathKey, shownAt, type ShownField } from '../../crdt/registry.js';
 import {
-  isOver,
+  isFinished,
   JOBS_FOLDER,
-  STATES,
-  type Course,
+  JOB_STATES,
+  type JobProgress,
   type Job,
   type Script,
-  type Spec,
-  type State,
-  type Wake,
+  type JobSpec,
+  type JobState,
+  type WakeCondition,
 } from '../model/job.js';
 import { commitOf } from '../../repo/history/frontier.js';
 import type { Settled } from '../../consensus/ledger/ledgerIndex.js';
@@ -31,11 +30,21 @@ import { fromValue, isList, isMap, toJson, type FieldValue } from '../../tree/fi
 import { authorName, deviceShown } from '../../app/results/authorship.js';
 import { claimOn } from '../../app/group/requests/claimsHere.js';
 
-const ENDING = '.md';
+/** Limits the search for output files: a member could write any number of attempts into a job. */
+const JOB_ATTEMPTS_MAX = 100_000;
+const EXTENSION = '.md';
 export const DEFAULT_QUEUE = 'default';
 
-export const RUN = 'run';
-const COURSE = ['state', 'attempt', 'failures', 'lost', 'due', 'question', 'until'] as const;
+export const RUN_FIELD = 'run';
+const PROGRESS_FIELDS = [
+  'state',
+  'attempt',
+  'failures',
+  'lost',
+  'due',
+  'question',
+  'until',
+] as const;
 
 export interface FoundJob {
   readonly node: NodeId;
@@ -48,11 +57,11 @@ export interface FoundJob {
   /** The wall clock when this was read. */
   readonly readMs: number;
   /** The reason why no worker runs this job. Null if workers may run it. */
-  readonly fault: string | null;
+  readonly refusal: string | null;
 }
 
 export function jobPath(name: string): string {
-  return `${JOBS_FOLDER}/${name}${ENDING}`;
+  return `${JOBS_FOLDER}/${name}${EXTENSION}`;
 }
 
 export function* jobsIn(replica: Replica, which: 'all' | 'open' = 'all'): Generator<FoundJob> {
@@ -66,7 +75,7 @@ export function* jobsIn(replica: Replica, which: 'all' | 'open' = 'all'): Genera
 /** The name of the job whose file this is. Null for another file. */
 export function nameOfJob({ view }: Replica, node: NodeId): string | null {
   const path = view.pathOf(node) ?? '';
-  const name = basename(path, ENDING);
+  const name = basename(path, EXTENSION);
   return path === jobPath(name) ? name : null;
 }
 
@@ -77,13 +86,13 @@ export function findJob(replica: Replica, name: string): FoundJob | null {
 
 /** True if the worknode has the state of a job that has ended. Much quicker than reading the job. */
 export function hasEnded(replica: Replica, node: NodeId): boolean {
-  return isOver({ state: stateOf(fieldOf(replica, node, 'state')) });
+  return isFinished({ state: parseState(readJobField(replica, node, 'state')) });
 }
 
 /** Finds a job by its name or by the path of its file. Throws `not_found`. */
 export function jobNamed(replica: Replica, name: string): FoundJob {
-  const isPath = name.startsWith(`${JOBS_FOLDER}/`) && name.endsWith(ENDING);
-  const found = findJob(replica, isPath ? basename(name, ENDING) : name);
+  const isPath = name.startsWith(`${JOBS_FOLDER}/`) && name.endsWith(EXTENSION);
+  const found = findJob(replica, isPath ? basename(name, EXTENSION) : name);
   if (found !== null) return found;
   throw new WnError('not_found', `no job is called ${name}`, {
     hint: 'nothing was changed; see all jobs: wn job list',
@@ -92,18 +101,18 @@ export function jobNamed(replica: Replica, name: string): FoundJob {
 
 /** Null if the file isn't a job. */
 function jobAt(replica: Replica, { node, name, path, type }: Entry): FoundJob | null {
-  if (type !== 'file' || !name.endsWith(ENDING)) return null;
+  if (type !== 'file' || !name.endsWith(EXTENSION)) return null;
   const { created } = replica.view.record(node);
-  const valueOf: Read = (key) => fieldOf(replica, node, key);
-  const run = valueOf(RUN);
+  const readField: FieldReader = (key) => readJobField(replica, node, key);
+  const run = readField(RUN_FIELD);
   if (!isMap(run)) return null;
-  const spec = specOf((key) => run.get(key) ?? null);
-  const course = courseOf(valueOf);
-  const wake = course.state === 'waiting' ? wakeOf(valueOf) : null;
-  // One literal: V8 gives each copy with further properties a shape of its own, which takes 0.6 KB.
+  const spec = parseSpec((key) => run.get(key) ?? null);
+  const course = parseProgress(readField);
+  const wake = course.state === 'waiting' ? parseWakeCondition(readField) : null;
+  // Built in one literal to save memory: V8 gives each extended copy its own hidden class of 0.6 KB.
   const job = {
     id: showId(node),
-    name: name.slice(0, -ENDING.length),
+    name: name.slice(0, -EXTENSION.length),
     ...(spec ?? NO_SPEC),
     ...course,
     submittedMs: created === null ? 0 : hlcMs(stampTime(created.at)),
@@ -111,12 +120,12 @@ function jobAt(replica: Replica, { node, name, path, type }: Entry): FoundJob | 
     wake,
     woken: wake !== null && isWoken(replica, node, course, wake),
   };
-  const fault = spec === null ? 'it can’t be understood' : faultOf(replica, node);
+  const refusal = spec === null ? 'it can’t be understood' : whyNotRunnable(replica, node);
   return {
     node,
     path,
     job,
-    fault,
+    refusal,
     readMs: replica.ports.clock.wallMs(),
     decidedAt: decidedAt(replica, node),
   };
@@ -137,18 +146,18 @@ function decidedField({ view }: Replica, node: NodeId, key: string): StrongField
 }
 
 /** A field of the job's file. Null if it is missing. */
-export function fieldOf({ view }: Replica, node: NodeId, key: string): FieldValue {
+export function readJobField({ view }: Replica, node: NodeId, key: string): FieldValue {
   const value = shownAt(view.record(node).fields, [key])?.value;
   return value === undefined ? null : fromValue(value);
 }
 
 /** The device that wrote the job's command. */
 export function submitterOf(replica: Replica, node: NodeId): DeviceId | null {
-  const run = shownAt(replica.view.record(node).fields, [RUN]);
+  const run = shownAt(replica.view.record(node).fields, [RUN_FIELD]);
   return run === undefined ? null : writerOf(replica, node, run);
 }
 
-function wakeOf(value: Read): Wake {
+function parseWakeCondition(value: FieldReader): WakeCondition {
   const question = value('question');
   const until = value('until');
   const [files = [], jobs = new Map()] = isMap(until)
@@ -156,29 +165,29 @@ function wakeOf(value: Read): Wake {
     : [];
   return {
     question: typeof question === 'string' ? question : null,
-    files: isWords(files) ? files : [],
-    jobs: isTable(jobs) ? Object.fromEntries(jobs) : {},
+    files: isStringList(files) ? files : [],
+    jobs: isStringMap(jobs) ? Object.fromEntries(jobs) : {},
   };
 }
 
-/** Files are missing here: only a worker looks for them. */
+/** Ignores the queries for files, which are costly. Only a worker runs those. */
 function isWoken(
   replica: Replica,
   node: NodeId,
-  { dueMs }: Pick<Course, 'dueMs'>,
-  { question, files, jobs }: Wake,
+  { dueMs }: Pick<JobProgress, 'dueMs'>,
+  { question, files, jobs }: WakeCondition,
 ): boolean {
   const names = Object.keys(jobs);
   if (question === null && files.length === 0 && names.length === 0) return dueMs === null;
-  if (question !== null && answerOn(replica, node) !== null) return true;
+  if (question !== null && currentAnswer(replica, node) !== null) return true;
   return names.some((name) => {
     const found = findJob(replica, name);
-    return found === null || found.job.id !== jobs[name] || isOver(found.job);
+    return found === null || found.job.id !== jobs[name] || isFinished(found.job);
   });
 }
 
 /** The answer to the question that a job asks now. Null as long as there is none. */
-export function answerOn(replica: Replica, node: NodeId): Answer | null {
+export function currentAnswer(replica: Replica, node: NodeId): ScriptAnswer | null {
   const { fields } = replica.view.record(node);
   const [question, answer] = ['question', 'answer'].map((key) => shownAt(fields, [key]));
   if (question === undefined || answer === undefined || answer.at <= question.at) return null;
@@ -187,12 +196,12 @@ export function answerOn(replica: Replica, node: NodeId): Answer | null {
   return { value, by: writerOf(replica, node, answer) };
 }
 
-export interface Answer {
+export interface ScriptAnswer {
   readonly value: unknown;
   readonly by: DeviceId | null;
 }
 
-const NO_SPEC: Spec = {
+const NO_SPEC: JobSpec = {
   command: [],
   script: null,
   env: {},
@@ -203,14 +212,14 @@ const NO_SPEC: Spec = {
   retries: 0,
 };
 
-type Read = (key: string) => FieldValue;
+type FieldReader = (key: string) => FieldValue;
 
 /**
  * Null if `wn job submit` wouldn't write such a value. Guessing its meaning could run something
  * else.
  */
-function specOf(value: Read): Spec | null {
-  const script = scriptOf(value);
+function parseSpec(value: FieldReader): JobSpec | null {
+  const script = parseScript(value);
   const [command, env, after] = [
     script === null ? value('command') : [script.name],
     value('env') ?? new Map(),
@@ -219,28 +228,28 @@ function specOf(value: Read): Spec | null {
   const [queue, priority] = [value('queue') ?? DEFAULT_QUEUE, value('priority') ?? 0];
   const [timeout, retries] = [value('timeout'), value('retries') ?? 0];
   const timeoutMs = typeof timeout === 'string' ? parseSpan(timeout) : null;
-  if (!isWords(command) || command.length === 0 || typeof queue !== 'string') return null;
-  if (!isTable(env) || !isTable(after)) return null;
+  if (!isStringList(command) || command.length === 0 || typeof queue !== 'string') return null;
+  if (!isStringMap(env) || !isStringMap(after)) return null;
   if (typeof priority !== 'number' || !isCount(retries)) return null;
   if (timeout !== null && timeoutMs === null) return null;
   const tables = { env: Object.fromEntries(env), after: Object.fromEntries(after) };
   return { command, script, ...tables, queue, priority, timeoutMs, retries };
 }
 
-function scriptOf(value: Read): Script | null {
+function parseScript(value: FieldReader): Script | null {
   const [name, program] = [value('script'), value('program')];
   if (typeof name !== 'string' || typeof program !== 'string') return null;
   return { name, program, input: toJson(value('input')) };
 }
 
-function courseOf(value: Read): Course {
+function parseProgress(value: FieldReader): JobProgress {
   const count = (key: string): number => {
-    const held = value(key);
-    return isCount(held) ? Math.min(held, JOB_ATTEMPTS_MAX) : 0;
+    const stored = value(key);
+    return isCount(stored) ? Math.min(stored, JOB_ATTEMPTS_MAX) : 0;
   };
   const due = value('due');
   return {
-    state: stateOf(value('state')),
+    state: parseState(value('state')),
     attempt: count('attempt'),
     failures: count('failures'),
     lost: count('lost'),
@@ -248,16 +257,16 @@ function courseOf(value: Read): Course {
   };
 }
 
-function stateOf(value: FieldValue): State {
-  return STATES.find((state) => state === value) ?? 'queued';
+function parseState(value: FieldValue): JobState {
+  return JOB_STATES.find((state) => state === value) ?? 'queued';
 }
 
-function isWords(value: FieldValue): value is readonly string[] {
+function isStringList(value: FieldValue): value is readonly string[] {
   return isList(value) && value.every((word) => typeof word === 'string');
 }
 
-function isTable(value: FieldValue): value is ReadonlyMap<string, string> {
-  return isMap(value) && isWords([...value.values()]);
+function isStringMap(value: FieldValue): value is ReadonlyMap<string, string> {
+  return isMap(value) && isStringList([...value.values()]);
 }
 
 function isCount(value: FieldValue): value is number {
@@ -269,9 +278,9 @@ function isCount(value: FieldValue): value is number {
  * right today. Workers needed it only when they wrote the job's progress, so theirs may have
  * expired since. Nothing counts that a revoked device wrote.
  */
-function faultOf(replica: Replica, node: NodeId): string | null {
-  const home = replica.authority.homeOf(node);
-  if (home?.length !== 3 || !isJobsFolder(replica, home[1])) {
+function whyNotRunnable(replica: Replica, node: NodeId): string | null {
+  const chain = replica.authority.homeOf(node);
+  if (chain?.length !== 3 || !isJobsFolder(replica, chain[1])) {
     return 'it was made elsewhere and moved here';
   }
   const { fields, created, placed } = replica.view.record(node);
@@ -285,24 +294,24 @@ function faultOf(replica: Replica, node: NodeId): string | null {
     if (shown === undefined) return null;
     const writer = writerOf(replica, node, shown);
     const atMs = nowMs ?? hlcMs(stampTime(shown.at));
-    if (writer !== null && mayExecute(replica, writer, home, atMs)) return null;
+    if (writer !== null && mayExecute(replica, writer, chain, atMs)) return null;
     const { device, deviceName } = deviceShown(replica, writer ?? '');
     const who = writer === null ? 'somebody unknown' : authorName(device, deviceName);
     return `its ${key} was written by ${who}, who has no right to execute there`;
   };
-  const fault =
-    check(RUN, replica.ports.clock.wallMs()) ??
-    (isAsMade(replica, node) ? null : 'its run field was changed after it was submitted');
-  return COURSE.reduce((found, key) => found ?? check(key), fault);
+  const refusal =
+    check(RUN_FIELD, replica.ports.clock.wallMs()) ??
+    (isRunFieldOriginal(replica, node) ? null : 'its run field was changed after it was submitted');
+  return PROGRESS_FIELDS.reduce((found, key) => found ?? check(key), refusal);
 }
 
 /**
  * Checks that `run` is from the commit that made the job. A device that undoes, adopts or resolves
  * a change becomes the author of the value, and its user may not have seen the command.
  */
-function isAsMade({ view, history }: Replica, node: NodeId): boolean {
+function isRunFieldOriginal({ view, history }: Replica, node: NodeId): boolean {
   const { created, fields } = view.record(node);
-  const run = shownAt(fields, [RUN]);
+  const run = shownAt(fields, [RUN_FIELD]);
   if (created === null || run === undefined) return false;
   if (created.at === run.at) return true;
   const made = commitOf(history, created.at);
@@ -336,18 +345,18 @@ export function mayRecord(
   node: NodeId,
   { author, timeMs }: Pick<Settled, 'author' | 'timeMs'>,
 ): boolean {
-  const home = replica.authority.homeOf(node);
-  return author !== null && home != null && mayExecute(replica, author, home, timeMs);
+  const chain = replica.authority.homeOf(node);
+  return author !== null && chain != null && mayExecute(replica, author, chain, timeMs);
 }
 
 function mayExecute(
   { authority }: Replica,
   device: DeviceId,
-  home: readonly NodeId[],
+  chain: readonly NodeId[],
   atMs: number,
 ): boolean {
   for (const { cap } of authority.actingCaps(device, atMs)) {
-    if (permits(cap, 'execute', home)) return true;
+    if (permits(cap, 'execute', chain)) return true;
   }
   return false;
 }

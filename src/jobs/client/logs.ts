@@ -1,6 +1,6 @@
 /**
  * The output of attempts. Each attempt has a file of its own beside the job, which only its worker
- * writes. So a worker that lost its claim can't spoil another's output.
+ * writes. So a worker that lost its claim can't overwrite the output of the next attempt.
  */
 import { assert } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
@@ -9,27 +9,31 @@ import { JOBS_FOLDER } from '../model/job.js';
 import type { Replica } from '../../repo/replica.js';
 import { textOps } from '../../tree/text/textOps.js';
 import type { WorkCopy } from '../../tree/commit/workCopy.js';
-import { fieldOf, type FoundJob } from './load.js';
+import { readJobField, type FoundJob } from './load.js';
 
 export function outputPath(name: string, attempt: number): string {
   return `${JOBS_FOLDER}/${name}.${attempt}.txt`;
 }
 
 /** Empty if the attempt has printed nothing, or its output hasn't arrived yet. */
-export function outputOf({ view }: Replica, name: string, attempt: number): string {
+export function readOutput({ view }: Replica, name: string, attempt: number): string {
   const entry = view.entry(outputPath(name, attempt));
   return entry === null ? '' : view.text(entry.node);
 }
 
 /** True if the worker has stored more output than has arrived here. */
-export function isCut(replica: Replica, { node, job }: FoundJob, attempt: number): boolean {
-  const printed = fieldOf(replica, node, 'printed');
+export function isOutputIncomplete(
+  replica: Replica,
+  { node, job }: FoundJob,
+  attempt: number,
+): boolean {
+  const printed = readJobField(replica, node, 'printed');
   if (attempt !== job.attempt || typeof printed !== 'number') return false;
-  return outputOf(replica, job.name, attempt).length < printed;
+  return readOutput(replica, job.name, attempt).length < printed;
 }
 
 /** The part of `now` that follows its common beginning with `before`. */
-export function newBehind(before: string, now: string): string {
+export function afterCommonPrefix(before: string, now: string): string {
   if (now.startsWith(before)) return now.slice(before.length);
   let same = 0;
   while (before[same] === now[same]) same++;
@@ -37,25 +41,25 @@ export function newBehind(before: string, now: string): string {
 }
 
 /**
- * Writes an attempt's output to its file `kept`, or to a new one beside the job. Returns the file.
- * Finds both by id, since users may move them while the job runs.
+ * Writes an attempt's output to `outputNode`, or to a new file beside the job. Returns the file.
+ * Finds the job and the file by id, since users may move them while the job runs.
  */
-export async function keepOutput(
+export async function storeOutput(
   work: WorkCopy,
   { node: jobNode, job }: FoundJob,
-  kept: NodeId | null,
+  outputNode: NodeId | null,
   text: string,
 ): Promise<NodeId> {
   const { replica } = work;
   const { view } = replica;
   const path = outputPath(job.name, job.attempt);
-  let node = kept ?? view.entry(path)?.node;
+  let node = outputNode ?? view.entry(path)?.node;
   await work.change(null, (draft) => {
     const folder = view.record(jobNode).placed?.parent ?? replica.root;
     node ??= draft.create(folder, path.slice(JOBS_FOLDER.length + 1), 'file');
     const heads = view.record(node).document?.heads ?? [];
     for (const op of textOps(replica, node, heads, diffText(view.text(node), text))) draft.add(op);
   });
-  assert(node !== undefined, 'an output without a file');
+  assert(node !== undefined, `storing the output of ${job.name} made no file at ${path}`);
   return node;
 }

@@ -15,8 +15,7 @@ import { hashHex } from '../../core/model/crypto.js';
 import { WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE } from '../../core/model/op.js';
-import { isModule } from '../engine/programs.js';
-import type { Program } from '../engine/types.js';
+import { isModule, type Program } from '../engine/engine.js';
 import { JOBS_FOLDER, type Script } from '../model/job.js';
 import {
   JOB_MODULE_BYTES_MAX,
@@ -28,7 +27,7 @@ import { errnoOf } from '../../node/disk/faults.js';
 import { nodeDeflate } from '../../node/deflate.js';
 import type { Replica } from '../../repo/replica.js';
 
-export interface Packed {
+export interface PackedProgram {
   readonly bytes: Uint8Array;
   readonly hash: string;
   /** A compiled module, which is stored beside the job. */
@@ -51,13 +50,17 @@ export function packProgram(
   root: string,
   file: string,
   args: readonly string[] = [],
-): Promise<Packed> {
+): Promise<PackedProgram> {
   return isModule(file) ? packModule(root, file, args) : packScript(root, file);
 }
 
-async function packModule(root: string, file: string, args: readonly string[]): Promise<Packed> {
-  const entry = within(root, file);
-  const module = await source(root, entry);
+async function packModule(
+  root: string,
+  file: string,
+  args: readonly string[],
+): Promise<PackedProgram> {
+  const entry = workspacePath(root, file);
+  const module = await readSource(root, entry);
   if (module.byteLength > JOB_MODULE_BYTES_MAX) {
     throw new WnError('too_large', `${entry} is too large for a job`, {
       hint: `nothing was submitted; a module may have ${JOB_MODULE_BYTES_MAX / 2 ** 20} MiB`,
@@ -66,36 +69,36 @@ async function packModule(root: string, file: string, args: readonly string[]): 
   const files = new Map<string, Uint8Array>();
   for (const path of args) {
     const isFile = lstatSync(join(root, path), { throwIfNoEntry: false })?.isFile() === true;
-    if (isFile) files.set(within(root, path), await source(root, path));
+    if (isFile) files.set(workspacePath(root, path), await readSource(root, path));
   }
-  return packed([entry, files, hashHex('wn/file/1', module)], module);
+  return pack([entry, files, hashHex('wn/file/1', module)], module);
 }
 
-async function packScript(root: string, file: string): Promise<Packed> {
+async function packScript(root: string, file: string): Promise<PackedProgram> {
   const { init, parse } = await import('es-module-lexer');
   await init();
-  const entry = within(root, file);
+  const entry = workspacePath(root, file);
   const files = new Map<string, Uint8Array>();
-  const open = [entry];
+  const unread = [entry];
   let size = 0;
-  for (let path = open.pop(); path !== undefined; path = open.pop()) {
+  for (let path = unread.pop(); path !== undefined; path = unread.pop()) {
     if (files.has(path)) continue;
-    const bytes = await source(root, path);
+    const bytes = await readSource(root, path);
     size += bytes.byteLength;
     if (size > JOB_SOURCE_BYTES_MAX || files.size === JOB_SOURCES_MAX) throw tooLarge(entry);
     files.set(path, bytes);
     if (!SCRIPT.test(path)) continue;
     for (const name of importsOf(parse, path, Buffer.from(bytes).toString())) {
-      open.push(within(root, join(root, dirname(path), name)));
+      unread.push(workspacePath(root, join(root, dirname(path), name)));
     }
   }
-  return packed([entry, files, null], null);
+  return pack([entry, files, null], null);
 }
 
-async function packed(
+async function pack(
   content: readonly [entry: string, files: ReadonlyMap<string, Uint8Array>, module: string | null],
   module: Uint8Array | null,
-): Promise<Packed> {
+): Promise<PackedProgram> {
   const bytes = await nodeDeflate.deflateRaw(encodeCanonical(content));
   if (bytes.byteLength > JOB_PROGRAM_BYTES_MAX) throw tooLarge(content[0]);
   return { bytes, hash: hashOf(bytes), module };
@@ -123,7 +126,7 @@ function importsOf(parse: Parse, path: string, text: string): readonly string[] 
   });
 }
 
-async function source(root: string, path: string): Promise<Uint8Array> {
+async function readSource(root: string, path: string): Promise<Uint8Array> {
   try {
     return await readFile(join(root, path));
   } catch (cause) {
@@ -136,7 +139,7 @@ async function source(root: string, path: string): Promise<Uint8Array> {
 }
 
 /** A path relative to the workspace, with forward slashes. Throws `invalid` outside. */
-function within(root: string, file: string): string {
+function workspacePath(root: string, file: string): string {
   const path = normalize(relative(root, resolve(root, file)));
   if (path !== '..' && !path.startsWith(`..${sep}`)) return path.replaceAll(sep, '/');
   throw new WnError('invalid', `${file} is outside of the workspace`, {
@@ -159,46 +162,46 @@ export function modulePath(job: string): string {
  * Throws `invalid` if the program isn't the submitted one, and `unreachable` if its module hasn't
  * arrived here yet.
  */
-export function programOf(
+export function loadProgram(
   { view }: Replica,
   node: NodeId,
   job: string,
   { program, input }: Script,
 ): Program {
   const bytes = view.attribute(node, ATTRIBUTE.program);
-  if (!(bytes instanceof Uint8Array) || hashOf(bytes) !== program) throw spoilt();
-  return unpacked(bytes, input, (hash) => {
+  if (!(bytes instanceof Uint8Array) || hashOf(bytes) !== program) throw programChanged();
+  return unpackProgram(bytes, input, (hash) => {
     const entry = view.entry(modulePath(job));
     const content = entry === null ? null : view.content(entry.node);
-    if (content === null) throw absent();
-    if (content.kind !== 'blob' || content.ref.hash !== hash) throw spoilt();
+    if (content === null) throw moduleMissing();
+    if (content.kind !== 'blob' || content.ref.hash !== hash) throw programChanged();
     const module = view.blob(content.ref);
-    if (module === null) throw absent();
+    if (module === null) throw moduleMissing();
     return module;
   });
 }
 
 /** `moduleWith` returns the module with a hash. Throws `invalid`. */
-export function unpacked(
+export function unpackProgram(
   bytes: Uint8Array,
   input: unknown,
   moduleWith: (hash: string) => Uint8Array,
 ): Program {
   const plain = nodeDeflate.inflateRaw(bytes, 2 * JOB_SOURCE_BYTES_MAX);
-  if (plain === null) throw spoilt();
+  if (plain === null) throw programChanged();
   const [path, files, module = null] = asArray(decodeCanonical(plain), 'program', 3);
-  if (!(files instanceof Map)) throw spoilt();
+  if (!(files instanceof Map)) throw programChanged();
   const entry = asText(path, 'entry');
   const sources = files as ReadonlyMap<string, Uint8Array>;
   const compiled = module === null ? {} : { [entry]: moduleWith(asText(module, 'hash')) };
   return { entry, files: { ...Object.fromEntries(sources), ...compiled }, input };
 }
 
-function absent(): WnError {
+function moduleMissing(): WnError {
   return new WnError('unreachable', 'its module has not arrived here yet');
 }
 
-function spoilt(): WnError {
+function programChanged(): WnError {
   return new WnError('invalid', 'its program was changed after it was submitted');
 }
 

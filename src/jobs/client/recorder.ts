@@ -10,26 +10,27 @@ import { register } from '../../crdt/register.js';
 import {
   decodeLink,
   encodeLink,
-  partsOf,
+  splitIntoParts,
   readRecord,
-  type Line,
+  type RecordLine,
   type StepRecord,
 } from '../model/record.js';
-import { JOB_LINKS_TOGETHER } from '../model/limits.js';
 import type { ConsensusClient } from '../../app/group/client.js';
-import { record, write } from './transitions.js';
+import { recordUnderClaim, writeUnderClaim } from './transitions.js';
 import type { WorkerClient } from '../../app/group/workerClient.js';
 import { mayRecord, type FoundJob } from './load.js';
 
+/** A request to the group holds at most 256 KiB, which is enough for so many links. */
+const LINKS_PER_REQUEST = 4;
 const PATH = [ATTRIBUTE.record];
 
-interface Chained {
+interface JoinedLinks {
   readonly previous: number | null;
   readonly text: string;
   readonly whole: boolean;
 }
 
-export interface Chain extends StepRecord {
+export interface StoredRecord extends StepRecord {
   /** The entry of the last whole link. */
   readonly last: number;
 }
@@ -38,7 +39,7 @@ export interface Chain extends StepRecord {
 export function firstLink(node: NodeId, beginMs: number): StrongWrite {
   return linkWrite(
     node,
-    encodeLink({ previous: null, part: partsOf([{ beginMs }]).join(''), whole: true }),
+    encodeLink({ previous: null, part: splitIntoParts([{ beginMs }]).join(''), whole: true }),
   );
 }
 
@@ -46,16 +47,16 @@ function linkWrite(node: NodeId, value: Canonical): StrongWrite {
   return { action: 'set', node, path: PATH, type: register.number, value };
 }
 
-/** A record with its first link alone, which the given entry holds. */
-export function emptyRecord(beginMs: number, last: number): Chain {
+/** A record that has only its first link, which is in the entry `last`. */
+export function emptyRecord(beginMs: number, last: number): StoredRecord {
   return { beginMs, ended: [], begun: new Map(), last };
 }
 
 /** Returns the record with the entry of its last whole link. Throws `invalid` for a forged one. */
-export async function recordOn(
+export async function loadRecord(
   group: ConsensusClient,
   { node }: Pick<FoundJob, 'node'>,
-): Promise<Chain> {
+): Promise<StoredRecord> {
   const { replica } = group.repository;
   const ledger = await group.ledger();
   const parts: string[] = [];
@@ -75,7 +76,7 @@ export async function recordOn(
   return { ...readRecord(parts.reverse().join('')), last };
 }
 
-function linkIn({ outcome }: Settled, node: NodeId): Chained | null {
+function linkIn({ outcome }: Settled, node: NodeId): JoinedLinks | null {
   if (outcome.outcome !== 'accepted') return null;
   const links = outcome.effects.flatMap((effect) =>
     effect.effect === 'set' && effect.node === node && effect.path[0] === ATTRIBUTE.record
@@ -92,7 +93,7 @@ function forged(): WnError {
   return new WnError('invalid', 'the record of its steps was written by somebody else');
 }
 
-/** Appends lines to a record that `last` ends. */
+/** Appends lines to a record. `last` is the entry of the strong log that holds its last link. */
 export class Recorder {
   constructor(
     private readonly group: WorkerClient,
@@ -103,23 +104,23 @@ export class Recorder {
   ) {}
 
   /** Resolves once the lines are durable. Throws `fenced` if the claim has ended. */
-  async append(lines: readonly Line[], more: readonly StrongWrite[]): Promise<void> {
-    const links = await this.appendAllBut(lines);
+  async append(lines: readonly RecordLine[], otherWrites: readonly StrongWrite[]): Promise<void> {
+    const links = await this.appendExceptLast(lines);
     if (links.length === 0) return;
     // Every later sync and backup must know that a step has begun, so that it isn't repeated.
-    const canWait = more.length === 0 && !lines.some((line) => 'begun' in line);
-    this.last = await (canWait ? this.record(links) : this.write([...links, ...more]));
+    const canWait = otherWrites.length === 0 && !lines.some((line) => 'begun' in line);
+    this.last = await (canWait ? this.record(links) : this.write([...links, ...otherWrites]));
   }
 
   /**
    * Writes all but the last links. Returns those for the caller's own request, so that the end of a
    * job needs only one.
    */
-  async appendAllBut(lines: readonly Line[]): Promise<readonly StrongWrite[]> {
-    const parts = partsOf(lines);
-    for (let from = 0; ; from += JOB_LINKS_TOGETHER) {
-      const some = parts.slice(from, from + JOB_LINKS_TOGETHER);
-      const whole = from + JOB_LINKS_TOGETHER >= parts.length;
+  async appendExceptLast(lines: readonly RecordLine[]): Promise<readonly StrongWrite[]> {
+    const parts = splitIntoParts(lines);
+    for (let from = 0; ; from += LINKS_PER_REQUEST) {
+      const some = parts.slice(from, from + LINKS_PER_REQUEST);
+      const whole = from + LINKS_PER_REQUEST >= parts.length;
       const links = some.map((part) =>
         linkWrite(this.found.node, encodeLink({ previous: this.last, part, whole })),
       );
@@ -131,12 +132,12 @@ export class Recorder {
   /** Returns the entry. */
   private async record(links: readonly StrongWrite[]): Promise<number> {
     const { found, token, timeoutMs } = this;
-    return (await record(this.group, found, token, links, timeoutMs)).index;
+    return (await recordUnderClaim(this.group, found, token, links, timeoutMs)).index;
   }
 
   /** Writes fields of the job's file. Returns the entry. */
   async write(writes: readonly StrongWrite[]): Promise<number> {
     const { found, token, timeoutMs } = this;
-    return (await write(this.group, found, token, writes, timeoutMs)).index;
+    return (await writeUnderClaim(this.group, found, token, writes, timeoutMs)).index;
   }
 }

@@ -3,38 +3,38 @@
  * results, without any effect.
  */
 import { WnError } from '../../core/errors.js';
-import type { Engine, Turn } from '../engine/types.js';
-import type { Asked, Begun, Ended, StepRecord } from '../model/record.js';
+import type { Engine, Turn } from '../engine/engine.js';
+import type { StepRequest, BegunStep, EndedStep, StepRecord } from '../model/record.js';
 import type { ConsensusClient } from '../../app/group/client.js';
 import { rethrowIfBug } from '../../app/workspace/failure.js';
 import type { FoundJob } from './load.js';
-import { programOf, unpacked, type Packed } from './program.js';
-import { recordOn } from './recorder.js';
+import { loadProgram, unpackProgram, type PackedProgram } from './program.js';
+import { loadRecord } from './recorder.js';
 
-export interface StepJson extends Pick<Asked, 'step' | 'call' | 'args'> {
+export interface StepResult extends Pick<StepRequest, 'step' | 'call' | 'args'> {
   readonly started: string;
   /** Missing as long as the step has no outcome. */
   readonly ms?: number;
   readonly result?: unknown;
-  readonly error?: Ended['error'];
+  readonly error?: EndedStep['error'];
 }
 
 /** The steps of the last attempt, by number. Empty for a command, or if nothing was recorded yet. */
-export async function stepsOf(
+export async function recordedSteps(
   group: ConsensusClient,
   found: FoundJob,
-): Promise<readonly StepJson[]> {
+): Promise<readonly StepResult[]> {
   if (found.job.script === null || found.job.attempt === 0) return [];
-  const record = await recordOn(group, found).catch(rethrowIfBug);
-  return record instanceof WnError ? [] : shownSteps(record);
+  const record = await loadRecord(group, found).catch(rethrowIfBug);
+  return record instanceof WnError ? [] : toStepResults(record);
 }
 
-function shownSteps({ ended, begun }: StepRecord): readonly StepJson[] {
-  const all: readonly (Begun | Ended)[] = [...ended, ...begun.values()];
-  return all.toSorted((a, b) => a.step - b.step).map(shownStep);
+function toStepResults({ ended, begun }: StepRecord): readonly StepResult[] {
+  const all: readonly (BegunStep | EndedStep)[] = [...ended, ...begun.values()];
+  return all.toSorted((a, b) => a.step - b.step).map(toStepResult);
 }
 
-function shownStep(one: Begun | Ended): StepJson {
+function toStepResult(one: BegunStep | EndedStep): StepResult {
   const { step, call, args, fromMs } = one;
   const shown = { step, call, args, started: new Date(fromMs).toISOString() };
   if (!('timeMs' in one)) return shown;
@@ -42,10 +42,10 @@ function shownStep(one: Begun | Ended): StepJson {
   return { ...shown, ms: timeMs - fromMs, ...(error === undefined ? { result } : { error }) };
 }
 
-export interface Replayed {
+export interface ReplayResult {
   readonly job: string;
   readonly attempt: number;
-  readonly steps: readonly StepJson[];
+  readonly steps: readonly StepResult[];
   /** The state that the script reaches with the recorded results. */
   readonly turn: Turn;
 }
@@ -55,8 +55,8 @@ export async function replayJob(
   group: ConsensusClient,
   engine: Engine,
   found: FoundJob,
-  edited: Packed | null,
-): Promise<Replayed> {
+  edited: PackedProgram | null,
+): Promise<ReplayResult> {
   const { job, node } = found;
   if (job.script === null || job.attempt === 0) {
     const why = job.script === null ? 'is a command, and has no steps' : 'has not begun yet';
@@ -64,16 +64,21 @@ export async function replayJob(
       hint: `see what it has printed: wn job logs ${job.name}`,
     });
   }
-  const record = await recordOn(group, found);
+  const record = await loadRecord(group, found);
   const { input } = job.script;
   const program =
     edited === null
-      ? programOf(group.repository.replica, node, job.name, job.script)
-      : unpacked(edited.bytes, input, () => edited.module ?? new Uint8Array());
+      ? loadProgram(group.repository.replica, node, job.name, job.script)
+      : unpackProgram(edited.bytes, input, () => edited.module ?? new Uint8Array());
   const execution = await engine.start({
     ...{ program, seed: `${job.id}/${job.attempt}`, startMs: record.beginMs },
     records: record.ended,
   });
   await execution.close();
-  return { job: job.name, attempt: job.attempt, steps: shownSteps(record), turn: execution.first };
+  return {
+    job: job.name,
+    attempt: job.attempt,
+    steps: toStepResults(record),
+    turn: execution.first,
+  };
 }

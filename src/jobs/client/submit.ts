@@ -23,8 +23,8 @@ import type { Repository } from '../../app/workspace/repository.js';
 import { ConsensusClient } from '../../app/group/client.js';
 import { ownCommits } from '../../app/strong/commitLevel.js';
 import { StrongCommitter } from '../../app/strong/strongCommit.js';
-import { modulePath, type Packed } from './program.js';
-import { jobNamed, jobPath, RUN, type FoundJob } from './load.js';
+import { modulePath, type PackedProgram } from './program.js';
+import { jobNamed, jobPath, RUN_FIELD, type FoundJob } from './load.js';
 import { tokenOf } from '../../app/claims/token.js';
 import { parseDuration } from '../../tree/fields/dates.js';
 
@@ -37,7 +37,7 @@ export interface Submission {
   readonly isKey: boolean;
   readonly run: RunValue;
   /** The script that `run` names. Null for a command. */
-  readonly program: Packed | null;
+  readonly program: PackedProgram | null;
   readonly timeoutMs: number;
 }
 
@@ -45,7 +45,7 @@ const NAME_CHARS_MAX = 40;
 const RANDOM_BYTES = 5;
 
 /** The program's name with a random ending. */
-export function nameFor({ ports }: Replica, [program = '']: readonly string[]): string {
+export function randomJobName({ ports }: Replica, [program = '']: readonly string[]): string {
   const word = basename(program)
     .replace(/\.m?js$/, '')
     .replace(/[^A-Za-z0-9_-]/g, '')
@@ -76,7 +76,7 @@ export interface RunFlags {
 export function scriptValue(
   replica: Replica,
   path: string,
-  program: Packed,
+  program: PackedProgram,
   input: unknown,
   flags: RunFlags,
 ): RunValue {
@@ -86,17 +86,17 @@ export function scriptValue(
     ['script', path],
     ['program', program.hash],
     ...(hasInput ? [['input', given] as const] : []),
-    ...settings(replica, flags),
+    ...givenSettings(replica, flags),
   ]);
 }
 
 /** The value for a command. Throws `usage` or `not_found`. */
 export function runValue(replica: Replica, command: readonly string[], flags: RunFlags): RunValue {
-  return new Map<string, Value>([['command', command], ...settings(replica, flags)]);
+  return new Map<string, Value>([['command', command], ...givenSettings(replica, flags)]);
 }
 
 /** The given flags alone, without defaults. */
-function settings(replica: Replica, flags: RunFlags): readonly (readonly [string, Value])[] {
+function givenSettings(replica: Replica, flags: RunFlags): readonly (readonly [string, Value])[] {
   const { env, queue, priority, after, timeout, retries } = flags;
   if (timeout !== undefined && parseDuration(timeout) <= 0) {
     throw new WnError('usage', 'the time-out of a job must be above 0', {
@@ -104,22 +104,22 @@ function settings(replica: Replica, flags: RunFlags): readonly (readonly [string
     });
   }
   const given: readonly [string, Value | undefined][] = [
-    ['env', env && new Map(env.map(variable))],
+    ['env', env && new Map(env.map(parseVariable))],
     ['queue', queue],
     ['priority', priority],
-    ['after', after && new Map(after.map((name) => named(jobNamed(replica, name))))],
+    ['after', after && new Map(after.map((name) => nameAndId(jobNamed(replica, name))))],
     ['timeout', timeout],
     ['retries', retries],
   ];
   return given.flatMap(([key, value]) => (value === undefined ? [] : [[key, value]]));
 }
 
-function named({ job }: FoundJob): readonly [string, string] {
+function nameAndId({ job }: FoundJob): readonly [string, string] {
   return [job.name, job.id];
 }
 
 /** Reads `NAME=VALUE`. Throws `usage`. */
-export function variable(text: string): readonly [string, string] {
+export function parseVariable(text: string): readonly [string, string] {
   const [, name, value] = /^([^=\0]+)=([^\0]*)$/.exec(text) ?? [];
   if (name !== undefined && value !== undefined) return [name, value];
   throw new WnError('usage', `not NAME=VALUE: ${text}`, {
@@ -137,34 +137,35 @@ export async function submit(
   submission: Submission,
 ): Promise<boolean> {
   if (!submission.isKey) {
-    await submitHere(context, repository, [submission]);
+    await submitByCommit(context, repository, [submission]);
     return true;
   }
   const stored = await storeModule(context, repository, submission);
   // Workers check rights by commits, so they need this device's capabilities.
   await introduce(repository.replica, repository.signer, context.lockTimeoutMs);
-  return submitOnce(context, repository, stored);
+  return submitByGroup(context, repository, stored);
 }
 
 /** Submits jobs without keys in one commit. Throws `exists` or `denied`. */
-export async function submitHere(
+export async function submitByCommit(
   context: Context,
   repository: Repository,
   submissions: readonly Submission[],
 ): Promise<void> {
   const { replica } = repository;
-  const stored: Stored[] = [];
-  for (const one of submissions) stored.push(await storeModule(context, repository, one));
+  const stored: StoredSubmission[] = [];
+  for (const submission of submissions)
+    stored.push(await storeModule(context, repository, submission));
   // A job may submit other jobs, but not after another worker has claimed it.
   const work = await ownCommits(context, repository, { token: undefined });
   await work.change(null, (draft) => {
     let folder = replica.view.entry(JOBS_FOLDER)?.node;
-    for (const one of stored) folder = fill(replica, draft, folder, one);
+    for (const submission of stored) folder = addJobFile(replica, draft, folder, submission);
   });
 }
 
 /** A submission whose module is stored. */
-interface Stored extends Submission {
+interface StoredSubmission extends Submission {
   readonly blob: BlobRef | null;
 }
 
@@ -172,7 +173,7 @@ async function storeModule(
   { lockTimeoutMs }: Context,
   { replica }: Repository,
   submission: Submission,
-): Promise<Stored> {
+): Promise<StoredSubmission> {
   const { name, program } = submission;
   const why = badName(`${name}.md`);
   if (why !== null) {
@@ -189,26 +190,26 @@ async function storeModule(
 const TRIES_MAX = 5;
 
 /**
- * Jobs with keys are in the one folder that the group created. The group accepts each name there
- * only once.
+ * Creates the job in the `jobs` folder that the group created, because the group accepts each name
+ * in that folder only once. Returns false if the name is taken.
  */
-async function submitOnce(
+async function submitByGroup(
   context: Context,
   repository: Repository,
-  submission: Stored,
+  submission: StoredSubmission,
 ): Promise<boolean> {
   const { replica } = repository;
   const { timeoutMs } = submission;
   const group = new ConsensusClient(context, repository);
   const token = tokenOf(context, undefined);
-  const committing = new StrongCommitter(group, { expect: [], token, timeoutMs });
+  const committer = new StrongCommitter(group, { expect: [], token, timeoutMs });
   for (let tries = 1; ; tries++) {
     await group.refresh(timeoutMs);
     try {
-      await committing.change(null, (draft) => {
+      await committer.change(null, (draft) => {
         const folders = replica.view.entry(JOBS_FOLDER)?.united ?? [];
         const ours = folders.find((node) => replica.view.record(node).strong?.created != null);
-        fill(replica, draft, ours, submission);
+        addJobFile(replica, draft, ours, submission);
       });
       return true;
     } catch (error) {
@@ -224,11 +225,11 @@ async function submitOnce(
  * Adds the job's file to the draft, and returns its folder. Throws `exists`. Checks this inside the
  * change, so that both see the same state.
  */
-function fill(
+function addJobFile(
   replica: Replica,
   draft: Edits,
   known: NodeId | undefined,
-  { name, run, program, blob }: Stored,
+  { name, run, program, blob }: StoredSubmission,
 ): NodeId {
   if (replica.view.entry(jobPath(name)) !== null) {
     throw new WnError('exists', `there is a job called ${name}`, {
@@ -245,7 +246,7 @@ function fill(
   const fields: readonly (readonly [string | number, Value])[] = [
     ['type', 'job'],
     ['state', 'queued'],
-    [RUN, run],
+    [RUN_FIELD, run],
     ...(program === null ? [] : [[ATTRIBUTE.program, program.bytes] as const]),
   ];
   for (const [key, value] of fields) {

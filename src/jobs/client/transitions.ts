@@ -8,7 +8,7 @@ import type { StrongWrite } from '../../core/model/strong.js';
 import type { Settled } from '../../consensus/ledger/ledgerIndex.js';
 import type { Action, Expectation } from '../../consensus/strong/types.js';
 import { register } from '../../crdt/register.js';
-import type { Changes } from '../model/job.js';
+import type { JobChanges } from '../model/job.js';
 import type { LeaseOptions } from '../../app/claims/claims.js';
 import { claimMadeBy, type ClaimHere } from '../../app/group/requests/claimsHere.js';
 import type { ConsensusClient } from '../../app/group/client.js';
@@ -18,17 +18,17 @@ import type { FoundJob } from './load.js';
 import type { WorkerClient } from '../../app/group/workerClient.js';
 
 /** Claims a job that hasn't changed since it was read. Throws `conflict` if it has changed. */
-export async function take(
+export async function claimJob(
   group: WorkerClient,
   found: FoundJob,
-  changes: Changes,
+  changes: JobChanges,
   { leaseMs, timeoutMs }: LeaseOptions,
-  more: readonly StrongWrite[] = [],
+  otherWrites: readonly StrongWrite[] = [],
 ): Promise<ClaimHere> {
   const { node, path } = found;
   const claim = { action: 'claim', nodes: [node], leaseMs } as const;
-  const actions = [claim, ...writesOf(node, changes), ...more];
-  const settled = await group.decide({ actions, expects: [asSeen(found)] }, timeoutMs);
+  const actions = [claim, ...toStrongWrites(node, changes), ...otherWrites];
+  const settled = await group.decide({ actions, expects: [expectUnchanged(found)] }, timeoutMs);
   effectsOf(group.repository.replica, settled, path);
   return claimMadeBy(group.repository.replica, settled);
 }
@@ -38,24 +38,24 @@ export async function take(
  * without the group, nobody else can get the job. Throws `fenced` if another worker may have it by
  * now.
  */
-export async function letGo(
+export async function releaseJob(
   group: WorkerClient,
   { node, path }: FoundJob,
   token: number,
-  changes: Changes,
+  changes: JobChanges,
   timeoutMs: number,
-  more: readonly StrongWrite[] = [],
+  otherWrites: readonly StrongWrite[] = [],
 ): Promise<void> {
   const unclaim = { action: 'unclaim', node, token } as const;
-  const writes = [...more, ...writesOf(node, changes)];
-  await write(group, { node, path }, token, [...writes, unclaim], timeoutMs);
+  const writes = [...otherWrites, ...toStrongWrites(node, changes)];
+  await writeUnderClaim(group, { node, path }, token, [...writes, unclaim], timeoutMs);
 }
 
 /**
- * Writes under the claim, retrying like `letGo`. Returns the entry. Throws `fenced` if the claim has
+ * Writes under the claim, retrying like `releaseJob`. Returns the entry. Throws `fenced` if the claim has
  * ended.
  */
-export async function write(
+export async function writeUnderClaim(
   group: WorkerClient,
   { node, path }: Pick<FoundJob, 'node' | 'path'>,
   token: number,
@@ -68,8 +68,8 @@ export async function write(
   return settled;
 }
 
-/** Like `write`, for the record of a script's steps, which no file shows. */
-export async function record(
+/** Like `writeUnderClaim`, for the record of a script's steps, which no file shows. */
+export async function recordUnderClaim(
   group: WorkerClient,
   { node, path }: Pick<FoundJob, 'node' | 'path'>,
   token: number,
@@ -83,18 +83,22 @@ export async function record(
 }
 
 /** Changes a job without claiming it. Throws `conflict` if it has changed since it was read. */
-export async function change(
+export async function changeWithoutClaim(
   group: ConsensusClient,
   found: FoundJob,
-  changes: Changes,
+  changes: JobChanges,
   timeoutMs: number,
 ): Promise<void> {
   const { node, path } = found;
-  const options = { actions: writesOf(node, changes), expects: [asSeen(found)], about: path };
+  const options = {
+    actions: toStrongWrites(node, changes),
+    expects: [expectUnchanged(found)],
+    about: path,
+  };
   await send(group, options, timeoutMs);
 }
 
-export function writesOf(node: NodeId, changes: Changes): readonly StrongWrite[] {
+export function toStrongWrites(node: NodeId, changes: JobChanges): readonly StrongWrite[] {
   return Object.entries(changes).map(([key, value]) => ({
     action: 'set',
     node,
@@ -109,7 +113,7 @@ export function writesOf(node: NodeId, changes: Changes): readonly StrongWrite[]
  * that wrote it last identifies the job's version. This copy may know a newer entry by now; the one
  * that was read counts.
  */
-function asSeen({ node, decidedAt }: FoundJob): Expectation {
+function expectUnchanged({ node, decidedAt }: FoundJob): Expectation {
   const path = ['state'];
   if (decidedAt === null) return { expect: 'unowned', node, path };
   return { expect: 'index', node, path, index: decidedAt };

@@ -4,18 +4,19 @@
  */
 import { WATCH_GROUP_MS } from '../../core/limits.js';
 import { EXIT, type ExitCode } from '../../core/errors.js';
-import { isOver } from '../model/job.js';
-import { JOB_OUTPUT_WAIT_MS } from '../model/limits.js';
+import { isFinished } from '../model/job.js';
 import type { Context } from '../../app/workspace/context.js';
 import { interrupted } from '../../app/workspace/failure.js';
 import type { Repository } from '../../app/workspace/repository.js';
-import { isCut } from './logs.js';
-import { fieldOf, jobNamed, type FoundJob } from './load.js';
+import { isOutputIncomplete } from './logs.js';
+import { readJobField, jobNamed, type FoundJob } from './load.js';
 import { followGroup, openGroup } from '../../app/live/liveGroup.js';
 import { LiveWorkspace } from '../../app/live/liveWorkspace.js';
 import { ProblemFilter } from '../../app/live/problemFilter.js';
 import { RemoteSync } from '../../app/live/remoteSync.js';
 
+/** Time to wait for the output of a finished job. Its worker may never come back. */
+const OUTPUT_WAIT_MS = 10_000;
 /** Without a worker for this long, the user gets a hint. */
 const NO_WORKER_HINT_MS = 10_000;
 /** Interval for checking a job that hasn't changed, because callers have time limits. */
@@ -52,9 +53,9 @@ export async function watchJob(
 
 /**
  * Waits for the rest of an attempt's output, which can arrive after the job's result. Returns false
- * if some is still missing after `JOB_OUTPUT_WAIT_MS`.
+ * if some is still missing after `OUTPUT_WAIT_MS`.
  */
-export async function hasOutput(
+export async function waitForOutput(
   context: Context,
   repository: Repository,
   name: string,
@@ -62,16 +63,16 @@ export async function hasOutput(
   warn: Warn,
 ): Promise<boolean> {
   const { replica } = repository;
-  const isWhole = (found: FoundJob): boolean => !isCut(replica, found, attempt);
-  if (isWhole(jobNamed(replica, name))) return true;
-  const untilMs = context.clock.monotonicMs() + JOB_OUTPUT_WAIT_MS;
+  const isComplete = (found: FoundJob): boolean => !isOutputIncomplete(replica, found, attempt);
+  if (isComplete(jobNamed(replica, name))) return true;
+  const untilMs = context.clock.monotonicMs() + OUTPUT_WAIT_MS;
   const isOverdue = (): boolean => context.clock.monotonicMs() >= untilMs;
-  return isWhole(
-    await watchJob(context, repository, name, warn, (found) => isWhole(found) || isOverdue()),
+  return isComplete(
+    await watchJob(context, repository, name, warn, (found) => isComplete(found) || isOverdue()),
   );
 }
 
-export interface Awaited {
+export interface WaitResult {
   readonly exit: ExitCode;
   readonly message: string;
 }
@@ -85,29 +86,35 @@ export async function waitForJob(
   repository: Repository,
   name: string,
   warn: Warn,
-): Promise<Awaited> {
+): Promise<WaitResult> {
   const { replica } = repository;
   const { clock } = context;
   let hintMs = clock.monotonicMs() + NO_WORKER_HINT_MS;
   const problems = new ProblemFilter();
-  const { node, job } = await watchJob(context, repository, name, warn, async ({ job, fault }) => {
-    if (fault === null) problems.clear(name);
-    else if (problems.isNew(name, fault)) await warn(`${name}: ${fault}`);
-    if (job.state !== 'queued') hintMs = Infinity;
-    if (clock.monotonicMs() > hintMs) {
-      hintMs = Infinity;
-      await warn(
-        `${name}: no worker has taken it yet; start one on a machine of the workspace: wn worker`,
-      );
-    }
-    return fault === null && isOver(job);
-  });
-  if (!(await hasOutput(context, repository, name, job.attempt, warn))) {
+  const { node, job } = await watchJob(
+    context,
+    repository,
+    name,
+    warn,
+    async ({ job, refusal }) => {
+      if (refusal === null) problems.clear(name);
+      else if (problems.isNew(name, refusal)) await warn(`${name}: ${refusal}`);
+      if (job.state !== 'queued') hintMs = Infinity;
+      if (clock.monotonicMs() > hintMs) {
+        hintMs = Infinity;
+        await warn(
+          `${name}: no worker has taken it yet; start one on a machine of the workspace: wn worker`,
+        );
+      }
+      return refusal === null && isFinished(job);
+    },
+  );
+  if (!(await waitForOutput(context, repository, name, job.attempt, warn))) {
     await warn(`${name}: not all of its output is here yet: wn job logs ${name}`);
   }
   if (job.state === 'succeeded') return { exit: EXIT.done, message: '' };
-  const exit = fieldOf(replica, node, 'exit');
-  const reason = fieldOf(replica, node, 'reason');
+  const exit = readJobField(replica, node, 'exit');
+  const reason = readJobField(replica, node, 'reason');
   const message = `${name}: ${job.state}${typeof reason === 'string' ? `, ${reason}` : ''}`;
   return { exit: isExit(exit) ? exit : EXIT.failed, message };
 }

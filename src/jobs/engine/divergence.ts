@@ -1,11 +1,13 @@
 /** Tells whether a script asks for the same steps as its record has. */
-import { SCRIPT_STEP_CHARS_SHOWN } from './limits.js';
-import type { Step, Turn } from './types.js';
+import type { Step, Turn } from './engine.js';
+
+/** The part of a step that is shown when a script diverged. */
+const SCRIPT_STEP_CHARS_SHOWN = 200;
 
 /** True if both are the same JSON, whatever the order of keys. */
 function isSameJson(a: unknown, b: unknown): boolean {
   if ((a ?? null) === (b ?? null)) return true;
-  if (!isTable(a) || !isTable(b) || Array.isArray(a) !== Array.isArray(b)) return false;
+  if (!isObject(a) || !isObject(b) || Array.isArray(a) !== Array.isArray(b)) return false;
   const names = Object.keys(a);
   return (
     names.length === Object.keys(b).length &&
@@ -13,12 +15,12 @@ function isSameJson(a: unknown, b: unknown): boolean {
   );
 }
 
-function isTable(value: unknown): value is Readonly<Record<string, unknown>> {
+function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null;
 }
 
 /** Null if the script asked for the recorded step. */
-export function divergence(
+export function findDivergence(
   { step, call, args }: Step,
   asked: Step | undefined,
 ): (Turn & { readonly state: 'diverged' }) | null {

@@ -2,11 +2,12 @@
 import { resolve } from 'node:path';
 import { WnError } from '../../core/errors.js';
 import { endpointOf } from '../../app/remotes/endpoint.js';
-import { RemoteEngine, type Dial } from '../engine/remote/remoteEngine.js';
-import type { Engine } from '../engine/types.js';
+import { RemoteEngine, type EngineDialer } from '../engine/remote/remoteEngine.js';
+import type { Engine } from '../engine/engine.js';
 import type { Context } from '../../app/workspace/context.js';
-import { embeddedEngine } from './embedded.js';
 import { isPath } from './listen.js';
+import type { Clock, Rng } from '../../core/ports.js';
+import { startEngineProcess } from '../node/engineProcess.js';
 
 const EMBEDDED = 'embedded';
 
@@ -17,7 +18,7 @@ export function chooseEngine(context: Context, addresses: string = EMBEDDED): En
   return new RemoteEngine(dials, context);
 }
 
-function dialOf(context: Context, address: string): Dial {
+function dialOf(context: Context, address: string): EngineDialer {
   if (isPath(address) && !address.includes('://')) {
     const path = resolve(context.cwd, address);
     return async () => {
@@ -36,4 +37,9 @@ function dialOf(context: Context, address: string): Dial {
     const { channel } = await endpoint.open(context, null);
     return { channel, end: () => void channel.close() };
   };
+}
+
+/** The engine of a worker without `--engine`: a process of its own, started with the first script. */
+export function embeddedEngine(world: { readonly clock: Clock; readonly rng: Rng }): Engine {
+  return new RemoteEngine([() => Promise.resolve(startEngineProcess())], world);
 }

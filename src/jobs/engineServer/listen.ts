@@ -5,7 +5,7 @@ import { toHex } from '../../core/bytes.js';
 import { ACT, hasActs } from '../../caps/acts.js';
 import { WnError } from '../../core/errors.js';
 import { SERVE_DRAIN_MS } from '../../core/limits.js';
-import type { SecureChannel } from '../../core/ports.js';
+import type { Clock, SecureChannel } from '../../core/ports.js';
 import { RemoteEngine } from '../engine/remote/remoteEngine.js';
 import { refuse, serveEngine } from '../engine/remote/serveEngine.js';
 import { startEngineProcess } from '../node/engineProcess.js';
@@ -19,8 +19,8 @@ import { parseListenAddress, untilStopped } from '../../app/servers/listen.js';
 import { errorReporter } from '../../app/servers/log.js';
 import type { Context } from '../../app/workspace/context.js';
 import { rethrowIfBug } from '../../app/workspace/failure.js';
-import { MeasuredEngine } from './measuredEngine.js';
 import { deviceKey, openRepository, portsOf } from '../../app/workspace/repository.js';
+import type { Engine, Execution, ExecutionStart, Turn } from '../engine/engine.js';
 
 type Ready = (address: string) => Promise<void>;
 
@@ -136,5 +136,45 @@ async function serveOne(
   } finally {
     engine.workers -= 1;
     await channel.close();
+  }
+}
+
+/** An engine that counts its scripts and times their turns. */
+class MeasuredEngine implements Engine {
+  /** Workers that are connected. */
+  workers = 0;
+  /** Scripts that haven't been closed. */
+  scripts = 0;
+  turnEnded: (ms: number) => void = () => undefined;
+
+  constructor(
+    private readonly engine: Engine,
+    private readonly clock: Clock,
+  ) {}
+
+  async start(start: ExecutionStart, signal?: AbortSignal): Promise<Execution> {
+    const execution = await this.timed(() => this.engine.start(start, signal));
+    this.scripts += 1;
+    const snapshot = execution.snapshot?.bind(execution);
+    return {
+      first: execution.first,
+      ...(snapshot !== undefined && { snapshot }),
+      next: (records): Promise<Turn> => this.timed(() => execution.next(records)),
+      close: () => {
+        this.scripts -= 1;
+        return execution.close();
+      },
+    };
+  }
+
+  close(): Promise<void> {
+    return this.engine.close();
+  }
+
+  private async timed<T>(work: () => Promise<T>): Promise<T> {
+    const startedMs = this.clock.monotonicMs();
+    const done = await work();
+    this.turnEnded(this.clock.monotonicMs() - startedMs);
+    return done;
   }
 }

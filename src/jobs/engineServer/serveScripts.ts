@@ -1,20 +1,22 @@
-/** Runs scripts in this process for the worker that started it. */
+/** The two programs that a worker starts: an engine process, and in it a thread for each module. */
 import { readFile } from 'node:fs/promises';
 import * as nodeModule from 'node:module';
 import { utf8 } from '../../core/bytes.js';
 import { hashHex } from '../../core/model/crypto.js';
-import { Machines } from '../engine/script/machine.js';
+import { MachinePool } from '../engine/script/machine.js';
 import { PRELUDE } from '../engine/script/prelude.js';
 import { ModuleEngine } from '../engine/module/moduleEngine.js';
-import { programEngine } from '../engine/programs.js';
+import { programEngine } from '../engine/engine.js';
 import { ScriptEngine } from '../engine/script/scriptEngine.js';
 import { serveEngine } from '../engine/remote/serveEngine.js';
 import { nodeDeflate } from '../../node/deflate.js';
 import { cpuMs, yieldToEvents } from '../node/engineProcess.js';
-import { startModuleThread } from '../node/moduleThread.js';
+import { startModuleThread, insideModuleThread } from '../node/moduleThread.js';
 import { FramedChannel } from '../../node/net/framing.js';
 import { rethrowIfBug } from '../../app/workspace/failure.js';
 import type { Context } from '../../app/workspace/context.js';
+import { runModule } from '../engine/module/wasiHost.js';
+import { WnError } from '../../core/errors.js';
 
 /** Node's types have only the types of this namespace. */
 declare const WebAssembly: { compile(bytes: Uint8Array): Promise<WebAssembly.Module> };
@@ -40,11 +42,31 @@ export async function scriptEngine(scriptsMax?: number): Promise<ScriptEngine> {
   const wasm = await WebAssembly.compile(bytes);
   return new ScriptEngine({
     wasm,
-    machines: new Machines(wasm),
+    machines: new MachinePool(wasm),
     version: hashHex('wn/script-engine/1', bytes, utf8(PRELUDE)),
     cpuMs,
     deflate: nodeDeflate,
     pause: yieldToEvents,
     ...(scriptsMax !== undefined && { scriptsMax }),
   });
+}
+
+/** Runs one compiled module in the thread that `startModuleThread` has started. */
+export async function runModuleThread(): Promise<void> {
+  const inside = insideModuleThread();
+  if (inside === null) throw new WnError('usage', 'only an engine starts this');
+  const { start, send, receive } = inside;
+  try {
+    const end = await runModule(start, {
+      ask: (call, args) => {
+        send({ call, args });
+        return receive();
+      },
+      print: (text) => send({ call: 'log', args: [text] }),
+    });
+    send({ end });
+  } catch (error) {
+    const { name, message } = error instanceof Error ? error : new Error(String(error));
+    send({ error: { name, message } });
+  }
 }

@@ -1,7 +1,7 @@
 /**
  * A job as recorded in its file, and its state changes. For each event, such as the end of an
- * attempt, a function returns the fields to write. `app/jobs` checks permissions and ensures that
- * only one worker takes a job.
+ * attempt, a function returns the fields to write. `client/load.ts` checks rights, and
+ * `client/transitions.ts` ensures that only one worker takes a job.
  */
 import { hlcFromMs, showTime } from '../../core/model/hlc.js';
 import type { Value } from '../../core/encoding/value.js';
@@ -11,7 +11,7 @@ import { JOB_LOST_MAX, JOB_RETRY } from './limits.js';
 /** The top-level folder for jobs. */
 export const JOBS_FOLDER = 'jobs';
 
-export const STATES = [
+export const JOB_STATES = [
   'queued',
   'running',
   /** Cancelled while running; its worker hasn't ended it yet. */
@@ -24,7 +24,7 @@ export const STATES = [
   'quarantined',
 ] as const;
 
-export type State = (typeof STATES)[number];
+export type JobState = (typeof JOB_STATES)[number];
 
 /** A program whose steps are recorded. */
 export interface Script {
@@ -36,7 +36,7 @@ export interface Script {
 }
 
 /** The values that the submitter chose. */
-export interface Spec {
+export interface JobSpec {
   /** The words of the command. No shell parses them. For a script, its name alone. */
   readonly command: readonly string[];
   /** Null for a command. */
@@ -55,19 +55,19 @@ export interface Spec {
 }
 
 /** The job's progress. */
-export interface Course {
-  readonly state: State;
+export interface JobProgress {
+  readonly state: JobState;
   /** Number of attempts that have begun. */
   readonly attempt: number;
   /** Failed attempts and lost workers since the job was submitted or last retried by a user. */
   readonly failures: number;
   readonly lost: number;
-  /** Earliest start of the next attempt, or the time at which a waiting script goes on. */
+  /** Earliest start of the next attempt, or the time at which a waiting script resumes. */
   readonly dueMs: number | null;
 }
 
-/** What a waiting script waits for besides a time. It goes on at the first that happens. */
-export interface Wake {
+/** What a waiting script waits for besides a time. The first of these events resumes it. */
+export interface WakeCondition {
   readonly question: string | null;
   /** Queries as in `wn list`. Each waits until it finds a file. */
   readonly files: readonly string[];
@@ -75,35 +75,35 @@ export interface Wake {
   readonly jobs: Readonly<Record<string, string>>;
 }
 
-export interface Job extends Spec, Course {
+export interface Job extends JobSpec, JobProgress {
   readonly id: string;
   readonly name: string;
   readonly submittedMs: number;
   /** True while a worker holds the claim. */
   readonly claimed: boolean;
-  /** Null unless it waits. */
-  readonly wake: Wake | null;
-  /** True once something happened that it waits for. */
+  /** Null unless the job is a waiting script. */
+  readonly wake: WakeCondition | null;
+  /** True once one of the events in `wake` has happened. */
   readonly woken: boolean;
 }
 
 /** Fields to write. Null removes a field. */
-export type Changes = Readonly<Record<string, Value>>;
+export type JobChanges = Readonly<Record<string, Value>>;
 
 /** The reason why an attempt was stopped from outside. */
-export type Stop = 'timeout' | 'cancelled' | 'drained' | 'lost';
+export type StopReason = 'timeout' | 'cancelled' | 'drained' | 'lost';
 
-export interface Ending {
+export interface CommandEnd {
   /** Null if the command couldn't be started. */
   readonly exit: number | null;
-  readonly stop: Stop | null;
+  readonly stop: StopReason | null;
   /**
    * Length of the output in characters. The output may reach other devices after the result does.
    */
   readonly printed: number;
 }
 
-export function isOver({ state }: Pick<Course, 'state'>): boolean {
+export function isFinished({ state }: Pick<JobProgress, 'state'>): boolean {
   return !['queued', 'running', 'cancelling', 'waiting'].includes(state);
 }
 
@@ -113,7 +113,7 @@ export function isLost({ state, claimed }: Pick<Job, 'state' | 'claimed'>): bool
 }
 
 /** True if a worker continues the script's last attempt. Commands always begin again. */
-export function goesOn(job: Job): boolean {
+export function resumesAttempt(job: Job): boolean {
   return job.script !== null && (job.state === 'waiting' || isLost(job));
 }
 
@@ -122,38 +122,49 @@ export function goesOn(job: Job): boolean {
  * is `running`. A cancelled job ends instead, and a job that has lost too many workers is
  * quarantined.
  */
-export function taken(job: Job, worker: string, nowMs: number): Changes {
+export function changesForStart(job: Job, worker: string, nowMs: number): JobChanges {
   const lost = job.lost + (isLost(job) ? 1 : 0);
-  if (job.state === 'cancelling') return cancelled(nowMs);
+  if (job.state === 'cancelling') return cancelledChanges(nowMs);
   if (lost >= JOB_LOST_MAX) {
-    return { state: 'quarantined', lost, finished: time(nowMs), reason: 'its workers were lost' };
+    return {
+      state: 'quarantined',
+      lost,
+      finished: timeText(nowMs),
+      reason: 'its workers were lost',
+    };
   }
   return {
     state: 'running',
     worker,
-    ...(!goesOn(job) && { attempt: job.attempt + 1, started: time(nowMs) }),
+    ...(!resumesAttempt(job) && { attempt: job.attempt + 1, started: timeText(nowMs) }),
     ...(lost > 0 && { lost }),
     ...(job.dueMs !== null && { due: null }),
     ...(job.attempt > 0 &&
-      !goesOn(job) && { finished: null, exit: null, reason: null, printed: null, result: null }),
+      !resumesAttempt(job) && {
+        finished: null,
+        exit: null,
+        reason: null,
+        printed: null,
+        result: null,
+      }),
   };
 }
 
 /** The changes that the worker writes when the command has ended. */
-export function ended(job: Job, ending: Ending, nowMs: number): Changes {
+export function changesForCommandEnd(job: Job, ending: CommandEnd, nowMs: number): JobChanges {
   const { printed } = ending;
-  return { ...endedSo(job, ending, nowMs), ...(printed > 0 && { printed }) };
+  return { ...stateAfterCommand(job, ending, nowMs), ...(printed > 0 && { printed }) };
 }
 
-function endedSo(job: Job, { exit, stop }: Ending, nowMs: number): Changes {
-  const finished = time(nowMs);
-  if (stop === 'cancelled') return { ...cancelled(nowMs), ...(exit !== null && { exit }) };
+function stateAfterCommand(job: Job, { exit, stop }: CommandEnd, nowMs: number): JobChanges {
+  const finished = timeText(nowMs);
+  if (stop === 'cancelled') return { ...cancelledChanges(nowMs), ...(exit !== null && { exit }) };
   if (stop === 'drained') return { state: 'queued', finished, reason: 'its worker was stopped' };
   if (exit === 0 && stop === null) return { state: 'succeeded', finished, exit };
   const failures = job.failures + 1;
-  const how = { finished, exit, reason: reasonOf({ exit, stop }), failures };
-  if (failures > job.retries) return { state: 'failed', ...how };
-  return { state: 'queued', ...how, due: time(nowMs + retryMs(failures)) };
+  const failure = { finished, exit, reason: failureReason({ exit, stop }), failures };
+  if (failures > job.retries) return { state: 'failed', ...failure };
+  return { state: 'queued', ...failure, due: timeText(nowMs + retryDelayMs(failures)) };
 }
 
 /** How a script stopped. */
@@ -161,54 +172,54 @@ export type ScriptEnd =
   | { readonly end: 'done'; readonly result: Value }
   /** `final` if it would fail again in the same way. */
   | { readonly end: 'failed'; readonly reason: string; readonly final: boolean }
-  | { readonly end: 'waits'; readonly dueMs: number | null; readonly wake: Wake };
+  | { readonly end: 'waits'; readonly dueMs: number | null; readonly wake: WakeCondition };
 
 /** The changes that the worker writes when a script has ended or waits. */
-export function scriptEnded(
+export function changesForScriptEnd(
   job: Job,
   end: ScriptEnd,
-  { stop, printed }: Pick<Ending, 'stop' | 'printed'>,
+  { stop, printed }: Pick<CommandEnd, 'stop' | 'printed'>,
   nowMs: number,
-): Changes {
-  const told = {
+): JobChanges {
+  const common = {
     ...wakeChanges(job.wake, end.end === 'waits' && stop === null ? end.wake : null),
     ...(printed > 0 && { printed }),
   };
-  if (stop === 'cancelled') return { ...told, ...cancelled(nowMs) };
+  if (stop === 'cancelled') return { ...common, ...cancelledChanges(nowMs) };
   // Another worker continues it at once.
-  if (stop === 'drained') return { ...told, state: 'waiting', reason: 'its worker was stopped' };
+  if (stop === 'drained') return { ...common, state: 'waiting', reason: 'its worker was stopped' };
   if (end.end === 'waits' && stop === null) {
-    return { ...told, state: 'waiting', ...(end.dueMs !== null && { due: time(end.dueMs) }) };
+    return { ...common, state: 'waiting', ...(end.dueMs !== null && { due: timeText(end.dueMs) }) };
   }
-  const finished = time(nowMs);
+  const finished = timeText(nowMs);
   if (end.end === 'done' && stop === null) {
-    return { ...told, state: 'succeeded', finished, exit: 0, result: end.result };
+    return { ...common, state: 'succeeded', finished, exit: 0, result: end.result };
   }
   const failures = job.failures + 1;
   const reason = end.end === 'failed' && stop === null ? end.reason : 'it took too long';
-  const how = { ...told, finished, reason, failures };
+  const failure = { ...common, finished, reason, failures };
   if (failures > job.retries || (end.end === 'failed' && end.final)) {
-    return { state: 'failed', ...how };
+    return { state: 'failed', ...failure };
   }
-  return { state: 'queued', ...how, due: time(nowMs + retryMs(failures)) };
+  return { state: 'queued', ...failure, due: timeText(nowMs + retryDelayMs(failures)) };
 }
 
 /**
  * Writes only what differs, because an answer counts only if it is newer than its question.
  */
-function wakeChanges(before: Wake | null, after: Wake | null): Changes {
+function wakeChanges(before: WakeCondition | null, after: WakeCondition | null): JobChanges {
   const question = after?.question ?? null;
   return {
     ...(question !== (before?.question ?? null) && { question }),
-    ...(untilKey(before) !== untilKey(after) && { until: untilOf(after) }),
+    ...(untilKey(before) !== untilKey(after) && { until: untilField(after) }),
   };
 }
 
-function untilKey(wake: Wake | null): string {
+function untilKey(wake: WakeCondition | null): string {
   return JSON.stringify([wake?.files ?? [], Object.entries(wake?.jobs ?? {}).sort()]);
 }
 
-function untilOf(wake: Wake | null): Value {
+function untilField(wake: WakeCondition | null): Value {
   const { files = [], jobs = {} } = wake ?? {};
   const until = new Map<string, Value>();
   if (files.length > 0) until.set('files', files);
@@ -216,30 +227,30 @@ function untilOf(wake: Wake | null): Value {
   return until.size === 0 ? null : until;
 }
 
-function reasonOf({ exit, stop }: Pick<Ending, 'exit' | 'stop'>): string {
+function failureReason({ exit, stop }: Pick<CommandEnd, 'exit' | 'stop'>): string {
   if (stop === 'timeout') return 'it took too long';
   return exit === null ? 'the command can’t be run' : 'the command failed';
 }
 
 /** Delay before the next attempt after `failures` failures. */
-export function retryMs(failures: number): number {
+export function retryDelayMs(failures: number): number {
   return backOffMs(JOB_RETRY, failures, null);
 }
 
 /** The changes for a cancellation. If a job is running, its worker ends it. */
-export function cancelling(job: Job, nowMs: number): Changes {
-  return job.claimed ? { state: 'cancelling' } : cancelled(nowMs);
+export function changesForCancel(job: Job, nowMs: number): JobChanges {
+  return job.claimed ? { state: 'cancelling' } : cancelledChanges(nowMs);
 }
 
-function cancelled(nowMs: number): Changes {
-  return { state: 'cancelled', finished: time(nowMs), reason: 'it was cancelled' };
+function cancelledChanges(nowMs: number): JobChanges {
+  return { state: 'cancelled', finished: timeText(nowMs), reason: 'it was cancelled' };
 }
 
 /** The changes for a manual retry, which resets the number of retries. */
-export function again(): Changes {
+export function changesForRetry(): JobChanges {
   return { state: 'queued', failures: null, lost: null, due: null };
 }
 
-function time(ms: number): string {
+function timeText(ms: number): string {
   return showTime(hlcFromMs(ms));
 }

@@ -3,29 +3,13 @@ const KIB = 1024;
 
 /** A job that has lost this many workers is quarantined, because it may be what kills them. */
 export const JOB_LOST_MAX = 3;
-/** Limits the search for output files: a member could write any number of attempts into a job. */
-export const JOB_ATTEMPTS_MAX = 100_000;
 /** The first and longest delay between failed attempts, and the factor between delays. */
 export const JOB_RETRY = { firstMs: 1_000, maxMs: 3_600_000, factor: 4 };
 /** Characters of an attempt's output that are kept from its beginning and from its end. */
 export const JOB_OUTPUT_HEAD_MAX = 128 * KIB;
 export const JOB_OUTPUT_TAIL_MAX = 128 * KIB;
-/**
- * Interval for committing output while a command runs. It grows once the output exceeds the limit.
- */
-export const JOB_OUTPUT_MS = 2_000;
-/** Time to wait for the output of a finished job. Its worker may never come back. */
-export const JOB_OUTPUT_WAIT_MS = 10_000;
 /** Time after which a worker must renew its lease. The strong log keeps each renewal for ever. */
 export const JOB_LEASE_MS = 30_000;
-/** Time for which a worker trusts what it has read about a job's rights. */
-export const JOB_TRUST_MS = 1_000;
-/** For this time after it has lost a job to another, a worker doesn't simply take the oldest. */
-export const JOB_RACE_MS = 2_000;
-/** It then chooses among so many jobs for each of its slots. */
-export const JOB_CHOICES_PER_SLOT = 16;
-/** The share of its time that a worker spends at most on sorting a long queue. */
-export const JOB_SEARCH_SHARE = 0.02;
 /** Longest time that a stopping worker waits for running jobs. */
 export const JOB_DRAIN_MS_MAX = 14 * 86_400_000;
 
@@ -46,11 +30,7 @@ export const JOB_STEP_CHARS_MAX = 1024 * KIB;
 export const JOB_RESULT_CHARS_MAX = 16 * KIB;
 export const JOB_STEPS_MAX = 100_000;
 /** Characters of a command's output that its step returns. */
-export const JOB_TOLD_CHARS_MAX = 16 * KIB;
-/** A script that only waits, and longer than this, gives its slot to another job. */
-export const JOB_PARK_MS = 1_000;
-/** Links in one request to the group, which takes 256 KiB. */
-export const JOB_LINKS_TOGETHER = 4;
-/** Largest answer to a script's HTTP request. */
-export const JOB_ANSWER_BYTES_MAX = 256 * KIB;
+export const JOB_STEP_OUTPUT_CHARS_MAX = 16 * KIB;
+/** Largest response to a script's HTTP request. */
+export const JOB_RESPONSE_BYTES_MAX = 256 * KIB;
 export const JOB_REDIRECTS_MAX = 10;

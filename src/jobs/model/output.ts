@@ -4,19 +4,19 @@
  */
 import { JOB_OUTPUT_HEAD_MAX, JOB_OUTPUT_TAIL_MAX } from './limits.js';
 
-export class Output {
+export class BoundedOutput {
   private readonly decoder = new TextDecoder();
   private head = '';
   private tail = '';
   private dropped = 0;
 
   add(bytes: Uint8Array): void {
-    this.take(this.decoder.decode(bytes, { stream: true }));
+    this.append(this.decoder.decode(bytes, { stream: true }));
   }
 
   /** Flushes an incomplete last character. */
   end(): void {
-    this.take(this.decoder.decode());
+    this.append(this.decoder.decode());
   }
 
   /** True once the beginning is full. From then on only the end changes. */
@@ -30,11 +30,11 @@ export class Output {
     return `${this.head}\n[… ${this.dropped} characters are left out here …]\n${this.tail}`;
   }
 
-  private take(given: string): void {
+  private append(decoded: string): void {
     // A NUL would make the file binary.
-    const text = given.replaceAll('\0', '\ufffd');
+    const text = decoded.replaceAll('\0', '\ufffd');
     const room = this.isFull ? 0 : JOB_OUTPUT_HEAD_MAX - this.head.length;
-    const cut = whole(text, Math.min(room, text.length));
+    const cut = safeCutPosition(text, Math.min(room, text.length));
     this.head += text.slice(0, cut);
     this.tail += text.slice(cut);
     // Trimming copies the whole text, so it happens rarely.
@@ -42,14 +42,14 @@ export class Output {
   }
 
   private trim(): void {
-    const from = whole(this.tail, this.tail.length - JOB_OUTPUT_TAIL_MAX);
+    const from = safeCutPosition(this.tail, this.tail.length - JOB_OUTPUT_TAIL_MAX);
     this.dropped += from;
     this.tail = this.tail.slice(from);
   }
 }
 
 /** Moves a position that would split a surrogate pair. */
-function whole(text: string, at: number): number {
+function safeCutPosition(text: string, at: number): number {
   const code = text.charCodeAt(at);
   return code >= 0xdc00 && code <= 0xdfff ? at - 1 : at;
 }

@@ -22,22 +22,22 @@ export interface StepError {
 }
 
 /** A step that the script asked for. */
-export interface Asked {
+export interface StepRequest {
   readonly step: number;
   readonly call: string;
   readonly args: readonly unknown[];
   readonly fromMs: number;
 }
 
-/** A step that began. Only those are recorded that can't simply begin again. */
-export interface Begun extends Asked {
+/** A step that began. The record has these only for steps that must not begin twice. */
+export interface BegunStep extends StepRequest {
   /** The end of a sleep. */
   readonly dueMs?: number;
   /** True once the question was shown. */
   readonly shown?: true;
 }
 
-export interface Ended extends Asked {
+export interface EndedStep extends StepRequest {
   readonly timeMs: number;
   readonly result?: unknown;
   readonly error?: StepError;
@@ -45,31 +45,31 @@ export interface Ended extends Asked {
   readonly printed?: string;
 }
 
-export type Line =
+export type RecordLine =
   /** The first line: the time at which the attempt began. */
-  { readonly beginMs: number } | { readonly begun: Begun } | { readonly ended: Ended };
+  { readonly beginMs: number } | { readonly begun: BegunStep } | { readonly ended: EndedStep };
 
-/** The lines of one attempt, sorted out. */
+/** The lines of one attempt, parsed. */
 export interface StepRecord {
   readonly beginMs: number;
   /** In the order in which the script saw them. */
-  readonly ended: readonly Ended[];
+  readonly ended: readonly EndedStep[];
   /** Steps without an outcome, by number. */
-  readonly begun: ReadonlyMap<number, Begun>;
+  readonly begun: ReadonlyMap<number, BegunStep>;
 }
 
-export interface Link {
+export interface RecordLink {
   readonly previous: number | null;
   readonly part: string;
   readonly whole: boolean;
 }
 
-export function encodeLink({ previous, part, whole }: Link): Canonical {
+export function encodeLink({ previous, part, whole }: RecordLink): Canonical {
   return [previous, part, whole];
 }
 
 /** Throws `invalid`. */
-export function decodeLink(value: Canonical | undefined): Link {
+export function decodeLink(value: Canonical | undefined): RecordLink {
   const [previous = null, part, whole] = asArray(value, 'link of a record', 3);
   return {
     previous: previous === null ? null : asUint(previous, 'previous link'),
@@ -79,12 +79,12 @@ export function decodeLink(value: Canonical | undefined): Link {
 }
 
 /** Cuts lines into parts of links. */
-export function partsOf(lines: readonly Line[]): readonly string[] {
+export function splitIntoParts(lines: readonly RecordLine[]): readonly string[] {
   const text = lines.map((line) => `${JSON.stringify(line)}\n`).join('');
   const parts: string[] = [];
   for (let from = 0; from < text.length;) {
     let to = from + JOB_LINK_CHARS_MAX;
-    if (isTrailing(text.charCodeAt(to))) to -= 1;
+    if (isLowSurrogate(text.charCodeAt(to))) to -= 1;
     parts.push(text.slice(from, to));
     from = to;
   }
@@ -92,7 +92,7 @@ export function partsOf(lines: readonly Line[]): readonly string[] {
 }
 
 /** True for the second half of a surrogate pair. */
-function isTrailing(code: number): boolean {
+function isLowSurrogate(code: number): boolean {
   return code >= 0xdc00 && code <= 0xdfff;
 }
 
@@ -100,40 +100,40 @@ function isTrailing(code: number): boolean {
 export function readRecord(text: string): StepRecord {
   const lines = text.split('\n').slice(0, -1).map(parseLine);
   const [first] = lines;
-  if (first === undefined || !('beginMs' in first)) throw forged('it has no beginning');
-  const begun = new Map<number, Begun>();
-  const ended: Ended[] = [];
+  if (first === undefined || !('beginMs' in first)) throw damaged('it has no beginning');
+  const begun = new Map<number, BegunStep>();
+  const ended: EndedStep[] = [];
   for (const line of lines.slice(1)) {
     if ('begun' in line) begun.set(line.begun.step, line.begun);
     else if ('ended' in line) {
       begun.delete(line.ended.step);
       ended.push(line.ended);
-    } else throw forged('it begins twice');
+    } else throw damaged('it begins twice');
   }
   return { beginMs: first.beginMs, ended, begun };
 }
 
-function parseLine(text: string): Line {
+function parseLine(text: string): RecordLine {
   let line: unknown;
   try {
     line = JSON.parse(text);
   } catch {
-    throw forged('a line isn’t JSON');
+    throw damaged('a line isn’t JSON');
   }
   if (typeof line === 'object' && line !== null) {
-    if ('beginMs' in line && typeof line.beginMs === 'number') return line as Line;
-    if ('begun' in line && isAsked(line.begun)) return line as Line;
-    if ('ended' in line && isAsked(line.ended)) return line as Line;
+    if ('beginMs' in line && typeof line.beginMs === 'number') return line as RecordLine;
+    if ('begun' in line && isStepRequest(line.begun)) return line as RecordLine;
+    if ('ended' in line && isStepRequest(line.ended)) return line as RecordLine;
   }
-  throw forged('a line has no known form');
+  throw damaged('a line has no known form');
 }
 
-function isAsked(value: unknown): value is Asked {
+function isStepRequest(value: unknown): value is StepRequest {
   if (typeof value !== 'object' || value === null) return false;
-  const { step, call, args } = value as Partial<Asked>;
+  const { step, call, args } = value as Partial<StepRequest>;
   return Number.isSafeInteger(step) && typeof call === 'string' && Array.isArray(args);
 }
 
-function forged(why: string): WnError {
+function damaged(why: string): WnError {
   return new WnError('invalid', `the record of its steps is damaged: ${why}`);
 }

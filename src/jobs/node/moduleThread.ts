@@ -2,8 +2,8 @@
 import { join } from 'node:path';
 import { parentPort, receiveMessageOnPort, Worker, workerData } from 'node:worker_threads';
 import type { FromModule, ModuleThread } from '../engine/module/moduleRun.js';
-import type { Outcome } from '../engine/module/wasiHost.js';
-import type { Start } from '../engine/types.js';
+import type { StepOutcome } from '../engine/module/wasiHost.js';
+import type { ExecutionStart } from '../engine/engine.js';
 
 const PROGRAM = join(
   import.meta.dirname,
@@ -12,9 +12,9 @@ const PROGRAM = join(
 /** For the host's own objects. The module's memory is outside of this heap. */
 const HEAP_MIB_MAX = 128;
 
-type ModuleStart = Omit<Start, 'records'>;
+type ModuleStart = Omit<ExecutionStart, 'records'>;
 
-interface Shared {
+interface ThreadData {
   readonly start: ModuleStart;
   /** 1 once an outcome was sent. */
   readonly signal: Int32Array;
@@ -22,10 +22,10 @@ interface Shared {
 
 export function startModuleThread(
   start: ModuleStart,
-  hear: (message: FromModule) => void,
+  onMessage: (message: FromModule) => void,
 ): ModuleThread {
   const signal = new Int32Array(new SharedArrayBuffer(4));
-  const shared: Shared = { start, signal };
+  const shared: ThreadData = { start, signal };
   const thread = new Worker(PROGRAM, {
     argv: ['engine', '--module'],
     workerData: shared,
@@ -34,9 +34,11 @@ export function startModuleThread(
     stdout: true,
     resourceLimits: { maxOldGenerationSizeMb: HEAP_MIB_MAX },
   });
-  thread.on('message', hear);
-  thread.on('error', ({ name, message }) => hear({ error: { name, message } }));
-  thread.on('exit', () => hear({ error: { name: 'Error', message: 'the module ended early' } }));
+  thread.on('message', onMessage);
+  thread.on('error', ({ name, message }) => onMessage({ error: { name, message } }));
+  thread.on('exit', () =>
+    onMessage({ error: { name: 'Error', message: 'the module ended early' } }),
+  );
   return {
     answer: (outcome) => {
       thread.postMessage(outcome);
@@ -52,18 +54,18 @@ export function insideModuleThread(): {
   readonly start: ModuleStart;
   readonly send: (message: FromModule) => void;
   /** Blocks until the next outcome is here. */
-  readonly receive: () => Outcome;
+  readonly receive: () => StepOutcome;
 } | null {
   const port = parentPort;
   if (port === null) return null;
-  const { start, signal } = workerData as Shared;
+  const { start, signal } = workerData as ThreadData;
   return {
     start,
     send: (message) => port.postMessage(message),
     receive: () => {
       Atomics.wait(signal, 0, 0);
       Atomics.store(signal, 0, 0);
-      return (receiveMessageOnPort(port) as { readonly message: Outcome }).message;
+      return (receiveMessageOnPort(port) as { readonly message: StepOutcome }).message;
     },
   };
 }

@@ -2,24 +2,28 @@
  * Runs one attempt of a job: does its work while the worker's claim holds, stores its output as it
  * comes, and writes the result. The worker can write the result only while it still holds the claim.
  */
-import { JOB_OUTPUT_MS } from '../model/limits.js';
 import { WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { StrongWrite } from '../../core/model/strong.js';
 import { STRONG_STOP_MS } from '../../consensus/limits.js';
-import type { Changes, Job, Stop } from '../model/job.js';
-import { Output } from '../model/output.js';
+import type { JobChanges, Job, StopReason } from '../model/job.js';
+import { BoundedOutput } from '../model/output.js';
 import { rethrowIfBug } from '../../app/workspace/failure.js';
 import { claimResult, type LeaseOptions } from '../../app/claims/claims.js';
 import type { ClaimHere } from '../../app/group/requests/claimsHere.js';
 import { LeaseKeeper } from '../../app/claims/keeper.js';
-import { letGo } from '../client/transitions.js';
-import { keepOutput, outputOf } from '../client/logs.js';
+import { releaseJob } from '../client/transitions.js';
+import { storeOutput, readOutput } from '../client/logs.js';
 import type { FoundJob } from '../client/load.js';
 import type { WorkerContext } from './workerContext.js';
 
+/**
+ * Interval for committing output while a command runs. It grows once the output exceeds the limit.
+ */
+const STORE_OUTPUT_MS = 2_000;
+
 /** A job that this worker has claimed. */
-export interface Taken {
+export interface ClaimedJob {
   /** The job as it is after the claim. */
   readonly found: FoundJob;
   readonly claim: ClaimHere;
@@ -34,70 +38,70 @@ export interface Taken {
 }
 
 /** What a job does: `commandRun.ts` or `scriptRun.ts`. */
-export interface Work {
+export interface JobRun {
   run(): Promise<void>;
   /** Makes `run` end within this time. */
   stop(withinMs: number): void;
   /** What to write at the end. `printed` is the length of the output. */
-  changes(stop: Stop | null, printed: number): Promise<Ending>;
+  changes(stop: StopReason | null, printed: number): Promise<FinalWrites>;
 }
 
-interface Ending {
-  readonly changes: Changes;
+interface FinalWrites {
+  readonly changes: JobChanges;
   /** More writes for the same request. */
   readonly more: readonly StrongWrite[];
 }
 
-export interface Surroundings {
+export interface JobEnvironment {
   /** Environment variables that tell a command about its job. */
   readonly env: Readonly<Record<string, string>>;
   readonly print: (bytes: Uint8Array) => void;
 }
 
 export class Attempt {
-  private why: Stop | null = null;
-  private readonly work: Work;
-  private readonly output = new Output();
-  private kept = '';
-  private keptIn: NodeId | null = null;
-  private cancelLook: () => void = () => undefined;
-  private isOver = false;
+  private stopReason: StopReason | null = null;
+  private readonly jobRun: JobRun;
+  private readonly output = new BoundedOutput();
+  private storedText = '';
+  private outputNode: NodeId | null = null;
+  private cancelStore: () => void = () => undefined;
+  private hasEnded = false;
 
   constructor(
     private readonly worker: WorkerContext,
-    private readonly taken: Taken,
-    private readonly terms: LeaseOptions,
-    workIn: (surroundings: Surroundings) => Work,
+    private readonly claimedJob: ClaimedJob,
+    private readonly options: LeaseOptions,
+    createRun: (environment: JobEnvironment) => JobRun,
   ) {
-    // A script that goes on prints behind what it has printed before.
+    // A resumed script appends to the output of its earlier workers.
     const { replica } = worker.repository;
-    this.kept = outputOf(replica, this.job.name, this.job.attempt);
-    this.output.add(Buffer.from(this.kept));
-    const env = { ...this.job.env, ...this.told() };
-    this.work = workIn({ env, print: (bytes) => this.output.add(bytes) });
+    this.storedText = readOutput(replica, this.job.name, this.job.attempt);
+    this.output.add(Buffer.from(this.storedText));
+    const env = { ...this.job.env, ...this.jobVariables() };
+    this.jobRun = createRun({ env, print: (bytes) => this.output.add(bytes) });
   }
 
   get job(): Job {
-    return this.taken.found.job;
+    return this.claimedJob.found.job;
   }
 
   /** Returns the result that it wrote. Throws `fenced` if the claim was lost. */
-  async run(): Promise<Changes> {
+  async run(): Promise<JobChanges> {
     const { context, group, repository } = this.worker;
-    const { found, claim, sinceMs, sinceWallMs } = this.taken;
+    const { found, claim, sinceMs, sinceWallMs } = this.claimedJob;
     const claimed = claimResult(repository.replica, claim, sinceWallMs);
     const { token, entry } = claim.claim;
-    let written: Changes | null = null;
+    let written: JobChanges | null = null;
     const giveUp = async (): Promise<void> => {
-      const { changes, more } = await this.work.changes(this.why, this.kept.length);
-      await letGo(group, found, token, changes, this.terms.timeoutMs, more);
+      const { changes, more } = await this.jobRun.changes(this.stopReason, this.storedText.length);
+      await releaseJob(group, found, token, changes, this.options.timeoutMs, more);
       written = changes;
     };
-    const held = { ...this.terms, claimed, entry, sinceMs, giveUp };
+    const held = { ...this.options, claimed, entry, sinceMs, giveUp };
     const keeper = new LeaseKeeper(context, group, held, (inMs) => this.stop('lost', inMs));
     try {
-      if (keeper.isLate) this.why = 'drained';
-      else await this.toEnd();
+      if (keeper.isLate) this.stopReason = 'drained';
+      else await this.runToEnd();
     } catch (error) {
       keeper.abandon();
       throw error;
@@ -108,25 +112,25 @@ export class Attempt {
   }
 
   /** Ends the work. The first call's reason is the one that counts. */
-  stop(why: Stop, withinMs = STRONG_STOP_MS): void {
-    this.why ??= why;
-    this.work.stop(withinMs);
+  stop(stopReason: StopReason, withinMs = STRONG_STOP_MS): void {
+    this.stopReason ??= stopReason;
+    this.jobRun.stop(withinMs);
   }
 
-  private async toEnd(): Promise<void> {
-    this.lookIn(JOB_OUTPUT_MS);
+  private async runToEnd(): Promise<void> {
+    this.scheduleStore(STORE_OUTPUT_MS);
     try {
-      await this.work.run();
+      await this.jobRun.run();
     } finally {
-      this.isOver = true;
-      this.cancelLook();
+      this.hasEnded = true;
+      this.cancelStore();
       this.output.end();
-      await this.keep();
+      await this.storeNewOutput();
     }
   }
 
-  private told(): Readonly<Record<string, string>> {
-    const { found, claim } = this.taken;
+  private jobVariables(): Readonly<Record<string, string>> {
+    const { found, claim } = this.claimedJob;
     return {
       WN_TOKEN: String(claim.claim.token),
       WN_TASK: found.path,
@@ -136,27 +140,29 @@ export class Attempt {
   }
 
   /**
-   * Stores output regularly. Once the output exceeds its limit, each time rewrites the text's end,
+   * Stores output regularly. Once the output exceeds its limit, each commit rewrites the whole tail,
    * so the pauses double.
    */
-  private lookIn(delayMs: number): void {
-    if (this.isOver) return;
-    this.cancelLook = this.worker.context.clock.after(delayMs, () => {
-      void this.keep().then(() => this.lookIn(this.output.isFull ? 2 * delayMs : delayMs));
+  private scheduleStore(delayMs: number): void {
+    if (this.hasEnded) return;
+    this.cancelStore = this.worker.context.clock.after(delayMs, () => {
+      void this.storeNewOutput().then(() =>
+        this.scheduleStore(this.output.isFull ? 2 * delayMs : delayMs),
+      );
     });
   }
 
-  /** Stores new output. A failure ends nothing, since the next call stores that output, too. */
-  private async keep(): Promise<void> {
+  /** Stores new output. A failure doesn't end the job, since the next call stores that output, too. */
+  private async storeNewOutput(): Promise<void> {
     const text = this.output.text();
-    if (text === this.kept) return;
-    const { worker, taken } = this;
-    const kept = await worker.live
-      .commit(() => keepOutput(worker.repository.own, taken.found, this.keptIn, text))
+    if (text === this.storedText) return;
+    const { worker, claimedJob } = this;
+    const storedText = await worker.live
+      .commit(() => storeOutput(worker.repository.own, claimedJob.found, this.outputNode, text))
       .catch(rethrowIfBug);
-    if (kept instanceof WnError) return;
-    this.keptIn = kept;
-    this.kept = text;
+    if (storedText instanceof WnError) return;
+    this.outputNode = storedText;
+    this.storedText = text;
   }
 }
 

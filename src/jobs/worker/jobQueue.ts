@@ -2,15 +2,9 @@
 import type { NodeId } from '../../core/model/ids.js';
 import { randomBelow } from '../../core/retry.js';
 import type { Replica } from '../../repo/replica.js';
-import { isOver, type Job } from '../model/job.js';
-import {
-  JOB_CHOICES_PER_SLOT,
-  JOB_RACE_MS,
-  JOB_SEARCH_SHARE,
-  JOB_TRUST_MS,
-} from '../model/limits.js';
-import { mixed, takeable } from '../model/next.js';
-import { JobList } from '../client/jobList.js';
+import { isFinished, type Job } from '../model/job.js';
+import { shuffleWithinPriority, dueJobs } from '../model/scheduling.js';
+import { JobList } from './jobList.js';
 import { isOutdated, nameOfJob, type FoundJob } from '../client/load.js';
 import type { WorkerContext } from './workerContext.js';
 import {
@@ -22,13 +16,22 @@ import {
 import { openLedger } from '../../app/workspace/ledger.js';
 import { listFiles } from './steps.js';
 
+/** Time for which a worker trusts what it has read about a job's rights. */
+const RIGHTS_CACHE_MS = 1_000;
+/** After losing a job to another worker, a worker picks jobs at random for this long. */
+const SHUFFLE_AFTER_RACE_MS = 2_000;
+/** While it shuffles, a worker picks among so many of the first jobs for each of its slots. */
+const CANDIDATES_PER_SLOT = 16;
+/** The share of its time that a worker spends at most on sorting a long queue. */
+const SORT_TIME_SHARE = 0.02;
+
 /** The worknodes that have changed; `all` after a change that may concern any job. */
-export type Changed = ReadonlySet<NodeId> | 'all';
+export type ChangedNodes = ReadonlySet<NodeId> | 'all';
 
 export class JobQueue {
   private readonly jobs: JobList;
   /** How far `jobs` was read. */
-  private seen: Position | null = null;
+  private position: Position | null = null;
   /** True if something may have changed since then. */
   private isStale = true;
   /** Jobs that this worker runs. It doesn't read them meanwhile. */
@@ -39,7 +42,7 @@ export class JobQueue {
   private quietUntilMs = 0;
   /** The due jobs of the last search, and the monotonic time of the next search in a long queue. */
   private lastDue: readonly FoundJob[] = [];
-  private searchMs = 0;
+  private nextSortMs = 0;
   /** Until this time, other workers probably want the same jobs. */
   private racingUntilMs = 0;
   /** The reason that was reported for each refused job. */
@@ -59,7 +62,7 @@ export class JobQueue {
   }
 
   /** Reads the jobs that have changed. Null if nothing has. */
-  async update(): Promise<Changed | null> {
+  async update(): Promise<ChangedNodes | null> {
     const { live } = this.worker;
     if (!this.isStale) return null;
     this.isStale = false;
@@ -69,17 +72,17 @@ export class JobQueue {
     return changed;
   }
 
-  private async changedNodes(finished: readonly FoundJob[]): Promise<Changed> {
+  private async changedNodes(finished: readonly FoundJob[]): Promise<ChangedNodes> {
     const { replica } = this.worker.repository;
-    const before = this.seen;
-    this.seen = positionNow(replica);
+    const before = this.position;
+    this.position = positionNow(replica);
     // After a recovery, the group may have decided less than before.
-    if (before === null || this.seen.strong < before.strong) return 'all';
+    if (before === null || this.position.strong < before.strong) return 'all';
     if (hasNewRights(replica, before)) return 'all';
     return new Set([...finished.map(({ node }) => node), ...(await changedSince(replica, before))]);
   }
 
-  private readChanges(changed: Changed, finished: readonly FoundJob[]): void {
+  private readChanges(changed: ChangedNodes, finished: readonly FoundJob[]): void {
     if (changed === 'all') this.jobs.readAll();
     else this.jobs.readChanged(changed, (name) => this.running.has(name));
     // A job may have been deleted while it ran, and another submitted under its name.
@@ -94,14 +97,14 @@ export class JobQueue {
       const isThere = wake.files.some((query) => listFiles(this.worker, query).length > 0);
       if (isThere) this.jobs.put({ ...found, job: { ...found.job, woken: true } });
     }
-    if (this.jobs.hasNews) this.quietUntilMs = 0;
+    if (this.jobs.hasChanges) this.quietUntilMs = 0;
   }
 
   /** The jobs that this worker could take now, the most urgent first. Null if none can be due yet. */
   async due(): Promise<readonly FoundJob[] | null> {
     const nowMs = this.worker.context.clock.wallMs();
     if (nowMs < this.quietUntilMs) return null;
-    return this.worker.live.read(() => this.sorted(this.choices, nowMs));
+    return this.worker.live.read(() => this.sortedDueJobs(this.candidateCount, nowMs));
   }
 
   /**
@@ -110,38 +113,40 @@ export class JobQueue {
    */
   *batches(due: readonly FoundJob[], size: number): Generator<readonly FoundJob[]> {
     const { rng } = this.worker.repository.replica.ports;
-    let first = due.slice(0, this.choices);
-    for (let next = this.choices; first.length > 0; next += size) {
+    let first = due.slice(0, this.candidateCount);
+    for (let next = this.candidateCount; first.length > 0; next += size) {
       const isRacing = this.worker.context.clock.wallMs() < this.racingUntilMs;
-      const order = isRacing ? mixed(first, this.choices, (n) => randomBelow(rng, n)) : first;
+      const order = isRacing
+        ? shuffleWithinPriority(first, this.candidateCount, (n) => randomBelow(rng, n))
+        : first;
       yield order.slice(0, size);
       first = [...order.slice(size), ...due.slice(next, next + size)];
     }
   }
 
-  private get choices(): number {
-    return JOB_CHOICES_PER_SLOT * this.slots;
+  private get candidateCount(): number {
+    return CANDIDATES_PER_SLOT * this.slots;
   }
 
   /** The due jobs. For a long queue this uses the last search, and checks only its first `count` jobs. */
-  private sorted(count: number, nowMs: number): readonly FoundJob[] {
+  private sortedDueJobs(count: number, nowMs: number): readonly FoundJob[] {
     const { clock } = this.worker.context;
     const startedMs = clock.monotonicMs();
     const first = this.lastDue.slice(0, count).filter((found) => this.jobs.has(found));
-    if (this.lastDue.length > count && first.length > 0 && startedMs < this.searchMs) {
+    if (this.lastDue.length > count && first.length > 0 && startedMs < this.nextSortMs) {
       return (this.lastDue = first.concat(this.lastDue.slice(count)));
     }
-    this.lastDue = this.takeable(nowMs).flatMap(({ name }) =>
+    this.lastDue = this.findDueJobs(nowMs).flatMap(({ name }) =>
       this.running.has(name) ? [] : (this.jobs.find(name) ?? []),
     );
     // Set in the same step as the search, so that no later change is missed.
     this.quietUntilMs = this.lastDue.length > 0 ? 0 : this.jobs.nextDueMs(nowMs);
-    this.searchMs = startedMs + (clock.monotonicMs() - startedMs) / JOB_SEARCH_SHARE;
+    this.nextSortMs = startedMs + (clock.monotonicMs() - startedMs) / SORT_TIME_SHARE;
     return this.lastDue;
   }
 
-  private takeable(nowMs: number): readonly Job[] {
-    return takeable(this.jobs.sound(), this.jobs.soundNamed, this.name, nowMs);
+  private findDueJobs(nowMs: number): readonly Job[] {
+    return dueJobs(this.jobs.runnable(), this.jobs.findRunnable, this.name, nowMs);
   }
 
   /** The time until a job becomes due. 0 if some may be due now. */
@@ -155,11 +160,11 @@ export class JobQueue {
   }
 
   get dueCount(): number {
-    return this.takeable(this.worker.context.clock.wallMs()).length;
+    return this.findDueJobs(this.worker.context.clock.wallMs()).length;
   }
 
   get waitingCount(): number {
-    return [...this.jobs.sound()].filter(({ state }) => state === 'waiting').length;
+    return [...this.jobs.runnable()].filter(({ state }) => state === 'waiting').length;
   }
 
   /**
@@ -172,18 +177,18 @@ export class JobQueue {
       await this.noteLostRace(found);
       return false;
     }
-    const now = await this.trusted(found);
-    if (now === null || this.faultOf(now) !== null) return false;
+    const now = await this.readIfStale(found);
+    if (now === null || this.whyNotRunnableHere(now) !== null) return false;
     for (const name of Object.keys(now.job.after)) {
       const before = await live.read(() => this.jobs.find(name));
-      if (before === null || (await this.trusted(before))?.fault !== null) return false;
+      if (before === null || (await this.readIfStale(before))?.refusal !== null) return false;
     }
     return true;
   }
 
   /** A job as it was read within the last second, because rights can end by themselves. */
-  private async trusted(found: FoundJob): Promise<FoundJob | null> {
-    const isFresh = this.worker.context.clock.wallMs() - found.readMs < JOB_TRUST_MS;
+  private async readIfStale(found: FoundJob): Promise<FoundJob | null> {
+    const isFresh = this.worker.context.clock.wallMs() - found.readMs < RIGHTS_CACHE_MS;
     return isFresh ? found : this.readAgain(found);
   }
 
@@ -197,7 +202,7 @@ export class JobQueue {
 
   /** Call this if somebody else has changed a job that this worker wanted. */
   async noteLostRace(found: FoundJob): Promise<void> {
-    this.racingUntilMs = this.worker.context.clock.wallMs() + JOB_RACE_MS;
+    this.racingUntilMs = this.worker.context.clock.wallMs() + SHUFFLE_AFTER_RACE_MS;
     await this.readAgain(found);
   }
 
@@ -215,10 +220,10 @@ export class JobQueue {
 
   /** The jobs that this worker refuses to run. Yields each once for each reason. */
   *newlyRefused(): Generator<readonly [found: FoundJob, reason: string]> {
-    for (const found of this.jobs.news()) {
+    for (const found of this.jobs.takeChanged()) {
       const { name, queue } = found.job;
-      if (isOver(found.job) || queue !== this.name) continue;
-      const fault = this.faultOf(found);
+      if (isFinished(found.job) || queue !== this.name) continue;
+      const fault = this.whyNotRunnableHere(found);
       if (fault === null || this.refused.get(name) === fault) continue;
       this.refused.set(name, fault);
       yield [found, fault];
@@ -226,9 +231,9 @@ export class JobQueue {
   }
 
   /** If only this device's right is missing, another worker may run the job. */
-  private faultOf({ node, fault }: FoundJob): string | null {
+  private whyNotRunnableHere({ node, refusal }: FoundJob): string | null {
     const { author } = this.worker.repository.replica;
-    return fault ?? (author.reaches([node], 'strong') ? null : 'this device has no right to it');
+    return refusal ?? (author.reaches([node], 'strong') ? null : 'this device has no right to it');
   }
 }
 

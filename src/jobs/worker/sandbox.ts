@@ -14,7 +14,7 @@ import type { Location } from '../../app/workspace/location.js';
 /** Changes a job's command into one that runs it with fewer rights. */
 export type Confine = (command: readonly string[]) => readonly string[];
 
-export interface Confinement {
+export interface SandboxOptions {
   readonly network: boolean;
 }
 
@@ -22,7 +22,7 @@ export interface Confinement {
 export async function sandboxFor(
   { env }: Context,
   { root, data }: Location,
-  { network }: Confinement,
+  { network }: SandboxOptions,
 ): Promise<Confine> {
   // An empty folder hides each of these. The device's key is below the home folder, as a rule.
   const hidden = [userFolder(env), homeFolder(env)].filter((folder) => existsSync(folder));

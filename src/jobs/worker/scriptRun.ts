@@ -1,70 +1,72 @@
 /**
- * Runs a script from its last recorded step. The engine computes. This carries out the steps that the
- * script asks for, and records each outcome before the script sees it.
+ * Runs a script from its last recorded step. The engine runs the code. This class carries out the steps
+ * that the script asks for, and records each outcome before the script sees it.
  */
 import { WnError } from '../../core/errors.js';
 import type { StrongWrite } from '../../core/model/strong.js';
-import { isModule } from '../engine/programs.js';
-import type { Engine, Execution, Step, Turn } from '../engine/types.js';
-import { scriptEnded, type Changes, type Job, type ScriptEnd, type Stop } from '../model/job.js';
+import { isModule, type Engine, type Execution, type Step, type Turn } from '../engine/engine.js';
 import {
-  JOB_PARK_MS,
-  JOB_RESULT_CHARS_MAX,
-  JOB_STEP_CHARS_MAX,
-  JOB_STEPS_MAX,
-} from '../model/limits.js';
-import type { Asked, Ended, Line, StepError, StepRecord } from '../model/record.js';
+  changesForScriptEnd,
+  type JobChanges,
+  type Job,
+  type ScriptEnd,
+  type StopReason,
+} from '../model/job.js';
+import { JOB_RESULT_CHARS_MAX, JOB_STEP_CHARS_MAX, JOB_STEPS_MAX } from '../model/limits.js';
+import type { StepRequest, EndedStep, RecordLine, StepError, StepRecord } from '../model/record.js';
 import { fromJson } from '../../tree/fields/field.js';
 import { rethrowIfBug } from '../../app/workspace/failure.js';
-import type { Taken, Work } from './attempt.js';
-import { writesOf } from '../client/transitions.js';
+import type { ClaimedJob, JobRun } from './attempt.js';
+import { toStrongWrites } from '../client/transitions.js';
 import type { WorkerContext } from './workerContext.js';
-import { programOf } from '../client/program.js';
-import { emptyRecord, Recorder, recordOn } from '../client/recorder.js';
-import { failureOf, mayRepeat, stepNamed, type StepContext } from './steps.js';
+import { loadProgram } from '../client/program.js';
+import { emptyRecord, Recorder, loadRecord } from '../client/recorder.js';
+import { toStepError, mayRepeat, findStepAction, type StepContext } from './steps.js';
 import { WakeUp } from '../../app/live/wakeUp.js';
-import { clearAnswer, overNow, waitOf, type Waiting } from './waits.js';
+import { clearAnswer, checkWait, beginWait, type WaitingStep } from './waits.js';
 
+/** A script whose steps all wait for longer than this gives its slot to another job. */
+const PARK_AFTER_MS = 1_000;
 /** Interval for checking waits without a change. A query's result can depend on the time. */
 const RECHECK_WAITS_MS = 1_000;
 
-export interface ScriptTerms {
+export interface ScriptOptions {
   readonly engine: Engine;
   readonly timeoutMs: number;
   readonly env: Readonly<Record<string, string>>;
   readonly print: (bytes: Uint8Array) => void;
   /** Called with each step that has ended. */
-  readonly timed: (call: string, ms: number) => void;
+  readonly onStepEnd: (call: string, ms: number) => void;
 }
 
-export class ScriptRun implements Work {
+export class ScriptRun implements JobRun {
   private readonly stopping = new AbortController();
   private readonly running = new Map<number, Promise<void>>();
-  private readonly waiting = new Map<number, Waiting>();
+  private readonly waiting = new Map<number, WaitingStep>();
   /** Outcomes that the script hasn't seen. */
-  private ended: Ended[] = [];
-  /** Lines that can wait for the next request: repeating their steps does no harm. */
-  private unwritten: Line[] = [];
+  private ended: EndedStep[] = [];
+  /** Lines of the record that can wait for the next request to the group: their steps may repeat. */
+  private unwritten: RecordLine[] = [];
   private recorder: Recorder | null = null;
   /** The question that the job's file shows. */
   private question: string | null;
   private lost: number;
   private end: ScriptEnd | null = null;
-  private readonly news: WakeUp;
+  private readonly wakeUp: WakeUp;
 
   constructor(
     private readonly worker: WorkerContext,
-    private readonly taken: Taken,
-    private readonly terms: ScriptTerms,
+    private readonly claimedJob: ClaimedJob,
+    private readonly options: ScriptOptions,
   ) {
-    const { job } = taken.found;
+    const { job } = claimedJob.found;
     this.question = job.wake?.question ?? null;
     this.lost = job.lost;
-    this.news = new WakeUp(worker.context.clock);
+    this.wakeUp = new WakeUp(worker.context.clock);
   }
 
   private get job(): Job {
-    return this.taken.found.job;
+    return this.claimedJob.found.job;
   }
 
   private nowMs(): number {
@@ -74,12 +76,12 @@ export class ScriptRun implements Work {
   /** Ends commands and requests. The next worker repeats their steps. */
   stop(): void {
     this.stopping.abort('stopped');
-    this.news.ring();
+    this.wakeUp.ring();
   }
 
   async run(): Promise<void> {
     try {
-      this.end = await this.toEnd();
+      this.end = await this.runToEnd();
     } catch (error) {
       const { code, message } = rethrowIfBug(error);
       // Another worker may reach an engine.
@@ -90,33 +92,33 @@ export class ScriptRun implements Work {
   }
 
   async changes(
-    stop: Stop | null,
+    stop: StopReason | null,
     printed: number,
-  ): Promise<{ readonly changes: Changes; readonly more: readonly StrongWrite[] }> {
+  ): Promise<{ readonly changes: JobChanges; readonly more: readonly StrongWrite[] }> {
     const { job } = this;
     const wake = { question: this.question, files: [], jobs: {}, ...job.wake };
-    const shown = { ...job, wake: { ...wake, question: this.question } };
+    const withQuestion = { ...job, wake: { ...wake, question: this.question } };
     const end = this.end ?? { end: 'waits', dueMs: null, wake: NOTHING };
-    const changes = scriptEnded(shown, end, { stop, printed }, this.nowMs());
-    return { changes, more: (await this.recorder?.appendAllBut(this.unwritten)) ?? [] };
+    const changes = changesForScriptEnd(withQuestion, end, { stop, printed }, this.nowMs());
+    return { changes, more: (await this.recorder?.appendExceptLast(this.unwritten)) ?? [] };
   }
 
-  private async toEnd(): Promise<ScriptEnd> {
+  private async runToEnd(): Promise<ScriptEnd> {
     const { group, repository, context, live } = this.worker;
-    const { found, claim, isFresh, sinceWallMs } = this.taken;
+    const { found, claim, isFresh, sinceWallMs } = this.claimedJob;
     const { replica } = repository;
     const { token, entry } = claim.claim;
-    const record = isFresh ? emptyRecord(sinceWallMs, entry) : await recordOn(group, found);
-    this.recorder = new Recorder(group, found, token, record.last, this.terms.timeoutMs);
+    const record = isFresh ? emptyRecord(sinceWallMs, entry) : await loadRecord(group, found);
+    this.recorder = new Recorder(group, found, token, record.last, this.options.timeoutMs);
     if (this.job.script === null) throw new WnError('invalid', 'it has no script');
-    const program = programOf(replica, found.node, this.job.name, this.job.script);
+    const program = loadProgram(replica, found.node, this.job.name, this.job.script);
     const start = {
       ...{ program, seed: `${this.job.id}/${this.job.attempt}` },
       ...{ startMs: record.beginMs, records: record.ended },
     };
-    const execution = await this.terms.engine.start(start, this.stopping.signal);
+    const execution = await this.options.engine.start(start, this.stopping.signal);
     const unsubscribe = live.subscribe(() => {
-      if (this.waiting.size > 0) this.news.ring();
+      if (this.waiting.size > 0) this.wakeUp.ring();
     });
     try {
       return await this.turns(execution, record, context.interruption.signal);
@@ -130,13 +132,13 @@ export class ScriptRun implements Work {
   private async turns(
     execution: Execution,
     record: StepRecord,
-    leaving: AbortSignal,
+    draining: AbortSignal,
   ): Promise<ScriptEnd> {
     let turn = execution.first;
     for (;;) {
       if (turn.state !== 'waits') return this.endOf(turn);
       await this.begin(turn.steps, record);
-      // Prints have no result, so the script can go on before they are recorded.
+      // Prints have no result, so the script can continue before they are recorded.
       const printed = this.ended.filter(({ call }) => call === 'log');
       if (printed.length > 0) {
         this.ended = this.ended.filter(({ call }) => call !== 'log');
@@ -148,7 +150,7 @@ export class ScriptRun implements Work {
       if (end !== null) return end;
       const seen = this.ended.splice(0);
       await this.append(seen.map((ended) => ({ ended })));
-      if (leaving.aborted) {
+      if (draining.aborted) {
         await Promise.all(this.running.values());
         await this.append(this.ended.splice(0).map((ended) => ({ ended })));
         return HANDED_OVER;
@@ -165,7 +167,7 @@ export class ScriptRun implements Work {
       case 'done': {
         const text = JSON.stringify(turn.result ?? null);
         if (text.length > JOB_RESULT_CHARS_MAX) return failed('its result is too large', true);
-        const exit = isModule(this.job.script?.name ?? '') ? exitOf(turn.result) : 0;
+        const exit = isModule(this.job.script?.name ?? '') ? moduleExitCode(turn.result) : 0;
         if (exit !== 0) return failed(`it ended with exit code ${exit}`, false);
         return { end: 'done', result: fromJson(turn.result) };
       }
@@ -183,7 +185,7 @@ export class ScriptRun implements Work {
 
   private async begin(steps: readonly Step[], record: StepRecord): Promise<void> {
     const fromMs = this.nowMs();
-    const asked = steps.map((step): Asked => ({
+    const asked = steps.map((step): StepRequest => ({
       ...{ step: step.step, call: step.call, args: step.args },
       fromMs: record.begun.get(step.step)?.fromMs ?? fromMs,
     }));
@@ -193,22 +195,22 @@ export class ScriptRun implements Work {
       throw new WnError('invalid', `the arguments of step ${step} are too large to be recorded`);
     }
     // A step that can't be repeated is recorded before it begins.
-    const once = asked.filter((one) => !mayRepeat(one) && !record.begun.has(one.step));
-    if (once.length > 0) await this.append(once.map((begun) => ({ begun })));
+    const unrepeatable = asked.filter((one) => !mayRepeat(one) && !record.begun.has(one.step));
+    if (unrepeatable.length > 0) await this.append(unrepeatable.map((begun) => ({ begun })));
     for (const one of asked) {
-      const isCut = !mayRepeat(one) && record.begun.has(one.step);
-      if (isCut) this.settle(one, { error: interrupted(one) });
+      const wasInterrupted = !mayRepeat(one) && record.begun.has(one.step);
+      if (wasInterrupted) this.settle(one, { error: interrupted(one) });
       else await this.beginOne(one, record);
     }
   }
 
-  private async beginOne(asked: Asked, record: StepRecord): Promise<void> {
+  private async beginOne(asked: StepRequest, record: StepRecord): Promise<void> {
     const { call, args, step } = asked;
-    const act = stepNamed(call);
-    if (act !== null) {
-      const done = act(this.stepContext(), args, step).then(
+    const action = findStepAction(call);
+    if (action !== null) {
+      const done = action(this.stepContext(), args, step).then(
         (result) => this.settle(asked, { result: result ?? null }),
-        (error: unknown) => this.settle(asked, { error: failureOf(error) }),
+        (error: unknown) => this.settle(asked, { error: toStepError(error) }),
       );
       this.running.set(step, done);
       // A print is over at once.
@@ -217,14 +219,14 @@ export class ScriptRun implements Work {
     }
     try {
       const begun = record.begun.get(step);
-      const waiting = await waitOf(this.worker, this.taken.found, asked, begun);
+      const waiting = await beginWait(this.worker, this.claimedJob.found, asked, begun);
       if (waiting === null) throw new WnError('invalid', `there is no job.${call}`);
       this.waiting.set(step, waiting);
       if (begun !== undefined) return;
       const dueMs = waiting.for.kind === 'time' ? { dueMs: waiting.for.dueMs } : {};
       this.unwritten.push({ begun: { ...asked, ...dueMs } });
     } catch (error) {
-      this.settle(asked, { error: failureOf(error) });
+      this.settle(asked, { error: toStepError(error) });
     }
   }
 
@@ -232,26 +234,26 @@ export class ScriptRun implements Work {
     const { id, attempt } = this.job;
     return {
       worker: this.worker,
-      env: this.terms.env,
+      env: this.options.env,
       stepKey: (step) => `${id}-${attempt}-${step}`,
-      print: this.terms.print,
+      print: this.options.print,
       signal: this.stopping.signal,
     };
   }
 
   private settle(
-    asked: Asked,
+    asked: StepRequest,
     outcome: { readonly result: unknown } | { readonly error: StepError },
   ): void {
     this.running.delete(asked.step);
     this.waiting.delete(asked.step);
     // A step that was cut short has no outcome.
     if (this.stopping.signal.aborted) return;
-    const ended: Ended = { ...asked, timeMs: this.nowMs(), ...outcome };
+    const ended: EndedStep = { ...asked, timeMs: this.nowMs(), ...outcome };
     const isTooLarge = JSON.stringify(ended).length > JOB_STEP_CHARS_MAX;
-    this.terms.timed(asked.call, ended.timeMs - ended.fromMs);
+    this.options.onStepEnd(asked.call, ended.timeMs - ended.fromMs);
     this.ended.push(isTooLarge ? { ...asked, timeMs: ended.timeMs, error: TOO_LARGE } : ended);
-    this.news.ring();
+    this.wakeUp.ring();
   }
 
   // Waiting
@@ -263,7 +265,7 @@ export class ScriptRun implements Work {
     for (;;) {
       const nowMs = this.nowMs();
       if (nowMs >= untilMs) return failed('it took too long', false);
-      await this.lookAtWaits();
+      await this.checkWaits();
       if (this.stopping.signal.aborted) {
         await Promise.all(this.running.values());
         return HANDED_OVER;
@@ -273,10 +275,10 @@ export class ScriptRun implements Work {
         return failed('it waits for something that no step will bring', false);
       }
       const dueMs = Math.min(untilMs, ...this.dueTimes());
-      if (this.running.size === 0 && dueMs - nowMs > JOB_PARK_MS) return this.parked(dueMs);
+      if (this.running.size === 0 && dueMs - nowMs > PARK_AFTER_MS) return this.park(dueMs);
       await this.ask();
       const recheckMs = Math.min(RECHECK_WAITS_MS, Math.max(1, dueMs - nowMs));
-      await this.news.sleep(this.waiting.size === 0 ? untilMs - nowMs : recheckMs);
+      await this.wakeUp.sleep(this.waiting.size === 0 ? untilMs - nowMs : recheckMs);
     }
   }
 
@@ -286,27 +288,27 @@ export class ScriptRun implements Work {
     );
   }
 
-  private async lookAtWaits(): Promise<void> {
+  private async checkWaits(): Promise<void> {
     // An answer is for the first question alone, even if the next has the same words.
     const first = this.firstAsk();
     for (const waiting of [...this.waiting.values()]) {
       const question = waiting === first ? this.question : null;
       try {
-        const over = await this.worker.live.read(() =>
-          overNow(this.worker, this.taken.found, waiting, question),
+        const outcome = await this.worker.live.read(() =>
+          checkWait(this.worker, this.claimedJob.found, waiting, question),
         );
-        if (over !== null) this.settle(waiting.asked, over);
+        if (outcome !== null) this.settle(waiting.request, outcome);
       } catch (error) {
-        this.settle(waiting.asked, { error: failureOf(error) });
+        this.settle(waiting.request, { error: toStepError(error) });
       }
     }
   }
 
   /** The first question without an answer. Only one is shown at a time. */
-  private firstAsk(): Waiting | undefined {
+  private firstAsk(): WaitingStep | undefined {
     return [...this.waiting.values()]
       .filter(({ for: wait }) => wait.kind === 'answer')
-      .sort((a, b) => a.asked.step - b.asked.step)[0];
+      .sort((a, b) => a.request.step - b.request.step)[0];
   }
 
   private nextQuestion(): string | null {
@@ -319,10 +321,10 @@ export class ScriptRun implements Work {
     const question = this.nextQuestion();
     if (question === this.question) return;
     this.question = question;
-    await this.recorder?.write(writesOf(this.taken.found.node, { question }));
+    await this.recorder?.write(toStrongWrites(this.claimedJob.found.node, { question }));
   }
 
-  private parked(dueMs: number): ScriptEnd {
+  private park(dueMs: number): ScriptEnd {
     const kinds = [...this.waiting.values()].map(({ for: wait }) => wait);
     return {
       end: 'waits',
@@ -339,16 +341,16 @@ export class ScriptRun implements Work {
 
   // Recording
 
-  private async append(lines: readonly Line[]): Promise<void> {
+  private async append(lines: readonly RecordLine[]): Promise<void> {
     const answered = lines.some((line) => 'ended' in line && line.ended.call === 'ask');
-    const { node } = this.taken.found;
+    const { node } = this.claimedJob.found;
     const changes = {
       // The next question needs a new answer.
       ...(answered && { question: null }),
-      // Workers that died before this step no longer count.
+      // The script has made progress, so earlier lost workers no longer count towards quarantine.
       ...(this.lost > 0 && { lost: null }),
     };
-    await this.recorder?.append([...this.unwritten, ...lines], writesOf(node, changes));
+    await this.recorder?.append([...this.unwritten, ...lines], toStrongWrites(node, changes));
     this.unwritten = [];
     this.lost = 0;
     if (!answered) return;
@@ -358,7 +360,7 @@ export class ScriptRun implements Work {
 }
 
 /** The exit code in the result of a compiled module. */
-function exitOf(result: unknown): number {
+function moduleExitCode(result: unknown): number {
   return Number((result as { readonly exit?: unknown } | null)?.exit ?? 0);
 }
 
@@ -374,7 +376,7 @@ function failed(reason: string, final: boolean): ScriptEnd {
   return { end: 'failed', reason, final };
 }
 
-function interrupted({ call }: Asked): StepError {
+function interrupted({ call }: StepRequest): StepError {
   return {
     name: 'Interrupted',
     message: `the worker was lost during job.${call}, so nobody knows whether it had an effect`,

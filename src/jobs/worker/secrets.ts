@@ -1,5 +1,5 @@
 /**
- * Secrets that scripts use by name. They stand in `secrets.yaml` beside the device's key, and never
+ * Secrets that scripts use by name. They are in `secrets.yaml` beside the device's key, and never
  * in the workspace:
  *
  *   RELEASE_TOKEN:
@@ -14,7 +14,7 @@ import { checkMode } from '../../node/disk/trustedRoot.js';
 import { homeFolder } from '../../node/home.js';
 import { isList, isMap, type FieldValue } from '../../tree/fields/field.js';
 import { nodeValue, parseYaml } from '../../tree/fields/yaml.js';
-import { textOf } from './stepArguments.js';
+import { expectText } from './stepArguments.js';
 
 export interface Secret {
   readonly header: string;
@@ -36,11 +36,11 @@ export function secretsFor(
   const file = join(homeFolder(env), FILE);
   const known = readSecrets(file);
   return names.map(([header, given]) => {
-    const name = textOf(given, 'the name of a secret');
+    const name = expectText(given, 'the name of a secret');
     const secret = known.get(name);
-    const [value, places] = isMap(secret ?? null) ? partsOf(secret as Table) : [null, []];
+    const [value, prefixes] = isMap(secret ?? null) ? parseSecret(secret as Table) : [null, []];
     if (value === null) throw refused(`there is no secret ${name} on this machine`, file);
-    if (!places.some((place) => isBelow(url, place))) {
+    if (!prefixes.some((prefix) => isBelow(url, prefix))) {
       throw refused(`the secret ${name} isn't for ${url.origin}`, file);
     }
     return { header: header.toLowerCase(), value };
@@ -49,17 +49,17 @@ export function secretsFor(
 
 type Table = ReadonlyMap<string, FieldValue>;
 
-function partsOf(secret: Table): readonly [value: string | null, places: readonly string[]] {
-  const [value = null, places = []] = [secret.get('value'), secret.get('for')];
-  const all = isList(places) ? places : [places];
-  const texts = all.filter((place): place is string => typeof place === 'string');
+function parseSecret(secret: Table): readonly [value: string | null, prefixes: readonly string[]] {
+  const [value = null, prefixes = []] = [secret.get('value'), secret.get('for')];
+  const all = isList(prefixes) ? prefixes : [prefixes];
+  const texts = all.filter((prefix): prefix is string => typeof prefix === 'string');
   return [value === null || typeof value === 'object' ? null : String(value), texts];
 }
 
 /** Compares parsed addresses, since `https://a.example` also begins `https://a.example.evil`. */
-function isBelow(url: URL, place: string): boolean {
-  if (!URL.canParse(place)) return false;
-  const { origin, pathname } = new URL(place);
+function isBelow(url: URL, prefix: string): boolean {
+  if (!URL.canParse(prefix)) return false;
+  const { origin, pathname } = new URL(prefix);
   const folder = pathname.endsWith('/') ? pathname : `${pathname}/`;
   return url.origin === origin && `${url.pathname}/`.startsWith(folder);
 }

@@ -12,17 +12,17 @@ export function badArgument(what: string): StepFailure {
   return new StepFailure({ name: 'TypeError', message: what });
 }
 
-export function textOf(value: unknown, what: string): string {
+export function expectText(value: unknown, what: string): string {
   if (typeof value === 'string') return value;
-  throw badArgument(`expected ${what} as text, not ${shown(value)}`);
+  throw badArgument(`expected ${what} as text, not ${stringify(value)}`);
 }
 
-export function tableOf(value: unknown, what: string): Readonly<Record<string, unknown>> {
+export function expectObject(value: unknown, what: string): Readonly<Record<string, unknown>> {
   if (value === undefined || value === null) return {};
   if (typeof value === 'object' && !Array.isArray(value)) return value as Record<string, unknown>;
-  throw badArgument(`expected ${what} as an object, not ${shown(value)}`);
+  throw badArgument(`expected ${what} as an object, not ${stringify(value)}`);
 }
 
-export function shown(value: unknown): string {
+export function stringify(value: unknown): string {
   return typeof value === 'string' ? value : JSON.stringify(value);
 }

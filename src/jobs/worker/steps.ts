@@ -7,8 +7,8 @@ import { dirname, join } from 'node:path';
 import { WnError } from '../../core/errors.js';
 import { splitWords } from '../../core/text/shellWords.js';
 import { STRONG_STOP_MS } from '../../consensus/limits.js';
-import type { Asked, StepError } from '../model/record.js';
-import { JOB_TOLD_CHARS_MAX } from '../model/limits.js';
+import type { StepRequest, StepError } from '../model/record.js';
+import { JOB_STEP_OUTPUT_CHARS_MAX } from '../model/limits.js';
 import { errnoOf } from '../../node/disk/faults.js';
 import { createWorknode } from '../../tree/commit/edit.js';
 import { setFields } from '../../tree/commit/setFields.js';
@@ -24,7 +24,7 @@ import { GuardedCommand } from '../../app/claims/guardedCommand.js';
 import { rethrowIfBug } from '../../app/workspace/failure.js';
 import type { WorkerContext } from './workerContext.js';
 import { sendRequest } from './httpStep.js';
-import { badArgument, shown, StepFailure, tableOf, textOf } from './stepArguments.js';
+import { badArgument, stringify, StepFailure, expectObject, expectText } from './stepArguments.js';
 
 /** Where steps are carried out. */
 export interface StepContext {
@@ -38,99 +38,104 @@ export interface StepContext {
   readonly signal: AbortSignal;
 }
 
-type Step = (at: StepContext, args: readonly unknown[], step: number) => Promise<unknown>;
+type StepAction = (scope: StepContext, args: readonly unknown[], step: number) => Promise<unknown>;
 
-const STEPS: Readonly<Record<string, Step>> = {
+const STEPS: Readonly<Record<string, StepAction>> = {
   run: runCommand,
-  http: (at, args, step) => sendRequest(args, at.stepKey(step), at.worker.context, at.signal),
-  read: (at, [path]) => Promise.resolve(readSaved(at.worker, pathOf(path))),
-  list: (at, [query]) =>
-    at.worker.live.read(() => listFiles(at.worker, textOf(query ?? '', 'a query'))),
+  http: (scope, args, step) =>
+    sendRequest(args, scope.stepKey(step), scope.worker.context, scope.signal),
+  read: (scope, [path]) => Promise.resolve(readSaved(scope.worker, expectPath(path))),
+  list: (scope, [query]) =>
+    scope.worker.live.read(() => listFiles(scope.worker, expectText(query ?? '', 'a query'))),
   set: setFile,
   write: writeFile,
-  log: (at, words) => {
-    at.print(Buffer.from(`${words.map(shown).join(' ')}\n`));
+  log: (scope, words) => {
+    scope.print(Buffer.from(`${words.map(stringify).join(' ')}\n`));
     return Promise.resolve(null);
   },
 };
 
 /** Null for a step that waits. */
-export function stepNamed(call: string): Step | null {
+export function findStepAction(call: string): StepAction | null {
   return Object.hasOwn(STEPS, call) ? (STEPS[call] ?? null) : null;
 }
 
 /** False for a step that may have an effect outside, unless the script allows to repeat it. */
-export function mayRepeat({ call, args }: Pick<Asked, 'call' | 'args'>): boolean {
-  if (call === 'run') return optionOf(args[1], 'repeat') !== false;
+export function mayRepeat({ call, args }: Pick<StepRequest, 'call' | 'args'>): boolean {
+  if (call === 'run') return readOption(args[1], 'repeat') !== false;
   if (call !== 'http') return true;
-  return ['GET', 'HEAD'].includes(String(args[0])) || optionOf(args[2], 'repeat') === true;
+  return ['GET', 'HEAD'].includes(String(args[0])) || readOption(args[2], 'repeat') === true;
 }
 
-function optionOf(options: unknown, name: string): unknown {
+function readOption(options: unknown, name: string): unknown {
   return typeof options === 'object' && options !== null
     ? (options as Readonly<Record<string, unknown>>)[name]
     : undefined;
 }
 
 /** The error as the script sees it. */
-export function failureOf(error: unknown): StepError {
+export function toStepError(error: unknown): StepError {
   if (error instanceof StepFailure) return error.error;
   const { code, message, hint } = rethrowIfBug(error);
   return { name: 'StepError', message, code, ...(hint !== undefined && { hint }) };
 }
 
 /** `make dist` is split into words as a shell would, without any other work of a shell. */
-function wordsOf(command: unknown): readonly string[] {
+function expectCommand(command: unknown): readonly string[] {
   const words = typeof command === 'string' ? splitWords(command) : command;
   const isCommand = Array.isArray(words) && words.every((word) => typeof word === 'string');
   if (isCommand && words.length > 0) return words;
-  throw badArgument(`job.run needs a command such as ['make', 'dist'], not ${shown(command)}`);
+  throw badArgument(`job.run needs a command such as ['make', 'dist'], not ${stringify(command)}`);
 }
 
-async function runCommand(at: StepContext, [command, given]: readonly unknown[]): Promise<unknown> {
-  const words = wordsOf(command);
-  const { env = {}, timeout, check = true } = tableOf(given, 'the options of job.run');
-  const told: Record<string, string> = {};
-  for (const [name, value] of Object.entries(tableOf(env, 'env'))) told[name] = shown(value);
-  const { context, repository } = at.worker;
+async function runCommand(
+  scope: StepContext,
+  [command, argument]: readonly unknown[],
+): Promise<unknown> {
+  const words = expectCommand(command);
+  const { env = {}, timeout, check = true } = expectObject(argument, 'the options of job.run');
+  const variables: Record<string, string> = {};
+  for (const [name, value] of Object.entries(expectObject(env, 'env')))
+    variables[name] = stringify(value);
+  const { context, repository } = scope.worker;
   const decoder = new TextDecoder();
   let output = '';
-  const hear = (bytes: Uint8Array): void => {
-    at.print(bytes);
-    output = (output + decoder.decode(bytes, { stream: true })).slice(-JOB_TOLD_CHARS_MAX);
+  const onOutput = (bytes: Uint8Array): void => {
+    scope.print(bytes);
+    output = (output + decoder.decode(bytes, { stream: true })).slice(-JOB_STEP_OUTPUT_CHARS_MAX);
   };
-  const running = new GuardedCommand(
+  const child = new GuardedCommand(
     { ...context, cwd: repository.location.root },
-    at.worker.confine(words),
-    { ...at.env, ...told },
-    hear,
+    scope.worker.confine(words),
+    { ...scope.env, ...variables },
+    onOutput,
   );
-  let isLate = false;
-  const stop = (): void => running.stop('SIGTERM', STRONG_STOP_MS);
+  let hasTimedOut = false;
+  const stop = (): void => child.stop('SIGTERM', STRONG_STOP_MS);
   const expire = (): void => {
-    isLate = true;
+    hasTimedOut = true;
     stop();
   };
   const cancel =
     timeout === undefined
       ? () => undefined
-      : context.clock.after(parseDuration(textOf(timeout, 'the timeout')), expire);
-  at.signal.addEventListener('abort', stop);
-  if (at.signal.aborted) stop();
+      : context.clock.after(parseDuration(expectText(timeout, 'the timeout')), expire);
+  scope.signal.addEventListener('abort', stop);
+  if (scope.signal.aborted) stop();
   try {
-    const exit = await running.ended();
-    if (exit === 0 || (check === false && !isLate)) return { exit, output };
-    const how = isLate ? 'took too long' : `ended with exit code ${exit}`;
+    const exit = await child.ended();
+    if (exit === 0 || (check === false && !hasTimedOut)) return { exit, output };
+    const how = hasTimedOut ? 'took too long' : `ended with exit code ${exit}`;
     const message = `${words.join(' ')} ${how}`;
     throw new StepFailure({ name: 'CommandFailed', message, exit, output });
   } finally {
     cancel();
-    at.signal.removeEventListener('abort', stop);
+    scope.signal.removeEventListener('abort', stop);
   }
 }
 
-function pathOf(path: unknown): string {
-  const text = textOf(path, 'a path');
+function expectPath(path: unknown): string {
+  const text = expectText(path, 'a path');
   const why = badPath(text);
   if (why === null) return text;
   throw badArgument(`${text} is no path in the workspace: ${why}`);
@@ -165,18 +170,18 @@ export function listFiles(
   const path = first.replace(/\/$/, '');
   const isThere = path !== '' && repository.replica.view.entry(path) !== null;
   if (!isThere && /^[^=<>!~"()]*\//.test(first)) return [];
-  const asked = isThere ? [join(repository.location.root, first), ...rest] : words;
-  return findItems(repository, asked, context.clock.wallMs()).map((item) =>
+  const queryWords = isThere ? [join(repository.location.root, first), ...rest] : words;
+  return findItems(repository, queryWords, context.clock.wallMs()).map((item) =>
     listItem(item, undefined),
   );
 }
 
-async function setFile(at: StepContext, [path, given]: readonly unknown[]): Promise<unknown> {
-  const name = pathOf(path);
-  const fields = Object.entries(tableOf(given, 'the fields'));
-  const { own, replica } = at.worker.repository;
+async function setFile(scope: StepContext, [path, argument]: readonly unknown[]): Promise<unknown> {
+  const name = expectPath(path);
+  const fields = Object.entries(expectObject(argument, 'the fields'));
+  const { own, replica } = scope.worker.repository;
   const texts = fields.map(([key, value]) => [key, valueText(value)] as const);
-  await at.worker.live.commit(async () => {
+  await scope.worker.live.commit(async () => {
     if (replica.view.entry(name) === null) {
       const assignments = texts.map(([key, text]) => `${key}=${text}`);
       const made = { path: name, folder: false, type: null, assignments, body: '', message: null };
@@ -194,16 +199,19 @@ function valueText(value: unknown): string {
   return value === null || value === undefined ? '' : JSON.stringify(value);
 }
 
-async function writeFile(at: StepContext, [path, content]: readonly unknown[]): Promise<unknown> {
-  const name = pathOf(path);
-  const bytes = contentOf(content);
-  const { own, location } = at.worker.repository;
+async function writeFile(
+  scope: StepContext,
+  [path, content]: readonly unknown[],
+): Promise<unknown> {
+  const name = expectPath(path);
+  const bytes = expectContent(content);
+  const { own, location } = scope.worker.repository;
   const file = join(location.root, name);
-  const fresh = join(dirname(file), `.wn-tmp-${at.stepKey(0).slice(0, 16)}`);
+  const temporary = join(dirname(file), `.wn-tmp-${scope.stepKey(0).slice(0, 16)}`);
   fs.mkdirSync(dirname(file), { recursive: true });
-  fs.writeFileSync(fresh, bytes);
-  fs.renameSync(fresh, file);
-  const { refused } = await at.worker.live.commit(() =>
+  fs.writeFileSync(temporary, bytes);
+  fs.renameSync(temporary, file);
+  const { refused } = await scope.worker.live.commit(() =>
     own.commit({ message: null, under: [name] }),
   );
   const [first] = refused;
@@ -211,8 +219,8 @@ async function writeFile(at: StepContext, [path, content]: readonly unknown[]): 
   return null;
 }
 
-function contentOf(content: unknown): Uint8Array {
+function expectContent(content: unknown): Uint8Array {
   if (typeof content === 'string') return Buffer.from(content);
-  const { base64 } = tableOf(content, 'the content');
-  return Buffer.from(textOf(base64, 'the content'), 'base64');
+  const { base64 } = expectObject(content, 'the content');
+  return Buffer.from(expectText(base64, 'the content'), 'base64');
 }

@@ -4,27 +4,27 @@
  */
 import type { NodeId } from '../../core/model/ids.js';
 import { shownAt } from '../../crdt/registry.js';
-import { isOver } from '../model/job.js';
-import type { Asked, Begun } from '../model/record.js';
+import { isFinished } from '../model/job.js';
+import type { StepRequest, BegunStep } from '../model/record.js';
 import { parseDate, parseDuration } from '../../tree/fields/dates.js';
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { writeRegister } from '../../tree/fields/fieldOps.js';
 import { toJson } from '../../tree/fields/field.js';
 import { rethrowIfBug } from '../../app/workspace/failure.js';
-import { answerOn, fieldOf, findJob, type FoundJob } from '../client/load.js';
+import { currentAnswer, readJobField, findJob, type FoundJob } from '../client/load.js';
 import { runValue, scriptValue, submit } from '../client/submit.js';
 import type { WorkerContext } from './workerContext.js';
 import { isProgram, packProgram } from '../client/program.js';
-import { badArgument, StepFailure, tableOf, textOf } from './stepArguments.js';
+import { badArgument, StepFailure, expectObject, expectText } from './stepArguments.js';
 import { listFiles } from './steps.js';
 
 /** The end of a wait. */
-export interface Over {
+export interface WaitOutcome {
   readonly result: unknown;
 }
 
-export interface Waiting {
-  readonly asked: Asked;
+export interface WaitingStep {
+  readonly request: StepRequest;
   readonly for:
     | { readonly kind: 'time'; readonly dueMs: number }
     | { readonly kind: 'answer'; readonly question: string }
@@ -33,79 +33,79 @@ export interface Waiting {
 }
 
 /** `begun` is what an earlier worker recorded about the step. Null if the step doesn't wait. */
-export async function waitOf(
+export async function beginWait(
   worker: WorkerContext,
   found: FoundJob,
-  asked: Asked,
-  begun: Begun | undefined,
-): Promise<Waiting | null> {
-  const { call, args, fromMs } = asked;
+  request: StepRequest,
+  begun: BegunStep | undefined,
+): Promise<WaitingStep | null> {
+  const { call, args, fromMs } = request;
   const [first] = args;
   switch (call) {
     case 'sleep': {
-      const ms = typeof first === 'number' ? first : parseDuration(textOf(first, 'a duration'));
-      return { asked, for: { kind: 'time', dueMs: begun?.dueMs ?? fromMs + ms } };
+      const ms = typeof first === 'number' ? first : parseDuration(expectText(first, 'a duration'));
+      return { request, for: { kind: 'time', dueMs: begun?.dueMs ?? fromMs + ms } };
     }
     case 'until': {
-      const dueMs = typeof first === 'number' ? first : parseDate(textOf(first, 'a time'));
+      const dueMs = typeof first === 'number' ? first : parseDate(expectText(first, 'a time'));
       if (dueMs === null) throw badArgument(`not a time: ${String(first)}`);
-      return { asked, for: { kind: 'time', dueMs } };
+      return { request, for: { kind: 'time', dueMs } };
     }
     case 'ask':
-      return { asked, for: { kind: 'answer', question: textOf(first, 'a question') } };
+      return { request, for: { kind: 'answer', question: expectText(first, 'a question') } };
     case 'waitFor':
-      return { asked, for: { kind: 'files', query: textOf(first, 'a query') } };
+      return { request, for: { kind: 'files', query: expectText(first, 'a query') } };
     case 'submit':
-      return { asked, for: { kind: 'job', ...(await submitted(worker, found, asked)) } };
+      return { request, for: { kind: 'job', ...(await submitChildJob(worker, found, request)) } };
     default:
       return null;
   }
 }
 
-/** Null as long as the wait goes on. Throws `StepFailure` if another job has failed. */
-export function overNow(
+/** Null while the step still waits. Throws `StepFailure` if another job has failed. */
+export function checkWait(
   worker: WorkerContext,
   { node }: FoundJob,
-  { for: wait }: Waiting,
+  { for: wait }: WaitingStep,
   /** The question that is shown now. */
   question: string | null,
-): Over | null {
+): WaitOutcome | null {
   const { replica } = worker.repository;
   switch (wait.kind) {
     case 'time':
       return wait.dueMs <= worker.context.clock.wallMs() ? { result: null } : null;
     case 'answer': {
-      const answer = wait.question === question ? answerOn(replica, node) : null;
-      return answer === null ? null : { result: meaningOf(answer.value) };
+      const answer = wait.question === question ? currentAnswer(replica, node) : null;
+      return answer === null ? null : { result: parseAnswer(answer.value) };
     }
     case 'files': {
       const found = listFiles(worker, wait.query);
       return found.length === 0 ? null : { result: found };
     }
     case 'job':
-      return resultOf(worker, wait);
+      return childJobResult(worker, wait);
   }
 }
 
 /** `yes` and `no` count as true and false, in any case. Everything else is the answer itself. */
-function meaningOf(answer: unknown): unknown {
+function parseAnswer(answer: unknown): unknown {
   const word = typeof answer === 'string' ? answer.trim().toLowerCase() : null;
   if (word === 'yes' || word === 'y') return true;
   if (word === 'no' || word === 'n') return false;
   return answer;
 }
 
-function resultOf(
+function childJobResult(
   { repository: { replica } }: WorkerContext,
   { name, id }: { readonly name: string; readonly id: string },
-): Over | null {
+): WaitOutcome | null {
   const found = findJob(replica, name);
   if (found?.job.id !== id) {
     throw new StepFailure({ name: 'JobFailed', message: `the job ${name} was deleted`, job: name });
   }
-  if (!isOver(found.job)) return null;
+  if (!isFinished(found.job)) return null;
   const [exit, reason, result] = ['exit', 'reason', 'result'].map((key) =>
-    toJson(fieldOf(replica, found.node, key)),
+    toJson(readJobField(replica, found.node, key)),
   );
   if (found.job.state === 'succeeded') {
     return { result: found.job.script === null ? { job: name, exit } : result };
@@ -119,15 +119,15 @@ function resultOf(
  * Submits a job in the script's name. The job's name depends only on the step, so a repeated step
  * finds the job that it made before.
  */
-async function submitted(
+async function submitChildJob(
   worker: WorkerContext,
   { job }: FoundJob,
-  { step, args: [what, given] }: Asked,
+  { step, args: [what, options] }: StepRequest,
 ): Promise<{ readonly name: string; readonly id: string }> {
   const { context, repository } = worker;
   const { replica, location } = repository;
   const name = `${job.name}-${job.attempt}-${step}`;
-  const { input = {}, ...flags } = tableOf(given, 'the options of job.submit');
+  const { input = {}, ...flags } = expectObject(options, 'the options of job.submit');
   if (findJob(replica, name) === null) {
     const words = typeof what === 'string' ? [what] : (what as readonly string[]);
     const isFile = words.length === 1 && isProgram(words[0] ?? '');
@@ -136,9 +136,9 @@ async function submitted(
       program === null
         ? runValue(replica, words, flags)
         : scriptValue(replica, words[0] ?? '', program, input, flags);
-    const wish = { name, isKey: false, run, program, timeoutMs: STRONG_TIMEOUT_MS };
+    const submission = { name, isKey: false, run, program, timeoutMs: STRONG_TIMEOUT_MS };
     try {
-      await worker.live.commit(() => submit(context, repository, wish));
+      await worker.live.commit(() => submit(context, repository, submission));
     } catch (error) {
       if (rethrowIfBug(error).code !== 'exists') throw error;
     }

@@ -6,9 +6,9 @@ import { WATCH_GROUP_MS } from '../../core/limits.js';
 import { WnError } from '../../core/errors.js';
 import { isRetryable } from '../../core/retry.js';
 import { JOB_DRAIN_MS_MAX } from '../model/limits.js';
-import { taken, type Job, type State } from '../model/job.js';
+import { changesForStart, type Job, type JobState } from '../model/job.js';
 import type { NodeId } from '../../core/model/ids.js';
-import type { Engine } from '../engine/types.js';
+import type { Engine } from '../engine/engine.js';
 import type { StatusResponse } from '../../node/net/statusServer.js';
 import type { HostPort } from '../../node/net/tcp.js';
 import { workerMetrics, type WorkerMetrics } from '../../node/net/workerMetrics.js';
@@ -18,12 +18,12 @@ import { rethrowIfBug } from '../../app/workspace/failure.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import { release, type LeaseOptions } from '../../app/claims/claims.js';
 import { PooledConnection } from '../../app/group/pooledConnection.js';
-import { Attempt, type Surroundings, type Taken, type Work } from './attempt.js';
+import { Attempt, type JobEnvironment, type ClaimedJob, type JobRun } from './attempt.js';
 import { CommandRun } from './commandRun.js';
-import { change, take } from '../client/transitions.js';
-import { HeldClaims, resultOfClaim, type HeldClaim } from './heldClaims.js';
+import { changeWithoutClaim, claimJob } from '../client/transitions.js';
+import { WorkerClaims, resultOfClaim, type WorkerClaim } from './workerClaims.js';
 import { JobQueue } from './jobQueue.js';
-import { fieldOf, type FoundJob } from '../client/load.js';
+import { readJobField, type FoundJob } from '../client/load.js';
 import { firstLink } from '../client/recorder.js';
 import { ScriptRun } from './scriptRun.js';
 import { WakeUp } from '../../app/live/wakeUp.js';
@@ -45,7 +45,7 @@ export interface WorkerOptions extends LeaseOptions {
 }
 
 /** An event that the worker reports. */
-export interface Worked {
+export interface WorkerEvent {
   readonly job: string;
   readonly path: string;
   readonly attempt: number;
@@ -53,7 +53,7 @@ export interface Worked {
    * `refused`: its submitter lacks the `execute` right. `lost`: the claim ended before the result
    * was written.
    */
-  readonly state: State | 'refused' | 'lost';
+  readonly state: JobState | 'refused' | 'lost';
   readonly exit?: number | null;
   readonly reason?: string;
 }
@@ -90,7 +90,7 @@ export class Worker {
   /** Why no job can be taken now. Null while the worker is ready. */
   private notReady: string | null = null;
   private lastRefreshMs = -Infinity;
-  private heldClaims: HeldClaims | null = null;
+  private claims: WorkerClaims | null = null;
   private jobsEnded = 0;
   private metrics: WorkerMetrics | null = null;
   private closeStatus: () => Promise<void> = () => Promise.resolve();
@@ -101,7 +101,7 @@ export class Worker {
     private readonly context: Context,
     repository: Repository,
     private readonly options: WorkerOptions,
-    private readonly report: (event: Worked) => Promise<void>,
+    private readonly report: (event: WorkerEvent) => Promise<void>,
     private readonly warn: (text: string) => Promise<void>,
     confine: Confine = (command) => command,
   ) {
@@ -144,7 +144,7 @@ export class Worker {
     if (this.options.engine !== undefined)
       this.engine = chooseEngine(this.context, this.options.engine);
     const { signal } = interruption;
-    const forget = interruption.onInterrupt(() => this.giveBack(), JOB_DRAIN_MS_MAX);
+    const removeCleanUp = interruption.onInterrupt(() => this.giveBack(), JOB_DRAIN_MS_MAX);
     const wake = (): void => {
       this.wakeUp.ring();
       if (this.attempts.size > 0)
@@ -154,9 +154,9 @@ export class Worker {
     };
     signal.addEventListener('abort', wake);
     const { live, options } = this;
-    const heldClaims = await HeldClaims.open(live.repository.replica);
-    this.heldClaims = heldClaims;
-    await this.takeOver();
+    const claims = await WorkerClaims.open(live.repository.replica);
+    this.claims = claims;
+    await this.releaseOrphanedClaims();
     const unsubscribe = live.subscribe(() => {
       this.queue.markStale();
       this.wakeUp.ring();
@@ -175,30 +175,30 @@ export class Worker {
     await this.connection.close();
     await this.engine?.close();
     await this.closeStatus();
-    heldClaims.close();
-    forget();
+    claims.close();
+    removeCleanUp();
     await remotes.exchangeOnce('push');
     if (this.fault !== null) throw this.fault;
     return this.jobsEnded;
   }
 
   /**
-   * Releases the claims of workers that died on this copy, so that their jobs go on at once. Reports
+   * Releases the claims of workers that died on this copy, so that their jobs continue at once. Reports
    * the results that they had stored and not reported.
    */
-  private async takeOver(): Promise<void> {
+  private async releaseOrphanedClaims(): Promise<void> {
     const { group, live, repository } = this.forJobs;
-    const takeOne = async (claim: HeldClaim): Promise<void> => {
+    const takeOne = async (claim: WorkerClaim): Promise<void> => {
       const { token, entry } = claim;
       const released = await release(group, token, this.options.timeoutMs).catch(rethrowIfBug);
       if (!(released instanceof WnError)) return;
-      if (isRetryable(released)) return this.heldClaims?.putBack(claim);
+      if (isRetryable(released)) return this.claims?.putBack(claim);
       if (released.code !== 'fenced') return;
       const stored = await live.read(() => resultOfClaim(repository.replica, entry));
       if (stored !== null) await this.reportJob(stored.found, stored.result);
     };
     // Together, since each may take the whole time-out.
-    await Promise.all(((await this.heldClaims?.orphaned()) ?? []).map(takeOne));
+    await Promise.all(((await this.claims?.orphaned()) ?? []).map(takeOne));
   }
 
   private async step(takesMore: boolean): Promise<void> {
@@ -231,7 +231,7 @@ export class Worker {
     await this.live.read(() => {
       for (const { attempt, node } of this.attempts.values()) {
         if (changed !== 'all' && !changed.has(node)) continue;
-        if (fieldOf(replica, node, 'state') === 'cancelling') attempt.stop('cancelled');
+        if (readJobField(replica, node, 'state') === 'cancelling') attempt.stop('cancelled');
       }
     });
   }
@@ -241,7 +241,7 @@ export class Worker {
     const { clock } = this.context;
     if (this.queue.isEmpty && clock.monotonicMs() - this.lastRefreshMs < IDLE_REFRESH_MS) return;
     try {
-      await this.takeOver();
+      await this.releaseOrphanedClaims();
       await this.forJobs.group.refresh(this.options.timeoutMs);
     } finally {
       this.lastRefreshMs = clock.monotonicMs();
@@ -253,13 +253,13 @@ export class Worker {
     const free = this.options.slots - this.attempts.size;
     const due = free > 0 ? await this.queue.due() : null;
     if (due === null) return false;
-    // Claims that are made at the same time cost little more than one. The next jobs in line get
-    // their turn if another worker was faster.
+    // Several claims in one request cost little more than one. If other workers win a whole batch,
+    // the next batch is tried.
     for (const some of this.queue.batches(due, free)) {
-      const begun = await Promise.allSettled(some.map((found) => this.begin(found)));
-      const failed = begun.find((one) => one.status === 'rejected');
+      const begun = await Promise.allSettled(some.map((found) => this.startJob(found)));
+      const failed = begun.find((result) => result.status === 'rejected');
       if (failed !== undefined) throw failed.reason as Error;
-      if (begun.some((one) => one.status === 'fulfilled' && one.value)) return true;
+      if (begun.some((result) => result.status === 'fulfilled' && result.value)) return true;
     }
     for (const [found, reason] of this.queue.newlyRefused()) {
       await this.reportJob(found, { state: 'refused', reason });
@@ -268,15 +268,15 @@ export class Worker {
   }
 
   /** False if another worker took the job or it has changed. */
-  private async begin(found: FoundJob): Promise<boolean> {
+  private async startJob(found: FoundJob): Promise<boolean> {
     if (!(await this.queue.mayStart(found))) return false;
     const { clock } = this.context;
     const { group } = this.forJobs;
     const [sinceMs, sinceWallMs] = [clock.monotonicMs(), clock.wallMs()];
-    const changes = taken(found.job, this.options.name, sinceWallMs);
+    const changes = changesForStart(found.job, this.options.name, sinceWallMs);
     try {
       if (changes['state'] !== 'running') {
-        await change(group, found, changes, this.options.timeoutMs);
+        await changeWithoutClaim(group, found, changes, this.options.timeoutMs);
         await this.reportJob(found, changes);
         await this.queue.readAgain(found);
         return true;
@@ -284,19 +284,19 @@ export class Worker {
       const isScript = found.job.script !== null;
       const isFresh = changes['attempt'] !== undefined;
       const record = isScript && isFresh ? [firstLink(found.node, sinceWallMs)] : [];
-      const claim = await take(group, found, changes, this.options, record);
+      const claim = await claimJob(group, found, changes, this.options, record);
       const attempt = found.job.attempt + (isFresh ? 1 : 0);
       const lost = Number(changes['lost'] ?? found.job.lost);
       const job: Job = { ...found.job, attempt, lost, claimed: true };
       const begun = { ...found, job };
       await this.reportJob(begun, changes);
-      const held = { found: begun, claim, isFresh, sinceMs, sinceWallMs };
-      const running = new Attempt(this.forJobs, held, this.options, (surroundings) =>
+      const claimed = { found: begun, claim, isFresh, sinceMs, sinceWallMs };
+      const running = new Attempt(this.forJobs, claimed, this.options, (environment) =>
         isScript
-          ? this.scriptRun(held, surroundings)
-          : new CommandRun(this.forJobs, job, surroundings),
+          ? this.scriptRun(claimed, environment)
+          : new CommandRun(this.forJobs, job, environment),
       );
-      const end = this.finish(begun, running, claim.claim);
+      const end = this.runAttempt(begun, running, claim.claim);
       this.attempts.set(job.name, { attempt: running, node: found.node, end });
       this.queue.noteStart(found);
       return true;
@@ -309,27 +309,27 @@ export class Worker {
     }
   }
 
-  private scriptRun(held: Taken, surroundings: Surroundings): Work {
+  private scriptRun(claimed: ClaimedJob, environment: JobEnvironment): JobRun {
     const engine = (this.engine ??= chooseEngine(this.context, this.options.engine));
     const { timeoutMs } = this.options;
-    const timed = (call: string, ms: number): void => this.metrics?.stepEnded(call, ms);
-    return new ScriptRun(this.forJobs, held, { engine, timeoutMs, timed, ...surroundings });
+    const onStepEnd = (call: string, ms: number): void => this.metrics?.stepEnded(call, ms);
+    return new ScriptRun(this.forJobs, claimed, { engine, timeoutMs, onStepEnd, ...environment });
   }
 
-  private async finish(found: FoundJob, attempt: Attempt, claim: HeldClaim): Promise<void> {
+  private async runAttempt(found: FoundJob, attempt: Attempt, claim: WorkerClaim): Promise<void> {
     const { clock } = this.context;
     const sinceMs = clock.monotonicMs();
     let state: unknown = 'lost';
     try {
-      const [changes] = await Promise.all([attempt.run(), this.heldClaims?.add(claim)]);
+      const [changes] = await Promise.all([attempt.run(), this.claims?.add(claim)]);
       state = changes['state'];
       // If this worker dies before the removal, another one reports the result. So the report has
       // to follow at once.
-      await this.heldClaims?.remove(claim);
+      await this.claims?.remove(claim);
       await this.reportJob(found, changes);
     } catch (error) {
       if (error instanceof WnError && error.code === 'fenced') {
-        await this.heldClaims?.remove(claim);
+        await this.claims?.remove(claim);
         await this.reportJob(found, { state: 'lost', reason: error.message });
       } else this.fault ??= error as Error;
     } finally {
@@ -352,7 +352,7 @@ export class Worker {
       job: job.name,
       path,
       attempt: job.attempt,
-      state: state as Worked['state'],
+      state: state as WorkerEvent['state'],
       ...(typeof exit === 'number' && { exit }),
       ...(typeof reason === 'string' && { reason }),
     });
@@ -378,9 +378,9 @@ export class Worker {
   }
 
   private async giveBack(): Promise<void> {
-    const held = [...this.attempts.values()];
-    for (const { attempt } of held) attempt.stop('drained');
-    await Promise.all(held.map(({ end }) => end));
+    const claimed = [...this.attempts.values()];
+    for (const { attempt } of claimed) attempt.stop('drained');
+    await Promise.all(claimed.map(({ end }) => end));
   }
 }
 

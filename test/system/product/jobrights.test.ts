@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { nodeClock } from '../../../src/node/clock.js';
-import type { Worked } from '../../../src/jobs/worker/worker.js';
+import type { WorkerEvent } from '../../../src/jobs/worker/worker.js';
 import { memoryContext } from '../../cli/memory.js';
 import { finished, startWn } from '../../support/program.js';
 import { eventually } from '../../support/anchor.js';
@@ -239,7 +239,7 @@ describe('a device that may write, but not execute', function () {
     const { context, repository } = await open(desk, clock);
     Object.assign(repository.replica.ports, { clock });
     const told: string[] = [];
-    const tell = ({ job, state, reason }: Worked): Promise<void> => {
+    const tell = ({ job, state, reason }: WorkerEvent): Promise<void> => {
       told.push(`${job} ${state} ${reason}`);
       // By then the worker has checked all jobs, and finds nothing new.
       if (job === 'first' && state === 'succeeded') setTimeout(() => (aheadMs = 7_200_000), 500);

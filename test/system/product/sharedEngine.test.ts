@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline';
 
 import { chooseEngine } from '../../../src/jobs/engineServer/chooseEngine.js';
 import type { Context } from '../../../src/app/workspace/context.js';
-import type { Engine } from '../../../src/jobs/engine/types.js';
+import type { Engine } from '../../../src/jobs/engine/engine.js';
 import { nodeClock } from '../../../src/node/clock.js';
 import { startWn } from '../../support/program.js';
 import { discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';

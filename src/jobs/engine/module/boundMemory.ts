@@ -9,24 +9,29 @@ const HEAD_BYTES = 8;
 /** The form of the limits: a maximum follows the minimum. */
 const HAS_MAXIMUM = 1;
 
-/** Leaves anything unknown as it is, for WebAssembly to refuse. Throws if it needs more from the start. */
+/** Leaves anything unknown as it is, for WebAssembly to refuse. Throws if the module's minimum is too large. */
 export function boundMemory(module: Uint8Array, pagesMax: number): Uint8Array {
   for (let at = HEAD_BYTES; at < module.byteLength;) {
-    const [length, from] = readNumber(module, at + 1);
+    const [length, from] = readLeb128(module, at + 1);
     if (module[at] !== MEMORY) {
       at = from + length;
       continue;
     }
-    const [count, formAt] = readNumber(module, from);
+    const [count, formAt] = readLeb128(module, from);
     const form = module[formAt] ?? 0;
     if (count !== 1 || form > HAS_MAXIMUM) return module;
-    const [least, next] = readNumber(module, formAt + 1);
-    const most = form === HAS_MAXIMUM ? readNumber(module, next)[0] : pagesMax;
+    const [least, next] = readLeb128(module, formAt + 1);
+    const most = form === HAS_MAXIMUM ? readLeb128(module, next)[0] : pagesMax;
     if (least > pagesMax) {
       throw new RangeError(`it needs more than ${pagesMax / 16} MiB of memory`);
     }
-    const limits = [1, HAS_MAXIMUM, ...number(least), ...number(Math.min(most, pagesMax))];
-    const section = [MEMORY, ...number(limits.length), ...limits];
+    const limits = [
+      1,
+      HAS_MAXIMUM,
+      ...encodeLeb128(least),
+      ...encodeLeb128(Math.min(most, pagesMax)),
+    ];
+    const section = [MEMORY, ...encodeLeb128(limits.length), ...limits];
     return Buffer.concat([
       module.subarray(0, at),
       Uint8Array.from(section),
@@ -36,8 +41,8 @@ export function boundMemory(module: Uint8Array, pagesMax: number): Uint8Array {
   return module;
 }
 
-/** Reads an unsigned LEB128. Returns the position behind it, too. */
-function readNumber(bytes: Uint8Array, from: number): readonly [value: number, next: number] {
+/** Reads an unsigned LEB128. Returns the position after it, too. */
+function readLeb128(bytes: Uint8Array, from: number): readonly [value: number, next: number] {
   let value = 0;
   for (let at = from, scale = 1; ; at++, scale *= 128) {
     const byte = bytes[at] ?? 0;
@@ -46,6 +51,6 @@ function readNumber(bytes: Uint8Array, from: number): readonly [value: number, n
   }
 }
 
-function number(value: number): readonly number[] {
-  return value < 128 ? [value] : [(value % 128) + 128, ...number(Math.floor(value / 128))];
+function encodeLeb128(value: number): readonly number[] {
+  return value < 128 ? [value] : [(value % 128) + 128, ...encodeLeb128(Math.floor(value / 128))];
 }

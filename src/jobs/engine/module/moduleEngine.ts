@@ -1,8 +1,14 @@
 /** An engine for compiled modules, each on a thread of this process. */
 import type { Clock } from '../../../core/ports.js';
-import { Evicted } from '../evicted.js';
+import {
+  EvictedError,
+  type Engine,
+  type Execution,
+  type RecordedStep,
+  type ExecutionStart,
+  type Turn,
+} from '../engine.js';
 import { MODULES_MAX } from '../limits.js';
-import type { Engine, Execution, Recorded, Start, Turn } from '../types.js';
 import { ModuleRun, type StartThread } from './moduleRun.js';
 
 export class ModuleEngine implements Engine {
@@ -15,14 +21,14 @@ export class ModuleEngine implements Engine {
     private readonly startThread: StartThread,
   ) {}
 
-  async start(start: Start, signal?: AbortSignal): Promise<Execution> {
+  async start(start: ExecutionStart, signal?: AbortSignal): Promise<Execution> {
     const run = new ModuleRun(start, this.clock, this.startThread);
     this.all.add(run);
     signal?.addEventListener('abort', () => this.remove(run), { once: true });
     return {
       first: await this.turnOf(run, start.records),
       next: (records) => {
-        if (!this.all.has(run)) return Promise.reject(new Evicted());
+        if (!this.all.has(run)) return Promise.reject(new EvictedError());
         return this.turnOf(run, records);
       },
       close: () => Promise.resolve(this.remove(run)),
@@ -33,7 +39,7 @@ export class ModuleEngine implements Engine {
     return Promise.resolve(this.all.forEach((run) => this.remove(run)));
   }
 
-  private async turnOf(run: ModuleRun, records: readonly Recorded[]): Promise<Turn> {
+  private async turnOf(run: ModuleRun, records: readonly RecordedStep[]): Promise<Turn> {
     this.waiting.delete(run);
     const turn = await run.run(records);
     if (turn.state !== 'waits') {

@@ -3,10 +3,10 @@
  * gets recorded outcomes until it asks for a step without one.
  */
 import type { Clock } from '../../../core/ports.js';
-import { divergence } from '../divergence.js';
+import { findDivergence } from '../divergence.js';
 import { MODULE_TURN_MS_MAX, SCRIPT_OPEN_STEPS_MAX } from '../limits.js';
-import type { Recorded, Start, Step, Turn } from '../types.js';
-import type { ModuleEnd, Outcome } from './wasiHost.js';
+import type { RecordedStep, ExecutionStart, Step, Turn } from '../engine.js';
+import type { ModuleEnd, StepOutcome } from './wasiHost.js';
 
 /** What a module's thread reports. It blocks after a step that isn't a print. */
 export type FromModule =
@@ -16,74 +16,74 @@ export type FromModule =
 
 export interface ModuleThread {
   /** Answers the step that the thread is blocked on. */
-  readonly answer: (outcome: Outcome) => void;
+  readonly answer: (outcome: StepOutcome) => void;
   readonly end: () => void;
 }
 
 export type StartThread = (
-  start: Omit<Start, 'records'>,
-  hear: (message: FromModule) => void,
+  start: Omit<ExecutionStart, 'records'>,
+  onMessage: (message: FromModule) => void,
 ) => ModuleThread;
 
 export class ModuleRun {
   private readonly thread: ModuleThread;
   private readonly open = new Map<number, Step>();
   private count = 0;
-  private told = 0;
+  private lastReportedStep = 0;
   /** The step that blocks the thread. */
   private blocked = 0;
   private end: Turn | null = null;
-  private news: () => void = () => undefined;
+  private wake: () => void = () => undefined;
 
   constructor(
-    private readonly start: Start,
+    private readonly start: ExecutionStart,
     private readonly clock: Clock,
     startThread: StartThread,
   ) {
     const { records: _records, ...rest } = start;
-    this.thread = startThread(rest, (message) => this.hear(message));
+    this.thread = startThread(rest, (message) => this.onMessage(message));
   }
 
   /** Delivers outcomes, and waits until the module can't go on without another one. */
-  async run(records: readonly Recorded[]): Promise<Turn> {
+  async run(records: readonly RecordedStep[]): Promise<Turn> {
     for (const record of records) {
       const { step } = record;
-      await this.until(() => this.open.has(step) || this.isAtRest());
-      const diverged = divergence(record, this.open.get(step));
+      await this.until(() => this.open.has(step) || this.isBlockedOrEnded());
+      const diverged = findDivergence(record, this.open.get(step));
       if (diverged !== null) return diverged;
       this.open.delete(step);
       if (step !== this.blocked) continue;
       this.blocked = 0;
       this.thread.answer(record);
     }
-    await this.until(() => this.isAtRest());
+    await this.until(() => this.isBlockedOrEnded());
     const steps = [...this.open.values()];
     if (this.end !== null && steps.length === 0) return this.end;
-    const fresh = steps.filter(({ step }) => step > this.told);
-    this.told = this.count;
-    return { state: 'waits', steps: fresh };
+    const newSteps = steps.filter(({ step }) => step > this.lastReportedStep);
+    this.lastReportedStep = this.count;
+    return { state: 'waits', steps: newSteps };
   }
 
   dispose(): void {
     this.thread.end();
   }
 
-  private isAtRest(): boolean {
+  private isBlockedOrEnded(): boolean {
     return this.blocked > 0 || this.end !== null;
   }
 
-  private async until(isSo: () => boolean): Promise<void> {
-    if (isSo()) return;
+  private async until(condition: () => boolean): Promise<void> {
+    if (condition()) return;
     const cancel = this.clock.after(MODULE_TURN_MS_MAX, () => {
       this.thread.end();
       const message = `the module computed for ${MODULE_TURN_MS_MAX / 60_000} minutes without a step`;
-      this.hear({ error: { name: 'ModuleTimeout', message } });
+      this.onMessage({ error: { name: 'ModuleTimeout', message } });
     });
-    while (!isSo()) await new Promise<void>((resolve) => (this.news = resolve));
+    while (!condition()) await new Promise<void>((resolve) => (this.wake = resolve));
     cancel();
   }
 
-  private hear(message: FromModule): void {
+  private onMessage(message: FromModule): void {
     if (this.end !== null) return;
     if ('call' in message) {
       this.count += 1;
@@ -97,7 +97,7 @@ export class ModuleRun {
     } else {
       this.end = this.endOf(message);
     }
-    this.news();
+    this.wake();
   }
 
   private endOf(message: Exclude<FromModule, Pick<Step, 'call'>>): Turn {

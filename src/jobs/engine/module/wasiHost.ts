@@ -22,9 +22,12 @@ import {
 } from '@bjorn3/browser_wasi_shim';
 import { utf8 } from '../../../core/bytes.js';
 import { hash } from '../../../core/model/crypto.js';
-import { MODULE_OUTPUT_CHARS_KEPT, MODULE_PAGES_MAX, MODULE_PRINT_BYTES } from '../limits.js';
-import type { Recorded, Start } from '../types.js';
+import { MODULE_OUTPUT_CHARS_KEPT, MODULE_PAGES_MAX } from '../limits.js';
+import type { RecordedStep, ExecutionStart } from '../engine.js';
 import { boundMemory } from './boundMemory.js';
+
+/** Output is printed in pieces of at least this size. */
+const MODULE_PRINT_BYTES = 16 * 1024;
 
 /** Node's types have only the types of this namespace. */
 declare const WebAssembly: {
@@ -40,11 +43,11 @@ interface Memory {
   readonly buffer: ArrayBuffer;
 }
 
-export type Outcome = Pick<Recorded, 'timeMs' | 'result' | 'error'>;
+export type StepOutcome = Pick<RecordedStep, 'timeMs' | 'result' | 'error'>;
 
-export interface Steps {
+export interface StepHandler {
   /** Asks for a step, and blocks until its outcome is here. */
-  readonly ask: (call: string, args: readonly unknown[]) => Outcome;
+  readonly ask: (call: string, args: readonly unknown[]) => StepOutcome;
   /** Asks for a step without an outcome. */
   readonly print: (text: string) => void;
 }
@@ -56,7 +59,10 @@ export interface ModuleEnd {
 }
 
 /** Throws if the module isn't a program, or if it crashed. */
-export async function runModule(start: Omit<Start, 'records'>, steps: Steps): Promise<ModuleEnd> {
+export async function runModule(
+  start: Omit<ExecutionStart, 'records'>,
+  steps: StepHandler,
+): Promise<ModuleEnd> {
   const { entry, files, input } = start.program;
   const bytes = boundMemory(files[entry] ?? new Uint8Array(), MODULE_PAGES_MAX);
   const module = await WebAssembly.compile(bytes);
@@ -64,7 +70,7 @@ export async function runModule(start: Omit<Start, 'records'>, steps: Steps): Pr
   const [out, errors] = [new Printer(steps.print), new Printer(steps.print)];
   host.flush = () => [out, errors].forEach((printer) => printer.flush());
   const args = [entry, ...(Array.isArray(input) ? input.map(String) : [])];
-  const root = new PreopenDirectory('.', folderOf(files, entry));
+  const root = new PreopenDirectory('.', buildFolderTree(files, entry));
   const shim = new WASI(args, [], [new OpenFile(new File([])), out, errors, root], {
     debug: false,
   });
@@ -82,7 +88,10 @@ export async function runModule(start: Omit<Start, 'records'>, steps: Steps): Pr
   return { exit, output: out.last };
 }
 
-function folderOf(files: Start['program']['files'], entry: string): Map<string, Inode> {
+function buildFolderTree(
+  files: ExecutionStart['program']['files'],
+  entry: string,
+): Map<string, Inode> {
   const root = new Map<string, Inode>();
   for (const [path, bytes] of Object.entries(files)) {
     if (path === entry) continue;
@@ -109,10 +118,10 @@ class Host {
   private answer: Uint8Array = new Uint8Array();
 
   constructor(
-    private readonly start: Pick<Start, 'seed' | 'startMs'>,
-    private readonly steps: Steps,
+    private readonly start: Pick<ExecutionStart, 'seed' | 'startMs'>,
+    private readonly steps: StepHandler,
   ) {
-    this.timeNs = nsOf(start.startMs);
+    this.timeNs = toNs(start.startMs);
   }
 
   imports(args: readonly string[]) {
@@ -125,13 +134,13 @@ class Host {
           this.view.setUint32(count, args.length, true);
           this.view.setUint32(
             size,
-            bytes.reduce((sum, one) => sum + one, 0),
+            bytes.reduce((sum, subscription) => sum + subscription, 0),
             true,
           );
           return wasi.ERRNO_SUCCESS;
         },
         clock_time_get: (_clock: number, _precision: bigint, at: number): number => {
-          // Grows with each look, for programs that wait in a loop.
+          // Grows with each call, so that a program that polls the clock doesn't loop for ever.
           this.timeNs += 1_000n;
           this.view.setBigUint64(at, this.timeNs, true);
           return wasi.ERRNO_SUCCESS;
@@ -164,7 +173,7 @@ class Host {
   private readonly call = (at: number, length: number, to: number, size: number): number => {
     if (length > 0) {
       const text = Buffer.from(this.memory.buffer, at, length).toString();
-      const { result = null, error } = this.ask(...requestOf(text));
+      const { result = null, error } = this.ask(...parseRequest(text));
       this.answer = utf8(JSON.stringify(error === undefined ? { result } : { error }));
     }
     const shown = this.answer.subarray(0, size);
@@ -172,10 +181,10 @@ class Host {
     return this.answer.byteLength;
   };
 
-  private ask(call: string, args: readonly unknown[]): Outcome {
+  private ask(call: string, args: readonly unknown[]): StepOutcome {
     this.flush();
     const outcome = this.steps.ask(call, args);
-    const timeNs = nsOf(outcome.timeMs);
+    const timeNs = toNs(outcome.timeMs);
     if (timeNs > this.timeNs) this.timeNs = timeNs;
     return outcome;
   }
@@ -185,11 +194,11 @@ class Host {
     if (count === 0) return wasi.ERRNO_INVAL;
     const { view } = this;
     const all = Array.from({ length: count }, (_, at) => {
-      const one = wasi.Subscription.read_bytes(view, from + at * SUBSCRIPTION_BYTES);
-      const isTime = one.eventtype === wasi.EVENTTYPE_CLOCK;
-      const isAbsolute = (one.flags & wasi.SUBCLOCKFLAGS_SUBSCRIPTION_CLOCK_ABSTIME) !== 0;
-      const dueNs = isTime ? one.timeout + (isAbsolute ? 0n : this.timeNs) : 0n;
-      return { one, dueNs };
+      const subscription = wasi.Subscription.read_bytes(view, from + at * SUBSCRIPTION_BYTES);
+      const isTime = subscription.eventtype === wasi.EVENTTYPE_CLOCK;
+      const isAbsolute = (subscription.flags & wasi.SUBCLOCKFLAGS_SUBSCRIPTION_CLOCK_ABSTIME) !== 0;
+      const dueNs = isTime ? subscription.timeout + (isAbsolute ? 0n : this.timeNs) : 0n;
+      return { subscription, dueNs };
     });
     const firstNs = all.reduce(
       (least, { dueNs }) => (dueNs < least ? dueNs : least),
@@ -199,8 +208,12 @@ class Host {
       this.ask('sleep', [`${(firstNs - this.timeNs + 999_999n) / 1_000_000n}ms`]);
     }
     const due = all.filter(({ dueNs }) => dueNs <= firstNs);
-    due.forEach(({ one }, at) => {
-      const event = new wasi.Event(one.userdata, wasi.ERRNO_SUCCESS, one.eventtype);
+    due.forEach(({ subscription }, at) => {
+      const event = new wasi.Event(
+        subscription.userdata,
+        wasi.ERRNO_SUCCESS,
+        subscription.eventtype,
+      );
       event.write_bytes(this.view, to + at * EVENT_BYTES);
     });
     this.view.setUint32(events, due.length, true);
@@ -210,11 +223,11 @@ class Host {
 
 const [SUBSCRIPTION_BYTES, EVENT_BYTES] = [48, 32];
 
-function nsOf(ms: number): bigint {
+function toNs(ms: number): bigint {
   return BigInt(Math.round(ms)) * 1_000_000n;
 }
 
-function requestOf(text: string): readonly [call: string, args: readonly unknown[]] {
+function parseRequest(text: string): readonly [call: string, args: readonly unknown[]] {
   const [call, ...args] = JSON.parse(text) as readonly unknown[];
   if (typeof call === 'string') return [call, args];
   throw new TypeError(`wn.call needs a request such as ["run", ["make"]], not ${text}`);
@@ -225,7 +238,7 @@ class Printer extends Fd {
   /** The end of everything that was printed. */
   last = '';
   private readonly decoder = new TextDecoder();
-  private open = '';
+  private buffered = '';
 
   constructor(private readonly print: (text: string) => void) {
     super();
@@ -233,9 +246,9 @@ class Printer extends Fd {
 
   override fd_write(bytes: Uint8Array): { ret: number; nwritten: number } {
     const text = this.decoder.decode(bytes, { stream: true });
-    this.open += text;
+    this.buffered += text;
     this.last = (this.last + text).slice(-MODULE_OUTPUT_CHARS_KEPT);
-    if (this.open.length >= MODULE_PRINT_BYTES) this.flush();
+    if (this.buffered.length >= MODULE_PRINT_BYTES) this.flush();
     return { ret: wasi.ERRNO_SUCCESS, nwritten: bytes.byteLength };
   }
 
@@ -246,8 +259,8 @@ class Printer extends Fd {
   }
 
   flush(): void {
-    // A print ends its line itself.
-    if (this.open !== '') this.print(this.open.replace(/\n$/, ''));
-    this.open = '';
+    // The step `log` adds a newline.
+    if (this.buffered !== '') this.print(this.buffered.replace(/\n$/, ''));
+    this.buffered = '';
   }
 }

@@ -7,18 +7,18 @@ import { WnError } from '../../../core/errors.js';
 import { SYNC_FRAME_BYTES_MAX } from '../../../core/limits.js';
 import type { SecureChannel } from '../../../core/ports.js';
 import { ENGINE_MESSAGE_BYTES_MAX } from '../limits.js';
-import type { Program, Recorded, Start, Turn } from '../types.js';
+import type { Program, RecordedStep, ExecutionStart, Turn } from '../engine.js';
 
 /** Bytes are Base64 here. */
-export interface SentStart extends Omit<Start, 'program' | 'snapshot'> {
+export interface EncodedStart extends Omit<ExecutionStart, 'program' | 'snapshot'> {
   readonly snapshot?: string;
   readonly program: Omit<Program, 'files'> & { readonly files: Readonly<Record<string, string>> };
 }
 
 /** `id` is chosen by the worker, one for each execution. */
 export type ToEngine =
-  | { readonly id: number; readonly start: SentStart }
-  | { readonly id: number; readonly next: readonly Recorded[] }
+  | { readonly id: number; readonly start: EncodedStart }
+  | { readonly id: number; readonly next: readonly RecordedStep[] }
   | { readonly id: number; readonly save: true }
   | { readonly id: number; readonly close: true };
 
@@ -31,27 +31,27 @@ export type FromEngine =
   | { readonly refused: string }
   | { readonly alive: true };
 
-export function packStart({ program, snapshot, ...start }: Start): SentStart {
+export function encodeStart({ program, snapshot, ...start }: ExecutionStart): EncodedStart {
   return {
     ...start,
-    ...(snapshot !== undefined && { snapshot: toText(snapshot) }),
-    program: { ...program, files: mapFiles(program.files, toText) },
+    ...(snapshot !== undefined && { snapshot: toBase64(snapshot) }),
+    program: { ...program, files: mapFiles(program.files, toBase64) },
   };
 }
 
-export function unpackStart({ program, snapshot, ...start }: SentStart): Start {
+export function decodeStart({ program, snapshot, ...start }: EncodedStart): ExecutionStart {
   return {
     ...start,
-    ...(snapshot !== undefined && { snapshot: toBytes(snapshot) }),
-    program: { ...program, files: mapFiles(program.files, toBytes) },
+    ...(snapshot !== undefined && { snapshot: fromBase64(snapshot) }),
+    program: { ...program, files: mapFiles(program.files, fromBase64) },
   };
 }
 
-export function toText(bytes: Uint8Array): string {
+export function toBase64(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('base64');
 }
 
-export function toBytes(text: string): Uint8Array {
+export function fromBase64(text: string): Uint8Array {
   return Buffer.from(text, 'base64');
 }
 
@@ -65,7 +65,7 @@ function mapFiles<A, B>(
 
 const [MORE, LAST] = [0, 1];
 
-export class Messages<Sent, Received> {
+export class MessageStream<Sent, Received> {
   private sending: Promise<void> = Promise.resolve();
 
   constructor(private readonly channel: SecureChannel) {}

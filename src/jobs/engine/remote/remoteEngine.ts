@@ -5,37 +5,54 @@
 import { WnError } from '../../../core/errors.js';
 import type { Rng, SecureChannel } from '../../../core/ports.js';
 import { retry } from '../../../core/retry.js';
-import { EngineEnded, EngineLine, type LineOptions } from './engineLine.js';
 import {
-  ENGINE_DIAL_MS_MAX,
-  ENGINE_DIAL_BACK_OFF,
-  ENGINE_ENDS_MAX,
-  ENGINE_IDLE_MS,
-  SNAPSHOT_RECORDS_MIN,
-} from '../limits.js';
-import { isModule } from '../programs.js';
-import { packStart, toBytes } from './messages.js';
+  EngineEndedError,
+  EngineConnection,
+  type EngineConnectionOptions,
+} from './engineConnection.js';
+import {
+  isModule,
+  type Engine,
+  type Execution,
+  type RecordedStep,
+  type ExecutionStart,
+  type Turn,
+} from '../engine.js';
+import { encodeStart, fromBase64 } from './messages.js';
 import { SnapshotCache } from './snapshotCache.js';
-import type { Engine, Execution, Recorded, Start, Turn } from '../types.js';
+
+/** A script fails if its engine has died so often during one turn: it is probably the cause. */
+const ENGINE_ENDS_MAX = 2;
+/** Pauses between attempts to reach an engine. */
+const ENGINE_DIAL_BACK_OFF = { firstMs: 100, maxMs: 30_000 };
+/** A worker tries for this long to reach an engine. */
+const ENGINE_DIAL_MS_MAX = 60_000;
+/** An engine without scripts is ended after so long. */
+const ENGINE_IDLE_MS = 30_000;
+/** Replaying fewer records takes less time than a snapshot. */
+const SNAPSHOT_RECORDS_MIN = 1_000;
 
 /** Connects to an engine. `end` gives it up, whatever it is doing. */
-export type Dial = () => Promise<{ readonly channel: SecureChannel; readonly end: () => void }>;
+export type EngineDialer = () => Promise<{
+  readonly channel: SecureChannel;
+  readonly end: () => void;
+}>;
 
 export class RemoteEngine implements Engine {
-  private readonly lines = new Map<Dial, EngineLine>();
-  private readonly dialling = new Map<Dial, Promise<void>>();
+  private readonly connections = new Map<EngineDialer, EngineConnection>();
+  private readonly dialling = new Map<EngineDialer, Promise<void>>();
   readonly snapshots = new SnapshotCache();
   private count = 0;
   private isClosed = false;
-  private stopIdling: () => void = () => undefined;
+  private cancelIdleTimer: () => void = () => undefined;
 
   /** Scripts are spread over the engines of all `dials`. Each is dialled when it is needed. */
   constructor(
-    private readonly dials: readonly Dial[],
-    private readonly options: LineOptions & { readonly rng: Rng },
+    private readonly dials: readonly EngineDialer[],
+    private readonly options: EngineConnectionOptions & { readonly rng: Rng },
   ) {}
 
-  async start(start: Start, signal?: AbortSignal): Promise<Execution> {
+  async start(start: ExecutionStart, signal?: AbortSignal): Promise<Execution> {
     this.count += 1;
     const execution = new RemoteExecution(this, this.count, start);
     signal?.addEventListener('abort', () => execution.interrupt(), { once: true });
@@ -50,21 +67,21 @@ export class RemoteEngine implements Engine {
 
   async close(): Promise<void> {
     this.isClosed = true;
-    this.stopIdling();
-    await this.hangUp();
+    this.cancelIdleTimer();
+    await this.disconnect();
   }
 
   /** Returns the engine with the fewest scripts. Throws `unreachable` if there is none for long. */
-  async pick(): Promise<EngineLine> {
-    this.stopIdling();
+  async pick(): Promise<EngineConnection> {
+    this.cancelIdleTimer();
     const retryIf = (): boolean => !this.isClosed;
     const policy = { backOff: ENGINE_DIAL_BACK_OFF, forMs: ENGINE_DIAL_MS_MAX, retryIf };
     return retry(this.options, policy, () => this.pickOrDial());
   }
 
-  private async pickOrDial(): Promise<EngineLine> {
+  private async pickOrDial(): Promise<EngineConnection> {
     for (;;) {
-      const dialling = this.dials.flatMap((dial) => this.dialled(dial) ?? []);
+      const dialling = this.dials.flatMap((dial) => this.ensureDialled(dial) ?? []);
       const best = this.leastLoaded();
       if (best !== undefined) return best;
       const fault = await Promise.any(dialling).then(
@@ -75,73 +92,78 @@ export class RemoteEngine implements Engine {
     }
   }
 
-  private leastLoaded(): EngineLine | undefined {
-    const open = [...this.lines.values()].filter(({ isOpen }) => isOpen);
+  private leastLoaded(): EngineConnection | undefined {
+    const open = [...this.connections.values()].filter(({ isOpen }) => isOpen);
     return open.sort((a, b) => a.load - b.load)[0];
   }
 
   /** Called when a script has left its engine. Engines without scripts end after a while. */
-  rest(): void {
-    this.stopIdling();
-    this.stopIdling = this.options.clock.after(ENGINE_IDLE_MS, () => void this.hangUp(true));
+  startIdleTimer(): void {
+    this.cancelIdleTimer();
+    this.cancelIdleTimer = this.options.clock.after(
+      ENGINE_IDLE_MS,
+      () => void this.disconnect(true),
+    );
   }
 
   /** Connects to an engine unless it is connected. A dead one doesn't delay the others. */
-  private dialled(dial: Dial): Promise<void> | null {
-    if (this.lines.get(dial)?.isOpen === true) return null;
+  private ensureDialled(dial: EngineDialer): Promise<void> | null {
+    if (this.connections.get(dial)?.isOpen === true) return null;
     const known = this.dialling.get(dial);
     if (known !== undefined) return known;
-    const fresh = dial()
+    const attempt = dial()
       .then(async ({ channel, end }) => {
-        const line = new EngineLine(channel, end, this.options);
-        await line.ready();
-        this.lines.set(dial, line);
-        if (this.isClosed) await line.close();
+        const connection = new EngineConnection(channel, end, this.options);
+        await connection.ready();
+        this.connections.set(dial, connection);
+        if (this.isClosed) await connection.close();
       })
       .finally(() => this.dialling.delete(dial));
-    // `pick` may not wait for it.
-    fresh.catch(() => undefined);
-    this.dialling.set(dial, fresh);
-    return fresh;
+    // Avoids an unhandled rejection if `pick` has chosen another engine meanwhile.
+    attempt.catch(() => undefined);
+    this.dialling.set(dial, attempt);
+    return attempt;
   }
 
-  private async hangUp(idleOnly = false): Promise<void> {
-    const lines = [...this.lines.values()].filter(({ load }) => !idleOnly || load === 0);
-    await Promise.all(lines.map((line) => line.close()));
+  private async disconnect(idleOnly = false): Promise<void> {
+    const connections = [...this.connections.values()].filter(
+      ({ load }) => !idleOnly || load === 0,
+    );
+    await Promise.all(connections.map((connection) => connection.close()));
   }
 }
 
 class RemoteExecution {
-  private readonly records: Recorded[];
+  private readonly records: RecordedStep[];
   private readonly isModule: boolean;
-  private line: EngineLine | null = null;
+  private connection: EngineConnection | null = null;
   private isClosed = false;
   /** True between two turns. */
   private isWaiting = false;
-  /** The last step that the worker was told. */
-  private told = 0;
+  /** The last step that the worker has got. After a restart, the engine asks for open steps again. */
+  private lastReportedStep = 0;
   /** How often an engine ended while it worked on this turn. */
-  private ends = 0;
+  private engineCrashes = 0;
 
   constructor(
     private readonly engine: RemoteEngine,
     private readonly id: number,
-    private readonly start: Start,
+    private readonly start: ExecutionStart,
   ) {
     this.records = [...start.records];
     this.isModule = isModule(start.program.entry);
   }
 
-  async next(records: readonly Recorded[]): Promise<Turn> {
+  async next(records: readonly RecordedStep[]): Promise<Turn> {
     this.isWaiting = false;
     this.records.push(...records);
-    if (this.line === null) return this.begin();
+    if (this.connection === null) return this.begin();
     try {
-      const answer = await this.line.request({ id: this.id, next: records }, this.isModule);
-      if ('turn' in answer) return this.heard(answer.turn);
-      this.leave();
+      const answer = await this.connection.request({ id: this.id, next: records }, this.isModule);
+      if ('turn' in answer) return this.acceptTurn(answer.turn);
+      this.releaseEngine();
     } catch (error) {
-      const failure = this.lost(error);
+      const failure = this.handleLostEngine(error);
       if (failure !== null) return failure;
     }
     return this.begin();
@@ -151,18 +173,18 @@ class RemoteExecution {
   async begin(): Promise<Turn> {
     for (;;) {
       if (this.isClosed) return CLOSED;
-      this.line = await this.engine.pick();
-      this.line.load += 1;
+      this.connection = await this.engine.pick();
+      this.connection.load += 1;
       try {
-        const start = this.engine.snapshots.shorten({ ...this.start, records: this.records });
-        const message = { id: this.id, start: packStart(start) };
-        const answer = await this.line.request(message, this.isModule);
-        if ('turn' in answer) return this.heard(answer.turn);
+        const start = this.engine.snapshots.withSnapshot({ ...this.start, records: this.records });
+        const message = { id: this.id, start: encodeStart(start) };
+        const answer = await this.connection.request(message, this.isModule);
+        if ('turn' in answer) return this.acceptTurn(answer.turn);
         // The engine may be another version than that of the snapshot.
         this.engine.snapshots.forget(start.seed);
-        this.leave();
+        this.releaseEngine();
       } catch (error) {
-        const failure = this.lost(error);
+        const failure = this.handleLostEngine(error);
         if (failure !== null) return failure;
       }
     }
@@ -171,58 +193,58 @@ class RemoteExecution {
   async close(): Promise<void> {
     if (this.isWaiting && this.records.length >= SNAPSHOT_RECORDS_MIN) {
       const saved = await this.snapshot();
-      if (saved !== null) this.engine.snapshots.keep(this.start, this.records, saved);
+      if (saved !== null) this.engine.snapshots.put(this.start, this.records, saved);
     }
     this.stop();
   }
 
-  /** Ends it in the middle of a turn. Between two turns, the worker closes it. */
+  /** Ends the script if it is in the middle of a turn. Between two turns, the worker calls `close`. */
   interrupt(): void {
     if (!this.isWaiting) this.stop();
   }
 
   private stop(): void {
     this.isClosed = true;
-    this.leave();
+    this.releaseEngine();
   }
 
   async snapshot(): Promise<Uint8Array | null> {
-    if (this.line === null || this.isModule) return null;
+    if (this.connection === null || this.isModule) return null;
     try {
-      const answer = await this.line.request({ id: this.id, save: true }, false);
-      return 'snapshot' in answer && answer.snapshot !== null ? toBytes(answer.snapshot) : null;
+      const answer = await this.connection.request({ id: this.id, save: true }, false);
+      return 'snapshot' in answer && answer.snapshot !== null ? fromBase64(answer.snapshot) : null;
     } catch {
       return null; // the engine ended
     }
   }
 
-  private leave(): void {
-    if (this.line === null) return;
-    this.line.tell({ id: this.id, close: true });
-    this.line.load -= 1;
-    this.line = null;
-    this.engine.rest();
+  private releaseEngine(): void {
+    if (this.connection === null) return;
+    this.connection.send({ id: this.id, close: true });
+    this.connection.load -= 1;
+    this.connection = null;
+    this.engine.startIdleTimer();
   }
 
-  private heard(turn: Turn): Turn {
-    this.ends = 0;
+  private acceptTurn(turn: Turn): Turn {
+    this.engineCrashes = 0;
     if (turn.state !== 'waits') {
-      this.leave();
+      this.releaseEngine();
       return turn;
     }
     this.isWaiting = true;
-    const steps = turn.steps.filter(({ step }) => step > this.told);
-    this.told = steps.at(-1)?.step ?? this.told;
+    const steps = turn.steps.filter(({ step }) => step > this.lastReportedStep);
+    this.lastReportedStep = steps.at(-1)?.step ?? this.lastReportedStep;
     return { state: 'waits', steps };
   }
 
-  /** Returns the end of a script that seems to end its engines, or null to start it again. */
-  private lost(error: unknown): Turn | null {
-    if (!(error instanceof EngineEnded)) throw error;
-    this.leave();
+  /** Returns the end of a script that seems to crash its engines, or null to start it again. */
+  private handleLostEngine(error: unknown): Turn | null {
+    if (!(error instanceof EngineEndedError)) throw error;
+    this.releaseEngine();
     if (error.refused !== null) throw new WnError('denied', error.refused);
-    if (error.isBlamed) this.ends += 1;
-    if (this.ends < ENGINE_ENDS_MAX) return null;
+    if (error.isBlamed) this.engineCrashes += 1;
+    if (this.engineCrashes < ENGINE_ENDS_MAX) return null;
     const message =
       'the engine ended or hung each time it ran this script; leave heavy work to a program, with job.run';
     return { state: 'failed', error: { name: 'EngineEnded', message } };

@@ -1,14 +1,19 @@
 /** Lets a worker in another process use an engine. */
 import type { Clock, SecureChannel } from '../../../core/ports.js';
 import { ENGINE_ALIVE_MS } from '../limits.js';
-import { Messages, toText, unpackStart, type FromEngine, type ToEngine } from './messages.js';
-import { Evicted } from '../evicted.js';
-import type { Engine, Execution, Turn } from '../types.js';
+import {
+  MessageStream,
+  toBase64,
+  decodeStart,
+  type FromEngine,
+  type ToEngine,
+} from './messages.js';
+import { EvictedError, type Engine, type Execution, type Turn } from '../engine.js';
 
-interface Held {
+interface OpenExecution {
   readonly execution: Promise<Execution>;
-  /** Ends it even before its first turn. */
-  readonly ending: AbortController;
+  /** Ends the execution even before its first turn. */
+  readonly aborting: AbortController;
 }
 
 /**
@@ -20,31 +25,31 @@ export async function serveEngine(
   engine: Engine,
   clock: Clock,
 ): Promise<void> {
-  const messages = new Messages<FromEngine, ToEngine>(channel);
-  const executions = new Map<number, Held>();
-  let owed = 0;
+  const messages = new MessageStream<FromEngine, ToEngine>(channel);
+  const executions = new Map<number, OpenExecution>();
+  let pendingTurns = 0;
   let stop = (): void => undefined;
   const report = (): void => {
     stop = clock.after(ENGINE_ALIVE_MS, () => {
-      if (owed > 0) messages.send({ alive: true }).catch(() => undefined);
+      if (pendingTurns > 0) messages.send({ alive: true }).catch(() => undefined);
       report();
     });
   };
   const answer = async (id: number, turn: Promise<Turn>): Promise<void> => {
-    owed += 1;
+    pendingTurns += 1;
     const found = await turn.then(
       (known) => ({ turn: known }),
       (error: unknown) =>
-        error instanceof Evicted ? ({ evicted: true } as const) : { turn: failed(error) },
+        error instanceof EvictedError ? ({ evicted: true } as const) : { turn: failed(error) },
     );
-    owed -= 1;
+    pendingTurns -= 1;
     if (!('turn' in found) || found.turn.state !== 'waits') executions.delete(id);
     // The loop below learns of a broken connection.
     await messages.send({ id, ...found }).catch(() => undefined);
   };
   const save = async (id: number, execution: Promise<Execution> | undefined): Promise<void> => {
     const saved = await execution?.then((one) => one.snapshot?.()).catch(() => null);
-    const snapshot = saved == null ? null : toText(saved);
+    const snapshot = saved == null ? null : toBase64(saved);
     await messages.send({ id, snapshot }).catch(() => undefined);
   };
   report();
@@ -54,15 +59,15 @@ export async function serveEngine(
     for await (const message of messages.received()) {
       const { id } = message;
       if ('start' in message) {
-        const ending = new AbortController();
-        const execution = engine.start(unpackStart(message.start), ending.signal);
-        executions.set(id, { execution, ending });
+        const aborting = new AbortController();
+        const execution = engine.start(decodeStart(message.start), aborting.signal);
+        executions.set(id, { execution, aborting });
         void answer(
           id,
           execution.then(({ first }) => first),
         );
       } else if ('next' in message) {
-        const execution = executions.get(id)?.execution ?? Promise.reject(new Evicted());
+        const execution = executions.get(id)?.execution ?? Promise.reject(new EvictedError());
         void answer(
           id,
           execution.then((one) => one.next(message.next)),
@@ -82,12 +87,12 @@ export async function serveEngine(
 
 /** Tells a worker why it can't use an engine. */
 export async function refuse(channel: SecureChannel, refused: string): Promise<void> {
-  await new Messages<FromEngine, ToEngine>(channel).send({ refused }).catch(() => undefined);
+  await new MessageStream<FromEngine, ToEngine>(channel).send({ refused }).catch(() => undefined);
 }
 
-async function end(held: Held | undefined): Promise<void> {
-  held?.ending.abort('ended');
-  await held?.execution.then((one) => one.close()).catch(() => undefined);
+async function end(open: OpenExecution | undefined): Promise<void> {
+  open?.aborting.abort('ended');
+  await open?.execution.then((one) => one.close()).catch(() => undefined);
 }
 
 /** An engine reports faults of a script as turns. Anything else is a fault of the engine. */

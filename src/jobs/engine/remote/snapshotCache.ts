@@ -1,49 +1,55 @@
 /**
  * Keeps snapshots of long scripts that a worker closed while they wait, so that they needn't replay
- * thousands of steps when they go on.
+ * thousands of steps when they resume.
  */
 import { hashHex } from '../../../core/model/crypto.js';
 import { utf8 } from '../../../core/bytes.js';
-import { SNAPSHOTS_BYTES_MAX } from '../limits.js';
-import type { Recorded, Start } from '../types.js';
+import type { RecordedStep, ExecutionStart } from '../engine.js';
 
-interface Kept {
+/** All snapshots that a worker keeps. Each has about 150 KiB. */
+const SNAPSHOTS_BYTES_MAX = 32 * 2 ** 20;
+
+interface CachedSnapshot {
   readonly bytes: Uint8Array;
   /** The number of records that the script has seen, and their hash. */
   readonly count: number;
-  readonly seen: string;
+  readonly recordsHash: string;
 }
 
 export class SnapshotCache {
-  /** By seed, which is another one for each job. The longest unused first. */
-  private readonly kept = new Map<string, Kept>();
+  /** By seed, which differs for each attempt of a job. The oldest first. */
+  private readonly snapshots = new Map<string, CachedSnapshot>();
   private size = 0;
 
-  keep({ seed }: Start, records: readonly Recorded[], bytes: Uint8Array): void {
+  put({ seed }: ExecutionStart, records: readonly RecordedStep[], bytes: Uint8Array): void {
     this.forget(seed);
-    this.kept.set(seed, { bytes, count: records.length, seen: hashOf(records) });
+    this.snapshots.set(seed, { bytes, count: records.length, recordsHash: hashOf(records) });
     this.size += bytes.byteLength;
-    for (const oldest of this.kept.keys()) {
+    for (const oldest of this.snapshots.keys()) {
       if (this.size <= SNAPSHOTS_BYTES_MAX) break;
       this.forget(oldest);
     }
   }
 
-  /** Returns a start that goes on from the snapshot, if there is one of the same records. */
-  shorten(start: Start): Start {
+  /** Returns a start that resumes from the snapshot, if there is one of the same records. */
+  withSnapshot(start: ExecutionStart): ExecutionStart {
     const { seed, records } = start;
-    const kept = this.kept.get(seed);
-    if (kept === undefined || hashOf(records.slice(0, kept.count)) !== kept.seen) return start;
-    return { ...start, records: records.slice(kept.count), snapshot: kept.bytes };
+    const snapshots = this.snapshots.get(seed);
+    if (
+      snapshots === undefined ||
+      hashOf(records.slice(0, snapshots.count)) !== snapshots.recordsHash
+    )
+      return start;
+    return { ...start, records: records.slice(snapshots.count), snapshot: snapshots.bytes };
   }
 
   forget(seed: string): void {
-    this.size -= this.kept.get(seed)?.bytes.byteLength ?? 0;
-    this.kept.delete(seed);
+    this.size -= this.snapshots.get(seed)?.bytes.byteLength ?? 0;
+    this.snapshots.delete(seed);
   }
 }
 
-function hashOf(records: readonly Recorded[]): string {
+function hashOf(records: readonly RecordedStep[]): string {
   const facts = records.map(({ step, call, args, timeMs, result, error }) =>
     JSON.stringify([step, call, args, timeMs, result, error]),
   );

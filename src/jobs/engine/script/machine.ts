@@ -1,36 +1,38 @@
 /**
- * QuickJS VMs. To create one takes five times as long as to copy the memory of a fresh one, so an ended
- * script leaves its machine to the next.
+ * QuickJS VMs. Creating one takes five times as long as resetting the memory of a used one, so a pool
+ * keeps the machines of ended scripts.
  */
 import { QuickJS, type JSValueHandle, type QuickJSOptions, type Snapshot } from 'quickjs-wasi';
-import { MACHINES_IDLE_MAX, SCRIPT_BYTES_MAX, SCRIPT_STACK_BYTES_MAX } from '../limits.js';
-import type { Program } from '../types.js';
+import { SCRIPT_BYTES_MAX, SCRIPT_STACK_BYTES_MAX } from '../limits.js';
+import type { Program } from '../engine.js';
 import { PRELUDE } from './prelude.js';
-import { resolveImport, sourceOf } from './sources.js';
 
-/** The script in a machine. */
-export interface Guest {
+/** Machines of ended scripts that wait for new ones. Each has 1.4 MB, and takes long to make. */
+const MACHINES_IDLE_MAX = 64;
+
+/** What a machine needs from the script that runs in it. */
+export interface ScriptHooks {
   readonly program: Program;
   /** The only time that the script knows. */
   readonly timeMs: number;
   /** True if it has computed for too long. */
   readonly isLate: () => boolean;
-  readonly hear: (message: string) => void;
-  /** Told of a promise that was rejected with nobody to handle it, and again if somebody does. */
-  readonly rejected: (promise: JSValueHandle, reason: JSValueHandle, isHandled: boolean) => void;
+  readonly onMessage: (message: string) => void;
+  /** Called for a promise that was rejected with nobody to handle it, and again if somebody does. */
+  readonly onRejection: (promise: JSValueHandle, reason: JSValueHandle, isHandled: boolean) => void;
 }
 
-const NOBODY: Guest = {
+const NO_SCRIPT: ScriptHooks = {
   program: { entry: '', files: {}, input: null },
   timeMs: 0,
   isLate: () => false,
-  hear: () => undefined,
-  rejected: () => undefined,
+  onMessage: () => undefined,
+  onRejection: () => undefined,
 };
 
 export class Machine {
   vm!: QuickJS;
-  guest = NOBODY;
+  script = NO_SCRIPT;
   /** Starts a script. Null if the machine was restored with one. */
   begin: JSValueHandle | null = null;
   isReusable = false;
@@ -40,16 +42,16 @@ export class Machine {
     const machine = new Machine();
     const vm = await QuickJS.create(machine.options(wasm));
     machine.vm = vm;
-    const tell = vm.newFunction('tell', machine.tell);
+    const send = vm.newFunction('send', machine.send);
     const prelude = vm.evalCode(PRELUDE, 'wn:job');
-    machine.begin = vm.callFunction(prelude, vm.undefined, tell);
+    machine.begin = vm.callFunction(prelude, vm.undefined, send);
     return machine;
   }
 
   static async restore(wasm: WebAssembly.Module, snapshot: Snapshot): Promise<Machine> {
     const machine = new Machine();
     machine.vm = await QuickJS.restore(snapshot, machine.options(wasm));
-    machine.vm.registerHostCallback('tell', machine.tell);
+    machine.vm.registerHostCallback('send', machine.send);
     return machine;
   }
 
@@ -64,17 +66,17 @@ export class Machine {
       memoryLimit: SCRIPT_BYTES_MAX,
       maxStackSize: SCRIPT_STACK_BYTES_MAX,
       timezoneOffset: 0,
-      interruptHandler: () => this.guest.isLate(),
-      onUnhandledRejection: (...event) => this.guest.rejected(...event),
+      interruptHandler: () => this.script.isLate(),
+      onUnhandledRejection: (...event) => this.script.onRejection(...event),
       moduleLoader: {
         normalize: (from, name) => (from === 'wn:job' ? name : resolveImport(from, name)),
-        load: (path) => sourceOf(this.guest.program, path),
+        load: (path) => readModuleSource(this.script.program, path),
       },
       wasi: (memory: { readonly buffer: ArrayBuffer }) => {
         this.memory = memory;
         return {
           clock_time_get: (_clock: number, _precision: bigint, at: number) => {
-            const timeNs = BigInt(Math.round(this.guest.timeMs)) * 1_000_000n;
+            const timeNs = BigInt(Math.round(this.script.timeMs)) * 1_000_000n;
             new DataView(memory.buffer).setBigUint64(at, timeNs, true);
             return 0;
           },
@@ -88,20 +90,20 @@ export class Machine {
     };
   }
 
-  private readonly tell = (message: JSValueHandle): JSValueHandle => {
-    this.guest.hear(message.toString());
+  private readonly send = (message: JSValueHandle): JSValueHandle => {
+    this.script.onMessage(message.toString());
     return this.vm.undefined;
   };
 }
 
-export class Machines {
+export class MachinePool {
   private readonly idle: Machine[] = [];
   /** The memory of a fresh machine, which is the same for all. */
   private fresh: Uint8Array | null = null;
 
   constructor(private readonly wasm: WebAssembly.Module) {}
 
-  /** A machine as if it were new. */
+  /** Returns a new machine, or a used one whose memory was reset. */
   async take(): Promise<Machine> {
     const used = this.idle.pop();
     if (used !== undefined && this.fresh !== null) {
@@ -114,12 +116,38 @@ export class Machines {
     return machine;
   }
 
-  /** Takes the machine of an ended script, but none that crashed. */
-  leave(machine: Machine): void {
-    machine.guest = NOBODY;
+  /** Returns the machine of an ended script to the pool. Don't pass one that crashed. */
+  release(machine: Machine): void {
+    machine.script = NO_SCRIPT;
     const isSmall = machine.bytes.byteLength === this.fresh?.byteLength;
     if (machine.isReusable && isSmall && this.idle.length < MACHINES_IDLE_MAX) {
       this.idle.push(machine);
     }
   }
+}
+
+/** Resolves `specifier` as the file `from` imports it. Throws if it is a package. */
+export function resolveImport(from: string, specifier: string): string {
+  if (!/^\.{0,2}\//.test(specifier)) {
+    throw scriptError(`${from} imports ${specifier}, but a job can import only files: './file.js'`);
+  }
+  const parts = specifier.startsWith('/') ? [] : from.split('/').slice(0, -1);
+  for (const part of specifier.split('/')) {
+    if (part === '..') parts.pop();
+    else if (part !== '.' && part !== '') parts.push(part);
+  }
+  return parts.join('/');
+}
+
+/** The source of a module. A JSON file becomes a module whose default export is its value. */
+export function readModuleSource({ files }: Program, path: string): string {
+  const bytes = Object.hasOwn(files, path) ? files[path] : undefined;
+  if (bytes === undefined) throw scriptError(`${path} wasn’t submitted with the job`);
+  const text = new TextDecoder().decode(bytes);
+  return path.endsWith('.json') ? `export default ${text}` : text;
+}
+
+/** An error for the script. Without our own stack, which means nothing to its author. */
+export function scriptError(message: string): Error {
+  return Object.assign(new Error(message), { stack: '' });
 }

@@ -1,14 +1,14 @@
 /**
  * The part of the engine that runs inside QuickJS, before the script. It gives the script its `job`.
  *
- * The source is a function of `tell`. It returns `begin(entry, input, seed)`, which imports `entry`,
+ * The source is a function of `send`. It returns `begin(entry, input, seed)`, which imports `entry`,
  * calls its default function, and returns `settle`. The engine and the script only exchange JSON:
  *
- * - `tell([call, args])` asks for the next step. Both sides count.
- * - `tell({ result })` or `tell({ error })` reports the end of the script.
+ * - `send([call, args])` asks for the next step. Engine and script both number the steps.
+ * - `send({ result })` or `send({ error })` reports the end of the script.
  * - `settle(step, outcome)` delivers the outcome of a step. `settle(0, error)` fails the script.
  */
-export const PRELUDE = String.raw`(tell) => {
+export const PRELUDE = String.raw`(send) => {
   'use strict';
   const { parse, stringify } = JSON;
   const open = new Map();
@@ -26,7 +26,7 @@ export const PRELUDE = String.raw`(tell) => {
   const read = (text) => (text.includes('"base64"') ? parse(text, withBytes) : parse(text));
 
   const request = (call, args) => {
-    tell(stringify([call, args]));
+    send(stringify([call, args]));
     return ++count;
   };
   const step = (call, args) =>
@@ -36,7 +36,7 @@ export const PRELUDE = String.raw`(tell) => {
     });
 
   const settle = (number, text) => {
-    if (number === 0) return tell(stringify({ error: described(text) }));
+    if (number === 0) return send(stringify({ error: describe(text) }));
     const { resolve, reject, asked } = open.get(number);
     open.delete(number);
     const { result, error } = read(text);
@@ -86,13 +86,13 @@ export const PRELUDE = String.raw`(tell) => {
   delete globalThis.WeakRef;
   delete globalThis.FinalizationRegistry;
 
-  const described = (error) => {
+  const describe = (error) => {
     if (!(error instanceof Error)) return { name: 'Error', message: printable(error) };
     const lines = String(error.stack).split('\n');
     const stack = lines.filter((line) => /:\d+\)?$/.test(line) && !line.includes('(wn:job')).join('\n');
     // Only the first line of a script that doesn't parse has no function.
-    const place = /^ +at ([^ ]+:\d+:\d+)$/.exec(lines[0]);
-    const message = (place === null ? '' : place[1] + ': ') + error.message;
+    const position = /^ +at ([^ ]+:\d+:\d+)$/.exec(lines[0]);
+    const message = (position === null ? '' : position[1] + ': ') + error.message;
     return { name: String(error.name), message, stack };
   };
   const asResult = (result) => {
@@ -126,7 +126,7 @@ export const PRELUDE = String.raw`(tell) => {
         );
       })
       .then(asResult)
-      .then(tell, (error) => tell(stringify({ error: described(error) })));
+      .then(send, (error) => send(stringify({ error: describe(error) })));
     return settle;
   };
 }`;

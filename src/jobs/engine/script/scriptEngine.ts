@@ -1,10 +1,19 @@
 /** An engine that runs scripts in this process, one at a time. */
-import { Evicted } from '../evicted.js';
-import { ENGINE_BYTES_MAX, ENGINE_SCRIPTS_MAX, ENGINE_YIELD_MS } from '../limits.js';
-import { ScriptVm, type Tools } from './scriptVm.js';
-import type { Engine, Execution, Recorded, Start, Turn } from '../types.js';
+import {
+  EvictedError,
+  type Engine,
+  type Execution,
+  type RecordedStep,
+  type ExecutionStart,
+  type Turn,
+} from '../engine.js';
+import { ENGINE_BYTES_MAX, ENGINE_SCRIPTS_MAX } from '../limits.js';
+import { ScriptVm, type VmTools } from './scriptVm.js';
 
-export interface EngineTools extends Tools {
+/** After computing for so long, the process pauses to read its messages. */
+const ENGINE_YIELD_MS = 200;
+
+export interface EngineTools extends VmTools {
   /** Lets the process do other work. */
   readonly pause: () => Promise<void>;
   /** Scripts that it keeps in memory. */
@@ -19,35 +28,35 @@ export class ScriptEngine implements Engine {
 
   constructor(private readonly tools: EngineTools) {}
 
-  async start(start: Start): Promise<Execution> {
-    const { vm, first } = await this.alone(async () => {
+  async start(start: ExecutionStart): Promise<Execution> {
+    const { vm, first } = await this.enqueue(async () => {
       const created = await ScriptVm.create(start, this.tools);
       return { vm: created, first: await this.run(created, start.records) };
     });
     return {
       first,
       next: (records) =>
-        this.alone(() => {
-          if (!this.vms.has(vm)) throw new Evicted();
+        this.enqueue(() => {
+          if (!this.vms.has(vm)) throw new EvictedError();
           return this.run(vm, records);
         }),
-      snapshot: () => this.alone(() => (this.vms.has(vm) ? vm.snapshot() : null)),
-      close: () => this.alone(() => this.remove(vm)),
+      snapshot: () => this.enqueue(() => (this.vms.has(vm) ? vm.snapshot() : null)),
+      close: () => this.enqueue(() => this.remove(vm)),
     };
   }
 
   async close(): Promise<void> {
-    await this.alone(() => [...this.vms.keys()].forEach((vm) => this.remove(vm)));
+    await this.enqueue(() => [...this.vms.keys()].forEach((vm) => this.remove(vm)));
   }
 
   /** Runs the tasks one after the other. */
-  private alone<T>(task: () => T | Promise<T>): Promise<T> {
+  private enqueue<T>(task: () => T | Promise<T>): Promise<T> {
     const done = this.last.then(task);
     this.last = done.catch(() => undefined);
     return done;
   }
 
-  private async run(vm: ScriptVm, records: readonly Recorded[]): Promise<Turn> {
+  private async run(vm: ScriptVm, records: readonly RecordedStep[]): Promise<Turn> {
     const { cpuMs, pause } = this.tools;
     let pausedAtMs = cpuMs();
     let early: Turn | null = null;
@@ -60,13 +69,13 @@ export class ScriptEngine implements Engine {
     }
     const turn = early ?? vm.turn();
     this.forget(vm);
-    if (turn.state === 'waits') this.keep(vm);
+    if (turn.state === 'waits') this.retain(vm);
     else vm.dispose();
     return turn;
   }
 
   /** Keeps the script in memory, and removes others if there are too many. */
-  private keep(vm: ScriptVm): void {
+  private retain(vm: ScriptVm): void {
     const { scriptsMax = ENGINE_SCRIPTS_MAX } = this.tools;
     this.vms.set(vm, vm.size);
     this.bytes += vm.size;

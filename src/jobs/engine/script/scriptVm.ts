@@ -5,17 +5,21 @@
 import { QuickJS, type JSValueHandle } from 'quickjs-wasi';
 import { utf8 } from '../../../core/bytes.js';
 import { hash } from '../../../core/model/crypto.js';
-import { Evicted } from '../evicted.js';
-import type { Deflate } from '../../../core/ports.js';
-import { divergence } from '../divergence.js';
 import {
-  SCRIPT_BYTES_MAX,
-  SCRIPT_OPEN_STEPS_MAX,
-  SCRIPT_REJECTIONS_WATCHED,
-  SCRIPT_TURN_MS_MAX,
-} from '../limits.js';
-import type { Program, Recorded, Start, Step, Turn } from '../types.js';
-import { Machine, type Guest, type Machines } from './machine.js';
+  EvictedError,
+  type Program,
+  type RecordedStep,
+  type ExecutionStart,
+  type Step,
+  type Turn,
+} from '../engine.js';
+import type { Deflate } from '../../../core/ports.js';
+import { findDivergence } from '../divergence.js';
+import { SCRIPT_BYTES_MAX, SCRIPT_OPEN_STEPS_MAX, SCRIPT_TURN_MS_MAX } from '../limits.js';
+import { Machine, type ScriptHooks, type MachinePool } from './machine.js';
+
+/** Rejections that a script may leave unhandled for a while. Later ones aren't watched. */
+const SCRIPT_REJECTIONS_WATCHED = 1_000;
 
 type Failure = (Turn & { readonly state: 'failed' })['error'];
 type Message =
@@ -26,11 +30,11 @@ type Message =
 /** Steps that only wait. The end of the script abandons them, and awaits all others. */
 const WAITS = new Set(['sleep', 'until', 'ask', 'waitFor']);
 
-export interface Tools {
+export interface VmTools {
   /** The QuickJS build that comes with `quickjs-wasi`. */
   readonly wasm: WebAssembly.Module;
-  readonly machines: Machines;
-  /** Snapshots of one version mean nothing to another. */
+  readonly machines: MachinePool;
+  /** Identifies the QuickJS build and the prelude. A snapshot works only with the same version. */
   readonly version: string;
   /** CPU time of this process, so that a script isn't blamed for a busy or sleeping machine. */
   readonly cpuMs: () => number;
@@ -38,7 +42,7 @@ export interface Tools {
 }
 
 /** The part of a snapshot that isn't in the memory of QuickJS. */
-interface Saved {
+interface SnapshotHeader {
   readonly engine: string;
   /** Where `settle` is in that memory. */
   readonly settle: number;
@@ -48,7 +52,7 @@ interface Saved {
   readonly end: ScriptVm['end'];
 }
 
-export class ScriptVm implements Guest {
+export class ScriptVm implements ScriptHooks {
   private machine!: Machine;
   private settle!: JSValueHandle;
   timeMs: number;
@@ -63,20 +67,20 @@ export class ScriptVm implements Guest {
     readonly [promise: JSValueHandle, reason: JSValueHandle]
   >();
   private crash: (Turn & { readonly state: 'failed' }) | null = null;
-  /** The last step that a turn has told. */
-  private told = 0;
+  /** The last step that a turn has reported. */
+  private lastReportedStep = 0;
   readonly program: Program;
 
   private constructor(
-    private readonly start: Start,
-    private readonly tools: Tools,
+    private readonly start: ExecutionStart,
+    private readonly tools: VmTools,
   ) {
     this.timeMs = start.startMs;
     this.program = start.program;
   }
 
   /** Starts the script, which runs up to its first steps, or restores it. */
-  static async create(start: Start, tools: Tools): Promise<ScriptVm> {
+  static async create(start: ExecutionStart, tools: VmTools): Promise<ScriptVm> {
     const script = new ScriptVm(start, tools);
     if (start.snapshot === undefined) await script.boot();
     else await script.restore(start.snapshot);
@@ -86,7 +90,7 @@ export class ScriptVm implements Guest {
   private async boot(): Promise<void> {
     const { program, seed } = this.start;
     this.machine = await this.tools.machines.take();
-    this.machine.guest = this;
+    this.machine.script = this;
     const seeds = new Uint32Array(
       Uint8Array.from(hash('wn/script-seed/1', utf8(seed))).buffer,
       0,
@@ -104,17 +108,17 @@ export class ScriptVm implements Guest {
     });
   }
 
-  /** Throws `Evicted` for the snapshot of another version. */
+  /** Throws `EvictedError` for the snapshot of another version. */
   private async restore(bytes: Uint8Array): Promise<void> {
     const plain = this.tools.deflate.inflateRaw(bytes, 2 * SCRIPT_BYTES_MAX);
-    if (plain === null) throw new Evicted();
-    const room = new DataView(plain.buffer, plain.byteOffset).getUint32(0);
-    const head = Buffer.from(plain.subarray(4, 4 + room)).toString();
-    const { engine, settle, timeMs, count, open, end } = JSON.parse(head) as Saved;
-    if (engine !== this.tools.version) throw new Evicted();
-    const memory = QuickJS.deserializeSnapshot(plain.subarray(4 + room));
+    if (plain === null) throw new EvictedError();
+    const headerLength = new DataView(plain.buffer, plain.byteOffset).getUint32(0);
+    const head = Buffer.from(plain.subarray(4, 4 + headerLength)).toString();
+    const { engine, settle, timeMs, count, open, end } = JSON.parse(head) as SnapshotHeader;
+    if (engine !== this.tools.version) throw new EvictedError();
+    const memory = QuickJS.deserializeSnapshot(plain.subarray(4 + headerLength));
     this.machine = await Machine.restore(this.tools.wasm, memory);
-    this.machine.guest = this;
+    this.machine.script = this;
     this.settle = this.machine.vm.importHandle(settle);
     [this.timeMs, this.count, this.end] = [timeMs, count, end];
     for (const step of open) this.open.set(step.step, step);
@@ -125,16 +129,16 @@ export class ScriptVm implements Guest {
     if (this.rejections.size > 0) return null;
     const { timeMs, count, end } = this;
     const { vm } = this.machine;
-    const saved: Saved = {
+    const saved: SnapshotHeader = {
       engine: this.tools.version,
       settle: vm.exportHandle(this.settle),
       ...{ timeMs, count, end, open: [...this.open.values()] },
     };
     const head = utf8(JSON.stringify(saved));
-    const room = Buffer.alloc(4);
-    room.writeUInt32BE(head.byteLength);
+    const headerLength = Buffer.alloc(4);
+    headerLength.writeUInt32BE(head.byteLength);
     const memory = QuickJS.serializeSnapshot(vm.snapshot());
-    return this.tools.deflate.deflateRaw(Buffer.concat([room, head, memory]));
+    return this.tools.deflate.deflateRaw(Buffer.concat([headerLength, head, memory]));
   }
 
   /** Memory that the script holds, in bytes. */
@@ -143,7 +147,7 @@ export class ScriptVm implements Guest {
   }
 
   dispose(): void {
-    if (this.crash === null) this.tools.machines.leave(this.machine);
+    if (this.crash === null) this.tools.machines.release(this.machine);
   }
 
   isLate(): boolean {
@@ -151,9 +155,9 @@ export class ScriptVm implements Guest {
   }
 
   /** Delivers one outcome. Returns a turn if the script ended or diverged there. */
-  deliver(recorded: Recorded): Turn | null {
+  deliver(recorded: RecordedStep): Turn | null {
     const { step, call, timeMs, result, error } = recorded;
-    const diverged = divergence(recorded, this.open.get(step));
+    const diverged = findDivergence(recorded, this.open.get(step));
     if (diverged !== null) return diverged;
     this.open.delete(step);
     if (call === 'log') return null;
@@ -174,9 +178,9 @@ export class ScriptVm implements Guest {
     const { end } = this;
     const steps = [...this.open.values()].filter(({ call }) => end === null || !WAITS.has(call));
     if (steps.length > 0) {
-      const fresh = steps.filter(({ step }) => step > this.told);
-      this.told = this.count;
-      return { state: 'waits', steps: fresh };
+      const newSteps = steps.filter(({ step }) => step > this.lastReportedStep);
+      this.lastReportedStep = this.count;
+      return { state: 'waits', steps: newSteps };
     }
     if (end === null) {
       const message = 'the script waits for a promise that no step of its job can settle';
@@ -195,11 +199,11 @@ export class ScriptVm implements Guest {
       begin(vm);
       vm.executePendingJobs();
     } catch (error) {
-      this.crash ??= { state: 'failed', error: crashOf(error) };
+      this.crash ??= { state: 'failed', error: toScriptFailure(error) };
     }
   }
 
-  hear(text: string): void {
+  onMessage(text: string): void {
     const message = JSON.parse(text) as Message;
     if (!('length' in message)) {
       this.end = message;
@@ -214,7 +218,7 @@ export class ScriptVm implements Guest {
     }
   }
 
-  rejected(promise: JSValueHandle, reason: JSValueHandle, isHandled: boolean): void {
+  onRejection(promise: JSValueHandle, reason: JSValueHandle, isHandled: boolean): void {
     const key = promise.identity;
     if (isHandled) {
       for (const handle of this.rejections.get(key) ?? []) handle.dispose();
@@ -235,7 +239,7 @@ export class ScriptVm implements Guest {
   }
 }
 
-function crashOf(error: unknown): Failure {
+function toScriptFailure(error: unknown): Failure {
   const message = error instanceof Error ? error.message : String(error);
   if (message === 'interrupted') {
     return {

@@ -4,6 +4,7 @@
  *
  * All values are JSON. `undefined` becomes `null`, and bytes travel as `{ base64: '…' }`.
  */
+import { WnError } from '../../core/errors.js';
 
 /**
  * A program as it was submitted: its source and that of its imports by path. `entry` is one of the
@@ -29,7 +30,7 @@ export interface Step {
  * A step with its outcome. The engine delivers outcomes to the script in the order of their list. All
  * promises that follow from one outcome run before the next.
  */
-export interface Recorded extends Step {
+export interface RecordedStep extends Step {
   readonly timeMs: number;
   readonly result?: unknown;
   readonly error?: {
@@ -39,12 +40,12 @@ export interface Recorded extends Step {
   };
 }
 
-export interface Start {
+export interface ExecutionStart {
   readonly program: Program;
   /** For `Math.random()`. Each job has its own, which never changes. */
   readonly seed: string;
   readonly startMs: number;
-  readonly records: readonly Recorded[];
+  readonly records: readonly RecordedStep[];
   /** A saved execution. `records` has only what it hasn't seen. */
   readonly snapshot?: Uint8Array;
 }
@@ -69,7 +70,7 @@ export type Turn =
 export interface Execution {
   /** After a replay: the steps that have no record yet. */
   readonly first: Turn;
-  next(records: readonly Recorded[]): Promise<Turn>;
+  next(records: readonly RecordedStep[]): Promise<Turn>;
   /** Saves the script in between two turns. Null if that isn't possible. */
   snapshot?(): Promise<Uint8Array | null>;
   /** Frees the script's memory. A later `start` continues it from its records. */
@@ -78,6 +79,30 @@ export interface Execution {
 
 export interface Engine {
   /** Resolves with the first turn. `signal` ends a compiled module that computes for long. */
-  start(start: Start, signal?: AbortSignal): Promise<Execution>;
+  start(start: ExecutionStart, signal?: AbortSignal): Promise<Execution>;
   close(): Promise<void>;
+}
+
+/** Thrown by `next` if the script was removed from memory. It can start again from its records. */
+export class EvictedError extends WnError {
+  constructor() {
+    super('failed', 'the script is no longer in memory');
+  }
+}
+
+const MODULE = /\.wasm$/i;
+
+export function isModule(path: string): boolean {
+  return MODULE.test(path);
+}
+
+/** An engine that passes each program on to the engine for its kind. */
+export function programEngine(scripts: Engine, modules: Engine): Engine {
+  return {
+    start: (start, signal) =>
+      (isModule(start.program.entry) ? modules : scripts).start(start, signal),
+    close: async () => {
+      await Promise.all([scripts.close(), modules.close()]);
+    },
+  };
 }

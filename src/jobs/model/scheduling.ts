@@ -1,8 +1,8 @@
 /** Selects the next job for a worker, and explains what the others wait for. */
-import { isLost, isOver, type Job } from './job.js';
+import { isLost, isFinished, type Job } from './job.js';
 
 /** The reason why a job can't start yet. */
-export type Wait =
+export type WaitReason =
   | { readonly for: 'worker' }
   | { readonly for: 'time'; readonly untilMs: number }
   /** Another job that hasn't ended. */
@@ -13,12 +13,16 @@ export type Wait =
   | { readonly for: 'job'; readonly name: string };
 
 /** Null if a worker can take the job now, or if it has ended. */
-export function waitOf(job: Job, find: (name: string) => Job | null, nowMs: number): Wait | null {
-  if (isOver(job)) return null;
+export function waitReason(
+  job: Job,
+  find: (name: string) => Job | null,
+  nowMs: number,
+): WaitReason | null {
+  if (isFinished(job)) return null;
   if (job.claimed) return { for: 'worker' };
   if (isLost(job)) return null;
   const isEarly = job.dueMs !== null && job.dueMs > nowMs;
-  if (job.state === 'waiting') return isScriptWaiting(job, isEarly);
+  if (job.state === 'waiting') return scriptWaitReason(job, isEarly);
   if (isEarly) return { for: 'time', untilMs: job.dueMs };
   for (const [name, id] of Object.entries(job.after)) {
     const before = find(name);
@@ -27,8 +31,8 @@ export function waitOf(job: Job, find: (name: string) => Job | null, nowMs: numb
   return null;
 }
 
-/** A script goes on at the first event that it waits for. */
-function isScriptWaiting({ woken, wake, dueMs }: Job, isEarly: boolean): Wait | null {
+/** A script resumes at the first of the events that it waits for. */
+function scriptWaitReason({ woken, wake, dueMs }: Job, isEarly: boolean): WaitReason | null {
   if (woken || (dueMs !== null && !isEarly)) return null;
   if (wake?.question != null) return { for: 'answer', question: wake.question };
   for (const name in wake?.jobs) return { for: 'end', name };
@@ -38,7 +42,7 @@ function isScriptWaiting({ woken, wake, dueMs }: Job, isEarly: boolean): Wait | 
 }
 
 /** Jobs of a queue that a worker can take now, by priority and then by age. */
-export function takeable(
+export function dueJobs(
   jobs: Iterable<Job>,
   find: (name: string) => Job | null,
   queue: string,
@@ -46,7 +50,8 @@ export function takeable(
 ): readonly Job[] {
   const due: Job[] = [];
   for (const job of jobs) {
-    if (!isOver(job) && job.queue === queue && waitOf(job, find, nowMs) === null) due.push(job);
+    if (!isFinished(job) && job.queue === queue && waitReason(job, find, nowMs) === null)
+      due.push(job);
   }
   return due.sort(
     (a, b) =>
@@ -55,10 +60,10 @@ export function takeable(
 }
 
 /**
- * Mixes the first `count` jobs within each priority, so that racing workers don't all want the same.
+ * Shuffles the first `count` jobs within each priority, so that racing workers don't all pick the same job.
  * `below(n)` is a random number from 0 to n − 1.
  */
-export function mixed<T extends { readonly job: Pick<Job, 'priority'> }>(
+export function shuffleWithinPriority<T extends { readonly job: Pick<Job, 'priority'> }>(
   due: readonly T[],
   count: number,
   below: (n: number) => number,

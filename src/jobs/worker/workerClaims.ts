@@ -12,7 +12,7 @@ import { sleep } from '../../core/retry.js';
 import { key, type Key } from '../../repo/index/tables.js';
 import type { Replica } from '../../repo/replica.js';
 import { endOfClaim } from '../../app/group/events.js';
-import { fieldOf, findJob, nameOfJob, type FoundJob } from '../client/load.js';
+import { readJobField, findJob, nameOfJob, type FoundJob } from '../client/load.js';
 import { rethrowIfBug } from '../../app/workspace/failure.js';
 import { openLedger } from '../../app/workspace/ledger.js';
 
@@ -20,70 +20,70 @@ import { openLedger } from '../../app/workspace/ledger.js';
 const FOLDER = 'workers';
 const WORKERS_MAX = 1_000;
 
-export type HeldClaim = Pick<FoldedClaim, 'token' | 'entry'>;
+export type WorkerClaim = Pick<FoldedClaim, 'token' | 'entry'>;
 
-export class HeldClaims {
-  private readonly claims = new Set<HeldClaim>();
+export class WorkerClaims {
+  private readonly claims = new Set<WorkerClaim>();
   private saving: Promise<void> | null = null;
 
   private constructor(
     private readonly replica: Replica,
-    private readonly place: number,
+    private readonly number: number,
     private readonly release: () => void,
     /** Claims of dead processes that still have to be taken over. */
-    private inherited: readonly HeldClaim[],
+    private inherited: readonly WorkerClaim[],
   ) {}
 
-  /** Takes the first free place. The operating system frees it when this process ends. */
-  static async open(replica: Replica): Promise<HeldClaims> {
-    for (let place = 1; place <= WORKERS_MAX; place++) {
-      const release = await replica.ports.storage.lock(lockOf(place));
+  /** Takes the first free worker number, by its lock. The system frees the lock when this process ends. */
+  static async open(replica: Replica): Promise<WorkerClaims> {
+    for (let number = 1; number <= WORKERS_MAX; number++) {
+      const release = await replica.ports.storage.lock(lockOf(number));
       if (release === null) continue;
-      return new HeldClaims(replica, place, release, claimsAt(replica, place));
+      return new WorkerClaims(replica, number, release, claimsAt(replica, number));
     }
-    throw new Error(`bug: more than ${WORKERS_MAX} workers`);
+    throw new Error(`bug: all ${WORKERS_MAX} worker locks of this copy are held`);
   }
 
   /** The claims that processes of this copy held when they died. Returns each only once. */
-  async orphaned(): Promise<readonly HeldClaim[]> {
+  async orphaned(): Promise<readonly WorkerClaim[]> {
     const { storage } = this.replica.ports;
-    const left = [...this.inherited];
+    const orphans = [...this.inherited];
     this.inherited = [];
-    if (left.length > 0) write(this.replica, this.place, [...this.claims]);
+    if (orphans.length > 0) write(this.replica, this.number, [...this.claims]);
     for (const lock of await storage.list(FOLDER)) {
-      const place = Number(/(\d+)\.lock$/.exec(lock)?.[1]);
-      const release = place === this.place ? null : await storage.lock(lock);
+      const number = Number(/(\d+)\.lock$/.exec(lock)?.[1]);
+      const release = number === this.number ? null : await storage.lock(lock);
       if (release === null) continue;
       try {
-        const claims = claimsAt(this.replica, place);
-        left.push(...claims);
-        // Each write wakes the idle workers of this copy.
-        if (claims.length > 0) write(this.replica, place, []);
+        const claims = claimsAt(this.replica, number);
+        orphans.push(...claims);
+        // Skips needless writes, because each makes the other processes of this copy poll.
+        if (claims.length > 0) write(this.replica, number, []);
       } finally {
         release();
       }
     }
-    return left;
+    return orphans;
   }
 
   /** Makes `orphaned` return a claim again, here or in the next worker. */
-  putBack(claim: HeldClaim): Promise<void> {
+  putBack(claim: WorkerClaim): Promise<void> {
     this.inherited = [...this.inherited, claim];
     return this.save();
   }
 
-  add(claim: HeldClaim): Promise<void> {
+  add(claim: WorkerClaim): Promise<void> {
     this.claims.add(claim);
     return this.save();
   }
 
-  remove(claim: HeldClaim): Promise<void> {
+  remove(claim: WorkerClaim): Promise<void> {
     this.claims.delete(claim);
     return this.save();
   }
 
   close(): void {
-    write(this.replica, this.place, this.inherited);
+    write(this.replica, this.number, this.inherited);
     this.release();
   }
 
@@ -92,7 +92,7 @@ export class HeldClaims {
     this.saving ??= sleep(this.replica.ports.clock, 0)
       .then(() => {
         this.saving = null;
-        write(this.replica, this.place, [...this.claims, ...this.inherited]);
+        write(this.replica, this.number, [...this.claims, ...this.inherited]);
       })
       .catch((error: unknown) => void rethrowIfBug(error));
     return this.saving;
@@ -101,7 +101,7 @@ export class HeldClaims {
 
 /**
  * The result that a worker stored when it released the claim of this entry. Null if the claim ended
- * in another way, or if the job has gone on since.
+ * in another way, or if the job has changed since.
  */
 export async function resultOfClaim(
   replica: Replica,
@@ -114,32 +114,32 @@ export async function resultOfClaim(
   const name = end === null ? null : nameOfJob(replica, end.node);
   const found = name === null ? null : findJob(replica, name);
   if (found === null || found.decidedAt !== end?.index) return null;
-  const [exit, reason] = ['exit', 'reason'].map((key) => fieldOf(replica, found.node, key));
+  const [exit, reason] = ['exit', 'reason'].map((key) => readJobField(replica, found.node, key));
   return { found, result: { state: found.job.state, exit, reason } };
 }
 
-/** Earlier versions stored only tokens. Their workers' results count as reported. */
-type Stored = readonly [place: string, tokens: readonly number[], entries?: readonly number[]];
+/** Without `entries`, as in older indexes, the results count as reported. */
+type Stored = readonly [copy: string, tokens: readonly number[], entries?: readonly number[]];
 
-function lockOf(place: number): string {
-  return `${FOLDER}/${place}.lock`;
+function lockOf(number: number): string {
+  return `${FOLDER}/${number}.lock`;
 }
 
-function keyOf(place: number): Key {
-  return key.meta(`worker ${place}`);
+function keyOf(number: number): Key {
+  return key.meta(`worker ${number}`);
 }
 
-function write({ ports, tables }: Replica, place: number, claims: readonly HeldClaim[]): void {
+function write({ ports, tables }: Replica, number: number, claims: readonly WorkerClaim[]): void {
   const [tokens, entries] = [claims.map(({ token }) => token), claims.map(({ entry }) => entry)];
   const stored: Stored = [ports.placeMark, tokens, entries];
-  tables.mark(keyOf(place), utf8(JSON.stringify(stored)));
+  tables.mark(keyOf(number), utf8(JSON.stringify(stored)));
 }
 
 /** None if the index came with a copy of the folder, since the original's worker may be alive. */
-function claimsAt({ ports, tables }: Replica, at: number): readonly HeldClaim[] {
-  const bytes = tables.get(keyOf(at));
+function claimsAt({ ports, tables }: Replica, number: number): readonly WorkerClaim[] {
+  const bytes = tables.get(keyOf(number));
   if (bytes === undefined) return [];
-  const [place, tokens, entries] = JSON.parse(Buffer.from(bytes).toString()) as Stored;
-  if (place !== ports.placeMark) return [];
+  const [copy, tokens, entries] = JSON.parse(Buffer.from(bytes).toString()) as Stored;
+  if (copy !== ports.placeMark) return [];
   return tokens.map((token, n) => ({ token, entry: entries?.[n] ?? Infinity }));
 }

@@ -3,17 +3,17 @@
  * jobs takes longer the more there are, so an update reads only those that have changed.
  */
 import type { NodeId } from '../../core/model/ids.js';
-import { isOver, type Job } from '../model/job.js';
+import { isFinished, type Job } from '../model/job.js';
 import type { Replica } from '../../repo/replica.js';
-import { findJob, hasEnded, jobsIn, nameOfJob, type FoundJob } from './load.js';
+import { findJob, hasEnded, jobsIn, nameOfJob, type FoundJob } from '../client/load.js';
 
 export class JobList {
   private readonly known = new Map<string, FoundJob>();
   /** The known scripts that wait for a file or another job. */
   readonly waiting = new Map<string, FoundJob>();
   private readonly names = new Map<NodeId, string>();
-  /** The names of jobs that were read, or have ended, since `news` was last called. */
-  private readonly fresh = new Set<string>();
+  /** The names of jobs that were read, or have ended, since `takeChanged` was last called. */
+  private readonly changedNames = new Set<string>();
 
   constructor(private readonly replica: Replica) {}
 
@@ -21,7 +21,7 @@ export class JobList {
     return this.known.values();
   }
 
-  /** True if this is the latest that was read of an open job. */
+  /** True if the job is still open and hasn't been read again since `found`. */
   has(found: FoundJob): boolean {
     return this.known.get(found.job.name) === found;
   }
@@ -30,14 +30,14 @@ export class JobList {
     return this.known.size === 0;
   }
 
-  get hasNews(): boolean {
-    return this.fresh.size > 0;
+  get hasChanges(): boolean {
+    return this.changedNames.size > 0;
   }
 
   /** The jobs that were read since the last call. */
-  news(): readonly FoundJob[] {
-    const names = [...this.fresh];
-    this.fresh.clear();
+  takeChanged(): readonly FoundJob[] {
+    const names = [...this.changedNames];
+    this.changedNames.clear();
     return names.flatMap((name) => this.known.get(name) ?? []);
   }
 
@@ -51,22 +51,22 @@ export class JobList {
   }
 
   /** Yields the jobs that workers may run. */
-  *sound(): Generator<Job> {
-    for (const { job, fault } of this.known.values()) if (fault === null) yield job;
+  *runnable(): Generator<Job> {
+    for (const { job, refusal } of this.known.values()) if (refusal === null) yield job;
   }
 
   /** Finds jobs that have ended, too. Null for one that workers may not run. */
-  readonly soundNamed = (name: string): Job | null => {
+  readonly findRunnable = (name: string): Job | null => {
     const found = this.find(name);
-    return found?.fault === null ? found.job : null;
+    return found?.refusal === null ? found.job : null;
   };
 
-  /** Keeps what it finds: a job that waits in vain asks for the one before it at each look. */
+  /** Caches ended jobs, too: a job that comes after a failed one looks it up at each search. */
   find(name: string): FoundJob | null {
     const known = this.known.get(name);
     if (known !== undefined) return known;
     const found = findJob(this.replica, name);
-    if (found !== null) this.keep(found);
+    if (found !== null) this.remember(found);
     return found;
   }
 
@@ -96,7 +96,7 @@ export class JobList {
       }
       if (name !== null) names.add(name);
     }
-    // A script that waits for another job goes on when that ends.
+    // A script that waits for another job resumes when that job ends.
     for (const [name, { job }] of this.waiting) {
       for (const other in job.wake?.jobs) if (names.has(other) || gone.has(other)) names.add(name);
     }
@@ -112,13 +112,13 @@ export class JobList {
   }
 
   put(found: FoundJob): void {
-    if (isOver(found.job)) this.forget(found.job.name);
-    else this.keep(found);
+    if (isFinished(found.job)) this.forget(found.job.name);
+    else this.remember(found);
   }
 
-  private keep(found: FoundJob): void {
+  private remember(found: FoundJob): void {
     const { name, wake } = found.job;
-    this.fresh.add(name);
+    this.changedNames.add(name);
     this.known.set(name, found);
     this.names.set(found.node, name);
     if (wake !== null && wake.files.length + Object.keys(wake.jobs).length > 0) {
@@ -127,7 +127,7 @@ export class JobList {
   }
 
   private forget(name: string): void {
-    this.fresh.add(name);
+    this.changedNames.add(name);
     const known = this.known.get(name);
     if (known === undefined) return;
     this.names.delete(known.node);
@@ -135,7 +135,7 @@ export class JobList {
     this.waiting.delete(name);
     for (const before in known.job.after) {
       const ended = this.known.get(before);
-      if (ended !== undefined && isOver(ended.job)) this.forget(before);
+      if (ended !== undefined && isFinished(ended.job)) this.forget(before);
     }
   }
 }

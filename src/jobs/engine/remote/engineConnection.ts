@@ -1,0 +1,120 @@
+/** A connection to one engine, which runs scripts in the order of their requests. */
+import type { Clock, SecureChannel } from '../../../core/ports.js';
+import { ENGINE_SILENT_MS_MAX } from '../limits.js';
+import { MessageStream, type FromEngine, type ToEngine } from './messages.js';
+
+export interface EngineConnectionOptions {
+  readonly clock: Clock;
+  readonly silentMsMax?: number;
+}
+
+/** The engine ended or was given up before it answered. */
+export class EngineEndedError extends Error {
+  /** `isBlamed`: the engine was working on this request. `refused`: why it refused this worker. */
+  constructor(
+    readonly isBlamed: boolean,
+    readonly refused: string | null = null,
+  ) {
+    super('the engine ended');
+  }
+}
+
+export type EngineResponse = Extract<FromEngine, { readonly id: number }>;
+
+interface PendingRequest {
+  /** A compiled module has a thread of its own, so it seldom crashes the engine. */
+  readonly isModule: boolean;
+  readonly resolve: (answer: EngineResponse) => void;
+  readonly reject: (error: EngineEndedError) => void;
+}
+
+export class EngineConnection {
+  isOpen = true;
+  /** The number of scripts that this engine holds for us. */
+  load = 0;
+  private readonly messages: MessageStream<ToEngine, FromEngine>;
+  /** Requests without an answer, the oldest first. */
+  private readonly pending = new Map<number, PendingRequest>();
+  private cancelTimeout: () => void = () => undefined;
+  private refused: string | null = null;
+  private resolveReady: () => void = () => undefined;
+  private rejectReady: (error: Error) => void = () => undefined;
+
+  /** `giveUp` ends the engine or the connection to it, whatever it is doing. */
+  constructor(
+    private readonly channel: SecureChannel,
+    private readonly giveUp: () => void,
+    private readonly options: EngineConnectionOptions,
+  ) {
+    this.messages = new MessageStream(channel);
+    void this.listen();
+  }
+
+  /** Call this at once. Rejects if the engine ends or is silent for long before its first message. */
+  ready(): Promise<void> {
+    this.startTimeout();
+    return new Promise(
+      (resolve, reject) => ([this.resolveReady, this.rejectReady] = [resolve, reject]),
+    );
+  }
+
+  /** Throws `EngineEndedError`. */
+  request(message: ToEngine, isModule: boolean): Promise<EngineResponse> {
+    return new Promise((resolve, reject) => {
+      if (!this.isOpen) return reject(new EngineEndedError(false, this.refused));
+      this.pending.set(message.id, { isModule, resolve, reject });
+      if (this.pending.size === 1) this.resetTimeout();
+      this.send(message);
+    });
+  }
+
+  /** Sends a message without waiting for a response. */
+  send(message: ToEngine): void {
+    if (this.isOpen) this.messages.send(message).catch(() => this.end());
+  }
+
+  async close(): Promise<void> {
+    if (this.isOpen) await this.channel.close().catch(() => undefined);
+    this.end();
+  }
+
+  private async listen(): Promise<void> {
+    try {
+      for await (const message of this.messages.received()) {
+        this.resolveReady();
+        if ('refused' in message) {
+          this.refused = message.refused;
+        } else if ('id' in message) {
+          this.pending.get(message.id)?.resolve(message);
+          this.pending.delete(message.id);
+        }
+        this.resetTimeout();
+      }
+    } catch {
+      // `end` rejects the pending requests.
+    }
+    this.end();
+  }
+
+  private resetTimeout(): void {
+    this.cancelTimeout();
+    if (this.pending.size > 0) this.startTimeout();
+  }
+
+  private startTimeout(): void {
+    const { clock, silentMsMax = ENGINE_SILENT_MS_MAX } = this.options;
+    this.cancelTimeout = clock.after(silentMsMax, () => this.end());
+  }
+
+  private end(): void {
+    if (!this.isOpen) return;
+    this.isOpen = false;
+    this.cancelTimeout();
+    this.giveUp();
+    this.rejectReady(new Error('it ended at once'));
+    const all = [...this.pending.values()];
+    const blamed = all.find(({ isModule }) => !isModule) ?? all[0];
+    for (const one of all) one.reject(new EngineEndedError(one === blamed, this.refused));
+    this.pending.clear();
+  }
+}
