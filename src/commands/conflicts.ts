@@ -11,10 +11,9 @@ import {
   type PlaceResult,
 } from '../app/results/conflict.js';
 import { counted } from '../app/results/counted.js';
-import { pageOf, type Page } from '../app/results/paging.js';
+import { compareKeys, isSortKey, pageOf, type Page, type SortKey } from '../app/results/paging.js';
 import type { Repository } from '../app/workspace/repository.js';
 import { committerOf } from '../app/strong/commitLevel.js';
-import { compareKeys, isSortKey, type SortKey } from '../app/rights/sorting.js';
 import { listConflicts, type Conflict } from '../tree/conflicts/conflicts.js';
 import { resolveConflicts, type Choice, type ResolveRequest } from '../tree/conflicts/resolve.js';
 import { levelFlags } from '../cli/options/groupFlags.js';

@@ -1,10 +1,10 @@
 /** Reverts an undo. */
 import { WnCommand, type Outcome, type TextOutput } from '../cli/command.js';
-import { undoneResult, type UndoneResult } from '../app/results/undone.js';
+import { undoneResult, type UndoneResult } from '../app/results/committed.js';
 import { tokenFlag } from '../cli/options/groupFlags.js';
 import { ownCommits } from '../app/strong/commitLevel.js';
 import { redo } from '../tree/history/undo.js';
-import { renderUndone } from '../cli/render/undone.js';
+import { renderUndone } from '../cli/render/committed.js';
 
 export default class Redo extends WnCommand<typeof Redo, UndoneResult> {
   static override readonly summary = 'Take back an undo';

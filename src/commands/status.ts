@@ -17,8 +17,7 @@ import { baseName, isWithin, joinPath, parentPath, isUnder } from '../tree/paths
 import { isIncomplete, unwrittenPaths } from '../tree/write/inStep.js';
 import { dropping } from '../tree/commit/reach.js';
 import type { UncommittedChange, TreeStatus } from '../tree/scan/uncommitted.js';
-import { renderInvalid } from '../cli/render/committed.js';
-import { renderOverridden } from '../cli/render/overridden.js';
+import { renderInvalid, renderOverridden } from '../cli/render/committed.js';
 
 interface StatusResult extends Omit<TreeStatus, 'files' | 'bytes'> {
   readonly clean: boolean;

@@ -2,13 +2,13 @@
 import { Args, WnCommand, WnError, type Outcome, type TextOutput } from '../cli/command.js';
 import type { Repository } from '../app/workspace/repository.js';
 import { resolveRevision } from '../app/results/revision.js';
-import { undoneResult, type UndoneResult } from '../app/results/undone.js';
+import { undoneResult, type UndoneResult } from '../app/results/committed.js';
 import { tokenFlag } from '../cli/options/groupFlags.js';
 import { ownCommits } from '../app/strong/commitLevel.js';
 import { refuseNewestStrong, refuseStrong } from '../app/strong/undoHint.js';
 import type { CommitRef } from '../repo/history/history.js';
 import { undo } from '../tree/history/undo.js';
-import { renderUndone } from '../cli/render/undone.js';
+import { renderUndone } from '../cli/render/committed.js';
 
 export default class Undo extends WnCommand<typeof Undo, UndoneResult> {
   static override readonly summary = 'Take back a commit';

@@ -1,4 +1,4 @@
-/** The result of every command that commits. */
+/** The result of every command that commits, including undo and redo. */
 import { EXIT } from '../../core/errors.js';
 import { showHlc } from '../../core/model/hlc.js';
 import { showId } from '../../core/model/ids.js';
@@ -8,6 +8,9 @@ import { type OverriddenResult } from './overridden.js';
 import { Outcome } from '../workspace/outcome.js';
 import type { InvalidFile } from '../../tree/text/invalid.js';
 import type { Refused } from '../../tree/paths/names.js';
+import type { NotUndone } from '../../tree/history/inverse.js';
+import type { UndoCommit } from '../../tree/history/undo.js';
+import { fieldName } from './operations.js';
 
 export interface CommittedResult {
   /** Null if there was nothing to commit. */
@@ -92,4 +95,31 @@ export function sayPartly(
     waiting > 0 ? `${counted(waiting, 'path')} can’t be written out here yet` : null,
   ].filter((part) => part !== null);
   return parts.length === 0 ? null : `${parts.join(', ')}; the rest is done`;
+}
+
+export interface UndoneResult extends CommittedResult {
+  /** The commit that was undone. For a change that was split over several commits, the last one. */
+  readonly undone: string;
+  readonly notUndone: readonly NotUndoneResult[];
+}
+
+export type NotUndoneResult = Omit<NotUndone, 'field'> & { readonly field?: string };
+
+/** Exit code 3 if some changes couldn't be undone. */
+export function undoneResult(undone: UndoCommit): UndoneResult | Outcome<UndoneResult> {
+  const answered = committedResult(undone);
+  const committed = answered instanceof Outcome ? answered.result : answered;
+  const result: UndoneResult = {
+    ...committed,
+    undone: showId(undone.undone),
+    notUndone: undone.notUndone.map(notUndoneShown),
+  };
+  if (result.notUndone.length === 0) return result;
+  const message = 'some of it has changed since that commit, and stays as it is';
+  const next = 'to take back an older commit, name it: wn undo COMMIT; see wn log';
+  return new Outcome(result, EXIT.partly, result.commit === null ? `${message}; ${next}` : message);
+}
+
+export function notUndoneShown({ path, field, why }: NotUndone): NotUndoneResult {
+  return { path, ...(field && { field: fieldName(field) }), why };
 }

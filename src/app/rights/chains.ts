@@ -6,10 +6,9 @@ import { CAP_DEPTH_MAX } from '../../core/limits.js';
 import { key } from '../../repo/index/tables.js';
 import { isIdPrefix, onlyOne } from '../../repo/prefix.js';
 import type { Replica } from '../../repo/replica.js';
-import { pageOf, type Page, type PageOptions } from '../results/paging.js';
+import { compareKeys, isSortKey, pageOf, type Page, type PageOptions, type SortKey } from '../results/paging.js';
 import { rightResult, widestOf, type RightResult } from '../results/capabilities.js';
 import { Holders, type Holder } from './holders.js';
-import { compareKeys, isSortKey, type SortKey } from './sorting.js';
 
 export interface CapResult extends Holder, RightResult {
   readonly cap: string;

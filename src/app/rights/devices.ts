@@ -8,11 +8,10 @@ import { WnError } from '../../core/errors.js';
 import { key } from '../../repo/index/tables.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Repository } from '../workspace/repository.js';
-import { pageOf, type Page, type PageOptions } from '../results/paging.js';
+import { compareKeys, isSortKey, pageOf, type Page, type PageOptions, type SortKey } from '../results/paging.js';
 import { rightResult, whyNotInForce, widestOf, type RightResult } from '../results/capabilities.js';
 import { allCaps } from './chains.js';
 import { Holders, RECOVERY_KEY } from './holders.js';
-import { compareKeys, isSortKey, type SortKey } from './sorting.js';
 
 export interface DeviceResult {
   readonly device: string;

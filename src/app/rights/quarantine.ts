@@ -15,12 +15,10 @@ import { compareViews } from '../../tree/history/changes.js';
 import { lastPath } from '../../tree/paths/lastPath.js';
 import type { WorkCopy } from '../../tree/commit/workCopy.js';
 import { Outcome } from '../workspace/outcome.js';
-import { committedResult, type CommittedResult } from '../results/committed.js';
+import { committedResult, notUndoneShown, type CommittedResult, type NotUndoneResult } from '../results/committed.js';
 import { fileDiffResult, type FileDiffResult } from '../results/fileDiff.js';
-import { pageOf, type Page, type PageOptions } from '../results/paging.js';
-import { notUndoneShown, type NotUndoneResult } from '../results/undone.js';
+import { compareKeys, isSortKey, pageOf, type Page, type PageOptions, type SortKey } from '../results/paging.js';
 import { eventOf, type AuditEvent } from './audit.js';
-import { compareKeys, isSortKey, type SortKey } from './sorting.js';
 
 export interface QuarantineItem extends AuditEvent {
   /** Current or last paths of the changed files. */

@@ -15,7 +15,7 @@ import { isFieldKey } from '../../tree/fields/field.js';
 import { declaredStrong, whyOwned } from '../../tree/fields/owned.js';
 import { undo } from '../../tree/history/undo.js';
 import { joinPath, parentPath } from '../../tree/paths/names.js';
-import { notUndoneShown } from '../../app/results/undone.js';
+import { notUndoneShown } from '../../app/results/committed.js';
 import { resolveRevision } from '../../app/results/revision.js';
 import { schemaForReading } from '../../app/results/worknode.js';
 import { StrongCommitter } from '../../app/strong/strongCommit.js';

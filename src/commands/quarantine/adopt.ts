@@ -19,8 +19,7 @@ import { resolveRevision } from '../../app/results/revision.js';
 import { tokenFlag } from '../../cli/options/groupFlags.js';
 import { ownCommits } from '../../app/strong/commitLevel.js';
 import type { CommitRef } from '../../repo/history/history.js';
-import { renderNotUndone } from '../../cli/render/undone.js';
-import { renderCommitted } from '../../cli/render/committed.js';
+import { renderCommitted, renderNotUndone } from '../../cli/render/committed.js';
 
 export default class QuarantineAdopt extends WnCommand<typeof QuarantineAdopt, AdoptedResult> {
   static override readonly summary = 'Bring back work that a revocation made void';

@@ -17,11 +17,11 @@ import {
   type DataDocument,
 } from './dataTree.js';
 import { withReplaced, type Merged } from './merged.js';
-import { mergeLines } from './mergeLines.js';
 import { mergeTrees } from './mergeTrees.js';
 import { readJson } from './readJson.js';
 import { readToml } from './readToml.js';
 import { readYaml } from './readYaml.js';
+import { diffByLine } from '../diff/lines.js';
 
 interface Format {
   readonly names: RegExp;
@@ -102,4 +102,43 @@ export function isValidData(path: string, text: string): boolean {
 /** Undefined for texts that aren't parsed here. */
 function formatOf(path: string, length: number): Format | undefined {
   return FORMATS.find(({ names, charsMax }) => names.test(path) && length <= charsMax);
+}
+
+/** An ordinary line merge, as in Git. Null if both sides changed the same or adjacent lines. */
+function mergeLines(base: string, earlier: string, later: string): string | null {
+  const [one, other] = [changesOf(base, earlier), changesOf(base, later)];
+  const parts: string[] = [];
+  let done = 0;
+  for (let [at, otherAt] = [0, 0]; at < one.length || otherAt < other.length;) {
+    const [mine, theirs] = [one[at], other[otherAt]];
+    const isMineNext = theirs === undefined || (mine !== undefined && mine.start <= theirs.start);
+    const change = (isMineNext ? mine : theirs)!;
+    const next = isMineNext ? theirs : mine;
+    if (next !== undefined && next.start <= change.end) {
+      if (next.start !== change.start || next.end !== change.end || next.text !== change.text)
+        return null;
+      at += 1;
+      otherAt += 1;
+    } else if (isMineNext) at += 1;
+    else otherAt += 1;
+    parts.push(base.slice(done, change.start), change.text);
+    done = change.end;
+  }
+  return parts.join('') + base.slice(done);
+}
+
+interface Change {
+  /** Positions in the common version. */
+  readonly start: number;
+  readonly end: number;
+  readonly text: string;
+}
+
+function changesOf(base: string, side: string): readonly Change[] {
+  const { edits, aStarts, bStarts } = diffByLine(base, side);
+  return edits.map(({ aStart, aEnd, bStart, bEnd }) => ({
+    start: aStarts[aStart]!,
+    end: aStarts[aEnd]!,
+    text: side.slice(bStarts[bStart], bStarts[bEnd]),
+  }));
 }

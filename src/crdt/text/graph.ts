@@ -7,7 +7,6 @@
  */
 import { lowerBound } from '../../core/collections.js';
 import { assert } from '../../core/errors.js';
-import { MaxHeap } from './heap.js';
 import { compareHeads, type Head } from './op.js';
 
 export type Version = readonly number[];
@@ -138,4 +137,61 @@ export class EventGraph {
 
 export function sameVersion(a: Version, b: Version): boolean {
   return a.length === b.length && a.every((op, at) => op === b[at]);
+}
+
+/** A binary max-heap of numbers, for walking an op graph from the newest op back. */
+class MaxHeap {
+  readonly #items: number[] = [];
+
+  push(value: number): void {
+    const items = this.#items;
+    let at = items.length;
+    while (at > 0) {
+      const parent = (at - 1) >> 1;
+      const above = items[parent]!;
+      if (above >= value) break;
+      items[at] = above;
+      at = parent;
+    }
+    items[at] = value;
+  }
+
+  pop(): number | undefined {
+    const items = this.#items;
+    const top = items[0];
+    const last = items.pop();
+    if (top === undefined || last === undefined || items.length === 0) return top;
+    let at = 0;
+    for (let child = 1; child < items.length; child = 2 * at + 1) {
+      if (child + 1 < items.length && items[child + 1]! > items[child]!) child += 1;
+      if (items[child]! <= last) break;
+      items[at] = items[child]!;
+      at = child;
+    }
+    items[at] = last;
+    return top;
+  }
+}
+
+/**
+ * The order in which the walker replays the ops from number `from` on. Any causal order gives the
+ * same text. This one follows each branch to its end before it starts the next, because switching
+ * branches costs as much as the branch is long.
+ */
+export function replayOrder(graph: EventGraph, from: number): number[] {
+  const isDone = new Uint8Array(graph.size - from);
+  const order: number[] = [];
+  const path = [...graph.heads];
+  for (let op = path.at(-1); op !== undefined; op = path.at(-1)) {
+    const missing = graph.parents(op).find((parent) => parent >= from && !isDone[parent - from]);
+    if (missing !== undefined) {
+      path.push(missing);
+      continue;
+    }
+    path.pop();
+    if (op < from || isDone[op - from]) continue;
+    isDone[op - from] = 1;
+    order.push(op);
+  }
+  return order;
 }

@@ -12,7 +12,7 @@ import type { Edited } from '../../crdt/text/merged.js';
 import { sameHeads, type Head, type TextOp } from '../../crdt/text/op.js';
 import type { OpenClash } from '../../crdt/text/clashes.js';
 import type { History } from '../history/history.js';
-import { decodeClashes, encodeClashes } from '../index/clashes.js';
+import { decodeClashes, encodeClashes } from '../index/records.js';
 import { key, type Tables } from '../index/tables.js';
 import { touchesOf } from '../index/touches.js';
 import type { DocumentHeads, NodeRecord } from './node.js';

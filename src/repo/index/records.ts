@@ -2,25 +2,12 @@
  * Record layouts of the index's tables. After a change here, increase INDEX_VERSION; the index is
  * then rebuilt.
  */
-import {
-  asUint,
-  decodeCanonical,
-  encodeCanonical,
-  asBytes,
-  asUint64,
-} from '../../core/encoding/canonical.js';
+import { asBytes, asUint, asUint64, decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
 import { fromHex, toHex, uintAt, writeUint64 } from '../../core/bytes.js';
 import type { CommitId } from '../../core/model/ids.js';
 import type { RecordPosition } from '../log/segment.js';
-import {
-  id,
-  nullable,
-  plain,
-  record,
-  uint,
-  type Codec,
-  type Decoded,
-} from '../../core/encoding/codec.js';
+import { id, list, nullable, plain, record, text, uint, type Codec, type Decoded } from '../../core/encoding/codec.js';
+import type { OpenClash } from '../../crdt/text/clashes.js';
 
 /** `dead`: not authorised, or revoked since. `held`: needs a newer version, so it isn't folded. */
 export type CommitState = 'live' | 'dead' | 'held';
@@ -151,3 +138,28 @@ export function decodeSeq(bytes: Uint8Array): number {
 }
 
 export const PRESENT = Uint8Array.of(1);
+
+const HEAD = record('op', { log: id('log', 16), seq: uint('seq'), index: uint('index') });
+const CLASH = record('clash', {
+  start: uint('place'),
+  end: uint('place'),
+  lost: text('text'),
+  keptBy: HEAD,
+  lostBy: HEAD,
+});
+const CLASHES: Codec<readonly OpenClash[]> = list('clashes', {
+  encode: ({ range: [start, end], ...clash }) => CLASH.encode({ start, end, ...clash }),
+  decode: (value) => {
+    const { start, end, ...clash } = CLASH.decode(value);
+    return { range: [start, end], ...clash };
+  },
+});
+
+/** A text's open conflicts. */
+export function encodeClashes(clashes: readonly OpenClash[]): Uint8Array {
+  return encodeCanonical(CLASHES.encode(clashes));
+}
+
+export function decodeClashes(bytes: Uint8Array): readonly OpenClash[] {
+  return CLASHES.decode(decodeCanonical(bytes, bytes.byteLength));
+}
