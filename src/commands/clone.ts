@@ -5,7 +5,7 @@ import { counted } from '../app/results/counted.js';
 import { cloneWorkspace, type Joined } from '../app/copies/adopt.js';
 import { cloneAs } from '../app/copies/agent.js';
 import { renderUnwritten } from '../cli/render/committed.js';
-import { renderTakenIn } from '../cli/render/takenIn.js';
+import { renderAdoptedFiles } from '../cli/render/takenIn.js';
 
 export default class Clone extends WnCommand<typeof Clone, Joined> {
   static override readonly summary = 'Make another copy of a workspace';
@@ -78,7 +78,7 @@ export default class Clone extends WnCommand<typeof Clone, Joined> {
     out: TextOutput,
   ): void {
     out.line`cloned ${out.style.bold(name)}: ${counted(commits, 'commit')}, in ${path}`;
-    if (folder !== undefined) renderTakenIn(folder, out);
+    if (folder !== undefined) renderAdoptedFiles(folder, out);
     renderUnwritten(unwritten, out);
     if (note !== undefined) out.line(note);
   }

@@ -1,7 +1,7 @@
 /** Commits changes in the working directory. */
 import { Args, Flags, WnCommand, type Outcome, type TextOutput } from '../cli/command.js';
 import { committedResult, type CommittedResult } from '../app/results/committed.js';
-import { tellOverridden } from '../app/results/overridden.js';
+import { takeUnreportedOverrides } from '../app/results/overridden.js';
 import { commitOnBranch } from '../app/remotes/gitBranch.js';
 import type { ClaimResult } from '../app/claims/claims.js';
 import { committerOf } from '../app/strong/commitLevel.js';
@@ -77,7 +77,7 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
       commit === null
         ? []
         : clashingIn(repository.replica, { log: commit.log, seq: commit.header.seq });
-    const overridden = await tellOverridden(this.context, repository);
+    const overridden = await takeUnreportedOverrides(this.context, repository);
     return committedResult(
       { ...committed, ...(remade > 0 && { remade }) },
       { clashing, overridden },

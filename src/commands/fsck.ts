@@ -2,7 +2,7 @@
 import { EXIT, Flags, Outcome, WnCommand, type TextOutput } from '../cli/command.js';
 import { checkRepository, type Checked } from '../app/copies/maintenance.js';
 import { counted } from '../app/results/counted.js';
-import { renderTakenIn } from '../cli/render/takenIn.js';
+import { renderAdoptedFiles } from '../cli/render/takenIn.js';
 
 export default class Fsck extends WnCommand<typeof Fsck, Checked> {
   static override readonly summary = 'Check the repository for damage';
@@ -38,7 +38,7 @@ export default class Fsck extends WnCommand<typeof Fsck, Checked> {
     for (const { name, message } of result.failed) {
       out.line`${style.yellow('!')} ${name} could not help: ${message}`;
     }
-    if (result.folder !== undefined) renderTakenIn(result.folder, out);
+    if (result.folder !== undefined) renderAdoptedFiles(result.folder, out);
     if (result.ok)
       out.line`whole: ${counted(result.commits, 'commit')} in ${counted(result.logs, 'log')}`;
     out.line`view ${result.viewHash}`;

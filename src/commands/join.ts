@@ -6,7 +6,7 @@ import { joinWorkspace, type Joined } from '../app/copies/adopt.js';
 import { readTicketArgument } from '../app/rights/tickets.js';
 import type { Renewed, Right } from '../app/copies/renewal.js';
 import { renderUnwritten } from '../cli/render/committed.js';
-import { renderTakenIn } from '../cli/render/takenIn.js';
+import { renderAdoptedFiles } from '../cli/render/takenIn.js';
 
 export default class Join extends WnCommand<typeof Join, Joined | Renewed> {
   static override readonly summary = 'Join a workspace with a ticket';
@@ -71,7 +71,7 @@ export default class Join extends WnCommand<typeof Join, Joined | Renewed> {
       out.line`${what} ${out.style.bold(name)}: it may ${rightText(result)}; go on with: wn sync${unless}`;
       for (const right of result.besides) out.line`as before it may ${rightText(right)}`;
     } else out.line`joined ${out.style.bold(name)}: ${counted(commits, 'commit')}, in ${path}`;
-    if (folder !== undefined) renderTakenIn(folder, out);
+    if (folder !== undefined) renderAdoptedFiles(folder, out);
     renderUnwritten(unwritten, out);
     if (note !== undefined) out.line(note);
   }

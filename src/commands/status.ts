@@ -6,7 +6,7 @@ import { remoteStatuses, type RemoteStatus } from '../app/remotes/remotes.js';
 import { listOverridden, type OverriddenResult } from '../app/results/overridden.js';
 import { showMs } from '../app/results/capabilities.js';
 import { shortTime } from '../app/results/authorship.js';
-import { tellEarly, waitingForTime } from '../app/results/clocks.js';
+import { futureCommitWarnings, waitingForTime } from '../app/results/clocks.js';
 import { countUnsettled, groupBrief, type GroupBrief } from '../app/group/summary.js';
 import type { SignedCap } from '../caps/cap.js';
 import { showId } from '../core/model/ids.js';
@@ -15,7 +15,7 @@ import type { Replica } from '../repo/replica.js';
 import { countConflicts } from '../tree/conflicts/conflicts.js';
 import { baseName, isWithin, joinPath, parentPath, isUnder } from '../tree/paths/names.js';
 import { isIncomplete, unwrittenPaths } from '../tree/write/inStep.js';
-import { dropping } from '../tree/commit/reach.js';
+import { discardHint } from '../tree/commit/reach.js';
 import type { UncommittedChange, TreeStatus } from '../tree/scan/uncommitted.js';
 import { renderInvalid, renderOverridden } from '../cli/render/committed.js';
 
@@ -184,7 +184,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     for (const path of waiting.slice(0, WAITING_SHOWN)) {
       const why = incomplete.has(path)
         ? 'its newest content is not here yet; run wn sync with a copy that has it'
-        : `received changes are not in the file yet; ${result.mayCommit ? 'wn commit tries again' : dropping(path, false)}`;
+        : `received changes are not in the file yet; ${result.mayCommit ? 'wn commit tries again' : discardHint(path, false)}`;
       out.line`${style.yellow('!')} ${path}: ${why}`;
     }
     if (waiting.length > WAITING_SHOWN) {
@@ -214,7 +214,7 @@ function waitingIn(replica: Replica): Pick<StatusResult, 'pending' | 'held' | 'e
   const { pending, held } = replica.view.waiting();
   if (pending === 0) return { pending, held };
   const { early, remade } = waitingForTime(replica);
-  const told = early.length > 0 && { early: tellEarly(replica, early) };
+  const told = early.length > 0 && { early: futureCommitWarnings(replica, early) };
   return { pending: pending - remade, held, ...told };
 }
 

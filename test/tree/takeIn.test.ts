@@ -1,7 +1,7 @@
 /** A folder with files joins a workspace: the results, and that a kill loses no file. */
 import assert from 'node:assert/strict';
 import { parseActs } from '../../src/caps/acts.js';
-import { beginTakingIn, endTakingIn, type TakenIn } from '../../src/tree/commit/takeIn.js';
+import { beginAdoptingFiles, endAdoptingFiles, type AdoptedFiles } from '../../src/tree/commit/takeIn.js';
 import { ReplicaStore } from '../../src/sync/replicaStore.js';
 import type { Device } from '../simulation/device.js';
 import { Dead } from '../simulation/fuse.js';
@@ -24,7 +24,7 @@ async function joined(
     await ann.work.commit({ message: null });
   }
   world.passTime();
-  await beginTakingIn(bea.ports.storage, 'bea');
+  await beginAdoptingFiles(bea.ports.storage, 'bea');
   await world.exchange(new ReplicaStore(bea.replica), new ReplicaStore(ann.replica), bea.clock);
   return [ann, bea];
 }
@@ -34,17 +34,17 @@ async function takenIn(
   files: Files,
 ): Promise<{
   readonly files: Files;
-  readonly told: TakenIn | null;
+  readonly told: AdoptedFiles | null;
   readonly edited: readonly string[];
 }> {
   const [, bea] = await joined(versions, files);
   await bea.work.updateFiles();
   const { changes } = await bea.work.status();
-  const told = await endTakingIn(bea.ports.storage);
+  const told = await endAdoptingFiles(bea.ports.storage);
   return { files: bea.files.all(), told, edited: changes.map(({ path }) => path) };
 }
 
-const NOTHING: TakenIn = { equal: 0, merged: [], apart: [], newThere: 0 };
+const NOTHING: AdoptedFiles = { equal: 0, merged: [], apart: [], newThere: 0 };
 
 describe('tree/takeIn', () => {
   const merges: readonly [
@@ -217,7 +217,7 @@ describe('tree/takeIn', () => {
     await world.exchange(...stores, bea.clock);
     await bea.work.updateFiles();
     assert.deepEqual((await bea.work.status()).changes, []);
-    assert.equal((await endTakingIn(bea.ports.storage))?.equal, 3);
+    assert.equal((await endAdoptingFiles(bea.ports.storage))?.equal, 3);
   });
 
   it('loses and doubles nothing where it is killed at any step', async () => {

@@ -21,7 +21,7 @@ import {
   type Joining,
   type Remote,
 } from '../../repo/config/settings.js';
-import { beginTakingIn } from '../../tree/commit/takeIn.js';
+import { beginAdoptingFiles } from '../../tree/commit/takeIn.js';
 import { askWorkspace } from '../../sync/ask.js';
 import { rememberStorage, type StorageMemory } from '../../sync/storage/memory.js';
 import { folderNameOf, showAddress } from '../remotes/connect/address.js';
@@ -32,8 +32,8 @@ import type { OpenedConnection } from '../remotes/exchangeContext.js';
 import { exchange } from '../remotes/exchangeAll.js';
 import { endpointOf, type Endpoint } from '../remotes/endpoint.js';
 import { repositoryAt, type Location } from '../workspace/location.js';
-import { tellEarly, waitingForTime } from '../results/clocks.js';
-import { showTakenIn, type TakenInResult } from '../results/takenIn.js';
+import { futureCommitWarnings, waitingForTime } from '../results/clocks.js';
+import { adoptedFilesResult, type AdoptedFilesResult } from '../results/takenIn.js';
 import type { Stored } from './stored.js';
 import { quotedIfNeeded } from '../../core/text/shellWord.js';
 import type { Refused } from '../../tree/paths/names.js';
@@ -47,7 +47,7 @@ export interface Joined {
   readonly commits: number;
   readonly device: string;
   /** Present if the folder had files before. */
-  readonly folder?: TakenInResult;
+  readonly folder?: AdoptedFilesResult;
   /** Present if the disk can't hold some paths. */
   readonly unwritten?: readonly Refused[];
   /** Warnings about the disk and about clocks. */
@@ -246,7 +246,7 @@ export async function adoptFrom(
       typeof beginning === 'function' ? await beginning(location) : beginning;
     if (memory !== undefined) await rememberStorage(ports.storage, origin.name, memory);
     const whole = changedHere(config, ports, (was) => ({ ...was, remotes: [origin] }));
-    if (hasFiles) await beginTakingIn(ports.storage, joining.deviceName);
+    if (hasFiles) await beginAdoptingFiles(ports.storage, joining.deviceName);
     const replica = await adoptWorkspace(ports, whole, joining);
     const repository = repositoryOf(context, location, replica);
     try {
@@ -264,7 +264,7 @@ export async function adoptFrom(
       const { workspace, name } = config;
       const notes = [
         ...(keepsRights(location.data) ? [] : [OPEN_DISK]),
-        ...tellEarly(replica, waitingForTime(replica).early),
+        ...futureCommitWarnings(replica, waitingForTime(replica).early),
       ];
       return {
         workspace: showId(workspace),
@@ -272,7 +272,7 @@ export async function adoptFrom(
         path: root,
         commits: end.received,
         device: joining.deviceName,
-        ...(takenIn && { folder: await showTakenIn(repository.work, takenIn) }),
+        ...(takenIn && { folder: await adoptedFilesResult(repository.work, takenIn) }),
         ...(unwritten.length > 0 && { unwritten }),
         ...(notes.length > 0 && { note: notes.join('; ') }),
       };

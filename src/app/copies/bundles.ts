@@ -10,7 +10,7 @@ import { countConflicts } from '../../tree/conflicts/conflicts.js';
 import type { Context } from '../workspace/context.js';
 import { recallRemote } from '../remotes/remotes.js';
 import { openRepository } from '../workspace/repository.js';
-import { tellEarly, waitingForTime } from '../results/clocks.js';
+import { futureCommitWarnings, waitingForTime } from '../results/clocks.js';
 import { quarantinedSince } from '../results/quarantined.js';
 
 export interface Bundled {
@@ -99,7 +99,7 @@ export async function unbundleFrom(context: Context, name: string): Promise<Unbu
     const { written, removed } = await work.updateFiles();
     const conflicts = countConflicts(replica);
     const quarantined = await quarantinedSince(replica, voided);
-    const early = pending > 0 ? tellEarly(replica, waitingForTime(replica).early) : [];
+    const early = pending > 0 ? futureCommitWarnings(replica, waitingForTime(replica).early) : [];
     return {
       ...{ commits, added, pending, blobs, applied: written + removed, conflicts },
       ...(quarantined > 0 && { quarantined }),

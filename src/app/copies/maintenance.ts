@@ -6,13 +6,13 @@ import { fsck, gc, type CompactionResult } from '../../repo/upkeep/checkAndRepai
 import type { LogProblem } from '../../repo/log/check.js';
 import { Replica, type ReplicaPorts } from '../../repo/replica.js';
 import { checkFormat } from '../../repo/config/settings.js';
-import { beginTakingIn, endTakingIn } from '../../tree/commit/takeIn.js';
+import { beginAdoptingFiles, endAdoptingFiles } from '../../tree/commit/takeIn.js';
 import { removeTreeRecord, TreeState } from '../../tree/snapshot/state.js';
 import { closeSession, type Context } from '../workspace/context.js';
 import { findRepository, type Location } from '../workspace/location.js';
 import { openRepository, portsOf } from '../workspace/repository.js';
 import { checkLedger } from '../workspace/ledger.js';
-import { showTakenIn, type TakenInResult } from '../results/takenIn.js';
+import { adoptedFilesResult, type AdoptedFilesResult } from '../results/takenIn.js';
 import { mendFromRemotes, sweepMending, type Mending } from './repair.js';
 
 export interface Checked extends Mending {
@@ -23,7 +23,7 @@ export interface Checked extends Mending {
   readonly frontier: readonly string[];
   readonly problems: readonly LogProblem[];
   /** The files here compared with the workspace's, if their record was made anew. */
-  readonly folder?: TakenInResult;
+  readonly folder?: AdoptedFilesResult;
 }
 
 export async function checkRepository(
@@ -154,13 +154,13 @@ async function treeProblems({ ports, history }: Replica): Promise<readonly LogPr
 }
 
 /** Compares all files with the workspace's, as for a folder that joins. */
-async function renewTreeRecord(context: Context): Promise<TakenInResult | null> {
+async function renewTreeRecord(context: Context): Promise<AdoptedFilesResult | null> {
   const { replica, work } = await openRepository(context);
   const { storage } = replica.ports;
   const { name } = replica.authority.deviceOf(replica.device);
   await removeTreeRecord(storage);
-  await beginTakingIn(storage, name ?? '');
+  await beginAdoptingFiles(storage, name ?? '');
   await work.updateFiles();
-  const takenIn = await endTakingIn(storage);
-  return takenIn && showTakenIn(work, takenIn);
+  const takenIn = await endAdoptingFiles(storage);
+  return takenIn && adoptedFilesResult(work, takenIn);
 }

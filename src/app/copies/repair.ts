@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { WnError } from '../../core/errors.js';
 import { createRoot } from '../../node/disk/trustedRoot.js';
 import { adoptWorkspace } from '../../repo/birth.js';
-import { isMendable, repairFrom } from '../../repo/upkeep/checkAndRepair.js';
+import { isRepairable, repairFrom } from '../../repo/upkeep/checkAndRepair.js';
 import { changedHere } from '../../repo/trustedCommands.js';
 import type { LogProblem } from '../../repo/log/check.js';
 import type { Replica } from '../../repo/replica.js';
@@ -47,7 +47,7 @@ export async function mendFromRemotes(
   const failed: Mending['failed'][number][] = [];
   const damaged = { location, replica };
   for (const remote of replica.config.remotes) {
-    const left = problems.filter((each) => isMendable(each) && !mended.has(each.file));
+    const left = problems.filter((each) => isRepairable(each) && !mended.has(each.file));
     if (left.length === 0) break;
     try {
       const repair = (peer: Replica) => repairFrom(replica, peer, left);

@@ -13,7 +13,7 @@ import { remoteFile } from '../../sync/remoteFiles.js';
 import { isUnavailable } from '../../sync/relay/client.js';
 import { countConflicts } from '../../tree/conflicts/conflicts.js';
 import { rethrowIfBug } from '../workspace/failure.js';
-import { tellOverridden, type OverriddenResult } from '../results/overridden.js';
+import { takeUnreportedOverrides, type OverriddenResult } from '../results/overridden.js';
 import type { Context } from '../workspace/context.js';
 import { endpointOf, type Endpoint } from '../remotes/endpoint.js';
 import { explainDenial, isRefusal } from '../remotes/refusals.js';
@@ -243,7 +243,7 @@ export class Follower {
     const { applied, unwritten } = await live.files.flush();
     return live.write(async () => {
       const conflicts = countConflicts(live.repository.replica);
-      const overridden = await tellOverridden(context, live.repository);
+      const overridden = await takeUnreportedOverrides(context, live.repository);
       return {
         ...{ applied, conflicts },
         ...(unwritten.length > 0 && { unwritten }),

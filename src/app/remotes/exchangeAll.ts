@@ -10,7 +10,7 @@ import { introduce } from '../../repo/introduction.js';
 import type { Remote } from '../../repo/config/settings.js';
 import type { SyncMode } from '../../sync/session/frames.js';
 import { countConflicts } from '../../tree/conflicts/conflicts.js';
-import { endTakingIn, type TakenIn } from '../../tree/commit/takeIn.js';
+import { endAdoptingFiles, type AdoptedFiles } from '../../tree/commit/takeIn.js';
 import type { Context } from '../workspace/context.js';
 import { FileUpdater, type WrittenOut } from '../workspace/fileUpdater.js';
 import { exchangeWithLan, nameLanOutcomes, type LanOptions } from './lan.js';
@@ -25,7 +25,7 @@ import {
 } from './exchangeContext.js';
 import { exchangeOne } from './exchangeOne.js';
 import type { Repository } from '../workspace/repository.js';
-import { tellEarly, waitingForTime } from '../results/clocks.js';
+import { futureCommitWarnings, waitingForTime } from '../results/clocks.js';
 import { quarantinedSince, quarantineText } from '../results/quarantined.js';
 
 /** Files are written once, after all exchanges, unless a remote takes this much longer than another. */
@@ -36,7 +36,7 @@ export interface Exchanged extends WrittenOut {
   readonly ends: readonly RemoteOutcome[];
   readonly conflicts: number;
   /** The result for files that were in the folder before it joined. */
-  readonly takenIn?: TakenIn;
+  readonly takenIn?: AdoptedFiles;
   /** Messages about skipped members in the local network, and about suspicious remotes. */
   readonly notes: readonly string[];
 }
@@ -93,14 +93,14 @@ export async function exchange(
     lan === null ? forwarded : await nameLanOutcomes(state, lan, remotes.length, forwarded);
   const files = await updater.flush();
   const allSucceeded = ends.every(({ error }) => error === null);
-  const takenIn = allSucceeded ? await endTakingIn(here.replica.ports.storage) : null;
+  const takenIn = allSucceeded ? await endAdoptingFiles(here.replica.ports.storage) : null;
   const conflicts = countConflicts(here.replica);
   const lost = await quarantinedSince(here.replica, voided);
   const hasMore = here.replica.view.waiting().pending > pending;
   // Without its genesis commit a copy shows nothing, so each exchange says why.
   const isEmpty = here.replica.authority.genesis() === null;
   const early =
-    hasMore || isEmpty ? tellEarly(here.replica, waitingForTime(here.replica).early) : [];
+    hasMore || isEmpty ? futureCommitWarnings(here.replica, waitingForTime(here.replica).early) : [];
   const notes = [
     ...state.lan.notes,
     ...new Set(warnings),

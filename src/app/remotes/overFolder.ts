@@ -14,12 +14,12 @@ import type { SyncMode } from '../../sync/session/frames.js';
 import { KeptCheckpoints, peerCheckpointPath } from '../../sync/checkpointStore.js';
 import { syncStores, takeFrom } from '../../sync/path.js';
 import { ReplicaStore } from '../../sync/replicaStore.js';
-import { leaveRemade } from '../../tree/commit/clockAhead.js';
+import { dropRestampedCommits } from '../../tree/commit/clockAhead.js';
 import type { Context } from '../workspace/context.js';
 import { repositoryAt } from '../workspace/location.js';
-import { isLeftBehind } from '../workspace/worktree.js';
+import { isOrphaned } from '../workspace/worktree.js';
 import { asThere, openAt, type Repository } from '../workspace/repository.js';
-import { tellApart } from '../results/clocks.js';
+import { clockSkewWarning } from '../results/clocks.js';
 import { remoteFile } from '../../sync/remoteFiles.js';
 import type { ExchangeContext } from './exchangeContext.js';
 import { ITS_RIGHT_IS_OVER } from './refusals.js';
@@ -53,13 +53,13 @@ export async function exchangeOverFolder(
     );
     if (mode !== 'pull') {
       await asRemoteFault(remote, async () => {
-        await leaveRemade(there.own);
+        await dropRestampedCommits(there.own);
         await receiveIn(there);
       });
     }
     await Promise.all([nearCheckpoints.save(), farCheckpoints.save()]);
     const aheadMs = clock.wallMs() - (diskTimeMs(there.location.data) ?? clock.wallMs());
-    if (Math.abs(aheadMs) > CLOCK_AHEAD_MAX_MS) warnings.push(tellApart(remote.name, aheadMs));
+    if (Math.abs(aheadMs) > CLOCK_AHEAD_MAX_MS) warnings.push(clockSkewWarning(remote.name, aheadMs));
     return report;
   } finally {
     await there.close();
@@ -69,7 +69,7 @@ export async function exchangeOverFolder(
 /** Updates the files of a copy that others push to, unless its owner has disabled that. */
 export async function receiveIn({ location, replica, work }: Repository): Promise<void> {
   // The data of a removed Git worktree takes commits, but has no files.
-  if (isLeftBehind(location)) return;
+  if (isOrphaned(location)) return;
   if (settingOf(replica.config, 'receive.materialise')) await work.updateFiles();
 }
 

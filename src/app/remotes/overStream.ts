@@ -6,7 +6,7 @@ import { KeptCheckpoints, lastPeer } from '../../sync/checkpointStore.js';
 import { runSync, type SyncReport } from '../../sync/driver.js';
 import { remoteFile } from '../../sync/remoteFiles.js';
 import type { SyncMode } from '../../sync/session/frames.js';
-import { tellHeldBack } from '../results/clocks.js';
+import { heldBackWarning } from '../results/clocks.js';
 import type { ExchangeContext, OpenedConnection } from './exchangeContext.js';
 
 interface StreamDialer {
@@ -49,7 +49,7 @@ export async function exchangeOverStream(
     },
   );
   if (report.heldBack > 0)
-    warnings.push(tellHeldBack(remote.name, report.heldBack, clock.wallMs()));
+    warnings.push(heldBackWarning(remote.name, report.heldBack, clock.wallMs()));
   // Waits until the remote has updated its files, so that they are current when the command ends.
   if (report.ok && report.sent + report.blobsSent > 0) await connection.gone();
   const fault = report.error?.code === 'unreachable' ? await connection.fault() : null;

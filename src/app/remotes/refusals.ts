@@ -5,7 +5,7 @@ import type { Replica } from '../../repo/replica.js';
 import type { Remote } from '../../repo/config/settings.js';
 import { lastPeer } from '../../sync/checkpointStore.js';
 import type { Repository } from '../workspace/repository.js';
-import { widestOf } from '../results/capabilities.js';
+import { widestCapOf } from '../results/capabilities.js';
 import { ifNewAnchor } from './advice.js';
 
 /** True if the remote refused this device. Only that kind of `denied` comes with a hint. */
@@ -51,7 +51,7 @@ export function rightIsOver(
 /** True if the right was revoked, false if it expired. */
 export function wasRevoked(replica: Replica, device: DeviceId): boolean {
   const { authority } = replica;
-  const last = widestOf(replica, device);
+  const last = widestCapOf(replica, device);
   const chain = last && authority.chainOf(last.id);
   return chain !== null && authority.isRevoked(chain, null);
 }

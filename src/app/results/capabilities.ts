@@ -58,7 +58,7 @@ export function capsEverGranted(
 /**
  * A device's widest capability in force, else the one that ended last. Null if it never had one.
  */
-export function widestOf(replica: Replica, device: DeviceId): SignedCap | null {
+export function widestCapOf(replica: Replica, device: DeviceId): SignedCap | null {
   const { authority, author, ports } = replica;
   const [own] = device === replica.device ? author.held : [];
   const acting = own ?? authority.actingCap(device, ports.clock.wallMs());

@@ -54,7 +54,7 @@ export function waitingForTime(replica: Replica): EarlyCommits {
 }
 
 /** Explains the situation of each device, with the command that helps. */
-export function tellEarly(
+export function futureCommitWarnings(
   replica: Replica,
   early: readonly FutureCommitsOfDevice[],
 ): readonly string[] {
@@ -83,7 +83,7 @@ function nameOf({ authority, history, fold }: Replica, device: DeviceId, first: 
 }
 
 /** Warns a user whose commits the remote holds back. The protocol doesn't say for which reason. */
-export function tellHeldBack(remote: string, commits: number, nowMs: number): string {
+export function heldBackWarning(remote: string, commits: number, nowMs: number): string {
   return (
     `${remote} holds back ${counted(commits, 'commit')} from here: their time hasn’t come there, earlier commits are missing, or it refused them. ` +
     `If this clock is ahead (${timeText(nowMs)}), correct it, then run here: ${AGAIN}`
@@ -91,7 +91,7 @@ export function tellHeldBack(remote: string, commits: number, nowMs: number): st
 }
 
 /** Warns a user whose clock and that of the remote disagree. */
-export function tellApart(remote: string, aheadMs: number): string {
+export function clockSkewWarning(remote: string, aheadMs: number): string {
   const far = duration(Math.abs(aheadMs));
   return aheadMs > 0
     ? `this clock is ${far} ahead of that of ${remote}: your commits count elsewhere only when the other clock reaches their time. ` +

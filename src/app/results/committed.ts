@@ -77,7 +77,7 @@ export function committedResult(
     ...(overridden.length > 0 && { overridden }),
     ...(strong && strongPartResult(strong)),
   };
-  const partly = sayPartly(refused, unwritten);
+  const partly = leftOutMessage(refused, unwritten);
   return partly === null ? result : new Outcome(result, EXIT.partly, partly);
 }
 
@@ -86,7 +86,7 @@ function strongPartResult({ index, term, receipt }: StrongPart): Partial<Committ
 }
 
 /** Null if nothing was left out. */
-export function sayPartly(
+export function leftOutMessage(
   { length }: readonly Refused[],
   { length: waiting }: readonly Refused[],
 ): string | null {

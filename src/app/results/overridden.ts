@@ -27,7 +27,7 @@ export interface OverriddenResult {
 
 const TOLD = 'tree/told';
 /** Returns those that no command has reported yet, and records them as reported. */
-export async function tellOverridden(
+export async function takeUnreportedOverrides(
   context: Context,
   repository: Repository,
 ): Promise<readonly OverriddenResult[]> {

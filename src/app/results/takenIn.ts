@@ -1,9 +1,9 @@
 /** The result of joining a workspace from a folder that already held files. */
 import type { WorkFolder } from '../../tree/commit/edit.js';
 import { FormerPaths } from '../../tree/history/formerPath.js';
-import type { RenamedCopy, TakenIn } from '../../tree/commit/takeIn.js';
+import type { RenamedCopy, AdoptedFiles } from '../../tree/commit/takeIn.js';
 
-export interface TakenInResult {
+export interface AdoptedFilesResult {
   readonly equal: number;
   readonly merged: readonly string[];
   /** Files that only this folder has. Excludes those in `differ`. */
@@ -20,10 +20,10 @@ interface FormerFile {
   readonly now: string | null;
 }
 
-export async function showTakenIn(
+export async function adoptedFilesResult(
   work: WorkFolder,
-  { equal, merged, newThere, apart }: TakenIn,
-): Promise<TakenInResult> {
+  { equal, merged, newThere, apart }: AdoptedFiles,
+): Promise<AdoptedFilesResult> {
   const { changes } = await work.status();
   const kept = new Set(apart.map((each) => each.kept));
   const added = changes.filter(({ path, change }) => change === 'added' && !kept.has(path));

@@ -7,7 +7,7 @@ import { key } from '../../repo/index/tables.js';
 import { isIdPrefix, onlyOne } from '../../repo/prefix.js';
 import type { Replica } from '../../repo/replica.js';
 import { compareKeys, isSortKey, pageOf, type Page, type PageOptions, type SortKey } from '../results/paging.js';
-import { rightResult, widestOf, type RightResult } from '../results/capabilities.js';
+import { rightResult, widestCapOf, type RightResult } from '../results/capabilities.js';
 import { Holders, type Holder } from './holders.js';
 
 export interface CapResult extends Holder, RightResult {
@@ -69,7 +69,7 @@ export function allCaps({ authority, author, tables }: Replica): readonly Signed
  * `not_found` or `invalid`.
  */
 export function explainCap(replica: Replica, word: string | null): CapWithChain {
-  const signed = word === null ? widestOf(replica, replica.device) : capByPrefix(replica, word);
+  const signed = word === null ? widestCapOf(replica, replica.device) : capByPrefix(replica, word);
   if (signed === null) {
     throw new WnError('not_found', 'this copy knows of no right that this device ever had', {
       hint: 'nothing was changed; get newer commits with wn pull, or see who has one: wn cap list',

@@ -9,7 +9,7 @@ import { key } from '../../repo/index/tables.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Repository } from '../workspace/repository.js';
 import { compareKeys, isSortKey, pageOf, type Page, type PageOptions, type SortKey } from '../results/paging.js';
-import { rightResult, whyNotInForce, widestOf, type RightResult } from '../results/capabilities.js';
+import { rightResult, whyNotInForce, widestCapOf, type RightResult } from '../results/capabilities.js';
 import { allCaps } from './chains.js';
 import { Holders, RECOVERY_KEY } from './holders.js';
 
@@ -63,7 +63,7 @@ function deviceResult(
   device: DeviceId,
   written: bigint | undefined,
 ): DeviceResult {
-  const right = widestOf(replica, device);
+  const right = widestCapOf(replica, device);
   const by = right === null ? null : holders.giverOf(right);
   const holder = holders.show(device);
   return {

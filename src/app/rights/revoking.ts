@@ -16,7 +16,7 @@ import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import { counted } from '../results/counted.js';
 import { quarantinedSince } from '../results/quarantined.js';
-import { endText, whyNotInForce, widestOf } from '../results/capabilities.js';
+import { endText, whyNotInForce, widestCapOf } from '../results/capabilities.js';
 import { allCaps, capResult, type CapResult } from './chains.js';
 import {
   claimsOf,
@@ -323,7 +323,7 @@ export function deviceNamed(replica: Replica, word: string): DeviceId {
   // A new machine often has the name of the one that it replaces. So devices with a right come
   // first.
   const whyNot = (device: DeviceId): string | null => {
-    const right = widestOf(replica, device);
+    const right = widestCapOf(replica, device);
     return right === null ? '' : whyNotInForce(replica, right);
   };
   const able = called.filter(({ device }) => whyNot(device) === null);

@@ -9,9 +9,9 @@ import { settingOf } from '../../repo/config/setting.js';
 import type { Remote } from '../../repo/config/settings.js';
 import type { SyncMode } from '../../sync/session/frames.js';
 import type { Committed } from '../../tree/commit/workCopy.js';
-import { sayPartly } from '../results/committed.js';
-import { tellOverridden, type OverriddenResult } from '../results/overridden.js';
-import { showTakenIn, type TakenInResult } from '../results/takenIn.js';
+import { leftOutMessage } from '../results/committed.js';
+import { takeUnreportedOverrides, type OverriddenResult } from '../results/overridden.js';
+import { adoptedFilesResult, type AdoptedFilesResult } from '../results/takenIn.js';
 import type { Context } from '../workspace/context.js';
 import { counted } from '../results/counted.js';
 import { isWholeLan } from '../remotes/connect/address.js';
@@ -26,7 +26,7 @@ import type { RemoteOutcome } from '../remotes/exchangeContext.js';
 import { recallRemote, remotesNow } from '../remotes/remotes.js';
 import { openRepository, type Repository } from '../workspace/repository.js';
 import { committerOf } from '../strong/commitLevel.js';
-import { dropping } from '../../tree/commit/reach.js';
+import { discardHint } from '../../tree/commit/reach.js';
 import { parentPath, type Refused } from '../../tree/paths/names.js';
 import { pathWord } from '../../core/text/shellWord.js';
 import { CHANGING } from '../../repo/author.js';
@@ -65,7 +65,7 @@ export interface SyncResult extends WrittenOut {
   /** This copy's deletes and renames that other people's work undid. Each is reported once. */
   readonly overridden?: readonly OverriddenResult[];
   /** Present if this sync completes an interrupted join of a folder with files. */
-  readonly folder?: TakenInResult;
+  readonly folder?: AdoptedFilesResult;
   readonly note?: string;
 }
 
@@ -111,7 +111,7 @@ export async function synchronise(
   const { refused, late } = again ?? begun;
   const exchanged = again === null ? first : await sendToo(context, begun, mode, first);
   const { ends, notes: heard, takenIn, ...rest } = exchanged;
-  const overridden = await tellOverridden(context, repository);
+  const overridden = await takeUnreportedOverrides(context, repository);
   const shown = await Promise.all(ends.map((end) => resultOf(repository, end, tolerateMs)));
   const blocked = await blockedAmong(repository, rest.waiting);
   const notes = waits === null ? heard : [waits, ...heard];
@@ -123,12 +123,12 @@ export async function synchronise(
     ...(late.length > 0 && { late }),
     ...(blocked.length > 0 && { blocked }),
     ...(overridden.length > 0 && { overridden }),
-    ...(takenIn && { folder: await showTakenIn(repository.work, takenIn) }),
+    ...(takenIn && { folder: await adoptedFilesResult(repository.work, takenIn) }),
     ...(said.length > 0 && { note: said.join('; ') }),
   };
   const failed = shown.filter(({ ok, toleratedMs }) => !ok && toleratedMs === undefined);
   const partly =
-    sayPartly(refused, rest.unwritten) ?? (waits && 'the commit waits; the rest is done');
+    leftOutMessage(refused, rest.unwritten) ?? (waits && 'the commit waits; the rest is done');
   const [only] = ends;
   if (failed.length > 0 && ends.length === 1 && only?.error) {
     // The error must include local results, such as paths that weren't committed.
@@ -162,7 +162,7 @@ async function blockedAmong(
     const at = pathsUpFrom(path).findLast((each) => paths.has(each)) ?? firstBelow.get(path);
     if (at === undefined) return [];
     const hint = edited.has(at)
-      ? dropping(at, false)
+      ? discardHint(at, false)
       : `move ${pathWord(at)} away, then run wn pull`;
     return [{ path, hint }];
   });

@@ -84,7 +84,7 @@ export async function migrateOutOfWorktree(location: Location): Promise<Location
  * True for data that no worktree uses any more. Its tracked folder is gone, or belongs to another
  * workspace now.
  */
-export function isLeftBehind({ root, data }: Location): boolean {
+export function isOrphaned({ root, data }: Location): boolean {
   if (basename(dirname(data)) !== DATA_FOLDER) return false;
   const tree = linkedWorktree(root);
   const used = tree === null ? null : linkedData(tree.top, tree.git);

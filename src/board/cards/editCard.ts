@@ -12,7 +12,7 @@ import type { Committed } from '../../tree/commit/workCopy.js';
 import { resolveConflicts } from '../../tree/conflicts/resolve.js';
 import { parseValue, type Assignment } from '../../tree/fields/assignments.js';
 import { isFieldKey } from '../../tree/fields/field.js';
-import { declaredStrong, whyOwned } from '../../tree/fields/owned.js';
+import { declaredStrong, whyWriteIgnored } from '../../tree/fields/owned.js';
 import { undo } from '../../tree/history/undo.js';
 import { joinPath, parentPath } from '../../tree/paths/names.js';
 import { notUndoneShown } from '../../app/results/committed.js';
@@ -42,7 +42,7 @@ function needsGroup(repository: Repository, id: string, edit: Edit): boolean {
   const { node, path } = entryWith(repository, id);
   const names = Object.keys(edit.set);
   const { strong } = repository.replica.view.record(node);
-  const isOwned = names.some((name) => whyOwned(strong, [[name]]) !== null);
+  const isOwned = names.some((name) => whyWriteIgnored(strong, [[name]]) !== null);
   return isOwned || declaredStrong(schemaForReading(repository.work), path, names) !== null;
 }
 

@@ -5,9 +5,9 @@ import type { FollowReport } from '../../app/live/follower.js';
 import type { TextOutput } from '../output.js';
 import { MAILED } from '../../app/remotes/mailbox.js';
 import { renderLate, renderOverridden, renderRefused, renderUnwritten } from './committed.js';
-import { renderTakenIn } from './takenIn.js';
+import { renderAdoptedFiles } from './takenIn.js';
 import type { SyncResult } from '../../app/sync/synchronise.js';
-import { dropping } from '../../tree/commit/reach.js';
+import { discardHint } from '../../tree/commit/reach.js';
 import { isWithin } from '../../tree/paths/names.js';
 import type { Crossing } from '../../tree/write/plan.js';
 
@@ -28,7 +28,7 @@ export function renderSync(result: SyncResult, out: TextOutput): void {
   renderLate(result.late, out);
   renderRefused(result.refused, out);
   renderOverridden(result.overridden, out);
-  if (result.folder !== undefined) renderTakenIn(result.folder, out);
+  if (result.folder !== undefined) renderAdoptedFiles(result.folder, out);
   if (result.remotes.some((remote) => remote.ok)) {
     out.line`${counted(result.applied, 'file')} written, ${counted(result.conflicts, 'conflict')}`;
   }
@@ -71,5 +71,5 @@ function renderWaiting(
 function nextFor({ path, elsewhere, denied }: Crossing): string {
   const isDeleted = elsewhere === 'deleted';
   if (denied !== true) return `wn commit ${isDeleted ? 'keeps it' : 'keeps that change, too'}`;
-  return `this device may not commit that; ${dropping(path, isDeleted)}`;
+  return `this device may not commit that; ${discardHint(path, isDeleted)}`;
 }

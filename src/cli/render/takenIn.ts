@@ -1,9 +1,9 @@
 /** Shows what happened to files that were in a folder before it joined. */
 import type { TextOutput } from '../output.js';
 import { counted } from '../../app/results/counted.js';
-import type { TakenInResult } from '../../app/results/takenIn.js';
+import type { AdoptedFilesResult } from '../../app/results/takenIn.js';
 
-export function renderTakenIn(shown: TakenInResult, out: TextOutput): void {
+export function renderAdoptedFiles(shown: AdoptedFilesResult, out: TextOutput): void {
   const { equal, merged, newHere, newThere, differ, former = [] } = shown;
   out.line`${counted(equal, 'file')} equal`;
   out.line`${counted(merged.length, 'file')} merged${listed(merged)}`;

@@ -136,7 +136,7 @@ function isGood(hash: string, bytes: Uint8Array | null): bytes is Uint8Array {
 }
 
 /** Checks whether a peer could supply the damaged part. Other problems have their own remedies. */
-export function isMendable({ file }: LogProblem): boolean {
+export function isRepairable({ file }: LogProblem): boolean {
   return parseSegmentPath(file) !== null || file.startsWith('blobs/');
 }
 

@@ -107,7 +107,7 @@ const CALL_KINDS = ['group', 'member', 'host'] as const;
  */
 export type CallKind = (typeof CALL_KINDS)[number];
 
-export function isPurpose(mode: SyncMode | CallKind): mode is CallKind {
+export function isCallKind(mode: SyncMode | CallKind): mode is CallKind {
   return (CALL_KINDS as readonly string[]).includes(mode);
 }
 

@@ -22,7 +22,7 @@ import type { SyncEffect, SyncEvent, SyncOutcome } from './effects.js';
 import {
   decodeMessage,
   creditMax,
-  isPurpose,
+  isCallKind,
   encodeMessage,
   type Done,
   type Have,
@@ -183,7 +183,7 @@ export class SyncSession {
         'this side doesn’t keep connections open; sync from time to time instead',
       );
     }
-    if (isPurpose(hello.mode)) throw refusal('version', 'this side only answers syncs');
+    if (isCallKind(hello.mode)) throw refusal('version', 'this side only answers syncs');
     const flight = this.opening.greet(hello, frame);
     const { peer } = this.opening;
     assert(peer !== null, 'the peer must be known once its greeting is accepted');

@@ -71,7 +71,7 @@ function counts({ history }: Replica, { log, seq }: CommitRef): boolean {
  * For a copy that receives commits. Once a sender has made its commits again, the old ones must not
  * count beside the new ones.
  */
-export async function leaveRemade(work: WorkCopy): Promise<void> {
+export async function dropRestampedCommits(work: WorkCopy): Promise<void> {
   const { replica } = work;
   const isTwice = firstAhead(replica).some(
     (ref) => counts(replica, ref) && wasRemade(replica, ref),

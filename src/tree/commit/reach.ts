@@ -108,11 +108,11 @@ function whyNotDeleted({ replica }: RightsInput, { path, node }: TreeEntry): str
 /** Why a change to an existing file is left out, and how to drop it. */
 function whyLeftOut(replica: Replica, path: string, isDeleted = false): string {
   const why = whyNoWriteRight(replica) ?? 'it was made where this device has no rights';
-  return `${why}; ${dropping(path, isDeleted)}`;
+  return `${why}; ${discardHint(path, isDeleted)}`;
 }
 
 /** The command that discards a local change. It depends on whether others have deleted the file. */
-export function dropping(path: string, isDeleted: boolean): string {
+export function discardHint(path: string, isDeleted: boolean): string {
   return isDeleted
     ? 'somebody has deleted the file: to drop the change, delete it here, too'
     : `to drop the change: wn restore ${pathWord(path)} --at @`;

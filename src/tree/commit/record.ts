@@ -27,7 +27,7 @@ import { listedEntries } from '../scan/listedFolders.js';
 import { mergeMoved } from '../write/mergeEdits.js';
 import type { Moves } from '../scan/moves.js';
 import { baseName, parentPath, type Refused } from '../paths/names.js';
-import { declaredStrong, whyDeleteIgnored, whyOwned } from '../fields/owned.js';
+import { declaredStrong, whyDeleteIgnored, whyWriteIgnored } from '../fields/owned.js';
 import { supportsFields } from '../text/renderFields.js';
 import {
   currentBase,
@@ -378,7 +378,7 @@ function refusesOwned(
   written: readonly FieldPath[],
 ): boolean {
   if (draft.whole) return false;
-  const why = whyOwned(replica.view.record(node).strong, written);
+  const why = whyWriteIgnored(replica.view.record(node).strong, written);
   if (why !== null) refused.push({ path, why: `${why}; ${STRONGLY}` });
   return why !== null;
 }

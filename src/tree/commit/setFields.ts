@@ -10,7 +10,7 @@ import { equalShown, type FieldEdits, type FieldResult } from '../fields/field.j
 import { fieldOps, writeRegister } from '../fields/fieldOps.js';
 import { joinPath } from '../paths/names.js';
 import { supportsFields } from '../text/renderFields.js';
-import { addAll, whyOwned } from '../fields/owned.js';
+import { addAll, whyWriteIgnored } from '../fields/owned.js';
 import { fieldShown, headsOf, textAt } from '../text/renderFile.js';
 import { withQuotedDates } from '../text/quotedDate.js';
 import { isOneValue } from '../scan/readContent.js';
@@ -67,7 +67,7 @@ export function quoteLater(
   edits: FieldEdits,
 ): boolean {
   const { view } = work.replica;
-  const isOwned = (): boolean => whyOwned(view.record(node).strong, [BODY]) !== null;
+  const isOwned = (): boolean => whyWriteIgnored(view.record(node).strong, [BODY]) !== null;
   if (draft.afterwards === undefined || isOwned()) return false;
   draft.afterwards((later) => {
     if (isOwned()) return;

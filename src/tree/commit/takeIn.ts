@@ -26,7 +26,7 @@ export interface RenamedCopy {
 }
 
 /** The results of comparing the folder's files with the workspace's. */
-export interface TakenIn {
+export interface AdoptedFiles {
   readonly equal: number;
   /** Files that have the lines of both now. */
   readonly merged: readonly string[];
@@ -41,18 +41,18 @@ const ENTRIES_PER_RECORD = 512;
 const ENDING_CHARS_MAX = 16;
 const DEVICE_CHARS_MAX = 32;
 
-interface AdoptionMarker extends TakenIn {
+interface AdoptionMarker extends AdoptedFiles {
   /** The device's name, which files that differ get as a suffix. */
   readonly name: string;
 }
 
 /** Starts comparing everything that arrives with the files in the folder. */
-export async function beginTakingIn(storage: Storage, name: string): Promise<void> {
+export async function beginAdoptingFiles(storage: Storage, name: string): Promise<void> {
   await note(storage, { name, equal: 0, merged: [], apart: [], newThere: 0 });
 }
 
 /** Ends the comparison and returns its results; null if the folder was empty. */
-export async function endTakingIn(storage: Storage): Promise<TakenIn | null> {
+export async function endAdoptingFiles(storage: Storage): Promise<AdoptedFiles | null> {
   const noted = readMarker(storage);
   if (noted === null) return null;
   await storage.remove(NOTED);

@@ -17,7 +17,7 @@ import { lastPath } from '../paths/lastPath.js';
 import type { Schema } from './schema.js';
 
 /** Why writes to these paths would have no effect; null if they would have one. */
-export function whyOwned(strong: StrongNode | null, written: readonly FieldPath[]): string | null {
+export function whyWriteIgnored(strong: StrongNode | null, written: readonly FieldPath[]): string | null {
   const owned = strong === null ? undefined : written.find((path) => isOwned(strong, path));
   if (owned === undefined) return null;
   const what = typeof owned[0] === 'string' ? owned.join('.') : 'its content';
@@ -46,8 +46,8 @@ export function whyDeleteIgnored(strong: StrongNode | null): string | null {
 /** Why an operation would have no effect in an ordinary commit; null if it would have one. */
 export function whyNoEffect({ view }: Replica, op: Op): string | null {
   if (op.op === 'delete') return whyDeleteIgnored(view.record(op.node).strong);
-  if (op.op === 'field') return whyOwned(view.record(op.node).strong, [op.path]);
-  return op.op === 'text' ? whyOwned(view.record(op.node).strong, [BODY]) : null;
+  if (op.op === 'field') return whyWriteIgnored(view.record(op.node).strong, [op.path]);
+  return op.op === 'text' ? whyWriteIgnored(view.record(op.node).strong, [BODY]) : null;
 }
 
 /** Refuses an operation that would have no effect. Throws `conflict`. */
