@@ -7,7 +7,10 @@ import {
   type Scheduler,
   type Schedules,
 } from '../app/schedule/schedule.js';
-import { SCHEDULE_EVERY_MS, SCHEDULE_TOLERATE_MS } from '../core/limits.js';
+
+const SCHEDULE_EVERY_MS = 15 * 60_000;
+/** A run reports a remote only after it has been unreachable for this long. */
+const SCHEDULE_TOLERATE_MS = 24 * 3_600_000;
 
 const ONLY = ['every', 'jitter', 'tolerate', 'using', 'commit'];
 

@@ -1,7 +1,8 @@
 /**
  * The program's limits. `consensus/limits.ts` has those of strong commits. Sizes are in bytes
  * unless the name says otherwise. Limits marked (format) are fixed within a format version. The
- * others only bound what this program creates, or accepts at once.
+ * others only bound what this program creates, or accepts at once. A tuning value with one user is
+ * in that user's file.
  */
 
 const [KIB, MIB] = [1024, 1024 * 1024];
@@ -59,16 +60,8 @@ export const REGISTER_BYTES_MAX = 64 * KIB;
 export const TEXT_BYTES_MAX = 4 * MIB;
 export const SET_ELEMENTS_MAX = 20_000;
 export const FIELD_PATH_PARTS_MAX = 8;
-/** Larger contents are stored as a blob instead of in the op itself. */
-export const WHOLE_INLINE_BYTES_MAX = 16 * KIB;
-/** The same limit for text that doesn't merge, because the strong log sets it or has set it. */
-export const STRONG_TEXT_BYTES_MAX = 192 * KIB;
-/** Size of one text op that this program writes. */
-export const TEXT_OP_BYTES_TARGET = 256 * KIB;
 export const NEW_FILE_BYTES_MAX = 1 * MIB;
 export const SIMILARITY_CANDIDATES_MAX = 1_000;
-export const MASS_CHANGE_NODES = 200;
-export const MASS_CHANGE_SHARE = 0.2;
 /** For files that were replaced while they had uncommitted edits. */
 export const SAVED_KEPT_MS = 7 * 24 * 3_600_000;
 export const SAVED_BYTES_MAX = 256 * MIB;
@@ -92,8 +85,6 @@ export const YAML_BRACKETS_MAX = 256;
 export const CHUNK_BYTES_MIN = 48 * KIB;
 export const CHUNK_BYTES_AVG = 128 * KIB;
 export const CHUNK_BYTES_MAX = 240 * KIB;
-/** Size of one pack when committing a file. Chunks from a peer are stored in smaller packs. */
-export const PACK_BYTES_TARGET = 4 * MIB;
 
 // Sync
 export const SYNC_FRAME_BYTES_MAX = 256 * KIB;
@@ -112,7 +103,6 @@ export const PENDING_BYTES_MAX = 64 * MIB;
 export const DEVICE_LOGS_MAX = 8_192;
 
 // The command line
-export const LIST_LIMIT_DEFAULT = 50;
 export const LOCK_TIMEOUT_MS = 5_000;
 export const QUERY_BYTES_MAX = 4 * KIB;
 /** Nesting of parentheses and `not`. */
@@ -193,7 +183,6 @@ export const SYNC_CLOSE_MS = 10_000;
 export const DIFF_EDITS_MAX = 1_000;
 export const DIFF_STEPS_MAX = 8_000_000;
 export const DIFF_LINES_MAX = 200_000;
-export const DIFF_CONTEXT_LINES = 3;
 /** Code units examined on each side of a position to detect whether it splits a grapheme. */
 export const GRAPHEME_LOOKAROUND_MAX = 1_024;
 
@@ -223,13 +212,6 @@ export const STDIN_BYTES_MAX = 8 * MIB;
 // The record of the working directory
 export const TREE_JOURNAL_BYTES_MAX = 32 * KIB;
 export const TREE_RECORD_BYTES_MAX = 512 * MIB;
-/**
- * Replaced versions of text files are kept after a pull, because an editor may still show one and
- * save it.
- */
-export const REPLACED_KEPT_MS = 24 * 3_600_000;
-/** For this long, an editor is likely to show the replaced version. */
-export const REPLACED_RECENT_MS = 5 * 60_000;
 export const REPLACED_VERSIONS_MAX = 8;
 
 // Threads that check files ahead of a scan (src/node/workDir/lookAhead.ts)
@@ -242,8 +224,6 @@ export const IGNORE_PATTERNS_MAX = 10_000;
 export const IGNORE_PATTERN_CHARS_MAX = 1_000;
 /** Number of `**` between slashes in one pattern. Matching time is a polynomial of this degree. */
 export const IGNORE_GLOBSTARS_MAX = 2;
-/** Cached match results for each folder with ignore files. */
-export const IGNORE_CACHED_PATHS_MAX = 10_000;
 
 // Abbreviated ids: number of candidates examined before an id counts as ambiguous
 export const ID_PREFIX_MATCHES_MAX = 256;
@@ -280,9 +260,6 @@ export const ACCEPTED_UNPROVEN_MAX = 64;
 export const SSH_LOGIN_MS = 120_000;
 /** Time limit for SSH_ASKPASS to answer when no user is at a terminal. */
 export const ASKPASS_MS = 20_000;
-/** An SSH login stays open for this long after its last exchange by default. At most a day. */
-export const SSH_PERSIST_SECONDS = 30;
-export const SSH_PERSIST_SECONDS_MAX = 86_400;
 export const KNOWN_HOSTS_BYTES_MAX = 4 * MIB;
 export const SSH_KEY_FILE_BYTES_MAX = 64 * KIB;
 /** When `wn serve` stops, running sessions get this long to finish. */
@@ -375,7 +352,7 @@ export const WATCH_GROUP_MS = 1_000;
 /** Time that `wn list ready` waits for the consensus group and for remotes. */
 export const READY_ASK_MS_MAX = 3_000;
 
-// Parallel remotes and retries (src/cli/remotes)
+// Parallel remotes and retries (src/app/remotes)
 export const REMOTES_AT_ONCE_MAX = 8;
 
 // Mailboxes at a relay
@@ -394,10 +371,7 @@ export const MAILBOX_REQUEST_MS = 30_000;
 /** Other devices whose mailboxes for this device are read. */
 export const MAILBOX_SENDERS_MAX = 256;
 
-// Schedules (src/cli/schedule)
-export const SCHEDULE_EVERY_MS = 15 * 60_000;
-/** A run reports a remote only after it has been unreachable for this long. */
-export const SCHEDULE_TOLERATE_MS = 24 * 3_600_000;
+// Schedules (src/app/schedule)
 /** A run that finds an earlier one still working reports it after this time. */
 export const SCHEDULE_RUN_MS = 3_600_000;
 export const SCHEDULE_EVERY_MS_MIN = 60_000;

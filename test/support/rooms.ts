@@ -26,17 +26,17 @@ export const INTERFACES: Readonly<Record<string, string>> = {
   'app/results':
     'ago authorship capabilities clocks commit committed conflict counted fileDiff finding ' +
     'listing operations overridden paging quarantined revision statistics strongCommit ' +
-    'strongCommits strongFacts takenIn timeline undone worknode',
+    'strongCommits strongFacts takenIn timeline worknode',
   'app/rights':
     'audit chains delegating devices ending granting holders leaving lostTicket quarantine ' +
-    'revoking sorting tickets',
+    'revoking tickets',
   'app/schedule': 'schedule unattended',
   'app/servers': 'allow anchor anchorWorkspaces listen log relay serve serveLan serveRelay',
   'app/strong': 'commitLevel makeReceipt resume strongCommit undoHint verifyReceipt',
   'app/sync': 'synchronise',
   'app/workspace':
     'context debugLog failure fileUpdater given guest interruption ledger location outcome ' +
-    'recoveryKey repository secretFile sink stdin voting worktree',
+    'recoveryKey repository secretFile sink voting worktree',
   board: 'anchorBoard api qrCode serveBoard server',
   'board/cards': 'boardOf cardLine cardOf editCard fieldInfo guests peopleOf session types workOf',
   'board/page/board': 'boardView',
@@ -109,7 +109,7 @@ export const INTERFACES: Readonly<Record<string, string>> = {
   'repo/config': 'setting settings',
   'repo/fold': 'deletes fold hiddenText node ops seen strong',
   'repo/history': 'change frontier history travel',
-  'repo/index': 'boot citations clashes commits ids records tables touches',
+  'repo/index': 'boot citations commits ids records tables touches',
   'repo/log': 'append check records scan sealed segment store',
   'repo/rights': 'authority denied draftRights quota revocations',
   'repo/upkeep': 'checkAndRepair quarantine remake',

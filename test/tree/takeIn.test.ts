@@ -1,7 +1,11 @@
 /** A folder with files joins a workspace: the results, and that a kill loses no file. */
 import assert from 'node:assert/strict';
 import { parseActs } from '../../src/caps/acts.js';
-import { beginAdoptingFiles, endAdoptingFiles, type AdoptedFiles } from '../../src/tree/commit/takeIn.js';
+import {
+  beginAdoptingFiles,
+  endAdoptingFiles,
+  type AdoptedFiles,
+} from '../../src/tree/commit/takeIn.js';
 import { ReplicaStore } from '../../src/sync/replicaStore.js';
 import type { Device } from '../simulation/device.js';
 import { Dead } from '../simulation/fuse.js';

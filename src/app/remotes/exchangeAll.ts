@@ -100,7 +100,9 @@ export async function exchange(
   // Without its genesis commit a copy shows nothing, so each exchange says why.
   const isEmpty = here.replica.authority.genesis() === null;
   const early =
-    hasMore || isEmpty ? futureCommitWarnings(here.replica, waitingForTime(here.replica).early) : [];
+    hasMore || isEmpty
+      ? futureCommitWarnings(here.replica, waitingForTime(here.replica).early)
+      : [];
   const notes = [
     ...state.lan.notes,
     ...new Set(warnings),

@@ -59,7 +59,8 @@ export async function exchangeOverFolder(
     }
     await Promise.all([nearCheckpoints.save(), farCheckpoints.save()]);
     const aheadMs = clock.wallMs() - (diskTimeMs(there.location.data) ?? clock.wallMs());
-    if (Math.abs(aheadMs) > CLOCK_AHEAD_MAX_MS) warnings.push(clockSkewWarning(remote.name, aheadMs));
+    if (Math.abs(aheadMs) > CLOCK_AHEAD_MAX_MS)
+      warnings.push(clockSkewWarning(remote.name, aheadMs));
     return report;
   } finally {
     await there.close();

@@ -11,7 +11,14 @@ import type { CommitRef } from '../../repo/history/history.js';
 import type { Replica } from '../../repo/replica.js';
 import { authorOf } from '../results/authorship.js';
 import { messageOf } from '../results/commit.js';
-import { compareKeys, isSortKey, pageOf, type Page, type PageOptions, type SortKey } from '../results/paging.js';
+import {
+  compareKeys,
+  isSortKey,
+  pageOf,
+  type Page,
+  type PageOptions,
+  type SortKey,
+} from '../results/paging.js';
 import { allCaps, capResult, type CapResult } from './chains.js';
 import { Holders } from './holders.js';
 

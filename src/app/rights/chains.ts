@@ -6,7 +6,14 @@ import { CAP_DEPTH_MAX } from '../../core/limits.js';
 import { key } from '../../repo/index/tables.js';
 import { isIdPrefix, onlyOne } from '../../repo/prefix.js';
 import type { Replica } from '../../repo/replica.js';
-import { compareKeys, isSortKey, pageOf, type Page, type PageOptions, type SortKey } from '../results/paging.js';
+import {
+  compareKeys,
+  isSortKey,
+  pageOf,
+  type Page,
+  type PageOptions,
+  type SortKey,
+} from '../results/paging.js';
 import { rightResult, widestCapOf, type RightResult } from '../results/capabilities.js';
 import { Holders, type Holder } from './holders.js';
 

@@ -8,8 +8,20 @@ import { WnError } from '../../core/errors.js';
 import { key } from '../../repo/index/tables.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Repository } from '../workspace/repository.js';
-import { compareKeys, isSortKey, pageOf, type Page, type PageOptions, type SortKey } from '../results/paging.js';
-import { rightResult, whyNotInForce, widestCapOf, type RightResult } from '../results/capabilities.js';
+import {
+  compareKeys,
+  isSortKey,
+  pageOf,
+  type Page,
+  type PageOptions,
+  type SortKey,
+} from '../results/paging.js';
+import {
+  rightResult,
+  whyNotInForce,
+  widestCapOf,
+  type RightResult,
+} from '../results/capabilities.js';
 import { allCaps } from './chains.js';
 import { Holders, RECOVERY_KEY } from './holders.js';
 

@@ -15,9 +15,21 @@ import { compareViews } from '../../tree/history/changes.js';
 import { lastPath } from '../../tree/paths/lastPath.js';
 import type { WorkCopy } from '../../tree/commit/workCopy.js';
 import { Outcome } from '../workspace/outcome.js';
-import { committedResult, notUndoneShown, type CommittedResult, type NotUndoneResult } from '../results/committed.js';
+import {
+  committedResult,
+  notUndoneShown,
+  type CommittedResult,
+  type NotUndoneResult,
+} from '../results/committed.js';
 import { fileDiffResult, type FileDiffResult } from '../results/fileDiff.js';
-import { compareKeys, isSortKey, pageOf, type Page, type PageOptions, type SortKey } from '../results/paging.js';
+import {
+  compareKeys,
+  isSortKey,
+  pageOf,
+  type Page,
+  type PageOptions,
+  type SortKey,
+} from '../results/paging.js';
 import { eventOf, type AuditEvent } from './audit.js';
 
 export interface QuarantineItem extends AuditEvent {

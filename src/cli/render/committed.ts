@@ -4,7 +4,11 @@ import { counted } from '../../app/results/counted.js';
 import type { TextOutput } from '../output.js';
 import type { Refused } from '../../tree/paths/names.js';
 import type { InvalidFile } from '../../tree/text/invalid.js';
-import type { CommittedResult, NotUndoneResult, UndoneResult } from '../../app/results/committed.js';
+import type {
+  CommittedResult,
+  NotUndoneResult,
+  UndoneResult,
+} from '../../app/results/committed.js';
 import { authorName } from '../../app/results/authorship.js';
 import type { OverriddenResult } from '../../app/results/overridden.js';
 

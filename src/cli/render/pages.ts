@@ -1,8 +1,9 @@
 /** The flags of a paged list, and the line that shows how to get more. */
-import { LIST_LIMIT_DEFAULT } from '../../core/limits.js';
 import { Flags } from '../flags.js';
 import type { TextOutput } from '../output.js';
 import type { Page } from '../../app/results/paging.js';
+
+const LIST_LIMIT_DEFAULT = 50;
 
 export const pageFlags = {
   limit: Flags.integer({

@@ -3,7 +3,6 @@
  * whole graphemes. The time is limited: beyond the limit a hunk is replaced as a whole. Also
  * creates the hunks of unified diffs, and measures how similar two texts are.
  */
-import { DIFF_CONTEXT_LINES } from '../../core/limits.js';
 import { countCodePoints, toCodePoints } from './codepoints.js';
 import { widenToClusters } from './graphemes.js';
 import { diffByLine, linesOf, withLineEnd, type LineDiff } from './lines.js';
@@ -16,6 +15,8 @@ import {
   type MaySlide,
 } from './myers.js';
 import type { TextRun } from '../../core/model/op.js';
+
+const DIFF_CONTEXT_LINES = 3;
 
 /**
  * Runs that turn `before` into `after`, in ascending order. No run splits a grapheme of either

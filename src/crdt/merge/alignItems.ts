@@ -215,10 +215,7 @@ type Compare = (one: Item, other: Item) => number;
 const SORTED_ITEMS_MIN = 3;
 
 /** The order that a list has in all versions. If there is none, all items count as equal. */
-function sortingOf(
-  versions: readonly Collection[],
-  nameOf: (item: Item) => string,
-): Compare {
+function sortingOf(versions: readonly Collection[], nameOf: (item: Item) => string): Compare {
   if (versions.some(({ items }) => items.length < SORTED_ITEMS_MIN)) return () => 0;
   for (const order of [byNumber, byCharacters, byLetters]) {
     const compare: Compare = (one, other) => order(nameOf(one), nameOf(other));

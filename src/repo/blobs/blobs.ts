@@ -9,7 +9,6 @@ import { decodeCanonical, encodeCanonical, type Canonical } from '../../core/enc
 import { fromHex } from '../../core/bytes.js';
 import { hasher, hashHex } from '../../core/model/crypto.js';
 import { WnError, orNull } from '../../core/errors.js';
-import { PACK_BYTES_TARGET } from '../../core/limits.js';
 import type { Storage } from '../../core/ports.js';
 import { key, type Tables } from '../index/tables.js';
 import {
@@ -24,6 +23,9 @@ import {
 } from './packs.js';
 import type { Chunk } from '../history/travel.js';
 import { hex, list, record, uint, type Codec } from '../../core/encoding/codec.js';
+
+/** Size of one pack when committing a file. Chunks from a peer are stored in smaller packs. */
+const PACK_BYTES_TARGET = 4 * 1024 * 1024;
 
 export interface BlobRef {
   readonly size: number;

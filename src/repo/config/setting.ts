@@ -6,11 +6,13 @@ import { WnError } from '../../core/errors.js';
 import {
   NEW_FILE_BYTES_MAX,
   SETTING_CHARS_MAX,
-  SSH_PERSIST_SECONDS,
-  SSH_PERSIST_SECONDS_MAX,
   WORKDIR_FILE_BYTES_MAX,
 } from '../../core/limits.js';
 import type { Config } from './settings.js';
+
+/** An SSH login stays open for this long after its last exchange by default. At most a day. */
+const SSH_PERSIST_SECONDS = 30;
+const SSH_PERSIST_SECONDS_MAX = 86_400;
 
 export type SettingValue = string | number | boolean;
 

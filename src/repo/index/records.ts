@@ -2,11 +2,27 @@
  * Record layouts of the index's tables. After a change here, increase INDEX_VERSION; the index is
  * then rebuilt.
  */
-import { asBytes, asUint, asUint64, decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
+import {
+  asBytes,
+  asUint,
+  asUint64,
+  decodeCanonical,
+  encodeCanonical,
+} from '../../core/encoding/canonical.js';
 import { fromHex, toHex, uintAt, writeUint64 } from '../../core/bytes.js';
 import type { CommitId } from '../../core/model/ids.js';
 import type { RecordPosition } from '../log/segment.js';
-import { id, list, nullable, plain, record, text, uint, type Codec, type Decoded } from '../../core/encoding/codec.js';
+import {
+  id,
+  list,
+  nullable,
+  plain,
+  record,
+  text,
+  uint,
+  type Codec,
+  type Decoded,
+} from '../../core/encoding/codec.js';
 import type { OpenClash } from '../../crdt/text/clashes.js';
 
 /** `dead`: not authorised, or revoked since. `held`: needs a newer version, so it isn't folded. */

@@ -17,7 +17,10 @@ import { lastPath } from '../paths/lastPath.js';
 import type { Schema } from './schema.js';
 
 /** Why writes to these paths would have no effect; null if they would have one. */
-export function whyWriteIgnored(strong: StrongNode | null, written: readonly FieldPath[]): string | null {
+export function whyWriteIgnored(
+  strong: StrongNode | null,
+  written: readonly FieldPath[],
+): string | null {
   const owned = strong === null ? undefined : written.find((path) => isOwned(strong, path));
   if (owned === undefined) return null;
   const what = typeof owned[0] === 'string' ? owned.join('.') : 'its content';

@@ -3,11 +3,10 @@
  * paths, so their size is bounded. `ignore.ts` applies them to files, `schema.ts` to types.
  */
 import ignore, { type Ignore } from 'ignore';
-import {
-  IGNORE_CACHED_PATHS_MAX,
-  IGNORE_GLOBSTARS_MAX,
-  IGNORE_PATTERN_CHARS_MAX,
-} from '../../core/limits.js';
+import { IGNORE_GLOBSTARS_MAX, IGNORE_PATTERN_CHARS_MAX } from '../../core/limits.js';
+
+/** Cached match results for each folder with ignore files. */
+const IGNORE_CACHED_PATHS_MAX = 10_000;
 
 export interface Patterns {
   /**

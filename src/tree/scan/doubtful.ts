@@ -3,7 +3,6 @@
  * or tokens, and a change of most of the tree. They need `--force`.
  */
 import { WnError } from '../../core/errors.js';
-import { MASS_CHANGE_NODES, MASS_CHANGE_SHARE } from '../../core/limits.js';
 import type { WorkDir } from '../../core/ports.js';
 import type { Replica } from '../../repo/replica.js';
 import { settingOf } from '../../repo/config/setting.js';
@@ -11,6 +10,9 @@ import type { Moves } from './moves.js';
 import type { Found, Scan } from './scan.js';
 import { looksSecret } from './secrets.js';
 import type { Refused } from '../paths/names.js';
+
+const MASS_CHANGE_NODES = 200;
+const MASS_CHANGE_SHARE = 0.2;
 
 interface GuardInput {
   readonly replica: Replica;

@@ -4,7 +4,6 @@
  */
 import type { Canonical } from '../../core/encoding/canonical.js';
 import type { NodeId } from '../../core/model/ids.js';
-import { STRONG_TEXT_BYTES_MAX, WHOLE_INLINE_BYTES_MAX } from '../../core/limits.js';
 import type { WorkDir } from '../../core/ports.js';
 import { pathKey } from '../../crdt/registry.js';
 import { encodeBlobRef } from '../../repo/blobs/blobs.js';
@@ -16,6 +15,11 @@ import type { Found } from './scan.js';
 import type { Schema } from '../fields/schema.js';
 import { BODY } from '../../core/model/op.js';
 import type { Refused } from '../paths/names.js';
+
+/** Larger contents are stored as a blob instead of in the op itself. */
+const WHOLE_INLINE_BYTES_MAX = 16 * 1024;
+/** The same limit for text that doesn't merge, because the strong log sets it or has set it. */
+const STRONG_TEXT_BYTES_MAX = 192 * 1024;
 
 interface Reading {
   readonly replica: Replica;

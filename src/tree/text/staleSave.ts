@@ -13,8 +13,6 @@ import {
 import { encodeRecord, readRecord } from '../../core/model/frame.js';
 import type { NodeId } from '../../core/model/ids.js';
 import {
-  REPLACED_KEPT_MS,
-  REPLACED_RECENT_MS,
   REPLACED_VERSIONS_MAX,
   TREE_JOURNAL_BYTES_MAX,
   TREE_RECORD_BYTES_MAX,
@@ -23,6 +21,14 @@ import type { Storage } from '../../core/ports.js';
 import { diffText } from '../../crdt/diff/diff.js';
 import type { FileAppend } from '../../repo/log/append.js';
 import type { TreeEntry } from '../snapshot/entry.js';
+
+/**
+ * Replaced versions of text files are kept after a pull, because an editor may still show one and
+ * save it.
+ */
+const REPLACED_KEPT_MS = 24 * 3_600_000;
+/** For this long, an editor is likely to show the replaced version. */
+const REPLACED_RECENT_MS = 5 * 60_000;
 
 const REPLACED = 'tree/replaced';
 const REPLACED_BYTES_MAX = REPLACED_VERSIONS_MAX * TREE_JOURNAL_BYTES_MAX;

@@ -1,10 +1,12 @@
 /** Turns edits of a text into operations, each small enough for a group. */
 import type { NodeId } from '../../core/model/ids.js';
-import { TEXT_OP_BYTES_TARGET } from '../../core/limits.js';
 import type { BaseRef, Op, TextRun } from '../../core/model/op.js';
 import { diffText } from '../../crdt/diff/diff.js';
 import { sameHeads, type Head } from '../../crdt/text/op.js';
 import type { Replica } from '../../repo/replica.js';
+
+/** Size of one text op that this program writes. */
+const TEXT_OP_BYTES_TARGET = 256 * 1024;
 
 /**
  * Text ops for runs typed on the document at `heads`, split so that each fits a group. The first op
