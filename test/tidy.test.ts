@@ -117,7 +117,7 @@ const BANS: readonly Ban[] = [
 const REAL_WORLD = new RegExp(
   '^node:(net|tls|https?|http2|dgram|dns|timers)\\b|/node/(' +
     'world/\\w+|clock|rng|workDir/folderWatch|storage/openFileStorage|' +
-    'net/(tcp|proxy|mdns|localSocket|statusServer|webClient)|relay/relay(Line|Server)|ssh/ssh2Client' +
+    'net/(tcp|proxy|mdns|localSocket|statusServer|webClient)|relay/relay(Socket|Server)|ssh/ssh2Client' +
     ')\\.js$',
 );
 

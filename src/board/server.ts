@@ -30,7 +30,7 @@ import {
 import type { Clock } from '../core/ports.js';
 import { every } from '../core/retry.js';
 import { listenAt } from '../node/net/listen.js';
-import { readCertificate } from '../node/net/tlsLine.js';
+import { readCertificate } from '../node/net/tls.js';
 import { isFromPage, protect } from './guard.js';
 import { pageFile } from './pageFiles.js';
 import { answer } from './routes.js';

@@ -4,7 +4,7 @@ import { runAnchor, type AnchorOptions } from '../app/servers/anchor.js';
 import { parseListenAddress } from '../app/servers/listen.js';
 import { serveAnchorBoard } from '../board/anchorBoard.js';
 import { readTls, type Tls } from '../board/server.js';
-import { isEverywhere, NAME_ANCHOR } from '../app/remotes/connect/address.js';
+import { isWildcardAddress, ANCHOR_ADDRESS_HINT } from '../app/remotes/connect/address.js';
 
 export default class Anchor extends ServerCommand<typeof Anchor> {
   static override readonly summary = 'Run a server that keeps workspaces reachable';
@@ -73,7 +73,7 @@ export default class Anchor extends ServerCommand<typeof Anchor> {
     const { root, listen, http, board } = this.flags;
     const withBoard = board === undefined ? {} : { startBoard: this.boardAt(board) };
     await runAnchor(this.context, { root, listen, http: http ?? null, ...withBoard }, (ready) => {
-      const next = isEverywhere(ready.address) ? `; ${NAME_ANCHOR}` : '';
+      const next = isWildcardAddress(ready.address) ? `; ${ANCHOR_ADDRESS_HINT}` : '';
       const all = [ready.address, ready.http, ...(ready.board === undefined ? [] : [ready.board])];
       return this.announce({ ...ready }, `listening: ${all.join(', ')}${next}`);
     });

@@ -1,7 +1,7 @@
 /** Runs the scripts of jobs for workers. */
 import { Flags, ServerCommand, WnError } from '../cli/command.js';
 import { runModuleThread, serveScripts } from '../jobs/engineServer/serveScripts.js';
-import { showPlace } from '../app/remotes/connect/address.js';
+import { showHostPort } from '../app/remotes/connect/address.js';
 
 export default class Engine extends ServerCommand<typeof Engine> {
   static override readonly summary = 'Run the scripts of jobs for many workers';
@@ -44,8 +44,8 @@ export default class Engine extends ServerCommand<typeof Engine> {
     } else if (listen !== undefined) {
       const { serveWorkers } = await import('../jobs/engineServer/listen.js');
       await serveWorkers(this.context, { listen, http }, async (address, status) => {
-        const at = status === null ? {} : { http: showPlace(status) };
-        if (status !== null) await this.notice(`status at http://${showPlace(status)}/metrics`);
+        const at = status === null ? {} : { http: showHostPort(status) };
+        if (status !== null) await this.notice(`status at http://${showHostPort(status)}/metrics`);
         await this.announce({ ready: true, address, ...at }, `listening: ${address}`);
       });
     } else {

@@ -1,9 +1,9 @@
 /** Makes a ticket: one line that lets another device join. */
 import { resolve } from 'node:path';
 import { Flags, WnCommand, type TextOutput } from '../cli/command.js';
-import { showPlaces } from '../app/remotes/connect/address.js';
-import { shareKeys } from '../app/remotes/shareKeys.js';
+import { showFetchAddresses } from '../app/remotes/connect/address.js';
 import { storagesOf } from '../app/remotes/endpoint.js';
+import { shareKeys } from '../app/remotes/exchangeAll.js';
 import { revokeUnlessPrinted } from '../app/rights/lostTicket.js';
 import { issueTicket, TICKET_EXPIRES_MS } from '../app/rights/tickets.js';
 import { rightFlags } from '../cli/options/rightFlags.js';
@@ -65,7 +65,7 @@ export default class Invite extends WnCommand<typeof Invite, InviteResult> {
       act,
       path: path === undefined ? null : repository.path(path),
       expiresMs: expires === 0 ? null : expires,
-      via: showPlaces(via ?? stored, repository.replica.ws, this.context.cwd),
+      via: showFetchAddresses(via ?? stored, repository.replica.ws, this.context.cwd),
       name: name ?? null,
     };
     if (file === null) this.context.stdout.check?.();

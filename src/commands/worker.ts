@@ -4,7 +4,7 @@ import { checkMayRun } from '../jobs/client/submit.js';
 import { DEFAULT_QUEUE } from '../jobs/client/load.js';
 import { nothingDue, Worker as JobWorker, type WorkerEvent } from '../jobs/worker/worker.js';
 import { sandboxFor } from '../jobs/worker/sandbox.js';
-import { showPlace } from '../app/remotes/connect/address.js';
+import { showHostPort } from '../app/remotes/connect/address.js';
 import { parseListenAddress } from '../app/servers/listen.js';
 import { deviceKey } from '../app/workspace/repository.js';
 import { leaseOf, timeoutFlag } from '../cli/options/groupFlags.js';
@@ -92,7 +92,7 @@ export default class Worker extends WnCommand<typeof Worker, WorkerEvent> {
     );
     if (http !== undefined) {
       const { host, port } = await worker.serveStatus(parseListenAddress(http));
-      await this.notice(`status at http://${showPlace({ host, port })}/metrics`);
+      await this.notice(`status at http://${showHostPort({ host, port })}/metrics`);
     }
     if (!once) {
       const how = sandbox ? 'confined' : 'not confined; see --sandbox';

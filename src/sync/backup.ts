@@ -20,11 +20,11 @@ import {
   type Joining,
 } from '../repo/config/settings.js';
 import {
-  atLeast,
+  readAtLeast,
   readBundle,
   writeBundle,
   type BundleTarget,
-  checkKind,
+  checkMagic,
   magicOf,
 } from './bundle.js';
 import { ReplicaStore } from './replicaStore.js';
@@ -76,7 +76,7 @@ function everythingOf(replica: Replica): BundleSource {
       let commits = 0;
       for (const run of waiting(replica)) {
         commits += run.payloads.length;
-        // A reader accepts no more pending commits. Their authors have them.
+        // A restore would refuse more pending commits than this. Their authors still have them.
         if (commits > PENDING_COMMITS_MAX) return;
         yield run;
       }
@@ -97,8 +97,8 @@ export async function openBackup(chunks: AsyncIterable<Uint8Array>): Promise<Bac
   const source = chunks[Symbol.asyncIterator]();
   const start = MAGIC.byteLength;
   const enough = start + RECORD_HEAD_BYTES + SYNC_FRAME_BYTES_MAX;
-  const buffer = await atLeast(source, new Uint8Array(), enough);
-  checkKind(buffer.subarray(0, start), 'backup', {
+  const buffer = await readAtLeast(source, new Uint8Array(), enough);
+  checkMagic(buffer.subarray(0, start), 'backup', {
     newer: 'nothing was written; restore it with the version of wn that made it, or a newer one',
     other:
       'nothing was written; to make a backup: wn backup FILE; to read a bundle: wn unbundle FILE',

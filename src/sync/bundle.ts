@@ -13,7 +13,7 @@ import { concat, equalBytes, utf8 } from '../core/bytes.js';
 import { WnError } from '../core/errors.js';
 import { encodeRecord, RECORD_HEAD_BYTES, readRecord } from '../core/model/frame.js';
 import { PENDING_COMMITS_MAX, SYNC_FRAME_BYTES_MAX, SYNC_REJECTED_MAX } from '../core/limits.js';
-import { bound, chained, NO_FRAMES } from './session/digest.js';
+import { bindToGreetings, extendDigest, NO_FRAMES } from './session/digest.js';
 import {
   decodeMessage,
   encodeMessage,
@@ -26,9 +26,9 @@ import { HaveReader, havePages } from './session/havePages.js';
 import { strongFrames } from './session/strong.js';
 import { packBlobs, packRuns, type PackedFrame } from './session/pack.js';
 import type { BundleSource, HaveEntry, SyncStore } from './session/store.js';
-import { SessionIntake, Parts } from './intake.js';
+import { SessionIntake, PartialMessages } from './intake.js';
 
-/** The first line of a file of ours. */
+/** The first line of a bundle or backup, which names its kind and version. */
 export function magicOf(kind: 'bundle' | 'backup'): Uint8Array {
   return utf8(`wn-${kind}/1\n`);
 }
@@ -47,12 +47,12 @@ export async function* writeBundle(
   let digest = NO_FRAMES;
   let [commits, blobs] = [0, 0];
   for await (const packed of bundleFrames(source, since)) {
-    digest = chained(digest, packed.frame);
+    digest = extendDigest(digest, packed.frame);
     commits += packed.commits;
     blobs += packed.blobs;
     yield encodeRecord(packed.frame);
   }
-  const seal = bound([MAGIC], digest);
+  const seal = bindToGreetings([MAGIC], digest);
   yield encodeRecord(encodeMessage({ type: 'done', commits, blobs, heldBack: 0, digest: seal }));
 }
 
@@ -71,7 +71,7 @@ async function* bundleFrames(
   for await (const hash of source.blobsSince(since)) yield* packBlobs(source, [hash]);
 }
 
-export type Unbundled = Pick<
+export type BundleReadResult = Pick<
   SessionIntake,
   'commits' | 'added' | 'pending' | 'forks' | 'blobs' | 'rejected'
 >;
@@ -92,7 +92,7 @@ export type BundleTarget = Pick<
 export async function readBundle(
   chunks: AsyncIterable<Uint8Array>,
   target: BundleTarget,
-): Promise<Unbundled> {
+): Promise<BundleReadResult> {
   const reader = new Reader(target);
   const { intake } = reader;
   try {
@@ -116,8 +116,8 @@ export async function readBundle(
 async function* records(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   const source = chunks[Symbol.asyncIterator]();
   let offset = 0;
-  let buffer = await atLeast(source, new Uint8Array(), MAGIC.byteLength);
-  checkKind(buffer.subarray(0, MAGIC.byteLength), 'bundle', {
+  let buffer = await readAtLeast(source, new Uint8Array(), MAGIC.byteLength);
+  checkMagic(buffer.subarray(0, MAGIC.byteLength), 'bundle', {
     newer: 'unbundle it with the version of wn that made it, or a newer one',
     other: 'to make a bundle: wn bundle FILE; to read a backup: wn restore-backup FILE DIR',
   });
@@ -133,7 +133,7 @@ async function* records(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8
     offset += at;
     const rest = buffer.subarray(at);
     at = 0;
-    buffer = await atLeast(source, rest, RECORD_HEAD_BYTES + SYNC_FRAME_BYTES_MAX);
+    buffer = await readAtLeast(source, rest, RECORD_HEAD_BYTES + SYNC_FRAME_BYTES_MAX);
     if (buffer.byteLength > rest.byteLength) continue;
     if (rest.byteLength === 0) return;
     throw damaged(`it is cut short at byte ${offset + rest.byteLength}`);
@@ -141,7 +141,7 @@ async function* records(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8
 }
 
 /** Reads until the buffer has `bytes` bytes or the input ends. */
-export async function atLeast(
+export async function readAtLeast(
   source: AsyncIterator<Uint8Array>,
   buffer: Uint8Array,
   bytes: number,
@@ -157,7 +157,7 @@ export async function atLeast(
 }
 
 /** Checks a file's first line. Throws `unknown_format` for a newer version, else `invalid`. */
-export function checkKind(
+export function checkMagic(
   start: Uint8Array,
   kind: 'bundle' | 'backup',
   hints: Readonly<Record<'newer' | 'other', string>>,
@@ -178,7 +178,7 @@ function damaged(why: string): WnError {
 /** The reading side: checks the order of the frames, and their digest. */
 class Reader {
   readonly intake: SessionIntake;
-  private readonly parts = new Parts();
+  private readonly parts = new PartialMessages();
   private readonly haveReader = new HaveReader();
   stage: 'opening' | 'have' | 'content' | 'done' = 'opening';
   private digest = NO_FRAMES;
@@ -193,7 +193,7 @@ class Reader {
       await this.finish(message);
       return;
     }
-    this.digest = chained(this.digest, frame);
+    this.digest = extendDigest(this.digest, frame);
     if (message === null) return;
     if (this.stage === 'opening' && message.type === 'bundle') this.open(message.workspace);
     else if (this.stage === 'have' && message.type === 'have') this.checkBasis(message);
@@ -214,9 +214,9 @@ class Reader {
   }
 
   private checkBasis(page: Have): void {
-    const told = asDamage(() => this.haveReader.add(page));
-    if (told === null) return;
-    if (!compare(this.target, told.delta).allHeld) {
+    const vector = asDamage(() => this.haveReader.add(page));
+    if (vector === null) return;
+    if (!compare(this.target, vector.delta).allHeld) {
       throw new WnError(
         'condition_not_met',
         'this bundle builds on commits that are missing here',
@@ -248,7 +248,7 @@ class Reader {
       !this.parts.runs.open &&
       done.commits === this.intake.commits &&
       done.blobs === this.intake.blobs &&
-      equalBytes(done.digest, bound([MAGIC], this.digest));
+      equalBytes(done.digest, bindToGreetings([MAGIC], this.digest));
     if (!same) throw damaged('its digest doesn’t match');
     this.stage = 'done';
   }

@@ -13,7 +13,7 @@ import { remoteFile } from './remoteFiles.js';
 
 export type CheckpointStorage = Pick<Storage, 'readSync' | 'replace'>;
 
-export class KeptCheckpoints {
+export class CheckpointStore {
   private readonly changed = new Map<DeviceId, Checkpoint>();
 
   constructor(
@@ -24,8 +24,8 @@ export class KeptCheckpoints {
   get(peer: DeviceId): Checkpoint | null {
     const changed = this.changed.get(peer);
     if (changed !== undefined) return changed;
-    const kept = readStored(this.storage, this.pathOf(peer));
-    return kept?.device === peer ? kept.checkpoint : null;
+    const stored = readStored(this.storage, this.pathOf(peer));
+    return stored?.device === peer ? stored.checkpoint : null;
   }
 
   put(peer: DeviceId, checkpoint: Checkpoint): void {

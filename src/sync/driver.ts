@@ -30,12 +30,12 @@ export interface SyncOptions {
   readonly expected?: DeviceId;
   /** The device that answered at this remote last time; it may have changed. */
   readonly likely?: DeviceId | null;
-  /** The HELLO message, if the peer has received it already (see `ask.ts`). */
+  /** The HELLO message, if the peer has received it already (see `askWorkspace.ts`). */
   readonly hello?: Uint8Array;
   /** If false, chunks of large files are fetched only when needed. */
   readonly wantsBlobs?: boolean;
   /** Set if the session may continue after the exchange. */
-  readonly live?: LiveOptions;
+  readonly live?: FollowHooks;
   readonly signal?: AbortSignal;
   readonly admissionMs?: number;
   readonly idleMs?: number;
@@ -43,9 +43,9 @@ export interface SyncOptions {
   readonly versions?: readonly number[];
 }
 
-export interface LiveOptions {
-  /** Calls `tell` whenever the store may have something new. Returns a function that stops this. */
-  readonly listen: (tell: () => void) => () => void;
+export interface FollowHooks {
+  /** Calls `listener` whenever the store may have something new. Returns a function that stops this. */
+  readonly listen: (listener: () => void) => () => void;
   /**
    * Called after the exchange with its outcome. `peerHolds` returns what the peer holds at the time
    * of the call.
@@ -123,7 +123,7 @@ class Drive {
       wantsBlobs: options.wantsBlobs ?? true,
       mayFollow: options.live !== undefined,
     });
-    this.session.out.atOnce = 1;
+    this.session.out.framesPerCallMax = 1;
     this.startedMs = this.lastActiveMs = this.lastSentMs = ports.clock.monotonicMs();
   }
 
@@ -140,7 +140,7 @@ class Drive {
     try {
       for (const effect of this.session.handle(event)) this.perform(effect);
     } catch (bug) {
-      this.fall(bug);
+      this.abortOnBug(bug);
     }
   }
 
@@ -207,7 +207,7 @@ class Drive {
   }
 
   private follow(outcome: SyncOutcome, peerHolds: () => readonly HaveEntry[]): void {
-    this.session.out.atOnce = Infinity;
+    this.session.out.framesPerCallMax = Infinity;
     const { live } = this.options;
     assert(live !== undefined, 'the session began to follow without the option live');
     this.unlisten = live.listen(() => this.feed({ on: 'news' }));
@@ -269,7 +269,7 @@ class Drive {
     });
   }
 
-  /** Tells the session the result of the store's work, or its failure. */
+  /** Gives the session the result of the store's work, or its failure. */
   private async work<T>(
     work: () => Promise<T>,
     done: (result: T) => SyncEvent,
@@ -281,7 +281,7 @@ class Drive {
       this.feed(done(result));
     } catch (error) {
       if (error instanceof WnError) this.feed(failed(error));
-      else this.fall(error);
+      else this.abortOnBug(error);
     }
   }
 
@@ -332,7 +332,7 @@ class Drive {
   }
 
   /** Closes the channel and rejects, after a bug in this program. */
-  private fall(bug: unknown): void {
+  private abortOnBug(bug: unknown): void {
     if (this.closed) return;
     this.closed = true;
     this.stopWatching();

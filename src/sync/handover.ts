@@ -14,7 +14,7 @@ import {
   SYNC_VERSIONS,
   type CallKind,
 } from './session/frames.js';
-import { continued, refuse, type Greeting } from './session/readHello.js';
+import { replayFrames, refuse, type Greeting } from './session/readHello.js';
 import { admitted, makeHello, type GreetingConfig } from './session/hello.js';
 import { cutShort, refusal, refusedByPeer } from './session/refusal.js';
 import type { SyncReads } from './session/store.js';
@@ -49,7 +49,7 @@ export async function callFor(
     const first = await frames.next();
     if (first.done === true) throw cutShort(null);
     const device = answererOf(first.value, config, purpose);
-    return { channel: continued(channel, [], frames), device };
+    return { channel: replayFrames(channel, [], frames), device };
   } catch (error) {
     if (error instanceof WnError && error.code === 'invalid') await refuse(channel, error);
     else await channel.close();

@@ -5,13 +5,13 @@
  */
 import { SYNC_CREDIT_BYTES } from '../core/limits.js';
 import type { SyncMessage } from './session/frames.js';
-import { Assembly, commitsIn } from './session/pack.js';
+import { PartAssembly, commitsIn } from './session/pack.js';
 import type { Chunk, Rejection, CommitRun, SyncStore } from './session/store.js';
 import { RecordAssembly } from './session/strong.js';
 
 /** Unfinished messages of one writer. */
-export class Parts {
-  readonly runs = new Assembly();
+export class PartialMessages {
+  readonly runs = new PartAssembly();
   readonly records = new RecordAssembly();
 }
 
@@ -34,7 +34,7 @@ export class SessionIntake {
   constructor(private readonly store: Pick<SyncStore, 'ingest' | 'writeBlobs' | 'strong'>) {}
 
   /** Returns false if a message of this type has no content. Throws `invalid` for a malformed one. */
-  gather(message: SyncMessage, parts: Parts, bytes: number): boolean {
+  gather(message: SyncMessage, parts: PartialMessages, bytes: number): boolean {
     this.bytes += bytes;
     if (message.type === 'runs' || message.type === 'part') {
       const runs = message.type === 'runs' ? message.runs : (parts.runs.add(message) ?? []);

@@ -13,7 +13,7 @@ import { CAP_DEPTH_MAX, SYNC_CREDENTIAL_BYTES_MAX } from '../core/limits.js';
 import { blobsSince, have, ingest, since } from '../repo/runs.js';
 import { holdsAt } from '../repo/rights/authority.js';
 import type { Replica } from '../repo/replica.js';
-import type { KeptCheckpoints } from './checkpointStore.js';
+import type { CheckpointStore } from './checkpointStore.js';
 import type {
   Admission,
   BundleSource,
@@ -33,7 +33,7 @@ export class ReplicaStore implements SyncStore, BundleSource {
   constructor(
     protected readonly replica: Replica,
     /** Missing for bundles, which have no peer. */
-    private readonly kept?: KeptCheckpoints,
+    private readonly checkpoints?: CheckpointStore,
   ) {}
 
   get workspace(): string {
@@ -134,16 +134,16 @@ export class ReplicaStore implements SyncStore, BundleSource {
     // The capability that the peer shows may have ended, while a newer one is known only here.
     const known = device && authority.actingCap(device, ports.clock.wallMs(), mayRead);
     if (known && mayRead(known.cap)) return { ok: true };
-    const shown = orNull(() => readCredential(credential));
-    const last = shown?.at(-1);
+    const presented = orNull(() => readCredential(credential));
+    const last = presented?.at(-1);
     const leaf = last?.known === true ? last : null;
-    if (shown === null || leaf === null) return { ok: false, why: 'no capability was shown' };
+    if (presented === null || leaf === null) return { ok: false, why: 'no capability was shown' };
     const view = authority.genesis() === null ? this.viewUnfilled() : authority;
     if (view === null) return { ok: true };
     const admitted = admit(
       device ?? leaf.cap.aud,
       leaf.id,
-      { ...withCaps(view, shown), isRevoked: (chain, at) => authority.isRevoked(chain, at) },
+      { ...withCaps(view, presented), isRevoked: (chain, at) => authority.isRevoked(chain, at) },
       ports.clock.wallMs(),
     );
     return admitted.ok ? { ok: true } : { ok: false, why: admitted.detail };
@@ -158,11 +158,11 @@ export class ReplicaStore implements SyncStore, BundleSource {
   }
 
   checkpoint(peer: DeviceId): Checkpoint | null {
-    return this.kept?.get(peer) ?? null;
+    return this.checkpoints?.get(peer) ?? null;
   }
 
   remember(peer: DeviceId, checkpoint: Checkpoint): void {
-    this.kept?.put(peer, checkpoint);
+    this.checkpoints?.put(peer, checkpoint);
   }
 }
 

@@ -9,7 +9,7 @@ import { FORWARD_MS } from '../core/limits.js';
 import type { Clock, SecureChannel } from '../core/ports.js';
 import { settleDue } from '../repo/runs.js';
 import type { Replica } from '../repo/replica.js';
-import type { KeptCheckpoints } from './checkpointStore.js';
+import type { CheckpointStore } from './checkpointStore.js';
 import { ReplicaStore } from './replicaStore.js';
 import type { Chunk, Ingested, CommitRun } from './session/store.js';
 import { ReadWriteLock } from './readWriteLock.js';
@@ -28,7 +28,7 @@ const UNLIMITED: RateLimiter = {
 };
 
 export class SharedReplica {
-  private readonly turns: ReadWriteLock;
+  private readonly lock: ReadWriteLock;
   private readonly listeners = new Set<() => void>();
   /** `due` until the listeners are notified, `sent` for a short time after that. */
   private notification: 'none' | 'due' | 'sent' = 'none';
@@ -39,7 +39,7 @@ export class SharedReplica {
     readonly replica: Replica,
     private readonly clock: Pick<Clock, 'after'>,
   ) {
-    this.turns = new ReadWriteLock(clock);
+    this.lock = new ReadWriteLock(clock);
     this.polledCatchUps = replica.catchUps;
   }
 
@@ -68,7 +68,7 @@ export class SharedReplica {
 
   /** Checks for changes by other processes. Returns true if there were any. */
   async poll(): Promise<boolean> {
-    await this.turns.reading();
+    await this.lock.reading();
     this.replica.catchUp();
     if (this.replica.catchUps === this.polledCatchUps) return false;
     this.polledCatchUps = this.replica.catchUps;
@@ -85,36 +85,36 @@ export class SharedReplica {
 
   private async notify(): Promise<void> {
     for (const listener of [...this.listeners]) {
-      await this.turns.reading();
+      await this.lock.reading();
       listener();
     }
   }
 
   /** Runs a write that doesn't belong to a session. */
   write<T>(work: () => Promise<T>): Promise<T> {
-    return this.turns.write(work);
+    return this.lock.write(work);
   }
 
   /** Runs a read that doesn't belong to a session. */
   async read<T>(work: () => T): Promise<T> {
-    await this.turns.reading();
+    await this.lock.reading();
     // Otherwise `work` could find another process's new files beside a history without them.
     this.replica.catchUp();
     return work();
   }
 
-  /** Returns the store for a session. Omit `kept` if there is no peer, as with mail. */
-  store(kept?: KeptCheckpoints, limiter: RateLimiter = UNLIMITED): ReplicaStore {
-    return new SharedStore(this.replica, kept, this.turns, limiter);
+  /** Returns the store for a session. Omit `checkpoints` if there is no peer, as with mail. */
+  store(checkpoints?: CheckpointStore, limiter: RateLimiter = UNLIMITED): ReplicaStore {
+    return new SharedStore(this.replica, checkpoints, this.lock, limiter);
   }
 
   /** Passes frames on between turns, because the session reads the replica to answer them. */
   channel(channel: SecureChannel, limiter: RateLimiter = UNLIMITED): SecureChannel {
-    const { turns } = this;
+    const { lock } = this;
     const frames = async function* (): AsyncGenerator<Uint8Array> {
       for await (const frame of channel.frames()) {
         await limiter.bytes(frame.byteLength);
-        await turns.reading();
+        await lock.reading();
         yield frame;
       }
     };
@@ -125,11 +125,11 @@ export class SharedReplica {
 class SharedStore extends ReplicaStore {
   constructor(
     replica: Replica,
-    kept: KeptCheckpoints | undefined,
-    private readonly turns: ReadWriteLock,
+    checkpoints: CheckpointStore | undefined,
+    private readonly lock: ReadWriteLock,
     private readonly limiter: RateLimiter,
   ) {
-    super(replica, kept);
+    super(replica, checkpoints);
   }
 
   /**
@@ -143,17 +143,17 @@ class SharedStore extends ReplicaStore {
 
   override async ingest(runs: readonly CommitRun[]): Promise<Ingested> {
     await this.limiter.signatures(runs.length);
-    const taken = await this.turns.write(() => super.ingest(runs));
+    const taken = await this.lock.write(() => super.ingest(runs));
     // A run that fails verification has cost a check of each of its signatures.
     if (taken.rejected.length > 0) await this.limiter.signatures(commitsIn(runs));
     return taken;
   }
 
   protected override inTurn<T>(work: () => Promise<T>): Promise<T> {
-    return this.turns.write(work);
+    return this.lock.write(work);
   }
 
   override writeBlobs(chunks: readonly Chunk[]): Promise<number> {
-    return this.turns.write(() => super.writeBlobs(chunks));
+    return this.lock.write(() => super.writeBlobs(chunks));
   }
 }

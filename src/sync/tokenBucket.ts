@@ -22,19 +22,19 @@ export class TokenBucket {
 
   /** Changes the rate from now on. */
   change(rate: Rate): void {
-    this.fill();
+    this.refill();
     this.rate = rate;
     this.tokens = Math.min(this.tokens, rate.burst);
   }
 
   get isFull(): boolean {
-    this.fill();
+    this.refill();
     return this.tokens >= this.rate.burst;
   }
 
   /** Takes `amount` if available, else returns false. */
   tryTake(amount: number): boolean {
-    this.fill();
+    this.refill();
     if (this.tokens < amount) return false;
     this.tokens -= amount;
     return true;
@@ -45,14 +45,14 @@ export class TokenBucket {
    * too.
    */
   async take(amount: number): Promise<void> {
-    this.fill();
+    this.refill();
     this.tokens -= amount;
     if (this.tokens >= 0) return;
     const waitMs = (-this.tokens / this.rate.perSecond) * 1000;
     await sleep(this.clock, waitMs);
   }
 
-  private fill(): void {
+  private refill(): void {
     const nowMs = this.clock.monotonicMs();
     const gained = ((nowMs - this.atMs) / 1000) * this.rate.perSecond;
     this.tokens = Math.min(this.rate.burst, this.tokens + gained);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { LoginQueue } from '../../src/app/remotes/connect/logins.js';
-import { joinedChannels } from '../../src/sync/path.js';
+import { joinedChannels } from '../../src/sync/inProcess.js';
 
 const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 

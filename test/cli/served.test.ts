@@ -9,7 +9,7 @@ import { openAt, workingIn } from '../../src/app/workspace/repository.js';
 import { CopyHost } from '../../src/app/servers/copyHost.js';
 import { encodeMessage, NONCE_BYTES, SYNC_VERSIONS } from '../../src/sync/session/frames.js';
 import { nodeClock } from '../../src/node/clock.js';
-import { joinedChannels } from '../../src/sync/path.js';
+import { joinedChannels } from '../../src/sync/inProcess.js';
 import { Device, discard, PRODUCT_TEST_MS, scratch } from '../support/device.js';
 import { openingNoneTwice } from '../support/openonce.js';
 import { memoryContext } from './memory.js';

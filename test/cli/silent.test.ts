@@ -54,7 +54,7 @@ describe('a port that takes connections and says nothing', () => {
       client.on('session', (accept) => accept().on('exec', (ran) => void ran()));
       client.on('error', () => undefined);
     });
-    const options = { env: { HOME }, asking: null, patience: PATIENCE };
+    const options = { env: { HOME }, prompts: null, dialOptions: PATIENCE };
     const call = (at: number): Promise<Connection> =>
       openSsh2({ user: 'me', host: HOST, port: at }, { words: ['wn'], path: '/notes' }, options);
     try {

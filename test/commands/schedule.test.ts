@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 
 import { cronLine } from '../../src/app/schedule/crontab.js';
-import { spanOf, type Plan } from '../../src/app/schedule/plan.js';
+import { showDuration, type Plan } from '../../src/app/schedule/plan.js';
 import { serviceUnit, timerUnit } from '../../src/app/schedule/timer.js';
 import {
   CRON_LINE_BYTES_MAX,
@@ -109,7 +109,7 @@ describe('a line for cron', () => {
     assert.equal(fields(6 * 60 * MINUTE), '17 5-23/6 * * *');
     assert.equal(fields(24 * 60 * MINUTE), '17 17 * * *');
     for (const every of [7 * MINUTE, 90 * MINUTE, 5 * 60 * MINUTE, 90_000, SCHEDULE_EVERY_MS_MAX]) {
-      assert.throws(() => fields(every), /cron can’t start something every/, spanOf(every));
+      assert.throws(() => fields(every), /cron can’t start something every/, showDuration(every));
     }
   });
 

@@ -1,6 +1,6 @@
 /** Runs the SecureChannel suite for channels within a process and for simulated lines. */
 import assert from 'node:assert/strict';
-import { joinedChannels } from '../../src/sync/path.js';
+import { joinedChannels } from '../../src/sync/inProcess.js';
 import { SimLine } from '../sim/channel.js';
 import { SimClock } from '../sim/clock.js';
 import { Seeded } from '../sim/random.js';

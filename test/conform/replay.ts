@@ -15,7 +15,7 @@ import { openWorkDir } from '../../src/node/workDir/workDir.js';
 import { have } from '../../src/repo/runs.js';
 import { Replica } from '../../src/repo/replica.js';
 import { readBundle, writeBundle } from '../../src/sync/bundle.js';
-import { syncStores } from '../../src/sync/path.js';
+import { syncStores } from '../../src/sync/inProcess.js';
 import { ReplicaStore } from '../../src/sync/replicaStore.js';
 import type { HaveEntry } from '../../src/sync/session/store.js';
 import { headsOf } from '../../src/tree/text/renderFile.js';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, createServer, Socket, type AddressInfo, type Server } from 'node:net';
-import { connectFirst, type Network } from '../../src/node/net/happyEyeballs.js';
+import { connectFirst, type HostConnector } from '../../src/node/net/happyEyeballs.js';
 
 const HOST = 'host.test';
 
@@ -26,7 +26,10 @@ describe('a connection to a host', () => {
   /**
    * `silent`: never answers; `refused`: nobody listens; `slow`: slower than the next one's turn.
    */
-  function network(ipv6: readonly string[] | Error, ipv4: readonly string[] | Error): Network {
+  function network(
+    ipv6: readonly string[] | Error,
+    ipv4: readonly string[] | Error,
+  ): HostConnector {
     return {
       async lookup(_host, family) {
         const found = family === 6 ? ipv6 : ipv4;
@@ -45,7 +48,7 @@ describe('a connection to a host', () => {
     };
   }
 
-  const reach = (way: Network, signal = new AbortController().signal) =>
+  const reach = (way: HostConnector, signal = new AbortController().signal) =>
     connectFirst({ host: HOST, port }, signal, way);
 
   for (const [what, ipv6, ipv4, tried] of [

@@ -9,7 +9,7 @@ import {
   RELAY_MESSAGE_BYTES_MAX,
   RELAY_PENDING_PER_ADDRESS_MAX,
 } from '../../src/core/limits.js';
-import { dialRelay, SocketLine } from '../../src/node/relay/relayLine.js';
+import { dialRelay, RelaySocket } from '../../src/node/relay/relaySocket.js';
 import { startRelay } from '../../src/node/relay/relayServer.js';
 import type { Listener } from '../../src/node/net/tcp.js';
 import type { MailRequest } from '../../src/sync/relay/boxes.js';
@@ -18,8 +18,8 @@ import {
   join,
   listen,
   nextOffer,
-  reach,
-  type GreetedLine,
+  callListener,
+  type GreetedConnection,
 } from '../../src/sync/relay/client.js';
 import type { LogEntry } from '../../src/sync/relay/connection.js';
 import { RelayHub } from '../../src/sync/relay/hub.js';
@@ -38,7 +38,7 @@ describe("the relay's port", () => {
   let hub: RelayHub;
   let kept: Uint8Array | null;
   const log: LogEntry[] = [];
-  const sockets: (Socket | WebSocket | SocketLine)[] = [];
+  const sockets: (Socket | WebSocket | RelaySocket)[] = [];
 
   beforeEach(async () => {
     kept = null;
@@ -59,16 +59,16 @@ describe("the relay's port", () => {
   afterEach(async () => {
     for (const socket of sockets.splice(0)) {
       if (socket instanceof WebSocket) socket.terminate();
-      else if (socket instanceof SocketLine) socket.close();
+      else if (socket instanceof RelaySocket) socket.close();
       else socket.destroy();
     }
     await relay.close(0);
   });
 
-  async function greeted(webSocket: boolean): Promise<GreetedLine<SocketLine>> {
+  async function greeted(webSocket: boolean): Promise<GreetedConnection<RelaySocket>> {
     const line = await dialRelay({ ...relay.place, tls: false, webSocket });
     sockets.push(line);
-    return { line, channel: await greet(line) };
+    return { connection: line, channel: await greet(line) };
   }
 
   async function call(first?: string | Uint8Array): Promise<Socket> {
@@ -99,20 +99,20 @@ describe("the relay's port", () => {
       const listener = await greeted(far);
       await listen(listener, desk);
       const caller = await greeted(near);
-      const reached = reach(caller, lap, listenerName(desk.publicKey));
+      const reached = callListener(caller, lap, listenerName(desk.publicKey));
       const answering = await greeted(far);
-      await join(answering.line, await nextOffer(listener.line));
+      await join(answering.connection, await nextOffer(listener.connection));
       await reached;
       const big = Buffer.alloc(4 * RELAY_MESSAGE_BYTES_MAX + 1, 7);
       for (const [from, to] of [
-        [caller.line, answering.line],
-        [answering.line, caller.line],
+        [caller.connection, answering.connection],
+        [answering.connection, caller.connection],
       ] as const) {
         from.send(big);
         assert.ok(big.equals(await to.read(big.byteLength)));
       }
-      caller.line.stream.end();
-      await rejects(answering.line.read(1), 'unreachable');
+      caller.connection.stream.end();
+      await rejects(answering.connection.read(1), 'unreachable');
     });
   }
 
@@ -195,7 +195,7 @@ describe("the relay's port", () => {
 describe("a client's line", () => {
   it('reads a record that comes in pieces, and leaves what is behind it', async () => {
     const stream = new PassThrough();
-    const line = new SocketLine(stream, null);
+    const line = new RelaySocket(stream, null);
     const read = line.read(5);
     stream.write('ab');
     await new Promise((resolve) => setImmediate(resolve));

@@ -9,7 +9,7 @@ import { encodeCap } from '../../src/caps/cap.js';
 import { invite, redeem, type Ticket } from '../../src/caps/ticket.js';
 import { adoptWorkspace, createWorkspace } from '../../src/repo/birth.js';
 import { runSync, type SyncReport } from '../../src/sync/driver.js';
-import { syncStores } from '../../src/sync/path.js';
+import { syncStores } from '../../src/sync/inProcess.js';
 import { ReplicaStore } from '../../src/sync/replicaStore.js';
 import { SimLine } from '../sim/channel.js';
 import { SimClock } from '../sim/clock.js';

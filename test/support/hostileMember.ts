@@ -18,7 +18,7 @@ import { ReplicaStore } from '../../src/sync/replicaStore.js';
 import type { FramePosition } from '../../src/core/model/frame.js';
 import { parseDevice } from '../../src/core/model/ids.js';
 import type { SecureChannel } from '../../src/core/ports.js';
-import { continued } from '../../src/sync/session/readHello.js';
+import { replayFrames } from '../../src/sync/session/readHello.js';
 import type { CommitRun } from '../../src/sync/session/store.js';
 import type { Device } from './device.js';
 import { eventually } from './anchor.js';
@@ -92,7 +92,7 @@ export class Member {
     await channel.send(greetingOf(this.identity, { mode: 'group' }));
     const frames = channel.frames()[Symbol.asyncIterator]();
     await frames.next();
-    return continued(channel, [], frames);
+    return replayFrames(channel, [], frames);
   }
 
   async push(target: Target, runs: readonly CommitRun[]): Promise<void> {

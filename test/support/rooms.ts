@@ -20,7 +20,7 @@ export const INTERFACES: Readonly<Record<string, string>> = {
     'watch',
   'app/remotes':
     'advice catchUp endpoint exchangeAll exchangeContext exchangeOne gitBranch hostRequest ' +
-    'lag lan mailbox overFolder refusals remotes shareKeys',
+    'lag lan mailbox overFolder refusals remotes',
   'app/remotes/connect':
     'address dialRelay dialSsh earlyLogin lanMembers logins openStorage storageAddress',
   'app/results':
@@ -95,8 +95,8 @@ export const INTERFACES: Readonly<Record<string, string>> = {
     'paths readFile spool storage traits trustedRoot writtenLogs',
   'node/net':
     'connection engineMetrics framing listen localSocket mdns metrics proxy statusServer tcp ' +
-    'tlsLine webClient workerMetrics',
-  'node/relay': 'relayLine relayServer tlsPsk',
+    'tls webClient workerMetrics',
+  'node/relay': 'relayServer relaySocket tlsPsk',
   'node/ssh': 'remoteCommand secureSsh sftp ssh2Client sshProcess sshProgram sshSharing systemSsh',
   'node/storage': 'awsConfig openFileStorage',
   'node/workDir': 'folderWatch gitCheckout gitRules workDir',
@@ -114,13 +114,13 @@ export const INTERFACES: Readonly<Record<string, string>> = {
   'repo/rights': 'authority denied draftRights quota revocations',
   'repo/upkeep': 'checkAndRepair quarantine remake',
   sync:
-    'ask backup bundle checkpointStore driver handover intake path remoteFiles replicaStore ' +
-    'shared tokenBucket',
-  'sync/lan': 'announcement browse members',
+    'askWorkspace backup bundle checkpointStore driver handover inProcess intake remoteFiles ' +
+    'replicaStore shared tokenBucket',
+  'sync/lan': 'announcement browse',
   'sync/relay': 'boxes client collect connection deposit hub mailClient proof seal',
   'sync/session':
     'digest effects frames have havePages hello pack readHello refusal session store strong',
-  'sync/storage': 'exchangeFiles keys members memory names',
+  'sync/storage': 'exchangeFiles keyring keys memory names',
   'tree/commit':
     'clockAhead edit editBody filelessCopy reach revival setFields strongDraft takeIn ' +
     'workCopy',

@@ -1,8 +1,8 @@
 /** Tests how a member asks for the workspace at the other end. */
 import assert from 'node:assert/strict';
-import { askWorkspace } from '../../src/sync/ask.js';
+import { askWorkspace } from '../../src/sync/askWorkspace.js';
 import { runSync } from '../../src/sync/driver.js';
-import { joinedChannels } from '../../src/sync/path.js';
+import { joinedChannels } from '../../src/sync/inProcess.js';
 import { rejects } from '../conform/expect.js';
 import { seededRng, TestClock } from './channels.js';
 import { workspaceOf } from './workspace.js';

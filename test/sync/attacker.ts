@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { runSync, type SyncReport } from '../../src/sync/driver.js';
 import type { SyncMode } from '../../src/sync/session/frames.js';
-import { joinedChannels } from '../../src/sync/path.js';
+import { joinedChannels } from '../../src/sync/inProcess.js';
 import type { CommitRun } from '../../src/sync/session/store.js';
 import { seededRng, settle, TestClock } from './channels.js';
 import type { MemoryStore } from './memory-store.js';

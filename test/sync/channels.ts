@@ -3,7 +3,7 @@ import { WnError } from '../../src/core/errors.js';
 import type { Clock, Rng, SecureChannel } from '../../src/core/ports.js';
 import { runSync, type SyncOptions, type SyncReport } from '../../src/sync/driver.js';
 import { decodeMessage, type SyncMessage } from '../../src/sync/session/frames.js';
-import { joinedChannels } from '../../src/sync/path.js';
+import { joinedChannels } from '../../src/sync/inProcess.js';
 import type { SyncStore } from '../../src/sync/session/store.js';
 
 /** A clock that moves only when told to. */

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { WnError } from '../../src/core/errors.js';
 import { KEPT_CHECKPOINT_BYTES_MAX } from '../../src/core/limits.js';
 import {
-  KeptCheckpoints,
+  CheckpointStore,
   lastPeer,
   peerCheckpointPath,
   type CheckpointStorage,
@@ -30,11 +30,11 @@ class Files implements CheckpointStorage {
 describe('kept checkpoints', () => {
   it('come back whole, each for its own peer', async () => {
     const storage = new Files();
-    const kept = new KeptCheckpoints(storage, peerCheckpointPath);
+    const kept = new CheckpointStore(storage, peerCheckpointPath);
     kept.put(DESK, checkpoint);
     assert.deepEqual(kept.get(DESK), checkpoint, 'before it is saved');
     await kept.save();
-    const again = new KeptCheckpoints(storage, peerCheckpointPath);
+    const again = new CheckpointStore(storage, peerCheckpointPath);
     assert.deepEqual(again.get(DESK), checkpoint);
     assert.equal(again.get(LAP), null);
   });
@@ -42,31 +42,31 @@ describe('kept checkpoints', () => {
   it('of a remote are good for the device that left them, and say which that was', async () => {
     const storage = new Files();
     const path = (): string => remoteFile('origin', 'checkpoint');
-    const kept = new KeptCheckpoints(storage, path);
+    const kept = new CheckpointStore(storage, path);
     assert.equal(lastPeer(storage, 'origin'), null);
     kept.put(DESK, checkpoint);
     await kept.save();
     assert.equal(lastPeer(storage, 'origin'), DESK);
-    assert.equal(new KeptCheckpoints(storage, path).get(LAP), null);
+    assert.equal(new CheckpointStore(storage, path).get(LAP), null);
   });
 
   it('are lost without harm where the disk takes no writes', async () => {
     const storage = new Files();
     storage.replace = () => Promise.reject(new WnError('read_only', 'no'));
-    const kept = new KeptCheckpoints(storage, peerCheckpointPath);
+    const kept = new CheckpointStore(storage, peerCheckpointPath);
     kept.put(DESK, checkpoint);
     await kept.save();
   });
 
   it('are not written where nothing has changed', async () => {
     const storage = new Files();
-    await new KeptCheckpoints(storage, peerCheckpointPath).save();
+    await new CheckpointStore(storage, peerCheckpointPath).save();
     assert.equal(storage.files.size, 0);
   });
 
   it('count for nothing where the file is damaged, cut or not ours', async () => {
     const storage = new Files();
-    const kept = new KeptCheckpoints(storage, peerCheckpointPath);
+    const kept = new CheckpointStore(storage, peerCheckpointPath);
     kept.put(DESK, checkpoint);
     await kept.save();
     const path = peerCheckpointPath(DESK);
@@ -85,7 +85,7 @@ describe('kept checkpoints', () => {
     ];
     for (const text of bad) {
       storage.files.set(path, Buffer.from(text));
-      const read = new KeptCheckpoints(storage, peerCheckpointPath).get(DESK);
+      const read = new CheckpointStore(storage, peerCheckpointPath).get(DESK);
       if (text.startsWith(good)) assert.deepEqual(read, checkpoint, 'what is beyond is not read');
       else assert.equal(read, null, text.slice(0, 80));
     }

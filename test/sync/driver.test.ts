@@ -11,7 +11,7 @@ import {
 import type { SecureChannel } from '../../src/core/ports.js';
 import { runSync, type SyncOptions } from '../../src/sync/driver.js';
 import { decodeMessage, encodeMessage } from '../../src/sync/session/frames.js';
-import { joinedChannels, syncStores } from '../../src/sync/path.js';
+import { joinedChannels, syncStores } from '../../src/sync/inProcess.js';
 import { exchange, linked, seededRng, settle, TestClock } from './channels.js';
 import type { MemoryStore } from './memory-store.js';
 import { workspaceOf } from './workspace.js';

@@ -7,7 +7,7 @@ import { runSync } from '../../src/sync/driver.js';
 import { encodeMessage } from '../../src/sync/session/frames.js';
 import { readGreeting } from '../../src/sync/session/readHello.js';
 import { answerFor, callFor, type AdmittedChannel } from '../../src/sync/handover.js';
-import { joinedChannels } from '../../src/sync/path.js';
+import { joinedChannels } from '../../src/sync/inProcess.js';
 import { rejects } from '../conform/expect.js';
 import { seededRng, settle, TestClock } from './channels.js';
 import type { MemoryStore } from './memory-store.js';

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { equalBytes } from '../../src/core/bytes.js';
 import { SYNC_BRANCHES_MAX } from '../../src/core/limits.js';
 import {
-  applied,
+  applyDifference,
   compare,
   covers,
   difference,
@@ -45,7 +45,7 @@ describe('vectors', () => {
   it('a basis and the difference give the vector back', () => {
     fc.assert(
       fc.property(vector, vector, (v, basis) => {
-        assert.deepEqual(applied(basis, difference(v, basis)), v);
+        assert.deepEqual(applyDifference(basis, difference(v, basis)), v);
       }),
     );
   });

@@ -8,10 +8,10 @@ import {
   SYNC_FORKS_REPORTED_MAX,
   SYNC_REJECTED_MAX,
 } from '../../src/core/limits.js';
-import { bound, NO_FRAMES } from '../../src/sync/session/digest.js';
+import { bindToGreetings, NO_FRAMES } from '../../src/sync/session/digest.js';
 import type { SyncEffect } from '../../src/sync/session/effects.js';
 import { decodeMessage, encodeMessage, type SyncMessage } from '../../src/sync/session/frames.js';
-import { Incoming } from '../../src/sync/session/incoming.js';
+import { IncomingStream } from '../../src/sync/session/incoming.js';
 import { exchange } from './channels.js';
 import { workspaceOf } from './workspace.js';
 
@@ -43,7 +43,7 @@ const config = {
 
 describe('the receiving half', () => {
   it('holds the peer to its credit, to the byte', () => {
-    const incoming = new Incoming(config);
+    const incoming = new IncomingStream(config);
     const half = new Uint8Array(SYNC_CREDIT_BYTES / 2);
     incoming.take(runsOf(5), half);
     incoming.take(runsOf(5), half);
@@ -51,7 +51,7 @@ describe('the receiving half', () => {
   });
 
   it('gives credit back for what is stored, not before, and in steps', () => {
-    const incoming = new Incoming(config);
+    const incoming = new IncomingStream(config);
     incoming.take(runsOf(5), new Uint8Array(SYNC_CREDIT_STEP_BYTES - 1));
     const [ingest, ...more] = incoming.effects([]);
     assert.equal(ingest?.do, 'ingest');
@@ -69,8 +69,8 @@ describe('the receiving half', () => {
   it('grants more, once, with the first chunks that it asks for', () => {
     let wanted = [hashOf(1)];
     const store = { blobsWanted: () => wanted };
-    const incoming = new Incoming({ ...config, store, creditMax: SYNC_CHUNK_CREDIT_BYTES });
-    const digest = bound([], NO_FRAMES);
+    const incoming = new IncomingStream({ ...config, store, creditMax: SYNC_CHUNK_CREDIT_BYTES });
+    const digest = bindToGreetings([], NO_FRAMES);
     incoming.takeEnd({ type: 'end', commits: 0, satisfied: true, digest }, []);
     const more = SYNC_CHUNK_CREDIT_BYTES - SYNC_CREDIT_BYTES;
     assert.deepEqual(sent(incoming.effects([])), [
@@ -91,7 +91,7 @@ describe('the receiving half', () => {
   });
 
   it('refuses one bad run, or one waiting commit, more than it may', () => {
-    const incoming = new Incoming(config);
+    const incoming = new IncomingStream(config);
     const rejected = new Array(SYNC_REJECTED_MAX).fill({ what: 'it', why: 'bad' });
     incoming.ingested({ ...counts, rejected, pending: PENDING_COMMITS_MAX });
     incoming.checkStored();
@@ -105,8 +105,8 @@ describe('the receiving half', () => {
     const store = {
       blobsWanted: (limit: number) => Array.from({ length: limit }, (_, n) => hashOf(n)),
     };
-    const incoming = new Incoming({ ...config, store });
-    const digest = bound([], NO_FRAMES);
+    const incoming = new IncomingStream({ ...config, store });
+    const digest = bindToGreetings([], NO_FRAMES);
     incoming.takeEnd({ type: 'end', commits: 0, satisfied: true, digest }, []);
     let asked = 0;
     while (!incoming.done) {

@@ -4,7 +4,7 @@ import { have } from '../../src/repo/runs.js';
 import { commitOf } from '../../src/repo/history/frontier.js';
 import { Replica } from '../../src/repo/replica.js';
 import { runSync, type SyncReport } from '../../src/sync/driver.js';
-import { KeptCheckpoints } from '../../src/sync/checkpointStore.js';
+import { CheckpointStore } from '../../src/sync/checkpointStore.js';
 import { ReplicaStore } from '../../src/sync/replicaStore.js';
 import { SharedReplica } from '../../src/sync/shared.js';
 import type { Storage } from '../../src/core/ports.js';
@@ -64,7 +64,7 @@ async function meetAll(seed: number, cutChance: number): Promise<Met> {
     const devices = [near.replica.device, far.replica.device] as const;
     const latencyMs = random.int(0, LATENCY_MS);
     const line = new SimLine({ clock, random: random.fork(), latencyMs, cutChance, devices });
-    const kept = new KeptCheckpoints(storage, (peer) => `remotes/peers/${peer}`);
+    const kept = new CheckpointStore(storage, (peer) => `remotes/peers/${peer}`);
     const [report] = await Promise.all([
       shared.read(() =>
         runSync(shared.store(kept), shared.channel(line.a), ports, { mode: 'sync' }),

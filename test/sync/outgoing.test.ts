@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { SYNC_CREDIT_BYTES } from '../../src/core/limits.js';
-import { Outgoing } from '../../src/sync/session/outgoing.js';
+import { OutgoingStream } from '../../src/sync/session/outgoing.js';
 import type { PackedFrame } from '../../src/sync/session/pack.js';
 
 const frameOf = (size: number): PackedFrame => ({
@@ -11,7 +11,7 @@ const frameOf = (size: number): PackedFrame => ({
 
 describe('the sending half', () => {
   it('sends as far as credit goes, to the byte, and on when more is given', () => {
-    const out = new Outgoing();
+    const out = new OutgoingStream();
     out.add([frameOf(SYNC_CREDIT_BYTES - 5), frameOf(5), frameOf(1)]);
     assert.equal(out.frames().length, 2);
     assert.equal(out.drained, false);
@@ -23,7 +23,7 @@ describe('the sending half', () => {
   });
 
   it('takes back no more credit than it used', () => {
-    const out = new Outgoing();
+    const out = new OutgoingStream();
     assert.throws(() => out.grant(1, SYNC_CREDIT_BYTES), /beyond what was sent/);
     out.add([frameOf(7)]);
     out.frames();
@@ -41,7 +41,7 @@ describe('the sending half', () => {
         released.push(name);
       }
     }
-    const out = new Outgoing();
+    const out = new OutgoingStream();
     out.add(source('first', 1));
     out.add(source('second', 5));
     assert.equal(out.frames().length, 2);

@@ -3,7 +3,12 @@
  * them in any order.
  */
 import type { SecureChannel } from '../../src/core/ports.js';
-import { blobMark, bound, chained, NO_FRAMES } from '../../src/sync/session/digest.js';
+import {
+  blobMark,
+  bindToGreetings,
+  extendDigest,
+  NO_FRAMES,
+} from '../../src/sync/session/digest.js';
 import {
   decodeMessage,
   encodeMessage,
@@ -35,7 +40,7 @@ export class Speaker {
     for await (const frame of this.channel.frames()) {
       const message = decodeMessage(frame);
       if (message?.type === 'hello') this.greetings.push(frame);
-      if (message?.type === 'runs') this.heardStream = chained(this.heardStream, frame);
+      if (message?.type === 'runs') this.heardStream = extendDigest(this.heardStream, frame);
       if (message !== null) this.heard.push(message);
     }
   }
@@ -48,9 +53,9 @@ export class Speaker {
   send(message: SyncMessage): void {
     const frame = encodeMessage(message);
     if (message.type === 'blob') {
-      this.stream = chained(this.stream, blobMark(message.hash, message.bytes));
+      this.stream = extendDigest(this.stream, blobMark(message.hash, message.bytes));
     } else if (['runs', 'part'].includes(message.type)) {
-      this.stream = chained(this.stream, frame);
+      this.stream = extendDigest(this.stream, frame);
     }
     if (message.type === 'runs') {
       this.commits += message.runs.reduce((sum, run) => sum + run.payloads.length, 0);
@@ -65,13 +70,13 @@ export class Speaker {
   }
 
   end(change: { commits?: number; digest?: Uint8Array } = {}): void {
-    const digest = bound(this.greetings, this.stream);
+    const digest = bindToGreetings(this.greetings, this.stream);
     this.send({ type: 'end', commits: this.commits, satisfied: true, digest, ...change });
   }
 
   /** Confirms everything received, with the given changes. */
   receipt(change: { commits?: number; blobs?: number; digest?: Uint8Array } = {}): void {
-    const digest = bound(this.greetings, this.heardStream);
+    const digest = bindToGreetings(this.greetings, this.heardStream);
     this.send({ type: 'done', commits: 1, blobs: 0, heldBack: 0, digest, ...change });
   }
 }

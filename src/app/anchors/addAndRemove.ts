@@ -24,7 +24,7 @@ import type {
 import { askToHost } from '../remotes/hostRequest.js';
 import {
   checkCallable,
-  inAnchor,
+  withWorkspace,
   parseAddressOfKind,
   showWnAddress,
   type WnAddress,
@@ -99,7 +99,7 @@ export async function addAnchor(
 
 /** Completes an anchor's address with this workspace. Throws `usage`. */
 function anchorAt({ replica, location }: Repository, url: string): WnAddress {
-  const whole = inAnchor(url, replica.ws);
+  const whole = withWorkspace(url, replica.ws);
   checkCallable(whole);
   const address = parseAddressOfKind('wn', whole, location.root);
   if (address?.workspace === replica.ws) return address;

@@ -22,7 +22,7 @@ import {
   type Remote,
 } from '../../repo/config/settings.js';
 import { beginAdoptingFiles } from '../../tree/commit/takeIn.js';
-import { askWorkspace } from '../../sync/ask.js';
+import { askWorkspace } from '../../sync/askWorkspace.js';
 import { rememberStorage, type StorageMemory } from '../../sync/storage/memory.js';
 import { folderNameOf, showAddress } from '../remotes/connect/address.js';
 import { checkEmpty, holdsFiles, placeFor } from './create.js';

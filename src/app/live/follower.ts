@@ -8,7 +8,7 @@ import { backOffMs, sleep, type BackOff } from '../../core/retry.js';
 import type { Remote } from '../../repo/config/settings.js';
 import type { HaveEntry } from '../../repo/history/travel.js';
 import { runSync } from '../../sync/driver.js';
-import { KeptCheckpoints, lastPeer } from '../../sync/checkpointStore.js';
+import { CheckpointStore, lastPeer } from '../../sync/checkpointStore.js';
 import { remoteFile } from '../../sync/remoteFiles.js';
 import { isUnavailable } from '../../sync/relay/client.js';
 import { countConflicts } from '../../tree/conflicts/conflicts.js';
@@ -19,7 +19,7 @@ import { endpointOf, type Endpoint } from '../remotes/endpoint.js';
 import { explainDenial, isRefusal } from '../remotes/refusals.js';
 import { MAILED, mailAfter, mailBefore } from '../remotes/mailbox.js';
 import { rememberMet, rememberRefusal, rememberRemote } from '../remotes/remotes.js';
-import { isRefusedLogin, pauseAfter } from '../remotes/connect/logins.js';
+import { isRefusedLogin, loginPauseMs } from '../remotes/connect/logins.js';
 import type { Refused } from '../../tree/paths/names.js';
 import { debug } from '../workspace/debugLog.js';
 import type { LiveWorkspace } from './liveWorkspace.js';
@@ -49,7 +49,7 @@ export interface FollowReport {
 }
 
 export class Follower {
-  private readonly checkpoints: KeptCheckpoints;
+  private readonly checkpoints: CheckpointStore;
   private readonly stopping = new AbortController();
   private readonly problems = new ProblemFilter();
   /** Writes received changes to disk and reports them. */
@@ -73,7 +73,7 @@ export class Follower {
     private readonly report: (report: FollowReport) => Promise<void>,
   ) {
     const { storage } = live.repository.replica.ports;
-    this.checkpoints = new KeptCheckpoints(storage, () => remoteFile(remote.name, 'checkpoint'));
+    this.checkpoints = new CheckpointStore(storage, () => remoteFile(remote.name, 'checkpoint'));
     this.reporter = new BackgroundTask(
       context.clock,
       () => this.writeAndReport(),
@@ -150,7 +150,7 @@ export class Follower {
     this.refusedLogins = isRefusedLogin(error) ? this.refusedLogins + 1 : 0;
     const delayMs =
       this.refusedLogins > 0
-        ? pauseAfter(this.refusedLogins)
+        ? loginPauseMs(this.refusedLogins)
         : backOffMs(RECONNECT, this.failures, rng);
     debug(context, 'retry', () => `following ${remote.name} again in ${Math.round(delayMs)} ms`);
     const untilMs = clock.monotonicMs() + delayMs;

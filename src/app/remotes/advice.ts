@@ -3,7 +3,7 @@ import type { SyncReport } from '../../sync/driver.js';
 import { mayBeAnchor } from './connect/address.js';
 
 /** Null if nothing is wrong. */
-export function wrongWith(report: SyncReport): string | null {
+export function sessionProblem(report: SyncReport): string | null {
   const { error, rejected } = report;
   const [bad] = rejected;
   return error?.message ?? (bad === undefined ? peerWarning(report) : `${bad.what}: ${bad.why}`);
@@ -27,9 +27,9 @@ export function peerWarning({ forks, forksProven, wentBack }: SyncReport): strin
  * The end of a hint for a remote that refuses this device. An anchor refuses a workspace that it
  * doesn't host in the same words.
  */
-export function ifNewAnchor({ url }: { readonly url: string }): string {
-  return mayBeAnchor(url) ? `; if it is a new anchor, ${LET_IT_HOST}` : '';
+export function newAnchorHint({ url }: { readonly url: string }): string {
+  return mayBeAnchor(url) ? `; if it is a new anchor, ${ALLOW_HOSTING_HINT}` : '';
 }
 
-export const LET_IT_HOST =
+export const ALLOW_HOSTING_HINT =
   'give it a ticket (wn invite --act read): wn anchor allow TICKET --root DIR';

@@ -15,7 +15,7 @@ import type { Context } from '../workspace/context.js';
 import { FileUpdater, type WrittenOut } from '../workspace/fileUpdater.js';
 import { exchangeWithLan, nameLanOutcomes, type LanOptions } from './lan.js';
 import { mapConcurrent } from '../../core/pool.js';
-import { beyond } from './remotes.js';
+import { countMissing } from './remotes.js';
 import {
   addOutcomes,
   ExchangeContext,
@@ -24,6 +24,7 @@ import {
   type RemoteOutcome,
 } from './exchangeContext.js';
 import { exchangeOne } from './exchangeOne.js';
+import { storagesOf } from './endpoint.js';
 import type { Repository } from '../workspace/repository.js';
 import { futureCommitWarnings, waitingForTime } from '../results/clocks.js';
 import { quarantinedSince, quarantineText } from '../results/quarantined.js';
@@ -31,7 +32,7 @@ import { quarantinedSince, quarantineText } from '../results/quarantined.js';
 /** Files are written once, after all exchanges, unless a remote takes this much longer than another. */
 const SLOW_REMOTE_MS = 2_000;
 
-export interface Exchanged extends WrittenOut {
+export interface ExchangeResult extends WrittenOut {
   /** In the order of the remotes. */
   readonly ends: readonly RemoteOutcome[];
   readonly conflicts: number;
@@ -56,7 +57,7 @@ export async function exchange(
   remotes: readonly Remote[],
   mode: SyncMode,
   options: ExchangeOptions = {},
-): Promise<Exchanged> {
+): Promise<ExchangeResult> {
   const { lan = null } = options;
   const state = new ExchangeContext(context, here, options);
   const { shared, warnings } = state;
@@ -138,16 +139,16 @@ async function forwardToOthers(
   const ours = have(replica.history);
   const lacking = remotes.filter((_, i) => {
     const { error, holds, mailbox } = ends[i] ?? NOTHING_EXCHANGED;
-    return mailbox || (error === null && holds !== null && beyond(replica, ours, holds) > 0);
+    return mailbox || (error === null && holds !== null && countMissing(replica, ours, holds) > 0);
   });
   const again = await mapConcurrent(REMOTES_AT_ONCE_MAX, lacking, (remote) =>
     exchangeOne(state, remote, 'push'),
   );
-  return withNext(ends, again);
+  return addSecondRound(ends, again);
 }
 
 /** Combines the results of a second round with those of the first. */
-export function withNext(
+export function addSecondRound(
   ends: readonly RemoteOutcome[],
   again: readonly RemoteOutcome[],
 ): readonly RemoteOutcome[] {
@@ -155,4 +156,23 @@ export function withNext(
     const next = again.find(({ name }) => name === end.name);
     return next === undefined ? end : addOutcomes(end, next);
   });
+}
+
+/**
+ * Gives a new ticket the keys to the storages among its `addresses`, by pushing there. Returns a
+ * message for each storage that couldn't be reached.
+ */
+export async function shareKeys(
+  context: Context,
+  repository: Repository,
+  addresses: readonly string[],
+): Promise<readonly string[]> {
+  const storages = storagesOf(repository).filter(({ url }) => addresses.includes(url));
+  if (storages.length === 0) return [];
+  const { ends } = await exchange(context, repository, storages, 'push');
+  return ends.flatMap(({ name, error }) =>
+    error === null
+      ? []
+      : [`run wn sync before the ticket is used, because ${name} wasn’t reached: ${error.message}`],
+  );
 }

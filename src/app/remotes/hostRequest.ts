@@ -29,7 +29,7 @@ import { notAdmitted } from '../../sync/session/hello.js';
 import { cutShort, refusedByPeer } from '../../sync/session/refusal.js';
 
 /** A workspace for an anchor to host, with the capability for it. */
-export interface Brought {
+export interface HostRequest {
   readonly workspace: WorkspaceId;
   readonly name: string;
   /** The chain below the root, in order. The anchor's own capability is last. */
@@ -40,7 +40,7 @@ export interface Brought {
 export async function askToHost(
   channel: SecureChannel,
   hello: Hello,
-  { name, caps }: Brought,
+  { name, caps }: HostRequest,
   clock: Pick<Clock, 'after'>,
 ): Promise<Seat> {
   const cancel = clock.after(STRONG_TIMEOUT_MS, () => void channel.close());
@@ -48,7 +48,7 @@ export async function askToHost(
     await channel.send(encodeMessage(hello));
     const chain = caps.map(({ cap, sig }) => [encodeCap(cap), sig ?? new Uint8Array()]);
     await channel.send(encodeCanonical([name, chain]));
-    for await (const frame of channel.frames()) return seatIn(frame);
+    for await (const frame of channel.frames()) return decodeSeat(frame);
     throw cutShort(null);
   } finally {
     cancel();
@@ -56,7 +56,7 @@ export async function askToHost(
   }
 }
 
-function seatIn(frame: Uint8Array): Seat {
+function decodeSeat(frame: Uint8Array): Seat {
   const parts = asArray(decodeCanonical(frame, SYNC_UNPROVEN_FRAME_BYTES), 'answer');
   if (parts.length === 1) return toHex(asBytes(parts[0], 'seat', 8));
   const message = decodeMessage(frame, SYNC_UNPROVEN_FRAME_BYTES);
@@ -75,12 +75,12 @@ function notOwner(): WnError {
 export async function answerHosting(
   { hello, rest }: Greeting,
   clock: Pick<Clock, 'after'>,
-  host: (brought: Brought) => Promise<Seat | null>,
+  host: (brought: HostRequest) => Promise<Seat | null>,
 ): Promise<void> {
   const cancel = clock.after(STRONG_TIMEOUT_MS, () => void rest.close());
   try {
     for await (const frame of rest.frames()) {
-      const seat = await host(broughtIn(frame, hello.workspace));
+      const seat = await host(decodeRequest(frame, hello.workspace));
       if (seat === null) throw notAdmitted();
       await rest.send(encodeCanonical([idBytes(seat)]));
       break;
@@ -96,7 +96,7 @@ export async function answerHosting(
 }
 
 /** Throws `invalid`. */
-function broughtIn(frame: Uint8Array, workspace: WorkspaceId): Brought {
+function decodeRequest(frame: Uint8Array, workspace: WorkspaceId): HostRequest {
   const [name, list] = asArray(decodeCanonical(frame, SYNC_UNPROVEN_FRAME_BYTES), 'workspace', 2);
   const chain = asArray(list, 'capabilities');
   const caps = chain.map((link) => {

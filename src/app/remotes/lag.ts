@@ -3,13 +3,13 @@ import { ago } from '../results/ago.js';
 import { shortTime } from '../results/authorship.js';
 import { counted } from '../results/counted.js';
 import type { RemoteStatus } from './remotes.js';
-import { ifNewAnchor } from './advice.js';
+import { newAnchorHint } from './advice.js';
 
 /**
  * A revoked device can't read its own revocation in a storage. So it can't tell that from a key that
  * hasn't arrived yet.
  */
-export const TO_GET_KEY =
+export const MISSING_KEY_HINT =
   'run wn sync on another device, then here; if that doesn’t help, this device may have been revoked; ' +
   'ask for a new right: wn request';
 
@@ -47,10 +47,10 @@ export function isTolerated(lockedAt: string, nowMs: number, forMs: number): boo
 export function showRemote(remote: RemoteStatus, nowMs: number): string {
   const { name, ahead, behind, lastOkAt, refusedAt, lockedAt } = remote;
   if (lockedAt !== undefined) {
-    return `${name}: this device can’t read part of it since ${shortTime(lockedAt)}, ${counted(ahead, 'commit')} to send; ${TO_GET_KEY}`;
+    return `${name}: this device can’t read part of it since ${shortTime(lockedAt)}, ${counted(ahead, 'commit')} to send; ${MISSING_KEY_HINT}`;
   }
   if (refusedAt !== undefined) {
-    return `${name}: refuses this device since ${shortTime(refusedAt)}, ${counted(ahead, 'commit')} to send; ask for a new right: wn request${ifNewAnchor(remote)}`;
+    return `${name}: refuses this device since ${shortTime(refusedAt)}, ${counted(ahead, 'commit')} to send; ask for a new right: wn request${newAnchorHint(remote)}`;
   }
   if (lastOkAt === null) return `${name}: never reached, ${counted(ahead, 'commit')} to send`;
   const since = ago(lagMs(remote, nowMs));

@@ -14,16 +14,16 @@ import { isUnavailable } from '../../sync/relay/client.js';
 import { collect } from '../../sync/relay/collect.js';
 import {
   deposit,
-  gather,
-  NOTHING_LEFT,
-  type Left,
+  bundleBeyond,
+  NOTHING_DEPOSITED,
+  type DepositedItems,
   type SenderMemory,
 } from '../../sync/relay/deposit.js';
-import { openMailbox, type OwnEnd } from '../../sync/relay/mailClient.js';
+import { openMailbox, type MailboxEnd } from '../../sync/relay/mailClient.js';
 import { mailboxOf, type Mailbox } from '../../sync/relay/seal.js';
 import type { SharedReplica } from '../../sync/shared.js';
-import type { RelayPlace } from '../../node/relay/relayLine.js';
-import { showRelayPlace, type RelayAddress } from './connect/address.js';
+import type { RelayLocation } from '../../node/relay/relaySocket.js';
+import { showRelayLocation, type RelayAddress } from './connect/address.js';
 import type { Context } from '../workspace/context.js';
 import { greetRelay } from './connect/dialRelay.js';
 import type { Endpoint } from './endpoint.js';
@@ -42,7 +42,7 @@ type MailContext = Pick<ExchangeContext, 'context' | 'here' | 'shared'>;
  * Messages that this process needn't read again, by mailbox. `--follow` looks into the same
  * mailboxes repeatedly.
  */
-const uselessIn = new Map<string, OwnEnd['useless']>();
+const uselessIn = new Map<string, MailboxEnd['useless']>();
 
 /**
  * Makes sure that the remote's mailbox has everything that it lacks. False if the device has no
@@ -58,7 +58,7 @@ async function leaveMail(
   // Without an earlier exchange through a relay, uses the remote's state from any other exchange.
   const known = (await recallMet(storage, address.device)) ?? remembered?.have ?? [];
   /** Stores the state that a receipt gives, as after an exchange with the remote. */
-  const recordReceipt = (have: Left['have']): Promise<void> =>
+  const recordReceipt = (have: DepositedItems['have']): Promise<void> =>
     rememberRemote(replica.ports, remote.name, have);
   // The state may come from an exchange under another name or address.
   if (!covers(vectorOf(remembered?.have ?? []), vectorOf(known))) await recordReceipt(known);
@@ -66,7 +66,7 @@ async function leaveMail(
   const stateFile = remoteFile(remote.name, 'mailbox');
   const sending = {
     have: await shared.read(() => store.have()),
-    bundle: async (since: Left['have']) => shared.read(() => gather(store, since)),
+    bundle: async (since: DepositedItems['have']) => shared.read(() => bundleBeyond(store, since)),
     keep: async ({ known: confirmed, left: now }: SenderMemory) => {
       await rememberMet(storage, address.device, confirmed);
       if (confirmed !== known) await recordReceipt(confirmed);
@@ -76,7 +76,7 @@ async function leaveMail(
     rng,
   };
   // Without this state, the remote gets more than it needs.
-  const left = { ...NOTHING_LEFT, ...(await recall<Left>(storage, stateFile)) };
+  const left = { ...NOTHING_DEPOSITED, ...(await recall<DepositedItems>(storage, stateFile)) };
   const ends = { from: replica.device, to: address.device };
   const deposited = await withMailbox(context, replica.ws, address, ends, (end) =>
     deposit(end, { known, left }, sending),
@@ -91,14 +91,14 @@ async function leaveMail(
 export async function collectMail(
   context: Context,
   shared: SharedReplica,
-  place: RelayPlace,
+  relay: RelayLocation,
   named: readonly DeviceId[] = [],
 ): Promise<number> {
   const { device, ws, ports } = shared.replica;
   const store = shared.store();
   let added = 0;
   for (const from of await sendersTo(shared, named)) {
-    const took = await withMailbox(context, ws, place, { from, to: device }, (end) =>
+    const took = await withMailbox(context, ws, relay, { from, to: device }, (end) =>
       collect(store, end, ports.rng),
     );
     added += took ?? 0;
@@ -126,21 +126,21 @@ async function sendersTo(
 async function withMailbox<T>(
   context: Context,
   workspace: string,
-  place: RelayPlace,
+  relay: RelayLocation,
   { from, to }: Pick<Mailbox, 'from' | 'to'>,
-  use: (end: OwnEnd) => Promise<T>,
+  use: (end: MailboxEnd) => Promise<T>,
 ): Promise<T | null> {
   const { seed } = await deviceKey(context);
   const mailbox = mailboxOf(seed, from, to, workspace);
   if (mailbox === null) return null;
-  const name = `${showRelayPlace(place)}/${mailbox.key.publicKey}`;
+  const name = `${showRelayLocation(relay)}/${mailbox.key.publicKey}`;
   const useless = uselessIn.get(name) ?? new Map<string, string>();
   uselessIn.set(name, useless);
-  const greeted = await greetRelay(context.network, place);
+  const greeted = await greetRelay(context.network, relay);
   try {
     return await use({ mailbox, seed, open: await openMailbox(greeted, mailbox.key), useless });
   } finally {
-    greeted.line.close();
+    greeted.connection.close();
   }
 }
 

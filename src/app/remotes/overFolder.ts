@@ -11,8 +11,8 @@ import { settingOf } from '../../repo/config/setting.js';
 import type { Remote } from '../../repo/config/settings.js';
 import type { SyncReport } from '../../sync/driver.js';
 import type { SyncMode } from '../../sync/session/frames.js';
-import { KeptCheckpoints, peerCheckpointPath } from '../../sync/checkpointStore.js';
-import { syncStores, takeFrom } from '../../sync/path.js';
+import { CheckpointStore, peerCheckpointPath } from '../../sync/checkpointStore.js';
+import { syncStores, takeFrom } from '../../sync/inProcess.js';
 import { ReplicaStore } from '../../sync/replicaStore.js';
 import { dropRestampedCommits } from '../../tree/commit/clockAhead.js';
 import type { Context } from '../workspace/context.js';
@@ -34,10 +34,10 @@ export async function exchangeOverFolder(
   try {
     await settleDue(there.replica);
     const { clock, rng, storage } = here.replica.ports;
-    const nearCheckpoints = new KeptCheckpoints(storage, () =>
+    const nearCheckpoints = new CheckpointStore(storage, () =>
       remoteFile(remote.name, 'checkpoint'),
     );
-    const farCheckpoints = new KeptCheckpoints(there.replica.ports.storage, peerCheckpointPath);
+    const farCheckpoints = new CheckpointStore(there.replica.ports.storage, peerCheckpointPath);
     const near = shared.store(nearCheckpoints);
     const far = new ReplicaStore(there.replica, farCheckpoints);
     const { signal } = context.interruption;

@@ -9,14 +9,14 @@ import type { StorageAddress } from '../../node/storage/openFileStorage.js';
 import type { Remote } from '../../repo/config/settings.js';
 import type { SyncReport } from '../../sync/driver.js';
 import type { SyncMode } from '../../sync/session/frames.js';
-import { exchangeFiles, type Troubles } from '../../sync/storage/exchangeFiles.js';
-import { readersOf } from '../../sync/storage/members.js';
+import { exchangeFiles, type UnusableFiles } from '../../sync/storage/exchangeFiles.js';
 import { cacheFile, recallStorage, rememberStorage } from '../../sync/storage/memory.js';
+import { readersOf } from '../../sync/storage/keyring.js';
 import { counted } from '../results/counted.js';
 import { deviceKey } from '../workspace/repository.js';
 import type { ExchangeContext } from './exchangeContext.js';
 import { openStorage } from './connect/openStorage.js';
-import { TO_GET_KEY } from './lag.js';
+import { MISSING_KEY_HINT } from './lag.js';
 import { rememberLocked } from './remotes.js';
 import { remoteFile } from '../../sync/remoteFiles.js';
 
@@ -97,7 +97,7 @@ function measured(storage: FileStorage, traffic: { bytes: number; requests: numb
 }
 
 /** Warnings about files in the storage that couldn't be used. They leave this copy as it is. */
-function warningsAbout({ gone, damaged, late, locked }: Troubles): readonly string[] {
+function warningsAbout({ gone, damaged, late, locked }: UnusableFiles): readonly string[] {
   const of = (count: number, text: string): readonly string[] =>
     count === 0 ? [] : [`${counted(count, 'file')} there ${text}`];
   return [
@@ -112,7 +112,7 @@ function warningsAbout({ gone, damaged, late, locked }: Troubles): readonly stri
     ),
     ...of(
       locked,
-      `${locked === 1 ? 'is' : 'are'} sealed with a key that this device lacks; ${TO_GET_KEY}`,
+      `${locked === 1 ? 'is' : 'are'} sealed with a key that this device lacks; ${MISSING_KEY_HINT}`,
     ),
   ];
 }

@@ -2,7 +2,7 @@
 import { SSH_LOGIN_MS } from '../../core/limits.js';
 import type { Connection } from '../../node/net/connection.js';
 import type { Remote } from '../../repo/config/settings.js';
-import { KeptCheckpoints, lastPeer } from '../../sync/checkpointStore.js';
+import { CheckpointStore, lastPeer } from '../../sync/checkpointStore.js';
 import { runSync, type SyncReport } from '../../sync/driver.js';
 import { remoteFile } from '../../sync/remoteFiles.js';
 import type { SyncMode } from '../../sync/session/frames.js';
@@ -23,7 +23,7 @@ export async function exchangeOverStream(
 ): Promise<SyncReport> {
   const { context, here, shared, logins, warnings } = exchange;
   const { clock, rng, storage } = here.replica.ports;
-  const checkpoints = new KeptCheckpoints(storage, () => remoteFile(remote.name, 'checkpoint'));
+  const checkpoints = new CheckpointStore(storage, () => remoteFile(remote.name, 'checkpoint'));
   const store = shared.store(checkpoints);
   const { connection, report } = await logins.run(
     mayPrompt && context.interactive,

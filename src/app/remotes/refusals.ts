@@ -6,7 +6,7 @@ import type { Remote } from '../../repo/config/settings.js';
 import { lastPeer } from '../../sync/checkpointStore.js';
 import type { Repository } from '../workspace/repository.js';
 import { widestCapOf } from '../results/capabilities.js';
-import { ifNewAnchor } from './advice.js';
+import { newAnchorHint } from './advice.js';
 
 /** True if the remote refused this device. Only that kind of `denied` comes with a hint. */
 export function isRefusal(error: WnError | null): boolean {
@@ -27,7 +27,7 @@ export function explainDenial(
   if (error?.code !== 'denied') return error;
   if (isRefusal(error)) {
     const { message, hint = '', details } = error;
-    return new WnError('denied', message, { hint: hint + ifNewAnchor(remote), details });
+    return new WnError('denied', message, { hint: hint + newAnchorHint(remote), details });
   }
   return rightIsOver(replica, remote, lastPeer(replica.ports.storage, remote.name), error);
 }

@@ -125,8 +125,8 @@ export async function remoteStatuses(replica: Replica): Promise<readonly RemoteS
     statuses.push({
       name,
       url,
-      ahead: beyond(replica, ours, theirs),
-      behind: beyond(replica, theirs, ours),
+      ahead: countMissing(replica, ours, theirs),
+      behind: countMissing(replica, theirs, ours),
       lastOkAt: memory?.lastOkAt ?? null,
       ...(refused !== null && { refusedAt: Buffer.from(refused).toString('utf8') }),
       ...(lockedAt !== null && { lockedAt }),
@@ -150,8 +150,15 @@ export async function isUnsent(replica: Replica, path: string): Promise<boolean>
   return config.remotes.length > 0;
 }
 
-/** Counts the commits in `a` that `b` lacks. The first commit of a continued log isn't number 0. */
-export function beyond(replica: Replica, a: readonly HaveEntry[], b: readonly HaveEntry[]): number {
+/**
+ * Counts the commits in `a` that `b` lacks. It needs the history, because a continued log doesn't
+ * start at number 0.
+ */
+export function countMissing(
+  replica: Replica,
+  a: readonly HaveEntry[],
+  b: readonly HaveEntry[],
+): number {
   return countBeyond(replica.history, frontierOf(a), frontierOf(b));
 }
 

@@ -8,7 +8,13 @@ import { WnError, orNull } from '../../core/errors.js';
 import { CRON_LINE_BYTES_MAX, CRONTAB_BYTES_MAX } from '../../core/limits.js';
 import type { Context } from '../workspace/context.js';
 import { splitWords } from '../../core/text/shellWords.js';
-import { programAt, spanOf, type Plan, type ScheduleEntry, type SchedulerProgram } from './plan.js';
+import {
+  findProgram,
+  showDuration,
+  type Plan,
+  type ScheduleEntry,
+  type SchedulerProgram,
+} from './plan.js';
 
 const COMMAND_TIMEOUT_MS = 10_000;
 const MARK = /# wn-schedule:([0-9a-f]{16}) every=(\S+) jitter=(\S+)$/;
@@ -27,16 +33,16 @@ export const CRON: SchedulerProgram = {
 };
 
 function hasCrontab(env: Env): boolean {
-  return programAt('crontab', env) !== null;
+  return findProgram('crontab', env) !== null;
 }
 
 function cronEntry(env: Env, id: string): ScheduleEntry | null {
-  for (const line of linesHere(env)) {
+  for (const line of readCrontabLines(env)) {
     const match = MARK.exec(line);
     const [, of, every, jitter] = match ?? [];
     if (of !== id || every === undefined || jitter === undefined) continue;
     const text = Buffer.from(line, 'latin1').toString('utf8');
-    // No shell can run a line with an open quote.
+    // A line with an unclosed quote runs nothing, so it counts as having no words.
     const words = orNull(() => splitWords(text)) ?? [];
     return { at: text, every, jitter, active: true, words };
   }
@@ -45,7 +51,7 @@ function cronEntry(env: Env, id: string): ScheduleEntry | null {
 
 function cronIds(env: Env, folder: string): readonly string[] {
   const there = Buffer.from(` -C ${quoted(folder)} schedule run `, 'utf8').toString('latin1');
-  const lines = linesHere(env).filter((line) => line.includes(there));
+  const lines = readCrontabLines(env).filter((line) => line.includes(there));
   return lines.flatMap((line) => MARK.exec(line)?.[1] ?? []);
 }
 
@@ -67,9 +73,9 @@ function removeCron(env: Env, id: string): boolean {
 /** The line as cron passes it to /bin/sh. */
 export function cronLine(plan: Plan): string {
   const env = Object.entries(plan.env).map(([name, value]) => `${name}=${quoted(value)}`);
-  const jitter = plan.jitterMs === 0 ? [] : ['--jitter', spanOf(plan.jitterMs)];
+  const jitter = plan.jitterMs === 0 ? [] : ['--jitter', showDuration(plan.jitterMs)];
   const command = [...env, ...[...plan.words, ...jitter].map(quoted)].join(' ');
-  const span = `every=${spanOf(plan.everyMs)} jitter=${spanOf(plan.jitterMs)}`;
+  const span = `every=${showDuration(plan.everyMs)} jitter=${showDuration(plan.jitterMs)}`;
   const line = `${fieldsOf(plan)} ${command} # wn-schedule:${plan.id} ${span}`;
   if (Object.entries(plan.env).some(([name, value]) => /_proxy$/i.test(name) && /@/.test(value))) {
     throw new WnError('usage', 'cron would write the proxy’s password into the system’s log', {
@@ -107,7 +113,7 @@ function fieldsOf({ id, everyMs }: Plan): string {
     return `${minute} ${offset % step}-23/${step} * * *`;
   }
   if (everyMs === DAY_MS) return `${minute} ${offset % 24} * * *`;
-  throw new WnError('usage', `cron can’t start something every ${spanOf(everyMs)}`, {
+  throw new WnError('usage', `cron can’t start something every ${showDuration(everyMs)}`, {
     hint: 'nothing was changed; a part of an hour or a day that is even (15m, 6h), or: --using systemd',
   });
 }
@@ -115,8 +121,11 @@ function fieldsOf({ id, everyMs }: Plan): string {
 const quoted = (word: string): string =>
   /^[\w./:=@+-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
 
-/** Empty without cron, and for a user who may not use it. Such a user can still take a timer. */
-function linesHere(env: Env): readonly string[] {
+/**
+ * Empty without cron, and for a user who may not use it. Such a user can still schedule with
+ * systemd.
+ */
+function readCrontabLines(env: Env): readonly string[] {
   return (hasCrontab(env) && orNull(() => readTable(env).split('\n'))) || [];
 }
 

@@ -61,7 +61,7 @@ export interface PlanOptions {
 
 const SYSTEM_PATH = ['/usr/local/bin', '/usr/bin', '/bin'];
 /** Variables that affect a sync. The plan keeps those that are set. The first ones name files. */
-const KEPT_FILES = ['WN_PASSPHRASE_FILE', 'NODE_EXTRA_CA_CERTS'];
+const FILE_VARIABLES = ['WN_PASSPHRASE_FILE', 'NODE_EXTRA_CA_CERTS'];
 const PROXIES = ['HTTPS_PROXY', 'HTTP_PROXY', 'ALL_PROXY', 'NO_PROXY'];
 const KEPT = ['WN_SSH_COMMAND', ...PROXIES, ...PROXIES.map((name) => name.toLowerCase())];
 
@@ -72,7 +72,7 @@ export function planFor(context: Context, location: Location, options: PlanOptio
   const program = [execPath, resolve(argv[1] ?? '')];
   const line = ['-C', location.root, 'schedule', 'run', '--quiet'];
   const { commit, tolerateMs } = options;
-  const tolerate = tolerateMs === 0 ? [] : ['--tolerate', spanOf(tolerateMs)];
+  const tolerate = tolerateMs === 0 ? [] : ['--tolerate', showDuration(tolerateMs)];
   const words = [...program, ...line, ...tolerate, ...(commit ? ['--commit'] : [])];
   const env = environment(context, location);
   for (const text of [...words, ...Object.values(env)]) {
@@ -107,11 +107,11 @@ function checked({ everyMs, jitterMs }: PlanOptions): Pick<Plan, 'everyMs' | 'ji
 }
 
 function environment({ cwd, env }: Context, { data }: Location): Record<string, string> {
-  const ssh = programAt('ssh', env);
+  const ssh = findProgram('ssh', env);
   const folders = [dirname(process.execPath), ...(ssh === null ? [] : [dirname(ssh)])];
-  const kept = [...KEPT_FILES, ...KEPT].flatMap((name) => {
+  const kept = [...FILE_VARIABLES, ...KEPT].flatMap((name) => {
     const value = env[name];
-    return value ? [[name, KEPT_FILES.includes(name) ? resolve(value) : value] as const] : [];
+    return value ? [[name, FILE_VARIABLES.includes(name) ? resolve(value) : value] as const] : [];
   });
   return {
     WN_HOME: resolve(cwd, homeFolder(env)),
@@ -122,7 +122,7 @@ function environment({ cwd, env }: Context, { data }: Location): Record<string, 
 }
 
 /** The path of a program, as a shell finds it by PATH. Null if there is none. */
-export function programAt(name: string, env: Context['env']): string | null {
+export function findProgram(name: string, env: Context['env']): string | null {
   const folders = (env['PATH'] ?? '').split(delimiter).filter(isAbsolute);
   const found = folders.find((folder) => {
     const stat = statSync(join(folder, name), { throwIfNoEntry: false });
@@ -132,7 +132,7 @@ export function programAt(name: string, env: Context['env']): string | null {
 }
 
 /** `90s`, `15m`, `6h`, `1d`. Uses the largest unit that gives a whole number. */
-export function spanOf(ms: number): string {
+export function showDuration(ms: number): string {
   const units = [
     ['d', 86_400_000],
     ['h', 3_600_000],

@@ -10,7 +10,13 @@ import { ensureFolder, replaceFile } from '../../node/disk/durable.js';
 import { worldFault } from '../../node/disk/faults.js';
 import { configFolder } from '../../node/home.js';
 import type { Context } from '../workspace/context.js';
-import { programAt, spanOf, type Plan, type ScheduleEntry, type SchedulerProgram } from './plan.js';
+import {
+  findProgram,
+  showDuration,
+  type Plan,
+  type ScheduleEntry,
+  type SchedulerProgram,
+} from './plan.js';
 
 const COMMAND_TIMEOUT_MS = 10_000;
 const SPAN = /^# wn-schedule every=(\S+) jitter=(\S+)$/m;
@@ -26,14 +32,14 @@ export const SYSTEMD: SchedulerProgram = {
 };
 
 function hasSystemctl(env: Env): boolean {
-  return programAt('systemctl', env) !== null;
+  return findProgram('systemctl', env) !== null;
 }
 
 function timerEntry(env: Env, id: string): ScheduleEntry | null {
   const { service, timer: file } = filesOf(env, id);
   if (!existsSync(file)) return null;
   const [, every = '?', jitter = '?'] = SPAN.exec(readFileSync(file, 'utf8')) ?? [];
-  // False also if there is no systemd to ask.
+  // Also false if systemd isn't running.
   const active = systemctl(env, 'is-active', `wn-sync-${id}.timer`);
   const words = existsSync(service) ? wordsIn(readFileSync(service, 'utf8')) : [];
   return { at: file, every, jitter, active, words };
@@ -91,9 +97,9 @@ export function serviceUnit({ folder, words, env }: Plan): string {
 
 export function timerUnit({ folder, everyMs, jitterMs }: Plan): string {
   return [
-    `# wn-schedule every=${spanOf(everyMs)} jitter=${spanOf(jitterMs)}`,
+    `# wn-schedule every=${showDuration(everyMs)} jitter=${showDuration(jitterMs)}`,
     '[Unit]',
-    `Description=wn sync of ${escaped(folder)}, every ${spanOf(everyMs)}`,
+    `Description=wn sync of ${escaped(folder)}, every ${showDuration(everyMs)}`,
     'Documentation=man:wn-schedule(1)',
     '',
     '[Timer]',

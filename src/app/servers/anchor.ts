@@ -9,7 +9,11 @@ import { ANCHOR_DRAIN_MS } from '../../core/limits.js';
 import { anchorMetrics, type AnchorMetrics } from '../../node/net/metrics.js';
 import type { StatusResponse } from '../../node/net/statusServer.js';
 import type { HostPort } from '../../node/net/tcp.js';
-import { isEverywhere, NAME_ANCHOR, showPlace } from '../remotes/connect/address.js';
+import {
+  isWildcardAddress,
+  ANCHOR_ADDRESS_HINT,
+  showHostPort,
+} from '../remotes/connect/address.js';
 import type { Context } from '../workspace/context.js';
 import { readAnchorConfig, type AnchorConfig } from './anchorConfig.js';
 import { AnchorFolder } from './anchorFolder.js';
@@ -84,13 +88,13 @@ export async function runAnchor(
   const publishAddress = async ({ address: configured }: AnchorConfig): Promise<string> => {
     const address = showAnchorAddress(
       toHex(key.publicKey),
-      configured ?? showPlace(listener.place),
+      configured ?? showHostPort(listener.place),
     );
     await folder.writeAddress(address);
     return address;
   };
   const address = await publishAddress(config);
-  const http = `http://${showPlace(statusServer.place)}`;
+  const http = `http://${showHostPort(statusServer.place)}`;
   const board = await options.startBoard?.(asAnchor, workspaces);
 
   const reloadConfig = async (): Promise<void> => {
@@ -113,7 +117,7 @@ export async function runAnchor(
   process.on('SIGHUP', reload);
 
   state = 'ready';
-  const next = isEverywhere(address) ? NAME_ANCHOR : undefined;
+  const next = isWildcardAddress(address) ? ANCHOR_ADDRESS_HINT : undefined;
   log.info('ready', { address, http, board: board?.address, root: folder.root, next });
   await onReady({ ready: true, address, http, ...(board && { board: board.address }) });
   await voters.begin();

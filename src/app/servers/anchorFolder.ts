@@ -28,7 +28,7 @@ import { createRoot } from '../../node/disk/trustedRoot.js';
 import type { DeviceKey } from '../../node/home.js';
 import { adoptWorkspace } from '../../repo/birth.js';
 import { writeJoining } from '../../repo/config/settings.js';
-import type { Brought } from '../remotes/hostRequest.js';
+import type { HostRequest } from '../remotes/hostRequest.js';
 import type { Context } from '../workspace/context.js';
 import type { Location } from '../workspace/location.js';
 import { deviceKeyIn, portsOf } from '../workspace/repository.js';
@@ -109,7 +109,7 @@ export class AnchorFolder {
   async add(
     context: Context,
     key: DeviceKey,
-    { workspace, name, caps }: Brought,
+    { workspace, name, caps }: HostRequest,
   ): Promise<{ readonly renewed: boolean }> {
     const location = this.locate(workspace);
     const joining = { deviceName: key.name, caps };

@@ -21,8 +21,8 @@ import { readSeat, SEAT_BYTES, writeAnchorSeat } from '../../repo/seat.js';
 import type { SyncReport } from '../../sync/driver.js';
 import { ANY_WORKSPACE } from '../../sync/session/frames.js';
 import { admitNobody, type Greeting } from '../../sync/session/readHello.js';
-import { LET_IT_HOST, wrongWith } from '../remotes/advice.js';
-import { answerHosting, type Brought } from '../remotes/hostRequest.js';
+import { ALLOW_HOSTING_HINT, sessionProblem } from '../remotes/advice.js';
+import { answerHosting, type HostRequest } from '../remotes/hostRequest.js';
 import type { Context } from '../workspace/context.js';
 import { portsOf } from '../workspace/repository.js';
 import type { AnchorConfig } from './anchorConfig.js';
@@ -169,7 +169,7 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
     this.log.warn('refused', { reason, ...fields, unwritten: dropped.get('refused') });
   }
 
-  private async seatFor(request: Brought, isOwner: boolean): Promise<Seat> {
+  private async seatFor(request: HostRequest, isOwner: boolean): Promise<Seat> {
     const { context, folder, key } = this;
     if (request.caps.at(-1)?.cap.aud !== toHex(key.publicKey)) {
       throw new WnError('invalid', 'the capability was issued to another device than this anchor');
@@ -193,7 +193,7 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
       case 'cannot_open':
         return this.log.error('failed', { workspace, why: describeError(result.error) });
       case 'unknown_workspace': {
-        const next = `if this anchor should host the workspace, ${LET_IT_HOST}`;
+        const next = `if this anchor should host the workspace, ${ALLOW_HOSTING_HINT}`;
         return this.logRefusal('workspace', { ...who, next });
       }
       case 'call': {
@@ -212,7 +212,8 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
     const end = error?.code ?? 'ok';
     this.metrics.session(end);
     const waits = pending > 0 ? 'what waits is ahead of the clock or lacks its past' : null;
-    const why = [wrongWith(report), waits].filter((each) => each !== null).join('; ') || undefined;
+    const why =
+      [sessionProblem(report), waits].filter((each) => each !== null).join('; ') || undefined;
     this.log.info('session', {
       ...who,
       sent,

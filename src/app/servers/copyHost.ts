@@ -5,11 +5,11 @@
 import type { Decider } from '../../consensus/driver/decider.js';
 import { WnError } from '../../core/errors.js';
 import type { SecureChannel } from '../../core/ports.js';
-import type { RelayPlace } from '../../node/relay/relayLine.js';
+import type { RelayLocation } from '../../node/relay/relaySocket.js';
 import type { SharedReplica } from '../../sync/shared.js';
 import { notAdmitted } from '../../sync/session/hello.js';
 import { LiveWorkspace } from '../live/liveWorkspace.js';
-import { wrongWith } from '../remotes/advice.js';
+import { sessionProblem } from '../remotes/advice.js';
 import { receiveIn } from '../remotes/overFolder.js';
 import { collectMail } from '../remotes/mailbox.js';
 import type { Context } from '../workspace/context.js';
@@ -54,7 +54,7 @@ export class CopyHost implements SessionHost<Acquired<OpenCopy>> {
   }
 
   /** Collects mail from a relay, and updates the files. */
-  async collectMail(relay: RelayPlace): Promise<void> {
+  async collectMail(relay: RelayLocation): Promise<void> {
     const { shared, live, release } = await this.acquire();
     try {
       await collectMail(this.context, shared, relay);
@@ -107,7 +107,7 @@ export class CopyHost implements SessionHost<Acquired<OpenCopy>> {
     if (result.kind === 'unknown_workspace') return notAdmitted();
     if (result.kind !== 'exchange') return result.error;
     const { report } = result;
-    const warning = report.error === null ? wrongWith(report) : null;
+    const warning = report.error === null ? sessionProblem(report) : null;
     if (warning !== null) this.onError(new WnError('invalid', warning));
     return report.error;
   }

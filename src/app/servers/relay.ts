@@ -8,10 +8,10 @@ import { ensureFolder } from '../../node/disk/durable.js';
 import { worldFault } from '../../node/disk/faults.js';
 import { homeFolder } from '../../node/home.js';
 import { openStorage } from '../../node/disk/storage.js';
-import { loadCertificate } from '../../node/net/tlsLine.js';
-import { Boxes, type MailAnswer } from '../../sync/relay/boxes.js';
+import { loadCertificate } from '../../node/net/tls.js';
+import { MailboxStore, type MailAnswer } from '../../sync/relay/boxes.js';
 import { RelayHub } from '../../sync/relay/hub.js';
-import { showRelayPlace } from '../remotes/connect/address.js';
+import { showRelayLocation } from '../remotes/connect/address.js';
 import type { Context } from '../workspace/context.js';
 import { parseListenAddress, untilStopped } from './listen.js';
 import { LineLimiter, ServerLog, type LogFields } from './log.js';
@@ -66,14 +66,14 @@ export async function runRelay(
   // Mail that can't be removed now is removed at the next access to its mailbox.
   const sweep = (): void => void boxes.sweep(context.clock.wallMs()).catch(() => undefined);
   const endSweeping = every(context.clock, DAY_MS, sweep);
-  await ready(showRelayPlace({ tls: tls !== null, webSocket: false, ...server.place }));
+  await ready(showRelayLocation({ tls: tls !== null, webSocket: false, ...server.place }));
   await untilStopped(context);
   process.off('SIGHUP', reload);
   endSweeping();
   await server.close(RELAY_DRAIN_MS);
 }
 
-async function openBoxes(context: Context, root: string | undefined): Promise<Boxes> {
+async function openBoxes(context: Context, root: string | undefined): Promise<MailboxStore> {
   const folder = resolve(context.cwd, root ?? join(homeFolder(context.env), 'relay'));
   try {
     ensureFolder(folder);
@@ -89,7 +89,7 @@ async function openBoxes(context: Context, root: string | undefined): Promise<Bo
     });
   }
   await storage.sweep();
-  const boxes = new Boxes(storage, context.rng);
+  const boxes = new MailboxStore(storage, context.rng);
   await boxes.open();
   return boxes;
 }

@@ -2,8 +2,7 @@
 import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import { SERVE_DRAIN_MS } from '../../core/limits.js';
-import { announcementOf, lanVeilKey } from '../../sync/lan/announcement.js';
-import { lanKeyOf } from '../../sync/lan/members.js';
+import { announcementOf, lanHandshakeKey, lanKeyOf } from '../../sync/lan/announcement.js';
 import { showLanAddress } from '../remotes/connect/address.js';
 import type { Context } from '../workspace/context.js';
 import type { Location } from '../workspace/location.js';
@@ -33,7 +32,7 @@ export async function serveLan(
   const listener = await context.network.listen({
     place,
     seed,
-    sharedKey: lanVeilKey(key, device),
+    sharedKey: lanHandshakeKey(key, device),
     ...listenerCallbacks(host),
   });
   const { port } = listener.place;

@@ -12,14 +12,18 @@ import {
   SERVE_DRAIN_MS,
 } from '../../core/limits.js';
 import { backOffMs, every, sleep, type BackOff } from '../../core/retry.js';
-import type { SocketLine } from '../../node/relay/relayLine.js';
+import type { RelaySocket } from '../../node/relay/relaySocket.js';
 import { acceptSecure } from '../../node/ssh/secureSsh.js';
 import { wrapTlsPsk } from '../../node/relay/tlsPsk.js';
 import { readConfig } from '../../repo/config/settings.js';
 import { join, listen, nextOffer, ping } from '../../sync/relay/client.js';
-import { listenerKey, veilKey } from '../../sync/relay/proof.js';
-import type { RelayPlace } from '../../node/relay/relayLine.js';
-import { parseRelayPlace, showRelayAddress, showRelayPlace } from '../remotes/connect/address.js';
+import { listenerKey, handshakeKey } from '../../sync/relay/proof.js';
+import type { RelayLocation } from '../../node/relay/relaySocket.js';
+import {
+  parseRelayLocation,
+  showRelayAddress,
+  showRelayLocation,
+} from '../remotes/connect/address.js';
 import type { Context } from '../workspace/context.js';
 import { greetRelay, overRelay } from '../remotes/connect/dialRelay.js';
 import { debug } from '../workspace/debugLog.js';
@@ -35,7 +39,7 @@ export async function serveRelayed(
   relay: string,
   ready: (address: string) => Promise<void>,
 ): Promise<void> {
-  const place = parseRelayPlace(relay);
+  const place = parseRelayLocation(relay);
   const host = hostCopy(context, folder);
   const { workspace } = await readConfig(portsOf(context, host.location).storage);
   const { seed, publicKey } = await deviceKey(context);
@@ -43,8 +47,10 @@ export async function serveRelayed(
   const key = listenerKey(device, workspace);
   const running = new Set<Promise<void>>();
   const answerCall = async (token: Uint8Array): Promise<void> => {
-    const pipe = await overRelay(context.network, place, ({ line }) => join(line, token));
-    const stream = await wrapTlsPsk(pipe, veilKey(device, workspace), false);
+    const pipe = await overRelay(context.network, place, ({ connection }) =>
+      join(connection, token),
+    );
+    const stream = await wrapTlsPsk(pipe, handshakeKey(device, workspace), false);
     const error = await host.answer(await acceptSecure(stream, { seed }), 'the relay');
     if (error !== null) throw error;
   };
@@ -63,26 +69,26 @@ export async function serveRelayed(
   await host.collectMail(place);
   await ready(showRelayAddress({ kind: 'relay', ...place, device, workspace }));
   await stayRegistered(context, first, onOffer, async () => {
-    const line = await register(context, place, key);
+    const connection = await register(context, place, key);
     // While this copy was disconnected, others left mail instead of calling.
     track(host.collectMail(place));
-    return line;
+    return connection;
   });
   const { clock } = context;
   const expired = sleep(clock, SERVE_DRAIN_MS);
   if (running.size > 0) await Promise.race([Promise.all(running), expired]);
 }
 
-async function register(context: Context, place: RelayPlace, key: Signer): Promise<SocketLine> {
-  debug(context, 'connection', () => `registering at the relay ${showRelayPlace(place)}`);
+async function register(context: Context, place: RelayLocation, key: Signer): Promise<RelaySocket> {
+  debug(context, 'connection', () => `registering at the relay ${showRelayLocation(place)}`);
   const greeted = await greetRelay(context.network, place);
-  const { line } = greeted;
+  const { connection } = greeted;
   try {
     await listen(greeted, key);
-    line.patienceMs = RELAY_IDLE_MS;
-    return line;
+    connection.readTimeoutMs = RELAY_IDLE_MS;
+    return connection;
   } catch (error) {
-    line.close();
+    connection.close();
     throw error;
   }
 }
@@ -90,19 +96,19 @@ async function register(context: Context, place: RelayPlace, key: Signer): Promi
 /** Receives calls until the command is interrupted. */
 async function stayRegistered(
   context: Context,
-  first: SocketLine,
+  first: RelaySocket,
   onOffer: (token: Uint8Array) => void,
-  registerAgain: () => Promise<SocketLine>,
+  registerAgain: () => Promise<RelaySocket>,
 ): Promise<void> {
   const { signal } = context.interruption;
-  let line: SocketLine | null = first;
+  let connection: RelaySocket | null = first;
   let failures = 0;
   while (!signal.aborted) {
     let fault: WnError | null = null;
     try {
-      line ??= await registerAgain();
+      connection ??= await registerAgain();
       const sinceMs = context.clock.monotonicMs();
-      await receiveOffers(context, line, onOffer).finally(() => {
+      await receiveOffers(context, connection, onOffer).finally(() => {
         // Two copies that displace each other at the relay must slow down, not reconnect at once
         // for ever.
         const stayedMs = context.clock.monotonicMs() - sinceMs;
@@ -113,7 +119,7 @@ async function stayRegistered(
       if (signal.aborted) return;
       fault = error;
     }
-    line = null;
+    connection = null;
     const retryMs = Math.round(backOffMs(RELAY_BACK_OFF, ++failures, context.rng));
     if (fault !== null)
       await context.stderr.write(`${fault.message}; trying again in ${retryMs} ms\n`);
@@ -124,17 +130,17 @@ async function stayRegistered(
 /** Ends when the connection fails or the command is interrupted. */
 async function receiveOffers(
   { clock, interruption: { signal } }: Context,
-  line: SocketLine,
+  connection: RelaySocket,
   onOffer: (token: Uint8Array) => void,
 ): Promise<void> {
-  const stop = (): void => line.close();
+  const stop = (): void => connection.close();
   signal.addEventListener('abort', stop);
-  const endPings = every(clock, RELAY_PING_MS, () => ping(line));
+  const endPings = every(clock, RELAY_PING_MS, () => ping(connection));
   try {
-    while (!signal.aborted) onOffer(await nextOffer(line));
+    while (!signal.aborted) onOffer(await nextOffer(connection));
   } finally {
     endPings();
     signal.removeEventListener('abort', stop);
-    line.close();
+    connection.close();
   }
 }

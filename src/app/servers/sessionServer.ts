@@ -10,8 +10,8 @@ import { wrapped } from '../../core/channels.js';
 import { WnError } from '../../core/errors.js';
 import { showDevice, type WorkspaceId } from '../../core/model/ids.js';
 import type { SecureChannel } from '../../core/ports.js';
-import { KeptCheckpoints, peerCheckpointPath } from '../../sync/checkpointStore.js';
-import { runSync, type LiveOptions, type SyncReport } from '../../sync/driver.js';
+import { CheckpointStore, peerCheckpointPath } from '../../sync/checkpointStore.js';
+import { runSync, type FollowHooks, type SyncReport } from '../../sync/driver.js';
 import { answerFor } from '../../sync/handover.js';
 import { admitNobody, readGreeting, type Greeting } from '../../sync/session/readHello.js';
 import type { RateLimiter, SharedReplica } from '../../sync/shared.js';
@@ -147,7 +147,7 @@ export class SessionServer<Workspace extends ServedWorkspace> {
     const { shared, live } = workspace;
     const { signal, rateLimiter } = caller;
     const { clock, rng, storage } = shared.replica.ports;
-    const checkpoints = new KeptCheckpoints(storage, peerCheckpointPath);
+    const checkpoints = new CheckpointStore(storage, peerCheckpointPath);
     const counted = { received: 0, sent: 0 };
     const onProgress = (received: number, sent: number, chunks: number): void => {
       counted.received += received;
@@ -157,7 +157,7 @@ export class SessionServer<Workspace extends ServedWorkspace> {
       shared.announce();
       live?.files.schedule();
     };
-    const following: LiveOptions = {
+    const following: FollowHooks = {
       listen: (listener) =>
         live === undefined ? shared.listen(listener) : live.subscribe(listener),
       settled: ({ received, sent, blobsReceived }) => {

@@ -15,7 +15,12 @@ import { adoptedFilesResult, type AdoptedFilesResult } from '../results/takenIn.
 import type { Context } from '../workspace/context.js';
 import { counted } from '../results/counted.js';
 import { isWholeLan } from '../remotes/connect/address.js';
-import { exchange, introduceFirst, withNext, type Exchanged } from '../remotes/exchangeAll.js';
+import {
+  exchange,
+  introduceFirst,
+  addSecondRound,
+  type ExchangeResult,
+} from '../remotes/exchangeAll.js';
 import { commitOnBranch } from '../remotes/gitBranch.js';
 import { follow } from '../live/follow.js';
 import { withLiveWorkspace } from '../live/liveWorkspace.js';
@@ -60,7 +65,7 @@ export interface SyncResult extends WrittenOut {
    * changes.
    */
   readonly late?: readonly string[];
-  /** Paths of `waiting` that a change blocks which this device may not commit. */
+  /** Paths of `waiting` that are blocked by a local change which this device may not commit. */
   readonly blocked?: readonly { readonly path: string; readonly hint: string }[];
   /** This copy's deletes and renames that other people's work undid. Each is reported once. */
   readonly overridden?: readonly OverriddenResult[];
@@ -78,7 +83,7 @@ export interface SynchroniseOptions {
   /** Commit local changes first, under a claim if `token` is given. Null for no commit. */
   readonly commit: { readonly message: string | null; readonly token?: number | undefined } | null;
   readonly failOnConflict: boolean;
-  /** The time for retries after passing errors, in milliseconds. No retries by default. */
+  /** The time for retries after transient errors. No retries by default. */
   readonly retryMs?: number;
   /**
    * Tolerate an unreachable remote if the last successful exchange was within this time, in
@@ -99,43 +104,43 @@ export async function synchronise(
   context: Context,
   wish: SynchroniseOptions,
 ): Promise<SyncResult | Outcome<SyncResult>> {
-  const begun = await begin(context, wish);
-  const { repository, remotes, lan, waits } = begun;
+  const start = await begin(context, wish);
+  const { repository, remotes, lan, waits } = start;
   const { mode, retryMs = 0, tolerateMs = 0, backOffAfterRefusedLogin = false } = wish;
   const first = await exchange(context, repository, remotes, mode, {
     retryMs,
     lan,
     backOffAfterRefusedLogin,
   });
-  const again = await commitRegained(context, wish, begun);
-  const { refused, late } = again ?? begun;
-  const exchanged = again === null ? first : await sendToo(context, begun, mode, first);
-  const { ends, notes: heard, takenIn, ...rest } = exchanged;
+  const again = await commitRegained(context, wish, start);
+  const { refused, late } = again ?? start;
+  const exchanged = again === null ? first : await pushLateCommit(context, start, mode, first);
+  const { ends, notes: exchangeNotes, takenIn, ...rest } = exchanged;
   const overridden = await takeUnreportedOverrides(context, repository);
-  const shown = await Promise.all(ends.map((end) => resultOf(repository, end, tolerateMs)));
+  const results = await Promise.all(ends.map((end) => resultOf(repository, end, tolerateMs)));
   const blocked = await blockedAmong(repository, rest.waiting);
-  const notes = waits === null ? heard : [waits, ...heard];
-  const said = remotes.length === 0 && lan === null ? [...notes, NO_REMOTE] : notes;
+  const notes = waits === null ? exchangeNotes : [waits, ...exchangeNotes];
+  const allNotes = remotes.length === 0 && lan === null ? [...notes, NO_REMOTE] : notes;
   const result = {
-    remotes: shown,
+    remotes: results,
     ...rest,
     refused,
     ...(late.length > 0 && { late }),
     ...(blocked.length > 0 && { blocked }),
     ...(overridden.length > 0 && { overridden }),
     ...(takenIn && { folder: await adoptedFilesResult(repository.work, takenIn) }),
-    ...(said.length > 0 && { note: said.join('; ') }),
+    ...(allNotes.length > 0 && { note: allNotes.join('; ') }),
   };
-  const failed = shown.filter(({ ok, toleratedMs }) => !ok && toleratedMs === undefined);
+  const failed = results.filter(({ ok, toleratedMs }) => !ok && toleratedMs === undefined);
   const partly =
     leftOutMessage(refused, rest.unwritten) ?? (waits && 'the commit waits; the rest is done');
   const [only] = ends;
   if (failed.length > 0 && ends.length === 1 && only?.error) {
     // The error must include local results, such as paths that weren't committed.
-    const isTold = partly !== null || overridden.length > 0;
-    throw withNotes(only.error, notes, isTold ? result : undefined);
+    const hasLocalResults = partly !== null || overridden.length > 0;
+    throw withNotes(only.error, notes, hasLocalResults ? result : undefined);
   }
-  if (failed.length > 0) return new Outcome(result, EXIT.partly, sayFailed(failed, shown));
+  if (failed.length > 0) return new Outcome(result, EXIT.partly, describeFailures(failed, results));
   if (partly !== null) return new Outcome(result, EXIT.partly, partly);
   if (wish.failOnConflict && result.conflicts > 0) {
     const open = `${counted(result.conflicts, 'conflict')} open: see wn conflicts`;
@@ -190,7 +195,7 @@ export async function stayInSync(
   await withLiveWorkspace(context, repository, (live) => follow(context, live, now, told));
 }
 
-interface Begun {
+interface SyncStart {
   readonly repository: Repository;
   readonly remotes: readonly Remote[];
   readonly lan: LanOptions | null;
@@ -202,7 +207,7 @@ interface Begun {
   readonly rights: ReadonlySet<CapId>;
 }
 
-async function begin(context: Context, wish: SynchroniseOptions): Promise<Begun> {
+async function begin(context: Context, wish: SynchroniseOptions): Promise<SyncStart> {
   const repository = await openRepository(context);
   let waits: string | null = null;
   const committing = wish.commit && commitAll(context, repository, wish.commit);
@@ -229,8 +234,8 @@ function rightsHere({ replica }: Repository): ReadonlySet<CapId> {
 async function commitRegained(
   context: Context,
   { commit }: SynchroniseOptions,
-  { repository, refused, rights }: Begun,
-): Promise<Pick<Begun, 'refused' | 'late'> | null> {
+  { repository, refused, rights }: SyncStart,
+): Promise<Pick<SyncStart, 'refused' | 'late'> | null> {
   if (commit === null || refused.length === 0) return null;
   if ([...rightsHere(repository)].every((id) => rights.has(id))) return null;
   const { refused: left, late = [] } = await commitAll(context, repository, commit);
@@ -238,15 +243,15 @@ async function commitRegained(
 }
 
 /** Sends a commit that was made after the exchange. */
-async function sendToo(
+async function pushLateCommit(
   context: Context,
-  { repository, remotes }: Begun,
+  { repository, remotes }: SyncStart,
   mode: SyncMode,
-  first: Exchanged,
-): Promise<Exchanged> {
+  first: ExchangeResult,
+): Promise<ExchangeResult> {
   if (mode === 'pull') return first;
   const { ends } = await exchange(context, repository, remotes, 'push');
-  return { ...first, ends: withNext(first.ends, ends) };
+  return { ...first, ends: addSecondRound(first.ends, ends) };
 }
 
 /**
@@ -307,14 +312,14 @@ async function resultOf(
   const counts = { sent, received, bytes, ms };
   if (error === null) return { name, ok: true, ...counts, ...(mailbox && { mailbox }) };
   const { code, message, hint } = error;
-  const shown = { code, message, ...(hint !== undefined && { hint }) };
-  const sinceMs = isRetryable(error) ? await sinceInStep(repository, name) : null;
+  const failure = { code, message, ...(hint !== undefined && { hint }) };
+  const sinceMs = isRetryable(error) ? await msSinceLastSync(repository, name) : null;
   const tolerated = sinceMs !== null && sinceMs <= tolerateMs;
-  return { name, ok: false, ...counts, error: shown, ...(tolerated && { toleratedMs: sinceMs }) };
+  return { name, ok: false, ...counts, error: failure, ...(tolerated && { toleratedMs: sinceMs }) };
 }
 
 /** The time since the last successful exchange. Null if there was none. */
-async function sinceInStep({ replica }: Repository, name: string): Promise<number | null> {
+async function msSinceLastSync({ replica }: Repository, name: string): Promise<number | null> {
   const { storage, clock } = replica.ports;
   const memory = await recallRemote(storage, name);
   return memory === null ? null : clock.wallMs() - Date.parse(memory.lastOkAt);
@@ -329,7 +334,7 @@ function withNotes(error: WnError, notes: readonly string[], result?: SyncResult
   return new WnError(code, message, { ...hint, details, result, cause: error });
 }
 
-function sayFailed(failed: readonly RemoteResult[], all: readonly RemoteResult[]): string {
+function describeFailures(failed: readonly RemoteResult[], all: readonly RemoteResult[]): string {
   const names = failed.map(({ name }) => name).join(', ');
   return `${failed.length} of ${all.length} remotes failed (${names}); the rest is done`;
 }

@@ -1,7 +1,7 @@
 /** Lets an anchor host a workspace. */
 import { Args, Flags, WnCommand, type TextOutput } from '../../cli/command.js';
 import { allowWorkspace, type AllowResult } from '../../app/servers/allow.js';
-import { isEverywhere, NAME_ANCHOR } from '../../app/remotes/connect/address.js';
+import { isWildcardAddress, ANCHOR_ADDRESS_HINT } from '../../app/remotes/connect/address.js';
 import { readTicketArgument } from '../../app/rights/tickets.js';
 
 export default class AnchorAllow extends WnCommand<typeof AnchorAllow, AllowResult> {
@@ -47,7 +47,8 @@ export default class AnchorAllow extends WnCommand<typeof AnchorAllow, AllowResu
     const until = expires === null ? '' : `, until ${expires}`;
     out.line`${renewed ? 'renewed' : 'hosted'}: ${out.style.bold(name)}${until}`;
     if (address === null) out.line`the anchor has no address yet: start it with wn anchor`;
-    else if (isEverywhere(address)) out.line`members can’t call ${address}: ${NAME_ANCHOR}`;
+    else if (isWildcardAddress(address))
+      out.line`members can’t call ${address}: ${ANCHOR_ADDRESS_HINT}`;
     else out.line`members add it: wn remote add anchor ${address}`;
   }
 }

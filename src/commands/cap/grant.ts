@@ -1,7 +1,7 @@
 /** Answers a device's request with a capability. */
 import { Args, Flags, WnCommand, type TextOutput } from '../../cli/command.js';
 import { readTextArgument } from '../../app/workspace/given.js';
-import { showPlaces } from '../../app/remotes/connect/address.js';
+import { showFetchAddresses } from '../../app/remotes/connect/address.js';
 import { rightText } from '../../app/results/capabilities.js';
 import { grantRequest, type GrantResult } from '../../app/rights/granting.js';
 import { rightFlags } from '../../cli/options/rightFlags.js';
@@ -54,7 +54,7 @@ export default class CapGrant extends WnCommand<typeof CapGrant, GrantResult> {
       act,
       path: path === undefined ? null : repository.path(path),
       expiresMs: expires === 0 ? null : expires,
-      via: showPlaces(via, repository.replica.ws, this.context.cwd),
+      via: showFetchAddresses(via, repository.replica.ws, this.context.cwd),
     });
     for (const warning of granted.warnings) await this.notice(warning);
     return granted;

@@ -1,5 +1,5 @@
 /** Adds a remote. */
-import { checkCallable, inAnchor, showAddress } from '../../app/remotes/connect/address.js';
+import { checkCallable, withWorkspace, showAddress } from '../../app/remotes/connect/address.js';
 import { Args, Flags, WnCommand, type TextOutput } from '../../cli/command.js';
 import { checkServeCommand } from '../../app/remotes/connect/dialSsh.js';
 import { checkRemoteName, putRemote } from '../../app/remotes/remotes.js';
@@ -51,7 +51,10 @@ export default class RemoteAdd extends WnCommand<typeof RemoteAdd, RemoteAddResu
     const { name } = this.args;
     checkRemoteName(name);
     const { cwd, env } = this.context;
-    const url = withEndpoint(showAddress(inAnchor(this.args.url, repository.replica.ws), cwd), env);
+    const url = withEndpoint(
+      showAddress(withWorkspace(this.args.url, repository.replica.ws), cwd),
+      env,
+    );
     checkCallable(url);
     const servePath = checkServeCommand(this.flags['serve-command'], url);
     endpointOf(url, cwd).prepare();

@@ -3,7 +3,7 @@
  * machine's `secrets.yaml`, go only to the addresses listed there, and are masked in the response.
  */
 import type { Context } from '../../app/workspace/context.js';
-import type { WebAnswer, WebClient } from '../../node/net/webClient.js';
+import type { WebResponse, WebClient } from '../../node/net/webClient.js';
 import { JOB_RESPONSE_BYTES_MAX, JOB_REDIRECTS_MAX } from '../model/limits.js';
 import { secretsFor, type Secret } from './secrets.js';
 import { badArgument, StepFailure, expectObject, expectText } from './stepArguments.js';
@@ -104,7 +104,10 @@ async function sendWithRedirects(
   }
 }
 
-function readResponse({ status, headers, body }: WebAnswer, secrets: readonly Secret[]): Response {
+function readResponse(
+  { status, headers, body }: WebResponse,
+  secrets: readonly Secret[],
+): Response {
   const mask = (text: string): string =>
     secrets.reduce((left, { value }) => left.replaceAll(value, '•••'), text);
   const text = mask(body.toString());

@@ -6,7 +6,7 @@ export interface Connection {
   readonly channel: SecureChannel;
   /**
    * Call this once the channel is closed. If the other side was never reached, resolves to the
-   * transport's reason, which tells more than a broken line; else to null.
+   * transport's reason, which explains more than the session's error; else to null.
    */
   fault(): Promise<WnError | null>;
   /** Call this once the channel is closed. Resolves when the other side has finished its work. */

@@ -13,8 +13,9 @@
  * `ssh2` keep a sender from piling up unread data. A peer that sends more, or reads nothing for
  * long, is cut off.
  *
- * A side that begins with a grant of 0 accepts more credit, up to `CHANNEL_WIDE_CREDIT_BYTES`, and
- * gets it after sending much. So a reader that is busy for a moment doesn't stop it.
+ * A side that begins with a grant of 0 signals that it accepts credit up to
+ * `CHANNEL_WIDE_CREDIT_BYTES`. It gets that much during a large transfer, so that it can keep
+ * sending while the reader is busy for a moment.
  */
 import type { Readable, Writable } from 'node:stream';
 import { WnError } from '../../core/errors.js';

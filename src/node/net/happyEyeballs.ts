@@ -10,13 +10,13 @@ import type { HostPort } from './tcp.js';
 /** After this time, the next address is tried as well. */
 const NEXT_ATTEMPT_MS = 250;
 
-export interface Network {
+export interface HostConnector {
   /** The host's addresses of a family. Rejects if it has none. */
   readonly lookup: (host: string, family: 4 | 6) => Promise<readonly string[]>;
   readonly connect: (address: string, port: number) => Socket;
 }
 
-const REAL: Network = {
+const REAL: HostConnector = {
   async lookup(host, family) {
     const found = await lookup(host, { family, all: true });
     return found.map(({ address }) => address);
@@ -28,7 +28,7 @@ const REAL: Network = {
 export function connectFirst(
   { host, port }: HostPort,
   signal: AbortSignal,
-  network = REAL,
+  connector = REAL,
 ): Promise<Socket> {
   return new Promise((resolve, reject) => {
     const untried: string[] = [];
@@ -52,7 +52,7 @@ export function connectFirst(
       timer = undefined;
       const address = untried.shift();
       if (address !== undefined) {
-        attempt(network.connect(address, port));
+        attempt(connector.connect(address, port));
         timer = setTimeout(tryNext, NEXT_ATTEMPT_MS);
       } else if (trying.size === 0 && lookups === 0) {
         end(() => reject(failures[0] ?? new Error('it has no address')));
@@ -70,9 +70,9 @@ export function connectFirst(
         end(() => resolve(socket));
       });
     };
-    const look = async (family: 4 | 6): Promise<void> => {
+    const resolveFamily = async (family: 4 | 6): Promise<void> => {
       lookups += 1;
-      const found = await network.lookup(host, family).catch((error: unknown) => {
+      const found = await connector.lookup(host, family).catch((error: unknown) => {
         failures.push(error as Error);
         return [];
       });
@@ -86,8 +86,8 @@ export function connectFirst(
     if (signal.aborted) return giveUp();
     signal.addEventListener('abort', giveUp);
     if (isIP(host) === 0) {
-      void look(6);
-      void look(4);
+      void resolveFamily(6);
+      void resolveFamily(4);
     } else {
       untried.push(host);
       tryNext();

@@ -1,4 +1,4 @@
-/** Starts a server at a given place. */
+/** Starts a server at a given host and port. */
 import type { AddressInfo, Server } from 'node:net';
 import { WnError } from '../../core/errors.js';
 import type { HostPort } from './tcp.js';
@@ -18,8 +18,8 @@ const WHY: Readonly<Record<string, string>> = {
 };
 
 /**
- * Returns the actual place, in which port 0 has become a free one. Throws `usage` if it can't
- * listen there, with `advice` on how to name another place.
+ * Returns the bound address, with the chosen port if port 0 was asked for. Throws `usage` if it
+ * can't listen there, with `advice` on how to name another address.
  */
 export async function listenAt(
   server: Server,

@@ -27,8 +27,8 @@ const ASK_AGAIN_MS = [1_000, 3_000];
 
 /** The used part of `multicast-dns`, on which `bonjour-service` runs. */
 interface Mdns {
-  on(event: 'response', heard: (packet: Packet, from: Sender) => void): void;
-  on(event: 'error' | 'warning', heard: (error: Error) => void): void;
+  on(event: 'response', listener: (packet: Packet, from: Sender) => void): void;
+  on(event: 'error' | 'warning', listener: (error: Error) => void): void;
   query(name: string, type: string): void;
   respond(response: unknown, then?: (error?: Error | null) => void): void;
 }
@@ -51,15 +51,15 @@ export interface DnsRecord {
 
 export const localNetwork: LocalNetwork = {
   async announce(next) {
-    let told = await announceOn(ownAddresses(), next());
+    let active = await announceOn(ownAddresses(), next());
     let ended = false;
-    // Another network gets another name, so that the two places can't be linked.
+    // Another network gets another name, so that observers can't link the two announcements.
     const change = async (): Promise<void> => {
       const addresses = ownAddresses();
-      if (ended || String(addresses) === String(told.addresses)) return;
-      await told.stop();
-      told = NOTHING_TOLD;
-      if (addresses.length > 0) told = await announceOn(addresses, next());
+      if (ended || String(addresses) === String(active.addresses)) return;
+      await active.stop();
+      active = NO_ANNOUNCEMENT;
+      if (addresses.length > 0) active = await announceOn(addresses, next());
     };
     let changing = Promise.resolve();
     const timer = setInterval(() => {
@@ -70,7 +70,7 @@ export const localNetwork: LocalNetwork = {
       ended = true;
       clearInterval(timer);
       await changing;
-      await told.stop();
+      await active.stop();
     };
   },
 
@@ -94,14 +94,17 @@ export const localNetwork: LocalNetwork = {
   },
 };
 
-interface Told {
+interface ActiveAnnouncement {
   readonly addresses: readonly string[];
   stop(): Promise<void>;
 }
 
-const NOTHING_TOLD: Told = { addresses: [], stop: () => Promise.resolve() };
+const NO_ANNOUNCEMENT: ActiveAnnouncement = { addresses: [], stop: () => Promise.resolve() };
 
-async function announceOn(addresses: readonly string[], what: Announcement): Promise<Told> {
+async function announceOn(
+  addresses: readonly string[],
+  what: Announcement,
+): Promise<ActiveAnnouncement> {
   const sockets = await open(addresses);
   for (const { bonjour } of sockets) {
     bonjour.publish({
@@ -159,7 +162,10 @@ async function open(addresses: readonly string[]): Promise<readonly Socket[]> {
   });
 }
 
-/** Leaves out addresses, which tell of other networks, and answers at most once a second. */
+/**
+ * Leaves out address records, which would reveal the machine's other networks, and answers at most
+ * once a second.
+ */
 function limitAnswers(mdns: Mdns): void {
   const respond = mdns.respond.bind(mdns);
   let waiting: NodeJS.Timeout | null = null;
@@ -231,7 +237,7 @@ function ownAddresses(): readonly string[] {
     .slice(0, MDNS_INTERFACES_MAX);
 }
 
-/** Subnets whose senders may be believed to be near (RFC 6762, 11). */
+/** The subnets of this machine. Packets from other senders are ignored (RFC 6762, 11). */
 function ownLinks(): BlockList {
   const links = new BlockList();
   for (const info of Object.values(networkInterfaces()).flatMap((infos = []) => infos)) {

@@ -10,7 +10,7 @@ import { sleep } from '../../core/retry.js';
 import { nodeClock } from '../clock.js';
 import { proxyNamedFor } from './proxyChoice.js';
 import { connectTcp, dialTcp, reasonOf, type DialOptions, type HostPort } from './tcp.js';
-import { overTls } from './tlsLine.js';
+import { overTls } from './tls.js';
 
 /**
  * A connection to a relay or a web server, directly or through a proxy: the one for https if the
@@ -19,12 +19,12 @@ import { overTls } from './tlsLine.js';
 export async function reachServer(
   place: HostPort,
   encrypted: boolean,
-  patience: DialOptions = {},
+  dialOptions: DialOptions = {},
 ): Promise<Socket> {
   const named = proxyNamedFor(place, encrypted, process.env);
   return named === null
-    ? dialTcp(place, patience, SERVER_HINT)
-    : connectThrough(named, place, patience);
+    ? dialTcp(place, dialOptions, SERVER_HINT)
+    : connectThrough(named, place, dialOptions);
 }
 
 /**
@@ -32,14 +32,14 @@ export async function reachServer(
  * other ports, or back into their own network. So a proxy is used only if the direct connection
  * fails, or isn't there after a while. Throws `unreachable`.
  */
-export async function reachDevice(place: HostPort, patience: DialOptions = {}): Promise<Socket> {
-  const direct = dialTcp(place, patience);
+export async function reachDevice(place: HostPort, dialOptions: DialOptions = {}): Promise<Socket> {
+  const direct = dialTcp(place, dialOptions);
   const named = proxyNamedFor(place, true, process.env);
   if (named === null) return direct;
   const soon = await Promise.race([direct, sleep(nodeClock, DIRECT_MS).then(() => null)]).catch(
     () => null,
   );
-  return soon ?? firstOf(direct, connectThrough(named, place, patience));
+  return soon ?? firstOf(direct, connectThrough(named, place, dialOptions));
 }
 
 const SERVER_HINT =
@@ -62,12 +62,12 @@ async function firstOf(direct: Promise<Socket>, proxied: Promise<Socket>): Promi
 async function connectThrough(
   named: string,
   place: HostPort,
-  patience: DialOptions,
+  dialOptions: DialOptions,
 ): Promise<Socket> {
   const proxy = proxyAt(named, place);
-  const target = shown(place);
+  const target = authorityOf(place);
   try {
-    return await askProxy(proxy, target, patience);
+    return await askProxy(proxy, target, dialOptions);
   } catch (error) {
     throw failed(
       `no connection to ${target} through the proxy ${proxy.host}: ${reasonOf(error)}`,
@@ -93,21 +93,21 @@ function proxyAt(named: string, place: HostPort): URL {
 }
 
 /** Rejects with whatever went wrong. */
-async function askProxy(proxy: URL, target: string, patience: DialOptions): Promise<Socket> {
-  const { connectMs = CONNECT_MS } = patience;
+async function askProxy(proxy: URL, target: string, dialOptions: DialOptions): Promise<Socket> {
+  const { connectMs = CONNECT_MS } = dialOptions;
   const isTls = proxy.protocol === 'https:';
   const host = proxy.hostname.replace(/^\[|\]$/g, '');
   const port = proxy.port === '' ? (isTls ? 443 : 80) : Number(proxy.port);
-  const socket = await connectTcp({ host, port }, patience);
-  const line = isTls ? await overTls(socket, host, connectMs) : socket;
+  const socket = await connectTcp({ host, port }, dialOptions);
+  const tunnel = isTls ? await overTls(socket, host, connectMs) : socket;
   const asking = request({
     method: 'CONNECT',
     path: target,
     headers: { Host: target, ...loginOf(proxy) },
-    createConnection: () => line,
+    createConnection: () => tunnel,
     maxHeaderSize: HTTP_HEAD_BYTES_MAX,
   });
-  const timer = setTimeout(() => line.destroy(new Error('no answer in time')), connectMs);
+  const timer = setTimeout(() => tunnel.destroy(new Error('no answer in time')), connectMs);
   return new Promise<Socket>((resolve, reject) => {
     const fail = (why: string): void => reject(new Error(why));
     asking.once('connect', ({ statusCode = 0 }, _line, head) => {
@@ -115,17 +115,17 @@ async function askProxy(proxy: URL, target: string, patience: DialOptions): Prom
         fail(`it answers ${statusCode} ${STATUS_CODES[statusCode] ?? ''}`.trimEnd());
         return;
       }
-      line.setNoDelay(true);
-      line.on('error', () => undefined);
-      if (head.byteLength > 0) line.unshift(head);
-      resolve(line);
+      tunnel.setNoDelay(true);
+      tunnel.on('error', () => undefined);
+      if (head.byteLength > 0) tunnel.unshift(head);
+      resolve(tunnel);
     });
     asking.once('response', () => fail('it does not speak CONNECT'));
     asking.once('error', reject);
     asking.end();
   })
     .catch((error: unknown) => {
-      line.destroy();
+      tunnel.destroy();
       throw error;
     })
     .finally(() => clearTimeout(timer));
@@ -148,7 +148,7 @@ function unescaped(text: string): string {
 
 const bracketed = (host: string): string => (isIP(host) === 6 ? `[${host}]` : host);
 
-const shown = ({ host, port }: HostPort): string => `${bracketed(host)}:${port}`;
+const authorityOf = ({ host, port }: HostPort): string => `${bracketed(host)}:${port}`;
 
 function withoutProxy({ host }: HostPort, besides: string): string {
   return `${besides}; to go there without a proxy: NO_PROXY=${bracketed(host)}`;

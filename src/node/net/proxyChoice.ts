@@ -1,7 +1,7 @@
 /**
- * Finds the proxy that the environment names for a place. HTTPS_PROXY, HTTP_PROXY, ALL_PROXY and
- * NO_PROXY are read in either case, as by curl and Git. In addition, NO_PROXY may name a port, and
- * begin a name with `*`.
+ * Finds the proxy that the environment names for a host and port. HTTPS_PROXY, HTTP_PROXY,
+ * ALL_PROXY and NO_PROXY are read in either case, as by curl and Git. In addition, NO_PROXY may
+ * name a port, and begin a name with `*`.
  */
 import { BlockList, isIP } from 'node:net';
 import type { HostPort } from './tcp.js';

@@ -28,11 +28,11 @@ export interface DialOptions {
 /** Throws `unreachable`. */
 export async function dialTcp(
   place: HostPort,
-  patience: DialOptions = {},
+  dialOptions: DialOptions = {},
   hint?: string,
 ): Promise<Socket> {
   try {
-    return await connectTcp(place, patience);
+    return await connectTcp(place, dialOptions);
   } catch (error) {
     throw noConnection(place, reasonOf(error), hint);
   }
@@ -59,7 +59,7 @@ export async function connectTcp(
     place,
     signal === undefined ? late : AbortSignal.any([late, signal]),
   );
-  giveUpWith(signal, socket);
+  destroyOnAbort(signal, socket);
   return socket;
 }
 
@@ -71,7 +71,7 @@ export function reasonOf(error: unknown): string {
 }
 
 /** Closes a connection once `signal` is aborted, whatever it is used for. */
-export function giveUpWith(signal: AbortSignal | undefined, socket: Socket): void {
+export function destroyOnAbort(signal: AbortSignal | undefined, socket: Socket): void {
   if (signal === undefined) return;
   const end = (): void => void socket.destroy();
   if (signal.aborted) end();
@@ -90,7 +90,7 @@ export interface ListenOptions {
   readonly place: HostPort;
   /** Proves the caller; rejects for a stranger. */
   readonly secure: (socket: Socket) => Promise<SecureChannel>;
-  /** Works until the caller has gone. */
+  /** Resolves when the caller has disconnected. */
   readonly serve: (channel: SecureChannel, from: string) => Promise<void>;
   /** Called if a caller couldn't be served through no fault of its own. */
   readonly failed: (error: unknown) => void;
@@ -101,9 +101,9 @@ export interface ListenOptions {
 }
 
 export interface Listener {
-  /** The actual place, in which port 0 has become a free one. */
+  /** The bound address, with the chosen port if port 0 was asked for. */
   readonly place: HostPort;
-  /** Accepts no more callers, and gives those that are there so long to finish. */
+  /** Accepts no more callers, and gives those that are connected `drainMs` to finish. */
   close(drainMs: number): Promise<void>;
 }
 
@@ -129,7 +129,8 @@ export async function listenTcp(options: ListenOptions): Promise<Listener> {
     try {
       channel = await secure(socket);
     } catch (error) {
-      // The caller is a stranger, has gone away, or had to yield, which was reported already.
+      // The caller failed to prove a device, hung up, or was dropped by `makeRoom`, which has
+      // reported that.
       const why = error instanceof Error ? error.message : String(error);
       if (unproven.delete(socket)) refused?.(from, why);
       return;

@@ -11,7 +11,7 @@ import { HTTP_HEAD_BYTES_MAX, RETRY_AFTER_MS_MAX, WEB_IDLE_MS } from '../../core
 import { sleep } from '../../core/retry.js';
 import { nodeClock } from '../clock.js';
 import { reachServer } from './proxy.js';
-import { overTls } from './tlsLine.js';
+import { overTls } from './tls.js';
 
 export interface WebRequest {
   readonly method: string;
@@ -20,11 +20,11 @@ export interface WebRequest {
   readonly body?: Uint8Array;
   /** Largest answer that is read. */
   readonly answerBytesMax: number;
-  /** Takes the body of an answer with status 200 piece by piece. `WebAnswer.body` is then empty. */
+  /** Takes the body of an answer with status 200 piece by piece. `WebResponse.body` is then empty. */
   readonly take?: (piece: Buffer) => void;
 }
 
-export interface WebAnswer {
+export interface WebResponse {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   readonly body: Buffer;
@@ -37,7 +37,7 @@ export class WebClient {
    * Returns the answer, whatever its status, but throws `unreachable` for a server that is overloaded
    * or limits requests. Also throws `unreachable` if there is no whole answer, and `too_large`.
    */
-  async send(request: WebRequest): Promise<WebAnswer> {
+  async send(request: WebRequest): Promise<WebResponse> {
     for (let leftMs = RETRY_AFTER_MS_MAX; ;) {
       const answer = await this.sendOnce(request);
       const waitMs = retryAfterMs(answer);
@@ -53,18 +53,18 @@ export class WebClient {
   }
 
   /** Returns every answer, and never asks a second time after one. */
-  async sendOnce(request: WebRequest): Promise<WebAnswer> {
+  async sendOnce(request: WebRequest): Promise<WebResponse> {
     for (;;) {
-      const asking = this.start(request);
+      const outgoing = this.start(request);
       let isAnswered = false;
-      asking.once('response', () => (isAnswered = true));
+      outgoing.once('response', () => (isAnswered = true));
       try {
-        return await answerOf(asking, request);
+        return await answerOf(outgoing, request);
       } catch (error) {
         if (error instanceof WnError) throw error;
         // The server had closed the idle connection when the request was sent.
         const { code = '' } = error as NodeJS.ErrnoException;
-        if (asking.reusedSocket && !isAnswered && CLOSED.has(code)) continue;
+        if (outgoing.reusedSocket && !isAnswered && CLOSED.has(code)) continue;
         throw cutShort(request.url, error);
       }
     }
@@ -86,12 +86,14 @@ export class WebClient {
   }
 }
 
-/** The second appears where a long body is being written. */
+/**
+ * Errors of a connection that the server closed. The second occurs while a long body is written.
+ */
 const CLOSED: ReadonlySet<string> = new Set(['ECONNRESET', 'EPIPE']);
 
 /** Answers of servers that are overloaded, or behind a proxy that can't reach them. */
 const BUSY: ReadonlySet<number> = new Set([429, 502, 503, 504]);
-/** A server that always says "in 0 seconds" isn't asked for ever. */
+/** Each wait counts as at least this long, so that `Retry-After: 0` can't cause endless retries. */
 const PAUSE_MS_MIN = 1_000;
 
 interface Target {
@@ -116,13 +118,13 @@ function keepAlive<T extends HttpAgent>(Kind: new (options: object) => T): T {
 
 /** Rejects with a `WnError` or the connection's own error. */
 function answerOf(
-  asking: ClientRequest,
+  outgoing: ClientRequest,
   { body, answerBytesMax, url, take }: WebRequest,
-): Promise<WebAnswer> {
+): Promise<WebResponse> {
   return new Promise((resolve, reject) => {
-    asking.once('error', reject);
-    asking.once('timeout', () => asking.destroy(new Error('no answer in time')));
-    asking.once('response', (answer: IncomingMessage) => {
+    outgoing.once('error', reject);
+    outgoing.once('timeout', () => outgoing.destroy(new Error('no answer in time')));
+    outgoing.once('response', (answer: IncomingMessage) => {
       const pieces: Buffer[] = [];
       const { statusCode: status = 0, headers } = answer;
       let size = 0;
@@ -143,12 +145,12 @@ function answerOf(
         resolve({ status, headers, body: Buffer.concat(pieces) });
       });
     });
-    asking.end(body);
+    outgoing.end(body);
   });
 }
 
 /** Null unless the server asks to come back later. A date is as good as a number of seconds. */
-function retryAfterMs({ status, headers }: WebAnswer): number | null {
+function retryAfterMs({ status, headers }: WebResponse): number | null {
   const text = headers['retry-after'];
   // GitHub answers 403 to too many requests.
   if (text === undefined || (status !== 403 && !BUSY.has(status))) return null;
@@ -157,9 +159,9 @@ function retryAfterMs({ status, headers }: WebAnswer): number | null {
 }
 
 function overloaded({ host }: URL, status: number, waitMs: number | null): WnError {
-  const said = `${status} ${STATUS_CODES[status] ?? ''}`.trimEnd();
+  const statusLine = `${status} ${STATUS_CODES[status] ?? ''}`.trimEnd();
   if (waitMs === null) {
-    return new WnError('unreachable', `${host} can’t answer now (${said})`, {
+    return new WnError('unreachable', `${host} can’t answer now (${statusLine})`, {
       hint: 'nothing is lost; run the same command again in a few minutes',
       details: { host, reason: 'unavailable' },
     });

@@ -1,7 +1,7 @@
 /**
- * The relay's sockets: passes arriving data to a hub and carries out its orders, on plain lines, in
- * TLS or in WebSockets. Knows nothing of the protocol. Within a pipe, it moves a bounded number of
- * bytes at a time.
+ * The relay's sockets: passes arriving data to a hub and carries out its effects, over plain TCP,
+ * in TLS or in WebSockets. Knows nothing of the protocol. Within a pipe, it moves a bounded number
+ * of bytes at a time.
  */
 import { createServer, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
@@ -12,7 +12,7 @@ import type { ConnectionId, HubEffect, HubEvent, LogEntry } from '../../sync/rel
 import { listenAt } from '../net/listen.js';
 import { Pipes } from './pipes.js';
 import type { HostPort, Listener } from '../net/tcp.js';
-import { exporterOf } from '../net/tlsLine.js';
+import { exporterOf } from '../net/tls.js';
 import { WebSocketEntrance } from './webSocket.js';
 import type { RelayHub } from '../../sync/relay/hub.js';
 
@@ -37,7 +37,7 @@ export async function startRelay({ place, hub, mail, log, tls }: RelayOptions): 
   let last: ConnectionId = 0;
   let emptied = (): void => undefined;
 
-  const tell = (event: HubEvent): void => {
+  const dispatch = (event: HubEvent): void => {
     for (const effect of hub.handle(event, performance.now())) perform(effect);
   };
   const perform = (effect: HubEffect): void => {
@@ -45,40 +45,48 @@ export async function startRelay({ place, hub, mail, log, tls }: RelayOptions): 
       log(effect.entry);
     } else if (effect.type === 'mail') {
       const { id } = effect;
-      void mail(effect.box, effect.request).then((answer) => tell({ type: 'mail', id, answer }));
+      void mail(effect.box, effect.request).then((answer) =>
+        dispatch({ type: 'mail', id, answer }),
+      );
     } else if (effect.type === 'pipe') {
       const [a, b] = effect.ids.map((id) => open.get(id));
       if (a !== undefined && b !== undefined) pipes.join(a, b);
     } else {
-      const line = open.get(effect.id);
-      if (effect.type === 'send') answer(line, effect.bytes);
-      else if (line !== undefined) finish(line);
+      const stream = open.get(effect.id);
+      if (effect.type === 'send') answer(stream, effect.bytes);
+      else if (stream !== undefined) finish(stream);
     }
   };
 
   const entrance = new WebSocketEntrance();
 
-  const attend = (id: ConnectionId, line: Duplex): void => {
-    open.set(id, line);
-    line.on('error', () => undefined);
-    line.once('end', () => {
-      if (!pipes.has(line)) line.end();
+  const attend = (id: ConnectionId, stream: Duplex): void => {
+    open.set(id, stream);
+    stream.on('error', () => undefined);
+    stream.once('end', () => {
+      if (!pipes.has(stream)) stream.end();
     });
   };
 
-  /** Finds out a connection's protocol and tells the hub, unless the connection is over. */
+  /**
+   * Finds out a connection's protocol and reports it to the hub, unless the connection has closed.
+   */
   const enter = async (id: ConnectionId, below: Socket): Promise<void> => {
     const from = below.remoteAddress ?? '';
-    const entered = isHttp(await firstByte(below)) ? await entrance.take(below) : { line: below };
-    const { line } = entered;
-    if (line === null) log({ event: 'refused', id, from, why: entered.why });
-    if (line === null || !open.has(id)) return;
-    if (line !== below) attend(id, line);
-    tell({ type: 'secured', id, exporter: below instanceof TLSSocket ? exporterOf(below) : null });
-    line.on('data', (bytes: Buffer) => {
-      if (!pipes.has(line)) tell({ type: 'bytes', id, bytes });
+    const entered = isHttp(await firstByte(below)) ? await entrance.take(below) : { stream: below };
+    const { stream } = entered;
+    if (stream === null) log({ event: 'refused', id, from, why: entered.why });
+    if (stream === null || !open.has(id)) return;
+    if (stream !== below) attend(id, stream);
+    dispatch({
+      type: 'secured',
+      id,
+      exporter: below instanceof TLSSocket ? exporterOf(below) : null,
     });
-    line.resume();
+    stream.on('data', (bytes: Buffer) => {
+      if (!pipes.has(stream)) dispatch({ type: 'bytes', id, bytes });
+    });
+    stream.resume();
   };
 
   const server = createServer({ noDelay: true, allowHalfOpen: true }, (socket) => {
@@ -89,56 +97,56 @@ export async function startRelay({ place, hub, mail, log, tls }: RelayOptions): 
     attend(id, below);
     for (const each of new Set([socket, below])) each.on('error', () => socket.destroy());
     socket.once('close', () => {
-      const line = open.get(id);
+      const stream = open.get(id);
       open.delete(id);
       // Data in a pipe may still be on its way to the other end.
-      if (line !== undefined && !pipes.has(line)) line.destroy();
-      tell({ type: 'closed', id });
+      if (stream !== undefined && !pipes.has(stream)) stream.destroy();
+      dispatch({ type: 'closed', id });
       if (open.size === 0) emptied();
     });
-    tell({ type: 'opened', id, address: socket.remoteAddress ?? '' });
+    dispatch({ type: 'opened', id, address: socket.remoteAddress ?? '' });
     void enter(id, below);
   });
   const listening = await listenAt(server, place);
-  const ticking = setInterval(() => tell({ type: 'tick' }), TICK_MS);
+  const ticking = setInterval(() => dispatch({ type: 'tick' }), TICK_MS);
   return {
     place: listening,
     async close(drainMs) {
       server.close();
       clearInterval(ticking);
-      tell({ type: 'drain' });
+      dispatch({ type: 'drain' });
       const empty = new Promise<void>((resolve) => (emptied = resolve));
       const expired = new Promise((resolve) => setTimeout(resolve, drainMs).unref());
       if (open.size > 0) await Promise.race([empty, expired]);
-      for (const line of open.values()) line.destroy();
+      for (const stream of open.values()) stream.destroy();
     },
   };
 }
 
 /** Peeks at the first byte, which stays unread. Doesn't resolve if nothing comes. */
-function firstByte(line: Duplex): Promise<number> {
+function firstByte(stream: Duplex): Promise<number> {
   return new Promise((resolve) => {
-    line.once('data', (bytes: Buffer) => {
-      line.pause();
-      line.unshift(bytes);
+    stream.once('data', (bytes: Buffer) => {
+      stream.pause();
+      stream.unshift(bytes);
       resolve(bytes[0] ?? 0);
     });
   });
 }
 
-/** HTTP methods are upper case; nothing else that is spoken here begins so. */
+/** HTTP methods are upper case; neither TLS nor the relay's protocol begins with such a letter. */
 const isHttp = (first: number): boolean => first >= 0x41 && first <= 0x5a;
 
 /** Cuts off a client that asks for data without reading it, since that would pile up. */
-function answer(line: Duplex | undefined, bytes: Uint8Array): void {
-  line?.write(bytes);
-  if (line !== undefined && line.writableLength > UNREAD_BYTES_MAX) line.destroy();
+function answer(stream: Duplex | undefined, bytes: Uint8Array): void {
+  stream?.write(bytes);
+  if (stream !== undefined && stream.writableLength > UNREAD_BYTES_MAX) stream.destroy();
 }
 
 /** Sends the rest and hangs up, but doesn't wait for a peer that doesn't read. */
-function finish(line: Duplex): void {
-  line.pause();
-  line.end(() => line.destroy());
-  const timer = setTimeout(() => line.destroy(), SYNC_CLOSE_MS);
-  line.once('close', () => clearTimeout(timer));
+function finish(stream: Duplex): void {
+  stream.pause();
+  stream.end(() => stream.destroy());
+  const timer = setTimeout(() => stream.destroy(), SYNC_CLOSE_MS);
+  stream.once('close', () => clearTimeout(timer));
 }

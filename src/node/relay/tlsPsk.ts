@@ -14,15 +14,15 @@ const TERMS = { minVersion: 'TLSv1.3', ciphers: 'TLS_AES_128_GCM_SHA256' } as co
 
 /**
  * Give the same `key` of 32 bytes at both ends, and `calling` at one. Throws `unreachable`, and
- * closes the line if it failed.
+ * closes the stream if it failed.
  */
 export async function wrapTlsPsk(
-  line: Duplex,
+  stream: Duplex,
   key: Uint8Array,
   calling: boolean,
   loginMs = LOGIN_MS,
 ): Promise<Duplex> {
-  const secure = calling ? client(line, key) : server(line, key);
+  const secure = calling ? client(stream, key) : server(stream, key);
   const timer = setTimeout(() => secure.destroy(), loginMs);
   try {
     await new Promise<void>((resolve, reject) => {
@@ -32,7 +32,7 @@ export async function wrapTlsPsk(
     });
     return secure;
   } catch (cause) {
-    line.destroy();
+    stream.destroy();
     throw new WnError('unreachable', 'another program answers there, or none any more', {
       hint: 'nothing was exchanged; try again, and check the address if it stays so',
       cause,
@@ -42,22 +42,23 @@ export async function wrapTlsPsk(
   }
 }
 
-function client(line: Duplex, key: Uint8Array): TLSSocket {
+function client(stream: Duplex, key: Uint8Array): TLSSocket {
   return connect({
     ...TERMS,
-    socket: line,
+    socket: stream,
     pskCallback: () => ({ psk: key, identity: IDENTITY }),
     // There is no certificate whose name could be checked.
     checkServerIdentity: () => undefined,
   });
 }
 
-function server(line: Duplex, key: Uint8Array): TLSSocket {
-  const options: TLSSocketOptions & { pskCallback: (line: TLSSocket, id: string) => Uint8Array } = {
-    ...TERMS,
-    isServer: true,
-    secureContext: createSecureContext(TERMS),
-    pskCallback: () => key,
-  };
-  return new TLSSocket(line, options);
+function server(stream: Duplex, key: Uint8Array): TLSSocket {
+  const options: TLSSocketOptions & { pskCallback: (stream: TLSSocket, id: string) => Uint8Array } =
+    {
+      ...TERMS,
+      isServer: true,
+      secureContext: createSecureContext(TERMS),
+      pskCallback: () => key,
+    };
+  return new TLSSocket(stream, options);
 }

@@ -1,7 +1,7 @@
 /**
- * Carries a relay's line in binary messages of a WebSocket (RFC 6455), for networks that let only
- * HTTP through. Has both ends: the client that asks for one, and the server that answers HTTP. The
- * bytes are the same as on a plain line, and the boundaries of messages mean nothing.
+ * Carries a connection to a relay in binary messages of a WebSocket (RFC 6455), for networks that
+ * let only HTTP through. Has both ends: the client that asks for one, and the server that answers
+ * HTTP. The bytes are the same as over plain TCP, and the boundaries of messages mean nothing.
  */
 import { createServer, type IncomingMessage, type Server } from 'node:http';
 import { isIP, type Socket } from 'node:net';
@@ -21,8 +21,10 @@ import {
 import type { HostPort } from '../net/tcp.js';
 
 const PATH = '/wn';
-/** Without compression: the data is encrypted, and a compressor needs memory for each line. */
-const TERMS = {
+/**
+ * Without compression: the data is encrypted, and a compressor needs memory for each connection.
+ */
+const WEB_SOCKET_OPTIONS = {
   perMessageDeflate: false,
   maxFragments: RELAY_MESSAGE_FRAMES_MAX,
   maxBufferedChunks: RELAY_FRAME_PIECES_MAX,
@@ -31,23 +33,23 @@ const TERMS = {
 
 /** Asks for a WebSocket on an open connection. Throws `unreachable`, and closes it then. */
 export function overWebSocket(
-  line: Socket | TLSSocket,
+  stream: Socket | TLSSocket,
   { host, port }: HostPort,
   answerMs = RELAY_GREETING_MS,
 ): Promise<Duplex> {
-  const scheme = line instanceof TLSSocket ? 'wss' : 'ws';
+  const scheme = stream instanceof TLSSocket ? 'wss' : 'ws';
   // A URL has no room for an address's zone.
   const at = isIP(host) === 6 ? `[${host.replace(/%.*/, '')}]` : host;
   const socket = new WebSocket(`${scheme}://${at}:${port}${PATH}`, {
-    ...TERMS,
+    ...WEB_SOCKET_OPTIONS,
     maxPayload: RELAY_ANSWER_MESSAGE_BYTES_MAX,
-    createConnection: () => line,
+    createConnection: () => stream,
   });
   return new Promise((resolve, reject) => {
     const silent = new Error('no answer in time');
     const fail = (cause: Error): void => {
       clearTimeout(timer);
-      line.destroy();
+      stream.destroy();
       reject(
         new WnError('unreachable', `no WebSocket to a relay at ${at}:${port}: ${cause.message}`, {
           hint: 'nothing was exchanged; is it a relay of wn that runs there, and is /wn passed on to it?',
@@ -63,8 +65,8 @@ export function overWebSocket(
       resolve(streamOf(socket));
     });
     socket.on('error', fail);
-    // `ws` hears nothing of a connection that has closed by now.
-    if (line.destroyed) fail(new Error('the connection was closed'));
+    // `ws` gets no event for a connection that is closed already, and would wait for ever.
+    if (stream.destroyed) fail(new Error('the connection was closed'));
   });
 }
 
@@ -76,16 +78,19 @@ function streamOf(socket: WebSocket): Duplex {
 }
 
 /**
- * The result for a caller that began with HTTP: a line, or the reason for refusing one, which the
+ * The result for a caller that began with HTTP: a stream, or the reason for refusing it, which the
  * caller gets as well.
  */
-export type Entered = { readonly line: Duplex } | { readonly line: null; readonly why: string };
+export type UpgradeResult =
+  { readonly stream: Duplex } | { readonly stream: null; readonly why: string };
 
-/** Answers callers that begin with HTTP: a WebSocket if they ask for one, else a short no. */
+/**
+ * Answers callers that begin with HTTP: a WebSocket if they ask for one, else a short HTTP error.
+ */
 export class WebSocketEntrance {
-  private readonly entering = new WeakMap<Duplex, (entered: Entered) => void>();
+  private readonly entering = new WeakMap<Duplex, (entered: UpgradeResult) => void>();
   private readonly upgrades = new WebSocketServer({
-    ...TERMS,
+    ...WEB_SOCKET_OPTIONS,
     noServer: true,
     clientTracking: false,
     maxPayload: RELAY_MESSAGE_BYTES_MAX,
@@ -97,41 +102,41 @@ export class WebSocketEntrance {
   );
 
   constructor() {
-    this.http.on('upgrade', (request: IncomingMessage, line: Duplex, head: Buffer) => {
-      if (pathOf(request) !== PATH) this.refuse(line, '404 Not Found');
+    this.http.on('upgrade', (request: IncomingMessage, stream: Duplex, head: Buffer) => {
+      if (pathOf(request) !== PATH) this.refuse(stream, '404 Not Found');
       else {
-        const enter = this.entering.get(line);
-        this.upgrades.handleUpgrade(request, line, head, (socket) =>
-          enter?.({ line: streamOf(socket) }),
+        const enter = this.entering.get(stream);
+        this.upgrades.handleUpgrade(request, stream, head, (socket) =>
+          enter?.({ stream: streamOf(socket) }),
         );
       }
     });
-    this.upgrades.on('wsClientError', (_error: Error, line: Duplex) =>
-      this.refuse(line, '400 Bad Request'),
+    this.upgrades.on('wsClientError', (_error: Error, stream: Duplex) =>
+      this.refuse(stream, '400 Bad Request'),
     );
-    this.http.on('clientError', (_error: Error, line: Duplex) =>
-      this.refuse(line, '400 Bad Request', '', 'not the protocol of a relay, nor HTTP'),
+    this.http.on('clientError', (_error: Error, stream: Duplex) =>
+      this.refuse(stream, '400 Bad Request', '', 'not the protocol of a relay, nor HTTP'),
     );
   }
 
   /** Doesn't resolve for a request that is never finished. The caller must set a time limit. */
-  take(line: Duplex): Promise<Entered> {
+  take(stream: Duplex): Promise<UpgradeResult> {
     return new Promise((resolve) => {
-      this.entering.set(line, resolve);
-      this.http.emit('connection', line);
-      line.resume();
+      this.entering.set(stream, resolve);
+      this.http.emit('connection', stream);
+      stream.resume();
     });
   }
 
   private refuse(
-    line: Duplex,
+    stream: Duplex,
     status: string,
     head = '',
     why = `HTTP, but no WebSocket at ${PATH}`,
   ): void {
-    this.entering.get(line)?.({ line: null, why });
-    if (!line.writable) return;
-    line.end(`HTTP/1.1 ${status}\r\n${head}Connection: close\r\nContent-Length: 0\r\n\r\n`);
+    this.entering.get(stream)?.({ stream: null, why });
+    if (!stream.writable) return;
+    stream.end(`HTTP/1.1 ${status}\r\n${head}Connection: close\r\nContent-Length: 0\r\n\r\n`);
   }
 }
 

@@ -20,10 +20,10 @@ export function commandLine({ words, path }: RemoteCommand): string {
 }
 
 /** The end of a program's standard error. */
-export class LastWords {
+export class StderrTail {
   private bytes = Buffer.alloc(0);
 
-  hear(bytes: Buffer): void {
+  append(bytes: Buffer): void {
     this.bytes = Buffer.concat([this.bytes, bytes]).subarray(-REMOTE_STDERR_BYTES_MAX);
   }
 
@@ -35,12 +35,12 @@ export class LastWords {
 const LINES_SHOWN = 3;
 
 /** `: ` and the last lines; nothing if there are none. */
-export function because(said: string): string {
-  return said === '' ? '' : `: ${said.split(/\r?\n/).slice(-LINES_SHOWN).join(' · ')}`;
+export function stderrSuffix(stderr: string): string {
+  return stderr === '' ? '' : `: ${stderr.split(/\r?\n/).slice(-LINES_SHOWN).join(' · ')}`;
 }
 
 /** A shell's start-up file, or a program in the shell's place, prints where `wn` should answer. */
-export function printed(host: string, text: string): WnError {
+export function unexpectedOutput(host: string, text: string): WnError {
   const [line = ''] = text.trim().split(/\r?\n/);
   return new WnError('unreachable', `${host} prints text before wn answers: ${line}`, {
     hint: 'nothing was exchanged; if a start-up file of the shell there prints it (~/.bashrc, ~/.profile), have it do so at a terminal only',
@@ -49,10 +49,10 @@ export function printed(host: string, text: string): WnError {
 }
 
 /** The host was reached, but its program isn't `wn`, or has nothing to serve. */
-export function noAnswer(host: string, { words }: RemoteCommand, said: string): WnError {
+export function noAnswer(host: string, { words }: RemoteCommand, stderr: string): WnError {
   const [program = 'wn'] = words;
-  return new WnError('unreachable', `${host} doesn’t answer as ${program}${because(said)}`, {
+  return new WnError('unreachable', `${host} doesn’t answer as ${program}${stderrSuffix(stderr)}`, {
     hint: 'nothing was exchanged; if wn is elsewhere there, name it when you join, clone or add the remote: --serve-command /path/to/wn',
-    details: { host, stderr: said },
+    details: { host, stderr },
   });
 }

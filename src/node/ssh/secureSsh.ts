@@ -49,27 +49,29 @@ export const ALGORITHMS = {
   compress: ['none'],
 } satisfies Algorithms;
 
-/** Throws `unreachable`, even if another device than `expected` answers, and closes the line. */
+/**
+ * Throws `unreachable`, even if another device than `expected` answers, and closes the transport.
+ */
 export async function dialSecure(
-  line: Duplex,
+  transport: Duplex,
   options: SecureOptions & { readonly expected: string },
 ): Promise<FramedChannel> {
   const { Client } = (await import('ssh2')).default;
-  checkOpen(line);
+  checkOpen(transport);
   const client = new Client();
-  const guard = new Guard(line, () => client.destroy());
+  const guard = new Guard(transport, () => client.destroy());
   let wrong = false;
   const opened = new Promise<FramedChannel>((resolve, reject) => {
     client.on('error', (error) => reject(wrong ? otherDevice() : unreachable(error.message)));
     client.on('close', () => reject(unreachable('the connection was closed')));
     client.on('ready', () => {
       client.subsys(SUBSYSTEM, (error, stream) => {
-        if (error === undefined) resolve(channelOver(stream, line, guard, options.expected));
+        if (error === undefined) resolve(channelOver(stream, transport, guard, options.expected));
         else reject(unreachable(error.message));
       });
     });
     client.connect({
-      sock: line,
+      sock: transport,
       username: USER,
       privateKey: keyText(options.seed),
       authHandler: ['publickey'],
@@ -89,13 +91,13 @@ export async function dialSecure(
   }
 }
 
-/** The same for an exchange. `line` is open. */
-export async function secureLine(
-  line: Duplex,
+/** Like `dialSecure`, but returns a `Connection` for an exchange. */
+export async function secureConnection(
+  transport: Duplex,
   options: Parameters<typeof dialSecure>[1],
 ): Promise<Connection> {
-  const closed = new Promise<void>((resolve) => line.once('close', () => resolve()));
-  const channel = await dialSecure(line, options);
+  const closed = new Promise<void>((resolve) => transport.once('close', () => resolve()));
+  const channel = await dialSecure(transport, options);
   return { channel, fault: () => Promise.resolve(null), gone: () => closed };
 }
 
@@ -130,14 +132,17 @@ function hungUp(): WnError {
   );
 }
 
-/** The channel of any device that proves itself. Throws `unreachable`, and closes the line. */
-export async function acceptSecure(line: Duplex, options: SecureOptions): Promise<FramedChannel> {
+/** The channel of any device that proves itself. Throws `unreachable`, and closes the transport. */
+export async function acceptSecure(
+  transport: Duplex,
+  options: SecureOptions,
+): Promise<FramedChannel> {
   const { Server } = (await import('ssh2')).default;
-  checkOpen(line);
+  checkOpen(transport);
   let connection: SshConnection | null = null;
-  const guard = new Guard(line, () => connection?.end());
+  const guard = new Guard(transport, () => connection?.end());
   const opened = new Promise<FramedChannel>((resolve, reject) => {
-    line.once('close', () => reject(unreachable('the connection was closed')));
+    transport.once('close', () => reject(unreachable('the connection was closed')));
     const server = new Server(
       { hostKeys: [keyText(options.seed)], algorithms: ALGORITHMS, ident: IDENT },
       (client) => {
@@ -148,22 +153,24 @@ export async function acceptSecure(line: Duplex, options: SecureOptions): Promis
           client.once('session', (accept) => {
             const { device } = proof;
             if (device === null) return reject(unreachable('nobody was proven'));
-            onSubsystem(accept(), (stream) => resolve(channelOver(stream, line, guard, device)));
+            onSubsystem(accept(), (stream) =>
+              resolve(channelOver(stream, transport, guard, device)),
+            );
           });
         });
       },
     );
-    server.injectSocket(line as Parameters<typeof server.injectSocket>[0]);
+    server.injectSocket(transport as Parameters<typeof server.injectSocket>[0]);
   });
   return guard.during(opened, options.loginMs ?? LOGIN_MS);
 }
 
-/** A line that was lost while `ssh2` was loading doesn't report it again. */
-function checkOpen(line: Duplex): void {
-  if (line.destroyed) throw hungUp();
+/** Throws if the transport closed while `ssh2` was loading, because it emits no second event. */
+function checkOpen(transport: Duplex): void {
+  if (transport.destroyed) throw hungUp();
 }
 
-/** Lets a client in that signs with the key it names, and remembers the key's device. */
+/** Admits a client that signs with the key it names, and remembers the key's device. */
 function proofOf(client: SshConnection): { readonly device: string | null } {
   const proof: { device: string | null } = { device: null };
   let attempts = 0;
@@ -216,11 +223,11 @@ function keyText(seed: Uint8Array): string {
   return formatKey(secret, IDENT, 0);
 }
 
-function channelOver(stream: Duplex, line: Duplex, guard: Guard, peer: string): FramedChannel {
+function channelOver(stream: Duplex, transport: Duplex, guard: Guard, peer: string): FramedChannel {
   guard.watch(stream);
   return new FramedChannel(
     { readable: stream, writable: stream },
-    { peer, buffered: line, dispose: async (broken) => guard.release(broken) },
+    { peer, buffered: transport, dispose: async (broken) => guard.release(broken) },
   );
 }
 
@@ -237,21 +244,21 @@ class Guard {
   private stream: Duplex | null = null;
 
   constructor(
-    private readonly line: Duplex,
+    private readonly transport: Duplex,
     private readonly end: () => void,
   ) {
-    line.on('data', (bytes: Buffer) => {
+    transport.on('data', (bytes: Buffer) => {
       this.first ??= bytes.subarray(0, GREETING_BYTES_MAX);
       this.count(bytes.byteLength);
     });
     // Without a listener, an error would end the process. The channel sees it as a close.
-    line.on('error', () => undefined);
+    transport.on('error', () => undefined);
   }
 
   async during(opened: Promise<FramedChannel>, loginMs: number): Promise<FramedChannel> {
     const timer = setTimeout(() => {
       this.isLate = true;
-      this.line.destroy();
+      this.transport.destroy();
     }, loginMs);
     try {
       return await opened;
@@ -270,7 +277,7 @@ class Guard {
 
   private count(bytes: number): void {
     this.raw += bytes;
-    const { bytesWritten: sent = 0 } = this.line as Partial<Socket>;
+    const { bytesWritten: sent = 0 } = this.transport as Partial<Socket>;
     if (this.raw > CHANNEL_SLACK_BYTES + 4 * this.received + sent / 16) this.cut();
   }
 
@@ -281,14 +288,14 @@ class Guard {
       return;
     }
     const timer = setTimeout(() => this.cut(), CHANNEL_LINGER_MS);
-    this.line.once('close', () => clearTimeout(timer));
+    this.transport.once('close', () => clearTimeout(timer));
     this.stream?.once('close', () => this.end());
     if (this.stream?.readableEnded === true) this.end();
   }
 
   private cut(): void {
     this.end();
-    this.line.destroy();
+    this.transport.destroy();
   }
 }
 

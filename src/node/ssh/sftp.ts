@@ -36,8 +36,8 @@ const STATUS = { ok: 0, end: 1, missing: 2, denied: 3 } as const;
 const ATTRIBUTE = { size: 1, owner: 2, mode: 4, times: 8, extended: 2 ** 31 } as const;
 const FOLDER_TYPE = 0o040_000;
 const TYPES = 0o170_000;
-/** Opens for reading, and for writing anew. */
-const [READ, WRITE_ANEW] = [1, 2 + 8 + 16];
+/** Opens for reading, and for writing a new or truncated file. */
+const [READ, WRITE_TRUNCATED] = [1, 2 + 8 + 16];
 /** Every server takes this much in one request. */
 const CHUNK_BYTES = 32_768;
 const PACKET_BYTES_MAX = 1_048_576;
@@ -65,10 +65,10 @@ export class SftpError extends WnError {
   constructor(
     readonly status: number,
     host: string,
-    said: string,
+    reason: string,
   ) {
     const isDenied = status === STATUS.denied;
-    super(isDenied ? 'denied' : 'unreachable', `${host} refuses by SFTP: ${said}`, {
+    super(isDenied ? 'denied' : 'unreachable', `${host} refuses by SFTP: ${reason}`, {
       hint: 'nothing is lost; may this user read and write the folder there, and has its disk space?',
     });
   }
@@ -149,7 +149,7 @@ export class Sftp {
 
   /** Creates or overwrites a file, and has the server sync it if it can. */
   async write(path: string, bytes: Uint8Array): Promise<void> {
-    const handle = await this.open(REQUEST.open, path, WRITE_ANEW, 0);
+    const handle = await this.open(REQUEST.open, path, WRITE_TRUNCATED, 0);
     if (handle === null) throw new SftpError(STATUS.missing, this.host, `no folder for ${path}`);
     await this.inChunks(bytes.byteLength, async (start, end) => {
       const piece = bytes.subarray(start, end);

@@ -29,9 +29,9 @@ import {
 } from './knownHosts.js';
 import type { Connection } from '../net/connection.js';
 import {
-  because,
+  stderrSuffix,
   commandLine,
-  LastWords,
+  StderrTail,
   noAnswer,
   REFUSED_LOGIN,
   type RemoteCommand,
@@ -41,15 +41,15 @@ import { dialTcp, type DialOptions } from '../net/tcp.js';
 import { ALGORITHMS } from './secureSsh.js';
 
 /** Questions for the user. */
-export interface Asking {
+export interface SshPrompts {
   passphrase(keyFile: string): Promise<string>;
   trust(host: string, fingerprint: string): Promise<boolean>;
 }
 
 export interface Ssh2Options {
   readonly env: Readonly<Record<string, string | undefined>>;
-  readonly asking: Asking | null;
-  readonly patience?: DialOptions | undefined;
+  readonly prompts: SshPrompts | null;
+  readonly dialOptions?: DialOptions | undefined;
 }
 
 const SSH_PORT = 22;
@@ -73,19 +73,19 @@ export async function openSsh2(
   const { host } = target;
   const place = { host, port: target.port ?? SSH_PORT };
   const home = userFolder(options.env);
-  const verifier = new HostVerifier(hostName(host, place.port), home, options.asking);
+  const verifier = new HostVerifier(hostName(host, place.port), home, options.prompts);
   const [{ default: ssh2 }, socket] = await Promise.all([
     import('ssh2'),
-    dialTcp(place, options.patience),
+    dialTcp(place, options.dialOptions),
   ]);
   const { kex, cipher, compress } = ALGORITHMS;
   const client = new ssh2.Client();
   const username = target.user ?? userInfo().username;
   const methods = authMethods(username, home, options, ssh2.utils.parseKey);
   // If nobody can be asked, the host must identify itself soon. The login itself may take long.
-  const { connectMs = LOGIN_MS } = options.patience ?? {};
+  const { connectMs = LOGIN_MS } = options.dialOptions ?? {};
   const silent = (): unknown => socket.destroy(new Error('no answer in time'));
-  const timer = options.asking === null ? setTimeout(silent, connectMs) : undefined;
+  const timer = options.prompts === null ? setTimeout(silent, connectMs) : undefined;
   client.once('handshake', () => clearTimeout(timer));
   const opened = new Promise<ClientChannel>((resolve, reject) => {
     client.on('error', (error) => reject(verifier.refusal ?? loginFailed(username, host, error)));
@@ -113,7 +113,7 @@ export async function openSsh2(
     });
   });
   try {
-    return new Ssh2Line(client, await opened, socket, host, remote);
+    return new Ssh2Connection(client, await opened, socket, host, remote);
   } catch (error) {
     clearTimeout(timer);
     client.destroy();
@@ -130,7 +130,7 @@ class HostVerifier {
   constructor(
     private readonly name: string,
     private readonly home: string,
-    private readonly asking: Asking | null,
+    private readonly prompts: SshPrompts | null,
   ) {
     this.known = readKnownHosts(home);
   }
@@ -147,24 +147,24 @@ class HostVerifier {
     const { name, home } = this;
     const verdict = judgeHost(this.known, name, key);
     if (verdict === 'known') return true;
-    const shown = `${typeOfKey(key)} ${fingerprint(key)}`;
+    const keyText = `${typeOfKey(key)} ${fingerprint(key)}`;
     if (verdict === 'unknown') {
-      if (this.asking !== null && (await this.asking.trust(name, shown))) {
+      if (this.prompts !== null && (await this.prompts.trust(name, keyText))) {
         addKnownHost(home, name, key);
         return true;
       }
       this.refusal = hostRefused(
-        `the host ${name} is not known here; its key is ${shown}`,
+        `the host ${name} is not known here; its key is ${keyText}`,
         `nothing was exchanged; if that is its key, add to ~/.ssh/known_hosts: ${knownHostLine(name, key)}`,
       );
     } else if (verdict === 'changed') {
       this.refusal = hostRefused(
-        `the key of the host ${name} has changed: it is ${shown} now. Somebody may be intercepting the connection`,
+        `the key of the host ${name} has changed: it is ${keyText} now. Somebody may be intercepting the connection`,
         `nothing was exchanged; if its owner changed it, remove the old one from ~/.ssh/known_hosts`,
       );
     } else {
       this.refusal = hostRefused(
-        `the key of the host ${name} is revoked: ${shown}`,
+        `the key of the host ${name} is revoked: ${keyText}`,
         'nothing was exchanged; ask its owner',
       );
     }
@@ -176,7 +176,7 @@ class HostVerifier {
 async function* authMethods(
   username: string,
   home: string,
-  { env, asking }: Ssh2Options,
+  { env, prompts }: Ssh2Options,
   parseKey: (text: Buffer, passphrase?: string) => unknown,
 ): AsyncGenerator<AnyAuthMethod> {
   const agent = env['SSH_AUTH_SOCK'];
@@ -190,8 +190,8 @@ async function* authMethods(
     const key = readFileSync(file);
     if (!(parseKey(key) instanceof Error)) {
       yield { type: 'publickey', username, key };
-    } else if (asking !== null) {
-      const passphrase = await asking.passphrase(file);
+    } else if (prompts !== null) {
+      const passphrase = await prompts.passphrase(file);
       if (!(parseKey(key, passphrase) instanceof Error)) {
         yield { type: 'publickey', username, key, passphrase };
       }
@@ -199,9 +199,9 @@ async function* authMethods(
   }
 }
 
-class Ssh2Line implements Connection {
+class Ssh2Connection implements Connection {
   readonly channel: FramedChannel;
-  private readonly stderr = new LastWords();
+  private readonly stderr = new StderrTail();
   private readonly ended: Promise<void>;
 
   constructor(
@@ -211,7 +211,7 @@ class Ssh2Line implements Connection {
     private readonly host: string,
     private readonly remote: RemoteCommand,
   ) {
-    stream.stderr.on('data', (bytes: Buffer) => this.stderr.hear(bytes));
+    stream.stderr.on('data', (bytes: Buffer) => this.stderr.append(bytes));
     this.ended = new Promise((resolve) => {
       stream.once('close', () => resolve());
       socket.once('close', () => resolve());
@@ -246,7 +246,7 @@ class Ssh2Line implements Connection {
 }
 
 function unreachable(host: string, why: string): WnError {
-  return new WnError('unreachable', `can’t reach ${host}${because(why)}`, {
+  return new WnError('unreachable', `can’t reach ${host}${stderrSuffix(why)}`, {
     hint: 'nothing was exchanged; run it again, or install OpenSSH, which knows more ways',
     details: { host, reason: 'no_connection' },
   });

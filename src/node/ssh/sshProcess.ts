@@ -52,7 +52,7 @@ export class EarlyLogin {
   /**
    * Returns the process if `start` is exactly the same command. For any other, returns null and
    * ends the process, since two logins could both ask the user something. Null, too, if the process
-   * has ended, as nobody has heard why.
+   * has ended, because its error output is lost.
    */
   take({ words }: SshStart): SshProcess | null {
     const { process } = this;

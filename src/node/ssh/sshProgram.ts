@@ -1,7 +1,7 @@
 /** Runs a program other than `wn` on another host by the system's `ssh`, and speaks with it. */
 import { WnError } from '../../core/errors.js';
 import { ASKPASS_MS } from '../../core/limits.js';
-import { because, LastWords } from './remoteCommand.js';
+import { stderrSuffix, StderrTail } from './remoteCommand.js';
 import { startSsh, type SshProcess } from './sshProcess.js';
 import {
   cannotRun,
@@ -18,7 +18,7 @@ import {
 const ALIVE = ['-o', 'ServerAliveInterval=15', '-o', 'ServerAliveCountMax=3'];
 
 export class SshProgram {
-  private readonly stderr = new LastWords();
+  private readonly stderr = new StderrTail();
   private readonly exited: Promise<void>;
   private readonly output: AsyncIterator<Buffer>;
   /** Output that was read too early. */
@@ -30,7 +30,7 @@ export class SshProgram {
   ) {
     const { child } = process;
     this.exited = new Promise((resolve) => child.once('exit', () => resolve()));
-    child.stderr.on('data', (bytes: Buffer) => this.stderr.hear(bytes));
+    child.stderr.on('data', (bytes: Buffer) => this.stderr.append(bytes));
     child.stdin.on('error', () => undefined);
     // Node.js drops the output of a program that has ended, unless somebody listens already.
     child.stdout.on('readable', () => undefined);
@@ -38,17 +38,17 @@ export class SshProgram {
   }
 
   /**
-   * `line` is the command for the shell over there, or the name of a subsystem. Throws `unreachable`
+   * `remoteLine` is the command for the shell over there, or the name of a subsystem. Throws `unreachable`
    * if there is no `ssh`. Other failures appear when something is read.
    */
   static async start(
     command: SshCommand,
     target: SshTarget,
-    line: string,
+    remoteLine: string,
     isSubsystem = false,
   ): Promise<SshProgram> {
     const alive = isOpenSsh(command.words[0]) ? ALIVE : [];
-    const start = sshStart(command, target, line, isSubsystem ? ['-s', ...alive] : alive);
+    const start = sshStart(command, target, remoteLine, isSubsystem ? ['-s', ...alive] : alive);
     const process = startSsh(start);
     const error = await process.started;
     if (error === null) {
@@ -62,7 +62,9 @@ export class SshProgram {
     });
   }
 
-  /** Ends a program that an unanswered question holds up. */
+  /**
+   * Ends the program after `ms` without output, as when it waits for a prompt that nobody answers.
+   */
   private expectAnswer(ms: number): void {
     const timer = setTimeout(() => this.process.end(), ms).unref();
     this.process.child.stdout.once('readable', () => clearTimeout(timer));
@@ -98,10 +100,10 @@ export class SshProgram {
     const { child } = this.process;
     child.stdin.end();
     const pieces: Buffer[] = [];
-    const hear = take ?? ((piece: Buffer): unknown => pieces.push(piece));
-    hear(this.rest);
+    const consume = take ?? ((piece: Buffer): unknown => pieces.push(piece));
+    consume(this.rest);
     for (let next = await this.output.next(); next.done !== true; next = await this.output.next()) {
-      hear(next.value);
+      consume(next.value);
     }
     await this.exited;
     if (child.exitCode !== 0) throw await this.fault();
@@ -111,13 +113,17 @@ export class SshProgram {
   private async fault(): Promise<WnError> {
     await this.exited;
     const { host } = this.target;
-    const said = this.stderr.text;
+    const stderr = this.stderr.text;
     const { exitCode, signalCode } = this.process.child;
     if (signalCode !== null) return unanswered(this.target);
-    if (exitCode === SSH_FAILED) return sshFailed(this.target, said);
-    return new WnError('unreachable', `${host} refuses${because(said) || ' without a word'}`, {
-      hint: 'nothing is lost; is the path right, and may this key read and write there?',
-      details: { host, stderr: said },
-    });
+    if (exitCode === SSH_FAILED) return sshFailed(this.target, stderr);
+    return new WnError(
+      'unreachable',
+      `${host} refuses${stderrSuffix(stderr) || ' without a word'}`,
+      {
+        hint: 'nothing is lost; is the path right, and may this key read and write there?',
+        details: { host, stderr },
+      },
+    );
   }
 }

@@ -19,7 +19,10 @@ type Env = Readonly<Record<string, string | undefined>>;
 const PATH_CHARS_MAX = 103 - 17;
 /** The length of `%C`, a hash over the login's user and host. */
 const HASH_CHARS = 40;
-/** A dead connection, as of another network, ends when nothing came for three times so long. */
+/**
+ * The keep-alive interval. `ssh` ends a dead connection, as after a change of network, after three
+ * missed answers.
+ */
 const ALIVE_SECONDS = 15;
 
 /**

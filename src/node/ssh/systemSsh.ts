@@ -8,14 +8,16 @@ import type { ChildProcess, ChildProcessWithoutNullStreams } from 'node:child_pr
 import type { Socket } from 'node:net';
 import { WnError } from '../../core/errors.js';
 import { ASKPASS_MS, REMOTE_EXIT_MS } from '../../core/limits.js';
+import { sleep } from '../../core/retry.js';
 import { FramedChannel } from '../net/framing.js';
 import type { Connection } from '../net/connection.js';
+import { nodeClock } from '../clock.js';
 import {
-  because,
+  stderrSuffix,
   commandLine,
-  LastWords,
+  StderrTail,
   noAnswer,
-  printed,
+  unexpectedOutput,
   REFUSED_LOGIN,
   type RemoteCommand,
 } from './remoteCommand.js';
@@ -31,7 +33,7 @@ export interface SshTarget {
 }
 
 /** A folder or a repository there. */
-export interface SshPlace extends SshTarget {
+export interface SshLocation extends SshTarget {
   /** Relative to the user's home there unless it begins with `/`. */
   readonly path: string;
 }
@@ -55,11 +57,11 @@ export function isOpenSsh(program = 'ssh'): boolean {
   return /(^|[/\\])ssh(\.exe)?$/.test(program);
 }
 
-/** `line`: the command for the shell over there, or the subsystem if `more` has `-s`. */
+/** `remoteLine`: the command for the shell over there, or the subsystem if `more` has `-s`. */
 export function sshStart(
   { words, unattended, connectMs, keepSeconds, env }: SshCommand,
   target: SshTarget,
-  line: string,
+  remoteLine: string,
   more: readonly string[] = [],
 ): SshStart {
   const [program = 'ssh', ...given] = words;
@@ -75,7 +77,7 @@ export function sshStart(
   options.push(...sharing);
   if (target.port !== null) options.push('-p', String(target.port));
   const host = target.user === null ? target.host : `${target.user}@${target.host}`;
-  const start = { words: [program, ...options, host, line], env, mayAsk };
+  const start = { words: [program, ...options, host, remoteLine], env, mayAsk };
   // A shared login stays, and would keep the disk of its working directory in use. With options of
   // the user's own it starts here, since they may name files from here.
   const mayLeave = sharing.length > 0 && given.length === 0 && !program.includes('/');
@@ -93,7 +95,7 @@ export async function openSystemSsh(
   const process = early?.take(start) ?? startSsh(start);
   const error = await process.started;
   const askpassMs = start.mayAsk === true ? (command.askpassMs ?? ASKPASS_MS) : null;
-  if (error === null) return new SshLine(process, askpassMs, target, remote);
+  if (error === null) return new SshProcessConnection(process, askpassMs, target, remote);
   if (error.code === 'ENOENT') return null;
   throw cannotRun(start.words[0] ?? '', error);
 }
@@ -105,10 +107,10 @@ export function cannotRun(program: string, cause: NodeJS.ErrnoException): WnErro
   });
 }
 
-class SshLine implements Connection {
+class SshProcessConnection implements Connection {
   readonly channel: FramedChannel;
   private readonly exited: Promise<void>;
-  private readonly stderr = new LastWords();
+  private readonly stderr = new StderrTail();
   /** The first data on standard output. */
   private first = '';
   private readonly child: ChildProcessWithoutNullStreams;
@@ -124,10 +126,11 @@ class SshLine implements Connection {
     this.child = child;
     this.exited = new Promise((resolve) => {
       child.once('close', () => resolve());
-      // A login that stays open for others may keep the stream for its warnings open.
-      child.once('exit', () => setTimeout(resolve, LAST_WORDS_MS));
+      // A shared login may keep standard error open after `ssh` has ended, so this doesn't wait for
+      // its end.
+      child.once('exit', () => resolve(sleep(nodeClock, FINAL_OUTPUT_MS)));
     });
-    child.stderr.on('data', (bytes: Buffer) => this.stderr.hear(bytes));
+    child.stderr.on('data', (bytes: Buffer) => this.stderr.append(bytes));
     child.stdout.once('data', (bytes: Buffer) => (this.first = bytes.toString('utf8')));
     this.channel = new FramedChannel(
       { readable: child.stdout, writable: child.stdin },
@@ -145,7 +148,7 @@ class SshLine implements Connection {
     return Promise.resolve();
   }
 
-  /** The other side ends the line last, and `ssh` takes a while to hang up after that. */
+  /** The other side closes its stream last, and `ssh` takes a while to hang up after that. */
   gone(): Promise<void> {
     return this.until(Promise.race([this.channel.over(), this.exited]));
   }
@@ -155,13 +158,13 @@ class SshLine implements Connection {
     this.hold(true);
     // A question that is still open now won't be answered any more.
     const isAsking = this.askpassMs !== null && !this.channel.opened;
-    const timer = setTimeout(() => this.process.end(), isAsking ? LAST_WORDS_MS : REMOTE_EXIT_MS);
+    const timer = setTimeout(() => this.process.end(), isAsking ? FINAL_OUTPUT_MS : REMOTE_EXIT_MS);
     await done;
     clearTimeout(timer);
     this.hold(false);
   }
 
-  /** Whether this process stays for as long as `ssh` does. */
+  /** Sets whether the running `ssh` keeps this process from exiting. */
   private hold(held: boolean): void {
     const { child } = this;
     for (const each of [child, child.stdout, child.stderr] as readonly (ChildProcess | Socket)[]) {
@@ -174,16 +177,16 @@ class SshLine implements Connection {
     await this.until(this.exited);
     if (this.channel.opened) return null;
     const { host } = this.target;
-    const said = this.stderr.text;
+    const stderr = this.stderr.text;
     if (this.askpassMs !== null && this.child.signalCode !== null) return unanswered(this.target);
-    if (this.first !== '') return printed(host, this.first);
-    if (this.child.exitCode !== SSH_FAILED) return noAnswer(host, this.remote, said);
-    return sshFailed(this.target, said);
+    if (this.first !== '') return unexpectedOutput(host, this.first);
+    if (this.child.exitCode !== SSH_FAILED) return noAnswer(host, this.remote, stderr);
+    return sshFailed(this.target, stderr);
   }
 }
 
 /** Time to receive the last output of a process that has ended. */
-const LAST_WORDS_MS = 200;
+const FINAL_OUTPUT_MS = 200;
 /** Exit status of ssh(1) for its own failures, whatever the program there exits with. */
 export const SSH_FAILED = 255;
 /** Reasons for a missing answer, by the text of `ssh`, which is English in every locale. */
@@ -196,15 +199,15 @@ const REASONS: readonly (readonly [words: RegExp, reason: string])[] = [
   ],
 ];
 
-/** `said`: what `ssh` wrote to standard error. */
-export function sshFailed(target: SshTarget, said: string): WnError {
+/** `stderr`: what `ssh` wrote to standard error. */
+export function sshFailed(target: SshTarget, stderr: string): WnError {
   const { host } = target;
-  const [, reason] = REASONS.find(([words]) => words.test(said)) ?? [];
-  const details = { host, stderr: said, ...(reason !== undefined && { reason }) };
-  return new WnError('unreachable', `ssh can’t reach ${host}${because(said)}`, {
+  const [, reason] = REASONS.find(([words]) => words.test(stderr)) ?? [];
+  const details = { host, stderr, ...(reason !== undefined && { reason }) };
+  return new WnError('unreachable', `ssh can’t reach ${host}${stderrSuffix(stderr)}`, {
     hint:
       reason === 'host_key'
-        ? hostKeyHint(target, said)
+        ? hostKeyHint(target, stderr)
         : `nothing was exchanged; try by hand: ${byHand(target)}`,
     details,
   });
@@ -219,8 +222,8 @@ export function unanswered(target: SshTarget): WnError {
 }
 
 /** For a host that was never seen, `ssh` says neither, and there is no old key to remove. */
-function hostKeyHint(target: SshTarget, said: string): string {
-  return /changed|revoked/i.test(said)
+function hostKeyHint(target: SshTarget, stderr: string): string {
+  return /changed|revoked/i.test(stderr)
     ? 'nothing was exchanged; if the host’s key was changed by its owner, remove the old one: ssh-keygen -R HOST'
     : `nothing was exchanged; this host is new here: connect once by hand, and compare the fingerprint that it shows: ${byHand(target)}`;
 }

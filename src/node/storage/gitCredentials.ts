@@ -16,11 +16,11 @@ export interface Login {
 }
 
 /** Who may be asked beyond Git's credential helpers: nobody, GIT_ASKPASS, or the user as well. */
-export type Asked = 'nobody' | 'program' | 'user';
+export type CredentialAnswer = 'nobody' | 'program' | 'user';
 
 /** GCM is Git's helper for several hosts. An empty GIT_ASKPASS turns off SSH_ASKPASS as well. */
 const UNATTENDED = { GIT_TERMINAL_PROMPT: '0', GCM_INTERACTIVE: 'never' };
-const SILENCE: Readonly<Record<Asked, Env>> = {
+const SILENCE: Readonly<Record<CredentialAnswer, Env>> = {
   nobody: { ...UNATTENDED, GIT_ASKPASS: '' },
   program: UNATTENDED,
   user: {},
@@ -34,7 +34,7 @@ export class GitCredentials {
   ) {}
 
   /** Null if there is none. */
-  async find(asked: Asked): Promise<Login | null> {
+  async find(asked: CredentialAnswer): Promise<Login | null> {
     const answer = await this.run('fill', {}, SILENCE[asked]);
     if (answer === null) return this.stored();
     const { username, password } = Object.fromEntries(

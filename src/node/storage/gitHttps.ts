@@ -1,7 +1,7 @@
 /** Git's protocol by HTTP and HTTPS (gitprotocol-http(5)), one request for each exchange. */
 import { WnError } from '../../core/errors.js';
 import { GIT_FETCH_BYTES_MAX } from '../../core/limits.js';
-import { WebClient, type WebAnswer, type WebRequest } from '../net/webClient.js';
+import { WebClient, type WebResponse, type WebRequest } from '../net/webClient.js';
 import { REFUSED_LOGIN } from '../ssh/remoteCommand.js';
 import type { GitCredentials, Login } from './gitCredentials.js';
 import type { GitTransport } from './gitStorage.js';
@@ -78,9 +78,9 @@ export class GitHttps implements GitTransport {
     path: string,
     headers: Readonly<Record<string, string>>,
     { body, take }: Pick<WebRequest, 'body' | 'take'> = {},
-  ): Promise<WebAnswer> {
+  ): Promise<WebResponse> {
     const { credentials, interactive } = this.options;
-    const ask = (login: Login | null): Promise<WebAnswer> =>
+    const ask = (login: Login | null): Promise<WebResponse> =>
       this.web.send({
         method,
         url: new URL(`${this.base}${path}`),
@@ -105,7 +105,7 @@ export class GitHttps implements GitTransport {
   }
 
   /** Throws if the server doesn't do what was asked. */
-  private accepted({ status, body }: WebAnswer): Buffer {
+  private accepted({ status, body }: WebResponse): Buffer {
     if (status === 200) return body;
     const { host } = new URL(this.base);
     if (status === 403) {
@@ -136,7 +136,7 @@ function basic({ username, password }: Login): string {
 }
 
 /** The repository's new address on the same host; null if it hasn't moved. */
-function movedTo({ status, headers }: WebAnswer, base: string): string | null {
+function movedTo({ status, headers }: WebResponse, base: string): string | null {
   const { location = '' } = headers;
   if (status < 300 || status > 399 || !URL.canParse(location, base)) return null;
   const { hostname, protocol, href } = new URL(location, base);

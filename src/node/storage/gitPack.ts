@@ -33,13 +33,13 @@ export function gitObject(kind: Kind, content: Uint8Array): NamedObject {
   return { id, kind, bytes };
 }
 
-export interface TreeEntry {
+export interface GitTreeEntry {
   readonly name: string;
   readonly id: ObjectId;
 }
 
 /** A tree of plain files. */
-export function treeObject(entries: readonly TreeEntry[]): NamedObject {
+export function treeObject(entries: readonly GitTreeEntry[]): NamedObject {
   const sorted = [...entries].sort((a, b) => (a.name < b.name ? -1 : 1));
   const parts = sorted.map(({ name, id }) => [
     Buffer.from(`100644 ${name}\0`),
@@ -49,8 +49,8 @@ export function treeObject(entries: readonly TreeEntry[]): NamedObject {
 }
 
 /** The plain files in a tree. */
-export function treeEntries(bytes: Buffer): readonly TreeEntry[] {
-  const entries: TreeEntry[] = [];
+export function treeEntries(bytes: Buffer): readonly GitTreeEntry[] {
+  const entries: GitTreeEntry[] = [];
   for (let at = 0; at < bytes.byteLength;) {
     const end = bytes.indexOf(0, at) + 1;
     if (end === 0 || end + ID_BYTES > bytes.byteLength) throw damaged();

@@ -159,12 +159,12 @@ export function pushRequest(push: Push): Buffer {
 export function pushRefusal(answer: Buffer): string | null {
   const report: Buffer[] = [];
   const lines: Buffer[] = [];
-  let said = '';
+  let serverText = '';
   for (const content of packets(answer)) {
     const band = content?.[0] ?? 0;
     if (content === null) continue;
     else if (band === DATA) report.push(content.subarray(1));
-    else if (band <= FATAL) said += content.toString('utf8', 1);
+    else if (band <= FATAL) serverText += content.toString('utf8', 1);
     else lines.push(content);
   }
   for (const line of packets(Buffer.concat(report))) if (line !== null) lines.push(line);
@@ -172,7 +172,7 @@ export function pushRefusal(answer: Buffer): string | null {
   if (unpacked === 'unpack ok' && results.length === 1 && results[0]?.startsWith('ok '))
     return null;
   const refusals = results.map((line) => line.replace(/^ng \S+ /, ''));
-  return shown([unpacked === 'unpack ok' ? '' : unpacked, ...refusals, said].join('\n'));
+  return shown([unpacked === 'unpack ok' ? '' : unpacked, ...refusals, serverText].join('\n'));
 }
 
 const SAID_CHARS_MAX = 500;
@@ -199,8 +199,8 @@ function notGit(): WnError {
   });
 }
 
-function refused(said: string): WnError {
-  return new WnError('unreachable', `the Git server refuses: ${shown(said)}`, {
+function refused(serverText: string): WnError {
+  return new WnError('unreachable', `the Git server refuses: ${shown(serverText)}`, {
     hint: 'nothing is lost; see what it says',
   });
 }

@@ -1,7 +1,7 @@
 /** Git's protocol by SSH (gitprotocol-pack(5)), with the user's `ssh`. It needs no `git` here. */
 import { literal } from '../../core/text/shellWord.js';
 import { SshProgram } from '../ssh/sshProgram.js';
-import type { SshCommand, SshPlace } from '../ssh/systemSsh.js';
+import type { SshCommand, SshLocation } from '../ssh/systemSsh.js';
 import { advertisementEnd, NOTHING_WANTED, parseAdvertisement } from './gitProtocol.js';
 import type { GitTransport } from './gitStorage.js';
 
@@ -10,7 +10,7 @@ export class GitSsh implements GitTransport {
   private listing: SshProgram | null = null;
 
   constructor(
-    private readonly place: SshPlace,
+    private readonly place: SshLocation,
     private readonly command: SshCommand,
   ) {}
 

@@ -1,13 +1,13 @@
 /** Opens the storage at an address. Each kind of address has one adapter in this folder. */
 import type { CacheFile, FileStorage } from '../../core/ports.js';
-import type { SshCommand, SshPlace } from '../ssh/systemSsh.js';
+import type { SshCommand, SshLocation } from '../ssh/systemSsh.js';
 import { readAwsConfig } from './awsConfig.js';
 import { FolderStorage } from './folderStorage.js';
 import { GitCredentials } from './gitCredentials.js';
 import { GitHttps } from './gitHttps.js';
 import { GitSsh } from './gitSsh.js';
 import { GitStorage } from './gitStorage.js';
-import { S3Storage, type S3Place } from './s3Storage.js';
+import { S3Storage, type S3Location } from './s3Storage.js';
 import { SftpStorage } from './sftpStorage.js';
 
 export type StorageAddress =
@@ -26,9 +26,9 @@ export type StorageAddress =
       /** Null for those of the AWS configuration. */
       readonly endpoint: string | null;
       readonly region: string | null;
-    } & S3Place)
-  | ({ readonly kind: 'git-ssh' } & SshPlace)
-  | ({ readonly kind: 'sftp' } & SshPlace);
+    } & S3Location)
+  | ({ readonly kind: 'git-ssh' } & SshLocation)
+  | ({ readonly kind: 'sftp' } & SshLocation);
 
 export interface StorageOptions {
   /** The user's `ssh`. */

@@ -9,14 +9,14 @@ import {
   STORED_FILE_BYTES_MAX,
 } from '../../core/limits.js';
 import type { FileStorage, StoredFile } from '../../core/ports.js';
-import { WebClient, type WebAnswer } from '../net/webClient.js';
+import { WebClient, type WebResponse } from '../net/webClient.js';
 import { REFUSED_LOGIN } from '../ssh/remoteCommand.js';
 import type { AwsConfig, AwsCredentials } from './awsConfig.js';
 import { checkStoredName } from './names.js';
 import { encodePath, encodeQuery, signAws } from './signAws.js';
 import { mapConcurrent } from '../../core/pool.js';
 
-export interface S3Place {
+export interface S3Location {
   readonly bucket: string;
   /** The folder in the bucket, without slashes at its ends; '' for the whole bucket. */
   readonly folder: string;
@@ -35,7 +35,7 @@ export class S3Storage implements FileStorage {
   private credentials: AwsCredentials | null = null;
 
   constructor(
-    private readonly place: S3Place,
+    private readonly place: S3Location,
     private readonly config: AwsConfig,
   ) {
     this.root = place.folder === '' ? '' : `${place.folder}/`;
@@ -118,7 +118,7 @@ export class S3Storage implements FileStorage {
       readonly body?: Uint8Array;
       readonly headers?: Readonly<Record<string, string>>;
     } = {},
-  ): Promise<WebAnswer> {
+  ): Promise<WebResponse> {
     this.credentials ??= await this.config.credentials();
     const { query = {}, body } = more;
     const { protocol, host, path } = this.locate(name === '' ? '' : this.root + name);
@@ -152,7 +152,7 @@ export class S3Storage implements FileStorage {
       : { protocol, host, path: encodePath(`${folder}/${bucket}/${key}`.replace(/\/$/, '')) };
   }
 
-  private refused(answer: WebAnswer): WnError {
+  private refused(answer: WebResponse): WnError {
     const { bucket } = this.place;
     const { host } = this.locate('');
     const code = codeOf(answer) ?? `${answer.status} ${STATUS_CODES[answer.status] ?? ''}`.trim();
@@ -185,6 +185,6 @@ function element(xml: string, name: string): string | undefined {
   return text?.replace(/&(quot|#34|amp);/g, (_all, entity) => (entity === 'amp' ? '&' : '"'));
 }
 
-function codeOf({ body }: WebAnswer): string | undefined {
+function codeOf({ body }: WebResponse): string | undefined {
   return element(body.toString('utf8', 0, 4_096), 'Code');
 }

@@ -4,7 +4,7 @@ import { STORED_FILE_BYTES_MAX } from '../../core/limits.js';
 import type { FileStorage, StoredFile } from '../../core/ports.js';
 import { TEMP_PREFIX } from '../disk/durable.js';
 import { Sftp } from '../ssh/sftp.js';
-import type { SshCommand, SshPlace } from '../ssh/systemSsh.js';
+import type { SshCommand, SshLocation } from '../ssh/systemSsh.js';
 import { checkStoredName } from './names.js';
 
 export class SftpStorage implements FileStorage {
@@ -13,7 +13,7 @@ export class SftpStorage implements FileStorage {
   private readonly made = new Set<string>();
 
   constructor(
-    private readonly place: SshPlace,
+    private readonly place: SshLocation,
     private readonly command: SshCommand,
   ) {
     // A server begins in the user's home, and knows no `~`.

@@ -27,11 +27,11 @@ async function dial(
   seed: Uint8Array,
   options?: DialOptions,
 ): Promise<Connection> {
-  const [{ reachDevice }, { secureLine }] = await Promise.all([
+  const [{ reachDevice }, { secureConnection }] = await Promise.all([
     import('../net/proxy.js'),
     import('../ssh/secureSsh.js'),
   ]);
-  return secureLine(await reachDevice(address, options), { seed, expected: address.device });
+  return secureConnection(await reachDevice(address, options), { seed, expected: address.device });
 }
 
 /** Like `dial`, for a listener with a `sharedKey`. Never uses a proxy. */
@@ -40,14 +40,14 @@ async function dialLan(
   keys: { readonly seed: Uint8Array; readonly sharedKey: Uint8Array },
   { connectMs, loginMs }: { readonly connectMs: number; readonly loginMs: number },
 ): Promise<Connection> {
-  const [{ dialTcp }, { secureLine }, { wrapTlsPsk }] = await Promise.all([
+  const [{ dialTcp }, { secureConnection }, { wrapTlsPsk }] = await Promise.all([
     import('../net/tcp.js'),
     import('../ssh/secureSsh.js'),
     import('../relay/tlsPsk.js'),
   ]);
   const socket = await dialTcp(address, { connectMs });
   const stream = await wrapTlsPsk(socket, keys.sharedKey, true, loginMs);
-  return secureLine(stream, { seed: keys.seed, expected: address.device, loginMs });
+  return secureConnection(stream, { seed: keys.seed, expected: address.device, loginMs });
 }
 
 /** Accepts callers that prove a device's key. Throws `usage` if it can't listen there. */
@@ -78,7 +78,7 @@ export const nodeNetwork = {
   openStorage: ((...args) => openFileStorage(...args)) as typeof openFileStorage,
   dialSystemSsh: lazy(async () => (await import('../ssh/systemSsh.js')).openSystemSsh),
   dialSsh2: lazy(async () => (await import('../ssh/ssh2Client.js')).openSsh2),
-  dialRelay: lazy(async () => (await import('../relay/relayLine.js')).dialRelay),
+  dialRelay: lazy(async () => (await import('../relay/relaySocket.js')).dialRelay),
   startRelay: lazy(async () => (await import('../relay/relayServer.js')).startRelay),
   dialLocal: lazy(async () => (await import('../net/localSocket.js')).dialLocal),
   listenLocal: lazy(async () => (await import('../net/localSocket.js')).listenLocal),

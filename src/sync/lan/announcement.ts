@@ -7,6 +7,7 @@ import { fromHex, toHex, utf8 } from '../../core/bytes.js';
 import { hash, mac } from '../../core/model/crypto.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { Announcement, Rng } from '../../core/ports.js';
+import type { Replica } from '../../repo/replica.js';
 
 const INSTANCE_BYTES = 16;
 /** Size of each half of a tag. */
@@ -20,7 +21,7 @@ export function lanKey(genesis: Uint8Array): Uint8Array {
 }
 
 /** Returns the 32-byte key that hides the handshake with a device from outsiders. */
-export function lanVeilKey(key: Uint8Array, device: DeviceId): Uint8Array {
+export function lanHandshakeKey(key: Uint8Array, device: DeviceId): Uint8Array {
   return mac('wn/lan-veil/1', key, fromHex(device));
 }
 
@@ -37,7 +38,7 @@ export function announcementOf(
 }
 
 /** The apparent sender of an announcement. */
-export type Recognised =
+export type AnnouncementSender =
   | { readonly who: 'member'; readonly device: DeviceId }
   /** The workspace matches, but the device isn't known as a member. */
   | { readonly who: 'unknown' }
@@ -52,7 +53,7 @@ export function recognise(
   key: Uint8Array,
   members: readonly DeviceId[],
   { instance, tag, port }: Announcement,
-): Recognised {
+): AnnouncementSender {
   const good =
     INSTANCE.test(instance) &&
     TAG.test(tag) &&
@@ -68,15 +69,32 @@ export function recognise(
 
 /** Distinguishes members from outsiders with a single hash, however many devices there are. */
 function workspaceHalf(key: Uint8Array, instance: string, port: number): string {
-  return toHex(mac('wn/lan-workspace/1', key, place(instance, port)).subarray(0, HALF_BYTES));
+  return toHex(
+    mac('wn/lan-workspace/1', key, instanceAndPort(instance, port)).subarray(0, HALF_BYTES),
+  );
 }
 
 function deviceHalf(key: Uint8Array, instance: string, port: number, device: DeviceId): string {
-  const parts = [place(instance, port), fromHex(device)];
+  const parts = [instanceAndPort(instance, port), fromHex(device)];
   return toHex(mac('wn/lan-device/1', key, ...parts).subarray(0, HALF_BYTES));
 }
 
-/** Returns 34 bytes. The fixed length keeps the hashed parts unambiguous. */
-function place(instance: string, port: number): Uint8Array {
+/** Encodes both in 34 bytes. The fixed length keeps the hashed parts unambiguous. */
+function instanceAndPort(instance: string, port: number): Uint8Array {
   return Buffer.concat([utf8(instance), Uint8Array.of(port >> 8, port & 0xff)]);
+}
+
+/** Returns null before the genesis commit has arrived, since nobody could be recognized. */
+export function lanKeyOf({ history, ws }: Replica): Uint8Array | null {
+  const genesis = history.find(ws);
+  const [group] = genesis === null ? [] : history.commit(genesis).groups;
+  return group == null ? null : lanKey(group);
+}
+
+/** Returns other devices that have written here and still have a right. */
+export function lanMembersOf({ history, authority, device, ports }: Replica): readonly DeviceId[] {
+  const devices = new Set(history.allLogs().map(({ dev }) => dev));
+  devices.delete(device);
+  const nowMs = ports.clock.wallMs();
+  return [...devices].filter((other) => authority.actingCap(other, nowMs) !== null);
 }

@@ -14,7 +14,7 @@ import type { Clock, LocalNetwork, Sighting } from '../../core/ports.js';
 import { recognise } from './announcement.js';
 
 /** Options of a search. */
-export interface LookingFor {
+export interface LanQuery {
   /** The result of `lanKey`. */
   readonly key: Uint8Array;
   /** Devices of the members, without this one. */
@@ -25,7 +25,7 @@ export interface LookingFor {
    * If false, the search ends once everyone was seen. If true, it continues, because earlier
    * results led nowhere and may be forged.
    */
-  readonly patient: boolean;
+  readonly waitsFullTime: boolean;
 }
 
 export type LanEndpoint = Pick<Sighting, 'host' | 'port'>;
@@ -36,10 +36,10 @@ export interface Neighbour {
    * Announced addresses, at least one. A device may be in several networks, and others may forge
    * addresses.
    */
-  readonly places: readonly LanEndpoint[];
+  readonly endpoints: readonly LanEndpoint[];
 }
 
-export interface Around {
+export interface LanSearchResult {
   /** In the order of discovery. */
   readonly neighbours: readonly Neighbour[];
   /** Number of announcements used, at most `PEERS_MAX`. */
@@ -56,13 +56,13 @@ export interface Around {
  * Searches until no new members appear, at most `LAN_LOOK_MS`. Throws `unreachable` without a
  * network.
  */
-export async function lookAround(
+export async function searchLan(
   network: LocalNetwork,
   clock: Clock,
-  looking: LookingFor,
+  query: LanQuery,
   signal?: AbortSignal,
-): Promise<Around> {
-  const look = new LanSightings(looking);
+): Promise<LanSearchResult> {
+  const look = new LanSightings(query);
   let settle = (): void => undefined;
   const settled = new Promise<void>((resolve) => (settle = resolve));
   const endMs = clock.monotonicMs() + LAN_LOOK_MS;
@@ -87,20 +87,20 @@ export async function lookAround(
 
 /** The announcements seen so far. */
 export class LanSightings {
-  private readonly places = new Map<DeviceId, LanEndpoint[]>();
+  private readonly endpoints = new Map<DeviceId, LanEndpoint[]>();
   private readonly known = new Set<string>();
   private readonly beyond = new Set<string>();
   private readonly unknown = new Set<string>();
   private sightings = 0;
 
-  constructor(private readonly looking: LookingFor) {}
+  constructor(private readonly query: LanQuery) {}
 
   /** Handles an announcement. Returns true for a new member or a new address. */
   handleSighting(sighting: Sighting): boolean {
     const name = `${sighting.host} ${sighting.port} ${sighting.instance}`;
     if (this.known.has(name) || this.sightings >= LAN_SIGHTINGS_MAX) return false;
     this.sightings += 1;
-    const { key, members, wanted } = this.looking;
+    const { key, members, wanted } = this.query;
     const recognised = recognise(key, members, sighting);
     if (recognised.who === 'unknown' && this.unknown.size < LAN_COUNTED_MAX) {
       this.unknown.add(sighting.instance);
@@ -113,21 +113,21 @@ export class LanSightings {
       return false;
     }
     this.known.add(name);
-    const places = this.places.get(device) ?? [];
-    places.push({ host: sighting.host, port: sighting.port });
-    this.places.set(device, places);
+    const endpoints = this.endpoints.get(device) ?? [];
+    endpoints.push({ host: sighting.host, port: sighting.port });
+    this.endpoints.set(device, endpoints);
     return true;
   }
 
   /** True if every wanted device was seen, so that waiting is pointless. */
   get complete(): boolean {
-    const { members, wanted, patient } = this.looking;
-    return !patient && this.places.size >= (wanted === null ? members.length : 1);
+    const { members, wanted, waitsFullTime } = this.query;
+    return !waitsFullTime && this.endpoints.size >= (wanted === null ? members.length : 1);
   }
 
-  get result(): Around {
+  get result(): LanSearchResult {
     return {
-      neighbours: [...this.places].map(([device, places]) => ({ device, places })),
+      neighbours: [...this.endpoints].map(([device, endpoints]) => ({ device, endpoints })),
       used: this.known.size,
       left: this.beyond.size,
       unknown: this.unknown.size,

@@ -41,7 +41,7 @@ interface Box {
   items: readonly ItemInfo[];
 }
 
-export class Boxes {
+export class MailboxStore {
   private readonly boxes = new Map<string, Box>();
   private total = 0;
 
@@ -95,7 +95,8 @@ export class Boxes {
       this.total + size > this.roomBytes;
     if (full) return { type: 'full' };
     const info = { id: toHex(this.rng.bytes(ITEM_ID_BYTES)), bytes: size, atMs: nowMs };
-    // Enters the item first, so that a parallel request sees the reduced space.
+    // Adds the item to the index before writing it, so that a parallel request sees the reduced
+    // space.
     this.enter(box, info);
     try {
       await this.storage.create(pathOf(box, info), bytes);

@@ -6,12 +6,12 @@ import { equalBytes, fromHex } from '../../core/bytes.js';
 import type { Signer } from '../../core/model/crypto.js';
 import { WnError } from '../../core/errors.js';
 import { RELAY_UNPROVEN_BYTES_MAX } from '../../core/limits.js';
-import { prove, type Channel } from './proof.js';
+import { prove, type ChannelBinding } from './proof.js';
 import { encodeRecord, KIND, NO, NONCE_BYTES, RELAY_MAGIC, TOKEN_BYTES } from './wire.js';
 import { decodeHead, HEAD_BYTES, type StreamRecord } from '../../core/recordStream.js';
 
 /** A connection to a relay. */
-export interface RelayLine {
+export interface RelayConnection {
   /** The exporter of the TLS session (RFC 9266); null without TLS. */
   readonly exporter: Uint8Array | null;
   send(bytes: Uint8Array): void;
@@ -25,9 +25,9 @@ export function isUnavailable(error: unknown): boolean {
 }
 
 /** A connection to a verified relay, with the data that proofs are bound to. */
-export interface GreetedLine<Line extends RelayLine = RelayLine> {
-  readonly line: Line;
-  readonly channel: Channel;
+export interface GreetedConnection<Line extends RelayConnection = RelayConnection> {
+  readonly connection: Line;
+  readonly channel: ChannelBinding;
 }
 
 /** Returns true if something else answers, or if something in between blocks the protocol. */
@@ -38,73 +38,82 @@ export function isNoRelay(error: unknown): boolean {
 const NO_RELAY: ReadonlySet<unknown> = new Set(['not_a_relay', 'hung_up', 'no_answer']);
 
 /** Starts the protocol. Throws `unreachable` if this isn't a relay (see `isNoRelay`). */
-export async function greet(line: RelayLine): Promise<Channel> {
-  line.send(RELAY_MAGIC);
-  const magic = await line.read(RELAY_MAGIC.byteLength);
+export async function greet(connection: RelayConnection): Promise<ChannelBinding> {
+  connection.send(RELAY_MAGIC);
+  const magic = await connection.read(RELAY_MAGIC.byteLength);
   if (!equalBytes(magic, RELAY_MAGIC)) throw noRelay();
-  const { body } = await expect(line, KIND.challenge, 1 + NONCE_BYTES);
+  const { body } = await expect(connection, KIND.challenge, 1 + NONCE_BYTES);
   const [binding] = body;
-  if (binding === 1 && line.exporter === null) throw noRelay();
-  return { nonce: body.subarray(1), exporter: binding === 1 ? line.exporter : null };
+  if (binding === 1 && connection.exporter === null) throw noRelay();
+  return { nonce: body.subarray(1), exporter: binding === 1 ? connection.exporter : null };
 }
 
-/** Registers the device as a listener. Offers then arrive on the same line (see `nextOffer`). */
-export async function listen({ line, channel }: GreetedLine, signer: Signer): Promise<void> {
+/**
+ * Registers the device as a listener. Offers then arrive on the same connection (see `nextOffer`).
+ */
+export async function listen(
+  { connection, channel }: GreetedConnection,
+  signer: Signer,
+): Promise<void> {
   const proof = prove(signer, KIND.listen, channel);
-  line.send(encodeRecord(KIND.listen, fromHex(signer.publicKey), proof));
-  await expect(line, KIND.ok, 0);
+  connection.send(encodeRecord(KIND.listen, fromHex(signer.publicKey), proof));
+  await expect(connection, KIND.ok, 0);
 }
 
 /** Waits for the next call and returns its one-time key. */
-export async function nextOffer(line: RelayLine): Promise<Uint8Array> {
+export async function nextOffer(connection: RelayConnection): Promise<Uint8Array> {
   for (;;) {
-    const { kind, body } = await nextRecord(line);
+    const { kind, body } = await nextRecord(connection);
     if (kind === KIND.offer && body.byteLength === TOKEN_BYTES) return body;
     if (kind !== KIND.pong) throw noRelay();
   }
 }
 
-export function ping(line: RelayLine): void {
-  line.send(encodeRecord(KIND.ping));
+export function ping(connection: RelayConnection): void {
+  connection.send(encodeRecord(KIND.ping));
 }
 
 /**
- * Turns the line into a pipe to the device that listens under `name`. Throws `unreachable` (see
- * `isUnavailable`).
+ * Turns the connection into a pipe to the device that listens under `name`. Throws `unreachable`
+ * (see `isUnavailable`).
  */
-export async function reach(
-  { line, channel }: GreetedLine,
+export async function callListener(
+  { connection, channel }: GreetedConnection,
   caller: Signer,
   name: string,
 ): Promise<void> {
   const target = fromHex(name);
   const proof = prove(caller, KIND.connect, channel, target);
-  line.send(encodeRecord(KIND.connect, fromHex(caller.publicKey), target, proof));
-  const { body: token } = await expect(line, KIND.token, TOKEN_BYTES);
-  await join(line, token);
+  connection.send(encodeRecord(KIND.connect, fromHex(caller.publicKey), target, proof));
+  const { body: token } = await expect(connection, KIND.token, TOKEN_BYTES);
+  await join(connection, token);
 }
 
-/** Turns the line into a pipe to the holder of the other one-time key. */
-export async function join(line: RelayLine, token: Uint8Array): Promise<void> {
-  line.send(encodeRecord(KIND.join, token));
-  await expect(line, KIND.ok, 0);
+/** Turns the connection into a pipe to the holder of the other one-time key. */
+export async function join(connection: RelayConnection, token: Uint8Array): Promise<void> {
+  connection.send(encodeRecord(KIND.join, token));
+  await expect(connection, KIND.ok, 0);
 }
 
 /** Reads a record of this kind with exactly `length` bytes. */
-async function expect(line: RelayLine, kind: number, length: number): Promise<StreamRecord> {
-  const record = await nextRecord(line);
+async function expect(
+  connection: RelayConnection,
+  kind: number,
+  length: number,
+): Promise<StreamRecord> {
+  const record = await nextRecord(connection);
   if (record.kind === kind && record.body.byteLength === length) return record;
   throw noRelay();
 }
 
 /** Reads a record. Throws the relay's refusal as an error. */
 export async function nextRecord(
-  line: RelayLine,
+  connection: RelayConnection,
   bytesMax = RELAY_UNPROVEN_BYTES_MAX,
 ): Promise<StreamRecord> {
-  const { kind, length } = decodeHead(await line.read(HEAD_BYTES));
+  const { kind, length } = decodeHead(await connection.read(HEAD_BYTES));
   if (length > bytesMax) throw noRelay();
-  const body = await line.read(length);
+  const body = await connection.read(length);
   if (kind === KIND.no) {
     const [code = 'no reason'] = body;
     const [why, reason] = REFUSALS[code] ?? [`the relay refuses (${code})`, 'refused'];

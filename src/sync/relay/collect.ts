@@ -9,11 +9,10 @@ import type { Rng } from '../../core/ports.js';
 import { readBundle, type BundleTarget } from '../bundle.js';
 import { vectorHash, vectorOf } from '../session/have.js';
 import type { SyncReads } from '../session/store.js';
-import { look, type OpenMailbox, type OwnEnd } from './mailClient.js';
-import { sealReceipt } from './receipt.js';
-import { unseal, type DepositPart } from './seal.js';
+import { listItems, type OpenMailbox, type MailboxEnd } from './mailClient.js';
+import { sealReceipt, unseal, type DepositPart } from './seal.js';
 
-interface Arriving {
+interface PartialDeposit {
   readonly ids: string[];
   readonly parts: DepositPart[];
 }
@@ -21,23 +20,23 @@ interface Arriving {
 /** Returns the number of new commits. */
 export async function collect(
   target: BundleTarget & Pick<SyncReads, 'have'>,
-  end: OwnEnd,
+  end: MailboxEnd,
   rng: Rng,
 ): Promise<number> {
   const { mailbox, seed, open, useless } = end;
-  const lying = (await look(end)).map(({ id }) => id);
+  const listed = (await listItems(end)).map(({ id }) => id);
   // Mail never brings this device's own commits.
   const fromOthers = target.have().filter(({ dev }) => dev !== mailbox.to);
   const held = toHex(vectorHash(vectorOf(fromOthers)));
   // A single new part may complete an older deposit, so then all items are fetched again.
-  if (lying.every((id) => useless.get(id) === held)) return 0;
+  if (listed.every((id) => useless.get(id) === held)) return 0;
   /** Incomplete deposits. */
-  const arriving = new Map<string, Arriving>();
+  const partialDeposits = new Map<string, PartialDeposit>();
   let isMail = false;
   /** Old receipts by this device, and items that can't be read. */
   const others: string[] = [];
   let added = 0;
-  for (const id of lying) {
+  for (const id of listed) {
     const item = await open.get(id);
     if (item === null) continue;
     const part = unseal(mailbox, seed, item);
@@ -48,25 +47,25 @@ export async function collect(
     isMail = true;
     // The key includes the count, so that a sender that gives several counts can't leave gaps.
     const key = `${toHex(part.deposit)}/${part.count}`;
-    const { ids, parts } = arriving.get(key) ?? { ids: [], parts: [] };
+    const { ids, parts } = partialDeposits.get(key) ?? { ids: [], parts: [] };
     ids.push(id);
     parts[part.index] = part;
-    arriving.set(key, { ids, parts });
+    partialDeposits.set(key, { ids, parts });
     if (Object.keys(parts).length < part.count) continue;
-    arriving.delete(key);
-    const taken = await takeIn(target, concat(parts.map(({ bytes }) => bytes)));
+    partialDeposits.delete(key);
+    const taken = await storeBundle(target, concat(parts.map(({ bytes }) => bytes)));
     if (taken === null) continue;
     added += taken;
     // Also acknowledges deposits that were started earlier: the sender was interrupted and may not
     // know their ids.
-    const unfinished = [...arriving.values()].flatMap((begun) => begun.ids);
+    const unfinished = [...partialDeposits.values()].flatMap((begun) => begun.ids);
     for (const done of [...ids, ...unfinished]) await open.acknowledge(done);
-    arriving.clear();
+    partialDeposits.clear();
   }
   const receipt = isMail ? sealReceipt(mailbox, target.have(), rng) : null;
-  const told = isMail ? await replaceReceipt(others, receipt, open) : [];
-  // If the receipt couldn't be replaced, the next look must try again.
-  if (told !== null) for (const id of [...lying, ...told]) useless.set(id, held);
+  const receiptIds = isMail ? await replaceReceipt(others, receipt, open) : [];
+  // If the receipt couldn't be replaced, the next call must try again.
+  if (receiptIds !== null) for (const id of [...listed, ...receiptIds]) useless.set(id, held);
   return added;
 }
 
@@ -74,7 +73,7 @@ export async function collect(
  * Returns null if the deposit may be usable later, because commits are missing or a newer version
  * made it.
  */
-async function takeIn(target: BundleTarget, bundle: Uint8Array): Promise<number | null> {
+async function storeBundle(target: BundleTarget, bundle: Uint8Array): Promise<number | null> {
   const pieces = async function* (): AsyncGenerator<Uint8Array> {
     yield bundle;
   };

@@ -1,8 +1,8 @@
-/** Events, effects and states of a relay's connections. */
-import { WnError } from '../../core/errors.js';
+/** Events, effects and states of a relay's connections, and the counters that limit them. */
+import { assert, WnError } from '../../core/errors.js';
 import { MAILBOX_ITEM_BYTES_MAX } from '../../core/limits.js';
 import type { MailAnswer, MailRequest } from './boxes.js';
-import type { Channel } from './proof.js';
+import type { ChannelBinding } from './proof.js';
 import {
   ITEM_ID_BYTES,
   KEY_BYTES,
@@ -31,7 +31,10 @@ export type HubEffect =
   | { readonly type: 'send'; readonly id: ConnectionId; readonly bytes: Uint8Array }
   /** Close after the remaining data was sent. */
   | { readonly type: 'close'; readonly id: ConnectionId }
-  /** From now on, forward bytes between the two. The hub hears of neither until it closes. */
+  /**
+   * From now on, forward bytes between the two. The hub gets no more events of either, except when
+   * it closes.
+   */
   | { readonly type: 'pipe'; readonly ids: readonly [ConnectionId, ConnectionId] }
   | {
       readonly type: 'mail';
@@ -65,7 +68,7 @@ export interface HubConnection {
   readonly address: string;
   readonly source: string;
   readonly reader: StreamReader;
-  channel: Channel;
+  channel: ChannelBinding;
   /** True once the magic was received and answered. */
   greeted: boolean;
   state: HubConnectionState;
@@ -110,4 +113,40 @@ export function bodyBytes({ state }: HubConnection, kind: number, length: number
   const item = kind === KIND.put && length > 0 && length <= MAILBOX_ITEM_BYTES_MAX;
   if (item && state.at === 'box' && !state.busy) return length;
   throw new WnError('invalid', `a record of kind ${kind} and ${length} bytes`);
+}
+
+/** Counters by key. Keys with a count of zero take no memory. */
+export class KeyedCounter {
+  private readonly counts = new Map<string, number>();
+
+  of(what: string): number {
+    return this.counts.get(what) ?? 0;
+  }
+
+  add(what: string, by = 1): void {
+    this.counts.set(what, this.of(what) + by);
+  }
+
+  remove(what: string): void {
+    const left = this.of(what) - 1;
+    assert(left >= 0, () => `the count of ${what} fell below zero`);
+    if (left === 0) this.counts.delete(what);
+    else this.counts.set(what, left);
+  }
+}
+
+/**
+ * Returns an IPv4 address, or the /64 network of an IPv6 address, which a single host can have.
+ * Expects addresses in Node's format. IPv4 within IPv6 counts as IPv4.
+ */
+export function networkOfAddress(address: string): string {
+  const mapped = /^::ffff:(\d+\.\d+\.\d+\.\d+)$/i.exec(address)?.[1];
+  if (mapped !== undefined) return mapped;
+  const [plain = ''] = address.split('%');
+  if (!plain.includes(':')) return plain;
+  const [head = '', tail] = plain.split('::');
+  const left = head === '' ? [] : head.split(':');
+  const right = tail === undefined || tail === '' ? [] : tail.split(':');
+  const zeros = Array<string>(Math.max(0, 8 - left.length - right.length)).fill('0');
+  return `${[...left, ...zeros, ...right].slice(0, 4).join(':')}::/64`;
 }

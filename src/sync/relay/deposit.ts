@@ -15,12 +15,14 @@ import { covers, entriesOf, merged, vectorOf } from '../session/have.js';
 import type { BundleSource, HaveEntry } from '../session/store.js';
 import type { ItemInfo } from './boxes.js';
 import { refused } from './client.js';
-import { look, type OwnEnd } from './mailClient.js';
-import { openReceipt } from './receipt.js';
-import { PART_BYTES_MAX, seal, type Mailbox } from './seal.js';
+import { listItems, type MailboxEnd } from './mailClient.js';
+import { openReceipt, PART_BYTES_MAX, seal, type Mailbox } from './seal.js';
 
-/** This device's items in a mailbox, which it can't read itself. */
-export interface Left {
+/**
+ * What this device has put into a mailbox. It keeps this record because the items are sealed for
+ * the reader, so it can't open them itself.
+ */
+export interface DepositedItems {
   /** Time at which the first of `items` was stored. */
   readonly atMs: number;
   readonly items: readonly string[];
@@ -30,98 +32,98 @@ export interface Left {
   readonly spent: readonly string[];
 }
 
-export const NOTHING_LEFT: Left = { atMs: 0, items: [], have: [], spent: [] };
+export const NOTHING_DEPOSITED: DepositedItems = { atMs: 0, items: [], have: [], spent: [] };
 
 export interface SenderMemory {
   /** The reader's vector according to its last receipt. */
   readonly known: readonly HaveEntry[];
-  readonly left: Left;
+  readonly left: DepositedItems;
 }
 
-export interface Sending {
+export interface DepositSource {
   readonly have: readonly HaveEntry[];
-  /** Returns a bundle of everything beyond `since`, as `gather` does. */
+  /** Returns a bundle of everything beyond `since`, as `bundleBeyond` does. */
   readonly bundle: (since: readonly HaveEntry[]) => Promise<Uint8Array | null>;
   readonly keep: (memory: SenderMemory) => Promise<void>;
   readonly nowMs: number;
   readonly rng: Rng;
 }
 
-type Lying = Pick<ItemInfo, 'id' | 'bytes'>;
+type ListedItem = Pick<ItemInfo, 'id' | 'bytes'>;
 
 /**
  * Makes sure that the mailbox has everything that the reader lacks. Returns false if it lacks
  * nothing. Throws `unreachable` with the reason `full` if there isn't enough space.
  */
 export async function deposit(
-  end: OwnEnd,
+  end: MailboxEnd,
   memory: SenderMemory,
-  sending: Sending,
+  source: DepositSource,
 ): Promise<boolean> {
-  const { have, bundle, nowMs, rng } = sending;
-  const lying = await look(end);
-  const { known, left } = await hear(end, lying, memory, sending);
+  const { have, bundle, nowMs, rng } = source;
+  const listed = await listItems(end);
+  const { known, left } = await readReceipts(end, listed, memory, source);
   if (covers(vectorOf(known), vectorOf(have))) return false;
-  const goesOn = left.items.length > 0 && covers(vectorOf(left.have), vectorOf(known));
-  if (goesOn && covers(vectorOf(left.have), vectorOf(have))) {
-    await remove(end, among(lying, left.spent));
+  const canContinue = left.items.length > 0 && covers(vectorOf(left.have), vectorOf(known));
+  if (canContinue && covers(vectorOf(left.have), vectorOf(have))) {
+    await remove(end, among(listed, left.spent));
     return true;
   }
-  const anew = { ...NOTHING_LEFT, atMs: nowMs, have: known };
-  for (const basis of goesOn ? [left, anew] : [anew]) {
+  const fromScratch = { ...NOTHING_DEPOSITED, atMs: nowMs, have: known };
+  for (const basis of canContinue ? [left, fromScratch] : [fromScratch]) {
     const bytes = await bundle(basis.have);
     if (bytes === null) continue;
-    const parts = cut(bytes, end.mailbox, rng);
-    const replaced = among(lying, [...left.items, ...left.spent]).filter(
+    const parts = sealInParts(bytes, end.mailbox, rng);
+    const replaced = among(listed, [...left.items, ...left.spent]).filter(
       ({ id }) => !basis.items.includes(id),
     );
-    if (!fit(parts, lying, replaced)) continue;
-    const keep = (now: Left): Promise<void> => sending.keep({ known, left: now });
-    await put(end, parts, { basis, have, lying, replaced }, keep);
+    if (!fit(parts, listed, replaced)) continue;
+    const keep = (now: DepositedItems): Promise<void> => source.keep({ known, left: now });
+    await put(end, parts, { basis, have, listed, replaced }, keep);
     return true;
   }
   throw refused('the mailbox there is full', 'full');
 }
 
 /** Reads the receipts that arrived since the last time. */
-async function hear(
-  { mailbox, seed, open, useless }: OwnEnd,
-  lying: readonly Lying[],
+async function readReceipts(
+  { mailbox, seed, open, useless }: MailboxEnd,
+  listed: readonly ListedItem[],
   memory: SenderMemory,
-  { keep, nowMs }: Sending,
+  { keep, nowMs }: DepositSource,
 ): Promise<SenderMemory> {
   const own = new Set([...memory.left.items, ...memory.left.spent]);
   const receipts: string[] = [];
   let held: readonly HaveEntry[] | null = null;
-  for (const { id } of lying) {
+  for (const { id } of listed) {
     if (own.has(id) || useless.has(id)) continue;
     const item = await open.get(id);
-    const told = item && openReceipt(mailbox, seed, item);
-    if (told === null) {
+    const receipt = item && openReceipt(mailbox, seed, item);
+    if (receipt === null) {
       useless.set(id, '');
       continue;
     }
     receipts.push(id);
-    held = told;
+    held = receipt;
   }
-  const now = toGoOnFrom(memory, held, lying, nowMs);
+  const now = updatedMemory(memory, held, listed, nowMs);
   if (held !== null) await keep(now);
   for (const id of receipts) await open.acknowledge(id);
   return now;
 }
 
 /** Updates the sender's state. `held` is the reader's vector from a new receipt, or null without one. */
-function toGoOnFrom(
+function updatedMemory(
   { known, left }: SenderMemory,
   held: readonly HaveEntry[] | null,
-  lying: readonly Lying[],
+  listed: readonly ListedItem[],
   nowMs: number,
 ): SenderMemory {
-  const isThere = left.items.length > 0 && among(lying, left.items).length === left.items.length;
+  const isThere = left.items.length > 0 && among(listed, left.items).length === left.items.length;
   // All items are replaced before the first one expires, because later ones build on it.
   const isFresh = Math.abs(nowMs - left.atMs) < MAILBOX_KEPT_MS / 2;
   if (held === null && isThere && isFresh) return { known, left };
-  const spent = { ...NOTHING_LEFT, spent: [...left.items, ...left.spent] };
+  const spent = { ...NOTHING_DEPOSITED, spent: [...left.items, ...left.spent] };
   if (held === null) return { known, left: spent };
   // If the reader left all items there, it couldn't use them. It may be another copy of the device,
   // or restored from a backup.
@@ -129,7 +131,7 @@ function toGoOnFrom(
   return { known: isThere ? held : all, left: spent };
 }
 
-function cut(bytes: Uint8Array, mailbox: Mailbox, rng: Rng): readonly Uint8Array[] {
+function sealInParts(bytes: Uint8Array, mailbox: Mailbox, rng: Rng): readonly Uint8Array[] {
   const count = Math.ceil(bytes.byteLength / PART_BYTES_MAX);
   const deposit = rng.bytes(16);
   return Array.from({ length: count }, (_, index) => {
@@ -141,22 +143,22 @@ function cut(bytes: Uint8Array, mailbox: Mailbox, rng: Rng): readonly Uint8Array
 /** Returns true if the parts fit, with space for the reader's receipt. */
 function fit(
   parts: readonly Uint8Array[],
-  lying: readonly Lying[],
-  replaced: readonly Lying[],
+  listed: readonly ListedItem[],
+  replaced: readonly ListedItem[],
 ): boolean {
   const sum = (sizes: readonly number[]): number => sizes.reduce((all, size) => all + size, 0);
-  const held = sum(lying.map(({ bytes }) => bytes)) - sum(replaced.map(({ bytes }) => bytes));
+  const held = sum(listed.map(({ bytes }) => bytes)) - sum(replaced.map(({ bytes }) => bytes));
   const bytes = held + sum(parts.map(({ byteLength }) => byteLength));
-  const items = lying.length - replaced.length + parts.length;
+  const items = listed.length - replaced.length + parts.length;
   return bytes + MAILBOX_ITEM_BYTES_MAX <= MAILBOX_BYTES_MAX && items < MAILBOX_ITEMS_MAX;
 }
 
-interface Change {
+interface DepositPlan {
   /** The items that stay and that the new ones continue. */
-  readonly basis: Left;
+  readonly basis: DepositedItems;
   readonly have: readonly HaveEntry[];
-  readonly lying: readonly Lying[];
-  readonly replaced: readonly Lying[];
+  readonly listed: readonly ListedItem[];
+  readonly replaced: readonly ListedItem[];
 }
 
 /**
@@ -164,12 +166,12 @@ interface Change {
  * removes first.
  */
 async function put(
-  end: OwnEnd,
+  end: MailboxEnd,
   parts: readonly Uint8Array[],
-  { basis, have, lying, replaced }: Change,
-  keep: (left: Left) => Promise<void>,
+  { basis, have, listed, replaced }: DepositPlan,
+  keep: (left: DepositedItems) => Promise<void>,
 ): Promise<void> {
-  if (!fit(parts, lying, [])) await remove(end, replaced);
+  if (!fit(parts, listed, [])) await remove(end, replaced);
   const old = replaced.map(({ id }) => id);
   const items: string[] = [];
   for (const part of parts) {
@@ -182,16 +184,16 @@ async function put(
 }
 
 /** Items that are gone already are ignored. */
-async function remove({ open }: OwnEnd, items: readonly Lying[]): Promise<void> {
+async function remove({ open }: MailboxEnd, items: readonly ListedItem[]): Promise<void> {
   for (const { id } of items) await open.acknowledge(id);
 }
 
-function among(lying: readonly Lying[], ids: readonly string[]): readonly Lying[] {
-  return lying.filter(({ id }) => ids.includes(id));
+function among(listed: readonly ListedItem[], ids: readonly string[]): readonly ListedItem[] {
+  return listed.filter(({ id }) => ids.includes(id));
 }
 
 /** Returns a bundle of everything beyond `since`; null if it exceeds the size of a mailbox. */
-export async function gather(
+export async function bundleBeyond(
   source: BundleSource,
   since: readonly HaveEntry[],
 ): Promise<Uint8Array | null> {

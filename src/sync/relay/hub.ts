@@ -22,18 +22,18 @@ import type { Rng } from '../../core/ports.js';
 import type { MailAnswer } from './boxes.js';
 import {
   bodyBytes,
+  KeyedCounter,
+  networkOfAddress,
   RelayRefusal,
-  type HubConnection,
+  type CallPair,
   type ConnectionId,
+  type HubConnection,
   type HubEffect,
   type HubEvent,
   type LogEntry,
-  type CallPair,
 } from './connection.js';
-import { KeyedCounter } from './counts.js';
 import { decodeRequest, encodeAnswer } from './mail.js';
 import { boxId, isProven, listenerName } from './proof.js';
-import { sourceOf } from './source.js';
 import {
   encodeRecord,
   ITEM_ID_BYTES,
@@ -88,7 +88,7 @@ export class RelayHub {
   }
 
   private onOpened(id: ConnectionId, address: string, nowMs: number): void {
-    const source = sourceOf(address);
+    const source = networkOfAddress(address);
     const connection: HubConnection = {
       id,
       address,
@@ -159,7 +159,7 @@ export class RelayHub {
     checkProof(connection, KIND.listen, key, body.subarray(KEY_BYTES));
     const name = listenerName(toHex(key));
     const before = this.listeners.get(name);
-    // A listener that lost its connection can't say so, so the newest one counts.
+    // The earlier connection may be dead without the relay knowing, so the new one replaces it.
     if (before !== undefined) this.refuse(before, new RelayRefusal(NO.replaced, 'replaced'));
     this.pending.remove(connection.source);
     connection.state = { at: 'listening', name };
@@ -318,7 +318,7 @@ export class RelayHub {
     this.effects.push({ type: 'close', id: connection.id });
   }
 
-  /** Removes a connection from all registers except the count of open ones. */
+  /** Removes a connection from all indexes except the count of open ones. */
   private leave(connection: HubConnection): void {
     const { state, source } = connection;
     connection.state = { at: 'closing' };

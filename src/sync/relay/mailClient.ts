@@ -3,7 +3,7 @@ import { fromHex, toHex } from '../../core/bytes.js';
 import type { Signer } from '../../core/model/crypto.js';
 import { MAILBOX_ITEM_BYTES_MAX, MAILBOX_ITEMS_MAX } from '../../core/limits.js';
 import type { ItemInfo } from './boxes.js';
-import { nextRecord, noRelay, type GreetedLine, type RelayLine } from './client.js';
+import { nextRecord, noRelay, type GreetedConnection, type RelayConnection } from './client.js';
 import { decodeItems, ITEM_INFO_BYTES } from './mail.js';
 import { prove } from './proof.js';
 import type { Mailbox } from './seal.js';
@@ -24,7 +24,7 @@ export interface OpenMailbox {
 }
 
 /** An open mailbox as seen by one of its two devices. */
-export interface OwnEnd {
+export interface MailboxEnd {
   readonly mailbox: Mailbox;
   /** The seed of this device's key. */
   readonly seed: Uint8Array;
@@ -36,8 +36,8 @@ export interface OwnEnd {
   readonly useless: Map<string, string>;
 }
 
-/** Lists the items, oldest first, and forgets useless ones that are gone. */
-export async function look({ open, useless }: OwnEnd): ReturnType<OpenMailbox['list']> {
+/** Lists the items, oldest first, and removes those that are gone from `useless`. */
+export async function listItems({ open, useless }: MailboxEnd): ReturnType<OpenMailbox['list']> {
   const lying = await open.list();
   const ids = new Set(lying.map(({ id }) => id));
   for (const id of useless.keys()) if (!ids.has(id)) useless.delete(id);
@@ -46,26 +46,31 @@ export async function look({ open, useless }: OwnEnd): ReturnType<OpenMailbox['l
 
 /** Throws `unreachable`. */
 export async function openMailbox(
-  { line, channel }: GreetedLine,
+  { connection, channel }: GreetedConnection,
   key: Signer,
 ): Promise<OpenMailbox> {
   const proof = prove(key, KIND.box, channel);
-  await ask(line, KIND.ok, 0, KIND.box, fromHex(key.publicKey), proof);
+  await ask(connection, KIND.ok, 0, KIND.box, fromHex(key.publicKey), proof);
   return {
     async put(item) {
-      return toHex(await ask(line, KIND.stored, ITEM_ID_BYTES, KIND.put, item));
+      return toHex(await ask(connection, KIND.stored, ITEM_ID_BYTES, KIND.put, item));
     },
     async list() {
-      const body = await ask(line, KIND.items, MAILBOX_ITEMS_MAX * ITEM_INFO_BYTES, KIND.list);
+      const body = await ask(
+        connection,
+        KIND.items,
+        MAILBOX_ITEMS_MAX * ITEM_INFO_BYTES,
+        KIND.list,
+      );
       return decodeItems(body);
     },
     async get(id) {
-      const body = await ask(line, KIND.item, MAILBOX_ITEM_BYTES_MAX, KIND.get, fromHex(id));
+      const body = await ask(connection, KIND.item, MAILBOX_ITEM_BYTES_MAX, KIND.get, fromHex(id));
       return body.byteLength === 0 ? null : body;
     },
     async acknowledge(id) {
       const signed = prove(key, KIND.ack, channel, fromHex(id));
-      await ask(line, KIND.ok, 0, KIND.ack, fromHex(id), signed);
+      await ask(connection, KIND.ok, 0, KIND.ack, fromHex(id), signed);
     },
   };
 }
@@ -75,14 +80,14 @@ export async function openMailbox(
  * `bytesMax` bytes.
  */
 async function ask(
-  line: RelayLine,
+  connection: RelayConnection,
   kind: number,
   bytesMax: number,
   request: number,
   ...parts: readonly Uint8Array[]
 ): Promise<Uint8Array> {
-  line.send(encodeRecord(request, ...parts));
-  const record = await nextRecord(line, Math.max(bytesMax, 1));
+  connection.send(encodeRecord(request, ...parts));
+  const record = await nextRecord(connection, Math.max(bytesMax, 1));
   if (record.kind === kind) return record.body;
   throw noRelay();
 }

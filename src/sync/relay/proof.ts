@@ -13,7 +13,7 @@ import type { DeviceId, WorkspaceId } from '../../core/model/ids.js';
  * The data that a proof is bound to: the relay's nonce, and the TLS exporter (32 bytes) if there is
  * one.
  */
-export interface Channel {
+export interface ChannelBinding {
   readonly nonce: Uint8Array;
   readonly exporter: Uint8Array | null;
 }
@@ -31,7 +31,7 @@ export function listenerKey(device: DeviceId, workspace: WorkspaceId): Signer {
  * Returns the 32-byte key that hides the handshake within a pipe from the relay. Anyone who knows
  * the called device and the workspace can compute it.
  */
-export function veilKey(device: DeviceId, workspace: WorkspaceId): Uint8Array {
+export function handshakeKey(device: DeviceId, workspace: WorkspaceId): Uint8Array {
   return hash('wn/relay-veil/1', fromHex(device), fromHex(workspace));
 }
 
@@ -54,7 +54,7 @@ export function boxId(publicKey: string): string {
 export function prove(
   signer: Signer,
   kind: number,
-  channel: Channel,
+  channel: ChannelBinding,
   ...fields: readonly Uint8Array[]
 ): Uint8Array {
   return signer.sign(transcript(fromHex(signer.publicKey), kind, channel, fields));
@@ -64,7 +64,7 @@ export function isProven(
   key: Uint8Array,
   signature: Uint8Array,
   kind: number,
-  channel: Channel,
+  channel: ChannelBinding,
   ...fields: readonly Uint8Array[]
 ): boolean {
   return verify(toHex(key), transcript(key, kind, channel, fields), signature);
@@ -74,7 +74,7 @@ export function isProven(
 function transcript(
   key: Uint8Array,
   kind: number,
-  { nonce, exporter }: Channel,
+  { nonce, exporter }: ChannelBinding,
   fields: readonly Uint8Array[],
 ): Uint8Array {
   const head = Uint8Array.of(kind, exporter === null ? 0 : 1);

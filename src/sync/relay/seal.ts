@@ -22,10 +22,19 @@ import {
   signerFromSeed,
   type Signer,
 } from '../../core/model/crypto.js';
-import { assert } from '../../core/errors.js';
+import { assert, orNull } from '../../core/errors.js';
 import type { DeviceId, WorkspaceId } from '../../core/model/ids.js';
-import { MAILBOX_ITEM_BYTES_MAX, MAILBOX_ITEM_BYTES_MIN } from '../../core/limits.js';
+import { encodeRecord, readRecord } from '../../core/model/frame.js';
+import {
+  MAILBOX_ITEM_BYTES_MAX,
+  MAILBOX_ITEM_BYTES_MIN,
+  SYNC_FRAME_BYTES_MAX,
+} from '../../core/limits.js';
 import type { Rng } from '../../core/ports.js';
+import { decodeMessage } from '../session/frames.js';
+import { entriesOf, vectorOf } from '../session/have.js';
+import { HaveReader, havePages } from '../session/havePages.js';
+import type { HaveEntry } from '../session/store.js';
 
 /** A part of a deposit. */
 export interface DepositPart {
@@ -73,9 +82,9 @@ export function mailboxOf(
  */
 export function seal(mailbox: Mailbox, part: DepositPart, rng: Rng): Uint8Array {
   const fresh = rng.bytes(FRESH_BYTES);
-  const shown = exchangePublicOf(fresh);
+  const freshPublicKey = exchangePublicOf(fresh);
   const reader = exchangePublic(mailbox.to);
-  const key = reader === null ? null : sealKey(mailbox, agree(fresh, reader), shown);
+  const key = reader === null ? null : sealKey(mailbox, agree(fresh, reader), freshPublicKey);
   assert(key !== null, 'the recipient of a mailbox must have a valid public key');
   const head = Buffer.alloc(8);
   head.writeUInt16BE(part.index, 0);
@@ -84,14 +93,14 @@ export function seal(mailbox: Mailbox, part: DepositPart, rng: Rng): Uint8Array 
   const plain = concat([part.deposit, head, part.bytes]);
   const size = paddedSize(plain.byteLength + FRESH_BYTES + AEAD_TAG_BYTES);
   const zeros = new Uint8Array(size - FRESH_BYTES - AEAD_TAG_BYTES - plain.byteLength);
-  return concat([shown, sealOnce(key, concat([plain, zeros]))]);
+  return concat([freshPublicKey, sealOnce(key, concat([plain, zeros]))]);
 }
 
 /** Returns null if the item wasn't sealed for this mailbox. `seed` is the reader's. */
 export function unseal(mailbox: Mailbox, seed: Uint8Array, item: Uint8Array): DepositPart | null {
   if (item.byteLength < OVERHEAD_BYTES || item.byteLength > MAILBOX_ITEM_BYTES_MAX) return null;
-  const shown = item.subarray(0, FRESH_BYTES);
-  const key = sealKey(mailbox, agree(exchangeSecret(seed), shown), shown);
+  const freshPublicKey = item.subarray(0, FRESH_BYTES);
+  const key = sealKey(mailbox, agree(exchangeSecret(seed), freshPublicKey), freshPublicKey);
   const plain = key === null ? null : openOnce(key, item.subarray(FRESH_BYTES));
   if (plain === null) return null;
   const head = Buffer.from(plain.buffer, plain.byteOffset + DEPOSIT_BYTES, 8);
@@ -104,10 +113,10 @@ export function unseal(mailbox: Mailbox, seed: Uint8Array, item: Uint8Array): De
 function sealKey(
   { key, agreed }: Mailbox,
   fresh: Uint8Array | null,
-  shown: Uint8Array,
+  freshPublicKey: Uint8Array,
 ): Uint8Array | null {
   if (fresh === null) return null;
-  return hash('wn/mailbox-seal/1', agreed, fresh, shown, fromHex(key.publicKey));
+  return hash('wn/mailbox-seal/1', agreed, fresh, freshPublicKey, fromHex(key.publicKey));
 }
 
 function paddedSize(bytes: number): number {
@@ -118,4 +127,42 @@ function paddedSize(bytes: number): number {
     () => `a mailbox item has at most ${MAILBOX_ITEM_BYTES_MAX} bytes, got ${size}`,
   );
   return size;
+}
+
+// Receipts: the reader of a mailbox leaves its vector there for the sender. Only the two devices can
+// create one, and only the sender can read it. The relay could repeat an old receipt. Then the
+// sender sends more than needed.
+
+/** Returns null if the vector doesn't fit an item, which takes thousands of logs. */
+export function sealReceipt(
+  mailbox: Mailbox,
+  have: readonly HaveEntry[],
+  rng: Rng,
+): Uint8Array | null {
+  const bytes = concat(havePages(vectorOf(have), null).map(encodeRecord));
+  if (bytes.byteLength > PART_BYTES_MAX) return null;
+  const back = { ...mailbox, from: mailbox.to, to: mailbox.from };
+  return seal(back, { deposit: rng.bytes(16), index: 0, count: 1, bytes }, rng);
+}
+
+/** Returns null if the item isn't a receipt. `seed` is that of the mailbox's sender. */
+export function openReceipt(
+  mailbox: Mailbox,
+  seed: Uint8Array,
+  item: Uint8Array,
+): readonly HaveEntry[] | null {
+  const part = unseal(mailbox, seed, item);
+  return part && orNull(() => readHave(part.bytes));
+}
+
+function readHave(bytes: Uint8Array): readonly HaveEntry[] | null {
+  const reader = new HaveReader();
+  for (let at = 0; ;) {
+    const read = readRecord(bytes, at, SYNC_FRAME_BYTES_MAX);
+    const page = read.ok ? decodeMessage(read.payload) : null;
+    if (!read.ok || page?.type !== 'have') return null;
+    const vector = reader.add(page);
+    if (vector !== null) return entriesOf(vector.delta);
+    at = read.next;
+  }
 }

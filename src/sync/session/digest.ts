@@ -14,7 +14,7 @@ const DOMAIN = utf8('wn/sync/1\0');
 export const NO_FRAMES: Uint8Array = new Uint8Array(32);
 
 /** Returns the digest after one more frame. */
-export function chained(digest: Uint8Array, frame: Uint8Array): Uint8Array {
+export function extendDigest(digest: Uint8Array, frame: Uint8Array): Uint8Array {
   return hash(TAG, DOMAIN, digest, frame);
 }
 
@@ -30,6 +30,6 @@ export function blobMark(hash: string, bytes: Uint8Array | null): Uint8Array {
  * Returns the digest for END and DONE: the stream together with both greetings, which contain
  * versions and nonces. So a recorded stream is never valid in another session.
  */
-export function bound(greetings: readonly Uint8Array[], stream: Uint8Array): Uint8Array {
+export function bindToGreetings(greetings: readonly Uint8Array[], stream: Uint8Array): Uint8Array {
   return hash(TAG, DOMAIN, encodeCanonical([...greetings, stream]));
 }

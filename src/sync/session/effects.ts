@@ -99,6 +99,6 @@ export interface SyncOutcome {
   readonly forksProven: number;
   /** The peer holds less than after the last sync. It was restored from a backup, or is lying. */
   readonly wentBack: boolean;
-  /** The peer's commits as far as known; null if it hasn't told. */
+  /** The peer's commits as far as known; null if it hasn't sent its vector. */
   readonly peerHave: readonly HaveEntry[] | null;
 }

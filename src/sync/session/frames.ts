@@ -70,7 +70,7 @@ import {
   encodeSuccessions,
   type Succession,
 } from '../../core/model/successions.js';
-import { EPOCH_BYTES, LOG_HEADS, logKey, weight, type LogHeads } from './have.js';
+import { EPOCH_BYTES, LOG_HEADS, logKey, countHeads, type LogHeads } from './have.js';
 import type { CommitRun } from './store.js';
 
 /**
@@ -131,7 +131,7 @@ const YES_NO: Codec<boolean> = plain((value) => {
   throw bad('a value that is neither true nor false');
 });
 
-/** Bytes that aren't empty. */
+/** A codec for a byte string that must not be empty. */
 function filled(what: string, bytesMax = Infinity): Codec<Uint8Array> {
   const any = where(bytes(what), ({ byteLength }) => byteLength > 0, `an empty ${what}`);
   return where(any, ({ byteLength }) => byteLength <= bytesMax, `a ${what} that is too long`);
@@ -150,7 +150,7 @@ const CREDENTIAL = where(
 const LOGS: Codec<readonly LogHeads[]> = where(
   where(
     list('logs', LOG_HEADS),
-    (logs) => weight(logs) <= SYNC_HEADS_PER_PAGE,
+    (logs) => countHeads(logs) <= SYNC_HEADS_PER_PAGE,
     'too many heads on one page',
   ),
   (logs) => logs.every((log, at) => at === 0 || logKey(logs[at - 1]!) < logKey(log)),
@@ -253,8 +253,8 @@ const ADVISORIES = {
 const MESSAGE = union('message', 'type', MESSAGES);
 const ADVISORY = union('message', 'type', ADVISORIES, ADVISORY_FROM);
 
-export type OfStrongLog = Decoded<typeof ADVISORY>;
-export type SyncMessage = Decoded<typeof MESSAGE> | OfStrongLog;
+export type StrongLogMessage = Decoded<typeof ADVISORY>;
+export type SyncMessage = Decoded<typeof MESSAGE> | StrongLogMessage;
 export type MessageOf<Type extends SyncMessage['type']> = Extract<
   SyncMessage,
   { readonly type: Type }
@@ -265,7 +265,7 @@ export type End = MessageOf<'end'>;
 export type BlobMessage = MessageOf<'blob'>;
 export type Done = MessageOf<'done'>;
 
-export function isOfStrongLog(message: SyncMessage): message is OfStrongLog {
+export function isStrongLogMessage(message: SyncMessage): message is StrongLogMessage {
   return message.type in ADVISORIES;
 }
 
@@ -274,7 +274,7 @@ export function encodeMessage(message: SyncMessage): Uint8Array {
     return encodeLongBlob(message.hash, message.bytes);
   }
   return encodeCanonical(
-    isOfStrongLog(message) ? ADVISORY.encode(message) : MESSAGE.encode(message),
+    isStrongLogMessage(message) ? ADVISORY.encode(message) : MESSAGE.encode(message),
   );
 }
 

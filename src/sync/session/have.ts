@@ -101,13 +101,13 @@ export function difference(vector: Vector, basis: Vector): Vector {
 }
 
 /** Applies a difference to `basis`. */
-export function applied(basis: Vector, delta: Vector): Vector {
+export function applyDifference(basis: Vector, delta: Vector): Vector {
   const logs = new Map([...basis, ...delta]);
   return inOrder([...logs.values()].filter((log) => log.heads.length > 0));
 }
 
 /** Counts the heads, and logs without any. Limits on pages and vectors use this number. */
-export function weight(logs: Iterable<LogHeads>): number {
+export function countHeads(logs: Iterable<LogHeads>): number {
   let sum = 0;
   for (const { heads } of logs) sum += Math.max(1, heads.length);
   return sum;

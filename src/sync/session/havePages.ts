@@ -6,19 +6,19 @@ import { equalBytes } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import { SYNC_HEADS_MAX, SYNC_HEADS_PER_PAGE } from '../../core/limits.js';
 import { encodeMessage, type Have } from './frames.js';
-import { difference, logKey, vectorHash, weight, type LogHeads, type Vector } from './have.js';
+import { difference, logKey, vectorHash, countHeads, type LogHeads, type Vector } from './have.js';
 
 /**
  * Returns the frames for `vector`, whole or as a difference, whichever is shorter. Throws
  * `too_large` over `SYNC_HEADS_MAX`.
  */
 export function havePages(vector: Vector, basis: Vector | null): readonly Uint8Array[] {
-  const whole = weight(vector.values());
+  const whole = countHeads(vector.values());
   if (whole > SYNC_HEADS_MAX) {
     throw new WnError('too_large', `more than ${SYNC_HEADS_MAX} logs: too many to compare`);
   }
   const delta = basis === null ? vector : difference(vector, basis);
-  if (basis === null || weight(delta.values()) > whole) return pages(vector, null);
+  if (basis === null || countHeads(delta.values()) > whole) return pages(vector, null);
   return pages(delta, vectorHash(basis));
 }
 
@@ -26,10 +26,10 @@ function pages(logs: Vector, basis: Uint8Array | null): readonly Uint8Array[] {
   const cut: LogHeads[][] = [[]];
   let room = SYNC_HEADS_PER_PAGE;
   for (const log of logs.values()) {
-    room -= weight([log]);
+    room -= countHeads([log]);
     if (room < 0) {
       cut.push([]);
-      room = SYNC_HEADS_PER_PAGE - weight([log]);
+      room = SYNC_HEADS_PER_PAGE - countHeads([log]);
     }
     cut.at(-1)?.push(log);
   }
@@ -39,7 +39,7 @@ function pages(logs: Vector, basis: Uint8Array | null): readonly Uint8Array[] {
 }
 
 /** A received vector: a difference from the basis with this hash. A null basis means an empty vector. */
-export interface Told {
+export interface ReceivedVector {
   readonly basis: Uint8Array | null;
   readonly delta: Vector;
 }
@@ -51,14 +51,14 @@ export class HaveReader {
   private weight = 0;
 
   /** Adds a page. Returns the vector after the last page, null before. Throws `invalid`. */
-  add(page: Have): Told | null {
+  add(page: Have): ReceivedVector | null {
     this.first ??= page;
     const { basis } = this.first;
     const same =
       basis === null ? page.basis === null : page.basis !== null && equalBytes(basis, page.basis);
     if (!same) throw new WnError('invalid', 'pages on different bases');
     if (!page.last && page.logs.length === 0) throw new WnError('invalid', 'an empty page');
-    this.weight += weight(page.logs);
+    this.weight += countHeads(page.logs);
     if (this.weight > SYNC_HEADS_MAX) throw new WnError('invalid', `over ${SYNC_HEADS_MAX} heads`);
     for (const log of page.logs) {
       const key = logKey(log);

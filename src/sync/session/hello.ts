@@ -6,7 +6,7 @@ import type { DeviceId } from '../../core/model/ids.js';
 import { SYNC_CREDENTIAL_BYTES_MAX } from '../../core/limits.js';
 import { assert, type WnError } from '../../core/errors.js';
 import { ANY_WORKSPACE, type Hello } from './frames.js';
-import { refusal, UPDATE } from './refusal.js';
+import { refusal, UPDATE_HINT } from './refusal.js';
 import type { SyncReads } from './store.js';
 
 export interface GreetingConfig {
@@ -51,11 +51,15 @@ export function admitted(config: GreetingConfig, hello: Hello): number {
   const { store, peer, expected, versions } = config;
   const common = hello.versions.filter((version) => versions.includes(version));
   if (common.length === 0) {
-    throw refusal('version', `no protocol version in common: ${versions.join(', ')} here`, UPDATE);
+    throw refusal(
+      'version',
+      `no protocol version in common: ${versions.join(', ')} here`,
+      UPDATE_HINT,
+    );
   }
   const verdict = store.admit(hello.device, hello.credential);
   const meant = [peer, expected].every((device) => device === null || device === hello.device);
-  // A member that wants another copy may not know the workspace's id (see `ask.ts`).
+  // A member that wants another copy may not know the workspace's id (see `askWorkspace.ts`).
   const same = hello.workspace === store.workspace || hello.workspace === ANY_WORKSPACE;
   if (!verdict.ok || !meant || !same) {
     throw notAdmitted();

@@ -14,10 +14,10 @@ import {
   SYNC_REJECTED_MAX,
   SYNC_WANTS_PER_PAGE,
 } from '../../core/limits.js';
-import { blobMark, bound, chained, NO_FRAMES } from './digest.js';
+import { blobMark, bindToGreetings, extendDigest, NO_FRAMES } from './digest.js';
 import type { SyncEffect } from './effects.js';
 import { encodeMessage, type BlobMessage, type End, type MessageOf } from './frames.js';
-import { Assembly, commitsIn } from './pack.js';
+import { PartAssembly, commitsIn } from './pack.js';
 import { refusal } from './refusal.js';
 import type { Chunk, Ingested, Rejection, CommitRun, SyncReads } from './store.js';
 import type { StrongLogTransfer } from './strong.js';
@@ -34,11 +34,11 @@ export interface IncomingConfig {
    * The strong log's part. Its entries may refer to chunks, which are requested once the log is
    * complete.
    */
-  readonly strong?: Pick<StrongLogTransfer, 'growing' | 'keepsPeer'>;
+  readonly strong?: Pick<StrongLogTransfer, 'expectsRecords' | 'isPeerWaiting'>;
 }
 
-export class Incoming {
-  private readonly assembly = new Assembly();
+export class IncomingStream {
+  private readonly assembly = new PartAssembly();
   private readonly asked = new Set<string>();
   private readonly absent = new Set<string>();
   /** Bytes that the peer may still send, and the total that it may have in flight. */
@@ -65,7 +65,7 @@ export class Incoming {
 
   /** The peer's END, once it has arrived. */
   end: End | null = null;
-  /** True once everything is stored, nothing else is wanted, and the peer has been told. */
+  /** True once everything is stored, nothing else is wanted, and DONE was sent. */
   done = false;
   /** Commits that the store has handled, including refused ones. */
   storedCommits = 0;
@@ -94,7 +94,7 @@ export class Incoming {
     if (frame.byteLength > this.window) throw new WnError('invalid', 'content beyond the credit');
     this.window -= frame.byteLength;
     const mark = message.type === 'blob' ? blobMark(message.hash, message.bytes) : frame;
-    this.digest = chained(this.digest, mark);
+    this.digest = extendDigest(this.digest, mark);
     if (message.type === 'blob') {
       this.takeBlob(message, frame.byteLength);
       return [];
@@ -131,7 +131,10 @@ export class Incoming {
   takeEnd(end: End, greetings: readonly Uint8Array[]): void {
     if (this.end !== null) throw new WnError('invalid', 'a second end');
     if (this.assembly.open) throw new WnError('invalid', 'an end amid parts');
-    if (end.commits !== this.commits || !equalBytes(end.digest, bound(greetings, this.digest))) {
+    if (
+      end.commits !== this.commits ||
+      !equalBytes(end.digest, bindToGreetings(greetings, this.digest))
+    ) {
       throw new WnError('invalid', 'an end that doesn’t match the content before it');
     }
     this.end = end;
@@ -184,7 +187,7 @@ export class Incoming {
   effects(greetings: readonly Uint8Array[]): readonly SyncEffect[] {
     if (this.done) return [];
     const effects: SyncEffect[] = [...this.store(), ...this.giveCredit()];
-    const isIn = this.quiet && this.config.strong?.growing !== true;
+    const isIn = this.quiet && this.config.strong?.expectsRecords !== true;
     if (isIn && this.end !== null) effects.push(...this.wantOrSettle(this.end, greetings));
     return effects;
   }
@@ -214,7 +217,7 @@ export class Incoming {
   }
 
   /** Checks for missing chunks again, after something else arrived that may refer to some. */
-  lookAgain(): void {
+  recheckMissingChunks(): void {
     this.unasked = true;
   }
 
@@ -252,7 +255,7 @@ export class Incoming {
   }
 
   private wantOrSettle(end: End, greetings: readonly Uint8Array[]): readonly SyncEffect[] {
-    const hasGrown = this.config.strong?.keepsPeer === true;
+    const hasGrown = this.config.strong?.isPeerWaiting === true;
     const nothingDue = this.satisfied && end.commits === 0 && !hasGrown;
     const wanted = this.ask(nothingDue ? [] : this.wants());
     if (wanted.length > 0) return wanted;
@@ -263,7 +266,7 @@ export class Incoming {
       commits: this.commits,
       blobs: this.blobs,
       heldBack: this.heldBack,
-      digest: bound(greetings, this.digest),
+      digest: bindToGreetings(greetings, this.digest),
     });
     return [{ do: 'send', frame }];
   }

@@ -5,28 +5,28 @@
  *
  *   RUNS…  WANT  BLOB…  CREDIT  STORED      in any order and direction, until one side leaves
  *
- * STORED is also sent after a pause, so that a lost peer can be told from an idle one. It is sent,
- * too, when chunks may have appeared that the peer asked for in vain. A STORED with the same count
- * makes the peer ask again.
+ * STORED is also sent after a pause, as a heartbeat: without it, a lost peer looks like an idle
+ * one. It is sent, too, when chunks may have arrived that the peer requested earlier and didn't
+ * get. A STORED with the same count makes the peer ask again.
  */
 import { WnError } from '../../core/errors.js';
 import type { SyncEffect, SyncOutcome } from './effects.js';
 import { creditMax, encodeMessage, type SyncMessage } from './frames.js';
 import { entriesOf, logKey, type Vector } from './have.js';
-import type { Incoming } from './incoming.js';
-import type { Peer } from './opening.js';
-import type { Outgoing } from './outgoing.js';
+import type { IncomingStream } from './incoming.js';
+import type { Peer } from './handshake.js';
+import type { OutgoingStream } from './outgoing.js';
 import { packBlobs, packRuns, type PackedFrame } from './pack.js';
 import { refusal } from './refusal.js';
 import type { HaveEntry, CommitRun, SyncReads } from './store.js';
 
 const RIGHT_ENDED = 'your right to this workspace has ended';
 
-export interface LiveConfig {
+export interface FollowPhaseConfig {
   readonly store: SyncReads;
   readonly peer: Peer;
-  readonly out: Outgoing;
-  readonly incoming: Incoming;
+  readonly out: OutgoingStream;
+  readonly incoming: IncomingStream;
   /** The vector that both sides hold after the exchange. */
   readonly both: Vector;
 }
@@ -38,7 +38,7 @@ interface Unconfirmed {
   readonly before: HaveEntry | undefined;
 }
 
-export class Live {
+export class FollowPhase {
   /** The peer's commits, including those in flight. A forked log is included once it was sent whole. */
   private readonly peerHolds: Map<string, HaveEntry>;
   /** Runs that the peer hasn't confirmed, in order, with its previous state of each log. */
@@ -52,12 +52,15 @@ export class Live {
   private confirmedStored: number;
   private reportedCommits: number;
   private reportedBlobs: number;
-  /** Number of chunks requested in vain when the peer was last told of news. */
+  /**
+   * The number of requested chunks that were missing here at the last STORED that invited the peer
+   * to ask again.
+   */
   private reportedAbsent = 0;
   private acknowledged: number;
   private reportedAcknowledged: number;
 
-  constructor(private readonly config: LiveConfig) {
+  constructor(private readonly config: FollowPhaseConfig) {
     const { out, incoming, both } = config;
     this.peerHolds = new Map(entriesOf(both).map((entry) => [logKey(entry), entry]));
     this.confirmedStored = incoming.storedCommits;
@@ -84,7 +87,7 @@ export class Live {
   /** Records that the store may have something new. */
   news(): void {
     this.hasNews = true;
-    this.config.incoming.lookAgain();
+    this.config.incoming.recheckMissingChunks();
   }
 
   /** Throws `invalid` for a violation of the protocol. */

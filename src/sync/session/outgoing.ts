@@ -4,10 +4,10 @@
  */
 import { WnError } from '../../core/errors.js';
 import { SYNC_CREDIT_BYTES } from '../../core/limits.js';
-import { chained, NO_FRAMES } from './digest.js';
+import { extendDigest, NO_FRAMES } from './digest.js';
 import type { PackedFrame } from './pack.js';
 
-export class Outgoing {
+export class OutgoingStream {
   private readonly sources: Iterator<PackedFrame>[] = [];
   private ready: PackedFrame | null = null;
   private credit = SYNC_CREDIT_BYTES;
@@ -19,7 +19,7 @@ export class Outgoing {
   /** Number of requested chunks that aren't held here. */
   absent = 0;
   /** Most frames to return at a time. If there are `more`, the caller has to continue. */
-  atOnce = Infinity;
+  framesPerCallMax = Infinity;
 
   /** Queues a source after the existing ones. It is read as credit allows. */
   add(frames: Iterable<PackedFrame>): void {
@@ -37,11 +37,11 @@ export class Outgoing {
   /** Returns the frames that can be sent now, in order. */
   frames(): readonly Uint8Array[] {
     const frames: Uint8Array[] = [];
-    while (frames.length < this.atOnce && this.more) {
+    while (frames.length < this.framesPerCallMax && this.more) {
       const next = this.peek();
       if (next === null) break;
       this.credit -= next.frame.byteLength;
-      this.digest = chained(this.digest, next.mark ?? next.frame);
+      this.digest = extendDigest(this.digest, next.mark ?? next.frame);
       this.commits += next.commits;
       this.blobs += next.blobs;
       if (next.mark !== undefined && next.blobs === 0) this.absent += 1;

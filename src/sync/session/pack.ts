@@ -99,7 +99,7 @@ export function* packBlobs(
 }
 
 /** Joins PARTs into a RUNS message of at most `SYNC_MESSAGE_BYTES_MAX`. */
-export class Assembly {
+export class PartAssembly {
   private parts: Uint8Array[] = [];
   private bytes = 0;
 

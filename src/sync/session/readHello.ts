@@ -18,7 +18,7 @@ export interface Greeting {
   readonly rest: SecureChannel;
 }
 
-export type Greeted = Greeting | { readonly fault: WnError };
+export type GreetingResult = Greeting | { readonly fault: WnError };
 
 /**
  * Returns the greeting. A caller that sends none in time, or something else, gets the reason and is
@@ -28,7 +28,7 @@ export async function readGreeting(
   channel: SecureChannel,
   clock: Pick<Clock, 'after'>,
   signal?: AbortSignal,
-): Promise<Greeted> {
+): Promise<GreetingResult> {
   const frames = channel.frames()[Symbol.asyncIterator]();
   let late: WnError | null = null;
   const cutOff = (why: WnError) => (): void => {
@@ -46,8 +46,8 @@ export async function readGreeting(
     if (message?.type !== 'hello') throw new WnError('invalid', 'a message before the greeting');
     return {
       hello: message,
-      channel: continued(channel, [first.value], frames),
-      rest: continued(channel, [], frames),
+      channel: replayFrames(channel, [first.value], frames),
+      rest: replayFrames(channel, [], frames),
     };
   } catch (error) {
     if (!(error instanceof WnError)) throw error;
@@ -78,7 +78,7 @@ export async function refuse(channel: SecureChannel, why: WnError): Promise<void
 }
 
 /** Wraps a partly read channel, so that the frames in `before` are read again. */
-export function continued(
+export function replayFrames(
   channel: SecureChannel,
   before: readonly Uint8Array[],
   rest: AsyncIterator<Uint8Array>,

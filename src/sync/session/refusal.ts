@@ -5,9 +5,9 @@
 import { WnError, type ErrorCode } from '../../core/errors.js';
 import type { RefusalCode } from './frames.js';
 
-export const GO_ON = 'wn keeps what has arrived; to continue, run the command again';
+export const RESUME_HINT = 'wn keeps what has arrived; to continue, run the command again';
 
-export const UPDATE = 'update wn on the side that has the older one';
+export const UPDATE_HINT = 'update wn on the side that has the older one';
 
 const MEND = 'wn keeps what has arrived; fix this on the other side, then run the command again';
 
@@ -54,14 +54,16 @@ export function withoutLocalDetails(error: WnError): WnError {
   return aboutPeer ? error : storeFailed(error);
 }
 
-/** What to do after a refusal by the peer. By default, the next session goes on. */
-const AFTER: Partial<Record<RefusalCode, string>> = {
+/**
+ * What to do after a refusal by the peer. The default is to sync again, which resumes the transfer.
+ */
+const HINTS: Partial<Record<RefusalCode, string>> = {
   denied: TICKET,
   failed: MEND,
-  version: UPDATE,
+  version: UPDATE_HINT,
 };
 
-/** The protocol has no kind for this refusal, so only its text tells. */
+/** The protocol has no kind for this refusal, so it is recognised by its text. */
 const OF_STRONG_LOG = 'wn refused records of the strong log';
 
 const FORKED =
@@ -70,7 +72,7 @@ const FORKED =
 
 /** Creates the error for a session that the peer ended, with the peer's text. */
 export function refusedByPeer(kind: RefusalCode, text: string): WnError {
-  const hint = text.startsWith(OF_STRONG_LOG) ? FORKED : (AFTER[kind] ?? GO_ON);
+  const hint = text.startsWith(OF_STRONG_LOG) ? FORKED : (HINTS[kind] ?? RESUME_HINT);
   return new WnError(
     kind === 'denied' ? 'denied' : 'unreachable',
     `the other side ended the session: ${text}`,
@@ -82,7 +84,7 @@ export function refusedByPeer(kind: RefusalCode, text: string): WnError {
 export function cutShort(why: string | null): WnError {
   const cause = why === null ? '' : `: ${why}`;
   return new WnError('unreachable', `the connection ended too early${cause}`, {
-    hint: GO_ON,
+    hint: RESUME_HINT,
     details: { reason: 'cut_short' },
   });
 }

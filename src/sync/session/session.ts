@@ -17,7 +17,7 @@ import {
   SYNC_IGNORED_MAX,
   SYNC_UNPROVEN_FRAME_BYTES,
 } from '../../core/limits.js';
-import { bound } from './digest.js';
+import { bindToGreetings } from './digest.js';
 import type { SyncEffect, SyncEvent, SyncOutcome } from './effects.js';
 import {
   decodeMessage,
@@ -28,17 +28,23 @@ import {
   type Have,
   type Hello,
   type SyncMessage,
-  isOfStrongLog,
+  isStrongLogMessage,
 } from './frames.js';
 import { covers, entriesOf, merged, vectorOf, type Vector } from './have.js';
-import { Incoming } from './incoming.js';
-import { Live } from './live.js';
-import { Opening, type Compared, type OpeningConfig, type Peer, checkpointOf } from './opening.js';
-import { Outgoing } from './outgoing.js';
+import { IncomingStream } from './incoming.js';
+import { FollowPhase } from './live.js';
+import {
+  Handshake,
+  type VectorComparison,
+  type HandshakeConfig,
+  type Peer,
+  checkpointOf,
+} from './handshake.js';
+import { OutgoingStream } from './outgoing.js';
 import { packBlobs, packRuns } from './pack.js';
 import {
   cutShort,
-  GO_ON,
+  RESUME_HINT,
   refusal,
   refusalOf,
   refusedByPeer,
@@ -48,7 +54,7 @@ import {
 import type { HaveEntry } from './store.js';
 import { StrongLogTransfer } from './strong.js';
 
-export interface SessionConfig extends OpeningConfig {
+export interface SessionConfig extends HandshakeConfig {
   /** If false, chunks are fetched only when needed. */
   readonly wantsBlobs: boolean;
   /** True if the session may continue after the exchange, as with `follow`. */
@@ -58,18 +64,18 @@ export interface SessionConfig extends OpeningConfig {
 /** State that exists once the peer is admitted. */
 interface Halves {
   readonly peer: Peer;
-  readonly incoming: Incoming;
+  readonly incoming: IncomingStream;
 }
 
 export class SyncSession {
-  private readonly opening: Opening;
-  readonly out = new Outgoing();
+  private readonly opening: Handshake;
+  readonly out = new OutgoingStream();
   private halves: Halves | null = null;
   /** The vector assumed for the peer when commits were sent before its answer. */
   private assumed: Vector | null = null;
   private endSent = false;
   private receipt: Done | null = null;
-  private live: Live | null = null;
+  private live: FollowPhase | null = null;
   private readonly strong: StrongLogTransfer;
   private ignored = 0;
   /** Reason for an early end, kept while the store finishes. */
@@ -79,7 +85,7 @@ export class SyncSession {
   private ended = false;
 
   constructor(private readonly config: SessionConfig) {
-    this.opening = new Opening(config);
+    this.opening = new Handshake(config);
     this.strong = new StrongLogTransfer(config.store.strong);
   }
 
@@ -163,7 +169,7 @@ export class SyncSession {
       if (message?.type !== 'hello') throw new WnError('invalid', 'a message before the greeting');
       return this.greet(message, frame);
     }
-    if (message !== null && isOfStrongLog(message)) {
+    if (message !== null && isStrongLogMessage(message)) {
       return [...this.strong.take(message), ...this.advance()];
     }
     if (message !== null && this.live !== null) {
@@ -188,10 +194,10 @@ export class SyncSession {
     const { peer } = this.opening;
     assert(peer !== null, 'the peer must be known once its greeting is accepted');
     const { store, wantsBlobs } = this.config;
-    this.strong.meet(peer.version);
+    this.strong.setPeerVersion(peer.version);
     this.halves = {
       peer,
-      incoming: new Incoming({
+      incoming: new IncomingStream({
         store,
         receiving: peer.receiving,
         wantsBlobs,
@@ -211,7 +217,7 @@ export class SyncSession {
       case 'have':
         return this.onHave(peer, incoming, message);
       case 'ask':
-        return sends(this.opening.tellAll());
+        return sends(this.opening.fullVectorFrames());
       case 'runs':
       case 'part':
       case 'blob':
@@ -234,7 +240,7 @@ export class SyncSession {
     }
   }
 
-  private onHave(peer: Peer, incoming: Incoming, page: Have): readonly SyncEffect[] {
+  private onHave(peer: Peer, incoming: IncomingStream, page: Have): readonly SyncEffect[] {
     const flight = sends(this.opening.have(peer, page));
     const { compared } = this.opening;
     if (compared === null) return flight;
@@ -264,7 +270,7 @@ export class SyncSession {
       out.drained &&
       done.commits === out.commits &&
       done.blobs === out.blobs &&
-      equalBytes(done.digest, bound(peer.greetings, out.digest));
+      equalBytes(done.digest, bindToGreetings(peer.greetings, out.digest));
     if (!same || this.receipt !== null) {
       throw new WnError('invalid', 'a receipt that doesn’t match the commits that were sent');
     }
@@ -285,7 +291,7 @@ export class SyncSession {
     if (compared !== null && !this.endSent && out.drained) {
       this.endSent = true;
       const { satisfied } = incoming;
-      const digest = bound(peer.greetings, out.digest);
+      const digest = bindToGreetings(peer.greetings, out.digest);
       const frame = encodeMessage({ type: 'end', commits: out.commits, satisfied, digest });
       effects.push({ do: 'send', frame });
     }
@@ -298,18 +304,21 @@ export class SyncSession {
     return effects;
   }
 
-  private stay({ peer, incoming }: Halves, { ours, theirs }: Compared): readonly SyncEffect[] {
+  private stay(
+    { peer, incoming }: Halves,
+    { ours, theirs }: VectorComparison,
+  ): readonly SyncEffect[] {
     const both = merged(ours, theirs);
-    this.live = new Live({ store: this.config.store, peer, out: this.out, incoming, both });
+    this.live = new FollowPhase({ store: this.config.store, peer, out: this.out, incoming, both });
     return [this.live.settled(this.outcome(null)), ...this.live.effects()];
   }
 
-  private acknowledged(incoming: Incoming): boolean {
+  private acknowledged(incoming: IncomingStream): boolean {
     if (this.receipt !== null) return true;
     return incoming.end?.satisfied === true && this.out.commits === 0;
   }
 
-  private remember({ peer, incoming }: Halves, compared: Compared): readonly SyncEffect[] {
+  private remember({ peer, incoming }: Halves, compared: VectorComparison): readonly SyncEffect[] {
     const heldBack = incoming.heldBack + (this.receipt?.heldBack ?? 0);
     if (compared.forks.length > 0 || heldBack > 0) return [];
     const checkpoint = checkpointOf(compared, peer);
@@ -328,7 +337,7 @@ export class SyncSession {
   private timeout(): readonly SyncEffect[] {
     const text = this.admitted ? 'no message for too long' : 'no greeting in time';
     const frame = encodeMessage({ type: 'error', code: 'timeout', text });
-    return [{ do: 'send', frame }, ...this.salvage(refusal('timeout', text, GO_ON))];
+    return [{ do: 'send', frame }, ...this.salvage(refusal('timeout', text, RESUME_HINT))];
   }
 
   /** Ends because the peer is gone, after storing everything that arrived complete. */
@@ -342,7 +351,7 @@ export class SyncSession {
 
   private whileEnding(event: SyncEvent): readonly SyncEffect[] {
     if (event.on === 'tookStrong' || event.on === 'strongFailed' || event.on === 'strongRead') {
-      this.strong.leave(event);
+      this.strong.settleAfterEnd(event);
       return this.whenIdle();
     }
     if (event.on !== 'ingested' && event.on !== 'kept' && event.on !== 'storeFailed') return [];
@@ -369,7 +378,10 @@ export class SyncSession {
     else incoming.stored();
   }
 
-  private peerHave({ ours, theirs }: Compared, error: WnError | null): readonly HaveEntry[] {
+  private peerHave(
+    { ours, theirs }: VectorComparison,
+    error: WnError | null,
+  ): readonly HaveEntry[] {
     if (this.live !== null) return this.live.peerHave;
     const took = error === null && this.opening.peer?.sending === true;
     return entriesOf(took ? merged(ours, theirs) : theirs);

@@ -13,7 +13,7 @@ import {
   type Succession,
 } from '../../core/model/successions.js';
 import type { StrongEvent, SyncEffect } from './effects.js';
-import { encodeMessage, RECOVERED_FROM, type MessageOf, type OfStrongLog } from './frames.js';
+import { encodeMessage, RECOVERED_FROM, type MessageOf, type StrongLogMessage } from './frames.js';
 import type { StrongExchange } from './store.js';
 
 /** Upper bound of the bytes that a RECORDS message adds. */
@@ -21,35 +21,35 @@ const OVERHEAD_BYTES = 32;
 
 export class StrongLogTransfer {
   /** The index that this side has sent; null before that. */
-  private told: number | null = null;
+  private announcedIndex: number | null = null;
   /** True if records arrived and the peer waits for the new index. */
-  private owesWord = false;
+  private owesIndex = false;
   /** The peer's last index; null before it was received. */
-  private theirs: number | null = null;
+  private peerIndex: number | null = null;
   /** The recoveries of the peer's group. */
   private successions: readonly Succession[] = [];
   /** Index up to which the peer is expected to send records. */
-  private promised = 0;
+  private expectedIndex = 0;
   /** True while a batch is being read or sent. The receiver answers with its new index. */
-  private handing = false;
+  private isSending = false;
   /** True if the peer stored nothing of the last batch. Then it gets no more. */
-  private inVain = false;
+  private isPeerStuck = false;
   /** True while the store reads, or stores records. */
   private reading = false;
-  private taking = false;
+  private isStoring = false;
   private readonly assembly = new RecordAssembly();
 
   constructor(private store: StrongExchange | undefined) {}
 
   /** Disables the exchange if the group was recovered and the peer's version doesn't support that. */
-  meet(version: number): void {
+  setPeerVersion(version: number): void {
     const isReadable = version >= RECOVERED_FROM || this.store?.successions().length === 0;
     if (!isReadable) this.store = undefined;
   }
 
   /** True while the store works for this part. */
   get busy(): boolean {
-    return this.taking || this.reading;
+    return this.isStoring || this.reading;
   }
 
   /**
@@ -58,8 +58,9 @@ export class StrongLogTransfer {
    */
   get done(): boolean {
     const ours = this.held() ?? 0;
-    const lacks = this.theirs !== null && this.theirs < this.toHand(ours) && !this.inVain;
-    return !this.handing && !lacks && !this.growing;
+    const lacks =
+      this.peerIndex !== null && this.peerIndex < this.sendLimit(ours) && !this.isPeerStuck;
+    return !this.isSending && !lacks && !this.expectsRecords;
   }
 
   /**
@@ -67,16 +68,16 @@ export class StrongLogTransfer {
    * Records count as expected even if another peer has brought them meanwhile, because this peer
    * still sends them.
    */
-  get growing(): boolean {
-    return this.taking || this.toHand(this.held() ?? 0) < this.promised;
+  get expectsRecords(): boolean {
+    return this.isStoring || this.sendLimit(this.held() ?? 0) < this.expectedIndex;
   }
 
   /**
-   * True if everything has arrived but the peer wasn't told yet. Until then it stays and can send
-   * chunks.
+   * True if all records have arrived but this side hasn't confirmed them yet. The peer stays
+   * connected until then, so the chunks that they refer to can still be requested.
    */
-  get keepsPeer(): boolean {
-    return this.owesWord && !this.growing;
+  get isPeerWaiting(): boolean {
+    return this.owesIndex && !this.expectsRecords;
   }
 
   /**
@@ -89,8 +90,8 @@ export class StrongLogTransfer {
     return counts === 'theirs' && index !== null ? Math.min(index, upTo) : index;
   }
 
-  private toHand(ours: number): number {
-    return Math.min(this.told ?? ours, ours);
+  private sendLimit(ours: number): number {
+    return Math.min(this.announcedIndex ?? ours, ours);
   }
 
   private agreement(): Agreement {
@@ -98,25 +99,25 @@ export class StrongLogTransfer {
   }
 
   /** Throws `invalid`. */
-  take(message: OfStrongLog): readonly SyncEffect[] {
+  take(message: StrongLogMessage): readonly SyncEffect[] {
     if (this.store === undefined) return [];
     if (message.type !== 'records') {
       this.successions = message.type === 'recovered' ? message.successions : [];
       const { upTo, counts } = this.agreement();
       const index = counts === 'ours' ? Math.min(message.index, upTo) : message.index;
-      this.inVain = this.handing && index <= (this.theirs ?? -1);
-      this.theirs = index;
+      this.isPeerStuck = this.isSending && index <= (this.peerIndex ?? -1);
+      this.peerIndex = index;
       // An index sent in answer to a batch is no promise of more records.
-      if (!this.handing) this.promised = Math.max(this.promised, index);
-      this.handing = false;
+      if (!this.isSending) this.expectedIndex = Math.max(this.expectedIndex, index);
+      this.isSending = false;
       return [];
     }
-    if (this.taking) throw new WnError('invalid', 'records out of turn');
+    if (this.isStoring) throw new WnError('invalid', 'records out of turn');
     const records = this.assembly.add(message);
     if (records === null) return [];
-    this.taking = records.length > 0;
-    if (!this.taking) this.recordBatch(0, 0);
-    return this.taking ? [{ do: 'takeStrong', after: message.after, records }] : [];
+    this.isStoring = records.length > 0;
+    if (!this.isStoring) this.recordBatch(0, 0);
+    return this.isStoring ? [{ do: 'takeStrong', after: message.after, records }] : [];
   }
 
   /** Throws errors caused by the peer, and contradictions with the log held here. */
@@ -140,19 +141,19 @@ export class StrongLogTransfer {
   }
 
   /** Handles results of the store after the session has ended. */
-  leave(event: StrongEvent): void {
+  settleAfterEnd(event: StrongEvent): void {
     if (event.on === 'strongRead') this.reading = false;
     else this.recordBatch(event.on === 'tookStrong' ? event.count : 0, 0);
   }
 
   /** Records the result of a batch: the number of new entries, and the index of the last one. */
   private recordBatch(count: number, upTo: number): void {
-    this.taking = false;
-    this.owesWord = true;
-    this.theirs = Math.max(this.theirs ?? 0, upTo);
+    this.isStoring = false;
+    this.owesIndex = true;
+    this.peerIndex = Math.max(this.peerIndex ?? 0, upTo);
     // Nothing was new, so there is no point in waiting for the expected records.
-    if (count === 0 && (this.held() ?? 0) <= (this.told ?? 0)) this.promised = 0;
-    this.told = null;
+    if (count === 0 && (this.held() ?? 0) <= (this.announcedIndex ?? 0)) this.expectedIndex = 0;
+    this.announcedIndex = null;
   }
 
   /**
@@ -164,9 +165,9 @@ export class StrongLogTransfer {
     const ours = this.held();
     if (index === null || ours === null) return [];
     const effects: SyncEffect[] = [];
-    if (this.told === null && !this.taking && !(isLacking && this.keepsPeer)) {
-      this.told = index;
-      this.owesWord = false;
+    if (this.announcedIndex === null && !this.isStoring && !(isLacking && this.isPeerWaiting)) {
+      this.announcedIndex = index;
+      this.owesIndex = false;
       const successions = this.store?.successions() ?? [];
       const message =
         successions.length === 0
@@ -174,11 +175,11 @@ export class StrongLogTransfer {
           : ({ type: 'recovered', index, successions } as const);
       effects.push({ do: 'send', frame: encodeMessage(message) });
     }
-    const { theirs } = this;
-    const upTo = isLive ? ours : this.toHand(ours);
-    if (theirs !== null && theirs < upTo && !this.handing && !this.inVain) {
-      this.handing = this.reading = true;
-      effects.push({ do: 'readStrong', after: theirs });
+    const { peerIndex } = this;
+    const upTo = isLive ? ours : this.sendLimit(ours);
+    if (peerIndex !== null && peerIndex < upTo && !this.isSending && !this.isPeerStuck) {
+      this.isSending = this.reading = true;
+      effects.push({ do: 'readStrong', after: peerIndex });
     }
     return effects;
   }

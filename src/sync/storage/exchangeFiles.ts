@@ -11,18 +11,18 @@ import { Keyring } from './keyring.js';
 import type { KnownSegment } from './memory.js';
 import { isSame, partsIn, spans, type ListedPart } from './names.js';
 import { publish } from './publish.js';
-import { readSegments, type OpenedSegment, type Read } from './reading.js';
+import { readSegments, type OpenedSegment, type SegmentReadResult } from './reading.js';
 import { SessionIntake } from '../intake.js';
 import type { SegmentHeader } from './segment.js';
 import { StorageSession, type StorageExchange } from './session.js';
-import { covered, survey } from './survey.js';
+import { coveredCommits, survey } from './survey.js';
 import type { StorageStore } from './writing.js';
 
 export type { StorageExchange };
 
 /** Numbers of files that couldn't be used, for messages. */
-export interface Troubles {
-  /** There before, and gone now. */
+export interface UnusableFiles {
+  /** Listed at an earlier exchange, and missing now. */
   readonly gone: number;
   /** Not whole yet, damaged or swapped. */
   readonly damaged: number;
@@ -36,10 +36,10 @@ export interface StorageOutcome extends Pick<
   SessionIntake,
   'added' | 'pending' | 'forks' | 'chunks' | 'rejected'
 > {
-  /** The storage's own, such as `unreachable`. What was done before it is kept. */
+  /** An error of the storage, such as `unreachable`. Progress before the error is kept. */
   readonly error: WnError | null;
   readonly sent: number;
-  readonly troubles: Troubles;
+  readonly troubles: UnusableFiles;
   /** The commits that the storage holds. */
   readonly have: readonly HaveEntry[];
 }
@@ -73,7 +73,7 @@ class Exchange {
       if (!session.isFault(fault)) throw fault;
       error = fault;
     }
-    const have = covered(session.memory.segments, session.given.store);
+    const have = coveredCommits(session.memory.segments, session.given.store);
     const { added, pending, forks, chunks, rejected } = this.intake;
     const taken = { added, pending, forks, chunks, rejected };
     return { ...taken, error, sent: this.sent, troubles, have };
@@ -87,7 +87,7 @@ class Exchange {
     await keyring.read(files);
     const listed = partsIn(files);
     const own = listed.filter(({ writer }) => writer === session.self);
-    // The memory may be lost or older than the storage.
+    // This copy's record of used segment numbers may be lost or outdated, so the list counts too.
     const next = Math.max(session.memory.next, ...own.map(({ last }) => last + 1));
     session.memory = { ...session.memory, next };
     await this.readNew(listed, mode !== 'push');
@@ -104,8 +104,8 @@ class Exchange {
     const found = survey(session.memory.segments, good, heldBy(store), clock.wallMs());
     troubles.gone = found.gone;
     session.memory = { ...session.memory, segments: found.known };
-    if (!isTaking) await this.look(found.unread);
-    // What was read may be what earlier segments have waited for.
+    if (!isTaking) await this.readHeaders(found.unread);
+    // Repeats, because new commits may complete segments that couldn't be stored before.
     for (let next = isTaking ? found.unread : []; next.length > 0;) {
       await this.take(next);
       const held = heldBy(store);
@@ -129,8 +129,10 @@ class Exchange {
     if (fault !== null) throw fault;
   }
 
-  /** Segments that were only looked at are read again when something is fetched. */
-  private async look(unread: readonly ListedPart[]): Promise<void> {
+  /**
+   * Records which commits these segments hold, without storing them. A later pull reads them again.
+   */
+  private async readHeaders(unread: readonly ListedPart[]): Promise<void> {
     const { session } = this;
     const fresh = unread.filter(
       (part) =>
@@ -143,7 +145,7 @@ class Exchange {
 
   /** Remembers what was read. `triedWith` gives `KnownSegment.tried`. */
   private async note(
-    read: readonly Read[],
+    read: readonly SegmentReadResult[],
     triedWith: (header: SegmentHeader) => string | undefined,
   ): Promise<void> {
     const { session, troubles } = this;

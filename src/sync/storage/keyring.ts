@@ -1,6 +1,9 @@
 /** The keys that this copy knows: reads them from the storage, and gives them to members. */
 import { toHex } from '../../core/bytes.js';
 import type { StoredFile } from '../../core/ports.js';
+import { ACT, hasActs } from '../../caps/acts.js';
+import type { DeviceId } from '../../core/model/ids.js';
+import type { Replica } from '../../repo/replica.js';
 import { currentKey, openKeys, sealKeys, withGiven, type StorageKey } from './keys.js';
 import { keyFilesIn, keysName } from './names.js';
 import type { StorageSession } from './session.js';
@@ -69,4 +72,15 @@ export class Keyring {
     const keys = this.session.memory.keys.map((each) => (each.key === key ? given : each));
     await this.session.keep({ keys });
   }
+}
+
+/**
+ * The devices and tickets for which the keys are sealed. Returns none before the genesis commit has
+ * arrived.
+ */
+export function readersOf({ authority, ports }: Replica): readonly DeviceId[] {
+  const nowMs = ports.clock.wallMs();
+  const mayRead = (device: DeviceId): boolean =>
+    authority.capsInForce(device, nowMs).some(({ cap }) => hasActs(cap.act, ACT.read));
+  return authority.genesis() === null ? [] : authority.allDevices().filter(mayRead);
 }

@@ -16,8 +16,8 @@ export interface KnownSegment extends SegmentRange {
   readonly spans: readonly CommitSpan[];
   readonly strong: StrongSpan | null;
   /**
-   * Set if not everything in it could be stored here: what was held at that time. It is read again
-   * once more is held.
+   * Set if some of its commits couldn't be stored here: identifies what this copy held then. The
+   * segment is read again once this copy holds more.
    */
   readonly tried?: string;
   /** The time at which it had disappeared from the storage. */
@@ -46,7 +46,7 @@ export const NOTHING_KNOWN: StorageMemory = {
   absent: [],
 };
 
-/** Doesn't wait for the disk. */
+/** A file whose loss costs only time, so writing it doesn't wait for the disk. */
 export function cacheFile(storage: Storage, path: Path): CacheFile {
   return {
     load: () => storage.read(path),

@@ -42,7 +42,7 @@ export function keysName(folder: string, writer: string): string {
   return `${folder}/${writer}/keys`;
 }
 
-/** Ignores other files, such as conflicted copies that a carrier made. */
+/** Ignores other files, such as conflicted copies that a service like Dropbox made. */
 export function partsIn(files: readonly StoredFile[]): readonly ListedPart[] {
   return files.flatMap(({ name, size, tag }) => {
     const [, , writer, first, last] = SEGMENT.exec(name) ?? [];

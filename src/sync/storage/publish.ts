@@ -1,4 +1,7 @@
-/** Writes this copy's segments: what the storage lacks, and merged ones in the place of many. */
+/**
+ * Writes this copy's segments: what the storage lacks, and merged segments that replace many small
+ * ones.
+ */
 import { toHex, utf8 } from '../../core/bytes.js';
 import { hash } from '../../core/model/crypto.js';
 import { STORED_BATCH_BYTES } from '../../core/limits.js';
@@ -7,7 +10,7 @@ import type { KnownSegment } from './memory.js';
 import { isSame, spans, type ListedPart, type SegmentRange } from './names.js';
 import { sealSegment, type Segment } from './segment.js';
 import type { StorageSession } from './session.js';
-import { covered, coveredStrong } from './survey.js';
+import { coveredCommits, coveredStrong } from './survey.js';
 import { mergeSegments, partsToMerge, segmentsBeyond, type StorageStore } from './writing.js';
 
 /** Returns the number of commits that were stored. `listed` are this copy's files. */
@@ -37,7 +40,7 @@ class Publisher {
     const { memory, given } = this.session;
     const branch = branchOf(given.store);
     const lacking = {
-      have: covered(memory.segments, given.store),
+      have: coveredCommits(memory.segments, given.store),
       strong: coveredStrong(memory.segments, branch),
       absent: memory.absent,
     };

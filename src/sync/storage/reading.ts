@@ -7,7 +7,7 @@ import type { Deflate, FileStorage } from '../../core/ports.js';
 import { decodeMessage } from '../session/frames.js';
 import type { ListedPart } from './names.js';
 import { openSegment, type Segment, type SegmentHeader, type TimedFrame } from './segment.js';
-import { type SessionIntake, Parts } from '../intake.js';
+import { type SessionIntake, PartialMessages } from '../intake.js';
 import { groupBy } from '../../core/collections.js';
 
 /** `missing` if the storage lists the file but doesn't have it yet. */
@@ -28,8 +28,11 @@ export async function fetchSegment(
   }
 }
 
-/** What became of a segment. */
-export type Read = readonly [ListedPart, SegmentHeader | Exclude<OpenedSegment, Segment>];
+/** A listed segment and the result of reading it. */
+export type SegmentReadResult = readonly [
+  ListedPart,
+  SegmentHeader | Exclude<OpenedSegment, Segment>,
+];
 
 /**
  * Stores the content of these segments, which are in the order of their numbers. Fetches the next
@@ -39,10 +42,10 @@ export async function readSegments(
   parts: readonly ListedPart[],
   fetch: (part: ListedPart) => Promise<OpenedSegment>,
   intake: SessionIntake,
-): Promise<{ readonly read: readonly Read[]; readonly fault: Error | null }> {
-  const read: Read[] = [];
+): Promise<{ readonly read: readonly SegmentReadResult[]; readonly fault: Error | null }> {
+  const read: SegmentReadResult[] = [];
   const lanes = [...groupBy(parts, ({ writer }) => writer).values()].map((own): Lane => {
-    return { next: null, frames: framesOf(own, fetch, read), parts: new Parts() };
+    return { next: null, frames: framesOf(own, fetch, read), parts: new PartialMessages() };
   });
   let fault: Error | null = null;
   const goOn = async (...moving: readonly Lane[]): Promise<void> => {
@@ -71,7 +74,7 @@ export async function readSegments(
 interface Lane {
   next: TimedFrame | null;
   readonly frames: AsyncGenerator<TimedFrame, void, undefined>;
-  readonly parts: Parts;
+  readonly parts: PartialMessages;
 }
 
 async function advance(lane: Lane): Promise<void> {
@@ -82,14 +85,14 @@ async function advance(lane: Lane): Promise<void> {
 async function* framesOf(
   parts: readonly ListedPart[],
   fetch: (part: ListedPart) => Promise<OpenedSegment>,
-  read: Read[],
+  read: SegmentReadResult[],
 ): AsyncGenerator<TimedFrame, void, undefined> {
   let ahead: Promise<OpenedSegment> | null = null;
   for (const [at, part] of parts.entries()) {
     const opened = await (ahead ?? fetch(part));
     const following = parts[at + 1];
     ahead = following === undefined ? null : fetch(following);
-    // An error is thrown when its segment's turn comes, or with that of another writer.
+    // Prevents an unhandled rejection. The error is thrown later, when the segment is awaited.
     ahead?.catch(() => undefined);
     if (typeof opened === 'string') {
       read.push([part, opened]);
@@ -103,7 +106,7 @@ async function* framesOf(
 
 const FAULTS_OF_WRITER: ReadonlySet<string> = new Set(['invalid', 'damage', 'unknown_format']);
 
-/** A member's program may be newer, or lie. What it wrote then is left out. */
+/** Skips frames that can't be used, because a newer or dishonest program of a member wrote them. */
 async function take({ parts }: Lane, frame: Uint8Array, intake: SessionIntake): Promise<void> {
   try {
     const message = decodeMessage(frame);

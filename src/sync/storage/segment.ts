@@ -1,6 +1,6 @@
 /**
- * A segment: commits and chunks in one sealed file, for all members. The key is used once, and the
- * name is part of it. So a file under another name can't be opened.
+ * A segment: commits and chunks in one sealed file, for all members. Each file has a key of its
+ * own, derived from the file's name. So a file under another name can't be opened.
  *
  *   file   = "wn-seg1\n" key id (8) random (24) ciphertext tag (16)      ChaCha20-Poly1305, nonce 0
  *   key id = first 8 bytes of H("wn/storage-key-id/1", key)

@@ -27,7 +27,7 @@ export interface StorageExchange {
   readonly seed: () => Promise<Uint8Array>;
   readonly signer: () => Promise<Signer>;
   readonly memory: StorageMemory;
-  /** Stores what is known now, so that an interrupted exchange goes on where it was. */
+  /** Stores what is known now, so that an interrupted exchange can resume. */
   readonly keep: (memory: StorageMemory) => Promise<void>;
   /** Keeps this copy's newest segments. */
   readonly own: CacheFile;
@@ -84,7 +84,7 @@ export class StorageSession {
     );
   }
 
-  /** The same for a segment that this copy wrote. */
+  /** Fetches a segment that this copy wrote, from the local cache if it is there. */
   async fetchOwn(part: SegmentRange): Promise<OpenedSegment> {
     const name = this.nameOf(part);
     const bytes = await this.own.get(name);

@@ -58,7 +58,7 @@ export function survey(
     }
   }
   const others = known.filter((segment) => !parts.some((part) => spans(part, segment)));
-  // Nothing of before is there: the storage was emptied, or is another one.
+  // No known segment is left: the storage was emptied, or the address leads to another one.
   const isNew = kept.length === 0 && others.length > 0;
   const gone = others.map((segment) => ({ ...segment, goneMs: segment.goneMs ?? nowMs }));
   const recent = gone.filter(({ goneMs }) => nowMs - goneMs < STORED_FILE_GONE_MS);
@@ -92,13 +92,13 @@ export function contentOf(
   const after = Math.min(...strong.map((each) => each.after));
   const upTo = Math.max(...strong.map((each) => each.upTo));
   return {
-    spans: joined(segments.flatMap(({ spans }) => spans)),
+    spans: joinSpans(segments.flatMap(({ spans }) => spans)),
     strong: strong[0] === undefined ? null : { branch: strong[0].branch, after, upTo },
   };
 }
 
 /** Joins spans of one log that overlap or touch. */
-export function joined(all: readonly CommitSpan[]): readonly CommitSpan[] {
+export function joinSpans(all: readonly CommitSpan[]): readonly CommitSpan[] {
   const sorted = [...all].sort((a, b) => {
     const [logA, logB] = [a.dev + a.epoch, b.dev + b.epoch];
     return logA < logB ? -1 : logA > logB ? 1 : a.from - b.from;
@@ -115,13 +115,13 @@ export function joined(all: readonly CommitSpan[]): readonly CommitSpan[] {
 }
 
 /** The commits of each log that the storage holds from its beginning on without a gap. */
-export function covered(
+export function coveredCommits(
   known: readonly KnownSegment[],
   store: Pick<SyncReads, 'headsAt'>,
 ): readonly HaveEntry[] {
   const seen = new Set<LogId>();
   const entries: HaveEntry[] = [];
-  for (const { dev, epoch, from, to } of joined(known.flatMap((segment) => segment.spans))) {
+  for (const { dev, epoch, from, to } of joinSpans(known.flatMap((segment) => segment.spans))) {
     const log = logId(dev, epoch);
     if (seen.has(log)) continue;
     seen.add(log);

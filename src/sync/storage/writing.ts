@@ -11,7 +11,7 @@ import { packBlobs, packRuns } from '../session/pack.js';
 import { strongFrames } from '../session/strong.js';
 import type { HaveEntry, SyncStore } from '../session/store.js';
 import type { Segment, CommitSpan, StrongSpan, TimedFrame } from './segment.js';
-import { joined, contentOf } from './survey.js';
+import { joinSpans, contentOf } from './survey.js';
 
 export interface StorageStore extends SyncStore {
   since(have: readonly HaveEntry[]): Iterable<TimedRun>;
@@ -116,7 +116,7 @@ class Draft {
 
   finish(absent: readonly string[]): Segment {
     const { frames, strong } = this;
-    const spans = joined(this.spans);
+    const spans = joinSpans(this.spans);
     [this.frames, this.spans, this.strong, this.bytes] = [[], [], null, 0];
     return { frames, spans, strong, absent };
   }

@@ -24,7 +24,7 @@ import type {
   Request,
   SignedRequest,
 } from '../../../src/consensus/strong/types.js';
-import { joinedChannels } from '../../../src/sync/path.js';
+import { joinedChannels } from '../../../src/sync/inProcess.js';
 import { seededRng, settle, TestClock } from '../../sync/channels.js';
 import {
   A,

@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import {
   announcementOf,
   lanKey,
-  lanVeilKey,
+  lanHandshakeKey,
   recognise,
 } from '../../../src/sync/lan/announcement.js';
 import { SimRng } from '../../sim/random.js';
@@ -41,8 +41,8 @@ describe('announcements', () => {
     for (const secret of [B, Buffer.from(KEY).toString('hex')]) {
       assert.ok(!text.includes(secret.slice(0, 16)));
     }
-    assert.notDeepEqual(lanVeilKey(KEY, B), lanVeilKey(KEY, C));
-    assert.notDeepEqual(lanVeilKey(KEY, B), lanVeilKey(OTHER, B));
+    assert.notDeepEqual(lanHandshakeKey(KEY, B), lanHandshakeKey(KEY, C));
+    assert.notDeepEqual(lanHandshakeKey(KEY, B), lanHandshakeKey(OTHER, B));
   });
 
   it('with one character changed, or another port, are nobody that is known', () => {

@@ -11,9 +11,9 @@ import type { LocalNetwork, Sighting } from '../../../src/core/ports.js';
 import { announcementOf, lanKey } from '../../../src/sync/lan/announcement.js';
 import {
   LanSightings,
-  lookAround,
-  type Around,
-  type LookingFor,
+  searchLan,
+  type LanSearchResult,
+  type LanQuery,
 } from '../../../src/sync/lan/browse.js';
 import { SimClock } from '../../sim/clock.js';
 import { SimLan } from '../../sim/lan.js';
@@ -44,15 +44,15 @@ describe('a look around', () => {
 
   /** Runs a search. Returns its result and duration. */
   async function look(
-    looking: Partial<LookingFor> = {},
+    looking: Partial<LanQuery> = {},
     signal?: AbortSignal,
-  ): Promise<Around & { readonly ms: number }> {
-    const all = { key: KEY, members: [desk, lap], wanted: null, patient: false, ...looking };
+  ): Promise<LanSearchResult & { readonly ms: number }> {
+    const all = { key: KEY, members: [desk, lap], wanted: null, waitsFullTime: false, ...looking };
     const startMs = clock.monotonicMs();
-    let around: Around | null = null;
-    void lookAround(at('192.0.2.1'), clock, all, signal).then((found) => (around = found));
+    let around: LanSearchResult | null = null;
+    void searchLan(at('192.0.2.1'), clock, all, signal).then((found) => (around = found));
     await clock.runUntil(() => around !== null);
-    return { ...(around as unknown as Around), ms: clock.monotonicMs() - startMs };
+    return { ...(around as unknown as LanSearchResult), ms: clock.monotonicMs() - startMs };
   }
 
   it('ends at once when every member was seen', async () => {
@@ -60,8 +60,8 @@ describe('a look around', () => {
     await announce(lap, '192.0.2.3');
     const { neighbours, ms } = await look();
     assert.deepEqual(neighbours, [
-      { device: desk, places: [{ host: '192.0.2.2', port: 4_000 }] },
-      { device: lap, places: [{ host: '192.0.2.3', port: 4_000 }] },
+      { device: desk, endpoints: [{ host: '192.0.2.2', port: 4_000 }] },
+      { device: lap, endpoints: [{ host: '192.0.2.3', port: 4_000 }] },
     ]);
     assert.ok(ms < 100, `${ms} ms`);
   });
@@ -97,7 +97,7 @@ describe('a look around', () => {
       [desk],
     );
     assert.ok(found.ms < 100);
-    const patient = await look({ wanted: desk, patient: true });
+    const patient = await look({ wanted: desk, waitsFullTime: true });
     assert.ok(patient.ms >= LAN_QUIET_MS);
   });
 
@@ -109,14 +109,19 @@ describe('a look around', () => {
       announce: () => Promise.reject(new Error('none')),
       browse: () => Promise.reject(new Error('none')),
     };
-    const looking = { key: KEY, members: [], wanted: null, patient: false };
-    await assert.rejects(lookAround(broken, clock, looking), /none/);
+    const looking = { key: KEY, members: [], wanted: null, waitsFullTime: false };
+    await assert.rejects(searchLan(broken, clock, looking), /none/);
     await clock.runUntilIdle();
     assert.equal(clock.monotonicMs(), 50, 'no timer is left');
   });
 
   it('keeps nothing of strangers, and counts members that are not known', () => {
-    const seen = new LanSightings({ key: KEY, members: [desk], wanted: null, patient: false });
+    const seen = new LanSightings({
+      key: KEY,
+      members: [desk],
+      wanted: null,
+      waitsFullTime: false,
+    });
     const other = lanKey(Buffer.from('another'));
     assert.equal(seen.handleSighting(sighting(desk, 4_000, '192.0.2.9', other)), false);
     assert.equal(seen.handleSighting(sighting(own)), false);
@@ -127,7 +132,7 @@ describe('a look around', () => {
 
 describe('bounds of a look', () => {
   const many = devices(100);
-  const looking = { key: KEY, members: many, wanted: null, patient: false };
+  const looking = { key: KEY, members: many, wanted: null, waitsFullTime: false };
 
   it('of a hundred peers 32 are used, and the rest is told', () => {
     const look = new LanSightings(looking);
@@ -144,12 +149,12 @@ describe('bounds of a look', () => {
     assert.equal(look.result.left, 1);
   });
 
-  it('one member that announces itself a hundred times is one, in 32 places', () => {
+  it('one member that announces itself a hundred times is one, at 32 addresses', () => {
     const look = new LanSightings(looking);
     for (let port = 1; port <= 100; port++) look.handleSighting(sighting(many[0] ?? '', port));
     const { neighbours, used, left } = look.result;
     assert.deepEqual([neighbours.length, used, left], [1, PEERS_MAX, 68]);
-    assert.equal(neighbours[0]?.places.length, PEERS_MAX);
+    assert.equal(neighbours[0]?.endpoints.length, PEERS_MAX);
   });
 
   it('what is repeated counts once, and costs nothing', () => {

@@ -5,15 +5,15 @@ import { hash } from '../../../src/core/model/crypto.js';
 import { WnError } from '../../../src/core/errors.js';
 import { MAILBOX_ITEM_BYTES_MIN, MAILBOX_KEPT_MS } from '../../../src/core/limits.js';
 import { readBundle } from '../../../src/sync/bundle.js';
-import { Boxes, type MailAnswer, type MailRequest } from '../../../src/sync/relay/boxes.js';
+import { MailboxStore, type MailAnswer, type MailRequest } from '../../../src/sync/relay/boxes.js';
 import { collect } from '../../../src/sync/relay/collect.js';
 import {
   deposit,
-  gather,
-  NOTHING_LEFT,
+  bundleBeyond,
+  NOTHING_DEPOSITED,
   type SenderMemory,
 } from '../../../src/sync/relay/deposit.js';
-import type { OpenMailbox, OwnEnd } from '../../../src/sync/relay/mailClient.js';
+import type { OpenMailbox, MailboxEnd } from '../../../src/sync/relay/mailClient.js';
 import { mailboxOf, seal } from '../../../src/sync/relay/seal.js';
 import { SimDisk } from '../../sim/disk.js';
 import { Seeded, SimRng } from '../../sim/random.js';
@@ -29,7 +29,7 @@ describe('mail for a device that is away', () => {
   const rng = new SimRng(3);
   let desk: MemoryStore;
   let lap: MemoryStore;
-  let boxes: Boxes;
+  let boxes: MailboxStore;
   let memory: SenderMemory;
   let nowMs: number;
   /** Number of requests that the relay answers before the connection breaks. */
@@ -41,7 +41,7 @@ describe('mail for a device that is away', () => {
   const useless = { desk: new Map<string, string>(), lap: new Map<string, string>() };
 
   const newRelay = (): void => {
-    boxes = new Boxes(new SimDisk({ random: new Seeded(1) }).open(), rng);
+    boxes = new MailboxStore(new SimDisk({ random: new Seeded(1) }).open(), rng);
   };
   beforeEach(() => {
     const [a, b] = workspaceOf(['desk', 'lap']);
@@ -49,12 +49,12 @@ describe('mail for a device that is away', () => {
     [desk, lap] = [a, b];
     lap.commit();
     newRelay();
-    memory = { known: [], left: NOTHING_LEFT };
+    memory = { known: [], left: NOTHING_DEPOSITED };
     [nowMs, answers, isCutBehindPut, fetched] = [0, Infinity, false, 0];
     for (const ids of Object.values(useless)) ids.clear();
   });
 
-  function endOf(name: 'desk' | 'lap'): OwnEnd {
+  function endOf(name: 'desk' | 'lap'): MailboxEnd {
     const mailbox = mailboxOf(seedOf(name), lap.device, desk.device, lap.workspace);
     assert.ok(mailbox);
     const ask = async (request: MailRequest): Promise<MailAnswer> => {
@@ -90,7 +90,7 @@ describe('mail for a device that is away', () => {
   const leave = (): Promise<boolean> =>
     deposit(endOf('lap'), memory, {
       have: lap.have(),
-      bundle: (since) => gather(lap, since),
+      bundle: (since) => bundleBeyond(lap, since),
       keep: async (now) => void (memory = now),
       nowMs,
       rng,
@@ -162,7 +162,7 @@ describe('mail for a device that is away', () => {
     desk.commit();
     assert.equal(await take(), 0);
     assert.equal(fetched, 0, 'what this device writes itself makes it no better');
-    await readBundle(Readable.from([await gather(copy, [])]), desk);
+    await readBundle(Readable.from([await bundleBeyond(copy, [])]), desk);
     assert.equal(await take(), 1, 'what it builds on has come otherwise');
   });
 

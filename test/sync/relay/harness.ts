@@ -4,7 +4,7 @@ import { fromHex } from '../../../src/core/bytes.js';
 import { signerFromSeed, type Signer } from '../../../src/core/model/crypto.js';
 import type { HubEffect, HubEvent, LogEntry } from '../../../src/sync/relay/connection.js';
 import { RelayHub } from '../../../src/sync/relay/hub.js';
-import { listenerName, prove, type Channel } from '../../../src/sync/relay/proof.js';
+import { listenerName, prove, type ChannelBinding } from '../../../src/sync/relay/proof.js';
 import { encodeRecord, KIND, RELAY_MAGIC } from '../../../src/sync/relay/wire.js';
 import { SimRng } from '../../sim/random.js';
 import { decodeHead, HEAD_BYTES, type StreamRecord } from '../../../src/core/recordStream.js';
@@ -97,7 +97,7 @@ export class Client {
     return record?.body ?? new Uint8Array();
   }
 
-  greet(): Channel {
+  greet(): ChannelBinding {
     this.send(RELAY_MAGIC);
     const body = this.expect(KIND.challenge);
     return { nonce: body.subarray(1), exporter: body[0] === 1 ? this.exporter : null };

@@ -13,7 +13,7 @@ import {
   exchangePublicOf,
   exchangeSecret,
 } from '../../../src/core/model/crypto.js';
-import { Boxes, type MailAnswer } from '../../../src/sync/relay/boxes.js';
+import { MailboxStore, type MailAnswer } from '../../../src/sync/relay/boxes.js';
 import { boxId, prove } from '../../../src/sync/relay/proof.js';
 import { mailboxOf, PART_BYTES_MAX, seal, unseal } from '../../../src/sync/relay/seal.js';
 import { encodeRecord, KIND, NO } from '../../../src/sync/relay/wire.js';
@@ -83,10 +83,10 @@ describe('a sealed item', () => {
 
 describe('the boxes of a relay', () => {
   let storage: SimStorage;
-  let boxes: Boxes;
+  let boxes: MailboxStore;
   beforeEach(() => {
     storage = new SimDisk({ random: new Seeded(1) }).open();
-    boxes = new Boxes(storage, new SimRng(1));
+    boxes = new MailboxStore(storage, new SimRng(1));
   });
   const put = (bytes: number, nowMs = 0, box = BOX): Promise<MailAnswer> =>
     boxes.answer(box, { type: 'put', bytes: new Uint8Array(bytes) }, nowMs);
@@ -108,7 +108,7 @@ describe('the boxes of a relay', () => {
   });
 
   it('have a bound together', async () => {
-    boxes = new Boxes(storage, new SimRng(1), 10);
+    boxes = new MailboxStore(storage, new SimRng(1), 10);
     assert.equal((await put(6)).type, 'stored');
     assert.equal((await put(6, 0, 'dd'.repeat(32))).type, 'full');
     await boxes.answer(BOX, { type: 'ack', item: (await items())[0]?.id ?? '' }, 0);
@@ -118,7 +118,7 @@ describe('the boxes of a relay', () => {
   it('keep items for so long, across a restart, oldest first', async () => {
     await put(5, 1_000);
     await put(6, 2_000);
-    boxes = new Boxes(storage, new SimRng(2));
+    boxes = new MailboxStore(storage, new SimRng(2));
     await boxes.open();
     assert.deepEqual(
       (await items()).map(({ bytes }) => bytes),

@@ -11,7 +11,7 @@ import {
   MAILBOX_ITEM_BYTES_MAX,
   RELAY_SESSIONS_PER_KEY_MAX,
 } from '../../../src/core/limits.js';
-import { listen, nextOffer, reach } from '../../../src/sync/relay/client.js';
+import { listen, nextOffer, callListener } from '../../../src/sync/relay/client.js';
 import { openMailbox } from '../../../src/sync/relay/mailClient.js';
 import { listenerName } from '../../../src/sync/relay/proof.js';
 import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
@@ -76,14 +76,15 @@ describe('wn relay, filled up', function () {
     const caller = signerFromSeed(randomBytes(32));
     const calls = Array.from({ length: RELAY_SESSIONS_PER_KEY_MAX + 1 }, async () => {
       const greeted = await call();
-      void reach(greeted, caller, listenerName(own.publicKey)).catch(() => undefined);
+      void callListener(greeted, caller, listenerName(own.publicKey)).catch(() => undefined);
       return greeted;
     });
-    for (let at = 0; at < RELAY_SESSIONS_PER_KEY_MAX; at++) await nextOffer(listener.line);
+    for (let at = 0; at < RELAY_SESSIONS_PER_KEY_MAX; at++) await nextOffer(listener.connection);
     await told(/"why":"sessions of a key"/);
     const most = descriptorsOf(pid);
     const text = await honest.finish();
-    for (const { line } of [mail, listener, ...(await Promise.all(calls))]) line.close();
+    for (const { connection } of [mail, listener, ...(await Promise.all(calls))])
+      connection.close();
     await eventually('as many descriptors as before', () => descriptorsOf(pid) <= before + 2);
 
     const peak = peakOf(pid);

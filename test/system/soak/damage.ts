@@ -11,7 +11,7 @@ import { WnError } from '../../../src/core/errors.js';
 import type { CommitId } from '../../../src/core/model/ids.js';
 import { fsck, gc, repairFrom, type Check } from '../../../src/repo/upkeep/checkAndRepair.js';
 import { Replica, type ReplicaPorts } from '../../../src/repo/replica.js';
-import { syncStores } from '../../../src/sync/path.js';
+import { syncStores } from '../../../src/sync/inProcess.js';
 import { ReplicaStore } from '../../../src/sync/replicaStore.js';
 import { WorkCopy } from '../../../src/tree/commit/workCopy.js';
 import { commitsIn } from './field.js';

@@ -21,15 +21,15 @@ import type { HostPort } from '../../../node/net/tcp.js';
 import type { StorageAddress } from '../../../node/storage/openFileStorage.js';
 import { repositoryAt } from '../../workspace/location.js';
 import { gitAddress, isGit, s3Address } from './storageAddress.js';
-import type { SshPlace } from '../../../node/ssh/systemSsh.js';
-import type { RelayPlace } from '../../../node/relay/relayLine.js';
+import type { SshLocation } from '../../../node/ssh/systemSsh.js';
+import type { RelayLocation } from '../../../node/relay/relaySocket.js';
 
 export interface PathAddress {
   readonly kind: 'path';
   readonly folder: string;
 }
 
-export interface SshAddress extends SshPlace {
+export interface SshAddress extends SshLocation {
   readonly kind: 'ssh';
 }
 
@@ -43,7 +43,7 @@ export interface WnAddress {
 }
 
 /** A device behind a relay. */
-export interface RelayAddress extends RelayPlace {
+export interface RelayAddress extends RelayLocation {
   readonly kind: 'relay';
   readonly device: DeviceId;
   /** Null for the workspace of the current repository. */
@@ -79,14 +79,14 @@ const LAN = /^mdns:(z[1-9A-Za-z]+)?$/;
 const SCP_LIKE = /^(?:([^@/:]*)@)?(\[[^\]/]*\]|[^:/[\]]*):(.+)$/;
 
 /** Lists the ranges, because `\p{Cc}` makes V8 load Unicode's tables, which takes milliseconds. */
-export function holdsControls(text: string): boolean {
+export function hasControlCharacters(text: string): boolean {
   // eslint-disable-next-line no-control-regex -- control characters are what it looks for
   return /[\u0000-\u001f\u007f-\u009f]/.test(text);
 }
 
 /** Throws `usage`. Resolves relative folders against `cwd`. */
 export function parseAddress(text: string, cwd: string): Address {
-  if (text === '' || OPTION_LIKE.test(text) || holdsControls(text)) throw badAddress(text);
+  if (text === '' || OPTION_LIKE.test(text) || hasControlCharacters(text)) throw badAddress(text);
   if (/^file:/i.test(text)) return fileAddress(text, cwd);
   if (/^wn:\/\//i.test(text)) return wnAddress(text, WN_URL.exec(`wn${text.slice(2)}`));
   if (/^wn\+relay(s|\+wss?)?:\/\//i.test(text)) return relayAddress(text);
@@ -110,7 +110,7 @@ export function parseAddress(text: string, cwd: string): Address {
   }
   const [, user, host, path] = SCP_LIKE.exec(text) ?? [];
   if (host === undefined || path === undefined) throw badAddress(text);
-  return orGit(checked(text, user, host, undefined, path));
+  return orGit(checkedSshAddress(text, user, host, undefined, path));
 }
 
 /** For callers that can use one kind only. Null for other kinds. Throws as `parseAddress` does. */
@@ -175,13 +175,13 @@ function sshAddress(text: string, parts: RegExpExecArray | null): SshAddress {
   if (host === undefined || path === undefined) throw badAddress(text);
   // `ssh://host/~/notes` is in the home folder there, as in Git.
   const plain = partOf(text, () => decodeURIComponent(path));
-  return checked(text, user, host, port, plain.replace(/^\/(?=~)/, ''));
+  return checkedSshAddress(text, user, host, port, plain.replace(/^\/(?=~)/, ''));
 }
 
 /** `wn://DEVICE@host:port/WORKSPACE`. The device's key is part of the address. */
 function wnAddress(text: string, parts: RegExpExecArray | null): WnAddress {
   const [, device = '', host = '', port = '', workspace = ''] = parts ?? [];
-  const { host: name } = checked(text, undefined, host, port, '/');
+  const { host: name } = checkedSshAddress(text, undefined, host, port, '/');
   return partOf(text, () => {
     const ids = { device: parseDevice(`did:key:${device}`), workspace: parseId(workspace) };
     return { kind: 'wn', host: name, port: Number(port), ...ids };
@@ -190,14 +190,14 @@ function wnAddress(text: string, parts: RegExpExecArray | null): WnAddress {
 
 export function showWnAddress({ host, port, device, workspace }: WnAddress): string {
   const id = showDevice(device).replace('did:key:', '');
-  return `wn://${id}@${showPlace({ host, port })}/${showId(workspace)}`;
+  return `wn://${id}@${showHostPort({ host, port })}/${showId(workspace)}`;
 }
 
 /**
  * Parses `wn+relay://host[:port]`. The other schemes are `wn+relays://` with TLS, `wn+relay+ws://`
  * and `wn+relay+wss://` in a WebSocket. Throws `usage`.
  */
-export function parseRelayPlace(text: string): RelayPlace {
+export function parseRelayLocation(text: string): RelayLocation {
   const { place, rest } = relayParts(text);
   if (rest !== '') throw badAddress(text);
   return place;
@@ -233,33 +233,33 @@ export function showLanAddress(device: DeviceId): string {
   return `mdns:${showDevice(device).replace('did:key:', '')}`;
 }
 
-function relayParts(text: string): { readonly place: RelayPlace; readonly rest: string } {
+function relayParts(text: string): { readonly place: RelayLocation; readonly rest: string } {
   const [, way = '', host = '', given, rest = ''] =
     RELAY_URL.exec(text.replace(/^[^:]*/, lower)) ?? [];
   const tls = way.endsWith('s') && way !== '+ws';
   const webSocket = way.startsWith('+');
-  const { host: name, port } = checked(text, undefined, host, given, '/');
+  const { host: name, port } = checkedSshAddress(text, undefined, host, given, '/');
   return { place: { tls, webSocket, host: name, port: port ?? (tls ? 443 : 80) }, rest };
 }
 
 const lower = (scheme: string): string => scheme.toLowerCase();
 
-export function showRelayPlace({ tls, webSocket, host, port }: RelayPlace): string {
+export function showRelayLocation({ tls, webSocket, host, port }: RelayLocation): string {
   const way = webSocket ? (tls ? '+wss' : '+ws') : tls ? 's' : '';
-  return `wn+relay${way}://${showPlace({ host, port })}`;
+  return `wn+relay${way}://${showHostPort({ host, port })}`;
 }
 
 export function showRelayAddress(address: RelayAddress): string {
   const device = showDevice(address.device).replace('did:key:', '');
-  const place = `${showRelayPlace(address)}/${device}`;
+  const place = `${showRelayLocation(address)}/${device}`;
   return address.workspace === null ? place : `${place}/${showId(address.workspace)}`;
 }
 
 /** `host:port`, with brackets around an IPv6 address. */
-export const showPlace = ({ host, port }: HostPort): string =>
+export const showHostPort = ({ host, port }: HostPort): string =>
   `${host.includes(':') ? `[${host}]` : host}:${port}`;
 
-function checked(
+function checkedSshAddress(
   text: string,
   user: string | undefined,
   host: string,
@@ -273,7 +273,7 @@ function checked(
     (inBrackets ? IP6.test(name) : HOST.test(name)) &&
     (port === undefined || (Number(port) > 0 && Number(port) < 65_536)) &&
     !path.startsWith('-') &&
-    !holdsControls(path);
+    !hasControlCharacters(path);
   if (!good) throw badAddress(text);
   return {
     kind: 'ssh',
@@ -294,36 +294,36 @@ export function showAddress(text: string, cwd: string): string {
 }
 
 /** Adds the workspace to an anchor's address as `wn anchor` prints it. */
-export function inAnchor(url: string, workspace: WorkspaceId): string {
+export function withWorkspace(url: string, workspace: WorkspaceId): string {
   return /^wn:\/\/[^/]+\/?$/i.test(url) ? `${url.replace(/\/$/, '')}/${showId(workspace)}` : url;
 }
 
 /** The addresses at which others can fetch a workspace. Throws `usage`. */
-export function showPlaces(
+export function showFetchAddresses(
   via: readonly string[] | undefined,
   workspace: WorkspaceId,
   cwd: string,
 ): readonly string[] {
-  return (via ?? []).map((url) => showAddress(inAnchor(url, workspace), cwd));
+  return (via ?? []).map((url) => showAddress(withWorkspace(url, workspace), cwd));
 }
 
 /** A hint for anchors without a public name. */
-export const NAME_ANCHOR =
+export const ANCHOR_ADDRESS_HINT =
   'for an anchor, write the address that others can reach into its anchor.json (HOST:PORT)';
 
 /**
  * True for `[::]` and `0.0.0.0`. Others can't call these, because they mean every address of a
  * machine.
  */
-export function isEverywhere(url: string): boolean {
+export function isWildcardAddress(url: string): boolean {
   return /^[^/]+:\/\/([^@/]*@)?(\[[0:.]+\]|[0.]+)(:\d+)?(\/|$)/.test(url);
 }
 
 /** Throws `usage` if others can't call this address. */
 export function checkCallable(url: string): void {
-  if (!isEverywhere(url)) return;
+  if (!isWildcardAddress(url)) return;
   throw new WnError('usage', `others can’t reach this address: ${url}`, {
-    hint: `nothing was changed; give the name or the IP address of the machine; ${NAME_ANCHOR}`,
+    hint: `nothing was changed; give the name or the IP address of the machine; ${ANCHOR_ADDRESS_HINT}`,
   });
 }
 

@@ -8,14 +8,20 @@ import { assert, WnError } from '../../../core/errors.js';
 import { LOGIN_MS, RELAY_ANSWER_MS, RELAY_GREETING_MS } from '../../../core/limits.js';
 import type { Connection } from '../../../node/net/connection.js';
 import type { Network } from '../../../node/world/network.js';
-import type { RelayPlace, SocketLine } from '../../../node/relay/relayLine.js';
-import { secureLine } from '../../../node/ssh/secureSsh.js';
+import type { RelayLocation, RelaySocket } from '../../../node/relay/relaySocket.js';
+import { secureConnection } from '../../../node/ssh/secureSsh.js';
 import type { DialOptions } from '../../../node/net/tcp.js';
 import { wrapTlsPsk } from '../../../node/relay/tlsPsk.js';
 import type { Config } from '../../../repo/config/settings.js';
-import { greet, isNoRelay, reach, refused, type GreetedLine } from '../../../sync/relay/client.js';
-import { callerKey, listenerKey, listenerName, veilKey } from '../../../sync/relay/proof.js';
-import { showRelayPlace, type RelayAddress } from './address.js';
+import {
+  greet,
+  isNoRelay,
+  callListener,
+  refused,
+  type GreetedConnection,
+} from '../../../sync/relay/client.js';
+import { callerKey, listenerKey, listenerName, handshakeKey } from '../../../sync/relay/proof.js';
+import { showRelayLocation, type RelayAddress } from './address.js';
 import type { Context } from '../../workspace/context.js';
 import { deviceKey } from '../../workspace/repository.js';
 
@@ -24,30 +30,37 @@ export async function dialThroughRelay(
   context: Context,
   config: Config | null,
   address: RelayAddress,
-  patience?: DialOptions,
+  dialOptions?: DialOptions,
 ): Promise<Connection> {
   const { seed } = await deviceKey(context);
   const workspace = address.workspace ?? config?.workspace;
-  assert(workspace !== undefined, 'a call through a relay for no workspace');
-  const caller = callerKey(seed, showRelayPlace(address));
+  assert(
+    workspace !== undefined,
+    `neither the address at ${address.host} nor a configuration names the workspace`,
+  );
+  const caller = callerKey(seed, showRelayLocation(address));
   const name = listenerName(listenerKey(address.device, workspace).publicKey);
   const pipe = await overRelay(
     context.network,
     address,
     (greeted) => pair(greeted, caller, name),
-    patience,
+    dialOptions,
   );
-  const stream = await wrapTlsPsk(pipe, veilKey(address.device, workspace), true);
-  return secureLine(stream, { seed, expected: address.device });
+  const stream = await wrapTlsPsk(pipe, handshakeKey(address.device, workspace), true);
+  return secureConnection(stream, { seed, expected: address.device });
 }
 
 /**
  * Treats a device that doesn't answer as absent, even if the relay believes it is connected. The
  * device then gets its changes by mailbox.
  */
-async function pair(greeted: GreetedLine<SocketLine>, caller: Signer, name: string): Promise<void> {
-  greeted.line.patienceMs = LOGIN_MS;
-  await reach(greeted, caller, name).catch((error: unknown) => {
+async function pair(
+  greeted: GreetedConnection<RelaySocket>,
+  caller: Signer,
+  name: string,
+): Promise<void> {
+  greeted.connection.readTimeoutMs = LOGIN_MS;
+  await callListener(greeted, caller, name).catch((error: unknown) => {
     const silent = error instanceof WnError && error.details['reason'] === 'no_answer';
     throw silent ? refused('the device does not answer', 'unavailable') : error;
   });
@@ -59,16 +72,16 @@ async function pair(greeted: GreetedLine<SocketLine>, caller: Signer, name: stri
  */
 export async function greetRelay(
   network: Network,
-  place: RelayPlace,
-  patience?: DialOptions,
-): Promise<GreetedLine<SocketLine>> {
+  location: RelayLocation,
+  dialOptions?: DialOptions,
+): Promise<GreetedConnection<RelaySocket>> {
   try {
-    return await greeted(await network.dialRelay(place, patience), patience);
+    return await greeted(await network.dialRelay(location, dialOptions), dialOptions);
   } catch (error) {
-    if (place.webSocket || !isNoRelay(error)) throw error;
+    if (location.webSocket || !isNoRelay(error)) throw error;
     return await network
-      .dialRelay({ ...place, webSocket: true }, patience)
-      .then((line) => greeted(line, patience))
+      .dialRelay({ ...location, webSocket: true }, dialOptions)
+      .then((connection) => greeted(connection, dialOptions))
       .catch((again: unknown) => {
         throw isNoRelay(again) ? error : again;
       });
@@ -76,16 +89,16 @@ export async function greetRelay(
 }
 
 async function greeted(
-  line: SocketLine,
+  connection: RelaySocket,
   { connectMs = RELAY_GREETING_MS }: DialOptions = {},
-): Promise<GreetedLine<SocketLine>> {
+): Promise<GreetedConnection<RelaySocket>> {
   try {
-    line.patienceMs = connectMs;
-    const channel = await greet(line);
-    line.patienceMs = RELAY_ANSWER_MS;
-    return { line, channel };
+    connection.readTimeoutMs = connectMs;
+    const channel = await greet(connection);
+    connection.readTimeoutMs = RELAY_ANSWER_MS;
+    return { connection, channel };
   } catch (error) {
-    line.close();
+    connection.close();
     throw error;
   }
 }
@@ -93,16 +106,16 @@ async function greeted(
 /** Connects to a relay and returns the pipe that `talk` has set up. */
 export async function overRelay(
   network: Network,
-  place: RelayPlace,
-  talk: (greeted: GreetedLine<SocketLine>) => Promise<void>,
-  patience?: DialOptions,
+  location: RelayLocation,
+  talk: (greeted: GreetedConnection<RelaySocket>) => Promise<void>,
+  dialOptions?: DialOptions,
 ): Promise<Duplex> {
-  const greeted = await greetRelay(network, place, patience);
+  const greeted = await greetRelay(network, location, dialOptions);
   try {
     await talk(greeted);
-    return greeted.line.stream;
+    return greeted.connection.stream;
   } catch (error) {
-    greeted.line.close();
+    greeted.connection.close();
     throw error;
   }
 }

@@ -5,7 +5,7 @@ import type { RemoteCommand } from '../../../node/ssh/remoteCommand.js';
 import type { DialOptions } from '../../../node/net/tcp.js';
 import { SETTINGS } from '../../../repo/config/setting.js';
 import type { Config, Remote } from '../../../repo/config/settings.js';
-import { holdsControls, type SshAddress } from './address.js';
+import { hasControlCharacters, type SshAddress } from './address.js';
 import type { Context } from '../../workspace/context.js';
 import { splitWords } from '../../../core/text/shellWords.js';
 import { sshCall } from './sshCall.js';
@@ -16,9 +16,9 @@ export async function dialSsh(
   config: Config | null,
   served: Pick<Remote, 'servePath'>,
   address: SshAddress,
-  patience?: DialOptions,
+  dialOptions?: DialOptions,
 ): Promise<Connection> {
-  const { command, remote } = sshCall(context, config, served, address, patience);
+  const { command, remote } = sshCall(context, config, served, address, dialOptions);
   const connection = await context.network.dialSystemSsh(
     command,
     address,
@@ -28,7 +28,7 @@ export async function dialSsh(
   if (connection !== null) return connection;
   const [program = '', ...given] = command.words;
   if (program === SETTINGS['core.sshCommand'].default && given.length === 0)
-    return dialSsh2(context, address, remote, patience);
+    return dialSsh2(context, address, remote, dialOptions);
   throw new WnError(
     'unreachable',
     `wn can’t find the program ${program}, which it needs to reach a host`,
@@ -43,7 +43,7 @@ async function dialSsh2(
   context: Context,
   address: SshAddress,
   remote: RemoteCommand,
-  patience?: DialOptions,
+  dialOptions?: DialOptions,
 ): Promise<Connection> {
   const asking = {
     passphrase: (file: string) => context.prompter.secret(context, `Passphrase for ${file}:`),
@@ -55,8 +55,8 @@ async function dialSsh2(
   };
   return context.network.dialSsh2(address, remote, {
     env: context.env,
-    asking: context.interactive ? asking : null,
-    patience,
+    prompts: context.interactive ? asking : null,
+    dialOptions,
   });
 }
 
@@ -67,7 +67,7 @@ export function checkServeCommand(
 ): Pick<Remote, 'servePath'> {
   if (given === undefined) return {};
   const words = splitWords(given);
-  const bad = words.length === 0 || given.startsWith('-') || holdsControls(given);
+  const bad = words.length === 0 || given.startsWith('-') || hasControlCharacters(given);
   if (bad || !/:/.test(url)) {
     throw new WnError('usage', `not a command that could serve ${url}: ${given}`, {
       hint: 'it names a program on a host that ssh reaches: --serve-command /path/to/wn',

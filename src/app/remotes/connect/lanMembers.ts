@@ -13,9 +13,8 @@ import {
 } from '../../../core/limits.js';
 import type { Connection } from '../../../node/net/connection.js';
 import type { Replica } from '../../../repo/replica.js';
-import { lanVeilKey } from '../../../sync/lan/announcement.js';
-import { lookAround, type Around, type LanEndpoint } from '../../../sync/lan/browse.js';
-import { lanKeyOf, lanMembersOf } from '../../../sync/lan/members.js';
+import { lanHandshakeKey, lanKeyOf, lanMembersOf } from '../../../sync/lan/announcement.js';
+import { searchLan, type LanSearchResult, type LanEndpoint } from '../../../sync/lan/browse.js';
 import { authorName } from '../../results/authorship.js';
 import type { Context } from '../../workspace/context.js';
 import { counted } from '../../results/counted.js';
@@ -24,7 +23,7 @@ import { deviceKey } from '../../workspace/repository.js';
 import { debug } from '../../workspace/debugLog.js';
 
 export class LanDiscovery {
-  private readonly places = new Map<DeviceId, readonly LanEndpoint[]>();
+  private readonly endpoints = new Map<DeviceId, readonly LanEndpoint[]>();
   private readonly warnings = new Set<string>();
   private readonly dialling = semaphore(LAN_DIALS_AT_ONCE_MAX);
 
@@ -51,12 +50,15 @@ export class LanDiscovery {
     return neighbours.map(({ device }) => device);
   }
 
-  /** Connects to a member, wherever it is. Throws `unreachable`. */
+  /**
+   * Connects to a member at an announced address, searching first if none is known. Throws
+   * `unreachable`.
+   */
   connect(device: DeviceId): Promise<Connection> {
     return this.dialling(async () => {
       const untilMs = this.context.clock.monotonicMs() + LAN_REACH_MS;
       const tried = new Set<string>();
-      if (!this.places.has(device)) await this.browse(device, false);
+      if (!this.endpoints.has(device)) await this.browse(device, false);
       const connection = await this.dialFirst(device, tried, untilMs);
       if (connection !== null) return connection;
       // The address may be outdated or forged, so this waits for an announcement by the device
@@ -68,7 +70,7 @@ export class LanDiscovery {
     });
   }
 
-  private async browse(wanted: DeviceId | null, patient: boolean): Promise<Around> {
+  private async browse(wanted: DeviceId | null, waitsFullTime: boolean): Promise<LanSearchResult> {
     const { context, replica } = this;
     const key = lanKeyOf(replica);
     if (key === null) {
@@ -76,15 +78,15 @@ export class LanDiscovery {
         hint: 'members recognise each other by shared history; first fetch from one by its address',
       });
     }
-    const looking = { key, members: lanMembersOf(replica), wanted, patient };
+    const looking = { key, members: lanMembersOf(replica), wanted, waitsFullTime };
     const { signal } = context.interruption;
-    const around = await lookAround(await context.network.lan(), context.clock, looking, signal);
-    for (const { device, places } of around.neighbours) this.places.set(device, places);
-    this.warnAbout(around);
-    return around;
+    const found = await searchLan(await context.network.lan(), context.clock, looking, signal);
+    for (const { device, endpoints } of found.neighbours) this.endpoints.set(device, endpoints);
+    this.warnAbout(found);
+    return found;
   }
 
-  private warnAbout({ left, used, unknown, flooded }: Around): void {
+  private warnAbout({ left, used, unknown, flooded }: LanSearchResult): void {
     if (left > 0) {
       const more = counted(left, 'more announcement');
       this.warnings.add(
@@ -113,14 +115,14 @@ export class LanDiscovery {
     untilMs: number,
   ): Promise<Connection | null> {
     const { clock, interruption } = this.context;
-    for (const place of this.places.get(device) ?? []) {
-      const name = `${place.host}:${place.port}`;
+    for (const endpoint of this.endpoints.get(device) ?? []) {
+      const name = `${endpoint.host}:${endpoint.port}`;
       if (tried.has(name)) continue;
       if (interruption.signal.aborted || clock.monotonicMs() >= untilMs) return null;
       tried.add(name);
       debug(this.context, 'connection', () => `dialing ${this.nameOf(device)} at ${name}`);
       try {
-        return await this.dial(device, place);
+        return await this.dial(device, endpoint);
       } catch (error) {
         if (!(error instanceof WnError) || error.code !== 'unreachable') throw error;
         debug(this.context, 'connection', () => `${name} failed: ${error.message}`);
@@ -129,12 +131,12 @@ export class LanDiscovery {
     return null;
   }
 
-  private async dial(device: DeviceId, place: LanEndpoint): Promise<Connection> {
+  private async dial(device: DeviceId, endpoint: LanEndpoint): Promise<Connection> {
     const key = lanKeyOf(this.replica);
     const { seed } = await deviceKey(this.context);
-    const sharedKey = lanVeilKey(key ?? new Uint8Array(), device);
+    const sharedKey = lanHandshakeKey(key ?? new Uint8Array(), device);
     const timeouts = { connectMs: LAN_CONNECT_MS, loginMs: LAN_LOGIN_MS };
-    return this.context.network.dialLan({ ...place, device }, { seed, sharedKey }, timeouts);
+    return this.context.network.dialLan({ ...endpoint, device }, { seed, sharedKey }, timeouts);
   }
 
   private unreachable(device: DeviceId, seen: boolean): WnError {

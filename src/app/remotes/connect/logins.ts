@@ -23,7 +23,7 @@ export function isRefusedLogin(error: WnError | null): error is WnError {
 }
 
 /** The pause after so many consecutive refusals, in milliseconds. */
-export function pauseAfter(refusals: number): number {
+export function loginPauseMs(refusals: number): number {
   return backOffMs(REFUSED_LOGIN_BACK_OFF, refusals, null);
 }
 
@@ -35,7 +35,7 @@ export async function checkLoginPause(
 ): Promise<void> {
   const refusals = await recall<RefusedLogins>(storage, remoteFile(remote, 'logins'));
   if (refusals === null) return;
-  const leftMs = refusals.lastMs + pauseAfter(refusals.count) - clock.wallMs();
+  const leftMs = refusals.lastMs + loginPauseMs(refusals.count) - clock.wallMs();
   // Ignores an impossible pause, which comes from a clock that was set back.
   if (leftMs <= 0 || leftMs > REFUSED_LOGIN_BACK_OFF.maxMs) return;
   const minutes = Math.ceil(leftMs / 60_000);

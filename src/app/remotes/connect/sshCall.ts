@@ -11,7 +11,7 @@ import { splitWords } from '../../../core/text/shellWords.js';
 import type { SshAddress } from './address.js';
 
 /** Options of `ssh` that set the time to wait, or lead through a slower route. */
-const PATIENT = 'ConnectTimeout|Proxy(Command|Jump)';
+const SLOW_ROUTE_OPTIONS = 'ConnectTimeout|Proxy(Command|Jump)';
 
 /**
  * Throws `usage` for commands with an open quote. `config` is null if there is no repository yet.
@@ -21,9 +21,9 @@ export function sshCall(
   config: Config | null,
   { servePath = 'wn' }: Pick<Remote, 'servePath'>,
   { path }: SshAddress,
-  patience?: DialOptions,
+  dialOptions?: DialOptions,
 ): { readonly command: SshCommand; readonly remote: RemoteCommand } {
-  const command = sshCommand(context, config, patience);
+  const command = sshCommand(context, config, dialOptions);
   return { command, remote: { words: splitWords(servePath), path } };
 }
 
@@ -31,19 +31,18 @@ export function sshCall(
 export function sshCommand(
   { env, interactive }: Pick<Context, 'env' | 'interactive'>,
   config: Config | null,
-  patience?: DialOptions,
+  dialOptions?: DialOptions,
 ): SshCommand {
   const set = config ?? { settings: {} };
   const words = splitWords(env['WN_SSH_COMMAND'] || settingOf(set, 'core.sshCommand'));
-  const given = new RegExp(` -J|${PATIENT}`, 'i').test(words.join(' '));
-  // Without a user, nobody types a passphrase for a host on the way. So an answer comes soon or not
-  // at all.
-  const soon = !interactive && !given && !isConfigured(PATIENT, env);
+  const given = new RegExp(` -J|${SLOW_ROUTE_OPTIONS}`, 'i').test(words.join(' '));
+  // Without a user, no prompt can delay the login, so a short time limit is safe.
+  const soon = !interactive && !given && !isConfigured(SLOW_ROUTE_OPTIONS, env);
   return {
     words,
     unattended: !interactive,
     env,
-    connectMs: patience?.connectMs ?? (soon ? CONNECT_MS : undefined),
+    connectMs: dialOptions?.connectMs ?? (soon ? CONNECT_MS : undefined),
     keepSeconds: settingOf(set, 'core.sshPersist'),
   };
 }

@@ -2,7 +2,7 @@
 import { WnError } from '../../../core/errors.js';
 import { readAwsConfig } from '../../../node/storage/awsConfig.js';
 import type { StorageAddress } from '../../../node/storage/openFileStorage.js';
-import type { SshPlace } from '../../../node/ssh/systemSsh.js';
+import type { SshLocation } from '../../../node/ssh/systemSsh.js';
 import type { Context } from '../../workspace/context.js';
 
 /** A Git host's address for cloning. Throws `usage` for a password, which the copy would store. */
@@ -21,7 +21,7 @@ export function gitAddress(text: string): StorageAddress {
 }
 
 /** Hosts for Git have one user, `git`, and repositories end in `.git`. `wn` runs at neither. */
-export function isGit({ user, path }: SshPlace): boolean {
+export function isGit({ user, path }: SshLocation): boolean {
   return user === 'git' || /\.git\/?$/.test(path);
 }
 

@@ -33,14 +33,14 @@ export function readCertificate(
 /** Throws `unreachable`, even for an invalid certificate. Closes a socket that failed. */
 export function overTls(socket: Socket, host: string, answerMs = LOGIN_MS): Promise<TLSSocket> {
   const servername = isIP(host) === 0 ? { servername: host } : {};
-  const line = connect({ socket, host, ...servername, minVersion: 'TLSv1.2' });
+  const secured = connect({ socket, host, ...servername, minVersion: 'TLSv1.2' });
   return new Promise((resolve, reject) => {
-    const timer = setTimeout(() => line.destroy(new Error('no answer in time')), answerMs);
-    line.once('secureConnect', () => {
+    const timer = setTimeout(() => secured.destroy(new Error('no answer in time')), answerMs);
+    secured.once('secureConnect', () => {
       clearTimeout(timer);
-      resolve(line);
+      resolve(secured);
     });
-    line.once('error', (cause: NodeJS.ErrnoException) => {
+    secured.once('error', (cause: NodeJS.ErrnoException) => {
       clearTimeout(timer);
       socket.destroy();
       reject(noTls(host, cause));
@@ -85,6 +85,6 @@ const FAULTS: readonly (readonly [codes: RegExp, why: string, remedy: string])[]
 ];
 
 /** 32 bytes that both ends of a session have, and no other session has (RFC 9266). */
-export function exporterOf(line: TLSSocket): Uint8Array {
-  return line.exportKeyingMaterial(32, 'EXPORTER-Channel-Binding', Buffer.alloc(0));
+export function exporterOf(secured: TLSSocket): Uint8Array {
+  return secured.exportKeyingMaterial(32, 'EXPORTER-Channel-Binding', Buffer.alloc(0));
 }

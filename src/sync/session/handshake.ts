@@ -7,7 +7,7 @@ import { WnError } from '../../core/errors.js';
 import { encodeMessage, type Have, type Hello, type SyncMode } from './frames.js';
 import { admitted, makeHello, type GreetingConfig } from './hello.js';
 import {
-  applied,
+  applyDifference,
   compare,
   covers,
   EMPTY_VECTOR,
@@ -20,10 +20,10 @@ import {
   entriesOf,
   merged,
 } from './have.js';
-import { HaveReader, havePages, type Told } from './havePages.js';
+import { HaveReader, havePages, type ReceivedVector } from './havePages.js';
 import type { Checkpoint } from './store.js';
 
-export interface OpeningConfig extends GreetingConfig {
+export interface HandshakeConfig extends GreetingConfig {
   /** The dialler's mode. The answering side follows the dialler's. */
   readonly mode: SyncMode | 'answer';
   /** The dialler's HELLO, if the peer received it before the session. */
@@ -43,7 +43,7 @@ export interface Peer {
 }
 
 /** Result of comparing the two vectors. */
-export interface Compared {
+export interface VectorComparison {
   /** The vectors as exchanged, without forked logs, so that both branches are sent whole. */
   readonly ours: Vector;
   readonly theirs: Vector;
@@ -59,7 +59,7 @@ export interface Compared {
  * one, so the next session can refer to it by its hash. Returns null if the two sides don't hold the
  * same, or if the earlier checkpoint is still correct.
  */
-export function checkpointOf({ ours, theirs }: Compared, peer: Peer): Checkpoint | null {
+export function checkpointOf({ ours, theirs }: VectorComparison, peer: Peer): Checkpoint | null {
   const { version, checkpoint: known } = peer;
   const { credential } = peer.hello;
   if (!peer.receiving && !covers(ours, theirs)) return null;
@@ -73,16 +73,16 @@ export function checkpointOf({ ours, theirs }: Compared, peer: Peer): Checkpoint
   return same ? null : { version, credential, have: entriesOf(both) };
 }
 
-export class Opening {
+export class Handshake {
   private reader = new HaveReader();
   private helloFrame: Uint8Array | null = null;
   private ours: Vector = EMPTY_VECTOR;
   private asked = false;
 
   peer: Peer | null = null;
-  compared: Compared | null = null;
+  compared: VectorComparison | null = null;
 
-  constructor(private readonly config: OpeningConfig) {}
+  constructor(private readonly config: HandshakeConfig) {}
 
   private get answering(): boolean {
     return this.config.mode === 'answer';
@@ -138,7 +138,7 @@ export class Opening {
   }
 
   /** Returns the whole vector, for a peer that doesn't know the basis. */
-  tellAll(): readonly Uint8Array[] {
+  fullVectorFrames(): readonly Uint8Array[] {
     if (this.answering || this.compared !== null || this.asked) {
       throw new WnError('invalid', 'a question out of turn');
     }
@@ -152,10 +152,10 @@ export class Opening {
    */
   have(peer: Peer, page: Have): readonly Uint8Array[] {
     if (this.compared !== null) throw new WnError('invalid', 'a second vector');
-    const told = this.reader.add(page);
-    if (told === null) return [];
-    const basis = this.basisOf(peer, told);
-    if (basis !== null) return this.compare(peer, applied(basis, told.delta));
+    const received = this.reader.add(page);
+    if (received === null) return [];
+    const basis = this.basisOf(peer, received);
+    if (basis !== null) return this.compare(peer, applyDifference(basis, received.delta));
     if (!this.answering || this.asked) {
       throw new WnError('invalid', 'a basis that was never agreed on');
     }
@@ -165,21 +165,21 @@ export class Opening {
   }
 
   /** Returns the vector that the peer's difference refers to; null if it is unknown. */
-  private basisOf(peer: Peer, told: Told): Vector | null {
-    if (told.basis === null) return EMPTY_VECTOR;
+  private basisOf(peer: Peer, received: ReceivedVector): Vector | null {
+    if (received.basis === null) return EMPTY_VECTOR;
     const vector = this.answering ? vectorOf(peer.checkpoint?.have ?? []) : this.ours;
-    return equalBytes(vectorHash(vector), told.basis) ? vector : null;
+    return equalBytes(vectorHash(vector), received.basis) ? vector : null;
   }
 
-  private compare(peer: Peer, told: Vector): readonly Uint8Array[] {
+  private compare(peer: Peer, received: Vector): readonly Uint8Array[] {
     const { store } = this.config;
-    const { forks, allHeld } = compare(store, told);
+    const { forks, allHeld } = compare(store, received);
     const forked = new Set(forks.map(logKey));
     if (this.answering) this.ours = without(vectorOf(store.have()), forked);
     const before = peer.checkpoint === null ? EMPTY_VECTOR : vectorOf(peer.checkpoint.have);
-    const wentBack = !covers(told, before);
-    const theirs = without(told, forked);
+    const wentBack = !covers(received, before);
+    const theirs = without(received, forked);
     this.compared = { ours: this.ours, theirs, forks, allHeld, wentBack };
-    return this.answering ? havePages(this.ours, told) : [];
+    return this.answering ? havePages(this.ours, received) : [];
   }
 }

@@ -5,13 +5,13 @@
 import type { Duplex } from 'node:stream';
 import { WnError } from '../../core/errors.js';
 import { RELAY_ANSWER_MS, RELAY_MESSAGE_BYTES_MAX } from '../../core/limits.js';
-import type { RelayLine } from '../../sync/relay/client.js';
+import type { RelayConnection } from '../../sync/relay/client.js';
 import { reachServer } from '../net/proxy.js';
 import type { DialOptions, HostPort } from '../net/tcp.js';
-import { exporterOf, overTls } from '../net/tlsLine.js';
+import { exporterOf, overTls } from '../net/tls.js';
 
 /** The address of a relay, and the protocols to use. */
-export interface RelayPlace extends HostPort {
+export interface RelayLocation extends HostPort {
   readonly tls: boolean;
   /**
    * If true, connects by WebSocket at once. If false, tries a WebSocket only if nothing else gets
@@ -20,9 +20,9 @@ export interface RelayPlace extends HostPort {
   readonly webSocket: boolean;
 }
 
-export class SocketLine implements RelayLine {
+export class RelaySocket implements RelayConnection {
   /** Time limit for the other side's next bytes. */
-  patienceMs = RELAY_ANSWER_MS;
+  readTimeoutMs = RELAY_ANSWER_MS;
 
   constructor(
     /** Only this class may read it until the last `read` has resolved. */
@@ -42,7 +42,7 @@ export class SocketLine implements RelayLine {
   async read(bytes: number): Promise<Uint8Array> {
     const pieces: Buffer[] = [];
     for (let left = bytes; left > 0;) {
-      // Takes bytes that are there: waiting for more while some are unread would be in vain.
+      // Reads what is buffered first, because the stream emits no new event while data is unread.
       const size = Math.min(left, this.stream.readableLength);
       const piece = size === 0 ? null : (this.stream.read(size) as Buffer | null);
       if (piece !== null) {
@@ -76,7 +76,7 @@ export class SocketLine implements RelayLine {
         resolve(came);
       };
       const onEvent = (): void => settle(true);
-      const timer = setTimeout(() => settle(false), this.patienceMs);
+      const timer = setTimeout(() => settle(false), this.readTimeoutMs);
       for (const event of events) this.stream.on(event, onEvent);
     });
   }
@@ -84,17 +84,17 @@ export class SocketLine implements RelayLine {
 
 /** Throws `unreachable`. */
 export async function dialRelay(
-  place: RelayPlace,
-  patience: DialOptions = {},
-): Promise<SocketLine> {
+  place: RelayLocation,
+  dialOptions: DialOptions = {},
+): Promise<RelaySocket> {
   const { tls, host, webSocket } = place;
-  const socket = await reachServer(place, tls, patience);
-  const secured = tls ? await overTls(socket, host, patience.connectMs) : null;
+  const socket = await reachServer(place, tls, dialOptions);
+  const secured = tls ? await overTls(socket, host, dialOptions.connectMs) : null;
   const below = secured ?? socket;
   const line = webSocket
-    ? await (await import('./webSocket.js')).overWebSocket(below, place, patience.connectMs)
+    ? await (await import('./webSocket.js')).overWebSocket(below, place, dialOptions.connectMs)
     : below;
-  return new SocketLine(line, secured === null ? null : exporterOf(secured));
+  return new RelaySocket(line, secured === null ? null : exporterOf(secured));
 }
 
 function hungUp(): WnError {

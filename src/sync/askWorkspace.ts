@@ -16,7 +16,7 @@ import {
   NONCE_BYTES,
   SYNC_VERSIONS,
 } from './session/frames.js';
-import { continued } from './session/readHello.js';
+import { replayFrames } from './session/readHello.js';
 import { cutShort, refusedByPeer } from './session/refusal.js';
 
 export interface DiscoveredWorkspace {
@@ -50,7 +50,7 @@ export async function askWorkspace(
     const answer = await frames.next();
     if (answer.done === true) throw cutShort(null);
     const workspace = workspaceIn(answer.value);
-    return { workspace, hello, channel: continued(channel, [answer.value], frames) };
+    return { workspace, hello, channel: replayFrames(channel, [answer.value], frames) };
   } catch (error) {
     await channel.close();
     throw error;
