@@ -59,6 +59,8 @@ export class ReplicaStore implements SyncStore, BundleSource {
     return {
       index: () => {
         if (replica.authority.genesis() === null) return null;
+        // A follower stays connected for days, and may see the workspace's first decision.
+        isHeld ||= replica.strong.index > 0 && records.isHeld(replica);
         return isHeld ? replica.strong.index : 0;
       },
       successions: () => replica.strong.successions,
