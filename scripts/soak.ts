@@ -26,6 +26,7 @@ import { runScriptKills } from '../test/system/soak/scripts.js';
 import { runStrongProcs } from '../test/system/soak/strongprocs.js';
 import { runTrace } from '../test/system/soak/traces.js';
 import { traceNames } from '../test/support/traces.js';
+import { runApplication } from '../test/world/simulation/run.js';
 
 /** Stops after this many failures. */
 const FAILURES_MAX = 20;
@@ -75,6 +76,11 @@ const SOAKS: Readonly<Record<string, Soak>> = {
     what: 'runs of the tests that have limits on time or memory, one file at a time',
     n: 1,
     run: () => runTests(['--jobs', '1', ...measuredTests()], {}),
+  },
+  application: {
+    what: 'people, anchors, workers and a bucket under partitions, crashes and wrong clocks',
+    n: 200,
+    run: async (seed) => void (await runApplication(seed)),
   },
   converge: {
     what: 'histories of three devices that edit apart and sync',

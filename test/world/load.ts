@@ -93,11 +93,13 @@ async function bundle(plugins: readonly Plugin[]): Promise<WorldFactory> {
   return (options) => new module.exports.SimWorld(options);
 }
 
-let unchanged: Promise<WorldFactory> | undefined;
+const loaded = new Map<PlantedFault | undefined, Promise<WorldFactory>>();
 
 /** Takes about a second at the first call, and for each planted fault. */
 export function loadWorld(fault?: PlantedFault): Promise<WorldFactory> {
-  return fault === undefined ? (unchanged ??= bundle([])) : bundle([plant(fault)]);
+  const factory = loaded.get(fault) ?? bundle(fault === undefined ? [] : [plant(fault)]);
+  loaded.set(fault, factory);
+  return factory;
 }
 
 /** Runs `test` in a new world, and removes the world afterwards. */

@@ -12,9 +12,6 @@ import { SimLine } from '../sim/channel.js';
 import { SimBucket } from '../sim/filestorage.js';
 import type { SimProcess } from './process.js';
 
-/** The host name of every bucket and Git host, for `cut`. */
-export const STORAGE_HOST = 'storage';
-
 const CONNECT_MS = 10_000;
 const SYN_RETRY_MS = 1_000;
 /** How long a caller waits for the other side to close, too. */
@@ -32,6 +29,8 @@ interface Server {
 const pairOf = (a: string, b: string): string => [a, b].sort().join(' ');
 
 export class SimNetwork {
+  /** The host name of every bucket and Git host, for `cut`. */
+  readonly storageHost = 'storage';
   /** The longest delay of a frame. */
   latencyMs = 2;
   /** The probability that a frame breaks its connection, or that a storage's request goes wrong. */
@@ -150,8 +149,8 @@ export class SimNetwork {
     this.#buckets.set(name, bucket);
     const travel = async (): Promise<void> => {
       await process.sleep(process.random.float() * this.latencyMs);
-      if (!this.#cuts.has(pairOf(process.machine, STORAGE_HOST))) return;
-      throw noConnection({ host: STORAGE_HOST, port: 443 }, 'ENETUNREACH');
+      if (!this.#cuts.has(pairOf(process.machine, this.storageHost))) return;
+      throw noConnection({ host: this.storageHost, port: 443 }, 'ENETUNREACH');
     };
     return bucket.at(process.random.fork(), this.lossRate, travel);
   }
