@@ -65,7 +65,7 @@ const SOAKS: Readonly<Record<string, Soak>> = {
   seeds: {
     what: 'runs of npm test, each with another seed for all property tests and simulations',
     n: 10,
-    run: (seed) => runTests([], { SEED: `${seed}`, MEASURED: '' }),
+    run: (seed) => runTests([], { SEED: `${seed}`, ALL_ROUNDS: '1', MEASURED: '' }),
   },
   processes: {
     what: 'runs of the system tier in which every command is a process of the built wn',

@@ -28,23 +28,39 @@ const ROOT = join(dirname(fileURLToPath(import.meta.url)), '..');
 const FILES_SHOWN = 10;
 const TEMPORARY_BYTES_MIN = 2 * 2 ** 30;
 
-/** Tests often wait for a process, but two for each core make some miss their times. */
-const PARALLEL = ['--parallel', '--jobs', `${Math.min(availableParallelism() + 1, 8)}`];
-
-const FAST_TIER = ['test/!(system)/**/*.test.ts', 'test/*.test.ts'];
-/** These folders have the longest files. They come first, so that no core is idle at the end. */
-const LONG = 'attack|board|soak';
-const SYSTEM_TIER = [`test/system/@(${LONG})/*.test.ts`, `test/system/!(${LONG})/**/*.test.ts`];
+/**
+ * Each tier starts with its longest files, so that no core is idle at the end. It has `moreWorkers`
+ * than there are cores, because tests also wait: system tests for leases and elections in real time.
+ */
+const TIERS = {
+  fast: {
+    files: [
+      'test/@(simulation|scenarios)/**/*.test.ts',
+      'test/!(system|simulation|scenarios)/**/*.test.ts',
+      'test/*.test.ts',
+    ],
+    moreWorkers: 1,
+  },
+  system: {
+    files: [
+      'test/system/@(attack|board|soak)/*.test.ts',
+      'test/system/*.test.ts',
+      'test/system/!(attack|board|soak)/**/*.test.ts',
+    ],
+    moreWorkers: 2,
+  },
+};
+const WORKERS_MAX = 8;
 
 /** The same text as in `test/support/skip.ts`. */
 const NO_REFERENCE_DATA = 'no reference data beside this checkout';
 
 /** Adds the files of `tier`, unless the arguments name files or folders. */
-function withFiles(args, tier) {
+function withFiles(args, { files }) {
   // Selects only the test files of a folder, because mocha would also run the other files there.
   const isFolder = (arg) => statSync(arg, { throwIfNoEntry: false })?.isDirectory() === true;
   const given = args.map((arg) => (isFolder(arg) ? `${arg}/**/*.test.ts` : arg));
-  return given.some((arg) => arg.endsWith('.ts')) ? given : [...given, ...tier];
+  return given.some((arg) => arg.endsWith('.ts')) ? given : [...given, ...files];
 }
 
 /**
@@ -64,12 +80,7 @@ function fastTemporaryFolder() {
 function runMocha(args, tally, env) {
   const mocha = join(ROOT, 'node_modules/mocha/bin/mocha.js');
   const reporter = ['--reporter', join(ROOT, 'scripts/reporter.cjs'), '-O', `tally=${tally}`];
-  const line = [
-    mocha,
-    ...reporter,
-    ...(args.includes('--jobs') ? ['--parallel'] : PARALLEL),
-    ...args,
-  ];
+  const line = [mocha, ...reporter, '--parallel', ...args];
   return spawnSync(process.execPath, line, { cwd: ROOT, env, stdio: 'inherit' }).status ?? 1;
 }
 
@@ -95,7 +106,9 @@ function takeFlag(name) {
   return args.includes(name) && args.splice(args.indexOf(name), 1).length > 0;
 }
 
-const tier = takeFlag('--system') ? SYSTEM_TIER : FAST_TIER;
+const tier = takeFlag('--system') ? TIERS.system : TIERS.fast;
+const workers = Math.min(availableParallelism() + tier.moreWorkers, WORKERS_MAX);
+if (!args.includes('--jobs')) args.push('--jobs', `${workers}`);
 const options = {
   maySkip: !takeFlag('--no-skips'),
   slowest: takeFlag('--times') ? Infinity : FILES_SHOWN,

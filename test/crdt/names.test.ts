@@ -12,6 +12,7 @@ import {
   type Sibling,
 } from '../../src/crdt/names.js';
 import { log } from './histories.js';
+import { rounds } from '../support/seed.js';
 
 function at(time: number, device = 0): Stamp {
   return stamp(BigInt(time), log(device));
@@ -196,7 +197,7 @@ describe('names of siblings', () => {
             if (unit.name !== suffixedName(name, short(unit.node))) met.longer++;
           }
         }),
-        { numRuns: 5_000 },
+        { numRuns: rounds(5_000) },
       );
       for (const [what, count] of Object.entries(met)) assert(count > 50, `only ${count} ${what}`);
     });

@@ -14,8 +14,9 @@ import { Ledger } from '../simulation/ledger.js';
 import { itemsBelow } from '../simulation/user.js';
 import { checkScratch } from '../simulation/verdicts.js';
 import { World } from '../simulation/world.js';
+import { rounds } from '../support/seed.js';
 
-const SEEDS = 4;
+const SEEDS = rounds(4);
 const STEPS = 40;
 const DEPTH_MAX = 4;
 

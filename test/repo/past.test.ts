@@ -12,8 +12,9 @@ import type { Device } from '../simulation/device.js';
 import { Ledger } from '../simulation/ledger.js';
 import { User } from '../simulation/user.js';
 import { World } from '../simulation/world.js';
+import { firstSeeds } from '../support/seed.js';
 
-const SEEDS = [1, 2, 3, 4, 5, 6];
+const SEEDS = firstSeeds([1, 2, 3, 4, 5, 6]);
 const STEPS = 30;
 
 interface Snapshot {

@@ -7,30 +7,22 @@ import type { CommitId } from '../../src/core/model/ids.js';
 import { Authority, type Judgement } from '../../src/repo/rights/authority.js';
 import type { Replica } from '../../src/repo/replica.js';
 
-const NOTHING: ReadonlySet<CommitId> = new Set();
-const voidedBy = new WeakMap<Authority, ReadonlySet<CommitId>>();
-/** Applies to replicas that are still opening, since they judge commits before the test gets them. */
-let voidedByNew: ReadonlySet<CommitId> = NOTHING;
-
 const VOID: Judgement = { state: 'dead', why: 'made void by the test' };
 
 const { judge } = Authority.prototype;
 
-Authority.prototype.judge = function (
-  this: Authority,
-  commit: Commit,
-  groups: readonly (OpGroup | null)[],
-): Judgement {
-  const voided = voidedBy.get(this) ?? voidedByNew;
-  return voided.has(commit.id) ? VOID : judge.call(this, commit, groups);
-};
+function judgeVoiding(voided: ReadonlySet<CommitId>): Authority['judge'] {
+  return function (this: Authority, commit: Commit, groups: readonly (OpGroup | null)[]) {
+    return voided.has(commit.id) ? VOID : judge.call(this, commit, groups);
+  };
+}
 
 /**
  * Makes this replica treat these commits as void from now on. It keeps the set, so later changes
  * apply, too.
  */
 export function overrule(replica: Replica, voided: ReadonlySet<CommitId>): void {
-  voidedBy.set(replica.authority, voided);
+  replica.authority.judge = judgeVoiding(voided);
 }
 
 /** Opens a replica that treats these commits as void from the start. */
@@ -38,12 +30,13 @@ export async function openOverruled(
   open: () => Promise<Replica>,
   voided: ReadonlySet<CommitId>,
 ): Promise<Replica> {
-  voidedByNew = voided;
+  // A replica judges commits while it opens, before the test can get hold of it.
+  Authority.prototype.judge = judgeVoiding(voided);
   try {
     const replica = await open();
     overrule(replica, voided);
     return replica;
   } finally {
-    voidedByNew = NOTHING;
+    Authority.prototype.judge = judge;
   }
 }

@@ -10,12 +10,12 @@ import { runShrinking } from './shrink.js';
 import { runStorage } from './storage.js';
 import { runStrong, type StrongCounts } from './strong.js';
 import { runVerdicts } from './verdicts.js';
-import { SEED } from '../support/seed.js';
+import { firstSeeds, SEED } from '../support/seed.js';
 
 describe('simulation', function () {
   this.timeout(120_000);
 
-  for (const seed of [1, 2, 3, SEED]) {
+  for (const seed of firstSeeds([SEED, 1, 2, 3])) {
     it(`three devices that edit apart end with equal trees and views (seed ${seed})`, () =>
       runShrinking((at, steps, story) => runHistory(at, { steps }, story), seed, 30));
   }
@@ -29,7 +29,7 @@ describe('simulation', function () {
       ));
   }
 
-  for (const seed of [1, 2, SEED]) {
+  for (const seed of firstSeeds([SEED, 1, 2])) {
     it(`commits voided and revived leave what a fold from scratch gives (seed ${seed})`, () =>
       runShrinking((at, steps, story) => runVerdicts(at, { steps }, story), seed, 20));
   }
@@ -53,12 +53,12 @@ describe('simulation', function () {
     }
   });
 
-  for (const seed of [1, 2, 3, 4, SEED]) {
+  for (const seed of firstSeeds([SEED, 1, 2, 3, 4])) {
     it(`processes that die at any step lose and double nothing (seed ${seed})`, () =>
       runShrinking(runCrashes, seed, 40));
   }
 
-  for (const seed of [1, SEED]) {
+  for (const seed of firstSeeds([SEED, 1])) {
     it(`ten devices that sync at once through a bad storage agree (seed ${seed})`, async () => {
       await runStorage(seed, { devices: 10, rounds: 5 });
     });

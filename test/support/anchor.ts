@@ -1,7 +1,7 @@
 /** A real anchor in a separate process, and a helper to wait for events. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { startWn, type RunOptions } from './program.js';
 import type { Device } from './device.js';
@@ -127,5 +127,15 @@ export async function eventually<T>(
     if (nowMs - startedMs > limitMs) assert.fail(`not in time: ${what}`);
     const pauseMs = Math.min(Math.max(10, 3 * (nowMs - checkedMs)), 1_000);
     await new Promise((resolve) => setTimeout(resolve, pauseMs));
+  }
+}
+
+/** The text of a file that another process writes; empty while the file doesn't exist. */
+export function textOf(file: string): string {
+  try {
+    return readFileSync(file, 'utf8');
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return '';
+    throw error;
   }
 }

@@ -8,3 +8,13 @@ import fc from 'fast-check';
 export const SEED = Number(process.env['SEED'] ?? 1_000);
 
 fc.configureGlobal({ seed: SEED });
+
+/** Costly loops run a third of their rounds, and all of them in `npm run soak -- seeds`. */
+export function rounds(all: number): number {
+  return process.env['ALL_ROUNDS'] === '1' ? all : Math.ceil(all / 3);
+}
+
+/** The same for a list of seeds. */
+export function firstSeeds(all: readonly number[]): readonly number[] {
+  return all.slice(0, rounds(all.length));
+}

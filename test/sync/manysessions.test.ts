@@ -13,6 +13,7 @@ import type { SimClock } from '../sim/clock.js';
 import { SimRng, type Seeded } from '../sim/random.js';
 import type { Device } from '../simulation/device.js';
 import { World } from '../simulation/world.js';
+import { firstSeeds } from '../support/seed.js';
 
 const REMOTES = 3;
 const COMMITS_MAX = 6;
@@ -88,7 +89,7 @@ const heads = (replica: Replica): readonly string[] =>
 describe('many sessions over one replica', function () {
   this.timeout(60_000);
 
-  for (const seed of [1, 2, 3, 4, 5, 6, 7, 8]) {
+  for (const seed of firstSeeds([1, 2, 3, 4, 5, 6, 7, 8])) {
     it(`take in all that each remote holds (seed ${seed})`, async () => {
       const { world, near, reports } = await meetAll(seed, 0);
       for (const { error, rejected } of reports) assert.deepEqual([error, rejected], [null, []]);
@@ -102,7 +103,7 @@ describe('many sessions over one replica', function () {
     });
   }
 
-  for (const seed of [11, 12, 13, 14]) {
+  for (const seed of firstSeeds([11, 12, 13, 14])) {
     it(`lose nothing where lines are cut (seed ${seed})`, async () => {
       const { world, near, reports } = await meetAll(seed, 0.1);
       for (const { error } of reports) assert.ok(error === null || error.code === 'unreachable');

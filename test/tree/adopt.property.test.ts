@@ -15,8 +15,9 @@ import type { Device } from '../simulation/device.js';
 import { Ledger } from '../simulation/ledger.js';
 import { User } from '../simulation/user.js';
 import { World } from '../simulation/world.js';
+import { firstSeeds } from '../support/seed.js';
 
-const SEEDS = [21, 22, 23, 24, 25, 26];
+const SEEDS = firstSeeds([21, 22, 23, 24, 25, 26]);
 const STEPS = 24;
 
 /** Admits devices without rights, since their work must arrive somehow. */

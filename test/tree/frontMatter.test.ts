@@ -10,6 +10,7 @@ import type { FieldValue } from '../../src/tree/fields/field.js';
 import { parseFrontMatter, type FrontMatterEntry } from '../../src/tree/fields/frontMatter.js';
 import { simpleEntries } from '../../src/tree/fields/simpleFrontMatter.js';
 import { documents } from './gen.js';
+import { rounds } from '../support/seed.js';
 
 /** The value of each key and its spelling: `status=[todo]`. */
 function spellings(text: string): Record<string, [FieldValue | undefined, string]> {
@@ -250,7 +251,7 @@ describe('tree/frontmatter: the plain spelling, read without the library', () =>
         simple++;
         assert.deepEqual(read, byLibrary(content));
       }),
-      { numRuns: 5_000 },
+      { numRuns: rounds(5_000) },
     );
     assert.ok(simple > 500, `only ${simple} were in the plain spelling`);
   });

@@ -7,6 +7,7 @@ import {
   TREE_DEPTH_MAX,
 } from '../../src/core/limits.js';
 import { IgnoreRules } from '../../src/tree/scan/ignore.js';
+import { rounds } from '../support/seed.js';
 
 const rulesOf = (gitignore: string, wnignore?: string): IgnoreRules =>
   IgnoreRules.root().enter('', gitignore, wnignore);
@@ -201,7 +202,7 @@ describe('tree/ignore', () => {
       fc.property(text, path, fc.boolean(), (rules, parts, isFolder) => {
         assert.equal(typeof rulesOf(rules).ignores(parts.join('/'), isFolder), 'boolean');
       }),
-      { numRuns: 2_000 },
+      { numRuns: rounds(2_000) },
     );
   });
 });

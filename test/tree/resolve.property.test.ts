@@ -8,8 +8,9 @@ import { takeStep } from '../simulation/converge.js';
 import { Ledger } from '../simulation/ledger.js';
 import { User } from '../simulation/user.js';
 import { World } from '../simulation/world.js';
+import { firstSeeds } from '../support/seed.js';
 
-const SEEDS = [21, 22, 23, 24, 25, 26, 27, 28];
+const SEEDS = firstSeeds([21, 22, 23, 24, 25, 26, 27, 28]);
 const STEPS = 40;
 
 async function withConflicts(seed: number): Promise<World> {

@@ -7,8 +7,9 @@ import type { Device } from '../simulation/device.js';
 import { Ledger } from '../simulation/ledger.js';
 import { User } from '../simulation/user.js';
 import { World } from '../simulation/world.js';
+import { firstSeeds } from '../support/seed.js';
 
-const SEEDS = [11, 12, 13, 14, 15, 16];
+const SEEDS = firstSeeds([11, 12, 13, 14, 15, 16]);
 const STEPS = 24;
 
 async function begin(seed: number): Promise<{ world: World; users: Map<Device, User> }> {

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { runSeeded } from './history.js';
 import { SEED } from '../../support/seed.js';
+import { rounds } from '../../support/seed.js';
 
-const SEEDS = 40;
+const SEEDS = rounds(40);
 const STEPS = 3_000;
 
 describe('raft: random histories', () => {

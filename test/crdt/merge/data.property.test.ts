@@ -6,10 +6,11 @@ import { mergeData } from '../../../src/crdt/merge/mergeData.js';
 import type { Clash, Merged } from '../../../src/crdt/merge/merged.js';
 import { printToml } from './printToml.js';
 import { textsIn, unordered, versions, type Data } from './data.js';
+import { rounds } from '../../support/seed.js';
 
 const RUNS = {
   seed: Number(process.env['SEED'] ?? 7),
-  numRuns: Number(process.env['FUZZ'] ?? 100),
+  numRuns: Number(process.env['FUZZ'] ?? rounds(100)),
 };
 
 interface Format {

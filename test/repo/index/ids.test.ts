@@ -23,8 +23,9 @@ describe('repo/index/ids', () => {
     const tables = new Tables(new SimKeyValue());
     const ids = new CommitIds(tables);
     const count = 20_000;
-    for (let seq = 0; seq < count; seq++) {
-      ids.note(idOf(seq), { log: 1 + (seq % 3), seq });
+    const all = Array.from({ length: count }, (_, seq) => idOf(seq));
+    for (const [seq, id] of all.entries()) {
+      ids.note(id, { log: 1 + (seq % 3), seq });
       // A sync adds thousands of ids at once, and a command one.
       if (seq % 4_096 === 0 || (seq > 15_000 && seq < 15_600)) {
         ids.save();
@@ -35,9 +36,7 @@ describe('repo/index/ids', () => {
       const id = idOf(salt);
       for (const length of [1, 3, 4, 5, 9, 64]) {
         const digits = id.slice(0, length);
-        const expected = Array.from({ length: count }, (_, seq) => seq).filter((seq) =>
-          idOf(seq).startsWith(digits),
-        );
+        const expected = all.flatMap((each, seq) => (each.startsWith(digits) ? [seq] : []));
         assert.deepEqual(seqsOf(ids, digits), expected, digits);
       }
     }

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, readFileSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Board, Card, WorkspaceInfo } from '../../../src/board/api.js';
 import { discard, type Device, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
-import { AnchorProcess, eventually } from '../../support/anchor.js';
+import { AnchorProcess, eventually, textOf } from '../../support/anchor.js';
 import { BoardProcess, Browser } from '../../support/browser.js';
 import { InProcessDevice } from '../../support/inProcessDevice.js';
 
@@ -55,8 +55,11 @@ describe('the board of an anchor', function () {
     );
     const { id, version } = await browser.get<Card>(`api/cards/${board.columns[0]?.cards[0]?.id}`);
     await browser.post(`api/cards/${id}`, { version, set: { status: 'b' } });
-    await device.json(['sync']);
-    assert.match(readFileSync(join(device.root, '1.md'), 'utf8'), /status: b/);
+    // The browser commits as a device of its own. The anchor may notice that only after it answered.
+    await eventually('the change arrives', async () => {
+      await device.json(['sync']);
+      return textOf(join(device.root, '1.md')).includes('status: b');
+    });
   });
 
   it('tells the browser what members send', async () => {
@@ -75,7 +78,7 @@ describe('the board of an anchor', function () {
     const { version } = await browser.get<Card>(`api/cards/${id}`);
     await browser.post(`api/cards/${id}`, { version, body: 'From the anchor\n' });
     const path = join(device.root, '2.md');
-    await eventually('it is here', () => readFileSync(path, 'utf8').includes('From the anchor'));
+    await eventually('it is here', () => textOf(path).includes('From the anchor'));
     device.write('2.md', '---\nstatus: a\n---\nFrom the device\n');
     const body = async (): Promise<string | null> =>
       (await browser.get<Card>(`api/cards/${id}`)).body;

@@ -110,6 +110,8 @@ function configText(folder: string, port: number, extra: readonly string[]): str
     'StrictModes no',
     'PrintMotd no',
     'AcceptEnv WN_HOME',
+    // Otherwise each login runs the tester's own .bashrc, which can take a second.
+    `SetEnv HOME=${folder}`,
     'MaxStartups 100',
     'PermitRootLogin yes',
     ...extra,

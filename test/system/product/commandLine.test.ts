@@ -5,8 +5,8 @@ import { spawn } from 'node:child_process';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { skip } from '../support/skip.js';
-import { onlyDocument, ROOT, wn } from '../support/program.js';
+import { skip } from '../../support/skip.js';
+import { onlyDocument, ROOT, wn } from '../../support/program.js';
 
 // eslint-disable-next-line no-control-regex -- an escape sequence starts with a control character
 const ESCAPE = /\u001b/;

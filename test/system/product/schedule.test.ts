@@ -5,18 +5,18 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 
-import { cronLine } from '../../src/app/schedule/crontab.js';
-import { showDuration, type Plan } from '../../src/app/schedule/plan.js';
-import { serviceUnit, timerUnit } from '../../src/app/schedule/timer.js';
+import { cronLine } from '../../../src/app/schedule/crontab.js';
+import { showDuration, type Plan } from '../../../src/app/schedule/plan.js';
+import { serviceUnit, timerUnit } from '../../../src/app/schedule/timer.js';
 import {
   CRON_LINE_BYTES_MAX,
   SCHEDULE_EVERY_MS_MAX,
   SCHEDULE_RUN_MS,
-} from '../../src/core/limits.js';
-import { openStorage } from '../../src/node/disk/storage.js';
-import { removeFolder, tempFolder } from '../conform/tempdir.js';
-import { onlyDocument, wn, type Document, type Finished } from '../support/program.js';
-import { skip } from '../support/skip.js';
+} from '../../../src/core/limits.js';
+import { openStorage } from '../../../src/node/disk/storage.js';
+import { removeFolder, tempFolder } from '../../conform/tempdir.js';
+import { onlyDocument, wn, type Document, type Finished } from '../../support/program.js';
+import { skip } from '../../support/skip.js';
 
 const run = promisify(execFile);
 

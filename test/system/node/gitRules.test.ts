@@ -4,14 +4,14 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import fc from 'fast-check';
-import { gitIgnoresCase, gitRulesAbove } from '../../src/node/workDir/gitRules.js';
-import { openWorkDir } from '../../src/node/workDir/workDir.js';
-import { scan } from '../../src/tree/scan/scan.js';
-import { TreeState } from '../../src/tree/snapshot/state.js';
-import { removeFolder, tempFolder } from '../conform/tempdir.js';
-import { SimDisk } from '../sim/disk.js';
-import { Seeded } from '../sim/random.js';
-import { skip } from '../support/skip.js';
+import { gitIgnoresCase, gitRulesAbove } from '../../../src/node/workDir/gitRules.js';
+import { openWorkDir } from '../../../src/node/workDir/workDir.js';
+import { scan } from '../../../src/tree/scan/scan.js';
+import { TreeState } from '../../../src/tree/snapshot/state.js';
+import { removeFolder, tempFolder } from '../../conform/tempdir.js';
+import { SimDisk } from '../../sim/disk.js';
+import { Seeded } from '../../sim/random.js';
+import { skip } from '../../support/skip.js';
 
 /** Number of runs, which start a `git` each. */
 const RUNS = 40;

@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import native from 'fs-native-extensions';
-import { INDEX_WRITE_TRIES_MAX } from '../../src/core/limits.js';
-import { openKeyValue, retryAborted, wipeKeyValue } from '../../src/node/disk/keyValue.js';
-import type { KeyValue } from '../../src/core/ports.js';
-import { bytes, rejects, text, throws } from '../conform/expect.js';
-import { skip } from '../support/skip.js';
-import { removeFolder, smallDisk, tempFolder } from '../conform/tempdir.js';
-import { runChild, startChild } from './spawn.js';
+import { INDEX_WRITE_TRIES_MAX } from '../../../src/core/limits.js';
+import { openKeyValue, retryAborted, wipeKeyValue } from '../../../src/node/disk/keyValue.js';
+import type { KeyValue } from '../../../src/core/ports.js';
+import { bytes, rejects, text, throws } from '../../conform/expect.js';
+import { skip } from '../../support/skip.js';
+import { removeFolder, smallDisk, tempFolder } from '../../conform/tempdir.js';
+import { runChild, startChild } from '../../node/spawn.js';
 
 /** Locks of this process; 0 if the system doesn't tell. */
 function locksHeld(): number {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 
-import { scriptEngine } from '../../src/jobs/engineServer/serveScripts.js';
-import type { Engine } from '../../src/jobs/engine/engine.js';
-import { answer, endOf, startOf, stepsOf } from './scripts.js';
+import { scriptEngine } from '../../../src/jobs/engineServer/serveScripts.js';
+import type { Engine } from '../../../src/jobs/engine/engine.js';
+import { answer, endOf, startOf, stepsOf } from '../../engine/scripts.js';
 
 describe('a hostile script', function () {
   this.timeout(120_000);

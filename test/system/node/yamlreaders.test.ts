@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import fc from 'fast-check';
 import { parse } from 'yaml';
-import { parseDate } from '../../src/tree/fields/dates.js';
-import { flowText, keySpelling } from '../../src/tree/fields/yamlText.js';
-import { skip } from '../support/skip.js';
-import { strings } from './gen.js';
+import { parseDate } from '../../../src/tree/fields/dates.js';
+import { flowText, keySpelling } from '../../../src/tree/fields/yamlText.js';
+import { skip } from '../../support/skip.js';
+import { strings } from '../../tree/gen.js';
 
 const WORDS = [
   ...[

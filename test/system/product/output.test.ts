@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 
-import { finished, onlyDocument, probe, startProbe } from '../support/program.js';
+import { finished, onlyDocument, probe, startProbe } from '../../support/program.js';
 
 describe('a result', () => {
   it('is text, or one JSON document', async () => {

@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
-import { OPEN_FILES_MAX } from '../../src/core/limits.js';
-import { createRoot } from '../../src/node/disk/trustedRoot.js';
-import { openStorage } from '../../src/node/disk/storage.js';
-import { bytes, rejects, text, throws } from '../conform/expect.js';
-import { skip } from '../support/skip.js';
-import { removeFolder, tempFolder } from '../conform/tempdir.js';
-import { startChild } from './spawn.js';
+import { OPEN_FILES_MAX } from '../../../src/core/limits.js';
+import { createRoot } from '../../../src/node/disk/trustedRoot.js';
+import { openStorage } from '../../../src/node/disk/storage.js';
+import { bytes, rejects, text, throws } from '../../conform/expect.js';
+import { skip } from '../../support/skip.js';
+import { removeFolder, tempFolder } from '../../conform/tempdir.js';
+import { startChild } from '../../node/spawn.js';
 
 const NOBODY = 65_534;
 

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { removeFolder, tempFolder } from '../conform/tempdir.js';
-import { skip } from '../support/skip.js';
-import { Machine } from './machine.js';
+import { removeFolder, tempFolder } from '../../conform/tempdir.js';
+import { skip } from '../../support/skip.js';
+import { Machine } from '../../commands/machine.js';
 
 describe('in a linked Git worktree', function () {
   this.timeout(60_000);
