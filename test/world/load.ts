@@ -28,7 +28,7 @@ const REPLACED: Readonly<Record<string, string>> = {
 };
 
 /** The first two need the stand-in for WebAssembly. `require` can't load the others. */
-const BUNDLED_PACKAGES = /^(quickjs-wasi|es-module-lexer|cborg|toml-eslint-parser)\b/;
+const BUNDLED_PACKAGES = /^(quickjs-wasi|es-module-lexer|cborg|toml-eslint-parser|@bjorn3)\b/;
 
 /** A bug to plant: `replacement` takes the place of `pattern` in a file of `src`. */
 export interface PlantedFault {

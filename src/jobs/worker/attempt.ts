@@ -157,11 +157,11 @@ export class Attempt {
     const text = this.output.text();
     if (text === this.storedText) return;
     const { worker, claimedJob } = this;
-    const storedText = await worker.live
+    const outputNode = await worker.live
       .commit(() => storeOutput(worker.repository.own, claimedJob.found, this.outputNode, text))
       .catch(rethrowIfBug);
-    if (storedText instanceof WnError) return;
-    this.outputNode = storedText;
+    if (outputNode instanceof WnError) return;
+    this.outputNode = outputNode;
     this.storedText = text;
   }
 }

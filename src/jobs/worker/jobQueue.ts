@@ -223,10 +223,10 @@ export class JobQueue {
     for (const found of this.jobs.takeChanged()) {
       const { name, queue } = found.job;
       if (isFinished(found.job) || queue !== this.name) continue;
-      const fault = this.whyNotRunnableHere(found);
-      if (fault === null || this.refused.get(name) === fault) continue;
-      this.refused.set(name, fault);
-      yield [found, fault];
+      const refusal = this.whyNotRunnableHere(found);
+      if (refusal === null || this.refused.get(name) === refusal) continue;
+      this.refused.set(name, refusal);
+      yield [found, refusal];
     }
   }
 

@@ -95,7 +95,7 @@ export class Worker {
   private metrics: WorkerMetrics | null = null;
   private closeStatus: () => Promise<void> = () => Promise.resolve();
   /** The error that ends the worker. Failures of jobs don't. */
-  private fault: Error | null = null;
+  private fatalError: Error | null = null;
 
   constructor(
     private readonly context: Context,
@@ -167,10 +167,11 @@ export class Worker {
     await followGroup(live, () => this.refreshGroup()).drain();
     for (let takesMore = true; takesMore || this.attempts.size > 0;) {
       await this.step(takesMore).catch((error: unknown) => this.pauseOrFail(error));
-      takesMore = !options.once && !signal.aborted && !live.signal.aborted && this.fault === null;
+      takesMore =
+        !options.once && !signal.aborted && !live.signal.aborted && this.fatalError === null;
     }
     signal.removeEventListener('abort', wake);
-    await live.close().catch((error: unknown) => (this.fault ??= error as Error));
+    await live.close().catch((error: unknown) => (this.fatalError ??= error as Error));
     unsubscribe();
     await this.connection.close();
     await this.engine?.close();
@@ -178,7 +179,7 @@ export class Worker {
     claims.close();
     removeCleanUp();
     await remotes.exchangeOnce('push');
-    if (this.fault !== null) throw this.fault;
+    if (this.fatalError !== null) throw this.fatalError;
     return this.jobsEnded;
   }
 
@@ -212,7 +213,7 @@ export class Worker {
   /** Pauses after errors that can pass, such as an unreachable group. Other errors end the worker. */
   private async pauseOrFail(error: unknown): Promise<void> {
     if (this.options.once || !(error instanceof WnError) || !isRetryable(error)) {
-      this.fault ??= error as Error;
+      this.fatalError ??= error as Error;
       return;
     }
     const { message } = error;
@@ -331,7 +332,7 @@ export class Worker {
       if (error instanceof WnError && error.code === 'fenced') {
         await this.claims?.remove(claim);
         await this.reportJob(found, { state: 'lost', reason: error.message });
-      } else this.fault ??= error as Error;
+      } else this.fatalError ??= error as Error;
     } finally {
       this.metrics?.jobEnded(String(state), clock.monotonicMs() - sinceMs);
       this.jobsEnded += 1;
