@@ -1,6 +1,6 @@
 /** Answers the page's requests with the functions that commands use, too. `api.ts` has the types. */
 import { WnError } from '../core/errors.js';
-import { strongIn } from '../app/results/strongCommit.js';
+import { loadStrongCommits } from '../app/results/strongCommit.js';
 import { wordsOf } from '../app/results/finding.js';
 import { schemaForReading } from '../app/results/worknode.js';
 import { boardOf } from './cards/boardOf.js';
@@ -113,7 +113,7 @@ async function board(
 }
 
 async function card({ live, repository }: BoardSession, id: string): Promise<api.Card> {
-  const strong = await strongIn(repository.replica);
+  const strong = await loadStrongCommits(repository.replica);
   return live.read(() => cardOf(repository, id, strong));
 }
 

@@ -39,8 +39,8 @@ export function leafOf(chain: Chain): SignedCap {
 export type ChainResult = { readonly ok: true; readonly chain: Chain } | CapRefusal;
 
 /**
- * Checks that a worknode with home `home` lies at or below `limit`. Compares whole ids, so `/ab`
- * isn't within `/a`. An empty limit contains nothing.
+ * Checks that a worknode with this creation chain lies at or below `limit`. Compares whole ids, so
+ * `/ab` isn't within `/a`. An empty limit contains nothing.
  */
 export function isWithin(home: readonly NodeId[], limit: readonly NodeId[]): boolean {
   return limit.length > 0 && limit.every((id, depth) => home[depth] === id);

@@ -1,8 +1,8 @@
 /**
- * Capabilities: the holder (`aud`) may do `act` within `home` for a limited time. The issuer
- * (`iss`) grants this under its own capability (`prf`). This file has the canonical bytes, ids and
- * signatures, and the root capabilities that genesis implies. `attenuate.ts` checks whether a
- * capability is valid.
+ * Capabilities: the holder (`aud`) may do `act` within a scope (`home`) for a limited time. The
+ * issuer (`iss`) grants this under its own capability (`prf`). This file has the canonical bytes,
+ * ids and signatures, and the root capabilities that genesis implies. `attenuate.ts` checks whether
+ * a capability is valid.
  *
  *   cap = CBOR [v, alg, ws, iss, aud, [id…], act, nbf | null, exp | null, prf | null, n,
  *               [field…] | null]

@@ -50,7 +50,7 @@ export function rankOf(chain: Chain): number {
  * Returns the reason why the holder of `by` may not revoke `of`, or null if it may.
  *
  * - Members may revoke their own capabilities and those below them.
- * - An administrator of the same home may also revoke capabilities of juniors. Only an
+ * - An administrator with the same scope may also revoke capabilities of juniors. Only an
  *   administrator may choose a cut, because a cut voids earlier commits of others.
  * - The holder of a ticket's key may revoke nothing: everybody who joined with the ticket has that
  *   key.

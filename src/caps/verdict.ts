@@ -1,14 +1,16 @@
 /**
- * The verdict decides whether a commit counts, by its time, homes, rights and revocations. Ingest,
- * the fold and local commands all use it, and sessions use `admit`. The result depends only on the
- * commit and on what the set of commits says about capabilities and homes. It doesn't depend on a
- * clock or on the current tree. `core/model/commit.ts` checks structure and signatures.
+ * The verdict decides whether a commit counts, by its time, creation chains, rights and
+ * revocations. Ingest, the fold and local commands all use it, and sessions use `admit`. The result
+ * depends only on the commit and on what the set of commits says about capabilities and creation
+ * chains. It doesn't depend on a clock or on the current tree. `core/model/commit.ts` checks
+ * structure and signatures.
  *
- * A move needs `write` at the worknode's home, `delete` at the home of its *creation* parent, and
- * `create` at the new parent's home. The worknode's current folder doesn't matter, because it
- * depends on moves, which depend on verdicts. An author could also lie about it, or choose it by
- * leaving out deps. This is safe: a member with `delete` where a worknode was created may delete
- * the worknode itself, wherever it is now.
+ * Rights apply to creation chains: the parents that a worknode had when it was created. A move
+ * needs `write` on the worknode, `delete` on its *creation* parent, and `create` on the new parent.
+ * The worknode's current folder doesn't matter, because it depends on moves, which depend on
+ * verdicts. An author could also lie about it, or choose it by leaving out deps. This is safe: a
+ * member with `delete` where a worknode was created may delete the worknode itself, wherever it is
+ * now.
  *
  * A rename counts as a move. Two folders with the same name are shown as one, so a new name can add
  * entries to another member's folder.
@@ -143,8 +145,9 @@ export function admit(
 }
 
 /**
- * Checks whether `cap` grants a right over a worknode with home `home`. Used for a reader's groups,
- * and for commands that check more than the verdict does (`delete` in a worknode's current folder).
+ * Checks whether `cap` grants a right over a worknode with this creation chain. Used for a reader's
+ * groups, and for commands that check more than the verdict does (`delete` in a worknode's current
+ * folder).
  */
 export function permits(cap: Cap, act: Act, home: readonly NodeId[]): boolean {
   return hasActs(cap.act, ACT[act]) && isWithin(home, cap.home);
@@ -315,7 +318,9 @@ function judgePlace(node: NodeId, parent: NodeId, judge: Judge): CapRefusal | nu
   ]);
 }
 
-/** Checks one right over one home. `field` is given if the change concerns a single field. */
+/**
+ * Checks one right over one creation chain. `field` is given if the change concerns a single field.
+ */
 export function requireRight(
   act: Act,
   home: readonly NodeId[] | null,

@@ -4,7 +4,7 @@
  */
 import { WnError } from '../core/errors.js';
 import type { CommandTable } from './table.js';
-import { hintForWord } from './habits.js';
+import { hintForWord } from './gitHints.js';
 import { guessHint } from './suggest.js';
 import { hasFlag } from '../core/text/shellWords.js';
 

@@ -31,11 +31,11 @@ export function hasUnprinted({ shared }: Context): boolean {
 
 /** Returns `failure`, with another hint if there was a ticket to revoke. */
 export async function revokeUnprinted(context: Context, failure: WnError): Promise<WnError> {
-  let told = failure;
+  let reported = failure;
   for (const ticket of context.shared.unprinted?.splice(0) ?? []) {
     // A batch may still hold the lock.
     await closeSession(context).catch(() => undefined);
-    told = await ticket.revoke(failure);
+    reported = await ticket.revoke(failure);
   }
-  return told;
+  return reported;
 }

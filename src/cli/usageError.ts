@@ -1,6 +1,6 @@
 /** Converts errors of oclif's parser to usage errors with a hint. */
 import { WnError } from '../core/errors.js';
-import { hintForFlag } from './habits.js';
+import { hintForFlag } from './gitHints.js';
 import { nearest } from './suggest.js';
 
 /** The properties that distinguish oclif's parse errors. oclif doesn't export their classes. */

@@ -1,5 +1,5 @@
 /** Explains why Git's `add` isn't needed. */
-import { gitOnlyCommand } from '../cli/habit.js';
+import { gitOnlyCommand } from '../cli/gitOnlyCommand.js';
 
 export default gitOnlyCommand({
   summary: 'Not needed: wn commit records every change',

@@ -1,5 +1,5 @@
 /** Explains what to do instead of Git's `branch`. */
-import { gitOnlyCommand } from '../cli/habit.js';
+import { gitOnlyCommand } from '../cli/gitOnlyCommand.js';
 
 export default gitOnlyCommand({
   summary: 'Not here: a clone is what a branch is elsewhere',

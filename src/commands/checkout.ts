@@ -1,5 +1,5 @@
 /** Explains what to do instead of Git's `checkout`. */
-import { gitOnlyCommand } from '../cli/habit.js';
+import { gitOnlyCommand } from '../cli/gitOnlyCommand.js';
 
 export default gitOnlyCommand({
   summary: 'Not here: wn restore brings an earlier state back',

@@ -5,7 +5,7 @@ import { counted } from '../app/results/counted.js';
 import { cloneWorkspace, type Joined } from '../app/copies/adopt.js';
 import { cloneAs } from '../app/copies/agent.js';
 import { renderUnwritten } from '../cli/render/committed.js';
-import { renderAdoptedFiles } from '../cli/render/takenIn.js';
+import { renderAdoptedFiles } from '../cli/render/adoptedFiles.js';
 
 export default class Clone extends WnCommand<typeof Clone, Joined> {
   static override readonly summary = 'Make another copy of a workspace';

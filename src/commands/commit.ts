@@ -68,9 +68,14 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
     const remade = this.flags['trust-clock'] ? await restampFutureCommits(repository.own, true) : 0;
     const committer = await committerOf(this.context, repository, this.flags);
     const { message = null, force } = this.flags;
-    const wish = { message, ...(under && { under }), force, unattended: !this.context.interactive };
+    const options = {
+      message,
+      ...(under && { under }),
+      force,
+      unattended: !this.context.interactive,
+    };
     const committed = await this.progress('looking', (progress) =>
-      commitOnBranch(repository, wish, () => committer.commit({ ...wish, progress })),
+      commitOnBranch(repository, options, () => committer.commit({ ...options, progress })),
     );
     const { commit } = committed;
     const clashing =

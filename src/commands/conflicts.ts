@@ -94,13 +94,13 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     }
     const choice: Choice =
       answer === 'mine' || answer === 'theirs' ? { take: answer } : { take: 'value', text: answer };
-    const wish: ResolveRequest = {
+    const request: ResolveRequest = {
       path: repository.path(this.args.path),
       matches: (conflict) => this.isMeant(conflict),
       choice,
     };
     const committer = await committerOf(this.context, repository, this.flags);
-    const resolved = await resolveConflicts(repository.work, wish, committer);
+    const resolved = await resolveConflicts(repository.work, request, committer);
     const answered = committedResult(resolved);
     const counts = { resolved: resolved.resolved, remaining: resolved.remaining };
     return answered instanceof Outcome

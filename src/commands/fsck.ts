@@ -2,7 +2,7 @@
 import { EXIT, Flags, Outcome, WnCommand, type TextOutput } from '../cli/command.js';
 import { checkRepository, type Checked } from '../app/copies/maintenance.js';
 import { counted } from '../app/results/counted.js';
-import { renderAdoptedFiles } from '../cli/render/takenIn.js';
+import { renderAdoptedFiles } from '../cli/render/adoptedFiles.js';
 
 export default class Fsck extends WnCommand<typeof Fsck, Checked> {
   static override readonly summary = 'Check the repository for damage';

@@ -61,7 +61,7 @@ export default class Invite extends WnCommand<typeof Invite, InviteResult> {
     const { act, path, expires, via, out, name } = this.flags;
     const file = out === undefined ? null : resolve(this.context.cwd, out);
     const stored = storagesOf(repository).map(({ url }) => url);
-    const wish = {
+    const options = {
       act,
       path: path === undefined ? null : repository.path(path),
       expiresMs: expires === 0 ? null : expires,
@@ -69,7 +69,7 @@ export default class Invite extends WnCommand<typeof Invite, InviteResult> {
       name: name ?? null,
     };
     if (file === null) this.context.stdout.check?.();
-    const issued = await issueTicket(repository, wish, file);
+    const issued = await issueTicket(repository, options, file);
     if (file === null) revokeUnlessPrinted(this.context, repository.location, issued.cap);
     const unreached = await shareKeys(this.context, repository, issued.addresses);
     const warnings = [...issued.warnings, ...unreached];

@@ -6,7 +6,7 @@ import { joinWorkspace, type Joined } from '../app/copies/adopt.js';
 import { readTicketArgument } from '../app/rights/tickets.js';
 import type { Renewed, Right } from '../app/copies/renewal.js';
 import { renderUnwritten } from '../cli/render/committed.js';
-import { renderAdoptedFiles } from '../cli/render/takenIn.js';
+import { renderAdoptedFiles } from '../cli/render/adoptedFiles.js';
 
 export default class Join extends WnCommand<typeof Join, Joined | Renewed> {
   static override readonly summary = 'Join a workspace with a ticket';

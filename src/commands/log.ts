@@ -9,7 +9,7 @@ import { opText } from '../app/results/operations.js';
 import { type Page } from '../app/results/paging.js';
 import { resolveRevision } from '../app/results/revision.js';
 import {
-  strongIn,
+  loadStrongCommits,
   strongLine,
   StrongMessages,
   type StrongLine,
@@ -71,7 +71,7 @@ export default class Log extends WnCommand<typeof Log, LogResult> {
     const { path } = this.args;
     if (path !== undefined) await repository.flush();
     const nowMs = this.context.clock.wallMs();
-    const strong = await strongIn(replica);
+    const strong = await loadStrongCommits(replica);
     const messages = new StrongMessages(replica, strong);
     const page = timeline(replica, messages, {
       path: path === undefined ? undefined : repository.path(path),

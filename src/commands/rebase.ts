@@ -1,5 +1,5 @@
 /** Explains what to do instead of Git's `rebase`. */
-import { gitOnlyCommand } from '../cli/habit.js';
+import { gitOnlyCommand } from '../cli/gitOnlyCommand.js';
 
 export default gitOnlyCommand({
   summary: 'Not needed: history is never rewritten',

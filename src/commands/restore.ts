@@ -48,12 +48,12 @@ export default class Restore extends CommitCommand<typeof Restore> {
     const repository = await this.repository();
     const { replica } = repository;
     const { strong } = this.flags;
-    const wish = { path: repository.path(this.args.path), message, strong };
+    const restoration = { path: repository.path(this.args.path), message, strong };
     const work = await ownCommits(this.context, repository, this.flags);
     const by = await committerOf(this.context, repository, this.flags);
-    if (at === undefined) return committedResult(await restoreSaved(work, wish, by));
+    if (at === undefined) return committedResult(await restoreSaved(work, restoration, by));
     await repository.flush();
     const moment = await resolveRevision(replica, at, this.context.clock.wallMs());
-    return committedResult(await restoreAt(work, wish, moment, by));
+    return committedResult(await restoreAt(work, restoration, moment, by));
   }
 }

@@ -1,5 +1,5 @@
 /** Explains what to do instead of Git's `stash`. */
-import { gitOnlyCommand } from '../cli/habit.js';
+import { gitOnlyCommand } from '../cli/gitOnlyCommand.js';
 
 export default gitOnlyCommand({
   summary: 'Not here: wn commit, and wn undo later',

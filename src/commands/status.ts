@@ -14,7 +14,7 @@ import { allowsChanges } from '../repo/author.js';
 import type { Replica } from '../repo/replica.js';
 import { countConflicts } from '../tree/conflicts/conflicts.js';
 import { baseName, isWithin, joinPath, parentPath, isUnder } from '../tree/paths/names.js';
-import { isIncomplete, unwrittenPaths } from '../tree/write/inStep.js';
+import { isIncomplete, unwrittenPaths } from '../tree/write/upToDate.js';
 import { discardHint } from '../tree/commit/reach.js';
 import type { UncommittedChange, TreeStatus } from '../tree/scan/uncommitted.js';
 import { renderInvalid, renderOverridden } from '../cli/render/committed.js';
@@ -214,8 +214,8 @@ function waitingIn(replica: Replica): Pick<StatusResult, 'pending' | 'held' | 'e
   const { pending, held } = replica.view.waiting();
   if (pending === 0) return { pending, held };
   const { early, remade } = waitingForTime(replica);
-  const told = early.length > 0 && { early: futureCommitWarnings(replica, early) };
-  return { pending: pending - remade, held, ...told };
+  const warnings = early.length > 0 && { early: futureCommitWarnings(replica, early) };
+  return { pending: pending - remade, held, ...warnings };
 }
 
 /** The latest end of some capabilities. Null for no end, or for an empty list. */

@@ -40,9 +40,9 @@ export default class Sync extends WnCommand<typeof Sync, SyncResult | FollowRepo
     'with --follow a line each time: {remote, error, sent, received, applied, conflicts, unwritten?, overridden?}';
 
   protected async execute(): Promise<SyncResult | Outcome<SyncResult> | void> {
-    const wish = optionsOf('sync', this.args.remote, this.flags);
-    if (!this.flags.follow) return synchronise(this.context, wish);
-    await stayInSync(this.context, wish, (what) => this.print(what));
+    const options = optionsOf('sync', this.args.remote, this.flags);
+    if (!this.flags.follow) return synchronise(this.context, options);
+    await stayInSync(this.context, options, (what) => this.print(what));
   }
 
   protected render(result: SyncResult | FollowReport, out: TextOutput): void {

@@ -34,12 +34,12 @@ export default class Undo extends WnCommand<typeof Undo, UndoneResult> {
   protected async execute(): Promise<UndoneResult | Outcome<UndoneResult>> {
     const repository = await this.repository();
     const { commit } = this.args;
-    const wished = commit === undefined ? null : await this.named(repository, commit);
-    if (wished === null && repository.replica.strong.index > 0) {
+    const chosen = commit === undefined ? null : await this.named(repository, commit);
+    if (chosen === null && repository.replica.strong.index > 0) {
       await refuseNewestStrong(repository);
     }
     const work = await ownCommits(this.context, repository, this.flags);
-    return undoneResult(await undo(work, wished));
+    return undoneResult(await undo(work, chosen));
   }
 
   private async named(repository: Repository, word: string): Promise<CommitRef> {

@@ -13,7 +13,7 @@ export async function* prependFrames(
 }
 
 /** The same channel with some methods replaced. */
-export function wrapped(
+export function overrideChannel(
   channel: SecureChannel,
   changed: Partial<Pick<SecureChannel, 'frames' | 'send' | 'close'>>,
 ): SecureChannel {

@@ -119,7 +119,7 @@ export const CAP_FIELDS_MAX = 64;
 export const CAP_GRANTS_PER_COMMIT_MAX = 64;
 export const CAP_REVOCATIONS_PER_COMMIT_MAX = 1_024;
 /**
- * Ids in a home, including the root's. Moves can make a creation chain longer than the tree is
+ * Ids in a creation chain, including the root's. Moves can make the chain longer than the tree is
  * deep.
  */
 export const HOME_IDS_MAX = 256;

@@ -13,7 +13,7 @@ import type { CheckpointStore } from './checkpointStore.js';
 import { ReplicaStore } from './replicaStore.js';
 import type { Chunk, Ingested, CommitRun } from './session/store.js';
 import { ReadWriteLock } from './readWriteLock.js';
-import { wrapped } from '../core/channels.js';
+import { overrideChannel } from '../core/channels.js';
 import { commitsIn } from './session/pack.js';
 
 /** Rate limits for one session, awaited before the work is done. */
@@ -118,7 +118,7 @@ export class SharedReplica {
         yield frame;
       }
     };
-    return wrapped(channel, { frames });
+    return overrideChannel(channel, { frames });
   }
 }
 

@@ -28,8 +28,8 @@ export const INTERFACES: Readonly<Record<string, string>> = {
     'listing operations overridden paging quarantined revision statistics strongCommit ' +
     'strongCommits strongFacts takenIn timeline worknode',
   'app/rights':
-    'audit chains delegating devices ending granting holders leaving lostTicket quarantine ' +
-    'revoking tickets',
+    'audit chains delegating devices granting holders leaving lostTicket quarantine ' +
+    'revocationPlan revoke tickets',
   'app/schedule': 'schedule unattended',
   'app/servers': 'allow anchor anchorWorkspaces listen log relay serve serveLan serveRelay',
   'app/strong': 'commitLevel makeReceipt resume strongCommit undoHint verifyReceipt',
@@ -47,7 +47,7 @@ export const INTERFACES: Readonly<Record<string, string>> = {
   'board/page/people': 'peopleView',
   'board/page/work': 'workView',
   caps: 'acts attenuate cap reasons recovery request revocation ticket verdict',
-  cli: 'batch command flags habit main output purposes suggest table unprinted',
+  cli: 'batch command flags gitOnlyCommand main output purposes suggest table unprinted',
   'cli/help': EVERY_FILE,
   'cli/options': EVERY_FILE,
   'cli/render': EVERY_FILE,
@@ -131,10 +131,10 @@ export const INTERFACES: Readonly<Record<string, string>> = {
   'tree/history': 'adopt adoptions changes compare formerPath inverse restore undo',
   'tree/paths': 'lastPath names',
   'tree/query': 'query readiness',
-  'tree/scan': 'doubtful listedFolders moves readContent scan secrets uncommitted',
+  'tree/scan': 'accidents listedFolders moves readContent scan secrets uncommitted',
   'tree/snapshot': 'entries entry state',
   'tree/text':
     'chunker content editedBase invalid parseFile quotedDate readFile renderFields renderFile ' +
     'sent staleSave textOps unclaimed',
-  'tree/write': 'crossed inStep materialise mergeEdits onDisk plan recover rivals',
+  'tree/write': 'caseCollisions crossed materialise mergeEdits onDisk plan recover upToDate',
 };

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { TreeEntries } from '../../src/tree/snapshot/entries.js';
 import type { TreeEntry } from '../../src/tree/snapshot/entry.js';
-import { NodePaths } from '../../src/tree/snapshot/whereabouts.js';
+import { NodePaths } from '../../src/tree/snapshot/nodePaths.js';
 
 const NODES = [1, 2, 3, 4].map((each) => String(each).repeat(32));
 const PATHS = ['a', 'b', 'c', 'd'];

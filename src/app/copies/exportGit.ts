@@ -10,7 +10,7 @@ import type { Entry } from '../../repo/view.js';
 import { renderNode } from '../../tree/text/renderFile.js';
 import { authorName, authorOf, deviceShown } from '../results/authorship.js';
 import { messageOf } from '../results/commit.js';
-import { strongIn, StrongMessages } from '../results/strongCommit.js';
+import { loadStrongCommits, StrongMessages } from '../results/strongCommit.js';
 import type { StrongCommit } from '../results/strongCommits.js';
 import { timeline } from '../results/timeline.js';
 import type { Context } from '../workspace/context.js';
@@ -94,7 +94,7 @@ function gathered(steps: readonly Step[]): readonly Step[] {
 }
 
 async function stepsOf(replica: Replica): Promise<readonly Step[]> {
-  const messages = new StrongMessages(replica, await strongIn(replica));
+  const messages = new StrongMessages(replica, await loadStrongCommits(replica));
   const { items } = timeline(replica, messages, { limit: 0 });
   const steps = items.flatMap((listed): Step[] => {
     if ('at' in listed) {

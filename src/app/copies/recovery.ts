@@ -1,6 +1,6 @@
 /**
  * `wn recover`: gives this copy's device all rights, by means of the recovery key. This works even
- * if the device's own rights were revoked. `rights/revoking.ts` takes rights from others, and
+ * if the device's own rights were revoked. `rights/revoke.ts` takes rights from others, and
  * `anchors/recover.ts` recovers the consensus group.
  */
 import { ALL_ACTS } from '../../caps/acts.js';

@@ -78,8 +78,8 @@ const AGAIN = 'wn commit && wn sync';
  */
 function nameOf({ authority, history, fold }: Replica, device: DeviceId, first: CommitRef): string {
   const ops = fold.groups.of(history.commit(first)).flatMap((group) => group?.ops ?? []);
-  const told = ops.find((op) => op.op === 'device')?.name ?? null;
-  return authorName(showDevice(device), authority.deviceOf(device).name ?? told);
+  const publishedName = ops.find((op) => op.op === 'device')?.name ?? null;
+  return authorName(showDevice(device), authority.deviceOf(device).name ?? publishedName);
 }
 
 /** Warns a user whose commits the remote holds back. The protocol doesn't say for which reason. */

@@ -112,7 +112,7 @@ export function undoneResult(undone: UndoCommit): UndoneResult | Outcome<UndoneR
   const result: UndoneResult = {
     ...committed,
     undone: showId(undone.undone),
-    notUndone: undone.notUndone.map(notUndoneShown),
+    notUndone: undone.notUndone.map(notUndoneResult),
   };
   if (result.notUndone.length === 0) return result;
   const message = 'some of it has changed since that commit, and stays as it is';
@@ -120,6 +120,6 @@ export function undoneResult(undone: UndoCommit): UndoneResult | Outcome<UndoneR
   return new Outcome(result, EXIT.partly, result.commit === null ? `${message}; ${next}` : message);
 }
 
-export function notUndoneShown({ path, field, why }: NotUndone): NotUndoneResult {
+export function notUndoneResult({ path, field, why }: NotUndone): NotUndoneResult {
   return { path, ...(field && { field: fieldName(field) }), why };
 }

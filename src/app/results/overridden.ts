@@ -34,8 +34,8 @@ export async function takeUnreportedOverrides(
   const { storage } = repository.replica.ports;
   const all = overriddenHere(repository.replica);
   if (all.length === 0) return [];
-  const told = await readReported(storage);
-  const fresh = all.filter((each) => !told.has(nameOf(each)));
+  const reported = await readReported(storage);
+  const fresh = all.filter((each) => !reported.has(nameOf(each)));
   if (fresh.length === 0) return [];
   await storage.replace(TOLD, encodeRecord(encodeCanonical(all.map(nameOf))));
   return fresh.map((each) => overriddenResult(context, repository, each));

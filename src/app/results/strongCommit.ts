@@ -41,7 +41,7 @@ export interface StrongLine extends Omit<StrongResult, 'ops'> {
 const [WROTE_MAX, VALUE_CHARS_MAX] = [8, 200];
 
 /** Loads the strong log's code only if the workspace has one. */
-export async function strongIn(replica: Replica): Promise<readonly StrongCommit[]> {
+export async function loadStrongCommits(replica: Replica): Promise<readonly StrongCommit[]> {
   if (replica.strong.index === 0) return [];
   return (await import('./strongCommits.js')).strongCommits(replica);
 }

@@ -8,7 +8,7 @@ import { remoteStatuses } from '../remotes/remotes.js';
 import { synchronise, type SyncResult } from '../sync/synchronise.js';
 import { openRepository } from '../workspace/repository.js';
 import { countConflicts } from '../../tree/conflicts/conflicts.js';
-import { retire } from './revoking.js';
+import { retire } from './revoke.js';
 
 export async function leave(
   context: Context,

@@ -24,7 +24,7 @@ async function revokeLost(
   let hint = 'nobody got the ticket, so wn revoked it; mend the output, then run the command again';
   try {
     const { capByPrefix } = await import('./chains.js');
-    const { revoke } = await import('./revoking.js');
+    const { revoke } = await import('./revoke.js');
     await workingIn({ ...context, inBatch: false }, location, (repository) =>
       revoke(context, repository, [capByPrefix(repository.replica, id)], 'a lost ticket', ALONE),
     );

@@ -17,7 +17,7 @@ import type { WorkCopy } from '../../tree/commit/workCopy.js';
 import { Outcome } from '../workspace/outcome.js';
 import {
   committedResult,
-  notUndoneShown,
+  notUndoneResult,
   type CommittedResult,
   type NotUndoneResult,
 } from '../results/committed.js';
@@ -151,7 +151,7 @@ function adoptedResult(done: Adopted): AdoptedResult | Outcome<AdoptedResult> {
   const result = {
     ...committed,
     adopted: done.adopted.map(({ id }) => showId(id)),
-    notAdopted: done.notAdopted.map(notUndoneShown),
+    notAdopted: done.notAdopted.map(notUndoneResult),
     left: done.left.map(({ change, why }) => ({ commit: showId(change.id), why })),
   };
   const isAll = result.notAdopted.length + result.left.length === 0;

@@ -20,7 +20,7 @@ import { introduce, isUnintroduced } from '../../repo/introduction.js';
 import { readSeat, SEAT_BYTES, writeAnchorSeat } from '../../repo/seat.js';
 import type { SyncReport } from '../../sync/driver.js';
 import { ANY_WORKSPACE } from '../../sync/session/frames.js';
-import { admitNobody, type Greeting } from '../../sync/session/readHello.js';
+import { refuseCaller, type Greeting } from '../../sync/session/readHello.js';
 import { ALLOW_HOSTING_HINT, sessionProblem } from '../remotes/advice.js';
 import { answerHosting, type HostRequest } from '../remotes/hostRequest.js';
 import type { Context } from '../workspace/context.js';
@@ -75,7 +75,7 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
     const who = { from, device: showDevice(device) };
     if (this.config.refuse.has(device)) {
       this.logRefusal('device', who);
-      await admitNobody(channel);
+      await refuseCaller(channel);
       return;
     }
     const caller = this.callers.add(device, from, (bytes) => this.metrics.bytes(bytes));

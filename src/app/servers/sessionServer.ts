@@ -6,14 +6,14 @@
  * admission has the same text, and the true reason goes only to the server's own log.
  */
 import type { Decider } from '../../consensus/driver/decider.js';
-import { wrapped } from '../../core/channels.js';
+import { overrideChannel } from '../../core/channels.js';
 import { WnError } from '../../core/errors.js';
 import { showDevice, type WorkspaceId } from '../../core/model/ids.js';
 import type { SecureChannel } from '../../core/ports.js';
 import { CheckpointStore, peerCheckpointPath } from '../../sync/checkpointStore.js';
 import { runSync, type FollowHooks, type SyncReport } from '../../sync/driver.js';
 import { answerFor } from '../../sync/handover.js';
-import { admitNobody, readGreeting, type Greeting } from '../../sync/session/readHello.js';
+import { refuseCaller, readGreeting, type Greeting } from '../../sync/session/readHello.js';
 import type { RateLimiter, SharedReplica } from '../../sync/shared.js';
 import type { LiveWorkspace } from '../live/liveWorkspace.js';
 import type { Context } from '../workspace/context.js';
@@ -106,7 +106,7 @@ export class SessionServer<Workspace extends ServedWorkspace> {
       return { kind: 'cannot_open', error };
     }
     if (workspace === null) {
-      await admitNobody(greeting.channel);
+      await refuseCaller(greeting.channel);
       return { kind: 'unknown_workspace' };
     }
     try {
@@ -169,7 +169,8 @@ export class SessionServer<Workspace extends ServedWorkspace> {
       moved: onProgress,
     };
     // The caller takes the end of the connection as the sign that the files here are up to date.
-    const session = live === undefined ? channel : wrapped(channel, { close: async () => {} });
+    const session =
+      live === undefined ? channel : overrideChannel(channel, { close: async () => {} });
     const report = await shared.read(() =>
       runSync(
         shared.store(checkpoints, rateLimiter),

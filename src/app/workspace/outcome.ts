@@ -91,8 +91,8 @@ export function documentOf(ending: CommandEnding): Record<string, unknown> {
   const { failure, result } = ending;
   if (failure === undefined) return { ok: true, result: result ?? {} };
   const { code, message, hint, details } = failure;
-  const said = hint === undefined ? { code, message } : { code, message, hint };
+  const summary = hint === undefined ? { code, message } : { code, message, hint };
   // Puts code and message first, and keeps details from replacing them.
-  const error: Record<string, unknown> = { ...said, ...details, ...said };
+  const error: Record<string, unknown> = { ...summary, ...details, ...summary };
   return result === undefined ? { ok: false, error } : { ok: false, error, result };
 }

@@ -15,7 +15,7 @@ import { isFieldKey } from '../../tree/fields/field.js';
 import { declaredStrong, whyWriteIgnored } from '../../tree/fields/owned.js';
 import { undo } from '../../tree/history/undo.js';
 import { joinPath, parentPath } from '../../tree/paths/names.js';
-import { notUndoneShown } from '../../app/results/committed.js';
+import { notUndoneResult } from '../../app/results/committed.js';
 import { resolveRevision } from '../../app/results/revision.js';
 import { schemaForReading } from '../../app/results/worknode.js';
 import { StrongCommitter } from '../../app/strong/strongCommit.js';
@@ -149,7 +149,7 @@ export async function undoChange(
   }
   const { notUndone } = await undo(own, found.commit);
   return notUndone.map((part) => {
-    const { path, field, why } = notUndoneShown(part);
+    const { path, field, why } = notUndoneResult(part);
     return `${path}${field === undefined ? '' : ` (${field})`}: ${why}`;
   });
 }

@@ -13,7 +13,7 @@ import { quarantineText } from '../../app/results/quarantined.js';
 import { resolveRevision } from '../../app/results/revision.js';
 import { capsEverGranted, rightText } from '../../app/results/capabilities.js';
 import { holderText } from '../../app/rights/holders.js';
-import { revoke, type RevokeResult, type Since } from '../../app/rights/revoking.js';
+import { revoke, type RevokeResult, type Since } from '../../app/rights/revoke.js';
 import type { Repository } from '../../app/workspace/repository.js';
 
 export const revokeFlags = {

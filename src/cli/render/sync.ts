@@ -5,7 +5,7 @@ import type { FollowReport } from '../../app/live/follower.js';
 import type { TextOutput } from '../output.js';
 import { MAILED } from '../../app/remotes/mailbox.js';
 import { renderLate, renderOverridden, renderRefused, renderUnwritten } from './committed.js';
-import { renderAdoptedFiles } from './takenIn.js';
+import { renderAdoptedFiles } from './adoptedFiles.js';
 import type { SyncResult } from '../../app/sync/synchronise.js';
 import { discardHint } from '../../tree/commit/reach.js';
 import { isWithin } from '../../tree/paths/names.js';

@@ -2,7 +2,7 @@
 import { Args } from '../../cli/command.js';
 import { capByPrefix } from '../../app/rights/chains.js';
 import { RevokeCommand, revokeBy, revokeFlags } from '../../cli/options/revokeCommand.js';
-import type { RevokeResult } from '../../app/rights/revoking.js';
+import type { RevokeResult } from '../../app/rights/revoke.js';
 
 export default class CapRevoke extends RevokeCommand<typeof CapRevoke> {
   static override readonly summary = 'End a single right or a ticket';
@@ -27,7 +27,7 @@ export default class CapRevoke extends RevokeCommand<typeof CapRevoke> {
     const repository = await this.repository();
     const { capability } = this.args;
     const rights = [capByPrefix(repository.replica, capability)];
-    const wish = { what: capability, withTickets: false };
-    return revokeBy(this.flags, this.context, repository, rights, wish);
+    const target = { what: capability, withTickets: false };
+    return revokeBy(this.flags, this.context, repository, rights, target);
   }
 }

@@ -1,7 +1,7 @@
 /** Revokes the rights of a device. */
 import { Args } from '../../cli/command.js';
 import { RevokeCommand, revokeBy, revokeFlags } from '../../cli/options/revokeCommand.js';
-import { deviceNamed, rightsOf, type RevokeResult } from '../../app/rights/revoking.js';
+import { deviceNamed, rightsOf, type RevokeResult } from '../../app/rights/revoke.js';
 
 export default class DeviceRevoke extends RevokeCommand<typeof DeviceRevoke> {
   static override readonly summary = 'End the rights of a lost or untrusted device';
@@ -28,7 +28,7 @@ export default class DeviceRevoke extends RevokeCommand<typeof DeviceRevoke> {
     const repository = await this.repository();
     const { replica } = repository;
     const rights = rightsOf(replica, deviceNamed(replica, this.args.device));
-    const wish = { what: this.args.device, withTickets: true };
-    return revokeBy(this.flags, this.context, repository, rights, wish);
+    const target = { what: this.args.device, withTickets: true };
+    return revokeBy(this.flags, this.context, repository, rights, target);
   }
 }

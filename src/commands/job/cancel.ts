@@ -1,5 +1,5 @@
 /** Cancels a waiting or running job. */
-import { JobControlCommand } from '../../cli/options/steerCommand.js';
+import { JobControlCommand } from '../../cli/options/jobControlCommand.js';
 import { cancelJob } from '../../jobs/client/control.js';
 
 export default class JobCancel extends JobControlCommand {

@@ -1,5 +1,5 @@
 /** Queues an ended job again. */
-import { JobControlCommand } from '../../cli/options/steerCommand.js';
+import { JobControlCommand } from '../../cli/options/jobControlCommand.js';
 import { retryJob } from '../../jobs/client/control.js';
 
 export default class JobRetry extends JobControlCommand {

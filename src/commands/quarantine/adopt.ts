@@ -13,7 +13,7 @@ import {
   type AdoptedResult,
   type AdoptSelection,
 } from '../../app/rights/quarantine.js';
-import { deviceNamed } from '../../app/rights/revoking.js';
+import { deviceNamed } from '../../app/rights/revoke.js';
 import { counted } from '../../app/results/counted.js';
 import { resolveRevision } from '../../app/results/revision.js';
 import { tokenFlag } from '../../cli/options/groupFlags.js';

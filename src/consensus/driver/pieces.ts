@@ -7,14 +7,14 @@ import { WnError } from '../../core/errors.js';
 import { SYNC_FRAME_BYTES_MAX } from '../../core/limits.js';
 import { STRONG_FRAME_BYTES_MAX } from '../limits.js';
 import type { SecureChannel } from '../../core/ports.js';
-import { wrapped } from '../../core/channels.js';
+import { overrideChannel } from '../../core/channels.js';
 
 const [MORE, LAST] = [Uint8Array.of(0), Uint8Array.of(1)];
 const PIECE_BYTES_MAX = SYNC_FRAME_BYTES_MAX - 1;
 
 /** Wraps a channel for messages of up to `STRONG_FRAME_BYTES_MAX`. Send one message at a time. */
 export function inPieces(channel: SecureChannel): SecureChannel {
-  return wrapped(channel, {
+  return overrideChannel(channel, {
     frames: () => whole(channel.frames()),
     async send(message) {
       let at = 0;

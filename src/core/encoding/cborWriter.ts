@@ -28,7 +28,7 @@ class CborWriter {
   private view = new DataView(this.room.buffer);
   private written = 0;
 
-  /** Writes a value after `prefix` and passes both to `look` without copying them. */
+  /** Writes a value after `prefix` and passes both to `consume` without copying them. */
   writeBehind<T>(prefix: Uint8Array, value: Canonical, look: (bytes: Uint8Array) => T): T {
     this.written = 0;
     this.writeRaw(prefix);
@@ -179,11 +179,11 @@ export function writeCanonical(value: Canonical): Uint8Array {
   return WRITER.writeBehind(NOTHING, value, (bytes) => Buffer.from(bytes));
 }
 
-/** Encodes a value after `prefix` and passes both to `look` without copying them. */
+/** Encodes a value after `prefix` and passes both to `consume` without copying them. */
 export function writeAfterPrefix<T>(
   prefix: Uint8Array,
   value: Canonical,
-  look: (bytes: Uint8Array) => T,
+  consume: (bytes: Uint8Array) => T,
 ): T {
-  return WRITER.writeBehind(prefix, value, look);
+  return WRITER.writeBehind(prefix, value, consume);
 }

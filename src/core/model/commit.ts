@@ -86,8 +86,8 @@ export interface Commit {
 const GROUP = record('group', {
   salt: bytes('salt', 16),
   /**
-   * The home of every op in the group is under this chain of worknodes. Null means the capability's
-   * home.
+   * The creation chain of every op's worknode begins with this chain. Null means the capability's
+   * scope.
    */
   scope: nullable(list('scope', id('scope', 16))),
   msg: nullable(

@@ -22,7 +22,7 @@ export function quotedIfNeeded(word: string): string {
 
 /**
  * Formats a workspace path as an argument of `wn`. Adds `./` where it would look like an option or
- * a home folder.
+ * the user folder (`~`).
  */
 export function pathWord(path: string): string {
   return quotedIfNeeded(/^[-~]/.test(path) ? `./${path}` : path);

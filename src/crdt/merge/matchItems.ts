@@ -3,7 +3,7 @@ import { uniquePositions, sequenceEdits } from '../diff/lines.js';
 import type { IndexPair } from './bestPairs.js';
 import type { DataNode, Item } from './dataTree.js';
 import type { Labels } from './labelItems.js';
-import { likelyMoves, likelyPairs } from './likeness.js';
+import { likelyMoves, likelyPairs } from './similarity.js';
 
 export class Match {
   /** For each item of the side, its index in the common version; -1 for a new item. */

@@ -55,7 +55,7 @@ export class Fold {
   readonly unseen: UnseenChanges;
   readonly deletes: Deletes;
   /** Deletes in folders that other authors have moved. Their effect has to be checked again. */
-  private readonly doubted: CommitRef[] = [];
+  private readonly deletesToCheck: CommitRef[] = [];
   private readonly folders: FolderPlaces;
   private readonly touches: TouchLog;
   private readonly nodes = new Map<NodeId, NodeRecord>();
@@ -135,8 +135,8 @@ export class Fold {
 
   /** Updates the worknodes that were deleted together with a moved folder. */
   protected recheckDeletes(): void {
-    while (this.doubted.length > 0) {
-      const nodes = this.deletes.deletedWith(this.doubted.splice(0));
+    while (this.deletesToCheck.length > 0) {
+      const nodes = this.deletes.deletedWith(this.deletesToCheck.splice(0));
       for (const node of nodes) this.put(node, this.node(node));
     }
   }
@@ -292,7 +292,7 @@ export class Fold {
     const after = isSame ? node : nodeWith(node, { shown, conflict });
     this.nodes.set(id, after);
     this.changed.add(id);
-    this.doubted.push(...deletesToRecheck(before, node));
+    this.deletesToCheck.push(...deletesToRecheck(before, node));
     if (before.conflict !== conflict) this.flagConflict(id, after);
     const [from, to] = [before.placed, after.placed];
     const moved = from?.parent !== to?.parent || from?.name !== to?.name;

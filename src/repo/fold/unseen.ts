@@ -61,8 +61,8 @@ export class UnseenChanges {
       const ref = { log, seq: seqOfKey(at) };
       const record = this.history.log(log)?.dev === author ? this.history.record(ref) : null;
       if (record === null) continue;
-      const told = stamp(record.hlc, log);
-      if (first === null || told < first.at) first = { ref, at: told };
+      const declaredAt = stamp(record.hlc, log);
+      if (first === null || declaredAt < first.at) first = { ref, at: declaredAt };
     }
     return first?.ref ?? null;
   }

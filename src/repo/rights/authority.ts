@@ -1,7 +1,7 @@
 /**
- * Authority data from the held commits: genesis, capabilities, devices and homes. `caps` has the
- * rules and looks things up here. Capabilities from void commits are included, so that no answer
- * depends on a verdict.
+ * Authority data from the held commits: genesis, capabilities, devices and creation chains. `caps`
+ * has the rules and looks things up here. Capabilities from void commits are included, so that no
+ * answer depends on a verdict.
  */
 import {
   asArray,
@@ -113,7 +113,7 @@ export class Authority implements AuthorityView {
     return carried;
   }
 
-  /** Cached for good: a worknode's id commits to its whole home. */
+  /** Cached for good: a worknode's id commits to its whole creation chain. */
   homeOf(node: NodeId): readonly NodeId[] | null {
     const known = this.homes.get(node);
     if (known !== undefined) return known;

@@ -11,7 +11,7 @@ import { denied } from './denied.js';
 export class DraftRights {
   /** Capabilities that allow all ops of the current commit. */
   private able: readonly SignedCap[];
-  /** Homes of worknodes that the draft creates. */
+  /** Creation chains of worknodes that the draft creates. */
   private readonly homes = new Map<NodeId, readonly NodeId[]>();
 
   constructor(

@@ -149,21 +149,21 @@ export async function repairFrom(
   peer: Replica,
   problems: readonly LogProblem[],
 ): Promise<readonly string[]> {
-  const mended: string[] = [];
+  const repaired: string[] = [];
   for (const file of new Set(problems.map((problem) => problem.file))) {
     const segment = parseSegmentPath(file);
     if (segment !== null) {
-      if (await repairSegment(replica, peer, segment.log, segment.info.first)) mended.push(file);
+      if (await repairSegment(replica, peer, segment.log, segment.info.first)) repaired.push(file);
     } else if (isPack(file)) {
-      if (await repairPack(replica, peer, file)) mended.push(file);
+      if (await repairPack(replica, peer, file)) repaired.push(file);
     } else if (file.startsWith('blobs/')) {
       const bytes = peer.blobs.read(nameOf(file));
       if (!isGood(nameOf(file), bytes)) continue;
       await replica.ports.storage.replace(file, bytes);
-      mended.push(file);
+      repaired.push(file);
     }
   }
-  return mended;
+  return repaired;
 }
 
 /**

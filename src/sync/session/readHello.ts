@@ -8,7 +8,7 @@ import type { Clock, SecureChannel } from '../../core/ports.js';
 import { decodeMessage, encodeMessage, type Hello } from './frames.js';
 import { notAdmitted } from './hello.js';
 import { cutShort, refusal, refusalOf, withoutLocalDetails } from './refusal.js';
-import { wrapped, prependFrames } from '../../core/channels.js';
+import { overrideChannel, prependFrames } from '../../core/channels.js';
 
 export interface Greeting {
   readonly hello: Hello;
@@ -60,7 +60,7 @@ export async function readGreeting(
 }
 
 /** Sends the refusal that all unwelcome callers get, and closes the channel. */
-export function admitNobody(channel: SecureChannel): Promise<void> {
+export function refuseCaller(channel: SecureChannel): Promise<void> {
   return refuse(channel, notAdmitted());
 }
 
@@ -83,5 +83,5 @@ export function replayFrames(
   before: readonly Uint8Array[],
   rest: AsyncIterator<Uint8Array>,
 ): SecureChannel {
-  return wrapped(channel, { frames: () => prependFrames(before, rest) });
+  return overrideChannel(channel, { frames: () => prependFrames(before, rest) });
 }

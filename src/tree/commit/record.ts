@@ -20,7 +20,7 @@ import { packBase, statSignatureOf, type TreeEntry } from '../snapshot/entry.js'
 import { isSeen, knownFolder, recordCrossed, worknodesAt } from '../write/crossed.js';
 import { namedBase, openedBase } from '../text/editedBase.js';
 import { fieldOps, op, writeRegister } from '../fields/fieldOps.js';
-import { bodyHash, isUpToDate } from '../write/inStep.js';
+import { bodyHash, isUpToDate } from '../write/upToDate.js';
 import { invalidFields, whyTextInvalid } from '../text/invalid.js';
 import { readReplaced, type Replaced } from '../text/staleSave.js';
 import { listedEntries } from '../scan/listedFolders.js';

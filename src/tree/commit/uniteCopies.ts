@@ -17,7 +17,7 @@ import { decodeText, encodeText } from '../../core/text/textForm.js';
 import type { FieldResult } from '../fields/field.js';
 import { baseName } from '../paths/names.js';
 import { IGNORE_FILES } from '../scan/scan.js';
-import { bodyHash } from '../write/inStep.js';
+import { bodyHash } from '../write/upToDate.js';
 import { whyInvalid } from '../text/invalid.js';
 import type { PlanInput } from '../write/plan.js';
 import { fieldsShown, fileHash, project, type RenderedFile } from '../text/renderFile.js';

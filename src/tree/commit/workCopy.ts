@@ -12,7 +12,7 @@ import type { WorkDir } from '../../core/ports.js';
 import type { Draft, Edits } from '../../repo/draft.js';
 import type { Replica } from '../../repo/replica.js';
 import { restampFutureCommits } from './clockAhead.js';
-import { stopMassChange, withoutLargeOrSecret } from '../scan/doubtful.js';
+import { stopMassChange, withoutLargeOrSecret } from '../scan/accidents.js';
 import { decodeText, decodeSettingsFile } from '../../core/text/textForm.js';
 import { SCHEMA_PATH } from '../fields/committedSchema.js';
 import {
@@ -30,7 +30,7 @@ import { rebased, textOfEntry } from '../text/editedBase.js';
 import { record, type RecordedEntries } from './record.js';
 import { recoverIntents } from '../write/recover.js';
 import { revive, type RestoredFiles } from './revival.js';
-import { withoutCaseCollisions } from '../write/rivals.js';
+import { withoutCaseCollisions } from '../write/caseCollisions.js';
 import { scan, type Scan } from '../scan/scan.js';
 import type { Schema } from '../fields/schema.js';
 import { noteSent } from '../text/sent.js';
@@ -268,8 +268,11 @@ export class WorkCopy {
       }
       const materialised = await this.materialise(state);
       const marked = recorded.put.flatMap(({ path, invalid }) => (invalid ? [path] : []));
-      const told = last && { late, invalid: invalidFields(this.dir, marked, this.schemaOrNone()) };
-      return { commit: last, ops, refused, remade, materialised, ...told };
+      const notices = last && {
+        late,
+        invalid: invalidFields(this.dir, marked, this.schemaOrNone()),
+      };
+      return { commit: last, ops, refused, remade, materialised, ...notices };
     });
   }
 

@@ -1,7 +1,7 @@
 /**
  * Lists this copy's changes that others' concurrent work overrode: deletes of files that are still
- * there, moves, and names that another worknode has. `conflicts.ts` lists the same cases; this
- * tells the losing side.
+ * there, moves, and names that another worknode has. `conflicts.ts` lists the same cases; this file
+ * selects those in which this copy lost.
  */
 import { stamp, stampLog, type Stamp } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';

@@ -103,7 +103,10 @@ const UNIT_MS: Readonly<Record<string, number>> = {
   w: 7 * 86_400_000,
 };
 
-/** Milliseconds that `7d` or `1h30m` lies ahead of now, or `2h ago` behind it; null otherwise. */
+/**
+ * Milliseconds that `7d` or `1h30m` lies ahead of now, or `2h ago` before it (negative); null
+ * otherwise.
+ */
 export function parseSpan(text: string): number | null {
   const match = SPAN.exec(text);
   if (match === null) return null;

@@ -80,10 +80,11 @@ export class IgnoreRules {
     if (folder === '' || !this.levels.some(({ hasBack }, at) => at > 0 && hasBack)) {
       return this.levels;
     }
-    const said = this.levels.map((level) => matchIn(level, folder, true));
-    if (!said.includes(true) || said.findLast((each) => each !== null) === true) return this.levels;
+    const verdicts = this.levels.map((level) => matchIn(level, folder, true));
+    if (!verdicts.includes(true) || verdicts.findLast((each) => each !== null) === true)
+      return this.levels;
     return this.levels.map((level, at) => {
-      if (said[at] !== true) return level;
+      if (verdicts[at] !== true) return level;
       const back = unignored(pathIn(level, folder));
       return levelOf(level.folder, level.outside, [...level.lines, back], this.options);
     });

@@ -185,7 +185,7 @@ function rulesIn(
   const [gitignore, wnignore] = IGNORE_FILES.map((name) =>
     holds(name) ? readText(walk.dir, joinPath(folder, name)) : undefined,
   );
-  walk.skippedPatterns.delete(folder); // reported anew if this is the second time
+  walk.skippedPatterns.delete(folder); // a second visit reports it again
   return above.enter(folder, gitignore, wnignore);
 }
 

@@ -29,7 +29,7 @@ import type { FileAppend } from '../../repo/log/append.js';
 import { TreeEntries } from './entries.js';
 import { packEntry, unpackEntry, type TreeEntry } from './entry.js';
 import { PackedEntries } from './packedEntries.js';
-import { NodePaths } from './whereabouts.js';
+import { NodePaths } from './nodePaths.js';
 
 /** A file that is about to be written. */
 export interface Intent {
@@ -69,7 +69,7 @@ export class TreeState {
   private goodBytes = 0;
   private lastRecord: Uint8Array = NOTHING;
   /** Whether the journal names commits that aren't held, or lacks entries given to `expect`. */
-  private doubtful = false;
+  private needsCompaction = false;
   /** Whether the snapshot isn't in tree order; then each load sorts it until it is rewritten. */
   private disordered = false;
 
@@ -91,7 +91,8 @@ export class TreeState {
    */
   async catchUp(holds: (commit: CommitId) => boolean): Promise<boolean> {
     const { storage, snapshot, lastRecord, goodBytes } = this;
-    if (this.doubtful || ((await storage.size(SNAPSHOT)) ?? 0) !== snapshot.length) return false;
+    if (this.needsCompaction || ((await storage.size(SNAPSHOT)) ?? 0) !== snapshot.length)
+      return false;
     // A new snapshot can be as long as the old one. Its journal then lacks the last known record.
     const rest = (await storage.read(JOURNAL, goodBytes - lastRecord.length)) ?? NOTHING;
     const isSame =
@@ -140,7 +141,7 @@ export class TreeState {
   /** Adds entries for the next scan. The caller records them with the commit that follows. */
   expect(put: readonly TreeEntry[]): void {
     this.apply({ put, removed: [] });
-    this.doubtful = true;
+    this.needsCompaction = true;
   }
 
   /**
@@ -181,7 +182,7 @@ export class TreeState {
   async compact(force = false): Promise<void> {
     const long = this.journalBytes > Math.max(TREE_JOURNAL_BYTES_MAX, this.snapshot.length);
     const asked = force && this.journalBytes > 0;
-    if (!this.doubtful && !long && !asked && !this.disordered) return;
+    if (!this.needsCompaction && !long && !asked && !this.disordered) return;
     if (this.intents.size + this.removals.size + this.leftovers.size > 0) return;
     const snapshot = encodeSnapshot(this.entries);
     await this.storage.replace(SNAPSHOT, snapshot);
@@ -189,7 +190,7 @@ export class TreeState {
     await this.storage.remove(JOURNAL);
     this.journalBytes = this.goodBytes = 0;
     this.lastRecord = NOTHING;
-    this.doubtful = false;
+    this.needsCompaction = false;
   }
 
   /** `bytes` are those after the last whole record that is known here. */
@@ -217,7 +218,7 @@ export class TreeState {
     }
     const [, commit, removed, put] = parts;
     if (commit instanceof Uint8Array && !holds(toHex(commit))) {
-      this.doubtful = true;
+      this.needsCompaction = true;
       return;
     }
     this.apply({
@@ -251,9 +252,9 @@ function endOf(snapshot: Buffer): { readonly count: number; readonly at: number 
   for (let at = first; at < snapshot.length; at++) {
     const end = readRecord(snapshot, at, SNAPSHOT_END_BYTES_MAX);
     if (!end.ok || end.next !== snapshot.length) continue;
-    const told = Buffer.from(end.payload).toString('latin1');
-    const count = Number(told.split(' ')[0]);
-    if (Number.isSafeInteger(count) && told === `${count} ${at}`) return { count, at };
+    const trailer = Buffer.from(end.payload).toString('latin1');
+    const count = Number(trailer.split(' ')[0]);
+    if (Number.isSafeInteger(count) && trailer === `${count} ${at}`) return { count, at };
   }
   return null;
 }

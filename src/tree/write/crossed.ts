@@ -8,7 +8,7 @@ import type { NodeId } from '../../core/model/ids.js';
 import type { Placement } from '../../crdt/tree.js';
 import type { Edits } from '../../repo/draft.js';
 import type { TreeEntry } from '../snapshot/entry.js';
-import { isUpToDate, showsSame } from './inStep.js';
+import { isUpToDate, showsSame } from './upToDate.js';
 import type { Moves } from '../scan/moves.js';
 import { baseName, parentPath, parseDisplayName } from '../paths/names.js';
 import { whyDeleteIgnored } from '../fields/owned.js';

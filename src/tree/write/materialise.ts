@@ -28,7 +28,7 @@ import {
 } from './plan.js';
 import { fileHash } from '../text/renderFile.js';
 import { removeFile, removeFolder } from './removal.js';
-import { whyCaseCollision } from './rivals.js';
+import { whyCaseCollision } from './caseCollisions.js';
 import { readSent } from '../text/sent.js';
 import type { Intent, TreeState } from '../snapshot/state.js';
 import type { Refused } from '../paths/names.js';

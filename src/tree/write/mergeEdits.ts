@@ -16,7 +16,7 @@ import { equalShown, type FieldResult } from '../fields/field.js';
 import { render, supportsFields } from '../text/renderFields.js';
 import { currentBase, fieldsShown, isWhole, project, textOnDisk } from '../text/renderFile.js';
 import { namedBase } from '../text/editedBase.js';
-import { isUpToDate } from './inStep.js';
+import { isUpToDate } from './upToDate.js';
 import { readBack } from '../text/parseFile.js';
 import type { ScannedContent } from '../scan/readContent.js';
 import type { Schema } from '../fields/schema.js';

@@ -13,7 +13,7 @@ import { whyInvalid } from '../text/invalid.js';
 import { keepUnseen, mergeEdits } from './mergeEdits.js';
 import { badPath, badTarget, foldName, isWithin, leadsInside } from '../paths/names.js';
 import { attempt, compareWithDisk, obstacle, statOf, type FileState } from './onDisk.js';
-import { isUpToDate } from './inStep.js';
+import { isUpToDate } from './upToDate.js';
 import { fileHash, renderNode, type RenderedNode, type RenderedFile } from '../text/renderFile.js';
 import { willBeRestamped } from '../text/editedBase.js';
 import { mergeWhole } from './longText.js';

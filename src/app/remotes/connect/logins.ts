@@ -5,7 +5,7 @@
 import { WnError } from '../../../core/errors.js';
 import type { Clock, SecureChannel, Storage } from '../../../core/ports.js';
 import { backOffMs, type BackOff } from '../../../core/retry.js';
-import { wrapped } from '../../../core/channels.js';
+import { overrideChannel } from '../../../core/channels.js';
 import { REFUSED_LOGIN } from '../../../node/ssh/remoteCommand.js';
 import { recall, remember, remoteFile } from '../../../sync/remoteFiles.js';
 
@@ -83,7 +83,7 @@ export class LoginQueue {
             yield frame;
           }
         };
-        return wrapped(channel, { frames });
+        return overrideChannel(channel, { frames });
       });
     } finally {
       release();

@@ -1,6 +1,6 @@
 /**
  * Builds the operations that revoke capabilities. Devices that the holders invited are spared, even
- * if the holders had revoked them: a thief must not be able to remove others. `revoking.ts` checks
+ * if the holders had revoked them: a thief must not be able to remove others. `revoke.ts` checks
  * that the result is safe, and commits it.
  */
 import { leafOf, verifyChain, withCaps, type Chain } from '../../caps/attenuate.js';

@@ -1,6 +1,6 @@
 /**
  * Hints for words and flags of Git that wn lacks or uses differently. The most important ones are
- * commands with their own answer (`habit.ts`).
+ * commands with their own answer (`gitOnlyCommand.ts`).
  */
 
 const WORDS: Readonly<Record<string, string>> = {

@@ -31,7 +31,7 @@ import {
   type LostMajority,
   type VoterResult,
 } from './effectsOnGroup.js';
-import { RevocationPlan } from './ending.js';
+import { RevocationPlan } from './revocationPlan.js';
 import { Holders, holderText, type Holder } from './holders.js';
 
 export interface RevokeOptions {
