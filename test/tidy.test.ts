@@ -121,6 +121,15 @@ const REAL_WORLD = new RegExp(
     ')\\.js$',
 );
 
+/** A timer that only resolves a promise. One whose cancel function is kept is a time limit. */
+const HAND_MADE_SLEEP: readonly Ban[] = [
+  ['use sleep of core/retry.ts', /(?<!= [\w.]*)\.after\(.*, (\(\) => )?resolve(\(\))?\)/],
+  ['use sleep of core/retry.ts', /(?<!= )\bsetTimeout\((\(\) => )?resolve(\(\))?,/],
+];
+
+const KIND_OF_REMOTE = /\bkind [!=]== '(path|ssh|wn|relay|mdns|storage)'|\bparseAddress\(/;
+const KNOW_KINDS = ['app/remotes/endpoint.ts', 'app/remotes/connect/address.ts'];
+
 const MARKS = /(\/\/|\*|#).*\b(TODO|FIXME|HACK|XXX)\b/;
 const EXIT = /\bprocess\.(exit|reallyExit|abort)\s*\(/;
 
@@ -321,6 +330,30 @@ describe('tidy', () => {
           .map(({ from, line }) => `src/${source.path}:${line}: ${from}`),
       ]);
     assert.deepEqual(faults, []);
+  });
+
+  it('nothing makes a sleep of its own', () => {
+    const faults = all.flatMap((source) => [
+      ...bannedIn(source, HAND_MADE_SLEEP),
+      ...importsOf(source)
+        // `node/disk` lies below the folder of the machine's clock, so it can't pass one to `sleep`.
+        .filter(
+          ({ from }) => from === 'node:timers/promises' && dirname(source.path) !== 'node/disk',
+        )
+        .map(({ from, line }) => `src/${source.path}:${line}: ${from}`),
+    ]);
+    assert.deepEqual(faults, []);
+  });
+
+  it('only the parser and the table of remotes test the kind of an address', () => {
+    const faults = all
+      .filter(({ path }) => !KNOW_KINDS.includes(path))
+      .flatMap(({ path, lines }) =>
+        lines.flatMap((line, index) =>
+          KIND_OF_REMOTE.test(line) ? [`src/${path}:${index + 1}`] : [],
+        ),
+      );
+    assert.deepEqual(faults, [], 'ask the record that endpointOf returns');
   });
 
   it('nothing ends the process', () => {

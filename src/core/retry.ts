@@ -27,6 +27,19 @@ export function sleep(
   });
 }
 
+/**
+ * Waits for `work`, but no longer than `ms`. Unlike a race with `sleep`, it leaves no timer behind
+ * that would keep the process alive.
+ */
+export async function waitAtMost(
+  clock: Pick<Clock, 'after'>,
+  ms: number,
+  work: Promise<unknown>,
+): Promise<void> {
+  const timer = new AbortController();
+  await Promise.race([work, sleep(clock, ms, timer.signal)]).finally(() => timer.abort());
+}
+
 /** Calls `run` every `everyMs` milliseconds, until the returned function is called. */
 export function every(clock: Clock, everyMs: number, run: () => void): () => void {
   const next = (): (() => void) =>

@@ -11,6 +11,7 @@ import {
   isWriteBlocked,
   retry,
   sleep,
+  waitAtMost,
 } from '../../src/core/retry.js';
 import { cutShort, refusal, refusedByPeer } from '../../src/sync/session/refusal.js';
 import { SimClock } from '../sim/clock.js';
@@ -182,5 +183,26 @@ describe('sleeping', () => {
     clock.after(300, () => stop.abort());
     await clock.runUntil(() => wokeAtMs.length === 3, 2_000);
     assert.deepEqual(wokeAtMs, [0, 300, 1_000]);
+  });
+});
+
+describe('waiting at most a time', () => {
+  it('ends with the work or with the time, and cancels its timer', async () => {
+    let expire = (): void => undefined;
+    let timers = 0;
+    const clock = {
+      after(_ms: number, run: () => void): () => void {
+        expire = run;
+        timers += 1;
+        return () => void (timers -= 1);
+      },
+    };
+    await waitAtMost(clock, 1_000, Promise.resolve());
+    await assert.rejects(waitAtMost(clock, 1_000, Promise.reject(away)), away);
+    const endless = waitAtMost(clock, 1_000, new Promise(() => undefined));
+    assert.equal(timers, 1);
+    expire();
+    await endless;
+    assert.equal(timers, 0);
   });
 });

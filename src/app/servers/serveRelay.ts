@@ -11,7 +11,7 @@ import {
   RELAY_SESSIONS_PER_LISTENER_MAX,
   SERVE_DRAIN_MS,
 } from '../../core/limits.js';
-import { backOffMs, every, sleep, type BackOff } from '../../core/retry.js';
+import { backOffMs, every, sleep, waitAtMost, type BackOff } from '../../core/retry.js';
 import type { RelaySocket } from '../../node/relay/relaySocket.js';
 import { acceptSecure } from '../../node/ssh/secureSsh.js';
 import { wrapTlsPsk } from '../../node/relay/tlsPsk.js';
@@ -75,8 +75,7 @@ export async function serveRelayed(
     return connection;
   });
   const { clock } = context;
-  const expired = sleep(clock, SERVE_DRAIN_MS);
-  if (running.size > 0) await Promise.race([Promise.all(running), expired]);
+  if (running.size > 0) await waitAtMost(clock, SERVE_DRAIN_MS, Promise.all(running));
 }
 
 async function register(context: Context, place: RelayLocation, key: Signer): Promise<RelaySocket> {

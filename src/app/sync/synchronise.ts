@@ -102,17 +102,17 @@ const NO_REMOTE = 'no remote is configured; add one: wn remote add NAME ADDRESS'
 /** If the only remote fails, throws its error. If some of several fail, the exit code is 3. */
 export async function synchronise(
   context: Context,
-  wish: SynchroniseOptions,
+  options: SynchroniseOptions,
 ): Promise<SyncResult | Outcome<SyncResult>> {
-  const start = await begin(context, wish);
+  const start = await begin(context, options);
   const { repository, remotes, lan, waits } = start;
-  const { mode, retryMs = 0, tolerateMs = 0, backOffAfterRefusedLogin = false } = wish;
+  const { mode, retryMs = 0, tolerateMs = 0, backOffAfterRefusedLogin = false } = options;
   const first = await exchange(context, repository, remotes, mode, {
     retryMs,
     lan,
     backOffAfterRefusedLogin,
   });
-  const again = await commitRegained(context, wish, start);
+  const again = await commitRegained(context, options, start);
   const { refused, late } = again ?? start;
   const exchanged = again === null ? first : await pushLateCommit(context, start, mode, first);
   const { ends, notes: exchangeNotes, takenIn, ...rest } = exchanged;
@@ -142,7 +142,7 @@ export async function synchronise(
   }
   if (failed.length > 0) return new Outcome(result, EXIT.partly, describeFailures(failed, results));
   if (partly !== null) return new Outcome(result, EXIT.partly, partly);
-  if (wish.failOnConflict && result.conflicts > 0) {
+  if (options.failOnConflict && result.conflicts > 0) {
     const open = `${counted(result.conflicts, 'conflict')} open: see wn conflicts`;
     return new Outcome(result, EXIT.conditionNotMet, `${open}; the rest is done`);
   }
@@ -181,16 +181,16 @@ function pathsUpFrom(path: string): readonly string[] {
 /** Stays connected to the remotes until it is interrupted. Throws `usage` if there are none. */
 export async function stayInSync(
   context: Context,
-  wish: SynchroniseOptions,
+  options: SynchroniseOptions,
   told: (what: FollowReport) => Promise<void>,
 ): Promise<void> {
-  const { repository, remotes, waits } = await begin(context, wish);
+  const { repository, remotes, waits } = await begin(context, options);
   if (waits !== null) await context.stderr.write(`${waits}\n`);
   if (remotes.length === 0) throw new WnError('usage', 'nothing to follow', { hint: NO_REMOTE });
   await introduceFirst(context, repository);
   const now = async (): Promise<readonly Remote[]> =>
     (await remotesNow(repository.replica)).filter(
-      ({ name, url }) => !isWholeLan(url) && wish.remotes?.includes(name) !== false,
+      ({ name, url }) => !isWholeLan(url) && options.remotes?.includes(name) !== false,
     );
   await withLiveWorkspace(context, repository, (live) => follow(context, live, now, told));
 }
@@ -207,17 +207,17 @@ interface SyncStart {
   readonly rights: ReadonlySet<CapId>;
 }
 
-async function begin(context: Context, wish: SynchroniseOptions): Promise<SyncStart> {
+async function begin(context: Context, options: SynchroniseOptions): Promise<SyncStart> {
   const repository = await openRepository(context);
   let waits: string | null = null;
-  const committing = wish.commit && commitAll(context, repository, wish.commit);
+  const committing = options.commit && commitAll(context, repository, options.commit);
   const committed = await committing?.catch((error: unknown) => {
     waits = waitingFor(error);
     return null;
   });
-  const all = chosen(repository, wish.remotes);
+  const all = chosen(repository, options.remotes);
   const remotes = all.filter(({ url }) => !isWholeLan(url));
-  const lan = lanOptions(repository, wish, all);
+  const lan = lanOptions(repository, options, all);
   const { refused = [], late = [] } = committed ?? {};
   const rights = rightsHere(repository);
   return { repository, remotes, lan, refused, late, waits, rights };
@@ -268,9 +268,9 @@ async function commitAll(
   repository: Repository,
   { message, token }: NonNullable<SynchroniseOptions['commit']>,
 ): Promise<Committed> {
-  const options = { message, unattended: !context.interactive, leavesAll: true };
+  const commitOptions = { message, unattended: !context.interactive, leavesAll: true };
   const committer = await committerOf(context, repository, { token });
-  return commitOnBranch(repository, options, () => committer.commit(options));
+  return commitOnBranch(repository, commitOptions, () => committer.commit(commitOptions));
 }
 
 /**

@@ -9,6 +9,7 @@
  * depends on the server, its lease and mount options, which can't be proven from here.
  */
 import * as fs from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { WnError } from '../../core/errors.js';
 import { FILE_MODE } from './durable.js';
 import { errnoOf } from './faults.js';
@@ -150,7 +151,7 @@ export class LockedFile {
    * until it goes on. Blocking would be wrong here, since a blocked thread hears of no signal.
    */
   async free(): Promise<void> {
-    while (!this.isFree()) await new Promise((resolve) => setTimeout(resolve, TURN_RETRY_MS));
+    while (!this.isFree()) await sleep(TURN_RETRY_MS);
   }
 
   private isFree(): boolean {

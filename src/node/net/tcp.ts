@@ -11,6 +11,8 @@ import {
   CONNECT_MS,
 } from '../../core/limits.js';
 import type { SecureChannel } from '../../core/ports.js';
+import { waitAtMost } from '../../core/retry.js';
+import { nodeClock } from '../clock.js';
 import { connectFirst } from './happyEyeballs.js';
 import { listenAt } from './listen.js';
 
@@ -183,8 +185,7 @@ export async function listenTcp(options: ListenOptions): Promise<Listener> {
     place: await listenAt(server, place),
     async close(drainMs) {
       server.close();
-      const expired = new Promise((resolve) => setTimeout(resolve, drainMs).unref());
-      await Promise.race([Promise.all(working), expired]);
+      await waitAtMost(nodeClock, drainMs, Promise.all(working));
       for (const socket of open.keys()) socket.destroy();
     },
   };

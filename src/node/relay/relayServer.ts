@@ -7,9 +7,11 @@ import { createServer, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { TLSSocket, type SecureContext } from 'node:tls';
 import { MAILBOX_ITEM_BYTES_MAX, SYNC_CLOSE_MS } from '../../core/limits.js';
+import { waitAtMost } from '../../core/retry.js';
 import type { MailAnswer, MailRequest } from '../../sync/relay/boxes.js';
 import type { ConnectionId, HubEffect, HubEvent, LogEntry } from '../../sync/relay/connection.js';
 import { listenAt } from '../net/listen.js';
+import { nodeClock } from '../clock.js';
 import { Pipes } from './pipes.js';
 import type { HostPort, Listener } from '../net/tcp.js';
 import { exporterOf } from '../net/tls.js';
@@ -116,8 +118,7 @@ export async function startRelay({ place, hub, mail, log, tls }: RelayOptions): 
       clearInterval(ticking);
       dispatch({ type: 'drain' });
       const empty = new Promise<void>((resolve) => (emptied = resolve));
-      const expired = new Promise((resolve) => setTimeout(resolve, drainMs).unref());
-      if (open.size > 0) await Promise.race([empty, expired]);
+      if (open.size > 0) await waitAtMost(nodeClock, drainMs, empty);
       for (const stream of open.values()) stream.destroy();
     },
   };
