@@ -335,17 +335,11 @@ export const ANCHOR_SIGNATURES_PER_ASKED = 4;
 export const ANCHOR_ASKED_BYTES_PER_SIGNATURE = 1 * KIB;
 export const ANCHOR_CONFIG_BYTES_MAX = 64 * KIB;
 export const ANCHOR_DEVICES_MAX = 1_024;
-/** When the anchor stops, running exchanges get this long to finish. */
-export const ANCHOR_DRAIN_MS = 9_000;
 
 // Anchors that vote (src/app/group/voter.ts)
 /** Consensus groups with a label of their own in the metrics. */
 export const ANCHOR_GROUP_LABELS_MAX = 64;
 // Following sessions (src/sync/session/live.ts) and the commands that maintain them
-/** Keepalives that an idle session sends within the idle timeout. */
-export const LIVE_SIGNS_PER_IDLE_TIME = 3;
-/** Followers get new commits at once, but at most once within this time. */
-export const FORWARD_MS = 100;
 /** Interval at which a process that keeps running asks the consensus group for new decisions. */
 export const WATCH_GROUP_MS = 1_000;
 
@@ -424,8 +418,6 @@ export const STRONG_TAKEN_BYTES_MAX = 64 * MIB;
 // Storages that know nothing of `wn` (FileStorage)
 /** Largest file that is read from a storage. The files that this program writes are smaller. */
 export const STORED_FILE_BYTES_MAX = 32 * MIB;
-/** Length of a new segment before compression. */
-export const STORED_SEGMENT_BYTES_TARGET = 8 * MIB;
 /** Limit for a segment after decompression. */
 export const STORED_SEGMENT_PLAIN_BYTES_MAX = 96 * MIB;
 /** Each writer merges its segments below this size once there are more than the second number. */
@@ -433,11 +425,6 @@ export const STORED_SMALL_SEGMENT_BYTES = 1 * MIB;
 export const STORED_SMALL_SEGMENTS_MAX = 8;
 /** After this time, commits in files that disappeared are stored again. */
 export const STORED_FILE_GONE_MS = 3_600_000;
-/** A file that can't be opened is read again this often. Afterwards, only once it has changed. */
-export const STORED_FILE_TRIES_MAX = 5;
-/** Bytes of segments, before compression, that are written together. */
-export const STORED_BATCH_BYTES = 32 * MIB;
-export const STORAGE_REQUESTS_AT_ONCE_MAX = 8;
 /** Missing chunks that one segment lists. */
 export const STORED_ABSENT_CHUNKS_MAX = 4_096;
 

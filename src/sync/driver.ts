@@ -5,18 +5,16 @@
  */
 import { assert, WnError } from '../core/errors.js';
 import type { DeviceId } from '../core/model/ids.js';
-import {
-  LIVE_SIGNS_PER_IDLE_TIME,
-  SYNC_ADMISSION_MS,
-  SYNC_CLOSE_MS,
-  SYNC_IDLE_MS,
-} from '../core/limits.js';
+import { SYNC_ADMISSION_MS, SYNC_CLOSE_MS, SYNC_IDLE_MS } from '../core/limits.js';
 import type { Clock, Rng, SecureChannel } from '../core/ports.js';
 import type { SyncEffect, SyncEvent, SyncOutcome } from './session/effects.js';
 import { NONCE_BYTES, SYNC_VERSIONS, type SyncMode } from './session/frames.js';
 import type { ForkEvidence } from './session/have.js';
 import { SyncSession } from './session/session.js';
 import type { HaveEntry, SyncStore, StrongBatch } from './session/store.js';
+
+/** Keepalives that an idle session sends within the idle timeout. */
+const LIVE_SIGNS_PER_IDLE_TIME = 3;
 
 export interface SyncPorts {
   readonly clock: Clock;

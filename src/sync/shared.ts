@@ -5,7 +5,6 @@
  */
 import type { CapView } from '../caps/attenuate.js';
 import { viewUnderRootOf } from '../caps/ticket.js';
-import { FORWARD_MS } from '../core/limits.js';
 import type { Clock, SecureChannel } from '../core/ports.js';
 import { settleDue } from '../repo/runs.js';
 import type { Replica } from '../repo/replica.js';
@@ -15,6 +14,9 @@ import type { Chunk, Ingested, CommitRun } from './session/store.js';
 import { ReadWriteLock } from './readWriteLock.js';
 import { overrideChannel } from '../core/channels.js';
 import { commitsIn } from './session/pack.js';
+
+/** Followers get new commits at once, but at most once within this time. */
+const FORWARD_MS = 100;
 
 /** Rate limits for one session, awaited before the work is done. */
 export interface RateLimiter {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { ago } from '../../src/app/results/ago.js';
+import { ago } from '../../src/app/results/counted.js';
 import { complaint, showRemote } from '../../src/app/remotes/lag.js';
 import type { RemoteStatus } from '../../src/app/remotes/remotes.js';
 

@@ -24,9 +24,9 @@ export const INTERFACES: Readonly<Record<string, string>> = {
   'app/remotes/connect':
     'address dialRelay dialSsh earlyLogin lanMembers logins openStorage storageAddress',
   'app/results':
-    'ago authorship capabilities clocks commit committed conflict counted fileDiff finding ' +
+    'authorship capabilities clocks commit committed conflict counted fileDiff finding ' +
     'listing operations overridden paging quarantined revision statistics strongCommit ' +
-    'strongCommits strongFacts takenIn timeline worknode',
+    'strongCommits takenIn timeline worknode',
   'app/rights':
     'audit chains delegating devices granting holders leaving lostTicket quarantine ' +
     'revocationPlan revoke tickets',

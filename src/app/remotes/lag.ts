@@ -1,7 +1,6 @@
 /** The distance between this copy and its remotes, from stored data. */
-import { ago } from '../results/ago.js';
+import { ago, counted } from '../results/counted.js';
 import { shortTime } from '../results/authorship.js';
-import { counted } from '../results/counted.js';
 import type { RemoteStatus } from './remotes.js';
 import { newAnchorHint } from './advice.js';
 

@@ -1,9 +1,9 @@
 /** A worknode as `--json` shows it. */
 import { WnError } from '../../core/errors.js';
-import type { Stamp } from '../../core/model/hlc.js';
+import { hlcFromMs, showTime, type Stamp } from '../../core/model/hlc.js';
 import { showId, type NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, type NodeType } from '../../core/model/op.js';
-import { strongAuthor } from '../../repo/fold/strong.js';
+import { strongAuthor, type StrongNode } from '../../repo/fold/strong.js';
 import type { Folded } from '../../repo/past.js';
 import type { Replica } from '../../repo/replica.js';
 import { hasConflict } from '../../tree/conflicts/conflicts.js';
@@ -14,8 +14,8 @@ import { joinPath } from '../../tree/paths/names.js';
 import { Schema } from '../../tree/fields/schema.js';
 import { readFields } from '../../tree/text/unclaimed.js';
 import type { WorkFolder } from '../../tree/commit/edit.js';
-import { authorship, type Authorship } from './authorship.js';
-import { strongFacts, type StrongFacts } from './strongFacts.js';
+import { authorship, deviceShown, type Authorship } from './authorship.js';
+import { fieldName } from './operations.js';
 
 export interface WorknodeResult extends Partial<Authorship>, StrongFacts {
   readonly id: string;
@@ -113,4 +113,41 @@ export function schemaForReading(work: WorkFolder): Schema {
 function fieldsJson(folded: Folded, node: NodeId, path: string): Record<string, unknown> {
   const fields = [...readFields(folded, node, path)];
   return Object.fromEntries(fields.map(([name, value]) => [name, toJson(value)]));
+}
+
+export interface StrongFacts {
+  /**
+   * Fields that only strong commits may write, each with the index of the entry that wrote it last.
+   */
+  readonly owned?: Readonly<Record<string, number>>;
+  readonly claim?: {
+    readonly owner: string;
+    readonly ownerName: string | null;
+    readonly token: number;
+    readonly until: string;
+  };
+}
+
+/** Empty for a worknode without strong state. */
+export function strongFacts(replica: Replica, strong: StrongNode | null): StrongFacts {
+  if (strong === null) return {};
+  const owned = [...strong.fields.values()].filter(({ released }) => released === null);
+  const { claim } = strong;
+  return {
+    ...(owned.length > 0 && {
+      owned: Object.fromEntries(owned.map(({ path, index }) => [fieldName(path), index])),
+    }),
+    ...(claim !== null && {
+      claim: {
+        ...ownerOf(replica, claim.owner),
+        token: claim.token,
+        until: showTime(hlcFromMs(claim.sinceMs + claim.leaseMs)),
+      },
+    }),
+  };
+}
+
+function ownerOf(replica: Replica, owner: string): { owner: string; ownerName: string | null } {
+  const { device, deviceName } = deviceShown(replica, owner);
+  return { owner: device, ownerName: deviceName };
 }

@@ -12,7 +12,7 @@ import { interrupted } from '../workspace/failure.js';
 import { findRepository } from '../workspace/location.js';
 import { Outcome } from '../workspace/outcome.js';
 import { portsOf } from '../workspace/repository.js';
-import { ago } from '../results/ago.js';
+import { ago } from '../results/counted.js';
 import { synchronise, type SyncResult, type SynchroniseOptions } from '../sync/synchronise.js';
 import { isTolerated } from '../remotes/lag.js';
 import { recallLocked } from '../remotes/remotes.js';

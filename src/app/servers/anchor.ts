@@ -5,7 +5,6 @@
 import { resolve } from 'node:path';
 import { toHex } from '../../core/bytes.js';
 import { showDevice, type DeviceId } from '../../core/model/ids.js';
-import { ANCHOR_DRAIN_MS } from '../../core/limits.js';
 import { anchorMetrics, type AnchorMetrics } from '../../node/net/metrics.js';
 import type { StatusResponse } from '../../node/net/statusServer.js';
 import type { HostPort } from '../../node/net/tcp.js';
@@ -21,6 +20,9 @@ import { AnchorHost } from './anchorHost.js';
 import type { AnchorWorkspaces } from './anchorWorkspaces.js';
 import { parseListenAddress, untilStopped } from './listen.js';
 import { describeError } from './log.js';
+
+/** When the anchor stops, running exchanges get this long to finish. */
+const ANCHOR_DRAIN_MS = 9_000;
 
 export interface AnchorOptions {
   readonly root: string;

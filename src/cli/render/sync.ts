@@ -1,6 +1,5 @@
 /** Shows the result of push, pull and sync to people. */
-import { ago } from '../../app/results/ago.js';
-import { counted } from '../../app/results/counted.js';
+import { ago, counted } from '../../app/results/counted.js';
 import type { FollowReport } from '../../app/live/follower.js';
 import type { TextOutput } from '../output.js';
 import { MAILED } from '../../app/remotes/mailbox.js';

@@ -1,7 +1,7 @@
 /** A job in all detail, as `wn job show` shows it. */
 import type { JobSpec } from '../model/job.js';
 import { deviceShown } from '../../app/results/authorship.js';
-import { strongFacts, type StrongFacts } from '../../app/results/strongFacts.js';
+import { strongFacts, type StrongFacts } from '../../app/results/worknode.js';
 import type { ConsensusClient } from '../../app/group/client.js';
 import { toJson } from '../../tree/fields/field.js';
 import { recordedSteps, type StepResult } from './replay.js';

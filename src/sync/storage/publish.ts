@@ -4,7 +4,6 @@
  */
 import { toHex, utf8 } from '../../core/bytes.js';
 import { hash } from '../../core/model/crypto.js';
-import { STORED_BATCH_BYTES } from '../../core/limits.js';
 import type { Keyring } from './keyring.js';
 import type { KnownSegment } from './memory.js';
 import { isSame, spans, type ListedPart, type SegmentRange } from './names.js';
@@ -12,6 +11,9 @@ import { sealSegment, type Segment } from './segment.js';
 import type { StorageSession } from './session.js';
 import { coveredCommits, coveredStrong } from './survey.js';
 import { mergeSegments, partsToMerge, segmentsBeyond, type StorageStore } from './writing.js';
+
+/** Bytes of segments, before compression, that are written together. */
+const STORED_BATCH_BYTES = 32 * 1024 * 1024;
 
 /** Returns the number of commits that were stored. `listed` are this copy's files. */
 export async function publish(

@@ -2,7 +2,6 @@
 import { WnError } from '../../core/errors.js';
 import type { Signer } from '../../core/model/crypto.js';
 import type { DeviceId } from '../../core/model/ids.js';
-import { STORAGE_REQUESTS_AT_ONCE_MAX, STORED_FILE_TRIES_MAX } from '../../core/limits.js';
 import type { CacheFile, Clock, Deflate, FileStorage, Rng, StoredFile } from '../../core/ports.js';
 import type { StorageMemory } from './memory.js';
 import { folderOf, segmentName, writerOf, type SegmentRange } from './names.js';
@@ -11,6 +10,10 @@ import { fetchSegment, type OpenedSegment } from './reading.js';
 import { openSegment } from './segment.js';
 import type { StorageStore } from './writing.js';
 import { semaphore } from '../../core/pool.js';
+
+/** A file that can't be opened is read again this often. Afterwards, only once it has changed. */
+const STORED_FILE_TRIES_MAX = 5;
+const STORAGE_REQUESTS_AT_ONCE_MAX = 8;
 
 export interface StorageExchange {
   readonly storage: FileStorage;

@@ -1,7 +1,6 @@
 /** Makes segments of what the storage lacks, and merges small ones. */
 import {
   STORED_ABSENT_CHUNKS_MAX,
-  STORED_SEGMENT_BYTES_TARGET,
   STORED_SMALL_SEGMENT_BYTES,
   STORED_SMALL_SEGMENTS_MAX,
   SYNC_FRAME_BYTES_MAX,
@@ -12,6 +11,9 @@ import { strongFrames } from '../session/strong.js';
 import type { HaveEntry, SyncStore } from '../session/store.js';
 import type { Segment, CommitSpan, StrongSpan, TimedFrame } from './segment.js';
 import { joinSpans, contentOf } from './survey.js';
+
+/** Length of a new segment before compression. */
+const STORED_SEGMENT_BYTES_TARGET = 8 * 1024 * 1024;
 
 export interface StorageStore extends SyncStore {
   since(have: readonly HaveEntry[]): Iterable<TimedRun>;
