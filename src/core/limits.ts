@@ -237,39 +237,19 @@ export const CHANNEL_CREDIT_BYTES = 2 * MIB;
 export const CHANNEL_CREDIT_STEP_BYTES = CHANNEL_CREDIT_BYTES / 8;
 /** The credit for a peer that accepts more, once it has sent one step. */
 export const CHANNEL_WIDE_CREDIT_BYTES = 8 * MIB;
-/** A connection is closed after the peer has read nothing for this long. */
-export const CHANNEL_STALL_MS = 30_000;
 /** Time limit for both sides of our own SSH connections to prove their identity. */
 export const LOGIN_MS = 10_000;
-export const LOGIN_ATTEMPTS_MAX = 4;
-/** Raw bytes that a peer may send in addition to its frames, for handshake and overhead. */
-export const CHANNEL_SLACK_BYTES = 256 * KIB;
 /** After closing a connection, we wait this long for the other side to hang up. */
 export const CHANNEL_LINGER_MS = 5_000;
 export const CONNECT_MS = 10_000;
-/** If a direct connection takes longer than this, we also try the proxy. */
-export const DIRECT_MS = 1_000;
-/**
- * Connections that a listener accepts at a time: in total, per address, and not yet authenticated.
- */
-export const ACCEPTED_MAX = 128;
-/** High, because forty agents on one machine may ask for a task at once. */
-export const ACCEPTED_PER_ADDRESS_MAX = 64;
-export const ACCEPTED_UNPROVEN_MAX = 64;
 /** Time limit for an SSH login, including the time for the user to type a passphrase. */
 export const SSH_LOGIN_MS = 120_000;
 /** Time limit for SSH_ASKPASS to answer when no user is at a terminal. */
 export const ASKPASS_MS = 20_000;
-export const KNOWN_HOSTS_BYTES_MAX = 4 * MIB;
-export const SSH_KEY_FILE_BYTES_MAX = 64 * KIB;
 /** When `wn serve` stops, running sessions get this long to finish. */
 export const SERVE_DRAIN_MS = 1_500;
-/** Length of a remote program's standard error that is kept. */
-export const REMOTE_STDERR_BYTES_MAX = 8 * KIB;
 /** Size of a sync checkpoint on disk: about 150 bytes for each log. */
 export const KEPT_CHECKPOINT_BYTES_MAX = 8 * MIB;
-/** Time limit for the remote program to exit after a session. */
-export const REMOTE_EXIT_MS = 30_000;
 
 // The relay (docs/design/relay.md): limits for callers before and after they authenticate
 /** Time limit for a connection to prove a key or show a token. */
@@ -301,7 +281,6 @@ export const RELAY_UNPROVEN_BYTES_MAX = 256;
 export const RELAY_DRAIN_MS = 10_000;
 
 // Daemons with an HTTP status page, and the anchor (src/app/servers)
-export const HTTP_CONNECTIONS_MAX = 32;
 export const HTTP_HEAD_BYTES_MAX = 8 * KIB;
 export const HTTP_REQUEST_MS = 5_000;
 
@@ -336,9 +315,6 @@ export const ANCHOR_ASKED_BYTES_PER_SIGNATURE = 1 * KIB;
 export const ANCHOR_CONFIG_BYTES_MAX = 64 * KIB;
 export const ANCHOR_DEVICES_MAX = 1_024;
 
-// Anchors that vote (src/app/group/voter.ts)
-/** Consensus groups with a label of their own in the metrics. */
-export const ANCHOR_GROUP_LABELS_MAX = 64;
 // Following sessions (src/sync/session/live.ts) and the commands that maintain them
 /** Interval at which a process that keeps running asks the consensus group for new decisions. */
 export const WATCH_GROUP_MS = 1_000;
@@ -362,8 +338,6 @@ export const MAILBOX_BYTES_PER_ADDRESS_PER_DAY = 64 * MIB;
 export const MAILBOX_CONNECTIONS_MAX = 128;
 /** Time limit between two requests, and for receiving one. */
 export const MAILBOX_REQUEST_MS = 30_000;
-/** Other devices whose mailboxes for this device are read. */
-export const MAILBOX_SENDERS_MAX = 256;
 
 // Schedules (src/app/schedule)
 /** A run that finds an earlier one still working reports it after this time. */
@@ -372,15 +346,11 @@ export const SCHEDULE_EVERY_MS_MIN = 60_000;
 export const SCHEDULE_EVERY_MS_MAX = 7 * 24 * 3_600_000;
 /** Vixie's cron and cronie truncate commands at 1,000 bytes (MAX_COMMAND). */
 export const CRON_LINE_BYTES_MAX = 990;
-export const CRONTAB_BYTES_MAX = 4 * MIB;
 
 // The relay over WebSocket and HTTP proxies (docs/design/relay.md)
 /** Messages to a relay are short. One from a relay may hold a mailbox item. */
 export const RELAY_MESSAGE_BYTES_MAX = RELAY_PIPE_BYTES;
 export const RELAY_ANSWER_MESSAGE_BYTES_MAX = MAILBOX_ITEM_BYTES_MAX + KIB;
-/** Limits on the frames of one message, and on the network reads for one frame. */
-export const RELAY_MESSAGE_FRAMES_MAX = 64;
-export const RELAY_FRAME_PIECES_MAX = 4_096;
 
 // Discovery in the local network (src/sync/lan)
 /** Announcements of this workspace that one search uses. The rest are reported as a number. */
@@ -395,21 +365,8 @@ export const LAN_LOOK_MS = 5_000;
 export const LAN_QUIET_MS = 1_300;
 /** Announcements of any workspace that one search examines. */
 export const LAN_SIGHTINGS_MAX = 10_000;
-/**
- * Peers dialled at a time, and time limits for a connection, a login and all addresses of a peer.
- */
-export const LAN_DIALS_AT_ONCE_MAX = 3;
-export const LAN_CONNECT_MS = 2_000;
-export const LAN_LOGIN_MS = 5_000;
-export const LAN_REACH_MS = 12_000;
-/** Records in one packet, and strings in one record, that are read. */
+/** Records in one packet that are read. */
 export const MDNS_RECORDS_MAX = 256;
-export const MDNS_STRINGS_MAX = 8;
-/** Network interfaces that are used, and the interval at which we check them for changes. */
-export const MDNS_INTERFACES_MAX = 8;
-export const MDNS_INTERFACES_LOOK_MS = 5_000;
-/** Interval between two answers to the same network (RFC 6762, section 6). */
-export const MDNS_ANSWER_MS = 1_000;
 
 // The strong log in an exchange (src/sync/session/strong.ts)
 /** Entries and certificates accepted in one call. */
@@ -428,35 +385,8 @@ export const STORED_FILE_GONE_MS = 3_600_000;
 /** Missing chunks that one segment lists. */
 export const STORED_ABSENT_CHUNKS_MAX = 4_096;
 
-// HTTP requests to storage services (src/node/net/webClient.ts)
-/** Time without a byte after which a request is given up. */
-export const WEB_IDLE_MS = 60_000;
-/** A request waits this long in all if a service asks for it (`Retry-After`). Then it fails. */
-export const RETRY_AFTER_MS_MAX = 30_000;
-
 // Git repositories as storages
-/**
- * Most bytes of files in one push. GitHub takes 2 GiB ("Repository limits"), but Cloudflare, in front
- * of many smaller hosts, passes 100 MB in a request.
- */
-export const GIT_PUSH_BYTES_MAX = 64 * MIB;
-/** Largest answer to a fetch. A first clone gets all files in one, through a temporary file. */
-export const GIT_FETCH_BYTES_MAX = 2_048 * MIB;
 /** Bytes of an answer that stay in memory. */
 export const SPOOL_MEMORY_BYTES_MAX = 16 * MIB;
 /** An export joins the commits of a longer history. */
 export const GIT_EXPORTED_COMMITS_MAX = 500;
-/** Time limit for Git's credential helpers, which may wait for the user. */
-export const GIT_CREDENTIAL_MS = 120_000;
-
-// Buckets as storages
-/** Most files that a request may delete ("DeleteObjects"). */
-export const S3_DELETED_FILES_MAX = 1_000;
-/** Requests that delete a file each, where a service can't delete several together. */
-export const S3_DELETES_AT_ONCE_MAX = 8;
-/** Time limit for programs that print AWS credentials. */
-export const AWS_CREDENTIAL_MS = 60_000;
-
-// SFTP
-/** Requests for pieces of a file under way at once, as OpenSSH's own client has them. */
-export const SFTP_AT_ONCE_MAX = 64;

@@ -5,7 +5,6 @@
 import { ACT, hasActs } from '../../caps/acts.js';
 import { WnError } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
-import { MAILBOX_SENDERS_MAX } from '../../core/limits.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Remote } from '../../repo/config/settings.js';
 import type { SyncMode } from '../../sync/session/frames.js';
@@ -32,6 +31,9 @@ import { rightIsOver } from './refusals.js';
 import { metDevices, recallMet, recallRemote, rememberMet, rememberRemote } from './remotes.js';
 import { deviceKey } from '../workspace/repository.js';
 import { recall, remember, remoteFile } from '../../sync/remoteFiles.js';
+
+/** Other devices whose mailboxes for this device are read. */
+const MAILBOX_SENDERS_MAX = 256;
 
 /** The message after leaving mail for a remote. */
 export const MAILED = 'offline; the commits for it wait in its mailbox at the relay';

@@ -5,7 +5,7 @@
  */
 import { spawnSync } from 'node:child_process';
 import { WnError, orNull } from '../../core/errors.js';
-import { CRON_LINE_BYTES_MAX, CRONTAB_BYTES_MAX } from '../../core/limits.js';
+import { CRON_LINE_BYTES_MAX } from '../../core/limits.js';
 import type { Context } from '../workspace/context.js';
 import { splitWords } from '../../core/text/shellWords.js';
 import {
@@ -15,6 +15,8 @@ import {
   type ScheduleEntry,
   type SchedulerProgram,
 } from './plan.js';
+
+const CRONTAB_BYTES_MAX = 4 * 1024 * 1024;
 
 const COMMAND_TIMEOUT_MS = 10_000;
 const MARK = /# wn-schedule:([0-9a-f]{16}) every=(\S+) jitter=(\S+)$/;

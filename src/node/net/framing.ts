@@ -22,7 +22,6 @@ import { WnError } from '../../core/errors.js';
 import {
   CHANNEL_CREDIT_BYTES,
   CHANNEL_CREDIT_STEP_BYTES,
-  CHANNEL_STALL_MS,
   CHANNEL_WIDE_CREDIT_BYTES,
   SYNC_FRAME_BYTES_MAX,
 } from '../../core/limits.js';
@@ -33,6 +32,9 @@ import {
   StreamReader,
   type StreamRecord,
 } from '../../core/recordStream.js';
+
+/** A connection is closed after the peer has read nothing for this long. */
+const CHANNEL_STALL_MS = 30_000;
 
 const MAGIC = Buffer.from('wn-frames/1\n');
 const [FRAME, CREDIT, END] = [0, 1, 2];

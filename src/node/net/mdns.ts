@@ -10,14 +10,16 @@ import { BlockList, isIPv4 } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import type Bonjour from 'bonjour-service';
 import { WnError } from '../../core/errors.js';
-import {
-  MDNS_ANSWER_MS,
-  MDNS_INTERFACES_LOOK_MS,
-  MDNS_INTERFACES_MAX,
-  MDNS_RECORDS_MAX,
-  MDNS_STRINGS_MAX,
-} from '../../core/limits.js';
+import { MDNS_RECORDS_MAX } from '../../core/limits.js';
 import type { Announcement, LocalNetwork, Sighting } from '../../core/ports.js';
+
+/** Strings in one TXT record that are read. */
+const MDNS_STRINGS_MAX = 8;
+/** Network interfaces that are used, and the interval at which we check them for changes. */
+const MDNS_INTERFACES_MAX = 8;
+const MDNS_INTERFACES_LOOK_MS = 5_000;
+/** Interval between two answers to the same network (RFC 6762, section 6). */
+const MDNS_ANSWER_MS = 1_000;
 
 const TYPE = 'wn';
 const SERVICE = '_wn._tcp.local';

@@ -4,7 +4,9 @@
  * workspace's id, up to a bound.
  */
 import type { Counter, Registry } from 'prom-client';
-import { ANCHOR_GROUP_LABELS_MAX } from '../../core/limits.js';
+
+/** Consensus groups with a label of their own in the metrics. */
+const ANCHOR_GROUP_LABELS_MAX = 64;
 
 export interface AnchorGauges {
   readonly connections: () => number;

@@ -5,12 +5,15 @@
 import { request, STATUS_CODES } from 'node:http';
 import { isIP, type Socket } from 'node:net';
 import { WnError } from '../../core/errors.js';
-import { CONNECT_MS, DIRECT_MS, HTTP_HEAD_BYTES_MAX } from '../../core/limits.js';
+import { CONNECT_MS, HTTP_HEAD_BYTES_MAX } from '../../core/limits.js';
 import { sleep } from '../../core/retry.js';
 import { nodeClock } from '../clock.js';
 import { proxyNamedFor } from './proxyChoice.js';
 import { connectTcp, dialTcp, reasonOf, type DialOptions, type HostPort } from './tcp.js';
 import { overTls } from './tls.js';
+
+/** If a direct connection takes longer than this, we also try the proxy. */
+const DIRECT_MS = 1_000;
 
 /**
  * A connection to a relay or a web server, directly or through a proxy: the one for https if the

@@ -3,9 +3,11 @@
  * request, it reads only the path.
  */
 import { createServer, type RequestListener } from 'node:http';
-import { HTTP_CONNECTIONS_MAX, HTTP_HEAD_BYTES_MAX, HTTP_REQUEST_MS } from '../../core/limits.js';
+import { HTTP_HEAD_BYTES_MAX, HTTP_REQUEST_MS } from '../../core/limits.js';
 import { ADVICE, listenAt } from './listen.js';
 import type { HostPort } from './tcp.js';
+
+const HTTP_CONNECTIONS_MAX = 32;
 
 export interface StatusResponse {
   readonly status: number;

@@ -4,17 +4,20 @@
  */
 import { createServer, type Socket } from 'node:net';
 import { WnError } from '../../core/errors.js';
-import {
-  ACCEPTED_MAX,
-  ACCEPTED_PER_ADDRESS_MAX,
-  ACCEPTED_UNPROVEN_MAX,
-  CONNECT_MS,
-} from '../../core/limits.js';
+import { CONNECT_MS } from '../../core/limits.js';
 import type { SecureChannel } from '../../core/ports.js';
 import { waitAtMost } from '../../core/retry.js';
 import { nodeClock } from '../clock.js';
 import { connectFirst } from './happyEyeballs.js';
 import { listenAt } from './listen.js';
+
+/**
+ * Connections that a listener accepts at a time: in total, per address, and not yet authenticated.
+ */
+const ACCEPTED_MAX = 128;
+/** High, because forty agents on one machine may ask for a task at once. */
+const ACCEPTED_PER_ADDRESS_MAX = 64;
+const ACCEPTED_UNPROVEN_MAX = 64;
 
 export interface HostPort {
   readonly host: string;

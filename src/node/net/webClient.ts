@@ -7,11 +7,16 @@ import type { ClientRequest, IncomingHttpHeaders, IncomingMessage } from 'node:h
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
 import type { Socket } from 'node:net';
 import { WnError } from '../../core/errors.js';
-import { HTTP_HEAD_BYTES_MAX, RETRY_AFTER_MS_MAX, WEB_IDLE_MS } from '../../core/limits.js';
+import { HTTP_HEAD_BYTES_MAX } from '../../core/limits.js';
 import { sleep } from '../../core/retry.js';
 import { nodeClock } from '../clock.js';
 import { reachServer } from './proxy.js';
 import { overTls } from './tls.js';
+
+/** Time without a byte after which a request is given up. */
+const WEB_IDLE_MS = 60_000;
+/** A request waits this long in all if a service asks for it (`Retry-After`). Then it fails. */
+const RETRY_AFTER_MS_MAX = 30_000;
 
 export interface WebRequest {
   readonly method: string;

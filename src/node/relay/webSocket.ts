@@ -12,13 +12,15 @@ import { WnError } from '../../core/errors.js';
 import {
   HTTP_HEAD_BYTES_MAX,
   RELAY_ANSWER_MESSAGE_BYTES_MAX,
-  RELAY_FRAME_PIECES_MAX,
   RELAY_GREETING_MS,
   RELAY_MESSAGE_BYTES_MAX,
-  RELAY_MESSAGE_FRAMES_MAX,
   SYNC_CLOSE_MS,
 } from '../../core/limits.js';
 import type { HostPort } from '../net/tcp.js';
+
+/** Limits on the frames of one message, and on the network reads for one frame. */
+const RELAY_MESSAGE_FRAMES_MAX = 64;
+const RELAY_FRAME_PIECES_MAX = 4_096;
 
 const PATH = '/wn';
 /**

@@ -7,9 +7,10 @@ import { createHash, createHmac, timingSafeEqual } from 'node:crypto';
 import { appendFileSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { WnError } from '../../core/errors.js';
-import { KNOWN_HOSTS_BYTES_MAX } from '../../core/limits.js';
 import { ensureFolder } from '../disk/durable.js';
 import { isMissing, worldFault, atPath } from '../disk/faults.js';
+
+const KNOWN_HOSTS_BYTES_MAX = 4 * 1024 * 1024;
 
 /** `changed`: the host is known by another key. */
 export type HostVerdict = 'known' | 'unknown' | 'changed' | 'revoked';

@@ -3,8 +3,10 @@
  * system's `ssh` and `ssh2` use the same.
  */
 import { WnError } from '../../core/errors.js';
-import { REMOTE_STDERR_BYTES_MAX } from '../../core/limits.js';
 import { quoted, quotedIfNeeded } from '../../core/text/shellWord.js';
+
+/** Length of a remote program's standard error that is kept. */
+const REMOTE_STDERR_BYTES_MAX = 8 * 1024;
 
 /** `details.reason` if the host was reached but refuses this user. */
 export const REFUSED_LOGIN = 'login_refused';

@@ -18,15 +18,15 @@ import type { Socket } from 'node:net';
 import { toHex } from '../../core/bytes.js';
 import { badPublicKey, verify } from '../../core/model/crypto.js';
 import { WnError } from '../../core/errors.js';
-import {
-  CHANNEL_LINGER_MS,
-  CHANNEL_SLACK_BYTES,
-  LOGIN_ATTEMPTS_MAX,
-  LOGIN_MS,
-} from '../../core/limits.js';
+import { CHANNEL_LINGER_MS, LOGIN_MS } from '../../core/limits.js';
 import { FramedChannel } from '../net/framing.js';
 import { formatKey, secretFromSeed } from '../opensshKey.js';
 import type { Connection } from '../net/connection.js';
+
+/** Authentication requests that one caller may make. */
+const LOGIN_ATTEMPTS_MAX = 4;
+/** Raw bytes that a peer may send in addition to its frames, for handshake and overhead. */
+const CHANNEL_SLACK_BYTES = 256 * 1024;
 
 export interface SecureOptions {
   /** 32 bytes: the secret of the device at this end. */

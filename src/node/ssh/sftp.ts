@@ -3,11 +3,13 @@
  * the user's own `ssh`, whose configuration `ssh2` doesn't read.
  */
 import { WnError } from '../../core/errors.js';
-import { SFTP_AT_ONCE_MAX } from '../../core/limits.js';
 import { SshProgram } from './sshProgram.js';
 import type { SshCommand, SshTarget } from './systemSsh.js';
 import { mapConcurrent } from '../../core/pool.js';
 import { field, Fields, uint32 } from '../sshFields.js';
+
+/** Requests for pieces of a file under way at once, as OpenSSH's own client has them. */
+const SFTP_AT_ONCE_MAX = 64;
 
 const REQUEST = {
   init: 1,

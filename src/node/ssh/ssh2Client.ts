@@ -9,12 +9,7 @@ import { join } from 'node:path';
 import type { Duplex } from 'node:stream';
 import type { AnyAuthMethod, Client, ClientChannel, ServerHostKeyAlgorithm } from 'ssh2';
 import { WnError } from '../../core/errors.js';
-import {
-  CHANNEL_LINGER_MS,
-  LOGIN_MS,
-  SSH_KEY_FILE_BYTES_MAX,
-  SSH_LOGIN_MS,
-} from '../../core/limits.js';
+import { CHANNEL_LINGER_MS, LOGIN_MS, SSH_LOGIN_MS } from '../../core/limits.js';
 import { FramedChannel } from '../net/framing.js';
 import { userFolder } from '../home.js';
 import {
@@ -39,6 +34,8 @@ import {
 import type { SshTarget } from './systemSsh.js';
 import { dialTcp, type DialOptions } from '../net/tcp.js';
 import { ALGORITHMS } from './secureSsh.js';
+
+const SSH_KEY_FILE_BYTES_MAX = 64 * 1024;
 
 /** Questions for the user. */
 export interface SshPrompts {

@@ -7,7 +7,7 @@
 import type { ChildProcess, ChildProcessWithoutNullStreams } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { WnError } from '../../core/errors.js';
-import { ASKPASS_MS, REMOTE_EXIT_MS } from '../../core/limits.js';
+import { ASKPASS_MS } from '../../core/limits.js';
 import { sleep } from '../../core/retry.js';
 import { FramedChannel } from '../net/framing.js';
 import type { Connection } from '../net/connection.js';
@@ -23,6 +23,9 @@ import {
 } from './remoteCommand.js';
 import { startSsh, type EarlyLogin, type SshProcess, type SshStart } from './sshProcess.js';
 import { sharingOptions } from './sshSharing.js';
+
+/** Time limit for the remote program to exit after a session. */
+const REMOTE_EXIT_MS = 30_000;
 
 export interface SshTarget {
   /** Null for the user that ssh's configuration gives. */

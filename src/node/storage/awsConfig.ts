@@ -5,10 +5,12 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { WnError } from '../../core/errors.js';
-import { AWS_CREDENTIAL_MS } from '../../core/limits.js';
 import { splitWords } from '../../core/text/shellWords.js';
 import { userFolder } from '../home.js';
 import { readText } from '../disk/readFile.js';
+
+/** Time limit for programs that print AWS credentials. */
+const AWS_CREDENTIAL_MS = 60_000;
 
 type Env = Readonly<Record<string, string | undefined>>;
 type Section = Readonly<Record<string, string>>;

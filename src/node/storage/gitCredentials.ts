@@ -4,9 +4,11 @@
  */
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
-import { GIT_CREDENTIAL_MS } from '../../core/limits.js';
 import { userFolder, configFolder } from '../home.js';
 import { readText } from '../disk/readFile.js';
+
+/** Time limit for Git's credential helpers, which may wait for the user. */
+const GIT_CREDENTIAL_MS = 120_000;
 
 type Env = Readonly<Record<string, string | undefined>>;
 

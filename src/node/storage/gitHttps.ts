@@ -1,10 +1,12 @@
 /** Git's protocol by HTTP and HTTPS (gitprotocol-http(5)), one request for each exchange. */
 import { WnError } from '../../core/errors.js';
-import { GIT_FETCH_BYTES_MAX } from '../../core/limits.js';
 import { WebClient, type WebResponse, type WebRequest } from '../net/webClient.js';
 import { REFUSED_LOGIN } from '../ssh/remoteCommand.js';
 import type { GitCredentials, Login } from './gitCredentials.js';
 import type { GitTransport } from './gitStorage.js';
+
+/** Largest answer to a fetch. A first clone gets all files in one, through a temporary file. */
+const GIT_FETCH_BYTES_MAX = 2_048 * 1024 * 1024;
 
 export interface GitHttpsOptions {
   readonly credentials: GitCredentials;

@@ -8,7 +8,7 @@
  */
 import { utf8 } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
-import { GIT_PUSH_BYTES_MAX, STORED_FILE_BYTES_MAX } from '../../core/limits.js';
+import { STORED_FILE_BYTES_MAX } from '../../core/limits.js';
 import type { CacheFile, FileStorage, StoredFile } from '../../core/ports.js';
 import { Spool } from '../disk/spool.js';
 import {
@@ -32,6 +32,12 @@ import {
   type ObjectId,
 } from './gitProtocol.js';
 import { checkStoredName } from './names.js';
+
+/**
+ * Most bytes of files in one push. GitHub takes 2 GiB ("Repository limits"), but Cloudflare, in front
+ * of many smaller hosts, passes 100 MB in a request.
+ */
+const GIT_PUSH_BYTES_MAX = 64 * 1024 * 1024;
 
 /** Carries Git's protocol to a repository. */
 export interface GitTransport {

@@ -3,11 +3,7 @@ import { createHash } from 'node:crypto';
 import { STATUS_CODES } from 'node:http';
 import { utf8 } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
-import {
-  S3_DELETED_FILES_MAX,
-  S3_DELETES_AT_ONCE_MAX,
-  STORED_FILE_BYTES_MAX,
-} from '../../core/limits.js';
+import { STORED_FILE_BYTES_MAX } from '../../core/limits.js';
 import type { FileStorage, StoredFile } from '../../core/ports.js';
 import { WebClient, type WebResponse } from '../net/webClient.js';
 import { REFUSED_LOGIN } from '../ssh/remoteCommand.js';
@@ -15,6 +11,11 @@ import type { AwsConfig, AwsCredentials } from './awsConfig.js';
 import { checkStoredName } from './names.js';
 import { encodePath, encodeQuery, signAws } from './signAws.js';
 import { mapConcurrent } from '../../core/pool.js';
+
+/** Most files that a request may delete ("DeleteObjects"). */
+const S3_DELETED_FILES_MAX = 1_000;
+/** Requests that delete a file each, where a service can't delete several together. */
+const S3_DELETES_AT_ONCE_MAX = 8;
 
 export interface S3Location {
   readonly bucket: string;

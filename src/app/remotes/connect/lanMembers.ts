@@ -4,13 +4,7 @@
  */
 import { WnError } from '../../../core/errors.js';
 import { showDevice, type DeviceId } from '../../../core/model/ids.js';
-import {
-  LAN_CONNECT_MS,
-  LAN_DIALS_AT_ONCE_MAX,
-  LAN_LOGIN_MS,
-  LAN_REACH_MS,
-  PEERS_MAX,
-} from '../../../core/limits.js';
+import { PEERS_MAX } from '../../../core/limits.js';
 import type { Connection } from '../../../node/net/connection.js';
 import type { Replica } from '../../../repo/replica.js';
 import { lanHandshakeKey, lanKeyOf, lanMembersOf } from '../../../sync/lan/announcement.js';
@@ -21,6 +15,14 @@ import { counted } from '../../results/counted.js';
 import { semaphore } from '../../../core/pool.js';
 import { deviceKey } from '../../workspace/repository.js';
 import { debug } from '../../workspace/debugLog.js';
+
+/**
+ * Peers dialled at a time, and time limits for a connection, a login and all addresses of a peer.
+ */
+const LAN_DIALS_AT_ONCE_MAX = 3;
+const LAN_CONNECT_MS = 2_000;
+const LAN_LOGIN_MS = 5_000;
+const LAN_REACH_MS = 12_000;
 
 export class LanDiscovery {
   private readonly endpoints = new Map<DeviceId, readonly LanEndpoint[]>();
