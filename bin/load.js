@@ -1,146 +1,178 @@
 'use strict';
 /**
- * Loads the bundle with V8's code cache, which saves compiling it at each start. The cache
- * made by the build fits the build's version of Node; for another one it is made again and
- * kept in the user's cache folder. This is CommonJS (see package.json beside it) because
- * Node's loader for modules takes ten milliseconds by itself.
+ * Loads the program from `dist/wn.cjs`. That file is a list of parts. The first part holds the
+ * modules that nearly every command needs. Each other module is a part of its own, which is read on
+ * first use together with its V8 code cache. So a command pays only for the modules that it calls.
+ *
+ * The build's cache fits only the build's version of Node.js. For another version, commands fill a
+ * cache in the user's cache folder. This file is CommonJS (see package.json beside it), because
+ * Node's loader for ES modules takes ten milliseconds by itself.
  */
 const fs = require('node:fs');
 const path = require('node:path');
 const vm = require('node:vm');
 
 const DIST = path.join(__dirname, '..', 'dist');
-/**
- * Bundles that hold only some commands, each with a code cache of the functions that these commands
- * call. Reading less saves 4 % of `wn status`. The bundle `wn` has all commands.
- */
-const BUNDLES = {
-  status: ['status'],
-  exchange: ['clone', 'pull', 'push', 'serve', 'sync'],
-  edit: ['claim', 'commit', 'mv', 'new', 'release', 'renew', 'rm', 'set', 'undo'],
-  view: ['conflicts', 'diff', 'list', 'log', 'show'],
-};
+const BUNDLE = path.join(DIST, 'wn.cjs');
+/** Named after the engine, because finding out that a cache doesn't fit costs a compilation. */
+const CACHE_NAME = `wn-${process.versions.v8}-${process.arch}.cache`;
+/** Holds the first line of a packed file with up to 4,000 parts. */
+const HEAD_BYTES_MAX = 32 * 1024;
 
-/** Set if the program was compiled without a cache that fits. */
-let slow;
-
-/** Runs the command of this process. */
-function run() {
-  const argv = process.argv.slice(2);
-  const command = commandOf(argv);
-  const program = open(command);
-  // An exchange by `ssh` waits for the login above all.
-  const exchanges = ['pull', 'push', 'sync'].includes(command);
-  return program.main(argv, exchanges ? program.beginLogin(argv) : null);
+/** Runs the command of this process. Never rejects: each failure becomes an exit code. */
+async function run() {
+  const builtCache = path.join(DIST, CACHE_NAME);
+  const isBuilt = fs.existsSync(builtCache);
+  const cacheFile = isBuilt ? builtCache : userCacheFile();
+  const bundle = new Bundle(BUNDLE, cacheFile);
+  await bundle.load(0).main(process.argv.slice(2));
+  if (bundle.cacheMisses > 0 && !isBuilt && cacheFile !== undefined)
+    replaceCache(cacheFile, bundle);
 }
 
-/**
- * The exports of the program. A cache that a run leaves for the user holds the functions that this
- * run called, so each command has its own.
- */
-function open(command) {
-  const name = Object.keys(BUNDLES).find((each) => BUNDLES[each].includes(command));
-  const bundle = path.join(DIST, `${name ?? 'wn'}.cjs`);
-  // Named after the engine, because to find out that a cache doesn't fit costs a compilation.
-  const built = path.join(DIST, cacheName(name ?? 'wn'));
-  const isBuilt = fs.existsSync(built);
-  const file = isBuilt ? built : userCacheFile(name === undefined ? 'wn' : command);
-  const { script, accepted } = compile(bundle, file);
-  if (!accepted && !isBuilt && file !== undefined) slow = { file, script };
-  return evaluate(bundle, script);
+/** The bundle and its cache have one format: a line with the end of each part, and then the parts. */
+function pack(parts) {
+  let end = 0;
+  const ends = parts.map(({ length }) => (end += length));
+  return Buffer.concat([Buffer.from(`//${JSON.stringify(ends)}\n`), ...parts]);
 }
 
-/** To be called when the program has ended. */
-function keepCache() {
-  if (slow !== undefined) replaceCache(slow.file, slow.script);
+/** Reads a file that `pack` made. It stays open, so an upgrade can't change a running program. */
+class PackedFile {
+  #fd;
+  #start;
+  #ends;
+  /** Reused, because new pages of memory cost more than reading into them. */
+  #buffer = Buffer.allocUnsafeSlow(256 * 1024);
+
+  constructor(file) {
+    this.#fd = fs.openSync(file);
+    const head = this.#buffer.latin1Slice(
+      0,
+      fs.readSync(this.#fd, this.#buffer, 0, HEAD_BYTES_MAX, 0),
+    );
+    this.#start = head.indexOf('\n') + 1;
+    this.#ends = JSON.parse(head.slice('//'.length, this.#start));
+  }
+
+  get length() {
+    return this.#ends.length;
+  }
+
+  /** The result is valid until the next call. It is empty if the file lacks the part. */
+  read(index) {
+    const from = index === 0 ? 0 : this.#ends[index - 1];
+    const length = this.#ends[index] - from;
+    if (!(length > 0)) return Buffer.alloc(0);
+    if (length > this.#buffer.length) this.#buffer = Buffer.allocUnsafeSlow(length);
+    const read = fs.readSync(this.#fd, this.#buffer, 0, length, this.#start + from);
+    return this.#buffer.subarray(0, read === length ? length : 0);
+  }
 }
 
-/** Undefined where it is to be explained; any word where it stands behind rare flags: `wn` will do. */
-function commandOf(argv) {
-  if (argv.includes('--help') || argv.includes('-h')) return undefined;
-  let at = 0;
-  while (argv[at] === '-C' || FLAGS.includes(argv[at])) at += argv[at] === '-C' ? 2 : 1;
-  return argv[at];
-}
+class Bundle {
+  /** The number of parts that had to be compiled from their source. */
+  cacheMisses = 0;
+  #file;
+  #folder;
+  #sources;
+  #cache;
+  #scripts = [];
+  /** The function that evaluates each module, by the module's index. */
+  #definitions;
+  #modules = new Map();
 
-/** What scripts write before a command. */
-const FLAGS = ['--json', '-q', '--quiet', '--no-color'];
+  constructor(file, cacheFile) {
+    this.#file = file;
+    this.#folder = path.dirname(file);
+    this.#sources = new PackedFile(file);
+    try {
+      this.#cache = new PackedFile(cacheFile);
+    } catch {
+      // A missing or damaged cache only costs time.
+    }
+    this.#definitions = this.#compile(0).runInThisContext();
+  }
 
-function cacheName(owner) {
-  return `${owner}-${process.versions.v8}-${process.arch}.cache`;
-}
+  /** Returns the exports of the module with this index, or of a module outside the bundle by name. */
+  load = (id) => {
+    // This file's `require` finds the same packages as one for the bundle would.
+    if (typeof id === 'string') return require(id);
+    let module = this.#modules.get(id);
+    if (module === undefined) {
+      module = { exports: {} };
+      const evaluate = this.#definitions[id] ?? this.#compile(id).runInThisContext()[id];
+      evaluate(module.exports, module, require, this.#file, this.#folder, this.load);
+      this.#modules.set(id, module);
+    }
+    return module.exports;
+  };
 
-/** V8 refuses a cache of another version, other flags or another length of the source. */
-function compile(bundle, cacheFile) {
-  // A function in plain ASCII, which needs no decoding.
-  const bytes = fs.readFileSync(bundle);
-  const source = bytes.latin1Slice();
-  // Into the same memory: new pages cost more than what is read into them.
-  const cachedData = cacheFile === undefined ? undefined : readInto(bytes, cacheFile);
-  const script = new vm.Script(source, { filename: bundle, cachedData });
-  return { script, accepted: cachedData !== undefined && script.cachedDataRejected === false };
-}
+  get loadedModules() {
+    return [...this.#modules.keys()];
+  }
 
-function evaluate(bundle, script) {
-  const main = { exports: {} };
-  const run = script.runInThisContext();
-  // Packages are found from here as from there, and `createRequire` takes a module more of Node's.
-  run.call(main.exports, main.exports, require, main, bundle, path.dirname(bundle));
-  return main.exports;
-}
+  #compile(index) {
+    // The build writes plain ASCII. Decoding UTF-8 would cost `wn status` a twentieth more time.
+    const source = this.#sources.read(index).latin1Slice();
+    const cached = this.#cache?.read(index);
+    // V8 refuses data of another version, of other flags, or for another length of the source.
+    const script = new vm.Script(source, { cachedData: cached?.length > 0 ? cached : undefined });
+    if (script.cachedDataRejected !== false) this.cacheMisses += 1;
+    return (this.#scripts[index] = script);
+  }
 
-/** The content of a file in this memory or, if it doesn't fit, in other. Undefined where there is no file. */
-function readInto(bytes, file) {
-  let opened;
-  try {
-    opened = fs.openSync(file);
-    const read = fs.readSync(opened, bytes);
-    return read < bytes.length ? bytes.subarray(0, read) : fs.readFileSync(file);
-  } catch {
-    return undefined;
-  } finally {
-    if (opened !== undefined) fs.closeSync(opened);
+  /** Compiles the parts that no command has loaded, so that `createCache` includes them. */
+  compileAll() {
+    for (let index = 0; index < this.#sources.length; index++)
+      this.#scripts[index] ?? this.#compile(index);
+  }
+
+  /** The cache that was read, plus the functions that this process has called. */
+  createCache() {
+    const part = (_, index) =>
+      this.#scripts[index]?.createCachedData() ?? Buffer.from(this.#cache?.read(index) ?? []);
+    return pack(Array.from({ length: this.#sources.length }, part));
   }
 }
 
 /**
- * Where a cache of our own may be: in a folder that is ours and that nobody else can write
- * to, since what is in it runs. V8 compares only the source's length, so the name says
- * which build it was. Undefined if there is no such place.
+ * The path of the user's cache. Undefined if others can write to its folder, because they could then
+ * run code as this user. The name identifies the build, since V8 compares only the source's length.
  */
-function userCacheFile(owner) {
+function userCacheFile() {
   const { env } = process;
-  const homes = [env.XDG_CACHE_HOME, env.LOCALAPPDATA, env.HOME && path.join(env.HOME, '.cache')];
-  const home = homes.find((each) => each && path.isAbsolute(each));
-  if (home === undefined) return undefined;
-  const folder = path.join(home, 'wn');
+  const roots = [env.XDG_CACHE_HOME, env.LOCALAPPDATA, env.HOME && path.join(env.HOME, '.cache')];
+  const root = roots.find((each) => each && path.isAbsolute(each));
+  if (root === undefined) return undefined;
+  const folder = path.join(root, 'wn');
   try {
     fs.mkdirSync(folder, { recursive: true, mode: 0o700 });
-    if (!isOurs(fs.lstatSync(folder))) return undefined;
-    return path.join(folder, `${identityOfBuild()}-${cacheName(owner)}`);
+    if (!isPrivate(fs.lstatSync(folder))) return undefined;
+    return path.join(folder, `${buildId()}-${CACHE_NAME}`);
   } catch {
     return undefined;
   }
 }
 
-function identityOfBuild() {
-  const { size, mtimeMs, ino } = fs.statSync(path.join(DIST, 'wn.cjs'));
+function buildId() {
+  const { size, mtimeMs, ino } = fs.statSync(BUNDLE);
   return [size, Math.round(mtimeMs), ino].map((part) => part.toString(36)).join('-');
 }
 
-/** On Windows a profile's folders are its owner's by their access lists. */
-function isOurs({ uid, mode }) {
+/** Windows has no modes. There, access lists protect the folders of a user's profile. */
+function isPrivate({ uid, mode }) {
   return process.getuid === undefined || (uid === process.getuid() && (mode & 0o022) === 0);
 }
 
-/** Best effort: without it the next start is slower, that is all. Those of other builds go. */
-function replaceCache(file, script) {
+/** Also removes the caches of other builds. Ignores failures, which only slow the next start. */
+function replaceCache(file, bundle) {
   const folder = path.dirname(file);
   const temporary = `${file}.${process.pid}`;
   try {
-    fs.writeFileSync(temporary, script.createCachedData(), { flag: 'wx', mode: 0o600 });
+    fs.writeFileSync(temporary, bundle.createCache(), { flag: 'wx', mode: 0o600 });
     for (const name of fs.readdirSync(folder)) {
-      if (name.endsWith('.cache') && !name.startsWith(identityOfBuild()))
+      if (name.endsWith('.cache') && !name.startsWith(buildId()))
         fs.rmSync(path.join(folder, name));
     }
     fs.renameSync(temporary, file);
@@ -149,4 +181,4 @@ function replaceCache(file, script) {
   }
 }
 
-module.exports = { BUNDLES, cacheName, commandOf, compile, evaluate, keepCache, run };
+module.exports = { CACHE_NAME, Bundle, pack, run };

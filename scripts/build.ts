@@ -1,12 +1,9 @@
 /**
- * Builds `dist`: a bundle of all commands, smaller ones for usual commands (`bin/load.js`), their V8
- * code caches, the library, the page of `wn board`, and oclif's manifest.
- *
- * The bundles are CommonJS, because Node 20 supports code caches only through `vm.Script`.
+ * Builds `dist`: the bundle of the program, its V8 code cache (`bin/load.js`), the library, the page
+ * of `wn board`, and oclif's manifest.
  */
 import { execFileSync } from 'node:child_process';
 import {
-  appendFileSync,
   chmodSync,
   existsSync,
   mkdirSync,
@@ -17,14 +14,15 @@ import {
   statSync,
   writeFileSync,
 } from 'node:fs';
-import { createRequire } from 'node:module';
+import { createRequire, isBuiltin } from 'node:module';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, dirname, join, sep } from 'node:path';
 
-import { build, type Plugin } from 'esbuild';
+import { build, type BuildOptions, type Plugin } from 'esbuild';
 import ts from 'typescript';
 
-import { escapeText, only, PLUGINS, requireOnUse } from './bundlePlugins.js';
+import { LIBRARY_PLUGINS, PACKAGE_PLUGINS } from './bundlePlugins.js';
+import { OUTPUT_OPTIONS, toLazyModule } from './lazyModule.js';
 import { bundlePage } from './page.js';
 import { writeTable } from './table.js';
 
@@ -62,116 +60,149 @@ const EXTERNAL = [
   'wsl-utils',
 ];
 
-/**
- * The commands that are run for the code cache of each bundle, in this order in one repository.
- */
-const WARM_UP = {
-  wn: [
-    'init --name warm-up --no-recovery-key',
-    'commit',
-    'clone . ../copy',
-    'remote add copy ../copy',
-  ],
-  status: ['status', 'status --json'],
-  edit: ['set a.md status=done', 'commit -m second'],
-  view: ['log', 'show a.md', 'list status=done', 'diff'],
-  exchange: ['sync'],
-};
+/** The code cache holds the functions that these commands call. */
+const EVERYDAY = [
+  'commit',
+  'status',
+  'clone . ../copy',
+  'remote add copy ../copy',
+  'set a.md status=done',
+  'log',
+  'show a.md',
+  'list status=done',
+  'sync',
+];
 
 interface Program {
   readonly describeAll: () => Promise<readonly unknown[]>;
   readonly toManifest: (version: string, commands: readonly unknown[]) => object;
 }
 
-const { BUNDLES, compile, evaluate } = createRequire(import.meta.url)('../bin/load.js') as {
-  readonly BUNDLES: Readonly<Record<string, readonly string[]>>;
-  readonly compile: (bundle: string) => { readonly script: object };
-  readonly evaluate: (bundle: string, script: object) => Program;
+const { Bundle, CACHE_NAME, pack } = createRequire(import.meta.url)('../bin/load.js') as {
+  readonly Bundle: new (file: string) => { load(index: number): Program };
+  readonly CACHE_NAME: string;
+  readonly pack: (parts: readonly Buffer[]) => Buffer;
 };
 
-/**
- * Compiles our sources to CommonJS modules that load each other on first use. esbuild alone would
- * evaluate every imported module at startup.
- */
-function compileSources(outdir: string): void {
-  const files = ts.sys.readDirectory(join(ROOT, 'src'), ['.ts'], ['board/page']);
-  const program = ts.createProgram(files, {
-    target: ts.ScriptTarget.ES2022,
-    module: ts.ModuleKind.CommonJS,
-    isolatedModules: true,
-    noCheck: true,
-    noResolve: true,
-    noLib: true,
-    types: [],
-    removeComments: true,
-    rootDir: join(ROOT, 'src'),
-    outDir: outdir,
-  });
-  program.emit(undefined, (file, text) => ts.sys.writeFile(file, requireOnUse(escapeText(text))));
-  // Otherwise esbuild would take them for ES modules, like their sources.
-  writeFileSync(join(outdir, 'package.json'), '{ "type": "commonjs" }');
+const BUNDLE_OPTIONS = {
+  ...OUTPUT_OPTIONS,
+  absWorkingDir: ROOT,
+  bundle: true,
+  platform: 'node',
+  format: 'cjs',
+  external: EXTERNAL,
+  // Some packages only have ES modules, even for `require`.
+  conditions: ['import'],
+  // Turns `import()` of external packages into `require`, because vm.Script has no module loader.
+  supported: { 'dynamic-import': false },
+  define: { 'import.meta.dirname': '__dirname', 'import.meta.url': '__filename' },
+  logLevel: 'warning',
+  logOverride: { 'direct-eval': 'silent' },
+} satisfies BuildOptions;
+
+/** `@oclif/core` for `@oclif/core/args`. */
+function packageOf(specifier: string): string {
+  return specifier.split('/', specifier.startsWith('@') ? 2 : 1).join('/');
 }
 
-async function bundle(
-  outdir: string,
-  name: string,
-  entry: string,
-  plugins: readonly Plugin[] = [],
-): Promise<void> {
-  await build({
-    absWorkingDir: ROOT,
-    entryPoints: { [name]: entry },
-    outdir,
-    outExtension: { '.js': '.cjs' },
-    bundle: true,
-    platform: 'node',
-    format: 'cjs',
-    target: 'node20.19',
-    // Minified, because each start reads the file. Names stay for stack traces, except for the
-    // command that prompts and editors run all the time.
-    minifyWhitespace: true,
-    minifySyntax: true,
-    minifyIdentifiers: name === 'status',
-    lineLimit: 160,
-    legalComments: 'none',
-    external: EXTERNAL,
-    // Some packages only have ES modules, even for `require`.
-    conditions: ['import'],
-    // Turns `import()` of external packages into `require`, because vm.Script has no module loader.
-    supported: { 'dynamic-import': false },
-    define: { 'import.meta.dirname': '__dirname', 'import.meta.url': '__filename' },
-    plugins: [...plugins, ...PLUGINS],
-    logLevel: 'warning',
-    logOverride: { 'direct-eval': 'silent' },
-  });
+interface Module {
+  /** The path of a source file, or the name of a package. */
+  readonly name: string;
+  readonly code: string;
 }
 
-/**
- * Wraps the program for `bin/load.js`, which reads it as Latin-1 to halve the memory. So it must be
- * ASCII, which `escapeText` and esbuild ensure.
- */
-function wrap(file: string): void {
-  // esbuild names each module's function after its file. Objects that all have the same shape are
-  // created faster, which saves 4 % of `wn status`.
-  const named = /__commonJS\(\{"[^"]+"\(/g;
-  const source = readFileSync(file, 'latin1').replaceAll(named, '__commonJS({load(');
-  const foreign = /.{0,40}[^\0-\x7f]+.{0,40}/.exec(source);
-  if (foreign !== null) throw new Error(`${file}: not ASCII: ${foreign[0]}`);
-  // The function wrapper that `require` would add. Adding it at each start would cost a copy.
-  const wrapped = `(function (exports, require, module, __filename, __dirname) {${source}\n})`;
-  writeFileSync(file, wrapped, 'latin1');
-}
-
-async function bundleProgram(outdir: string): Promise<void> {
-  const modules = join(outdir, 'modules');
-  compileSources(modules);
-  const wrapped = async (name: string, plugins: readonly Plugin[]) => {
-    await bundle(outdir, name, join(modules, 'main/bundle.js'), plugins);
-    wrap(join(outdir, `${name}.cjs`));
+/** One module for each source file that the entry reaches, and for each package. The entry is first. */
+async function compileProgram(): Promise<readonly Module[]> {
+  /** Paths of source files and names of packages, each with its index in the bundle. */
+  const indexes = new Map<string, number>();
+  const specifiersByPackage = new Map<string, Set<string>>();
+  const indexOf = (name: string): number => {
+    if (!indexes.has(name)) indexes.set(name, indexes.size);
+    return indexes.get(name)!;
   };
-  const smaller = Object.entries(BUNDLES).map(([name, ids]) => wrapped(name, [only(ids)]));
-  await Promise.all([wrapped('wn', []), ...smaller]);
-  rmSync(modules, { recursive: true });
+  const link = (importer: string, specifier: string): string => {
+    if (specifier.startsWith('.')) {
+      const file = join(dirname(importer), specifier.replace(/\.js$/, '.ts'));
+      return `$load(${indexOf(file)})`;
+    }
+    const name = packageOf(specifier);
+    if (isBuiltin(specifier) || EXTERNAL.includes(name)) return `$load("${specifier}")`;
+    specifiersByPackage.set(
+      name,
+      (specifiersByPackage.get(name) ?? new Set<string>()).add(specifier),
+    );
+    return `$load(${indexOf(name)})["${specifier}"]()`;
+  };
+  indexOf(join('src', 'main', 'bundle.ts'));
+  const code = new Map<string, string>();
+  // The loop also visits the files that `link` adds.
+  for (const file of indexes.keys()) {
+    if (specifiersByPackage.has(file)) continue;
+    const source = readFileSync(join(ROOT, file), 'utf8');
+    code.set(file, await toLazyModule(source, file, (specifier) => link(file, specifier)));
+  }
+  for (const [name, text] of await bundlePackages(specifiersByPackage)) code.set(name, text);
+  return [...indexes.keys()].map((name) => ({
+    name: name.replaceAll(sep, '/'),
+    code: code.get(name)!,
+  }));
+}
+
+/** esbuild escapes other characters too, but not in tagged templates and regular expressions. */
+function toAscii(code: string): string {
+  const escape = (unit: string): string => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`;
+  return code.replace(/[^\0-\x7f]/g, escape);
+}
+
+/**
+ * Writes the bundle for `bin/load.js`. The modules with the indexes in `startup` share the first
+ * part, because compiling each by itself would cost `wn status` a tenth more time.
+ */
+function writeBundle(outdir: string, modules: readonly Module[], startup: readonly number[]): void {
+  const definition = (index: number): string => {
+    const { name, code } = modules[index]!;
+    return `// ${name}\n${index}:function(exports,module,require,__filename,__dirname,$load){${toAscii(code)}}`;
+  };
+  const part = (name: string, indexes: readonly number[]): Buffer =>
+    Buffer.from(`({\n${indexes.map(definition).join(',\n')}});\n//# sourceURL=${name}\n`);
+  const parts = modules.map(({ name }, index) => {
+    if (index === 0) return part('dist/wn.cjs', startup);
+    return startup.includes(index) ? Buffer.alloc(0) : part(name, [index]);
+  });
+  writeFileSync(join(outdir, 'wn.cjs'), pack(parts));
+}
+
+/**
+ * Returns the code of each package. It exports a function for each specifier, so that the entries
+ * of one package share its classes.
+ */
+async function bundlePackages(
+  specifiersByPackage: ReadonlyMap<string, ReadonlySet<string>>,
+): Promise<ReadonlyMap<string, string>> {
+  const entries: Plugin = {
+    name: 'entries',
+    setup(builder) {
+      builder.onResolve({ filter: /^entry:/ }, ({ path }) => ({
+        path: path.slice('entry:'.length),
+        namespace: 'entry',
+      }));
+      builder.onLoad({ filter: /./, namespace: 'entry' }, ({ path }) => ({
+        contents: [...specifiersByPackage.get(path)!]
+          .map((specifier) => `exports['${specifier}'] = () => require('${specifier}');`)
+          .join('\n'),
+        resolveDir: ROOT,
+      }));
+    },
+  };
+  const names = [...specifiersByPackage.keys()];
+  const { outputFiles } = await build({
+    ...BUNDLE_OPTIONS,
+    entryPoints: names.map((name, index) => ({ in: `entry:${name}`, out: String(index) })),
+    outdir: DIST,
+    write: false,
+    plugins: [entries, ...PACKAGE_PLUGINS],
+  });
+  return new Map(outputFiles.map(({ path, text }) => [names[parseInt(basename(path))]!, text]));
 }
 
 /**
@@ -180,39 +211,50 @@ async function bundleProgram(outdir: string): Promise<void> {
  */
 async function bundleLibrary(outdir: string): Promise<void> {
   const folder = join(ROOT, 'src/library');
-  await bundle(outdir, 'library', join(folder, 'openWorkspace.ts'));
+  await build({
+    ...BUNDLE_OPTIONS,
+    entryPoints: [join(folder, 'openWorkspace.ts')],
+    outfile: join(outdir, 'library.cjs'),
+    plugins: [...LIBRARY_PLUGINS],
+  });
   const { outputText } = ts.transpileDeclaration(readFileSync(join(folder, 'api.ts'), 'utf8'), {});
   const types = `${outputText}export declare const openWorkspace: OpenWorkspace;\n`;
   writeFileSync(join(outdir, 'library.d.cts'), types);
 }
 
-/**
- * Writes the code caches. Each process edits a file and runs its commands, since a cache holds the
- * functions that were called in its process.
- */
-function writeCaches(outdir: string): void {
+/** Writes the bundle and its code cache. Runs the program to learn what belongs in each. */
+function writeProgram(outdir: string, modules: readonly Module[]): void {
   const folder = mkdtempSync(join(tmpdir(), 'wn-build-'));
-  const cwd = join(folder, 'repository');
-  mkdirSync(cwd);
-  const env = { ...process.env, WN_HOME: join(folder, 'home') };
-  for (const [name, commands] of Object.entries(WARM_UP)) {
-    appendFileSync(join(cwd, 'a.md'), 'text\n');
-    const script = join(ROOT, 'scripts/warm-up.cjs');
-    execFileSync(process.execPath, [script, outdir, name, ...commands], {
-      cwd,
-      env,
-      stdio: 'ignore',
-    });
+  // The builder's own variables must not steer the commands.
+  const inherited = Object.entries(process.env).filter(([name]) => !name.startsWith('WN_'));
+  const env = { ...Object.fromEntries(inherited), WN_HOME: join(folder, 'home') };
+  const cwd = join(folder, 'workspace');
+  /** Returns the indexes of the modules that the command loaded. Throws if the command fails. */
+  const warmUp = (line: string): readonly number[] => {
+    const args = [join(ROOT, 'scripts/warm-up.cjs'), outdir, ...line.split(' ')];
+    const output = execFileSync(process.execPath, args, { cwd, env, stdio: 'pipe' });
+    return JSON.parse(output.toString().split('\n').at(-1)!) as readonly number[];
+  };
+  try {
+    mkdirSync(cwd);
+    writeFileSync(join(cwd, 'a.md'), 'text\n');
+    writeBundle(outdir, modules, [0]);
+    warmUp('init --name warm-up --no-recovery-key');
+    warmUp('commit');
+    writeBundle(outdir, modules, warmUp('status'));
+    rmSync(join(outdir, CACHE_NAME));
+    writeFileSync(join(cwd, 'b.md'), 'text\n');
+    for (const line of EVERYDAY) warmUp(line);
+  } finally {
+    rmSync(folder, { recursive: true });
   }
-  rmSync(folder, { recursive: true });
 }
 
 async function writeManifest(outdir: string): Promise<void> {
   const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as {
     version: string;
   };
-  const bundle = join(outdir, 'wn.cjs');
-  const { describeAll, toManifest } = evaluate(bundle, compile(bundle).script);
+  const { describeAll, toManifest } = new Bundle(join(outdir, 'wn.cjs')).load(0);
   const manifest = toManifest(version, await describeAll());
   const file = join(ROOT, 'oclif.manifest.json');
   writeFileSync(`${file}.new`, `${JSON.stringify(manifest, null, 2)}\n`);
@@ -234,14 +276,18 @@ function replaceDist(built: string): void {
 const startedMs = performance.now();
 const built = mkdtempSync(join(ROOT, 'node_modules/.wn-build-'));
 writeTable();
-await Promise.all([
+const [modules] = await Promise.all([
+  compileProgram(),
   bundleLibrary(built),
   bundlePage(join(built, 'board')),
-  bundle(built, 'lookthread', 'src/node/workDir/lookThread.ts'),
-  bundleProgram(built),
+  build({
+    ...BUNDLE_OPTIONS,
+    entryPoints: ['src/node/workDir/lookThread.ts'],
+    outfile: join(built, 'lookthread.cjs'),
+  }),
 ]);
+writeProgram(built, modules);
 await writeManifest(built);
-writeCaches(built);
 replaceDist(built);
 const kib = Math.round(statSync(join(DIST, 'wn.cjs')).size / 1024);
 console.log(`built dist/wn.cjs (${kib} KiB) in ${Math.round(performance.now() - startedMs)} ms`);

@@ -1,51 +1,71 @@
 /**
  * esbuild plugins that let a command load only the code that it uses. They change when and from
- * where a module is loaded, but not its behaviour.
+ * where a module is loaded, but not its behaviour. A pattern that no longer matches fails the build.
  */
 import { readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { join, sep } from 'node:path';
 
-import type { Plugin } from 'esbuild';
+import type { Plugin, PluginBuild } from 'esbuild';
 
-/**
- * Writes the characters beyond ASCII in our texts as escapes. `bin/load.js` reads the program as
- * Latin-1, and esbuild doesn't escape them in tagged templates and regular expressions.
- */
-export function escapeText(source: string): string {
-  return source.replace(
-    /[^\0-\x7f]/g,
-    (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`,
-  );
+import { REQUIRE_ON_DEMAND } from './lazyModule.js';
+
+/** Throws if nothing matches, so that an upgraded package can't silently turn an edit off. */
+function replaceOrFail(source: string, pattern: string | RegExp, text: string): string {
+  const replaced = source.replaceAll(pattern, text);
+  if (replaced === source) throw new Error(`the pattern ${String(pattern)} no longer matches`);
+  return replaced;
+}
+
+/** Fails the build if one of the plugin's hooks has never changed anything. */
+export function mustApply({ name, setup }: Plugin): Plugin {
+  return {
+    name,
+    setup(builder) {
+      const unused = new Set<{ readonly filter: RegExp }>();
+      const track = <Args, Result>(
+        options: { readonly filter: RegExp },
+        hook: (args: Args) => Result,
+      ) => {
+        unused.add(options);
+        return async (args: Args): Promise<Awaited<Result>> => {
+          const result = await hook(args);
+          if (result !== undefined) unused.delete(options);
+          return result;
+        };
+      };
+      builder.onEnd(() => ({
+        errors: [...unused].map(({ filter }) => ({
+          text: `the pattern ${filter} no longer matches`,
+        })),
+      }));
+      const tracked: PluginBuild = {
+        ...builder,
+        onLoad: (options, hook) => builder.onLoad(options, track(options, hook)),
+        onResolve: (options, hook) => builder.onResolve(options, track(options, hook)),
+      };
+      return setup(tracked);
+    },
+  };
+}
+
+/** Matches the path of a file in `node_modules`, with the separators of any system. */
+function inPackage(pattern: string): RegExp {
+  return new RegExp(`node_modules/${pattern}$`.replaceAll('/', '[\\\\/]'));
 }
 
 /**
- * Delays the top-level `require`s of a module that TypeScript has compiled until their first use,
- * like Babel's `lazy` option. Without this, `wn status` takes 30 % more CPU time.
+ * Delays the top-level `require`s of one of oclif's modules until their first use, like Babel's `lazy`
+ * option. TypeScript has compiled these modules.
  */
-export function requireOnUse(compiled: string): string {
+function requireOnUse(compiled: string): string {
   const loads = new Map<string, string>();
-  const declared = compiled
-    .replaceAll('(0, node_module_1.createRequire)(import.meta.url)(', 'require(')
-    // TypeScript first marks a module and sets all exports to undefined: 5 % of `wn status`.
-    .replace(/^(exports\.\w+ = )+void 0;$/gm, '')
-    .replace(
-      'Object.defineProperty(exports, "__esModule", { value: true });',
-      'exports.__esModule = true;',
-    )
-    .replaceAll('import.meta.dirname', '__dirname')
-    .replaceAll('import.meta.url', '__filename')
-    // `import()` gives a package's named exports and its default, which for CommonJS is the module.
-    .replaceAll(
-      /(?<=\.then\(\(\) => )require\('(?!\.|node:)[^']+'\)/g,
-      '((m) => ({ ...m, default: m }))($&)',
-    )
-    .replaceAll(
-      /^(?:const|var) (\w+) = ((?:__importDefault\(|__importStar\()?require\("[^"]+"\)\)?);$/gm,
-      (_line, name: string, load: string) => {
-        loads.set(name, load);
-        return `var ${name}`;
-      },
-    );
+  const declared = compiled.replaceAll(
+    /^(?:const|var) (\w+) = ((?:__importDefault\(|__importStar\()?require\("[^"]+"\)\)?);$/gm,
+    (_line, name: string, load: string) => {
+      loads.set(name, load);
+      return `var ${name}`;
+    },
+  );
   if (loads.size === 0) return declared;
   // Not in strings, and not the properties of other objects. But `...name` is a use.
   const before = `(?<![\\w$'"]|(?<!\\.\\.)\\.)`;
@@ -66,32 +86,32 @@ const lazyOclif: Plugin = {
     builder.onResolve(
       { filter: /^\.{1,2}\/(config|help|performance|ux)\b/ },
       ({ path, resolveDir }) => {
-        const target = join(resolveDir, path);
+        const target = join(resolveDir, path).replaceAll(sep, '/');
         const part = /@oclif\/core\/lib\/(config|help|performance|ux)(\/index)?$/.exec(target)?.[1];
         return part === undefined ? undefined : { path: `@oclif/core/${part}`, external: true };
       },
     );
-    builder.onLoad({ filter: /node_modules\/@oclif\/core\/lib\/.*\.js$/ }, ({ path }) => {
+    builder.onLoad({ filter: inPackage('@oclif/core/lib/command.js') }, ({ path }) => {
+      const listener = /^process\.stdout\.on\('error', [^]*?^\}\);$/gm;
+      return { contents: requireOnUse(replaceOrFail(readFileSync(path, 'utf8'), listener, '')) };
+    });
+    builder.onLoad({ filter: inPackage('@oclif/core/lib/.*js') }, ({ path }) => {
       const source = readFileSync(path, 'utf8');
-      const silent = source.replace(/^process\.stdout\.on\('error', [^]*?^\}\);$/m, '');
-      return { contents: requireOnUse(silent), loader: 'js' };
+      const contents = requireOnUse(source);
+      return contents === source ? undefined : { contents };
     });
   },
 };
 
-/**
- * Our sources use `createRequire(import.meta.url)('x')` to load a package synchronously on demand.
- * This turns it into an ordinary `require` for the bundler.
- */
+/** Lets esbuild see the packages that our sources load on demand. */
 const bundledRequires: Plugin = {
   name: 'bundled-requires',
   setup(builder) {
-    builder.onLoad({ filter: /\/src\/.*\.ts$/ }, ({ path }) => ({
-      contents: escapeText(readFileSync(path, 'utf8'))
-        .replace("import { createRequire } from 'node:module';", '')
-        .replaceAll('createRequire(import.meta.url)(', 'require('),
-      loader: 'ts',
-    }));
+    builder.onLoad({ filter: /\.ts$/ }, ({ path }) => {
+      const source = readFileSync(path, 'utf8');
+      const contents = source.replace(REQUIRE_ON_DEMAND, "require('$1')");
+      return contents === source ? undefined : { contents, loader: 'ts' };
+    });
   },
 };
 
@@ -123,19 +143,21 @@ const bundledLmdb: Plugin = {
         ? builder.resolve('lmdb', { kind: 'import-statement', resolveDir })
         : undefined,
     );
-    builder.onLoad({ filter: /node_modules\/lmdb\/[\w-]+\.js$/ }, ({ path }) => {
+    builder.onLoad({ filter: inPackage('lmdb/native.js') }, ({ path }) => {
       const source = readFileSync(path, 'utf8');
-      if (!source.includes('import.meta.url')) return undefined;
-      const placed = source
-        .replace("import { createRequire } from 'node:module';", '')
-        .replace('let require = createRequire(import.meta.url);', '')
-        .replace('fileURLToPath(import.meta.url)', 'lmdbPath');
-      const contents = `import lmdbPath from 'lmdb-path';\n${placed}`;
-      return { contents, loader: 'js', resolveDir: dirname(path) };
+      const placed = replaceOrFail(source, 'fileURLToPath(import.meta.url)', 'lmdbPath');
+      return { contents: `import lmdbPath from 'lmdb-path';\n${placed}` };
+    });
+    builder.onLoad({ filter: inPackage('lmdb/node-index.js') }, ({ path }) => {
+      const source = readFileSync(path, 'utf8');
+      const plain = replaceOrFail(source, "import { createRequire } from 'node:module';", '');
+      return {
+        contents: replaceOrFail(plain, 'let require = createRequire(import.meta.url);', ''),
+      };
     });
     // Replaces `node:os` in lmdb, since `process` has the same information.
     builder.onResolve({ filter: /^node:os$/ }, ({ importer }) =>
-      importer.includes('node_modules/lmdb/') ? { path: 'os', namespace: 'small-os' } : undefined,
+      inPackage('lmdb/.*').test(importer) ? { path: 'os', namespace: 'small-os' } : undefined,
     );
     builder.onLoad({ filter: /.*/, namespace: 'small-os' }, () => ({
       contents: `
@@ -169,7 +191,7 @@ const bundledLmdb: Plugin = {
 const nativeLmdb: Plugin = {
   name: 'native-lmdb',
   setup(builder) {
-    const filter = /node_modules\/node-gyp-build-optional-packages\/index\.js$/;
+    const filter = inPackage('node-gyp-build-optional-packages/index.js');
     builder.onLoad({ filter }, () => ({
       contents: `
         const { existsSync, realpathSync } = require('node:fs');
@@ -218,8 +240,9 @@ const noMsgpackr: Plugin = {
 const lazyOrderedBinary: Plugin = {
   name: 'lazy-ordered-binary',
   setup(builder) {
-    builder.onLoad({ filter: /node_modules\/ordered-binary\/index\.js$/ }, ({ path }) => ({
-      contents: readFileSync(path, 'utf8').replace(
+    builder.onLoad({ filter: inPackage('ordered-binary/index.js') }, ({ path }) => ({
+      contents: replaceOrFail(
+        readFileSync(path, 'utf8'),
         'eval(makeStringBuilder())',
         '((made) => (source) => (made ??= eval(makeStringBuilder()))(source))()',
       ),
@@ -236,7 +259,7 @@ const lazyOrderedBinary: Plugin = {
 const bundledLocks: Plugin = {
   name: 'bundled-locks',
   setup(builder) {
-    builder.onLoad({ filter: /node_modules\/fs-native-extensions\/binding\.js$/ }, () => ({
+    builder.onLoad({ filter: inPackage('fs-native-extensions/binding.js') }, () => ({
       contents: `
         const { existsSync } = require('node:fs');
         const path = require('node:path');
@@ -257,30 +280,9 @@ const bundledLocks: Plugin = {
   },
 };
 
-/**
- * Leaves the modules of all other commands out of a bundle. Their names stay in the command table,
- * for suggestions. `bin/load.js` ensures that nobody runs them in this bundle.
- */
-export function only(commands: readonly string[]): Plugin {
-  const entry = /^( {4}'?([\w -]+?)'?: \(\) => ).*,$/gm;
-  return {
-    name: 'only',
-    setup(builder) {
-      builder.onLoad({ filter: /\/main\/commandTable\.js$/ }, ({ path }) => ({
-        contents: readFileSync(path, 'utf8').replace(entry, (line, start: string, id: string) =>
-          commands.includes(id) ? line : `${start}Promise.reject(new Error('bug: left out')),`,
-        ),
-      }));
-    },
-  };
-}
+const NATIVE_PLUGINS = [lazyOrderedBinary, bundledLmdb, nativeLmdb, bundledLocks, noMsgpackr];
 
-export const PLUGINS: readonly Plugin[] = [
-  lazyOclif,
-  lazyOrderedBinary,
-  bundledRequires,
-  bundledLmdb,
-  nativeLmdb,
-  bundledLocks,
-  noMsgpackr,
-];
+export const PACKAGE_PLUGINS: readonly Plugin[] = [lazyOclif, ...NATIVE_PLUGINS].map(mustApply);
+export const LIBRARY_PLUGINS: readonly Plugin[] = [bundledRequires, ...NATIVE_PLUGINS].map(
+  mustApply,
+);

@@ -43,8 +43,8 @@ function readJson(file) {
 
 /** Checks that `dist` is complete, built for this Node version, and newer than all sources. */
 function isBuilt() {
-  const { cacheName } = createRequire(import.meta.url)('../bin/load.js');
-  const built = ['wn.cjs', cacheName('wn')].map((name) => join(ROOT, 'dist', name));
+  const { CACHE_NAME } = createRequire(import.meta.url)('../bin/load.js');
+  const built = ['wn.cjs', CACHE_NAME].map((name) => join(ROOT, 'dist', name));
   if (!built.every((file) => existsSync(file))) return false;
   const builtMs = statSync(built[0]).mtimeMs;
   const sources = ['src', 'scripts', 'bin'].flatMap((folder) => [
@@ -62,7 +62,8 @@ function run(title, command, args) {
   const { status } = spawnSync(command, args, {
     cwd: ROOT,
     stdio: ['inherit', 2, 2],
-    shell: process.platform === 'win32',
+    // npm is a batch file on Windows. A shell would split the path of Node.js at its spaces.
+    shell: process.platform === 'win32' && command === 'npm',
   });
   if (status !== 0) process.exit(status ?? 1);
 }

@@ -1,22 +1,27 @@
 'use strict';
 /**
- * Runs commands of a built program in this process. Then writes V8's code cache, which holds the
- * functions that they called (`bin/load.js`): `warm-up.cjs DIST BUNDLE COMMAND…`.
+ * `warm-up.cjs DIST WORD…`: runs one command of a built program, and adds the functions that it
+ * called to V8's code cache (`bin/load.js`). Prints the indexes of the loaded modules as its last
+ * line, and exits like the command.
+ *
+ * Each command needs its own process. V8 notes in the cache which functions ran often, and then
+ * spends time on optimising them at every start.
  */
 const fs = require('node:fs');
 const path = require('node:path');
 
-const { cacheName, compile, evaluate } = require('../bin/load.js');
+const { Bundle, CACHE_NAME } = require('../bin/load.js');
 
-async function warmUp(dist, name, lines) {
-  const bundle = path.join(dist, `${name}.cjs`);
-  const { script } = compile(bundle);
-  const { main } = evaluate(bundle, script);
-  for (const line of lines) await main(line.split(' '));
-  fs.writeFileSync(path.join(dist, cacheName(name)), script.createCachedData());
-  // The exit codes of the commands don't matter.
-  process.exit(0);
-}
-
-const [dist, name, ...lines] = process.argv.slice(2);
-void warmUp(dist, name, lines);
+const [dist, ...argv] = process.argv.slice(2);
+const cacheFile = path.join(dist, CACHE_NAME);
+const isFirst = !fs.existsSync(cacheFile);
+const bundle = new Bundle(path.join(dist, 'wn.cjs'), cacheFile);
+void bundle
+  .load(0)
+  .main(argv)
+  .then(() => {
+    if (isFirst) bundle.compileAll();
+    fs.writeFileSync(cacheFile, bundle.createCache());
+    fs.writeSync(1, `\n${JSON.stringify(bundle.loadedModules)}`);
+    process.exit();
+  });

@@ -4,7 +4,7 @@
  * keeps the process alive.
  */
 import { EXIT } from '../core/errors.js';
-import type { EarlyLogin } from '../node/ssh/sshProcess.js';
+import { beginLogin } from '../app/remotes/connect/earlyLogin.js';
 import { closeSession } from '../app/workspace/context.js';
 import type { CommandContext } from './context.js';
 import { interrupted, toFailure } from '../app/workspace/failure.js';
@@ -15,11 +15,9 @@ import { TextOutput } from './output.js';
 import { page } from './pager.js';
 import { present, printFailure } from './present.js';
 import { processContext, type ProcessContext } from './processContext.js';
-import { prepare, type Prepared } from './run.js';
+import { prepare, rerouteHelp, type Prepared } from './run.js';
 import { hasUnprinted, printTickets, revokeUnprinted } from './unprinted.js';
 import type { InterruptReason } from '../app/workspace/interruption.js';
-
-export { beginLogin } from '../app/remotes/connect/earlyLogin.js';
 
 /**
  * The time for the remaining clean-up after an interrupted command's own time is over, in
@@ -34,9 +32,9 @@ type Find = (argv: readonly string[], context: CommandContext) => Prepared | Pro
 export async function main(
   table: CommandTable,
   argv: readonly string[],
-  earlyLogin: EarlyLogin | null = null,
   find: Find = prepare,
 ): Promise<void> {
+  const earlyLogin = isExchange(argv, table) ? beginLogin(argv) : null;
   const context = await processContext(table, argv, earlyLogin);
   let prepared: Prepared | undefined;
   const graceMs = (): number =>
@@ -64,6 +62,16 @@ export async function main(
     const failure = toFailure(error);
     process.exitCode = failure.exit;
     await printFailure(context, failure).catch(() => undefined);
+  }
+}
+
+/** Whether the line runs a command that may have to wait for an SSH login. */
+function isExchange(argv: readonly string[], table: CommandTable): boolean {
+  try {
+    return ['pull', 'push', 'sync'].includes(rerouteHelp(argv, table).id);
+  } catch {
+    // `find` reports a line that names no command.
+    return false;
   }
 }
 

@@ -35,7 +35,7 @@ function made(
 }
 
 /** Sends `wn`, `wn --version` and `wn X --help` to the command `help`. */
-function rerouteHelp(
+export function rerouteHelp(
   argv: readonly string[],
   table: CommandTable,
 ): { id: string; argv: readonly string[] } {

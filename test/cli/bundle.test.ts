@@ -1,42 +1,82 @@
-/** Compiled modules load each other on first use. */
+/** The two parts of the build that rewrite code: lazy modules, and the plugins for packages. */
 import assert from 'node:assert/strict';
+import { runInThisContext } from 'node:vm';
+import { build } from 'esbuild';
+import { mustApply } from '../../scripts/bundlePlugins.js';
+import { toLazyModule } from '../../scripts/lazyModule.js';
 
-import ts from 'typescript';
+type Exports = Record<string, unknown>;
 
-import { requireOnUse } from '../../scripts/bundlePlugins.js';
-
-describe('a compiled module', () => {
-  /** Runs a module whose imports return what `packages` has. Returns its exports and the loaded names. */
-  function run(source: string, packages: Readonly<Record<string, unknown>>) {
-    const compilerOptions = { module: ts.ModuleKind.CommonJS, target: ts.ScriptTarget.ES2022 };
-    const { outputText } = ts.transpileModule(source, { compilerOptions });
-    const loaded: string[] = [];
-    const load = (name: string): unknown => (loaded.push(name), packages[name]);
-    const exports: Record<string, (...given: unknown[]) => unknown> = {};
-    // eslint-disable-next-line @typescript-eslint/no-implied-eval
-    new Function('exports', 'require', requireOnUse(outputText))(exports, load);
+describe('a lazy module', () => {
+  /** Every import gives the same exports. `loaded` lists the specifiers in the order of loading. */
+  async function evaluate(source: string): Promise<{ exports: Exports; loaded: string[] }> {
+    const code = await toLazyModule(source, 'a.ts', (specifier) => `load('${specifier}')`);
+    const [exports, loaded]: [Exports, string[]] = [{}, []];
+    const load = (specifier: string): Exports => {
+      loaded.push(specifier);
+      return { one: 1, Thing: Map };
+    };
+    (runInThisContext(`(exports, load) => {${code}}`) as (...args: unknown[]) => void)(
+      exports,
+      load,
+    );
     return { exports, loaded };
   }
 
-  it('loads a module when one of its exports is used, and once', () => {
-    const { exports, loaded } = run(
-      `import { a } from './a.js'; import * as b from './b.js'; import { never } from './c.js';
-       export const sum = () => a + a + b.b;
-       export const copy = () => ({ ...b, a: 'a' });
-       export const other = () => never;`,
-      { './a.js': { a: 1 }, './b.js': { b: 2 } },
-    );
-    assert.deepEqual(loaded, []);
-    assert.deepEqual(exports['copy']?.(), { b: 2, a: 'a' });
-    assert.equal(exports['sum']?.(), 4);
-    assert.deepEqual(loaded, ['./b.js', './a.js']);
+  it('loads an import once, at its first use', async () => {
+    const { exports, loaded } = await evaluate(`
+      import { one as first, Thing } from './used.js';
+      import { one } from './later.js';
+      export { one as again } from './again.js';
+      export const unused = (): number => one;
+      export default () => [first, first, new Thing().size];`);
+    assert.deepEqual([...loaded], []);
+    assert.deepEqual((exports['default'] as () => unknown)(), [1, 1, 0]);
+    assert.equal(exports['again'], 1);
+    assert.deepEqual(loaded, ['./used.js', './again.js']);
   });
 
-  it('gets a package that it imports dynamically as the default export, but not its own modules', async () => {
-    const { exports } = run(
-      `export const both = async () => [(await import('ssh2')).default, (await import('./a.js')).a];`,
-      { ssh2: 'package', './a.js': { a: 'module' } },
+  it('leaves texts, properties and shadowing names alone', async () => {
+    const { exports } = await evaluate(`
+      import * as fs from 'node:fs';
+      export const found = [{ fs }.fs.one, 'see fs, or fs.one', ((fs) => fs)(2), "import('x')"];`);
+    assert.deepEqual(exports['found'], [1, 'see fs, or fs.one', 2, "import('x')"]);
+  });
+
+  it('gets a package that it imports dynamically as the default export', async () => {
+    const { exports } = await evaluate(
+      `export const both = async () => [(await import('ssh2')).default.one, (await import('./a.js')).default];`,
     );
-    assert.deepEqual(await exports['both']?.(), ['package', 'module']);
+    assert.deepEqual(await (exports['both'] as () => Promise<unknown>)(), [1, undefined]);
+  });
+
+  it('refuses what it would get wrong', async () => {
+    for (const source of [
+      'export let a = 1;',
+      "export * from './b.js';",
+      "import './b.js';",
+      'import(name);',
+    ]) {
+      await assert.rejects(evaluate(source), /^Error: a\.ts: /, source);
+    }
+  });
+});
+
+describe('a plugin of the build', () => {
+  it('fails the build if its pattern no longer matches', async () => {
+    const plugin = mustApply({
+      name: 'left-out',
+      setup: (builder) => builder.onResolve({ filter: /^old$/ }, () => ({ external: true })),
+    });
+    const bundle = (contents: string): Promise<unknown> =>
+      build({
+        stdin: { contents },
+        bundle: true,
+        write: false,
+        logLevel: 'silent',
+        plugins: [plugin],
+      });
+    await bundle("require('old')");
+    await assert.rejects(bundle('1'), /no longer matches/);
   });
 });

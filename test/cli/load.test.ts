@@ -18,11 +18,7 @@ import { join } from 'node:path';
 import { skip } from '../support/skip.js';
 import { ROOT } from '../support/program.js';
 
-interface Loader {
-  readonly BUNDLES: Readonly<Record<string, readonly string[]>>;
-  cacheName(bundle: string): string;
-  commandOf(argv: readonly string[]): string | undefined;
-}
+const { CACHE_NAME } = createRequire(ROOT + '/')('./bin/load.js') as { CACHE_NAME: string };
 
 describe('the code cache', () => {
   let folder: string;
@@ -38,26 +34,22 @@ describe('the code cache', () => {
   });
   afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
-  function version(): string {
-    const { stdout, stderr } = spawnSync(
-      process.execPath,
-      [join(folder, 'bin/wn.js'), '--version'],
-      {
-        env: { PATH: process.env['PATH'], XDG_CACHE_HOME: cacheHome },
-        encoding: 'utf8',
-      },
-    );
+  function version(argv = ['--version']): string {
+    const { stdout, stderr } = spawnSync(process.execPath, [join(folder, 'bin/wn.js'), ...argv], {
+      env: { PATH: process.env['PATH'], XDG_CACHE_HOME: cacheHome },
+      encoding: 'utf8',
+    });
     assert.equal(stderr, '');
     return stdout;
   }
 
-  const loader = (): Loader => createRequire(join(folder, 'bin/'))('./load.js') as Loader;
-  const builtCache = (bundle = 'wn'): string => join(folder, 'dist', loader().cacheName(bundle));
+  const builtCache = (): string => join(folder, 'dist', CACHE_NAME);
 
-  /** Asks a new process: tests of servers change V8's flags in this one, and it then refuses caches. */
-  function accepts(cacheFile: string, bundle = 'wn'): boolean {
-    const code = 'require(process.argv[1]).compile(...process.argv.slice(2)).accepted';
-    const files = [join(folder, 'bin/load.js'), join(folder, `dist/${bundle}.cjs`), cacheFile];
+  /** Asks a new process, because V8 refuses a cache under the flags of the test runner. */
+  function accepts(cacheFile: string): boolean {
+    const code = `const bundle = new (require(process.argv[1]).Bundle)(...process.argv.slice(2));
+      bundle.load(0); bundle.cacheMisses === 0`;
+    const files = [join(folder, 'bin/load.js'), join(folder, 'dist/wn.cjs'), cacheFile];
     const { stdout } = spawnSync(process.execPath, ['-p', code, ...files], { encoding: 'utf8' });
     return JSON.parse(stdout) as boolean;
   }
@@ -67,9 +59,7 @@ describe('the code cache', () => {
   }
 
   it('of the build is taken by the Node that built it', () => {
-    for (const bundle of ['wn', ...Object.keys(loader().BUNDLES)]) {
-      assert.ok(accepts(builtCache(bundle), bundle), bundle);
-    }
+    assert.ok(accepts(builtCache()));
     assert.match(version(), /^wn \d/);
     assert.deepEqual(readdirSync(cacheHome), []);
   });
@@ -89,6 +79,7 @@ describe('the code cache', () => {
   for (const [title, content] of [
     ['garbage', 'x'.repeat(1_000)],
     ['empty', ''],
+    ['cut short', '//[5000,6000]\nxx'],
   ] as const) {
     it(`that is ${title} is passed over, and the user's replaced`, () => {
       writeFileSync(builtCache(), content);
@@ -102,26 +93,16 @@ describe('the code cache', () => {
     });
   }
 
-  it('is chosen by the command, which may stand behind what scripts write first', () => {
-    const { commandOf } = loader();
-    for (const before of [[], ['--json'], ['-C', 'sync', '-q'], ['--no-color', '-C', '--json']]) {
-      assert.equal(commandOf([...before, 'status', 'push']), 'status', before.join(' '));
-    }
-    assert.equal(commandOf(['--json', 'sync', '--help']), undefined);
-    assert.equal(commandOf(['--lock-timeout', '2s', 'sync']), '--lock-timeout');
-    assert.equal(commandOf(['--json']), undefined);
-  });
-
-  it('comes with a bundle that has the command', () => {
-    for (const command of Object.values(loader().BUNDLES).flat()) {
-      const { status, stderr } = spawnSync(
-        process.execPath,
-        [join(ROOT, 'bin/wn.js'), '-C', folder, command, '--no-such-flag'],
-        { encoding: 'utf8' },
-      );
-      assert.equal(status, 2, command);
-      assert.match(stderr, /no-such-flag/, command);
-    }
+  it('of the user grows with each new command, and keeps what it had', () => {
+    rmSync(builtCache());
+    version();
+    const [own = ''] = ownCaches();
+    const { size } = statSync(own);
+    assert.match(version(['completion', 'bash']), /complete/);
+    const grown = statSync(own);
+    assert.ok(grown.size > size, `${size} bytes became ${grown.size}`);
+    version();
+    assert.equal(statSync(own).mtimeMs, grown.mtimeMs, 'not written a third time');
   });
 
   it('of another build is removed when a new one is kept', () => {

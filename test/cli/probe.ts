@@ -146,4 +146,4 @@ const find = (argv: readonly string[], context: CommandContext) => {
   return Promise.resolve({ id: 'probe', command, class: commandClass });
 };
 
-void main(TABLE, process.argv.slice(2), null, find);
+void main(TABLE, process.argv.slice(2), find);
