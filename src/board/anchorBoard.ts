@@ -4,7 +4,7 @@
  */
 import { setMaxListeners } from 'node:events';
 import { LiveWorkspace } from '../app/live/liveWorkspace.js';
-import { NewsFeed, type BoardSession } from './cards/session.js';
+import { EventFeed, type BoardSession } from './cards/session.js';
 import { Guests } from './cards/guests.js';
 import type { GuestHost } from '../app/group/guest.js';
 import { readBrowserTicket } from '../app/rights/tickets.js';
@@ -19,7 +19,7 @@ import { ADVICE } from '../node/net/listen.js';
 import { BoardServer, type Site, type Tls } from './server.js';
 import { SignIn } from './signIn.js';
 
-export interface AnchorBoardWish {
+export interface AnchorBoardOptions {
   readonly host: string;
   readonly port: number;
   readonly tls: Tls | null;
@@ -27,14 +27,14 @@ export interface AnchorBoardWish {
   readonly readTls: () => Tls | null;
 }
 
-/** `note` receives problems for the log. */
+/** `warn` receives problems for the log. */
 export async function serveAnchorBoard(
   context: Context,
   workspaces: AnchorWorkspaces,
-  { host, port, tls, readTls }: AnchorBoardWish,
-  note: (text: string) => Promise<void>,
+  { host, port, tls, readTls }: AnchorBoardOptions,
+  warn: (text: string) => Promise<void>,
 ): Promise<RunningBoard> {
-  const sites = new Sites(context, workspaces, note);
+  const sites = new Sites(context, workspaces, warn);
   const siteAt = (path: string): Promise<Site | null> => sites.at(path);
   const board = new BoardServer({ clock: context.clock, siteAt, hasOtherNames: true });
   const advice = `${ADVICE}: --board HOST:PORT`;
@@ -61,7 +61,7 @@ class Sites {
   constructor(
     private readonly context: Context,
     private readonly workspaces: AnchorWorkspaces,
-    private readonly note: (text: string) => Promise<void>,
+    private readonly warn: (text: string) => Promise<void>,
   ) {
     // Each open board adds a listener, so many listeners aren't a leak.
     setMaxListeners(0, this.closing.signal);
@@ -93,7 +93,7 @@ class Sites {
     { shared, release }: HostedWorkspace,
   ): Promise<OpenSite> {
     const { context } = this;
-    const onError = (error: unknown): void => void this.note(toFailure(error).message);
+    const onError = (error: unknown): void => void this.warn(toFailure(error).message);
     const location = this.workspaces.folder.locate(workspace);
     const repository = repositoryOf(context, location, shared.replica);
     const live = new LiveWorkspace(context, repository, {
@@ -101,7 +101,7 @@ class Sites {
       updateFiles: () => Promise.resolve(),
       onError,
     });
-    const news = new NewsFeed(live);
+    const news = new EventFeed(live);
     const guests = new Guests(live, news, NO_GROUP);
     const path = `/${showId(workspace)}/`;
     const used = new Set<string>();
@@ -111,7 +111,7 @@ class Sites {
       used.add(key);
       return guests.add(ticket, 'browser', session);
     });
-    for (const [session, desk] of await guests.enterAll()) signIn.admit(session, desk);
+    for (const [session, guest] of await guests.enterAll()) signIn.admit(session, guest);
     const running = news.run(this.closing.signal).catch(onError);
     const close = async (): Promise<void> => {
       await running;

@@ -2,25 +2,25 @@
  * The JSON that the board's page and its server exchange. `id` names a file for good, so a rename
  * doesn't break an open card. Times are in ISO 8601. Every text is plain text: show it as such.
  *
- * | request                        | body            | answer         |
- * | ------------------------------ | --------------- | -------------- |
- * | GET /api/workspace             |                 | `WorkspaceInfo`|
- * | GET /api/cards?by=…&query=…    |                 | `Board`        |
- * | POST /api/cards                | `NewCard`       | `Card`         |
- * | GET /api/cards/ID              |                 | `Card`         |
- * | POST /api/cards/ID             | `Edit`          | `Card`         |
- * | POST /api/cards/ID/undo        | `Undo`          | `Undone`       |
- * | POST /api/cards/ID/conflicts   | `Resolution`    | `Card`         |
- * | POST /api/cards/ID/claim       | `{}`            | `Card`         |
- * | POST /api/cards/ID/release     | `{}`            | `Card`         |
- * | GET /api/work                  |                 | `Work`         |
- * | GET /api/jobs/NAME/log?from=…  |                 | `JobLog`       |
- * | POST /api/jobs/NAME/answer     | `Answer`        | `Work`         |
- * | POST /api/jobs/NAME/cancel     | `{}`            | `Work`         |
- * | POST /api/jobs/NAME/retry      | `{}`            | `Work`         |
- * | GET /api/people                |                 | `People`       |
- * | POST /api/people/ID/revoke     | `{}`            | `People`       |
- * | GET /api/events                |                 | SSE: `News`    |
+ * | request                       | body            | response          |
+ * | ----------------------------- | --------------- | ----------------- |
+ * | GET /api/workspace            |                 | `WorkspaceInfo`   |
+ * | GET /api/cards?by=…&query=…   |                 | `Board`           |
+ * | POST /api/cards               | `NewCard`       | `Card`            |
+ * | GET /api/cards/ID             |                 | `Card`            |
+ * | POST /api/cards/ID            | `Edit`          | `Card`            |
+ * | POST /api/cards/ID/undo       | `Undo`          | `UndoResult`      |
+ * | POST /api/cards/ID/conflicts  | `Resolution`    | `Card`            |
+ * | POST /api/cards/ID/claim      | `{}`            | `Card`            |
+ * | POST /api/cards/ID/release    | `{}`            | `Card`            |
+ * | GET /api/work                 |                 | `WorkOverview`    |
+ * | GET /api/jobs/NAME/log?from=… |                 | `JobLog`          |
+ * | POST /api/jobs/NAME/answer    | `AnswerRequest` | `WorkOverview`    |
+ * | POST /api/jobs/NAME/cancel    | `{}`            | `WorkOverview`    |
+ * | POST /api/jobs/NAME/retry     | `{}`            | `WorkOverview`    |
+ * | GET /api/people               |                 | `People`          |
+ * | POST /api/people/ID/revoke    | `{}`            | `People`          |
+ * | GET /api/events               |                 | SSE: `BoardEvent` |
  *
  * A failure has a status of 4xx or 5xx and a `Problem` as its body. Status 401 means that this
  * browser isn't signed in, or no longer: `wn board` prints a new address.

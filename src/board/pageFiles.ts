@@ -14,9 +14,9 @@ const TYPES: Readonly<Record<string, string>> = {
 export interface PageFile {
   readonly type: string;
   readonly bytes: Buffer;
-  readonly packed: Buffer;
+  readonly gzipped: Buffer;
   /** Changes with the content. */
-  readonly tag: string;
+  readonly etag: string;
 }
 
 const files = new Map<string, PageFile | null>();
@@ -36,8 +36,8 @@ function read(name: string): PageFile | null {
   if (type === undefined) return null;
   try {
     const bytes = readFileSync(join(import.meta.dirname, 'board', name));
-    const tag = `"${createHash('sha256').update(bytes).digest('base64url')}"`;
-    return { type, bytes, packed: gzipSync(bytes), tag };
+    const etag = `"${createHash('sha256').update(bytes).digest('base64url')}"`;
+    return { type, bytes, gzipped: gzipSync(bytes), etag };
   } catch {
     return null;
   }

@@ -1,7 +1,7 @@
 /** `wn board`: shows a workspace in browsers of this machine, and on phones, until it is interrupted. */
 import { createHmac } from 'node:crypto';
 import { Guests } from './cards/guests.js';
-import { BoardSession, NewsFeed } from './cards/session.js';
+import { BoardSession, EventFeed } from './cards/session.js';
 import { followGroup } from '../app/live/liveGroup.js';
 import { LiveWorkspace } from '../app/live/liveWorkspace.js';
 import { RemoteSync } from '../app/live/remoteSync.js';
@@ -15,21 +15,21 @@ import { deviceKey, openRepository, type Repository } from '../app/workspace/rep
 import { WnError } from '../core/errors.js';
 import { showId } from '../core/model/ids.js';
 import { BOARD_PORT_MIN, BOARD_PORTS, WATCH_GROUP_MS } from '../core/limits.js';
-import { localAddress } from './localAddress.js';
 import { BoardServer, type Site, type Tls } from './server.js';
 import { SignIn } from './signIn.js';
+import { networkInterfaces } from 'node:os';
 
-const HERE = '127.0.0.1';
+const LOOPBACK = '127.0.0.1';
 /** The time for sending the last changes after Ctrl-C. */
 const LAST_PUSH_MS = 1_000;
 
-export interface BoardWish {
+export interface ServeBoardOptions {
   /** Null for the usual port, or a free one if that is taken. */
   readonly port: number | null;
-  readonly phone: PhoneWish | null;
+  readonly phone: PhoneOptions | null;
 }
 
-export interface PhoneWish extends RightOptions {
+export interface PhoneOptions extends RightOptions {
   /** Where the phone finds this machine. Null for its address in the local network. */
   readonly host: string | null;
   readonly tls: Tls | null;
@@ -43,28 +43,32 @@ export interface BoardReady {
 
 export async function serveBoard(
   context: Context,
-  { port, phone }: BoardWish,
-  ready: (said: BoardReady) => Promise<void>,
-  note: (text: string) => Promise<void>,
+  { port, phone }: ServeBoardOptions,
+  ready: (addresses: BoardReady) => Promise<void>,
+  warn: (text: string) => Promise<void>,
 ): Promise<void> {
   const repository = await openRepository(context);
   const live = new LiveWorkspace(context, repository);
-  const own = new BoardSession(live, new NewsFeed(live));
+  const own = new BoardSession(live, new EventFeed(live));
   const guests = new Guests(live, own.news, own.group);
-  const { path, port: usual } = await placeOf(context, repository);
+  const { path, port: usual } = await stableAddress(context, repository);
   const signIn = new SignIn<BoardSession>(context.clock, path);
   const siteAt = (asked: string): Promise<Site | null> =>
     Promise.resolve(asked.startsWith(path) ? { path, signIn } : null);
   const board = new BoardServer({ clock: context.clock, siteAt });
   try {
     const ports = port === null ? [usual, 0] : [port];
-    const here = await board.listen({ host: HERE, ports, advice: 'give a free port: --port N' });
+    const here = await board.listen({
+      host: LOOPBACK,
+      ports,
+      advice: 'give a free port: --port N',
+    });
     const address = `${here}${path}?key=${signIn.makeKey(() => Promise.resolve(own))}`;
     if (phone === null) await ready({ address });
     else {
       const options = { ...phone, path: phone.path === null ? null : repository.path(phone.path) };
       delegable(repository.replica, options);
-      for (const [session, desk] of await guests.enterAll()) signIn.admit(session, desk);
+      for (const [session, guest] of await guests.enterAll()) signIn.admit(session, guest);
       const there = await board.listen(
         {
           host: phone.host ?? localAddress(),
@@ -79,7 +83,7 @@ export async function serveBoard(
       });
       await ready({ address, phone: `${there}${path}?key=${key}` });
     }
-    await keepCurrent(own, note);
+    await keepCurrent(own, warn);
   } finally {
     await board.close();
     await guests.close();
@@ -89,13 +93,13 @@ export async function serveBoard(
 /** Commits saved files, syncs, and sends news to the open pages, until Ctrl-C. */
 async function keepCurrent(
   { context, repository, live, group, news }: BoardSession,
-  note: (text: string) => Promise<void>,
+  warn: (text: string) => Promise<void>,
 ): Promise<void> {
   commitSaves(live, async ({ message, hint }) => {
     news.publish({ notice: { message, ...(hint !== undefined && { hint }) } });
-    await note(hint === undefined ? message : `${message}; ${hint}`);
+    await warn(hint === undefined ? message : `${message}; ${hint}`);
   });
-  new RemoteSync(live, note).start();
+  new RemoteSync(live, warn).start();
   followGroup(live, async () => {
     // Claims matter only while a page shows them, and only in a workspace that uses them.
     if (news.hasListeners && repository.replica.strong.index > 0)
@@ -143,7 +147,7 @@ async function ticketFor(
  * The same port and path at each start, because browsers keep what people typed by address. Only
  * this device can compute the path, so no other program on this machine is sent the cookie.
  */
-async function placeOf(
+async function stableAddress(
   context: Context,
   { location, replica }: Repository,
 ): Promise<{ readonly path: string; readonly port: number }> {
@@ -151,4 +155,22 @@ async function placeOf(
   const hash = createHmac('sha256', seed).update(`wn board ${replica.ws}`).digest();
   const port = BOARD_PORT_MIN + (hash.readUInt32BE(0) % BOARD_PORTS);
   return { path: `/${hash.toString('hex', 4, 12)}/`, port };
+}
+
+/** Interfaces of containers and virtual machines, which a phone can't reach. */
+const VIRTUAL = /^(docker|br-|veth|virbr|vmnet|vbox|tun|tap|utun|wg|zt|tailscale)/i;
+const PRIVATE = /^(192\.168\.|10\.|172\.(1[6-9]|2\d|3[01])\.)/;
+
+/** This machine's address in the local network. Throws `unreachable` if it is in none. */
+function localAddress(): string {
+  const found = Object.entries(networkInterfaces())
+    .filter(([name]) => !VIRTUAL.test(name))
+    .flatMap(([, addresses = []]) => addresses)
+    .filter(({ internal, family }) => !internal && family === 'IPv4')
+    .map(({ address }) => address);
+  const address = found.find((one) => PRIVATE.test(one)) ?? found[0];
+  if (address !== undefined) return address;
+  throw new WnError('unreachable', 'this machine is in no network that a phone could reach', {
+    hint: 'nothing is served; connect it, or name its address: --host ADDRESS',
+  });
 }

@@ -1,4 +1,4 @@
-/** Serves the board: its page, JSON routes, and news as server-sent events. */
+/** Serves the board: its page, JSON routes, and server-sent events. */
 import {
   createServer,
   type IncomingHttpHeaders,
@@ -23,7 +23,6 @@ import { WnError, type ErrorCode } from '../core/errors.js';
 import {
   BOARD_BODY_BYTES_MAX,
   BOARD_CONNECTIONS_MAX,
-  BOARD_SIGN_MS,
   HTTP_HEAD_BYTES_MAX,
   HTTP_REQUEST_MS,
 } from '../core/limits.js';
@@ -33,8 +32,11 @@ import { listenAt } from '../node/net/listen.js';
 import { readCertificate } from '../node/net/tls.js';
 import { isFromPage, protect } from './guard.js';
 import { pageFile } from './pageFiles.js';
-import { answer } from './routes.js';
+import { handleRequest } from './routes.js';
 import type { SignIn } from './signIn.js';
+
+/** Interval of heartbeats in an event stream. */
+const HEARTBEAT_MS = 15_000;
 
 /** The board of one workspace. */
 export interface Site {
@@ -51,7 +53,7 @@ export interface BoardOptions {
   readonly hasOtherNames?: boolean;
 }
 
-export interface BoardPlace {
+export interface ListenAddress {
   readonly host: string;
   readonly ports: readonly number[];
   /** What to do if this machine can't listen there. */
@@ -81,10 +83,10 @@ export class BoardServer {
   constructor(private readonly options: BoardOptions) {}
 
   /**
-   * Listens at one more place, at the first free one of `ports`. Returns its origin, as
-   * `http://127.0.0.1:9688`. Throws `usage` with `advice` on how to name another place.
+   * Listens at one more address, on the first free one of `ports`. Returns its origin, as
+   * `http://127.0.0.1:9688`. Throws `usage` with `advice` on how to name another address.
    */
-  async listen({ host, ports, advice }: BoardPlace, tls: Tls | null = null): Promise<string> {
+  async listen({ host, ports, advice }: ListenAddress, tls: Tls | null = null): Promise<string> {
     const handle = (request: IncomingMessage, response: ServerResponse): void => {
       this.handle(request, response).catch((error: unknown) => fail(response, error));
     };
@@ -121,29 +123,29 @@ export class BoardServer {
     const { siteAt, hasOtherNames = false } = this.options;
     const url = new URL(request.url ?? '/', 'http://board');
     const isOwn = isFromPage(request, hasOtherNames ? null : this.origins);
-    if (!isOwn) return say(response, 403, 'This address doesn’t belong to a board.');
+    if (!isOwn) return sendText(response, 403, 'This address doesn’t belong to a board.');
     const site = await siteAt(url.pathname);
-    // In the same words as to a browser that isn't signed in: an anchor tells nobody what it hosts.
-    if (site === null) return say(response, 401, SIGNED_OUT);
+    // The same response as without a session, so that strangers can't learn what an anchor hosts.
+    if (site === null) return sendText(response, 401, SIGNED_OUT);
     const name = url.pathname.slice(site.path.length);
     const key = url.searchParams.get('key');
-    if (name === '' && key !== null) return welcome(response, site, key, url.searchParams);
-    const desk = site.signIn.seatOf(request);
-    const isAdmitted = desk !== null && (await isStillAdmitted(desk));
+    if (name === '' && key !== null) return signInBrowser(response, site, key, url.searchParams);
+    const session = site.signIn.sessionFor(request);
+    const isAdmitted = session !== null && (await isStillAdmitted(session));
     if (!name.startsWith('api/')) return this.sendFile(request, response, name, isAdmitted);
     if (!isAdmitted) {
       const hint = 'run wn board again, and open the address that it prints';
       const refusal = new WnError('denied', 'this browser isn’t signed in', { hint });
       return sendFailure(response, 401, refusal);
     }
-    if (name === 'api/events') return this.follow(desk, request, response);
+    if (name === 'api/events') return this.streamEvents(session, request, response);
     const method = request.method ?? '';
     const body = method === 'POST' ? await readJson(request) : null;
-    const answered = await answer(desk, method, name.slice('api/'.length), {
+    const result = await handleRequest(session, method, name.slice('api/'.length), {
       query: url.searchParams,
       body,
     });
-    sendJson(request, response, answered);
+    sendJson(request, response, result);
   }
 
   private sendFile(
@@ -152,43 +154,48 @@ export class BoardServer {
     name: string,
     isSignedIn: boolean,
   ): void {
-    if (method !== 'GET' && method !== 'HEAD') return say(response, 405, 'Only GET works here.');
-    if (!isSignedIn) return say(response, 401, SIGNED_OUT);
+    if (method !== 'GET' && method !== 'HEAD')
+      return sendText(response, 405, 'Only GET works here.');
+    if (!isSignedIn) return sendText(response, 401, SIGNED_OUT);
     const file = pageFile(name);
-    if (file === null) return say(response, 404, 'The board has no such file.');
-    response.setHeader('etag', file.tag);
+    if (file === null) return sendText(response, 404, 'The board has no such file.');
+    response.setHeader('etag', file.etag);
     response.setHeader('cache-control', 'no-cache');
-    if (headers['if-none-match'] === file.tag) {
+    if (headers['if-none-match'] === file.etag) {
       response.writeHead(304).end();
       return;
     }
-    const isPacked = acceptsGzip(headers);
+    const isGzipped = acceptsGzip(headers);
     response.writeHead(200, {
       'content-type': file.type,
-      ...(isPacked && { 'content-encoding': 'gzip' }),
+      ...(isGzipped && { 'content-encoding': 'gzip' }),
     });
-    response.end(method === 'HEAD' ? undefined : isPacked ? file.packed : file.bytes);
+    response.end(method === 'HEAD' ? undefined : isGzipped ? file.gzipped : file.bytes);
   }
 
-  private follow(desk: BoardSession, request: IncomingMessage, response: ServerResponse): void {
+  private streamEvents(
+    session: BoardSession,
+    request: IncomingMessage,
+    response: ServerResponse,
+  ): void {
     const { clock } = this.options;
     response.writeHead(200, { 'content-type': 'text/event-stream', 'cache-control': 'no-store' });
     response.write(': hello\n\n');
     const check = async (): Promise<void> => {
-      if (!(await isStillAdmitted(desk))) response.end();
+      if (!(await isStillAdmitted(session))) response.end();
     };
-    const stop = desk.news.listen((news) => {
+    const stop = session.news.listen((news) => {
       response.write(`data: ${JSON.stringify(news)}\n\n`);
       if ('people' in news) void check();
     });
-    // Shows both sides that the other is still there. A right can also end by its date.
-    const endSigns = every(clock, BOARD_SIGN_MS, () => {
+    // The heartbeat reveals a dead connection. It also checks the rights, which can expire.
+    const stopHeartbeat = every(clock, HEARTBEAT_MS, () => {
       response.write(': still here\n\n');
       void check();
     });
     request.on('close', () => {
       stop();
-      endSigns();
+      stopHeartbeat();
     });
   }
 }
@@ -197,32 +204,32 @@ export class BoardServer {
  * Signs a browser in. It loads the page by itself afterwards: after a redirect from another site's
  * link, it wouldn't send the new cookie.
  */
-async function welcome(
+async function signInBrowser(
   response: ServerResponse,
   { path, signIn }: Site,
   key: string,
   query: URLSearchParams,
 ): Promise<void> {
   const cookie = await signIn.redeem(key);
-  if (cookie === null) return say(response, 401, SIGNED_OUT);
+  if (cookie === null) return sendText(response, 401, SIGNED_OUT);
   response.setHeader(
     'set-cookie',
     response.socket instanceof TLSSocket ? `${cookie}; Secure` : cookie,
   );
   query.delete('key');
   response.setHeader('refresh', `0; url=${path}?${query.toString()}`);
-  say(response, 200, 'Opening the board …');
+  sendText(response, 200, 'Opening the board …');
 }
 
 /** Reads the newest commits first, so that a revocation counts at once. */
-async function isStillAdmitted(desk: BoardSession): Promise<boolean> {
-  await desk.live.poll();
-  return desk.isAdmitted();
+async function isStillAdmitted(session: BoardSession): Promise<boolean> {
+  await session.live.poll();
+  return session.isAdmitted();
 }
 
 async function listenAtFirst(
   server: Server,
-  { host, ports: [port = 0, ...others], advice }: BoardPlace,
+  { host, ports: [port = 0, ...others], advice }: ListenAddress,
 ): Promise<number> {
   const listening = listenAt(server, { host, port }, advice);
   const taken = await (others.length === 0 ? listening : listening.catch(() => null));
@@ -232,11 +239,11 @@ async function listenAtFirst(
 const SIGNED_OUT =
   'This browser isn’t signed in. Run wn board again, and open the address that it prints.';
 
-function say(response: ServerResponse, status: number, text: string): void {
+function sendText(response: ServerResponse, status: number, text: string): void {
   send(response, status, 'text/plain; charset=utf-8', `${text}\n`);
 }
 
-/** Sends an answer that no browser should keep. */
+/** Sends a response that no browser may cache. */
 function send(
   response: ServerResponse,
   status: number,
@@ -285,10 +292,10 @@ const GZIP_BYTES_MIN = 2_048;
 
 function sendJson({ headers }: IncomingMessage, response: ServerResponse, value: unknown): void {
   const plain = Buffer.from(encodeJson(value));
-  const isPacked = acceptsGzip(headers) && plain.byteLength >= GZIP_BYTES_MIN;
-  const body = isPacked ? gzipSync(plain, { level: 1 }) : plain;
-  const packing = isPacked ? { 'content-encoding': 'gzip' } : {};
-  send(response, 200, 'application/json', body, packing);
+  const isGzipped = acceptsGzip(headers) && plain.byteLength >= GZIP_BYTES_MIN;
+  const body = isGzipped ? gzipSync(plain, { level: 1 }) : plain;
+  const encoding = isGzipped ? { 'content-encoding': 'gzip' } : {};
+  send(response, 200, 'application/json', body, encoding);
 }
 
 /** Forms of other sites can't send this content type. Throws `invalid` or `too_large`. */

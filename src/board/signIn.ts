@@ -11,37 +11,37 @@ import type { Clock } from '../core/ports.js';
 const COOKIE = 'wn-board';
 const SECRET_BYTES = 32;
 
-/** Receives a hash that identifies the browser's session, for `admit`. */
-type Enter<Seat> = (session: string) => Promise<Seat | null>;
+/** Creates a browser's session. `sessionId` is the hash of its cookie, which `admit` takes later. */
+type Enter<Session> = (sessionId: string) => Promise<Session | null>;
 
-export class SignIn<Seat> {
+export class SignIn<Session> {
   /** By the hash of the key. */
   private readonly keys = new Map<
     string,
-    { readonly enter: Enter<Seat>; readonly endMs: number }
+    { readonly enter: Enter<Session>; readonly endMs: number }
   >();
   /** By the hash of the cookie's value. */
-  private readonly sessions = new Map<string, Seat>();
+  private readonly sessions = new Map<string, Session>();
 
   constructor(
     private readonly clock: Clock,
     /** The path of the page, as `/b7k…/`. */
     private readonly path: string,
-    /** Decides about keys that were made elsewhere. */
-    private readonly enterBy: (key: string, session: string) => Promise<Seat | null> = () =>
+    /** Checks a key that `makeKey` didn't make, such as a ticket. Null refuses it. */
+    private readonly enterBy: (key: string, sessionId: string) => Promise<Session | null> = () =>
       Promise.resolve(null),
   ) {}
 
-  /** A key that signs in one browser, once. `enter` makes its seat then. */
-  makeKey(enter: Enter<Seat>): string {
+  /** A key that signs in one browser, once. `enter` then creates its session. */
+  makeKey(enter: Enter<Session>): string {
     const key = newSecret();
     this.keys.set(hashOf(key), { enter, endMs: this.clock.monotonicMs() + BOARD_KEY_MS });
     return key;
   }
 
-  /** Lets a browser go on that signed in before this program started. */
-  admit(session: string, seat: Seat): void {
-    this.sessions.set(session, seat);
+  /** Restores the session of a browser that signed in before this program started. */
+  admit(sessionId: string, entered: Session): void {
+    this.sessions.set(sessionId, entered);
   }
 
   /** Uses up the key, and returns the cookie to set. Null for a key that is unknown or used. */
@@ -49,21 +49,21 @@ export class SignIn<Seat> {
     const known = this.keys.get(hashOf(key));
     this.keys.delete(hashOf(key));
     if (known !== undefined && known.endMs < this.clock.monotonicMs()) return null;
-    const session = newSecret();
-    const hash = hashOf(session);
-    const seat = await (known === undefined ? this.enterBy(key, hash) : known.enter(hash));
-    if (seat === null) return null;
-    this.sessions.set(hash, seat);
+    const cookie = newSecret();
+    const hash = hashOf(cookie);
+    const entered = await (known === undefined ? this.enterBy(key, hash) : known.enter(hash));
+    if (entered === null) return null;
+    this.sessions.set(hash, entered);
     const flags = ['HttpOnly', 'SameSite=Strict', `Path=${this.path}`, 'Max-Age=31536000'];
-    return [`${COOKIE}=${session}`, ...flags].join('; ');
+    return [`${COOKIE}=${cookie}`, ...flags].join('; ');
   }
 
   /** Null for a browser that isn't signed in. */
-  seatOf({ headers }: IncomingMessage): Seat | null {
+  sessionFor({ headers }: IncomingMessage): Session | null {
     for (const part of (headers.cookie ?? '').split('; ')) {
       if (!part.startsWith(`${COOKIE}=`)) continue;
-      const seat = this.sessions.get(hashOf(part.slice(COOKIE.length + 1)));
-      if (seat !== undefined) return seat;
+      const entered = this.sessions.get(hashOf(part.slice(COOKIE.length + 1)));
+      if (entered !== undefined) return entered;
     }
     return null;
   }
@@ -73,7 +73,7 @@ function newSecret(): string {
   return randomBytes(SECRET_BYTES).toString('base64url');
 }
 
-/** Looking up hashes takes the same time for every guess. */
+/** The maps hold hashes, so that the time of a look-up reveals nothing about a secret. */
 function hashOf(secret: string): string {
   return createHash('sha256').update(secret).digest('base64url');
 }

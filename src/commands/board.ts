@@ -2,7 +2,7 @@
 import { Flags, ServerCommand } from '../cli/command.js';
 import { printTickets } from '../cli/unprinted.js';
 import { qrCode } from '../board/qrCode.js';
-import { addressAt, serveBoard, type BoardReady, type PhoneWish } from '../board/serveBoard.js';
+import { addressAt, serveBoard, type BoardReady, type PhoneOptions } from '../board/serveBoard.js';
 import { phoneRightFlags } from '../cli/options/rightFlags.js';
 import type { RightOptions } from '../app/rights/delegating.js';
 import { readTls } from '../board/server.js';
@@ -87,7 +87,7 @@ export default class Board extends ServerCommand<typeof Board> {
     return { act, path, expiresMs: forMs === 0 ? null : forMs };
   }
 
-  private phone(): PhoneWish {
+  private phone(): PhoneOptions {
     const { host = null, 'tls-cert': cert, 'tls-key': key } = this.flags;
     return { ...this.rights(), host, tls: readTls(this.context.cwd, cert, key) };
   }

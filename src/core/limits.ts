@@ -291,10 +291,6 @@ export const BOARD_CONNECTIONS_MAX = 256;
 export const BOARD_BODY_BYTES_MAX = 4 * MIB;
 /** A printed address can sign in a browser for this long. */
 export const BOARD_KEY_MS = 10 * 60_000;
-/** How long a claim lasts that somebody makes on the board. */
-export const CARD_LEASE_MS = 60 * 60_000;
-/** Interval of the signs of life in an idle event stream. */
-export const BOARD_SIGN_MS = 15_000;
 /** An anchor's defaults; its configuration can change them. */
 export const ANCHOR_CONNECTIONS_MAX = 1_024;
 export const ANCHOR_PER_ADDRESS_MAX = 64;

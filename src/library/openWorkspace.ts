@@ -36,7 +36,7 @@ export const openWorkspace: api.OpenWorkspace = async (folder, { env = process.e
 };
 
 /** A job that a caller wants to submit. */
-interface Asked {
+interface PendingJob {
   readonly command: readonly string[];
   readonly make: (repository: Repository, pack: Pack) => Work | Promise<Work>;
   readonly resolve: (job: api.JobAnswer) => void;
@@ -54,7 +54,7 @@ class OpenedWorkspace implements api.Workspace {
   readonly #context: Context;
   /** The end of the last call: a repository does one thing at a time. */
   #last: Promise<unknown> = Promise.resolve();
-  readonly #asked: Asked[] = [];
+  readonly #pending: PendingJob[] = [];
 
   constructor(root: string, context: Context) {
     this.root = root;
@@ -62,11 +62,11 @@ class OpenedWorkspace implements api.Workspace {
   }
 
   status(): Promise<readonly api.FileChange[]> {
-    return this.#next(async ({ work }) => (await work.status()).changes);
+    return this.#enqueue(async ({ work }) => (await work.status()).changes);
   }
 
   read(path: string): Promise<api.WorkspaceFile | null> {
-    return this.#next((repository) => {
+    return this.#enqueue((repository) => {
       const { replica, work } = repository;
       const entry = replica.view.entry(repository.path(path));
       if (entry === null) return null;
@@ -75,7 +75,7 @@ class OpenedWorkspace implements api.Workspace {
   }
 
   list(query = ''): Promise<readonly api.FoundFile[]> {
-    return this.#next(async (repository) => {
+    return this.#enqueue(async (repository) => {
       const found = await findCurrentItems(this.#context, repository, wordsOf(query));
       return found.map((item) => listItem(item, undefined));
     });
@@ -85,7 +85,7 @@ class OpenedWorkspace implements api.Workspace {
     message = null,
     paths = [],
   }: { message?: string | null; paths?: readonly string[] } = {}) {
-    return this.#next(async (repository) => {
+    return this.#enqueue(async (repository) => {
       const under = repository.existing(paths);
       const options = { message, ...(under && { under }), unattended: true };
       return resultOf(
@@ -97,20 +97,20 @@ class OpenedWorkspace implements api.Workspace {
   }
 
   sync(remotes: readonly string[] | null = null): Promise<api.SyncAnswer> {
-    const wish = {
+    const options = {
       mode: 'sync',
       remotes,
       lan: false,
       commit: null,
       failOnConflict: false,
     } as const;
-    return this.#next(async () => resultOf(await synchronise(this.#context, wish)));
+    return this.#enqueue(async () => resultOf(await synchronise(this.#context, options)));
   }
 
   async claim(path: string, { leaseMs = STRONG_LEASE_MS_DEFAULT } = {}): Promise<api.Claim> {
     const terms = { leaseMs, timeoutMs: STRONG_TIMEOUT_MS };
     const ask = <Answer>(question: (group: ConsensusClient) => Promise<Answer>): Promise<Answer> =>
-      this.#next((repository) => question(new ConsensusClient(this.#context, repository)));
+      this.#enqueue((repository) => question(new ConsensusClient(this.#context, repository)));
     const claimed = await ask((group) => claimPath(group, group.repository.path(path), terms));
     const { token } = claimed;
     const held = ({ until }: { readonly until: string }): api.Claim => ({
@@ -130,12 +130,12 @@ class OpenedWorkspace implements api.Workspace {
     signal?.addEventListener('abort', stop);
     if (signal?.aborted === true) stop();
     const context = contextIn(this.root, this.#context.env, ended.signal);
-    const seen: WatchEvent[] = [];
+    const events: WatchEvent[] = [];
     let wake = (): void => undefined;
-    const wish = { words: wordsOf(query), free: false };
+    const options = { words: wordsOf(query), free: false };
     const watching = (async () => {
-      await watch(context, await openRepository(context), wish, (one) => {
-        seen.push(one);
+      await watch(context, await openRepository(context), options, (one) => {
+        events.push(one);
         wake();
         return Promise.resolve(true);
       });
@@ -146,11 +146,11 @@ class OpenedWorkspace implements api.Workspace {
     watching.catch(() => undefined);
     try {
       for (;;) {
-        yield* seen.splice(0);
+        yield* events.splice(0);
         if (ended.signal.aborted) break;
         await new Promise<void>((resolve) => {
           wake = resolve;
-          if (seen.length > 0 || ended.signal.aborted) resolve();
+          if (events.length > 0 || ended.signal.aborted) resolve();
         });
       }
       await watching.catch((error: unknown) => {
@@ -180,43 +180,47 @@ class OpenedWorkspace implements api.Workspace {
   }
 
   /** Jobs that are submitted at the same time share commits. */
-  #submit(command: readonly string[], make: Asked['make']): Promise<api.JobAnswer> {
+  #submit(command: readonly string[], make: PendingJob['make']): Promise<api.JobAnswer> {
     return new Promise((resolve, reject) => {
-      this.#asked.push({ command, make, resolve, reject });
-      if (this.#asked.length > 1) return;
-      this.#next((repository) => this.#submitAsked(repository)).catch((error: unknown) => {
-        for (const one of this.#asked.splice(0)) one.reject(error);
+      this.#pending.push({ command, make, resolve, reject });
+      if (this.#pending.length > 1) return;
+      this.#enqueue((repository) => this.#submitPending(repository)).catch((error: unknown) => {
+        for (const one of this.#pending.splice(0)) one.reject(error);
       });
     });
   }
 
-  async #submitAsked(repository: Repository): Promise<void> {
+  async #submitPending(repository: Repository): Promise<void> {
     const { replica } = repository;
-    const asked = this.#asked.splice(0);
+    const pending = this.#pending.splice(0);
     const packed = new Map<string, Promise<PackedProgram>>();
     const pack = (path: string): Promise<PackedProgram> => {
       const program = packed.get(path) ?? packProgram(this.root, path);
       packed.set(path, program);
       return program;
     };
-    while (asked.length > 0) {
-      const made: { readonly one: Asked; readonly wish: Submission }[] = [];
-      for (const one of asked.splice(0, JOBS_PER_COMMIT)) {
+    while (pending.length > 0) {
+      const made: { readonly one: PendingJob; readonly submission: Submission }[] = [];
+      for (const one of pending.splice(0, JOBS_PER_COMMIT)) {
         try {
           checkMayRun(replica);
           const name = randomJobName(replica, one.command);
           const work = await one.make(repository, pack);
-          made.push({ one, wish: { name, isKey: false, ...work, timeoutMs: STRONG_TIMEOUT_MS } });
+          made.push({
+            one,
+            submission: { name, isKey: false, ...work, timeoutMs: STRONG_TIMEOUT_MS },
+          });
         } catch (error) {
           one.reject(error);
         }
       }
       if (made.length === 0) continue;
-      const wishes = made.map(({ wish }) => wish);
+      const submissions = made.map(({ submission }) => submission);
       try {
-        await submitByCommit(this.#context, repository, wishes);
+        await submitByCommit(this.#context, repository, submissions);
         const nowMs = this.#context.clock.wallMs();
-        for (const { one, wish } of made) one.resolve(describeJob(replica, wish.name, nowMs));
+        for (const { one, submission } of made)
+          one.resolve(describeJob(replica, submission.name, nowMs));
       } catch (error) {
         for (const { one } of made) one.reject(error);
       }
@@ -224,7 +228,7 @@ class OpenedWorkspace implements api.Workspace {
   }
 
   job(name: string): Promise<api.JobAnswer> {
-    return this.#next(({ replica }) => describeJob(replica, name, this.#context.clock.wallMs()));
+    return this.#enqueue(({ replica }) => describeJob(replica, name, this.#context.clock.wallMs()));
   }
 
   async close(): Promise<void> {
@@ -232,20 +236,20 @@ class OpenedWorkspace implements api.Workspace {
     await closeSession(this.#context);
   }
 
-  #next<Answer>(work: (repository: Repository) => Answer | Promise<Answer>): Promise<Answer> {
+  #enqueue<Answer>(work: (repository: Repository) => Answer | Promise<Answer>): Promise<Answer> {
     const done = this.#last.then(async () => work(await openRepository(this.#context)));
     this.#last = done.catch(() => undefined);
     return done;
   }
 }
 
-/** Parts that failed are told in the result itself. */
+/** Drops the exit code of a partial failure, because the result itself lists the parts that failed. */
 function resultOf<Result>(answer: Result | Outcome<Result>): Result {
   return answer instanceof Outcome ? answer.result : answer;
 }
 
 function contextIn(cwd: string, env: Context['env'], signal: AbortSignal): Context {
-  const nobody = (): Promise<never> =>
+  const refuseQuestion = (): Promise<never> =>
     Promise.reject(new WnError('usage', 'nobody can be asked here'));
   return {
     cwd,
@@ -256,7 +260,7 @@ function contextIn(cwd: string, env: Context['env'], signal: AbortSignal): Conte
     lockTimeoutMs: LOCK_TIMEOUT_MS,
     stderr: { isTty: false, columns: 80, write: () => Promise.resolve() },
     interactive: false,
-    prompter: { secret: nobody, confirm: nobody },
+    prompter: { secret: refuseQuestion, confirm: refuseQuestion },
     ...realWorld,
     interruption: {
       signal,

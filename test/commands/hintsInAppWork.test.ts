@@ -194,11 +194,11 @@ describe('a hint on work', function () {
     };
     try {
       const { columns } = await browser.get<Board>('api/cards');
-      const cardOf = (wanted: string): string => {
+      const loadCard = (wanted: string): string => {
         const cards = columns.flatMap(({ cards }) => cards);
         return `api/cards/${cards.find(({ path }) => path === wanted)?.id}`;
       };
-      const [card, other] = [cardOf('a.md'), cardOf('b.md')];
+      const [card, other] = [loadCard('a.md'), loadCard('b.md')];
       const { version } = await browser.get<{ version: string }>(card);
       const set = { ' k': 1 };
       assert.match(await refused('invalid', 'POST', card, { version, set }), /choose another name/);

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { request, type IncomingHttpHeaders, type IncomingMessage } from 'node:http';
 import { request as requestTls } from 'node:https';
 import { createInterface } from 'node:readline';
-import type { Card, News } from '../../src/board/api.js';
+import type { Card, BoardEvent } from '../../src/board/api.js';
 import { startWn } from './program.js';
 import type { Device } from './device.js';
 
@@ -115,18 +115,18 @@ export class Browser {
 
   /** Follows the news until `stop` is called. `seen` returns the first that `isMeant` accepts. */
   async follow(): Promise<{
-    readonly seen: (isMeant: (news: News) => boolean) => Promise<News>;
+    readonly seen: (isMeant: (news: BoardEvent) => boolean) => Promise<BoardEvent>;
     readonly closed: Promise<unknown>;
     readonly stop: () => void;
   }> {
     const response = await this.begin('GET', 'api/events', this.headers('GET'));
-    const all: News[] = [];
+    const all: BoardEvent[] = [];
     let wake = (): void => undefined;
     createInterface({ input: response }).on('line', (line) => {
-      if (line.startsWith('data: ')) all.push(JSON.parse(line.slice(6)) as News);
+      if (line.startsWith('data: ')) all.push(JSON.parse(line.slice(6)) as BoardEvent);
       wake();
     });
-    const seen = async (isMeant: (news: News) => boolean): Promise<News> => {
+    const seen = async (isMeant: (news: BoardEvent) => boolean): Promise<BoardEvent> => {
       for (;;) {
         const found = all.find(isMeant);
         if (found !== undefined) return found;

@@ -38,11 +38,11 @@ export const INTERFACES: Readonly<Record<string, string>> = {
     'context debugLog failure fileUpdater given guest interruption ledger location outcome ' +
     'recoveryKey repository secretFile sink voting worktree',
   board: 'anchorBoard api qrCode serveBoard server',
-  'board/cards': 'boardOf cardLine cardOf editCard fieldInfo guests peopleOf session types workOf',
+  'board/cards': 'board card cardSummary editCard fieldInfo guests people session types work',
   'board/page/board': 'boardView',
   'board/page/card': 'cardPanel',
   'board/page/data':
-    'act address connection drafts edits kept knownCards notices remote store words',
+    'actions address connection drafts edits format knownCards notices query storage store',
   'board/page/parts': 'icons markdown menu noticeList person time',
   'board/page/people': 'peopleView',
   'board/page/work': 'workView',

@@ -21,9 +21,8 @@ import { schemaForReading } from '../../app/results/worknode.js';
 import { StrongCommitter } from '../../app/strong/strongCommit.js';
 import type { BoardSession } from './session.js';
 import type { Repository } from '../../app/workspace/repository.js';
-import { boardOf } from './boardOf.js';
-import type { CardLines } from './cardLines.js';
-import { changesOnly, entryWith, keyOf } from './cardOf.js';
+import { loadBoard, type CardCache } from './board.js';
+import { changesOnly, cardEntry, conflictKey } from './card.js';
 import { STATUS } from './fieldInfo.js';
 import type { Edit, Json, NewCard, Resolution } from './types.js';
 
@@ -39,7 +38,7 @@ export async function editCard(session: BoardSession, id: string, edit: Edit): P
 /** True if only the group may change one of the fields. */
 function needsGroup(repository: Repository, id: string, edit: Edit): boolean {
   if ('body' in edit) return false;
-  const { node, path } = entryWith(repository, id);
+  const { node, path } = cardEntry(repository, id);
   const names = Object.keys(edit.set);
   const { strong } = repository.replica.view.record(node);
   const isOwned = names.some((name) => whyWriteIgnored(strong, [[name]]) !== null);
@@ -52,32 +51,32 @@ async function change(
   edit: Edit,
   by: Committing<Committed>,
 ): Promise<void> {
-  const entry = entryWith(repository, id);
+  const entry = cardEntry(repository, id);
   const { replica, work } = repository;
   const base = knownBase(replica, entry.node, Buffer.from(edit.version, 'base64url'));
   if ('body' in edit) {
     await editBody(work, { entry, base, body: edit.body, message: null }, by);
     return;
   }
-  const assignments = assignmentsOf(edit.set);
+  const assignments = toAssignments(edit.set);
   const options = { path: entry.path, assignments, message: null, seen: base.fields };
   await setFields(work, options, by);
 }
 
 /** Each value as `wn set` takes it. */
-function assignmentsOf(set: Readonly<Record<string, Json>>): readonly Assignment[] {
+function toAssignments(set: Readonly<Record<string, Json>>): readonly Assignment[] {
   return Object.entries(set).map(([key, value]) => {
     if (!isFieldKey(key) || key.trim() !== key) {
       throw new WnError('invalid', `a field can’t be called ${JSON.stringify(key)}`, {
         hint: 'nothing was changed; choose another name',
       });
     }
-    return { key, operator: '=', text: typed(value) };
+    return { key, operator: '=', text: toFieldText(value) };
   });
 }
 
 /** JSON is YAML, so quotes keep `"7"` a text. Text without another meaning needs none. */
-function typed(value: Json): string {
+function toFieldText(value: Json): string {
   if (value === null) return '';
   const isPlain = typeof value === 'string' && value !== '' && parseValue(value) === value;
   return isPlain ? value : JSON.stringify(value);
@@ -90,11 +89,11 @@ export async function createCard(
   repository: Repository,
   { title, folder, set = {} }: NewCard,
   nowMs: number,
-  lines: CardLines,
+  cardCache: CardCache,
 ): Promise<string> {
   const { replica, work, own } = repository;
-  const path = freePath(repository, folder ?? usualFolder(repository, nowMs, lines), title);
-  const assignments = assignmentsOf(set).map(({ key, text }) => `${key}=${text}`);
+  const path = freePath(repository, folder ?? usualFolder(repository, nowMs, cardCache), title);
+  const assignments = toAssignments(set).map(({ key, text }) => `${key}=${text}`);
   const body = `# ${title.replace(/\s+/g, ' ').trim()}\n`;
   const made = { path, folder: false, type: null, assignments, body, message: null };
   await createWorknode(work, made, own);
@@ -103,9 +102,9 @@ export async function createCard(
 }
 
 /** The folder with most cards. */
-function usualFolder(repository: Repository, nowMs: number, lines: CardLines): string {
+function usualFolder(repository: Repository, nowMs: number, cardCache: CardCache): string {
   const counts = new Map<string, number>();
-  for (const { cards } of boardOf(repository, STATUS, [], nowMs, lines).columns) {
+  for (const { cards } of loadBoard(repository, STATUS, [], nowMs, cardCache).columns) {
     for (const { path } of cards) {
       counts.set(parentPath(path), (counts.get(parentPath(path)) ?? 0) + 1);
     }
@@ -135,7 +134,7 @@ export async function undoChange(
   nowMs: number,
 ): Promise<readonly string[]> {
   const { replica, own } = repository;
-  const { node } = entryWith(repository, id);
+  const { node } = cardEntry(repository, id);
   const found = await resolveRevision(replica, commit, nowMs);
   if (found.commit === null) {
     throw new WnError('invalid', 'a decision of the consensus group can’t be undone here', {
@@ -160,7 +159,10 @@ export async function resolveConflict(
   { key, keep }: Resolution,
 ): Promise<void> {
   const { work, own } = repository;
-  const { path } = entryWith(repository, id);
-  const options = { path, matches: (found: Parameters<typeof keyOf>[0]) => keyOf(found) === key };
+  const { path } = cardEntry(repository, id);
+  const options = {
+    path,
+    matches: (found: Parameters<typeof conflictKey>[0]) => conflictKey(found) === key,
+  };
   await resolveConflicts(work, { ...options, choice: { take: keep } }, own);
 }

@@ -32,7 +32,7 @@ export function columnFields(fields: readonly FieldInfo[]): readonly string[] {
 }
 
 /** The declared fields of a file, then those that only the file has. */
-export function formOf(
+export function formFields(
   schema: Schema,
   path: string,
   fields: ReadonlyMap<string, FieldValue>,

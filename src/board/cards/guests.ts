@@ -10,20 +10,20 @@ import { Holders } from '../../app/rights/holders.js';
 import { allCaps } from '../../app/rights/chains.js';
 import { whyNotInForce } from '../../app/results/capabilities.js';
 import { addGuest, guestsOf, openGuest, removeGuest } from '../../app/workspace/guest.js';
-import { BoardSession, type NewsFeed } from './session.js';
+import { BoardSession, type EventFeed } from './session.js';
 
 export class Guests {
   private readonly open = new Map<string, BoardSession>();
 
   constructor(
     private readonly live: LiveWorkspace,
-    private readonly news: NewsFeed,
+    private readonly news: EventFeed,
     /** How guests reach the consensus group. */
     private readonly group: GuestHost,
   ) {}
 
   /**
-   * The guests that still have rights, by what `add` was told to remember. Forgets the others.
+   * The guests that still have rights, by the `session` that `add` has stored. Forgets the others.
    */
   async enterAll(): Promise<ReadonlyMap<string, BoardSession>> {
     const { location, replica } = this.live.repository;
@@ -31,8 +31,8 @@ export class Guests {
     const found = new Map<string, BoardSession>();
     for (const id of await guestsOf(storage)) {
       const session = await storage.read(`guests/${id}/session`);
-      const desk = await this.enter(id);
-      if (desk.isAdmitted() && session !== null) found.set(Buffer.from(session).toString(), desk);
+      const guest = await this.enter(id);
+      if (guest.isAdmitted() && session !== null) found.set(Buffer.from(session).toString(), guest);
       else removeGuest(location, id);
     }
     return found;
@@ -74,9 +74,9 @@ export class Guests {
       return acting !== null && mayRead(acting.cap);
     };
     // The host's workspace notices the guest's commits like those of another process.
-    const desk = new BoardSession(new LiveWorkspace(context, repository), this.news, isAdmitted);
-    this.open.set(id, desk);
-    return desk;
+    const guest = new BoardSession(new LiveWorkspace(context, repository), this.news, isAdmitted);
+    this.open.set(id, guest);
+    return guest;
   }
 
   /** True if a device has joined with this ticket. Others may not use it for a browser then. */

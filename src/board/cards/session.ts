@@ -1,4 +1,4 @@
-/** What the board keeps for each device that works on it, and the news that it sends to browsers. */
+/** What the board keeps for each device that works on it, and the events that it sends to browsers. */
 import { showId } from '../../core/model/ids.js';
 import { JOBS_FOLDER } from '../../jobs/model/job.js';
 import { lastPath } from '../../tree/paths/lastPath.js';
@@ -9,10 +9,10 @@ import { openGroup } from '../../app/live/liveGroup.js';
 import type { LiveWorkspace } from '../../app/live/liveWorkspace.js';
 import type { Context } from '../../app/workspace/context.js';
 import type { Repository } from '../../app/workspace/repository.js';
-import { CardLines } from './cardLines.js';
-import type { News } from './types.js';
+import { CardCache } from './board.js';
+import type { BoardEvent } from './types.js';
 
-type Listener = (news: News) => void;
+type Listener = (news: BoardEvent) => void;
 
 /** A device that works on the board: this machine's own, or a guest. */
 export class BoardSession {
@@ -20,19 +20,19 @@ export class BoardSession {
   readonly repository: Repository;
   readonly group: ReturnType<typeof openGroup>;
   /** The ids of the cards made here, by the idempotency key `once`. A browser may repeat a request. */
-  readonly made = new Map<string, Promise<string>>();
-  readonly lines: CardLines;
+  readonly createdCards = new Map<string, Promise<string>>();
+  readonly cardCache: CardCache;
 
   constructor(
     readonly live: LiveWorkspace,
-    readonly news: NewsFeed,
+    readonly news: EventFeed,
     /** False once the device's rights have ended. People can always read their own files. */
     readonly isAdmitted: () => boolean = () => true,
   ) {
     this.context = live.context;
     this.repository = live.repository;
     this.group = openGroup(live);
-    this.lines = new CardLines(live.repository.replica);
+    this.cardCache = new CardCache(live.repository.replica);
   }
 }
 
@@ -44,7 +44,7 @@ const CLAIM_CHANGES: ReadonlySet<FileEventKind> = new Set([
 ]);
 
 /** Tells the open pages of one workspace which parts they must load again. */
-export class NewsFeed {
+export class EventFeed {
   private readonly listeners = new Set<Listener>();
 
   constructor(private readonly live: LiveWorkspace) {}
@@ -59,7 +59,7 @@ export class NewsFeed {
     return () => void this.listeners.delete(listener);
   }
 
-  publish(news: News): void {
+  publish(news: BoardEvent): void {
     for (const listener of [...this.listeners]) listener(news);
   }
 
@@ -70,7 +70,7 @@ export class NewsFeed {
     }
   }
 
-  private async newsSince(since: Position): Promise<readonly News[]> {
+  private async newsSince(since: Position): Promise<readonly BoardEvent[]> {
     const { replica } = this.live.repository;
     const people = hasNewRights(replica, since);
     const events = await eventsSince(replica, since);

@@ -38,12 +38,12 @@ export interface Rights {
   readonly admin: boolean;
 }
 
-export type FieldKind =
+export type FormFieldKind =
   'register' | 'set' | 'counter' | 'date' | 'refs' | 'number' | 'boolean' | 'string';
 
 export interface FieldInfo {
   readonly name: string;
-  readonly kind: FieldKind;
+  readonly kind: FormFieldKind;
   /** The only values that it takes, in the order of `wn.yaml`. Null if it takes any. */
   readonly values: readonly Json[] | null;
 }
@@ -60,10 +60,10 @@ export interface Board {
 export interface Column {
   /** Null for cards without the field. */
   readonly value: Json;
-  readonly cards: readonly CardLine[];
+  readonly cards: readonly CardSummary[];
 }
 
-export interface CardLine {
+export interface CardSummary {
   readonly id: string;
   readonly path: string;
   /** The field `title`, else the first heading, else the file's name. */
@@ -78,17 +78,17 @@ export interface CardLine {
   readonly blocked?: true;
 }
 
-export interface Card extends CardLine {
+export interface Card extends CardSummary {
   /** Send it back with an edit. The server merges the edit with everything that came since. */
   readonly version: string;
   /** The text below the front matter. Null for a file that isn't text. */
   readonly body: string | null;
   /** What the form shows: the fields that `wn.yaml` declares for this file, then its others. */
   readonly form: readonly FieldInfo[];
-  readonly claim: Claim | null;
+  readonly claim: CardClaim | null;
   /** Newest first. */
-  readonly history: readonly Change[];
-  readonly conflicts: readonly Conflict[];
+  readonly history: readonly HistoryEntry[];
+  readonly conflicts: readonly CardConflict[];
 }
 
 /** An edit of the card as it was at `version`. */
@@ -109,7 +109,7 @@ export interface NewCard {
   readonly set?: Readonly<Record<string, Json>>;
 }
 
-export interface Change {
+export interface HistoryEntry {
   readonly commit: string;
   readonly by: Author;
   readonly time: string;
@@ -127,24 +127,24 @@ export interface Undo {
   readonly commit: string;
 }
 
-export interface Undone {
+export interface UndoResult {
   /** Null if the file is gone, because the undone commit had made it. */
   readonly card: Card | null;
   /** Parts that stay, because somebody has changed them since. */
   readonly notUndone: readonly string[];
 }
 
-export interface Conflict {
+export interface CardConflict {
   /** Names the conflict in a `Resolution`. */
   readonly key: string;
   readonly kind: 'field' | 'type' | 'body' | 'text' | 'delete' | 'name' | 'move';
   /** Such as `status`, `line 12` or `name`. */
   readonly about: string;
   /** Two sides. The first one shows now. */
-  readonly sides: readonly Side[];
+  readonly sides: readonly ConflictSide[];
 }
 
-export interface Side {
+export interface ConflictSide {
   /** Send it back to keep this side. */
   readonly keep: 'mine' | 'theirs';
   /** A field's value, a piece of text, a path, or `deleted`. Null for none. */
@@ -155,18 +155,18 @@ export interface Side {
 
 export interface Resolution {
   readonly key: string;
-  readonly keep: Side['keep'];
+  readonly keep: ConflictSide['keep'];
 }
 
 // Work
 
-export interface Work {
-  readonly claims: readonly Claim[];
+export interface WorkOverview {
+  readonly claims: readonly CardClaim[];
   /** Newest first. */
-  readonly jobs: readonly Job[];
+  readonly jobs: readonly JobSummary[];
 }
 
-export interface Claim {
+export interface CardClaim {
   readonly id: string;
   readonly path: string;
   readonly title: string;
@@ -177,7 +177,7 @@ export interface Claim {
   readonly until: string;
 }
 
-export interface Job {
+export interface JobSummary {
   /** Its name in routes and commands. */
   readonly name: string;
   readonly state:
@@ -205,7 +205,7 @@ export interface JobLog {
   readonly next: number;
 }
 
-export interface Answer {
+export interface AnswerRequest {
   readonly answer: string;
 }
 
@@ -244,7 +244,7 @@ export interface Device extends Author {
 // Events
 
 /** Says what to fetch again. */
-export type News =
+export type BoardEvent =
   /** Files that were changed, added or deleted. */
   | { readonly cards: readonly string[] }
   /** A claim or a job changed. */

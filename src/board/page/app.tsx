@@ -4,27 +4,27 @@ import { useEffect } from 'preact/hooks';
 import type { WorkspaceInfo } from '../api.js';
 import { BoardView } from './board/boardView.js';
 import { CardPanel } from './card/cardPanel.js';
-import { addressOf, follow, place, type View } from './data/address.js';
+import { addressOf, followLink, pageState, type ViewName } from './data/address.js';
 import { connection } from './data/connection.js';
 import { pendingEdits } from './data/edits.js';
-import { useRemote } from './data/remote.js';
+import { useQuery } from './data/query.js';
 import { useStore } from './data/store.js';
 import { Icon } from './parts/icons.js';
 import { Menu } from './parts/menu.js';
 import { NoticeList } from './parts/noticeList.js';
-import { count } from './data/words.js';
+import { count } from './data/format.js';
 import { PeopleView } from './people/peopleView.js';
 import { WorkView } from './work/workView.js';
 
-const TABS: readonly (readonly [View, string])[] = [
+const TABS: readonly (readonly [ViewName, string])[] = [
   ['board', 'Board'],
   ['work', 'Work'],
   ['people', 'People'],
 ];
 
 export function App() {
-  const { data: info } = useRemote<WorkspaceInfo>('workspace', (event) => 'people' in event);
-  const shown = useStore(place);
+  const { data: info } = useQuery<WorkspaceInfo>('workspace', (event) => 'people' in event);
+  const shown = useStore(pageState);
   const state = useStore(connection);
   useEffect(() => {
     if (info !== undefined) document.title = info.name;
@@ -41,7 +41,7 @@ export function App() {
             <a
               href={addressOf({ view, card: '' })}
               aria-current={shown.view === view ? 'page' : undefined}
-              onClick={(event) => follow(event, { view, card: '' })}
+              onClick={(event) => followLink(event, { view, card: '' })}
             >
               <Icon name={view} />
               {label}
@@ -51,7 +51,7 @@ export function App() {
         <div role="status">{state === 'offline' && <Offline />}</div>
       </header>
       <div class={shown.card === '' ? 'views' : 'views has-panel'}>
-        {shown.view === 'board' && <BoardView place={shown} info={info} />}
+        {shown.view === 'board' && <BoardView pageState={shown} info={info} />}
         {shown.view === 'work' && <WorkView info={info} />}
         {shown.view === 'people' && <PeopleView />}
         {shown.card !== '' && <CardPanel key={shown.card} id={shown.card} info={info} />}

@@ -5,7 +5,6 @@ import { endpointOf } from '../../app/remotes/endpoint.js';
 import { RemoteEngine, type EngineDialer } from '../engine/remote/remoteEngine.js';
 import type { Engine } from '../engine/engine.js';
 import type { Context } from '../../app/workspace/context.js';
-import { isPath } from './listen.js';
 import type { Clock, Rng } from '../../core/ports.js';
 import { startEngineProcess } from '../node/engineProcess.js';
 
@@ -19,7 +18,7 @@ export function chooseEngine(context: Context, addresses: string = EMBEDDED): En
 }
 
 function dialOf(context: Context, address: string): EngineDialer {
-  if (isPath(address) && !address.includes('://')) {
+  if (isSocketPath(address) && !address.includes('://')) {
     const path = resolve(context.cwd, address);
     return async () => {
       const channel = await context.network.dialLocal(path);
@@ -42,4 +41,9 @@ function dialOf(context: Context, address: string): EngineDialer {
 /** The engine of a worker without `--engine`: a process of its own, started with the first script. */
 export function embeddedEngine(world: { readonly clock: Clock; readonly rng: Rng }): Engine {
   return new RemoteEngine([() => Promise.resolve(startEngineProcess())], world);
+}
+
+/** True for a socket in the file system, such as `./engine.sock`. */
+export function isSocketPath(address: string): boolean {
+  return /^[^:]*[/\\]/.test(address);
 }

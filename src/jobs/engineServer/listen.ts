@@ -21,6 +21,7 @@ import type { Context } from '../../app/workspace/context.js';
 import { rethrowIfBug } from '../../app/workspace/failure.js';
 import { deviceKey, openRepository, portsOf } from '../../app/workspace/repository.js';
 import type { Engine, Execution, ExecutionStart, Turn } from '../engine/engine.js';
+import { isSocketPath } from './chooseEngine.js';
 
 type Ready = (address: string) => Promise<void>;
 
@@ -49,7 +50,7 @@ export async function serveWorkers(
     http === undefined ? null : await serveMetrics(context, engine, parseListenAddress(http));
   const tell = (address: string): Promise<void> => ready(address, status?.place ?? null);
   try {
-    if (isPath(listen)) await serveLocal(context, engine, resolve(context.cwd, listen), tell);
+    if (isSocketPath(listen)) await serveLocal(context, engine, resolve(context.cwd, listen), tell);
     else await serveMembers(context, engine, listen, tell);
   } finally {
     await status?.close();
@@ -69,11 +70,6 @@ async function serveMetrics(
     '/healthz': () => ({ status: 200, type: 'text/plain; charset=utf-8', body: 'ok\n' }),
     '/metrics': async () => ({ status: 200, ...(await metrics.text()) }),
   });
-}
-
-/** True for a socket in the file system, such as `./engine.sock`. */
-export function isPath(address: string): boolean {
-  return /^[^:]*[/\\]/.test(address);
 }
 
 async function serveLocal(context: Context, engine: MeasuredEngine, path: string, ready: Ready) {

@@ -1,7 +1,14 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Board, Card, CardLine, People, Work, WorkspaceInfo } from '../../../src/board/api.js';
+import type {
+  Board,
+  Card,
+  CardSummary,
+  People,
+  WorkOverview,
+  WorkspaceInfo,
+} from '../../../src/board/api.js';
 import { discard, type Device, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
 import { BoardProcess, Browser } from '../../support/browser.js';
 import { assertMeasured } from '../../support/measured.js';
@@ -39,7 +46,7 @@ describe('the board', function () {
     discard(folder);
   });
 
-  async function line(path: string): Promise<CardLine> {
+  async function line(path: string): Promise<CardSummary> {
     const { columns } = await browser.get<Board>('api/cards');
     const found = columns.flatMap(({ cards }) => cards).find((card) => card.path === path);
     assert.ok(found !== undefined, path);
@@ -171,12 +178,12 @@ describe('the board', function () {
 
   it('shows jobs and invitations, and ends them', async () => {
     await device.json(['job', 'submit', '--name', 'nightly', '--', 'true']);
-    const { jobs } = await browser.get<Work>('api/work');
+    const { jobs } = await browser.get<WorkOverview>('api/work');
     assert.deepEqual(
       jobs.map(({ name, state }) => [name, state]),
       [['nightly', 'queued']],
     );
-    const cancelled = await browser.post<Work>('api/jobs/nightly/cancel', {});
+    const cancelled = await browser.post<WorkOverview>('api/jobs/nightly/cancel', {});
     assert.equal(cancelled.jobs[0]?.state, 'cancelled');
     await device.json(['invite', '--via', device.root]);
     const { pending, devices } = await browser.get<People>('api/people');

@@ -1,7 +1,7 @@
 /** The board's columns with edits that the server doesn't have yet, and what a move writes. */
-import type { Board, CardLine, Column, FieldInfo, Json } from '../../api.js';
+import type { Board, CardSummary, Column, FieldInfo, Json } from '../../api.js';
 import { isSame, type PendingEdit, withEdits } from '../data/edits.js';
-import { showValue } from '../data/words.js';
+import { showValue } from '../data/format.js';
 
 export function withPending(board: Board, edits: readonly PendingEdit[]): Board {
   const { by } = board;
@@ -11,7 +11,7 @@ export function withPending(board: Board, edits: readonly PendingEdit[]): Board 
   }
   if (edits.length === 0) return board;
 
-  const arrivals = new Map<Column, CardLine[]>();
+  const arrivals = new Map<Column, CardSummary[]>();
   const stay = board.columns.map((column) => {
     const cards = column.cards.filter((card) => {
       const value = moved.get(card.id);
@@ -30,7 +30,10 @@ export function withPending(board: Board, edits: readonly PendingEdit[]): Board 
 }
 
 /** Adds cards in the order of their paths, like the server. */
-function insert(arrivals: readonly CardLine[] = [], cards: readonly CardLine[]): CardLine[] {
+function insert(
+  arrivals: readonly CardSummary[] = [],
+  cards: readonly CardSummary[],
+): CardSummary[] {
   const all = [...cards];
   for (const card of arrivals) {
     const next = all.findIndex(({ path }) => path > card.path);
@@ -72,7 +75,7 @@ export function columnOf(board: Board, value: Json): Column | undefined {
 }
 
 /** A column's place from 0 (first) to 1 (last). Null if the order of the values means nothing. */
-export function progressOf({ by, columns }: Board, column: Column): number | null {
+export function columnProgress({ by, columns }: Board, column: Column): number | null {
   if (!['status', 'state', 'stage'].includes(by) || column.value === null) return null;
   const steps = columns.filter(({ value }) => value !== null);
   return steps.length < 2 ? 0 : steps.indexOf(column) / (steps.length - 1);

@@ -2,16 +2,16 @@
 import { useMemo, useRef } from 'preact/hooks';
 
 import type { Board, WorkspaceInfo } from '../../api.js';
-import type { Place } from '../data/address.js';
+import type { PageState } from '../data/address.js';
 import { pendingEdits } from '../data/edits.js';
 import { remember } from '../data/knownCards.js';
-import { useRemote } from '../data/remote.js';
+import { useQuery } from '../data/query.js';
 import { useStore } from '../data/store.js';
 import { sorted, withPending } from './arrange.js';
 import { Columns } from './columns.js';
 import { Filter, queryOf } from './filter.js';
 
-function pathOf({ filter, by }: Place): string {
+function pathOf({ filter, by }: PageState): string {
   const given = new URLSearchParams({
     ...(filter !== '' && { query: queryOf(filter) }),
     ...(by !== '' && { by }),
@@ -19,8 +19,14 @@ function pathOf({ filter, by }: Place): string {
   return `cards?${given}`;
 }
 
-export function BoardView({ place, info }: { place: Place; info: WorkspaceInfo | undefined }) {
-  const loaded = useRemote<Board>(pathOf(place), (event) => 'cards' in event || 'work' in event);
+export function BoardView({
+  pageState,
+  info,
+}: {
+  pageState: PageState;
+  info: WorkspaceInfo | undefined;
+}) {
+  const loaded = useQuery<Board>(pathOf(pageState), (event) => 'cards' in event || 'work' in event);
   // Until the answer to a new filter is here, the last one stays.
   const last = useRef<Board | undefined>(undefined);
   last.current = loaded.data ?? last.current;
@@ -29,15 +35,17 @@ export function BoardView({ place, info }: { place: Place; info: WorkspaceInfo |
     if (last.current === undefined) return undefined;
     const shown = withPending(last.current, edits);
     remember(shown);
-    const field = info?.fields.find(({ name }) => name === place.sort);
+    const field = info?.fields.find(({ name }) => name === pageState.sort);
     return field === undefined ? shown : sorted(shown, field);
-  }, [last.current, edits, info, place.sort]);
+  }, [last.current, edits, info, pageState.sort]);
   return (
     <main class="board">
       <h1 class="hidden">Board</h1>
-      <Filter place={place} board={board} info={info} refusal={loaded.refusal} />
+      <Filter pageState={pageState} board={board} info={info} refusal={loaded.refusal} />
       {board?.columns.length === 0 && <p class="no-cards">No cards</p>}
-      {board && <Columns board={board} open={place.card} mayWrite={info?.rights.write ?? false} />}
+      {board && (
+        <Columns board={board} open={pageState.card} mayWrite={info?.rights.write ?? false} />
+      )}
     </main>
   );
 }

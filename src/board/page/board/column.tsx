@@ -1,10 +1,10 @@
 /** A column of the board, with a line at its top to add a card. */
 import type { ComponentChildren } from 'preact';
 
-import type { Board, CardLine, Column as Cards } from '../../api.js';
+import type { Board, CardSummary, Column as Cards } from '../../api.js';
 import { IconButton, Progress } from '../parts/icons.js';
-import { showField, showNumber, showValue } from '../data/words.js';
-import { progressOf } from './arrange.js';
+import { showField, showNumber, showValue } from '../data/format.js';
+import { columnProgress } from './arrange.js';
 import { NewCard } from './newCard.js';
 import { VirtualList } from './virtualList.js';
 
@@ -18,7 +18,7 @@ interface Props {
   readonly isAdding: boolean;
   /** Undefined if this device may not add cards. */
   readonly setAdding: ((isAdding: boolean) => void) | undefined;
-  readonly children: (card: CardLine) => ComponentChildren;
+  readonly children: (card: CardSummary) => ComponentChildren;
 }
 
 export function Column(props: Props) {
@@ -53,7 +53,7 @@ export function nameOf({ by }: Board, { value }: Cards): string {
 }
 
 export function ColumnName({ board, column }: { board: Board; column: Cards }) {
-  const part = progressOf(board, column);
+  const part = columnProgress(board, column);
   return (
     <h2>
       {part !== null && <Progress part={part} />}

@@ -1,7 +1,7 @@
 /** The board's columns, in which cards are dragged or moved by a menu. */
 import { useEffect, useRef, useState } from 'preact/hooks';
 
-import type { Board, CardLine, Column as Cards } from '../../api.js';
+import type { Board, CardSummary, Column as Cards } from '../../api.js';
 import { save, type PendingEdit } from '../data/edits.js';
 import { notify } from '../data/notices.js';
 import { showMenu } from '../parts/menu.js';
@@ -34,7 +34,7 @@ export function Columns({ board, open, mayWrite }: ColumnsProps) {
     link?.focus();
   }, [board]);
 
-  const drag = (event: PointerEvent, card: CardLine): void => {
+  const drag = (event: PointerEvent, card: CardSummary): void => {
     if ((event.target as Element).closest('button') !== null) return;
     startDrag(event, event.currentTarget as HTMLElement, {
       onStart: () => setDragged(card.id),
@@ -46,7 +46,7 @@ export function Columns({ board, open, mayWrite }: ColumnsProps) {
       },
     });
   };
-  const openMenu = (opener: HTMLElement, card: CardLine): void => {
+  const openMenu = (opener: HTMLElement, card: CardSummary): void => {
     const items = board.columns.map((column) => ({
       label: nameOf(board, column),
       isChosen: column.cards.includes(card),
@@ -69,7 +69,7 @@ export function Columns({ board, open, mayWrite }: ColumnsProps) {
       <div
         ref={element}
         class={dragged === null ? 'columns' : 'columns is-dragging'}
-        onKeyDown={walk}
+        onKeyDown={moveFocus}
         onScroll={({ currentTarget: { scrollLeft, clientWidth } }) =>
           setInView(Math.round(scrollLeft / clientWidth))
         }
@@ -102,7 +102,7 @@ export function Columns({ board, open, mayWrite }: ColumnsProps) {
   );
 }
 
-function move(board: Board, card: CardLine, column: Cards): void {
+function move(board: Board, card: CardSummary, column: Cards): void {
   const from = board.columns.find(({ cards }) => cards.includes(card));
   if (from === undefined || from === column) return;
   const { id, title } = card;
@@ -118,7 +118,7 @@ function move(board: Board, card: CardLine, column: Cards): void {
 }
 
 /** The arrow keys lead from card to card. */
-function walk(event: KeyboardEvent): void {
+function moveFocus(event: KeyboardEvent): void {
   const item = (event.target as Element).closest('li');
   if (item === null) return;
   const column = item.closest('.column')!;

@@ -2,11 +2,11 @@
 import { useEffect, useState } from 'preact/hooks';
 
 import type { Board, WorkspaceInfo } from '../../api.js';
-import { goTo, type Place } from '../data/address.js';
+import { goTo, type PageState } from '../data/address.js';
 import type { Refusal } from '../data/connection.js';
 import { Icon } from '../parts/icons.js';
 import { sortFields } from './arrange.js';
-import { showField, showValue } from '../data/words.js';
+import { showField, showValue } from '../data/format.js';
 
 const TYPING_MS = 200;
 const OPERATORS = /[=<>~"()]|\b(and|or|not|ready|blocked|conflicted)\b/;
@@ -19,13 +19,13 @@ export function queryOf(filter: string): string {
 }
 
 interface Props {
-  readonly place: Place;
+  readonly pageState: PageState;
   readonly board: Board | undefined;
   readonly info: WorkspaceInfo | undefined;
   readonly refusal: Refusal | undefined;
 }
 
-export function Filter({ place: { filter, sort }, board, info, refusal }: Props) {
+export function Filter({ pageState: { filter, sort }, board, info, refusal }: Props) {
   const [typed, setTyped] = useState(filter);
   // Back, or a link, changes the filter too.
   useEffect(() => setTyped(filter), [filter]);

@@ -3,9 +3,9 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 
 import type { Board, Column as Cards } from '../../api.js';
 import { request } from '../data/connection.js';
-import { keep, readKept } from '../data/kept.js';
+import { writeStored, readStored } from '../data/storage.js';
 import { notify } from '../data/notices.js';
-import { refresh } from '../data/remote.js';
+import { refresh } from '../data/query.js';
 
 interface Draft {
   readonly title: string;
@@ -14,7 +14,7 @@ interface Draft {
 }
 
 /** The name under which the title of a new card is kept while it is typed. */
-function draftOf({ by }: Board, { value }: Cards): string {
+function draftKey({ by }: Board, { value }: Cards): string {
   return `new card ${by} ${JSON.stringify(value)}`;
 }
 
@@ -26,13 +26,13 @@ interface NewCardProps {
 
 /** A title was typed here, but its card wasn't added yet. */
 export function hasDraft(board: Board, column: Cards): boolean {
-  return readKept(draftOf(board, column)) !== null;
+  return readStored(draftKey(board, column)) !== null;
 }
 
 /** Stays open after a card, for the next one. */
 export function NewCard({ board, column, onClose }: NewCardProps) {
-  const draft = draftOf(board, column);
-  const [{ title, once }, setDraft] = useState(() => readKept<Draft>(draft) ?? newDraft());
+  const draft = draftKey(board, column);
+  const [{ title, once }, setDraft] = useState(() => readStored<Draft>(draft) ?? newDraft());
   const input = useRef<HTMLInputElement>(null);
 
   useLayoutEffect(() => input.current!.focus(), []);
@@ -40,7 +40,7 @@ export function NewCard({ board, column, onClose }: NewCardProps) {
   const change = (text: string): void => {
     const next = text === '' ? newDraft() : { title: text, once };
     setDraft(next);
-    keep(draft, text === '' ? null : next);
+    writeStored(draft, text === '' ? null : next);
   };
   const post = async (card: Draft): Promise<void> => {
     const name = card.title.trim();

@@ -1,11 +1,11 @@
 /** A card on the board: its title, and the few fields that people look for. */
-import type { CardLine, Json } from '../../api.js';
-import { addressOf, follow } from '../data/address.js';
+import type { CardSummary, Json } from '../../api.js';
+import { addressOf, followLink } from '../data/address.js';
 import { titleAt } from '../data/knownCards.js';
 import { Icon } from '../parts/icons.js';
 import { Person } from '../parts/person.js';
 import { dayOf } from '../parts/time.js';
-import { showAuthor, showValue } from '../data/words.js';
+import { showAuthor, showValue } from '../data/format.js';
 
 const OWNER = ['assignee', 'owner', 'assigned_to', 'assigned'];
 const PRIORITY = ['priority', 'prio'];
@@ -14,7 +14,7 @@ const LABELS = ['labels', 'tags'];
 const LABELS_MAX = 3;
 
 interface Props {
-  readonly card: CardLine;
+  readonly card: CardSummary;
   /** The field that makes the columns, which needs no repetition. */
   readonly by: string;
   readonly isOpen: boolean;
@@ -47,7 +47,7 @@ export function Tile({ card, by, isOpen, isLifted, onDrag, onMenu }: Props) {
           href={addressOf({ card: card.id })}
           draggable={false}
           aria-current={isOpen}
-          onClick={(event) => follow(event, { card: card.id })}
+          onClick={(event) => followLink(event, { card: card.id })}
         >
           {card.title}
         </a>

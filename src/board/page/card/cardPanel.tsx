@@ -2,14 +2,14 @@
 import { useEffect, useRef } from 'preact/hooks';
 
 import type { Card, WorkspaceInfo } from '../../api.js';
-import { act } from '../data/act.js';
+import { runAction } from '../data/actions.js';
 import { goTo } from '../data/address.js';
 import { pendingEdits, withEdits } from '../data/edits.js';
-import { useRemote } from '../data/remote.js';
+import { useQuery } from '../data/query.js';
 import { useStore } from '../data/store.js';
 import { IconButton } from '../parts/icons.js';
 import { timeLeft, useNow } from '../parts/time.js';
-import { showAuthor } from '../data/words.js';
+import { showAuthor } from '../data/format.js';
 import { Conflicts } from './conflicts.js';
 import { Fields } from './fields.js';
 import { History } from './history.js';
@@ -17,7 +17,7 @@ import { CardText } from './text.js';
 import { Title } from './title.js';
 
 export function CardPanel({ id, info }: { id: string; info: WorkspaceInfo | undefined }) {
-  const { data, refusal } = useRemote<Card>(
+  const { data, refusal } = useQuery<Card>(
     `cards/${encodeURIComponent(id)}`,
     (event) => 'work' in event || ('cards' in event && event.cards.includes(id)),
   );
@@ -78,7 +78,7 @@ function ClaimButton({ card, mayClaim }: { card: Card; mayClaim: boolean }) {
     <button
       type="button"
       title={claim === null ? 'Nobody else can claim it until you release it' : undefined}
-      onClick={() => void act(`cards/${card.id}/${action}`, {}, { work: true })}
+      onClick={() => void runAction(`cards/${card.id}/${action}`, {}, { work: true })}
     >
       {claim === null ? 'Claim' : `Release (${timeLeft(claim.until, nowMs)})`}
     </button>

@@ -1,8 +1,8 @@
 /** Changes that exclude each other, with a button for each side. */
-import type { Card, Conflict, Json, Side } from '../../api.js';
-import { act } from '../data/act.js';
+import type { Card, CardConflict, Json, ConflictSide } from '../../api.js';
+import { runAction } from '../data/actions.js';
 import { ago, useNow } from '../parts/time.js';
-import { showAuthor, showField, showValue } from '../data/words.js';
+import { showAuthor, showField, showValue } from '../data/format.js';
 
 export function Conflicts({ card, isLocked }: { card: Card; isLocked: boolean }) {
   if (card.conflicts.length === 0) return null;
@@ -17,15 +17,15 @@ export function Conflicts({ card, isLocked }: { card: Card; isLocked: boolean })
 
 interface ChoiceProps {
   readonly card: Card;
-  readonly conflict: Conflict;
+  readonly conflict: CardConflict;
   readonly isLocked: boolean;
 }
 
 function Choice({ card, conflict, isLocked }: ChoiceProps) {
   const nowMs = useNow();
-  const choose = (keep: Side['keep']): void => {
+  const choose = (keep: ConflictSide['keep']): void => {
     const resolution = { key: conflict.key, keep };
-    void act(`cards/${card.id}/conflicts`, resolution, { cards: [card.id] });
+    void runAction(`cards/${card.id}/conflicts`, resolution, { cards: [card.id] });
   };
   return (
     <div class="conflict">
@@ -34,7 +34,7 @@ function Choice({ card, conflict, isLocked }: ChoiceProps) {
         {conflict.sides.map(({ keep, value, by, time }, index) => (
           <div class="side">
             <p class="side-value" dir="auto">
-              {valueOf(conflict, value)}
+              {sideText(conflict, value)}
             </p>
             <p class="soft">
               {by === null ? 'Somebody' : showAuthor(by)}
@@ -42,7 +42,8 @@ function Choice({ card, conflict, isLocked }: ChoiceProps) {
               {index === 0 && ' · shows now'}
             </p>
             <button type="button" disabled={isLocked} onClick={() => choose(keep)}>
-              Keep {nameOf(valueOf(conflict, value)) ?? (index === 0 ? 'this' : 'this instead')}
+              Keep{' '}
+              {buttonLabel(sideText(conflict, value)) ?? (index === 0 ? 'this' : 'this instead')}
             </button>
           </div>
         ))}
@@ -52,11 +53,11 @@ function Choice({ card, conflict, isLocked }: ChoiceProps) {
 }
 
 /** Short values name their button. */
-function nameOf(value: string): string | null {
+function buttonLabel(value: string): string | null {
   return value.length < 24 && !value.includes('\n') ? `“${value}”` : null;
 }
 
-function valueOf({ kind }: Conflict, value: Json): string {
+function sideText({ kind }: CardConflict, value: Json): string {
   if (kind === 'delete' && value === 'deleted') return 'Delete the file';
   return showValue(value) || 'no text';
 }

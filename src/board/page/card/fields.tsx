@@ -2,11 +2,11 @@
 import { useId } from 'preact/hooks';
 
 import type { Card, FieldInfo, Json } from '../../api.js';
-import type { Draft } from '../data/drafts.js';
+import type { TextDraft } from '../data/drafts.js';
 import { save } from '../data/edits.js';
-import { showField, showValue } from '../data/words.js';
+import { showField, showValue } from '../data/format.js';
 import { Items, type ControlProps } from './items.js';
-import { lineProps, useTyped } from './useTyped.js';
+import { lineProps, useTextDraft } from './useTextDraft.js';
 
 export function Fields({ card, isLocked }: { card: Card; isLocked: boolean }) {
   const shown = card.form.filter(({ name }) => name !== 'title');
@@ -40,9 +40,10 @@ function Field({ card, field, isLocked }: { card: Card; field: FieldInfo; isLock
 function controlFor({ kind, values }: FieldInfo, value: Json) {
   if (kind === 'set' || kind === 'refs') return Items;
   if (values !== null) return Choice;
-  if (kind === 'boolean' || typeof value === 'boolean') return Tick;
+  if (kind === 'boolean' || typeof value === 'boolean') return Checkbox;
   if (kind === 'counter') return Counter;
-  if (kind === 'date' && (value === null || /^\d{4}-\d\d-\d\d$/.test(showValue(value)))) return Day;
+  if (kind === 'date' && (value === null || /^\d{4}-\d\d-\d\d$/.test(showValue(value))))
+    return DateInput;
   return typeof value === 'object' && value !== null ? Structure : Text;
 }
 
@@ -64,7 +65,7 @@ function Choice({ id, field, value, isLocked, change }: ControlProps) {
   );
 }
 
-function Tick({ id, value, isLocked, change }: ControlProps) {
+function Checkbox({ id, value, isLocked, change }: ControlProps) {
   return (
     <input
       id={id}
@@ -76,7 +77,7 @@ function Tick({ id, value, isLocked, change }: ControlProps) {
   );
 }
 
-function Day({ id, value, isLocked, change }: ControlProps) {
+function DateInput({ id, value, isLocked, change }: ControlProps) {
   return (
     <input
       id={id}
@@ -124,7 +125,7 @@ function Structure({ id, value }: ControlProps) {
 }
 
 /** Plain words are text. What was a number before, or is declared as one, stays a number. */
-function read(text: string, { kind }: FieldInfo, before: Json): Json {
+function parseInput(text: string, { kind }: FieldInfo, before: Json): Json {
   const typed = text.trim();
   if (typed === '') return null;
   const isNumber = kind === 'number' || typeof before === 'number';
@@ -132,9 +133,9 @@ function read(text: string, { kind }: FieldInfo, before: Json): Json {
 }
 
 function Text({ id, card, field, value, isLocked, change }: ControlProps) {
-  const typed = useTyped(card, field.name, value === null ? '' : showValue(value));
-  const finish = ({ text, from, version }: Draft): void => {
-    if (text !== from) change(read(text, field, value), version);
+  const typed = useTextDraft(card, field.name, value === null ? '' : showValue(value));
+  const finish = ({ text, from, version }: TextDraft): void => {
+    if (text !== from) change(parseInput(text, field, value), version);
   };
   return (
     <div>

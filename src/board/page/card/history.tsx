@@ -1,11 +1,11 @@
 /** Who changed a card, when, and what. A change of this card alone can be undone. */
 import { useState } from 'preact/hooks';
 
-import type { Card, Change } from '../../api.js';
-import { undo } from '../data/act.js';
+import type { Card, HistoryEntry } from '../../api.js';
+import { undo } from '../data/actions.js';
 import { Person } from '../parts/person.js';
 import { ago, exactTime, useNow } from '../parts/time.js';
-import { showAuthor } from '../data/words.js';
+import { showAuthor } from '../data/format.js';
 
 const SHOWN_FIRST = 8;
 
@@ -46,7 +46,7 @@ export function History({ card, isLocked }: { card: Card; isLocked: boolean }) {
   );
 }
 
-function UndoButton({ card, change }: { card: Card; change: Change }) {
+function UndoButton({ card, change }: { card: Card; change: HistoryEntry }) {
   return (
     <button
       type="button"

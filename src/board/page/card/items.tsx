@@ -1,11 +1,11 @@
 /** The items of a list: each with a button to remove it, then a line to add one. */
 import type { Card, FieldInfo, Json } from '../../api.js';
-import { addressOf, follow } from '../data/address.js';
+import { addressOf, followLink } from '../data/address.js';
 import { knownCards, suggestCards, titleAt } from '../data/knownCards.js';
 import { useStore } from '../data/store.js';
-import { nameOfPath, showValue } from '../data/words.js';
+import { nameOfPath, showValue } from '../data/format.js';
 import { IconButton } from '../parts/icons.js';
-import { useTyped } from './useTyped.js';
+import { useTextDraft } from './useTextDraft.js';
 
 const SUGGESTIONS_MAX = 20;
 
@@ -21,7 +21,7 @@ export interface ControlProps {
 
 export function Items({ id, card, field, value, isLocked, change }: ControlProps) {
   const items = (value === null ? [] : [value].flat()) as readonly Json[];
-  const typed = useTyped(card, `${field.name} +`, '');
+  const typed = useTextDraft(card, `${field.name} +`, '');
   const add = (item: Json): void => {
     typed.drop();
     if (item !== null && !items.includes(item)) change([...items, item]);
@@ -86,7 +86,7 @@ function Reference({ path }: { path: string }) {
   const card = useStore(knownCards).get(path)?.id;
   if (card === undefined) return <>{nameOfPath(path)}</>;
   return (
-    <a href={addressOf({ card })} onClick={(event) => follow(event, { card })}>
+    <a href={addressOf({ card })} onClick={(event) => followLink(event, { card })}>
       {titleAt(path)}
     </a>
   );

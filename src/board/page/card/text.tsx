@@ -2,15 +2,15 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 
 import type { Card } from '../../api.js';
-import { keepDraft } from '../data/drafts.js';
+import { storeDraft } from '../data/drafts.js';
 import { save } from '../data/edits.js';
 import { notify } from '../data/notices.js';
 import { Markdown } from '../parts/markdown.js';
-import { useTyped } from './useTyped.js';
+import { useTextDraft } from './useTextDraft.js';
 
 export function CardText({ card, isLocked }: { card: Card; isLocked: boolean }) {
   const body = card.body ?? '';
-  const typed = useTyped(card, 'body', body);
+  const typed = useTextDraft(card, 'body', body);
   const [isOpen, setOpen] = useState(false);
   const [isPreview, setPreview] = useState(false);
   const [showsOthers, setShowsOthers] = useState(false);
@@ -20,7 +20,11 @@ export function CardText({ card, isLocked }: { card: Card; isLocked: boolean }) 
   if (!isOpen && typed.draft === null) {
     return (
       <section class="text" aria-label="Text">
-        {body.trim() === '' ? <p class="empty">No text</p> : <Shown card={card} text={body} />}
+        {body.trim() === '' ? (
+          <p class="empty">No text</p>
+        ) : (
+          <RenderedText card={card} text={body} />
+        )}
         {!isLocked && (
           <button type="button" onClick={() => setOpen(true)}>
             Edit text
@@ -48,7 +52,7 @@ export function CardText({ card, isLocked }: { card: Card; isLocked: boolean }) 
     const { draft } = typed;
     close();
     if (draft === null) return;
-    const run = (): void => keepDraft(card.id, 'body', draft);
+    const run = (): void => storeDraft(card.id, 'body', draft);
     notify({ text: 'Your changes to the text are gone.', action: { label: 'Bring back', run } });
   };
   return (
@@ -59,11 +63,11 @@ export function CardText({ card, isLocked }: { card: Card; isLocked: boolean }) 
           <button type="button" class="link" onClick={() => setShowsOthers(!showsOthers)}>
             {showsOthers ? 'Hide their text' : 'Show their text'}
           </button>
-          {showsOthers && <Shown card={card} text={body} />}
+          {showsOthers && <RenderedText card={card} text={body} />}
         </div>
       )}
       {isPreview ? (
-        <Shown card={card} text={typed.text} />
+        <RenderedText card={card} text={typed.text} />
       ) : (
         <Area text={typed.text} type={typed.type} submit={submit} />
       )}
@@ -82,7 +86,7 @@ export function CardText({ card, isLocked }: { card: Card; isLocked: boolean }) 
   );
 }
 
-function Shown({ card, text }: { card: Card; text: string }) {
+function RenderedText({ card, text }: { card: Card; text: string }) {
   if (!card.path.endsWith('.md')) return <pre tabIndex={0}>{text}</pre>;
   return <Markdown text={text} title={card.title} />;
 }

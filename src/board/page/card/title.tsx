@@ -2,12 +2,12 @@
 import { useLayoutEffect, useRef } from 'preact/hooks';
 
 import type { Card, Edit } from '../../api.js';
-import type { Draft } from '../data/drafts.js';
+import type { TextDraft } from '../data/drafts.js';
 import { save } from '../data/edits.js';
-import { lineProps, useTyped } from './useTyped.js';
+import { lineProps, useTextDraft } from './useTextDraft.js';
 
 export function Title({ card, isLocked }: { card: Card; isLocked: boolean }) {
-  const typed = useTyped(card, 'title', card.title);
+  const typed = useTextDraft(card, 'title', card.title);
   const element = useRef<HTMLTextAreaElement>(null);
   useLayoutEffect(() => {
     // As high as its text.
@@ -17,7 +17,7 @@ export function Title({ card, isLocked }: { card: Card; isLocked: boolean }) {
     area.style.height = `${area.scrollHeight}px`;
   }, [typed.text]);
 
-  const finish = ({ text, from, version }: Draft): void => {
+  const finish = ({ text, from, version }: TextDraft): void => {
     const title = text.replace(/\s+/g, ' ').trim();
     if (title === '' || title === from) return;
     save({ card: card.id, title, edit: withTitle(card, title, version) });

@@ -1,14 +1,14 @@
 /**
- * The page's address says what it shows. So a view can be sent to somebody, and the browser's Back
- * leads to the last one.
+ * The page's address holds its state, so that people can share a view by its link, and the
+ * browser's Back button works.
  */
 import { Store } from './store.js';
 
 export const VIEWS = ['board', 'work', 'people'] as const;
-export type View = (typeof VIEWS)[number];
+export type ViewName = (typeof VIEWS)[number];
 
-export interface Place {
-  readonly view: View;
+export interface PageState {
+  readonly view: ViewName;
   /** The filter, as typed. */
   readonly filter: string;
   /** The field that makes the columns. Empty for the server's choice. */
@@ -21,11 +21,11 @@ export interface Place {
 
 const NAMES = { view: 'view', filter: 'query', by: 'by', sort: 'sort', card: 'card' } as const;
 
-export const place = new Store<Place>(read());
+export const pageState = new Store<PageState>(read());
 
-addEventListener('popstate', () => place.set(read()));
+addEventListener('popstate', () => pageState.set(read()));
 
-function read(): Place {
+function read(): PageState {
   const given = new URLSearchParams(location.search);
   const view = given.get(NAMES.view);
   return {
@@ -37,8 +37,8 @@ function read(): Place {
   };
 }
 
-export function addressOf(change: Partial<Place>): string {
-  const { view, ...rest } = { ...place.get(), ...change };
+export function addressOf(change: Partial<PageState>): string {
+  const { view, ...rest } = { ...pageState.get(), ...change };
   const given = new URLSearchParams();
   if (view !== 'board') given.set(NAMES.view, view);
   for (const name of ['filter', 'by', 'sort', 'card'] as const) {
@@ -50,15 +50,15 @@ export function addressOf(change: Partial<Place>): string {
 }
 
 /** `replace` keeps Back from going through every letter of a filter. */
-export function goTo(change: Partial<Place>, { replace = false } = {}): void {
+export function goTo(change: Partial<PageState>, { replace = false } = {}): void {
   const address = addressOf(change);
   if (replace) history.replaceState(null, '', address);
   else history.pushState(null, '', address);
-  place.set({ ...place.get(), ...change });
+  pageState.set({ ...pageState.get(), ...change });
 }
 
 /** For `onClick` of links: a plain click stays on the page, any other is the browser's. */
-export function follow(event: MouseEvent, change: Partial<Place>): void {
+export function followLink(event: MouseEvent, change: Partial<PageState>): void {
   if (event.button !== 0 || event.metaKey || event.ctrlKey || event.shiftKey || event.altKey)
     return;
   event.preventDefault();

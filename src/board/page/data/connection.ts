@@ -1,12 +1,12 @@
 /** Requests to the server, and the events that it sends. */
-import type { News, Problem } from '../../api.js';
+import type { BoardEvent, Problem } from '../../api.js';
 import { Store } from './store.js';
 
 const RETRY_MS = 2000;
-/** The first answers are on their way when the events begin. So the second ones can wait. */
+/** The page has just loaded its data when the events first connect, so the reload can wait. */
 const SETTLE_MS = 1000;
 
-/** The server answered that it won't. */
+/** The server responded with an error. */
 export class Refusal extends Error {
   constructor(
     readonly status: number,
@@ -21,9 +21,9 @@ export class Refusal extends Error {
 /** Nobody answered. Whether the request arrived is unknown. */
 export class Unreachable extends Error {}
 
-export type Connection = 'connected' | 'offline' | 'signed out';
+export type ConnectionState = 'connected' | 'offline' | 'signed out';
 
-export const connection = new Store<Connection>('connected');
+export const connection = new Store<ConnectionState>('connected');
 
 /** Posts `body` if there is one. Throws `Refusal` or `Unreachable`. */
 export async function request<T>(path: string, body?: object): Promise<T> {
@@ -48,7 +48,7 @@ export async function request<T>(path: string, body?: object): Promise<T> {
 }
 
 /** `everything`: events may have been missed. */
-type Listener = (event: News | 'everything') => void;
+type Listener = (event: BoardEvent | 'everything') => void;
 
 const listeners = new Set<Listener>();
 let source: EventSource | null = null;
@@ -60,7 +60,7 @@ export function listen(listener: Listener): () => void {
   return () => void listeners.delete(listener);
 }
 
-function tell(event: News | 'everything'): void {
+function emit(event: BoardEvent | 'everything'): void {
   for (const listener of [...listeners]) listener(event);
 }
 
@@ -70,10 +70,10 @@ export function connect(): void {
   source = new EventSource('api/events');
   source.onopen = () => {
     connection.set('connected');
-    setTimeout(() => tell('everything'), isFirst ? SETTLE_MS : 0);
+    setTimeout(() => emit('everything'), isFirst ? SETTLE_MS : 0);
     isFirst = false;
   };
-  source.onmessage = ({ data }) => tell(JSON.parse(data as string) as News);
+  source.onmessage = ({ data }) => emit(JSON.parse(data as string) as BoardEvent);
   source.onerror = () => {
     disconnect();
     // An EventSource doesn't tell whether the server refused. A request does.

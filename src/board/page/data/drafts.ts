@@ -1,8 +1,8 @@
 /** Text that somebody is typing: kept from the first letter on until it is saved or dropped. */
-import { keep, readKept } from './kept.js';
+import { writeStored, readStored } from './storage.js';
 import { Store, useStore } from './store.js';
 
-export interface Draft {
+export interface TextDraft {
   readonly text: string;
   /** The version of the card that was shown when the typing began. */
   readonly version: string;
@@ -11,26 +11,26 @@ export interface Draft {
 }
 
 /** By name, as in the browser's storage. */
-const drafts = new Map<string, Draft | null>();
+const drafts = new Map<string, TextDraft | null>();
 const changes = new Store(0);
 
-function nameOf(card: string, part: string): string {
+function storageKey(card: string, part: string): string {
   return `draft ${card} ${part}`;
 }
 
 /** Null deletes it. */
-export function keepDraft(card: string, part: string, draft: Draft | null): void {
-  drafts.set(nameOf(card, part), draft);
-  keep(nameOf(card, part), draft);
+export function storeDraft(card: string, part: string, draft: TextDraft | null): void {
+  drafts.set(storageKey(card, part), draft);
+  writeStored(storageKey(card, part), draft);
   changes.set(changes.get() + 1);
 }
 
-export function useDraft(card: string, part: string): Draft | null {
+export function useDraft(card: string, part: string): TextDraft | null {
   useStore(changes);
-  const name = nameOf(card, part);
+  const name = storageKey(card, part);
   const known = drafts.get(name);
   if (known !== undefined) return known;
-  const kept = readKept<Draft>(name);
-  drafts.set(name, kept);
-  return kept;
+  const stored = readStored<TextDraft>(name);
+  drafts.set(name, stored);
+  return stored;
 }

@@ -3,16 +3,16 @@
  * it is offline, and sends them in their order. Each edit names the version that its author saw, so
  * the server can merge it with the changes of others.
  */
-import type { Card, CardLine, Edit, Json } from '../../api.js';
+import type { Card, CardSummary, Edit, Json } from '../../api.js';
 import { connection, Refusal, request } from './connection.js';
-import { keepDraft } from './drafts.js';
-import { keep, keptNames, readKept } from './kept.js';
+import { storeDraft } from './drafts.js';
+import { writeStored, storedNames, readStored } from './storage.js';
 import { notify, notifyError } from './notices.js';
-import { refresh } from './remote.js';
+import { refresh } from './query.js';
 import { Store } from './store.js';
-import { showValue } from './words.js';
+import { showValue } from './format.js';
 
-/** A card in a column doesn't come with its version. So a move says what the column showed. */
+/** A drag to another column. Summaries have no version, so `seen` has the values that the user saw. */
 interface Move {
   readonly set: Readonly<Record<string, Json>>;
   readonly seen: Readonly<Record<string, Json>>;
@@ -24,16 +24,16 @@ export interface PendingEdit {
   readonly card: string;
   readonly title: string;
   readonly edit: Edit | Move;
-  /** Of a text: what it was before. */
+  /** For an edit of the body: the text before it. */
   readonly from?: string;
   /** Called with the answer, unless the page was reloaded meanwhile. */
   readonly onSaved?: (card: Card) => void;
 }
 
-const KEPT = 'edit ';
+const STORAGE_PREFIX = 'edit ';
 
 export const pendingEdits = new Store<readonly PendingEdit[]>(
-  keptNames(KEPT).flatMap((name) => readKept<PendingEdit>(name) ?? []),
+  storedNames(STORAGE_PREFIX).flatMap((name) => readStored<PendingEdit>(name) ?? []),
 );
 
 /** The server has these, but the page still shows what it had before. */
@@ -43,8 +43,8 @@ let isSending = false;
 connection.subscribe(() => void send());
 
 export function save(options: Omit<PendingEdit, 'key'>): void {
-  const edit = { ...options, key: `${KEPT}${Date.now()} ${Math.random()}` };
-  keep(edit.key, edit);
+  const edit = { ...options, key: `${STORAGE_PREFIX}${Date.now()} ${Math.random()}` };
+  writeStored(edit.key, edit);
   pendingEdits.set([...pendingEdits.get(), edit]);
   void send();
 }
@@ -65,23 +65,23 @@ export async function send(): Promise<void> {
 
 async function sendOne(sent: PendingEdit): Promise<void> {
   try {
-    const edit = 'seen' in sent.edit ? await editOf(sent, sent.edit) : sent.edit;
+    const edit = 'seen' in sent.edit ? await moveToEdit(sent, sent.edit) : sent.edit;
     if (edit === null) return drop(sent);
     const answer = await request<Card>(`cards/${sent.card}`, edit);
     confirmed.add(sent);
-    keep(sent.key, null);
+    writeStored(sent.key, null);
     rebase(sent, answer);
     sent.onSaved?.(answer);
     void refresh({ cards: [sent.card] }).finally(() => drop(sent));
   } catch (error) {
     if (!(error instanceof Refusal) || error.status === 401) throw error;
     drop(sent);
-    giveBack(sent, error);
+    restoreDraft(sent, error);
   }
 }
 
 /** Null if somebody else moved the card first. Their move stays. */
-async function editOf({ card, title }: PendingEdit, { set, seen }: Move): Promise<Edit | null> {
+async function moveToEdit({ card, title }: PendingEdit, { set, seen }: Move): Promise<Edit | null> {
   const { version, fields } = await request<Card>(`cards/${card}`);
   const changed = Object.keys(seen).find((name) => !isSame(fields[name] ?? null, seen[name]!));
   if (changed === undefined) return { version, set };
@@ -92,15 +92,15 @@ async function editOf({ card, title }: PendingEdit, { set, seen }: Move): Promis
 }
 
 function drop(edit: PendingEdit): void {
-  keep(edit.key, null);
+  writeStored(edit.key, null);
   pendingEdits.set(pendingEdits.get().filter((other) => other !== edit));
 }
 
 /** A refused text becomes a draft again, so that nothing typed is lost. */
-function giveBack({ card, edit, from = '' }: PendingEdit, error: Refusal): void {
+function restoreDraft({ card, edit, from = '' }: PendingEdit, error: Refusal): void {
   notifyError(error);
   if (!('body' in edit)) return;
-  keepDraft(card, 'body', { text: edit.body, version: edit.version, from });
+  storeDraft(card, 'body', { text: edit.body, version: edit.version, from });
 }
 
 /**
@@ -112,7 +112,7 @@ function rebase(sent: PendingEdit, answer: Card): void {
     if (later === sent || later.card !== sent.card || confirmed.has(later)) return later;
     if ('seen' in later.edit || !isBasedOn(later.edit, sent.edit, answer)) return later;
     const rebased = { ...later, edit: { ...later.edit, version: answer.version } };
-    keep(rebased.key, rebased);
+    writeStored(rebased.key, rebased);
     return rebased;
   });
   pendingEdits.set(next);
@@ -131,7 +131,7 @@ export function isSame(one: Json, other: Json): boolean {
 }
 
 /** The card as it will be when the server has all edits. */
-export function withEdits<T extends CardLine>(card: T, edits: readonly PendingEdit[]): T {
+export function withEdits<T extends CardSummary>(card: T, edits: readonly PendingEdit[]): T {
   const own = edits.filter((edit) => edit.card === card.id);
   if (own.length === 0) return card;
   const fields = { ...card.fields };

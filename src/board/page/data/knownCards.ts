@@ -1,9 +1,9 @@
 /** The cards that the board showed last, by path: for the titles of files that a card refers to. */
-import type { Board, CardLine } from '../../api.js';
+import type { Board, CardSummary } from '../../api.js';
 import { Store } from './store.js';
-import { nameOfPath } from './words.js';
+import { nameOfPath } from './format.js';
 
-export const knownCards = new Store<ReadonlyMap<string, CardLine>>(new Map());
+export const knownCards = new Store<ReadonlyMap<string, CardSummary>>(new Map());
 
 export function remember({ columns }: Board): void {
   const all = columns.flatMap(({ cards }) => cards.map((card) => [card.path, card] as const));
@@ -15,9 +15,9 @@ export function titleAt(path: string): string {
 }
 
 /** Cards whose title or path contains `text`. */
-export function suggestCards(text: string, countMax: number): CardLine[] {
+export function suggestCards(text: string, countMax: number): CardSummary[] {
   const sought = text.toLowerCase();
-  const found: CardLine[] = [];
+  const found: CardSummary[] = [];
   for (const card of knownCards.get().values()) {
     if (found.length === countMax) break;
     if (`${card.title} ${card.path}`.toLowerCase().includes(sought)) found.push(card);

@@ -30,7 +30,7 @@ export function Menu() {
     const sheet = element.current;
     if (menu === null || sheet === null) return;
     sheet.showPopover();
-    place(sheet, menu.opener.getBoundingClientRect());
+    position(sheet, menu.opener.getBoundingClientRect());
     (
       sheet.querySelector<HTMLElement>('[aria-checked=true]') ?? sheet.querySelector('button')
     )?.focus();
@@ -80,7 +80,7 @@ export function Menu() {
   );
 }
 
-function place(sheet: HTMLElement, opener: DOMRect): void {
+function position(sheet: HTMLElement, opener: DOMRect): void {
   const { offsetWidth: width, offsetHeight: height } = sheet;
   const below = opener.bottom + 4;
   const fitsBelow = below + height < innerHeight;

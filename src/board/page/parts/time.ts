@@ -1,7 +1,7 @@
 /** Times as people say them. */
 import { useEffect, useState } from 'preact/hooks';
 
-import { count } from '../data/words.js';
+import { count } from '../data/format.js';
 
 /** In minutes. */
 const UNITS = [

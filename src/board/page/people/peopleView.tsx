@@ -3,14 +3,14 @@ import type { ComponentChildren } from 'preact';
 import { useRef } from 'preact/hooks';
 
 import type { Device, Invitation, People } from '../../api.js';
-import { act } from '../data/act.js';
-import { useRemote } from '../data/remote.js';
+import { runAction } from '../data/actions.js';
+import { useQuery } from '../data/query.js';
 import { Person } from '../parts/person.js';
 import { ago, exactTime, useNow } from '../parts/time.js';
-import { showAuthor } from '../data/words.js';
+import { showAuthor } from '../data/format.js';
 
 export function PeopleView() {
-  const { data, refusal } = useRemote<People>('people', (event) => 'people' in event);
+  const { data, refusal } = useQuery<People>('people', (event) => 'people' in event);
   if (data === undefined) return <main class="page">{refusal?.message}</main>;
   const valid = data.devices.filter((device) => device.valid);
   const ended = data.devices.filter((device) => !device.valid);
@@ -120,7 +120,7 @@ function Revoke({ id, name, children }: RevokeProps) {
   const dialog = useRef<HTMLDialogElement>(null);
   const revoke = (): void => {
     dialog.current!.close();
-    void act(`people/${encodeURIComponent(id)}/revoke`, {}, { people: true });
+    void runAction(`people/${encodeURIComponent(id)}/revoke`, {}, { people: true });
   };
   return (
     <>

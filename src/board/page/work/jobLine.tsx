@@ -1,13 +1,13 @@
 /** A job, with its output below it when it is open. */
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 
-import type { Job, JobLog, WorkspaceInfo } from '../../api.js';
-import { act } from '../data/act.js';
+import type { JobSummary, JobLog, WorkspaceInfo } from '../../api.js';
+import { runAction } from '../data/actions.js';
 import { request } from '../data/connection.js';
 import { Icon } from '../parts/icons.js';
 
 const POLL_MS = 1000;
-const STATES: Readonly<Record<Job['state'], string>> = {
+const STATES: Readonly<Record<JobSummary['state'], string>> = {
   queued: 'Queued',
   running: 'Running',
   waiting: 'Waiting',
@@ -18,12 +18,12 @@ const STATES: Readonly<Record<Job['state'], string>> = {
   quarantined: 'Put aside',
 };
 
-export function JobLine({ job, info }: { job: Job; info: WorkspaceInfo | undefined }) {
+export function JobLine({ job, info }: { job: JobSummary; info: WorkspaceInfo | undefined }) {
   const [isOpen, setOpen] = useState(false);
   const { name, state, command, attempt, waits } = job;
   const isUnderWay = ['queued', 'running', 'waiting', 'cancelling'].includes(state);
   const path = `jobs/${encodeURIComponent(name)}`;
-  const post = (action: string): void => void act(`${path}/${action}`, {}, { work: true });
+  const post = (action: string): void => void runAction(`${path}/${action}`, {}, { work: true });
   return (
     <li class="job">
       <div class="line">

@@ -1,19 +1,19 @@
 /** What people and machines are doing: questions of jobs, claims, and jobs with their output. */
 import { useState } from 'preact/hooks';
 
-import type { Claim, Job, Work, WorkspaceInfo } from '../../api.js';
-import { act } from '../data/act.js';
-import { addressOf, follow } from '../data/address.js';
-import { useRemote } from '../data/remote.js';
+import type { CardClaim, JobSummary, WorkOverview, WorkspaceInfo } from '../../api.js';
+import { runAction } from '../data/actions.js';
+import { addressOf, followLink } from '../data/address.js';
+import { useQuery } from '../data/query.js';
 import { Person } from '../parts/person.js';
 import { timeLeft, useNow } from '../parts/time.js';
-import { showAuthor } from '../data/words.js';
+import { showAuthor } from '../data/format.js';
 import { JobLine } from './jobLine.js';
 
 const SHOWN_FIRST = 50;
 
 export function WorkView({ info }: { info: WorkspaceInfo | undefined }) {
-  const { data, refusal } = useRemote<Work>('work', (event) => 'work' in event);
+  const { data, refusal } = useQuery<WorkOverview>('work', (event) => 'work' in event);
   const [showsAll, setShowsAll] = useState(false);
   const mayWrite = info?.rights.write ?? false;
   if (data === undefined) return <main class="page">{refusal?.message}</main>;
@@ -64,7 +64,7 @@ export function WorkView({ info }: { info: WorkspaceInfo | undefined }) {
   );
 }
 
-function ClaimLine({ claim }: { claim: Claim }) {
+function ClaimLine({ claim }: { claim: CardClaim }) {
   const nowMs = useNow();
   const name = showAuthor(claim.by);
   return (
@@ -74,7 +74,7 @@ function ClaimLine({ claim }: { claim: Claim }) {
         <a
           dir="auto"
           href={addressOf({ card: claim.id })}
-          onClick={(event) => follow(event, { card: claim.id })}
+          onClick={(event) => followLink(event, { card: claim.id })}
         >
           {claim.title}
         </a>
@@ -85,7 +85,7 @@ function ClaimLine({ claim }: { claim: Claim }) {
       {claim.yours && (
         <button
           type="button"
-          onClick={() => void act(`cards/${claim.id}/release`, {}, { work: true })}
+          onClick={() => void runAction(`cards/${claim.id}/release`, {}, { work: true })}
         >
           Release
         </button>
@@ -95,11 +95,11 @@ function ClaimLine({ claim }: { claim: Claim }) {
 }
 
 /** Most questions want a yes or a no. A script can also ask for a text. */
-function Question({ job, mayAnswer }: { job: Job; mayAnswer: boolean }) {
+function Question({ job, mayAnswer }: { job: JobSummary; mayAnswer: boolean }) {
   const [text, setText] = useState('');
   const answer = (given: string): void => {
     const path = `jobs/${encodeURIComponent(job.name)}/answer`;
-    void act(path, { answer: given }, { work: true });
+    void runAction(path, { answer: given }, { work: true });
   };
   return (
     <form

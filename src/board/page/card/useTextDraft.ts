@@ -3,26 +3,26 @@
  * that the typing began on, so that the server can merge both.
  */
 import type { Card } from '../../api.js';
-import { type Draft, keepDraft, useDraft } from '../data/drafts.js';
+import { type TextDraft, storeDraft, useDraft } from '../data/drafts.js';
 
-export interface Typed {
+export interface TextDraftControl {
   readonly text: string;
-  readonly draft: Draft | null;
+  readonly draft: TextDraft | null;
   /** True if somebody else changed the text since the typing began. */
   readonly isOutdated: boolean;
   readonly type: (text: string) => void;
   readonly drop: () => void;
 }
 
-export function useTyped(card: Card, part: string, current: string): Typed {
+export function useTextDraft(card: Card, part: string, current: string): TextDraftControl {
   const draft = useDraft(card.id, part);
   return {
     text: draft?.text ?? current,
     draft,
     isOutdated: draft !== null && draft.from !== current,
     type: (text) =>
-      keepDraft(card.id, part, { version: card.version, from: current, ...draft, text }),
-    drop: () => keepDraft(card.id, part, null),
+      storeDraft(card.id, part, { version: card.version, from: current, ...draft, text }),
+    drop: () => storeDraft(card.id, part, null),
   };
 }
 
@@ -30,7 +30,7 @@ export function useTyped(card: Card, part: string, current: string): Typed {
  * Properties of a field with one line. Enter, or leaving it, passes the draft to `finish`. Escape drops
  * it.
  */
-export function lineProps(typed: Typed, finish: (draft: Draft) => void) {
+export function lineProps(typed: TextDraftControl, finish: (draft: TextDraft) => void) {
   return {
     dir: 'auto' as const,
     value: typed.text,

@@ -3,7 +3,7 @@
 /** Boards of other workspaces can have the same host. */
 const PREFIX = `wn ${location.pathname} `;
 
-export function readKept<T>(name: string): T | null {
+export function readStored<T>(name: string): T | null {
   try {
     return JSON.parse(localStorage.getItem(PREFIX + name) ?? 'null') as T | null;
   } catch {
@@ -12,17 +12,17 @@ export function readKept<T>(name: string): T | null {
 }
 
 /** Null deletes it. */
-export function keep(name: string, value: unknown): void {
+export function writeStored(name: string, value: unknown): void {
   try {
     if (value === null) localStorage.removeItem(PREFIX + name);
     else localStorage.setItem(PREFIX + name, JSON.stringify(value));
   } catch {
-    // Full or forbidden: then it lasts as long as the page.
+    // The storage is full or forbidden. Callers still have the value in memory.
   }
 }
 
 /** The names that begin with `start`, sorted. */
-export function keptNames(start: string): string[] {
+export function storedNames(start: string): string[] {
   try {
     return Object.keys(localStorage)
       .filter((name) => name.startsWith(PREFIX + start))

@@ -8,7 +8,7 @@ import { commitsOfChange } from '../../repo/history/change.js';
 import type { CommitRef } from '../../repo/history/history.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Entry } from '../../repo/view.js';
-import { listConflicts, type Conflict as Found } from '../../tree/conflicts/conflicts.js';
+import { listConflicts, type Conflict } from '../../tree/conflicts/conflicts.js';
 import { packBase } from '../../tree/snapshot/entry.js';
 import { currentBase } from '../../tree/text/renderFile.js';
 import { authorship } from '../../app/results/authorship.js';
@@ -21,15 +21,14 @@ import type { StrongCommit } from '../../app/results/strongCommits.js';
 import { timeline } from '../../app/results/timeline.js';
 import { schemaForReading } from '../../app/results/worknode.js';
 import type { Repository } from '../../app/workspace/repository.js';
-import { cardLine } from './cardLine.js';
-import { claimShownOn } from './claimsShown.js';
-import { asJson, formOf } from './fieldInfo.js';
-import type { Card, Change, Conflict, Json, Side } from './types.js';
+import { summariseCard, cardClaim } from './cardSummary.js';
+import { asJson, formFields } from './fieldInfo.js';
+import type { Card, HistoryEntry, CardConflict, Json, ConflictSide } from './types.js';
 
 const CHANGES_MAX = 50;
 
 /** Throws `not_found` for an id without a file, which may be deleted. */
-export function entryWith({ replica }: Repository, id: string): Entry {
+export function cardEntry({ replica }: Repository, id: string): Entry {
   const entry = /^[0-9a-hjkmnp-tv-z]{26}$/.test(id) ? replica.view.entryOf(parseId(id)) : null;
   if (entry !== null && entry.type === 'file') return entry;
   throw new WnError('not_found', 'this card is no longer here', {
@@ -38,36 +37,40 @@ export function entryWith({ replica }: Repository, id: string): Entry {
 }
 
 /** `strong` are the workspace's strong commits (`strongIn`), for the history. */
-export function cardOf(repository: Repository, id: string, strong: readonly StrongCommit[]): Card {
+export function loadCard(
+  repository: Repository,
+  id: string,
+  strong: readonly StrongCommit[],
+): Card {
   const { replica, work } = repository;
-  const entry = entryWith(repository, id);
+  const entry = cardEntry(repository, id);
   const { node, path } = entry;
   const item = itemAt(repository, entry);
   const isText = replica.view.content(node).kind === 'text';
-  const conflicts = listConflicts(replica, [path]).map((found) => conflictOf(replica, found));
+  const conflicts = listConflicts(replica, [path]).map((found) => toCardConflict(replica, found));
   const fields = [...item.fields].map(([name, value]) => [name, asJson(value)] as const);
   return {
-    ...cardLine(replica, item),
+    ...summariseCard(replica, item),
     ...(item.blocked && { blocked: true as const }),
     ...(conflicts.length > 0 && { conflict: true as const }),
     fields: Object.fromEntries(fields),
     version: isText ? Buffer.from(packBase(currentBase(replica, node))).toString('base64url') : '',
     body: isText ? item.body() : null,
-    form: formOf(schemaForReading(work), path, item.fields),
-    claim: claimShownOn(repository, entry),
-    history: historyOf(replica, entry, strong),
+    form: formFields(schemaForReading(work), path, item.fields),
+    claim: cardClaim(repository, entry),
+    history: loadHistory(replica, entry, strong),
     conflicts,
   };
 }
 
-function historyOf(
+function loadHistory(
   replica: Replica,
   { node, path }: Entry,
   strong: readonly StrongCommit[],
-): readonly Change[] {
+): readonly HistoryEntry[] {
   const messages = new StrongMessages(replica, strong);
   const { items } = timeline(replica, messages, { path, limit: CHANGES_MAX });
-  return items.map((listed): Change => {
+  return items.map((listed): HistoryEntry => {
     const shown =
       'at' in listed ? strongResult(replica, listed, messages) : commitResult(replica, listed);
     const { commit, device, deviceName: name, time, msg: message, ops, valid } = shown;
@@ -101,7 +104,7 @@ function fileOf({ id, type }: OpResult): readonly unknown[] {
 }
 
 /** Names a conflict for as long as it is open, whatever else changes in the file. */
-export function keyOf(conflict: Found): string {
+export function conflictKey(conflict: Conflict): string {
   switch (conflict.kind) {
     case 'text': {
       const { keptBy, lostBy } = conflict.place.clash;
@@ -116,14 +119,14 @@ export function keyOf(conflict: Found): string {
   }
 }
 
-function conflictOf(replica: Replica, found: Found): Conflict {
+function toCardConflict(replica: Replica, found: Conflict): CardConflict {
   const { kind, field, kept, mine, theirs, lost, place } = conflictResult(replica, found);
   const keptBy = place?.keptBy ?? ('field' in found ? authorship(replica, found.field.at) : null);
   const isMine = isDeepStrictEqual(kept, mine);
   const other = isMine ? theirs : mine;
   const otherBy = lost.find(({ value }) => isDeepStrictEqual(value, other)) ?? lost[0] ?? null;
   return {
-    key: keyOf(found),
+    key: conflictKey(found),
     kind,
     about: place === undefined ? (field ?? kind) : `line ${place.line}`,
     sides: [
@@ -134,10 +137,10 @@ function conflictOf(replica: Replica, found: Found): Conflict {
 }
 
 function side(
-  keep: Side['keep'],
+  keep: ConflictSide['keep'],
   value: unknown,
   by: Pick<LosingValue, 'by' | 'byName' | 'time'> | null,
-): Side {
+): ConflictSide {
   return {
     keep,
     value: (value ?? null) as Json,

@@ -1,6 +1,5 @@
 /** Claims and jobs as a page shows them, and claims that people make there. */
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
-import { CARD_LEASE_MS } from '../../core/limits.js';
 import { claimPath, release, renew } from '../../app/claims/claims.js';
 import { claimOn } from '../../app/group/requests/claimsHere.js';
 import type { ConsensusClient } from '../../app/group/client.js';
@@ -8,19 +7,22 @@ import { readOutput } from '../../jobs/client/logs.js';
 import { findJob, jobNamed } from '../../jobs/client/load.js';
 import { listJobs } from '../../jobs/client/control.js';
 import type { Repository } from '../../app/workspace/repository.js';
-import { entryWith } from './cardOf.js';
-import { claimsShown } from './claimsShown.js';
-import type { Job, JobLog, Work } from './types.js';
+import { cardEntry } from './card.js';
+import { cardClaims } from './cardSummary.js';
+import type { JobSummary, JobLog, WorkOverview } from './types.js';
 
-export function workOf(repository: Repository, nowMs: number): Work {
+/** How long a claim lasts that somebody makes on the board. */
+const CARD_LEASE_MS = 60 * 60_000;
+
+export function loadWork(repository: Repository, nowMs: number): WorkOverview {
   const { replica } = repository;
-  const jobs = listJobs(replica, nowMs).map((shown): Job => {
+  const jobs = listJobs(replica, nowMs).map((shown): JobSummary => {
     const { job: name, state, waits = null, command, attempt } = shown;
     const { wake = null, woken = false } = findJob(replica, name)?.job ?? {};
     const question = wake === null || woken ? null : wake.question;
     return { name, state, waits, command, attempt, question };
   });
-  return { claims: claimsShown(repository), jobs };
+  return { claims: cardClaims(repository), jobs };
 }
 
 /** The output of a job's last attempt, from a character on. */
@@ -30,10 +32,10 @@ export function jobLog({ replica }: Repository, name: string, from: number): Job
   return { attempt: job.attempt, text: output.slice(from), next: output.length };
 }
 
-/** Claims a card for as long as people work at one, or extends this device's claim. */
+/** Claims a card, or renews this device's claim on it. */
 export async function claimCard(group: ConsensusClient, id: string): Promise<void> {
   const { repository } = group;
-  const { node, path } = entryWith(repository, id);
+  const { node, path } = cardEntry(repository, id);
   const terms = { leaseMs: CARD_LEASE_MS, timeoutMs: STRONG_TIMEOUT_MS };
   const held = claimOn(repository.replica, node);
   if (held?.owner === repository.replica.device) await renew(group, held.token, terms);
@@ -43,6 +45,6 @@ export async function claimCard(group: ConsensusClient, id: string): Promise<voi
 /** Throws `fenced` if this device has no claim on the card. */
 export async function releaseCard(group: ConsensusClient, id: string): Promise<void> {
   const { replica } = group.repository;
-  const held = claimOn(replica, entryWith(group.repository, id).node);
+  const held = claimOn(replica, cardEntry(group.repository, id).node);
   await release(group, held?.owner === replica.device ? held.token : 0, STRONG_TIMEOUT_MS);
 }

@@ -1,7 +1,7 @@
-/** Answers of the server that stay current: an event that concerns one fetches it again. */
+/** Responses of the server that stay current: a query loads again after each event that concerns it. */
 import { useLayoutEffect, useMemo } from 'preact/hooks';
 
-import type { News } from '../../api.js';
+import type { BoardEvent } from '../../api.js';
 import { listen, Refusal, request } from './connection.js';
 import { Store, useStore } from './store.js';
 
@@ -12,14 +12,14 @@ export interface Loaded<T> {
   readonly refusal?: Refusal;
 }
 
-class Remote<T> {
+class Query<T> {
   readonly loaded = new Store<Loaded<T>>({});
   private wanted = 0;
   private running: Promise<void> | undefined;
 
   constructor(
     private readonly path: string,
-    readonly concerns: (event: News) => boolean,
+    readonly concerns: (event: BoardEvent) => boolean,
   ) {}
 
   /** Resolves when an answer is here that was requested after this call. */
@@ -42,23 +42,25 @@ class Remote<T> {
   }
 }
 
-const shown = new Set<Remote<unknown>>();
+const activeQueries = new Set<Query<unknown>>();
 
 listen((event) => void refresh(event));
 
-/** Fetches whatever of the shown answers an event concerns. */
-export async function refresh(event: News | 'everything'): Promise<void> {
-  const stale = [...shown].filter((remote) => event === 'everything' || remote.concerns(event));
-  await Promise.all(stale.map((remote) => remote.load()));
+/** Loads the active queries again that an event concerns. */
+export async function refresh(event: BoardEvent | 'everything'): Promise<void> {
+  const stale = [...activeQueries].filter(
+    (query) => event === 'everything' || query.concerns(event),
+  );
+  await Promise.all(stale.map((query) => query.load()));
 }
 
 /** `concerns` must not depend on anything but `path`. */
-export function useRemote<T>(path: string, concerns: (event: News) => boolean): Loaded<T> {
-  const remote = useMemo(() => new Remote<T>(path, concerns), [path]);
+export function useQuery<T>(path: string, concerns: (event: BoardEvent) => boolean): Loaded<T> {
+  const query = useMemo(() => new Query<T>(path, concerns), [path]);
   useLayoutEffect(() => {
-    shown.add(remote);
-    void remote.load();
-    return () => void shown.delete(remote);
-  }, [remote]);
-  return useStore(remote.loaded);
+    activeQueries.add(query);
+    void query.load();
+    return () => void activeQueries.delete(query);
+  }, [query]);
+  return useStore(query.loaded);
 }

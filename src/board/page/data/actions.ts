@@ -1,11 +1,15 @@
 /** Runs the action of a button: posts a request, then shows its effect, or why the server refused it. */
-import type { News, Undone } from '../../api.js';
+import type { BoardEvent, UndoResult } from '../../api.js';
 import { request } from './connection.js';
 import { notify, notifyError } from './notices.js';
-import { refresh } from './remote.js';
+import { refresh } from './query.js';
 
 /** Null if it failed. */
-export async function act<T>(path: string, body: object, changes: News): Promise<T | null> {
+export async function runAction<T>(
+  path: string,
+  body: object,
+  changes: BoardEvent,
+): Promise<T | null> {
   try {
     const answer = await request<T>(path, body);
     await refresh(changes);
@@ -17,7 +21,7 @@ export async function act<T>(path: string, body: object, changes: News): Promise
 }
 
 export async function undo(card: string, commit: string): Promise<void> {
-  const undone = await act<Undone>(`cards/${card}/undo`, { commit }, { cards: [card] });
+  const undone = await runAction<UndoResult>(`cards/${card}/undo`, { commit }, { cards: [card] });
   const kept = undone?.notUndone ?? [];
   if (kept.length > 0) {
     notify({ text: `Not undone, because it was changed since: ${kept.join(', ')}.` });

@@ -12,7 +12,7 @@ import type { Context } from '../../app/workspace/context.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import type { Invitation, People } from './types.js';
 
-export function peopleOf(replica: Replica): People {
+export function loadPeople(replica: Replica): People {
   const holders = new Holders(replica);
   const { items } = listDevices(replica, { limit: 0, after: undefined });
   const devices = items.map(({ device, name, self, right, by, byName, lastWriteAt }) => ({
