@@ -1,8 +1,7 @@
 /** The context of a command, with its output streams and colours. */
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
-import type { Context } from '../app/workspace/context.js';
-import type { Sink } from '../app/workspace/sink.js';
+import type { Context, Sink } from '../app/workspace/context.js';
 import { WnError } from '../core/errors.js';
 import type { GlobalFlags } from './flags.js';
 import type { CommandTable } from './table.js';

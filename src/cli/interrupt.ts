@@ -4,7 +4,7 @@
  * process is only killed if a command doesn't end in time.
  */
 import { setMaxListeners } from 'node:events';
-import type { Interruption, InterruptReason } from '../app/workspace/interruption.js';
+import type { Interruption, InterruptReason } from '../app/workspace/context.js';
 
 export class ProcessInterruption implements Interruption {
   /** Created for the first listener, because most commands end without one. */

@@ -5,7 +5,7 @@
  */
 import { EXIT } from '../core/errors.js';
 import { beginLogin } from '../app/remotes/connect/earlyLogin.js';
-import { closeSession } from '../app/workspace/context.js';
+import { closeSession, type InterruptReason } from '../app/workspace/context.js';
 import type { CommandContext } from './context.js';
 import { interrupted, toFailure } from '../app/workspace/failure.js';
 import type { ProcessInterruption } from './interrupt.js';
@@ -17,7 +17,6 @@ import { present, printFailure } from './present.js';
 import { processContext, type ProcessContext } from './processContext.js';
 import { prepare, rerouteHelp, type Prepared } from './run.js';
 import { hasUnprinted, printTickets, revokeUnprinted } from './unprinted.js';
-import type { InterruptReason } from '../app/workspace/interruption.js';
 
 /**
  * The time for the remaining clean-up after an interrupted command's own time is over, in

@@ -6,7 +6,7 @@
 import { writeSync } from 'node:fs';
 
 import { WnError } from '../core/errors.js';
-import type { Sink } from '../app/workspace/sink.js';
+import type { Sink } from '../app/workspace/context.js';
 
 const COLUMNS_DEFAULT = 80;
 

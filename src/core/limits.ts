@@ -270,8 +270,6 @@ export const RELAY_TOKEN_MS = 30_000;
 export const RELAY_IDLE_MS = 120_000;
 /** Time that a client waits for a relay's answer. Longer than a token lives. */
 export const RELAY_ANSWER_MS = RELAY_TOKEN_MS + 5_000;
-/** Interval of a listener's pings, well below the idle time. */
-export const RELAY_PING_MS = 40_000;
 /** Buffered bytes while a reader is slow: for one direction of a pipe, and for all pipes. */
 export const RELAY_PIPE_BYTES = 64 * KIB;
 export const RELAY_BUFFERED_BYTES_MAX = 64 * MIB;

@@ -4,7 +4,7 @@ import { ProcessInterruption } from '../../src/cli/interrupt.js';
 import { TABLE } from '../../src/main/bundle.js';
 import { realWorld } from '../../src/node/world/world.js';
 import { PLAIN_STYLE } from '../../src/cli/output.js';
-import type { Sink } from '../../src/app/workspace/sink.js';
+import type { Sink } from '../../src/app/workspace/context.js';
 
 export interface MemorySink extends Sink {
   text: string;

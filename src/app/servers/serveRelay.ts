@@ -5,12 +5,7 @@
 import { toHex } from '../../core/bytes.js';
 import type { Signer } from '../../core/model/crypto.js';
 import { WnError } from '../../core/errors.js';
-import {
-  RELAY_IDLE_MS,
-  RELAY_PING_MS,
-  RELAY_SESSIONS_PER_LISTENER_MAX,
-  SERVE_DRAIN_MS,
-} from '../../core/limits.js';
+import { RELAY_IDLE_MS, RELAY_SESSIONS_PER_LISTENER_MAX, SERVE_DRAIN_MS } from '../../core/limits.js';
 import { backOffMs, every, sleep, waitAtMost, type BackOff } from '../../core/retry.js';
 import type { RelaySocket } from '../../node/relay/relaySocket.js';
 import { acceptSecure } from '../../node/ssh/secureSsh.js';
@@ -29,6 +24,9 @@ import { greetRelay, overRelay } from '../remotes/connect/dialRelay.js';
 import { debug } from '../workspace/debugLog.js';
 import { deviceKey, portsOf } from '../workspace/repository.js';
 import { hostCopy } from './serve.js';
+
+/** Interval of a listener's pings, well below the idle time. */
+const RELAY_PING_MS = 40_000;
 
 const RELAY_BACK_OFF: BackOff = { firstMs: 500, maxMs: 60_000 };
 

@@ -5,8 +5,6 @@
 import type { WnError } from '../../core/errors.js';
 import type { EarlyLogin } from '../../node/ssh/sshProcess.js';
 import type { World } from '../../node/world/world.js';
-import type { Interruption } from './interruption.js';
-import type { Sink } from './sink.js';
 
 /**
  * An open repository. A single command closes it at its end. A batch keeps it open, and holds back
@@ -103,4 +101,32 @@ export function interruptedBy(context: Context, signal: AbortSignal): Context {
     ignoreClosedOutput: () => undefined,
   };
   return { ...context, interruption };
+}
+
+/** A stream for text that a person or a program reads. */
+export interface Sink {
+  readonly isTty: boolean;
+  /** The terminal's width in characters, or 80 without a terminal. */
+  readonly columns: number;
+  /** True once a write has found that the reader has gone away. */
+  readonly isClosed?: boolean;
+  /** Throws `failed` or `disk_full`. Does nothing once the reader has gone away. */
+  write(chunk: string | Uint8Array): Promise<void>;
+  /** Throws as `write` does if the stream is known to take nothing. Prints nothing. */
+  check?(): void;
+}
+
+/** Asks running work to stop, and runs its clean-ups. */
+export type InterruptReason = 'SIGINT' | 'SIGTERM' | 'SIGHUP' | 'EPIPE';
+
+export interface Interruption {
+  readonly signal: AbortSignal;
+  readonly reason: InterruptReason | undefined;
+  /**
+   * Runs `cleanup` on an interruption, last registered first. Returns a function that unregisters
+   * it. `graceMs` is the time that the command may need to end by itself before that.
+   */
+  onInterrupt(cleanup: () => void | Promise<void>, graceMs?: number): () => void;
+  /** From now on, the program continues even if the reader of its output goes away. */
+  ignoreClosedOutput(): void;
 }
