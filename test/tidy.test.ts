@@ -245,6 +245,21 @@ function bannedIn({ path, lines }: Source, bans: readonly Ban[]): string[] {
   );
 }
 
+/** Takes the imports of each file or folder. Returns at least one circle if there is any. */
+function circlesIn(imports: ReadonlyMap<string, Iterable<string>>): string[] {
+  const circles: string[] = [];
+  const done = new Set<string>();
+  const visit = (name: string, above: readonly string[]): void => {
+    const at = above.indexOf(name);
+    if (at >= 0) circles.push([...above.slice(at), name].join(' -> '));
+    if (at >= 0 || done.has(name)) return;
+    for (const other of imports.get(name) ?? []) visit(other, [...above, name]);
+    done.add(name);
+  };
+  for (const name of imports.keys()) visit(name, []);
+  return circles;
+}
+
 describe('tidy', () => {
   const all = sources();
 
@@ -269,17 +284,22 @@ describe('tidy', () => {
       }
       others.delete(folder);
     }
-    const circles: string[] = [];
-    const done = new Set<string>();
-    const visit = (folder: string, above: readonly string[]): void => {
-      const at = above.indexOf(folder);
-      if (at >= 0) circles.push([...above.slice(at), folder].join(' -> '));
-      if (at >= 0 || done.has(folder)) return;
-      for (const other of below.get(folder) ?? []) visit(other, [...above, folder]);
-      done.add(folder);
-    };
-    for (const folder of below.keys()) visit(folder, []);
-    assert.deepEqual(circles, []);
+    assert.deepEqual(circlesIn(below), []);
+  });
+
+  it('no two exported types share a name', () => {
+    const declaration = /^export (?:abstract )?(?:interface|type|class|enum) (\w+)/;
+    const firstPath = new Map<string, string>();
+    const faults = all.flatMap(({ path, lines }) =>
+      lines.flatMap((line, index) => {
+        const name = declaration.exec(line)?.[1];
+        if (name === undefined) return [];
+        const first = firstPath.get(name) ?? path;
+        firstPath.set(name, first);
+        return first === path ? [] : [`src/${path}:${index + 1}: src/${first} has ${name}, too`];
+      }),
+    );
+    assert.deepEqual(faults, []);
   });
 
   it('folders use only the interfaces of others, and all of each interface is used', () => {

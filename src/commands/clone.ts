@@ -2,7 +2,8 @@
 import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
 import { closeSession } from '../app/workspace/context.js';
 import { counted } from '../app/results/counted.js';
-import { cloneWorkspace, type Joined } from '../app/copies/adopt.js';
+import { cloneWorkspace } from '../app/copies/adopt.js';
+import type { Joined } from '../app/copies/renewal.js';
 import { cloneAs } from '../app/copies/agent.js';
 import { renderUnwritten } from '../cli/render/committed.js';
 import { renderAdoptedFiles } from '../cli/render/adoptedFiles.js';

@@ -2,9 +2,9 @@
 import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
 import { closeSession } from '../app/workspace/context.js';
 import { counted } from '../app/results/counted.js';
-import { joinWorkspace, type Joined } from '../app/copies/adopt.js';
+import { joinWorkspace } from '../app/copies/adopt.js';
 import { readTicketArgument } from '../app/rights/tickets.js';
-import type { Renewed, Right } from '../app/copies/renewal.js';
+import type { Joined, Renewed, Right } from '../app/copies/renewal.js';
 import { renderUnwritten } from '../cli/render/committed.js';
 import { renderAdoptedFiles } from '../cli/render/adoptedFiles.js';
 

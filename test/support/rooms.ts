@@ -35,8 +35,8 @@ export const INTERFACES: Readonly<Record<string, string>> = {
   'app/strong': 'commitLevel makeReceipt resume strongCommit undoHint verifyReceipt',
   'app/sync': 'synchronise',
   'app/workspace':
-    'context debugLog failure fileUpdater given guest interruption ledger location outcome ' +
-    'recoveryKey repository secretFile sink voting worktree',
+    'context debugLog failure fileUpdater given guest ledger location outcome recoveryKey ' +
+    'repository secretFile voting worktree',
   board: 'anchorBoard api qrCode serveBoard server',
   'board/cards': 'board card cardSummary editCard fieldInfo guests people session types work',
   'board/page/board': 'boardView',

@@ -33,26 +33,11 @@ import { exchange } from '../remotes/exchangeAll.js';
 import { endpointOf, type Endpoint } from '../remotes/endpoint.js';
 import { repositoryAt, type Location } from '../workspace/location.js';
 import { futureCommitWarnings, waitingForTime } from '../results/clocks.js';
-import { adoptedFilesResult, type AdoptedFilesResult } from '../results/takenIn.js';
+import { adoptedFilesResult } from '../results/takenIn.js';
 import type { Stored } from './stored.js';
 import { quotedIfNeeded } from '../../core/text/shellWord.js';
-import type { Refused } from '../../tree/paths/names.js';
-import { copyFor, renewMembership, type Renewed } from './renewal.js';
+import { copyFor, renewMembership, type Joined, type Renewed } from './renewal.js';
 import { deviceKey, noteHome, portsOf, repositoryOf } from '../workspace/repository.js';
-
-export interface Joined {
-  readonly workspace: string;
-  readonly name: string;
-  readonly path: string;
-  readonly commits: number;
-  readonly device: string;
-  /** Present if the folder had files before. */
-  readonly folder?: AdoptedFilesResult;
-  /** Present if the disk can't hold some paths. */
-  readonly unwritten?: readonly Refused[];
-  /** Warnings about the disk and about clocks. */
-  readonly note?: string;
-}
 
 export interface AdoptOptions {
   /** The folder, whose existing files join the workspace. Default: a new one with its name. */

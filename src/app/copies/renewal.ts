@@ -17,7 +17,8 @@ import { readConfig, writeJoining, type Joining } from '../../repo/config/settin
 import type { Context } from '../workspace/context.js';
 import { lookForRepository, repositoryAt, type Location } from '../workspace/location.js';
 import { deviceKey, portsOf, workingIn, type Repository } from '../workspace/repository.js';
-import type { Joined } from './adopt.js';
+import type { Refused } from '../../tree/paths/names.js';
+import type { AdoptedFilesResult } from '../results/takenIn.js';
 
 export interface Right {
   readonly act: string;
@@ -27,6 +28,21 @@ export interface Right {
    */
   readonly below: string | null;
   readonly expires: string | null;
+}
+
+/** The result of `wn join` and `wn clone`. */
+export interface Joined {
+  readonly workspace: string;
+  readonly name: string;
+  readonly path: string;
+  readonly commits: number;
+  readonly device: string;
+  /** Present if the folder had files before. */
+  readonly folder?: AdoptedFilesResult;
+  /** Present if the disk can't hold some paths. */
+  readonly unwritten?: readonly Refused[];
+  /** Warnings about the disk and about clocks. */
+  readonly note?: string;
 }
 
 /** The capability in use: the ticket's, or an earlier one that already covers it. */

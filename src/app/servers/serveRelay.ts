@@ -5,7 +5,11 @@
 import { toHex } from '../../core/bytes.js';
 import type { Signer } from '../../core/model/crypto.js';
 import { WnError } from '../../core/errors.js';
-import { RELAY_IDLE_MS, RELAY_SESSIONS_PER_LISTENER_MAX, SERVE_DRAIN_MS } from '../../core/limits.js';
+import {
+  RELAY_IDLE_MS,
+  RELAY_SESSIONS_PER_LISTENER_MAX,
+  SERVE_DRAIN_MS,
+} from '../../core/limits.js';
 import { backOffMs, every, sleep, waitAtMost, type BackOff } from '../../core/retry.js';
 import type { RelaySocket } from '../../node/relay/relaySocket.js';
 import { acceptSecure } from '../../node/ssh/secureSsh.js';

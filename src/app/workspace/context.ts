@@ -116,9 +116,9 @@ export interface Sink {
   check?(): void;
 }
 
-/** Asks running work to stop, and runs its clean-ups. */
 export type InterruptReason = 'SIGINT' | 'SIGTERM' | 'SIGHUP' | 'EPIPE';
 
+/** Asks running work to stop, and runs its clean-ups. */
 export interface Interruption {
   readonly signal: AbortSignal;
   readonly reason: InterruptReason | undefined;

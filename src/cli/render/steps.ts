@@ -1,10 +1,10 @@
 /** The steps of a script, a line each. Hints of failed steps follow. */
-import type { StepResult } from '../../jobs/client/replay.js';
+import type { JobStepResult } from '../../jobs/client/replay.js';
 import type { TextOutput } from '../output.js';
 
 const CHARS_MAX = 60;
 
-export function renderSteps(steps: readonly StepResult[], out: TextOutput): void {
+export function renderSteps(steps: readonly JobStepResult[], out: TextOutput): void {
   const { style } = out;
   out.table(
     steps.map(({ step, call, args, ms, result, error }) => [

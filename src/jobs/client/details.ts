@@ -4,7 +4,7 @@ import { deviceShown } from '../../app/results/authorship.js';
 import { strongFacts, type StrongFacts } from '../../app/results/worknode.js';
 import type { ConsensusClient } from '../../app/group/client.js';
 import { toJson } from '../../tree/fields/field.js';
-import { recordedSteps, type StepResult } from './replay.js';
+import { recordedSteps, type JobStepResult } from './replay.js';
 import { outputPath } from './logs.js';
 import { readJobField, jobNamed, submitterOf } from './load.js';
 import { describeJob, type JobResult } from './control.js';
@@ -25,7 +25,7 @@ export interface JobDetails extends JobResult, Pick<JobSpec, 'env' | 'retries'> 
   readonly question?: unknown;
   readonly input?: unknown;
   /** The steps of a script's last attempt. Missing for a command. */
-  readonly steps?: readonly StepResult[];
+  readonly steps?: readonly JobStepResult[];
   /** The worker's claim, which ends at `until` unless the worker renews it. */
   readonly claim?: StrongFacts['claim'];
   readonly outputs: readonly { readonly attempt: number; readonly path: string }[];

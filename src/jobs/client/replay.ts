@@ -11,7 +11,7 @@ import type { FoundJob } from './load.js';
 import { loadProgram, unpackProgram, type PackedProgram } from './program.js';
 import { loadRecord } from './recorder.js';
 
-export interface StepResult extends Pick<StepRequest, 'step' | 'call' | 'args'> {
+export interface JobStepResult extends Pick<StepRequest, 'step' | 'call' | 'args'> {
   readonly started: string;
   /** Missing as long as the step has no outcome. */
   readonly ms?: number;
@@ -23,18 +23,18 @@ export interface StepResult extends Pick<StepRequest, 'step' | 'call' | 'args'> 
 export async function recordedSteps(
   group: ConsensusClient,
   found: FoundJob,
-): Promise<readonly StepResult[]> {
+): Promise<readonly JobStepResult[]> {
   if (found.job.script === null || found.job.attempt === 0) return [];
   const record = await loadRecord(group, found).catch(rethrowIfBug);
   return record instanceof WnError ? [] : toStepResults(record);
 }
 
-function toStepResults({ ended, begun }: StepRecord): readonly StepResult[] {
+function toStepResults({ ended, begun }: StepRecord): readonly JobStepResult[] {
   const all: readonly (BegunStep | EndedStep)[] = [...ended, ...begun.values()];
   return all.toSorted((a, b) => a.step - b.step).map(toStepResult);
 }
 
-function toStepResult(one: BegunStep | EndedStep): StepResult {
+function toStepResult(one: BegunStep | EndedStep): JobStepResult {
   const { step, call, args, fromMs } = one;
   const shown = { step, call, args, started: new Date(fromMs).toISOString() };
   if (!('timeMs' in one)) return shown;
@@ -45,7 +45,7 @@ function toStepResult(one: BegunStep | EndedStep): StepResult {
 export interface ReplayResult {
   readonly job: string;
   readonly attempt: number;
-  readonly steps: readonly StepResult[];
+  readonly steps: readonly JobStepResult[];
   /** The state that the script reaches with the recorded results. */
   readonly turn: Turn;
 }

@@ -5,7 +5,7 @@ import { strongAuthor } from '../../repo/fold/strong.js';
 import type { Replica } from '../../repo/replica.js';
 
 /** A value, text or content in conflict. */
-export interface ConflictSide {
+export interface ConflictingWrite {
   /** When it was written. */
   readonly at: Stamp;
 }
@@ -15,7 +15,7 @@ export interface ConflictSide {
  * file shows. `theirs` is the other side: of several, the one that shows or is newest.
  * `sides`: the one that shows, then the others, newest first.
  */
-export function chooseSide<S extends ConflictSide>(
+export function chooseSide<S extends ConflictingWrite>(
   replica: Replica,
   node: NodeId,
   sides: readonly [shown: S, ...others: S[]],
