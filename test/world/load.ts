@@ -23,6 +23,7 @@ const REPLACED: Readonly<Record<string, string>> = {
   'node:child_process': 'childProcess.ts',
   'node:os': 'os.ts',
   'node/deflate.js': 'deflate.ts',
+  'node/disk/copyIdentity.js': 'copyIdentity.ts',
   'node/disk/keyValue.js': 'keyValue.ts',
   'jobs/node/engineProcess.js': 'engineProcess.ts',
 };
@@ -42,7 +43,7 @@ export type WorldFactory = (options?: WorldOptions) => SimWorld;
 const useStandIns: Plugin = {
   name: 'stand-ins',
   setup(builder) {
-    builder.onResolve({ filter: /^node:|\/(deflate|keyValue|engineProcess)\.js$/ }, (found) => {
+    builder.onResolve({ filter: /^node:|\.js$/ }, (found) => {
       const { path, importer } = found;
       if (!importer.startsWith(SOURCE) || importer.startsWith(`${SOURCE}core`)) return null;
       const name = path.startsWith('.') ? relative(SOURCE, resolve(dirname(importer), path)) : path;

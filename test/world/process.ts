@@ -25,6 +25,8 @@ export class Kernel {
   readonly children: ChildRecord[] = [];
   /** Delivers a signal to the child with this process id. */
   readonly signalHandlers = new Map<number, (signal: string | number) => void>();
+  /** See `standIns/copyIdentity.ts`. */
+  readonly marks: string[] = [];
   #nextPid = FIRST_PID;
 
   newPid(): number {

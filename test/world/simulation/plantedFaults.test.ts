@@ -32,7 +32,7 @@ const FAULTS: Readonly<Record<string, PlantedFault & { readonly symptom: RegExp 
     replacement: `
       const signed = $1;
       const copy = { ...options, nonce: newNonce(replica) };
-      if (stored !== undefined) {
+      if (expects.length > 0) {
         const first = signedRequest(replica, await group.ledger(), await signer(), copy);
         await settleOne(group, first, timeoutMs);
       }`,
