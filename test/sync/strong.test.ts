@@ -119,6 +119,22 @@ describe('the strong log beside an exchange', () => {
     }
   });
 
+  it('ends well if another peer brings a longer log meanwhile', async () => {
+    for (const mode of ['push', 'pull', 'sync'] as const) {
+      const [a, b] = pair();
+      await exchange(a, b);
+      const [ours, theirs] = [new Log(2), new Log(5)];
+      const take = ours.take.bind(ours);
+      ours.take = (after, records) => {
+        ours.held = 8;
+        return take(after, records);
+      };
+      [a.strong, b.strong] = [ours, theirs];
+      const { near, far } = await exchange(a, b, mode);
+      assert.deepEqual([near.error, far.error, ours.held], [null, null, 8], mode);
+    }
+  });
+
   it('begins where both agree, where one side’s group was recovered without the other’s tail', async () => {
     const recovered = [{ index: 5, group: 'ab'.repeat(32), chosen: false }];
     for (const mode of ['push', 'pull'] as const) {

@@ -22,6 +22,11 @@ const OVERHEAD_BYTES = 32;
 export class StrongLogTransfer {
   /** The index that this side has sent; null before that. */
   private announcedIndex: number | null = null;
+  /**
+   * The first index that this side has sent. The peer waits for records only up to it. Later ones
+   * confirm batches, and may be higher if another session has brought entries meanwhile.
+   */
+  private offeredIndex: number | null = null;
   /** True if records arrived and the peer waits for the new index. */
   private owesIndex = false;
   /** The peer's last index; null before it was received. */
@@ -59,7 +64,7 @@ export class StrongLogTransfer {
   get done(): boolean {
     const ours = this.held() ?? 0;
     const lacks =
-      this.peerIndex !== null && this.peerIndex < this.sendLimit(ours) && !this.isPeerStuck;
+      this.peerIndex !== null && this.peerIndex < this.offered(ours) && !this.isPeerStuck;
     return !this.isSending && !lacks && !this.expectsRecords;
   }
 
@@ -69,7 +74,7 @@ export class StrongLogTransfer {
    * still sends them.
    */
   get expectsRecords(): boolean {
-    return this.isStoring || this.sendLimit(this.held() ?? 0) < this.expectedIndex;
+    return this.isStoring || this.announced(this.held() ?? 0) < this.expectedIndex;
   }
 
   /**
@@ -90,7 +95,11 @@ export class StrongLogTransfer {
     return counts === 'theirs' && index !== null ? Math.min(index, upTo) : index;
   }
 
-  private sendLimit(ours: number): number {
+  private offered(ours: number): number {
+    return Math.min(this.offeredIndex ?? ours, ours);
+  }
+
+  private announced(ours: number): number {
     return Math.min(this.announcedIndex ?? ours, ours);
   }
 
@@ -167,6 +176,7 @@ export class StrongLogTransfer {
     const effects: SyncEffect[] = [];
     if (this.announcedIndex === null && !this.isStoring && !(isLacking && this.isPeerWaiting)) {
       this.announcedIndex = index;
+      this.offeredIndex ??= index;
       this.owesIndex = false;
       const successions = this.store?.successions() ?? [];
       const message =
@@ -176,7 +186,7 @@ export class StrongLogTransfer {
       effects.push({ do: 'send', frame: encodeMessage(message) });
     }
     const { peerIndex } = this;
-    const upTo = isLive ? ours : this.sendLimit(ours);
+    const upTo = isLive ? ours : this.offered(ours);
     if (peerIndex !== null && peerIndex < upTo && !this.isSending && !this.isPeerStuck) {
       this.isSending = this.reading = true;
       effects.push({ do: 'readStrong', after: peerIndex });
