@@ -75,7 +75,7 @@ const SOAKS: Readonly<Record<string, Soak>> = {
   measured: {
     what: 'runs of the tests that have limits on time or memory, one file at a time',
     n: 1,
-    run: () => runTests(['--jobs', '1', ...measuredTests()], {}),
+    run: () => runTests(['--jobs', '1', ...measuredTests()], { ALL_ROUNDS: '1' }),
   },
   application: {
     what: 'people, anchors, workers and a bucket under partitions, crashes and wrong clocks',

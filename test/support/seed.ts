@@ -9,7 +9,7 @@ export const SEED = Number(process.env['SEED'] ?? 1_000);
 
 fc.configureGlobal({ seed: SEED });
 
-/** Costly loops run a third of their rounds, and all of them in `npm run soak -- seeds`. */
+/** Costly loops run a third of their rounds, and all of them in `npm run soak`. */
 export function rounds(all: number): number {
   return process.env['ALL_ROUNDS'] === '1' ? all : Math.ceil(all / 3);
 }

@@ -17,6 +17,7 @@ import { encodeRequest, signRequests } from '../../../src/consensus/strong/reque
 import type { SignedRequest } from '../../../src/consensus/strong/types.js';
 import { nodeClock } from '../../../src/node/clock.js';
 import type { Member, Target } from '../../support/hostileMember.js';
+import { rounds } from '../../support/seed.js';
 
 export const TERMS = { timeoutMs: 20_000, hops: 0 };
 
@@ -64,7 +65,7 @@ function kinds(mallory: Member): readonly Next[] {
  * For each kind, the number of connections on which he reads the answers, and also of those on
  * which he doesn't.
  */
-const LINES_OF_A_KIND = 3;
+const LINES_OF_A_KIND = rounds(3);
 
 export class Flood {
   private readonly lines: { readonly close: () => Promise<void> }[] = [];

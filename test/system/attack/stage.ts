@@ -2,7 +2,7 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { OPEN_FILES_MAX } from '../../../src/core/limits.js';
-import { type Device, discard, scratch } from '../../support/device.js';
+import { Device, discard, scratch } from '../../support/device.js';
 import { allow, AnchorProcess, eventually, type LogLine } from '../../support/anchor.js';
 import { peakOf } from '../../support/usage.js';
 import { Honest } from './honest.js';
@@ -51,14 +51,16 @@ export class Stage {
     const mallory = await Member.of(attacker);
     const { descriptors } = anchor;
     const target = targetOf(anchor.address);
+    // In the test's own process, the attack would hold up the honest member's commands.
+    const honest = new Device(desk.root, desk.name);
     return new Stage(
       folder,
       anchor,
       target,
-      desk,
+      honest,
       attacker,
       mallory,
-      new Honest(desk),
+      new Honest(honest),
       descriptors,
     );
   }

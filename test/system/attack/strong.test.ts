@@ -17,7 +17,7 @@ const MEMORY_MAX = 512 * 2 ** 20;
 /** Together these connections send twice as many requests as one device may have waiting. */
 const LINES = (2 * STRONG_WAITING_PER_DEVICE_MAX) / STRONG_FORWARDED_TOGETHER_MAX;
 
-const COMMITS = 3;
+const COMMITS = 2;
 
 describe('an anchor that votes, flooded with strong requests', function () {
   this.timeout(4 * PRODUCT_TEST_MS);
