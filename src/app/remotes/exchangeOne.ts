@@ -3,7 +3,7 @@
  * retries end, and leaves mail if the device is offline. `exchangeAll.ts` does this for several
  * remotes, and writes the files here.
  */
-import { WnError } from '../../core/errors.js';
+import type { WnError } from '../../core/errors.js';
 import { isTransient, retry, type RetryPolicy } from '../../core/retry.js';
 import type { Remote } from '../../repo/config/settings.js';
 import type { SyncReport } from '../../sync/driver.js';
