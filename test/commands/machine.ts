@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 
 import { closeSession } from '../../src/app/workspace/context.js';
 import { toFailure } from '../../src/app/workspace/failure.js';
@@ -61,6 +62,8 @@ export class Machine {
 
   /** Runs a command in the device's folder. Never throws the command's error. */
   async run(...argv: readonly string[]): Promise<Answer> {
+    // A command may end without a turn of the event loop, so polling would starve sockets.
+    await setImmediate();
     return this.answer(argv, this.context());
   }
 

@@ -3,7 +3,9 @@
  * `json` and `refuses` run their command in the test's process, which costs about an eighth as much.
  * Disk, clock and sockets are real. `run` still starts the built program, and so does every command
  * of a device with its own environment or launcher. `npm run soak -- processes` starts it for all.
+ * Tests of mailboxes need `Device`: a process remembers which mail it has read, for all its devices.
  */
+import { setImmediate } from 'node:timers/promises';
 import { closeSession } from '../../src/app/workspace/context.js';
 import { toFailure } from '../../src/app/workspace/failure.js';
 import { endingOfError, type CommandEnding } from '../../src/app/workspace/outcome.js';
@@ -20,6 +22,8 @@ export class InProcessDevice extends Device {
   protected override async runJson(line: readonly string[]): Promise<Finished> {
     const needsProcess = this.launcher.length > 0 || Object.keys(this.env).length > 0;
     if (needsProcess || process.env['PROCESSES'] === '1') return super.runJson(line);
+    // A command may end without a turn of the event loop, so polling would starve sockets.
+    await setImmediate();
     const context = memoryContext({
       env: environment({ WN_HOME: this.home }),
       json: true,

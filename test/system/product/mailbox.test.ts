@@ -6,9 +6,8 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { finished, startWn } from '../../support/program.js';
 import { eventually } from '../../support/anchor.js';
-import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
 import { portOf, serveThrough, startRelay, type Daemon } from './relayed.js';
-import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 describe('the mailbox at a relay', function () {
   this.timeout(PRODUCT_TEST_MS);
@@ -22,8 +21,8 @@ describe('the mailbox at a relay', function () {
   beforeEach(async () => {
     folder = scratch();
     relay = await startRelay(join(folder, 'home-relay'));
-    desk = new InProcessDevice(join(folder, 'desk'), 'desk');
-    lap = new InProcessDevice(join(folder, 'lap'), 'lap');
+    desk = new Device(join(folder, 'desk'), 'desk');
+    lap = new Device(join(folder, 'lap'), 'lap');
     fs.mkdirSync(desk.root);
     await desk.json(['init']);
     served = await serveThrough(desk, relay.address);
@@ -72,7 +71,7 @@ describe('the mailbox at a relay', function () {
     await served.stop('SIGTERM');
     const ticket = join(folder, 'near');
     await desk.json(['invite', '--act', 'write', '--via', desk.root, '--out', ticket]);
-    const pad = new InProcessDevice(join(folder, 'pad'), 'pad');
+    const pad = new Device(join(folder, 'pad'), 'pad');
     await pad.in(folder).json(['join', ticket, pad.root]);
     await pad.json(['sync']);
     await pad.json(['remote', 'add', 'away', served.address]);
@@ -149,7 +148,7 @@ describe('the mailbox at a relay', function () {
   it('is looked into for the device that a new remote names', async () => {
     const ticket = join(folder, 'near');
     await desk.json(['invite', '--act', 'write', '--via', desk.root, '--out', ticket]);
-    const pad = new InProcessDevice(join(folder, 'pad'), 'pad');
+    const pad = new Device(join(folder, 'pad'), 'pad');
     await pad.in(folder).json(['join', ticket, pad.root]);
     await pad.json(['remote', 'add', 'lap', await addressOf(lap)]);
     pad.write('pad.md', 'pad\n');

@@ -15,10 +15,9 @@ import { untilMet } from '../soak/relay.js';
 import { eventually } from '../../support/anchor.js';
 import { skip } from '../../support/skip.js';
 import { wiretap } from '../support/wiretap.js';
-import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
 import { portOf, serveThrough, startRelay, type Daemon } from './relayed.js';
 import { assertMeasured } from '../../support/measured.js';
-import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 /** A sync is cut at this point: after its greetings, and far from its end. */
 const CUT_BYTES = 65_536;
@@ -38,8 +37,8 @@ describe('wn relay, in trouble', function () {
   before(async () => {
     folder = scratch();
     await listen();
-    desk = new InProcessDevice(join(folder, 'desk'), 'desk');
-    lap = new InProcessDevice(join(folder, 'lap'), 'lap');
+    desk = new Device(join(folder, 'desk'), 'desk');
+    lap = new Device(join(folder, 'lap'), 'lap');
     fs.mkdirSync(desk.root);
     desk.write('a.md', 'one\n');
     await desk.json(['init']);

@@ -6,13 +6,13 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 
 import { chooseEngine } from '../../../src/jobs/engineServer/chooseEngine.js';
-import type { Context } from '../../../src/app/workspace/context.js';
 import type { Engine } from '../../../src/jobs/engine/engine.js';
 import { nodeClock } from '../../../src/node/clock.js';
 import { startWn } from '../../support/program.js';
 import { discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
 import { answer, play, startOf, stepsOf } from '../../engine/scripts.js';
 import { InProcessDevice } from '../../support/inProcessDevice.js';
+import { memoryContext } from '../../cli/memory.js';
 
 type Server = ReturnType<typeof startWn>;
 
@@ -34,7 +34,7 @@ describe('a shared engine', function () {
   }
 
   function use(addresses: string, home = folder): Engine {
-    const context = { cwd: folder, env: { WN_HOME: home }, clock: nodeClock } as unknown as Context;
+    const context = memoryContext({ cwd: folder, env: { WN_HOME: home }, clock: nodeClock });
     engine = chooseEngine(context, addresses);
     return engine;
   }

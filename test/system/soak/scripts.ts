@@ -7,6 +7,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
 import { finished, startWn } from '../../support/program.js';
 import { Machine } from '../../commands/machine.js';
 import { discard, scratch } from '../../support/device.js';
@@ -18,6 +19,7 @@ const STEPS = 20;
  * without a step between is quarantined.
  */
 const KILL_MS_MAX = 100;
+const POLL_MS = 10;
 
 const SCRIPT = `export default async function (job, { url }) {
   const outcomes = [];
@@ -130,5 +132,6 @@ async function untilEnded(
     before ??= done;
     if (done > before) hasMoved();
     if (wasDead) return { result: null };
+    await pause(POLL_MS);
   }
 }
