@@ -1,6 +1,6 @@
 /**
  * Builds `dist`: the bundle of the program, its V8 code cache (`bin/load.js`), the library, the page
- * of `wn board`, and oclif's manifest.
+ * of `wn board`, the licences of the bundled packages, and oclif's manifest.
  */
 import { execFileSync } from 'node:child_process';
 import {
@@ -18,11 +18,12 @@ import { createRequire, isBuiltin } from 'node:module';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join, sep } from 'node:path';
 
-import { build, type BuildOptions, type Plugin } from 'esbuild';
+import { build, type BuildOptions, type Metafile, type Plugin } from 'esbuild';
 import ts from 'typescript';
 
 import { LIBRARY_PLUGINS, PACKAGE_PLUGINS } from './bundlePlugins.js';
 import { OUTPUT_OPTIONS, toLazyModule } from './lazyModule.js';
+import { licensesText } from './licenses.js';
 import { bundlePage } from './page.js';
 import { writeTable } from './table.js';
 
@@ -88,6 +89,7 @@ const BUNDLE_OPTIONS = {
   ...OUTPUT_OPTIONS,
   absWorkingDir: ROOT,
   bundle: true,
+  metafile: true,
   platform: 'node',
   format: 'cjs',
   external: EXTERNAL,
@@ -112,7 +114,7 @@ interface Module {
 }
 
 /** One module for each source file that the entry reaches, and for each package. The entry is first. */
-async function compileProgram(): Promise<readonly Module[]> {
+async function compileProgram(): Promise<{ modules: readonly Module[]; metafile: Metafile }> {
   /** Paths of source files and names of packages, each with its index in the bundle. */
   const indexes = new Map<string, number>();
   const specifiersByPackage = new Map<string, Set<string>>();
@@ -141,11 +143,13 @@ async function compileProgram(): Promise<readonly Module[]> {
     const source = readFileSync(join(ROOT, file), 'utf8');
     code.set(file, await toLazyModule(source, file, (specifier) => link(file, specifier)));
   }
-  for (const [name, text] of await bundlePackages(specifiersByPackage)) code.set(name, text);
-  return [...indexes.keys()].map((name) => ({
+  const { packages, metafile } = await bundlePackages(specifiersByPackage);
+  for (const [name, text] of packages) code.set(name, text);
+  const modules = [...indexes.keys()].map((name) => ({
     name: name.replaceAll(sep, '/'),
     code: code.get(name)!,
   }));
+  return { modules, metafile };
 }
 
 /** esbuild escapes other characters too, but not in tagged templates and regular expressions. */
@@ -178,7 +182,7 @@ function writeBundle(outdir: string, modules: readonly Module[], startup: readon
  */
 async function bundlePackages(
   specifiersByPackage: ReadonlyMap<string, ReadonlySet<string>>,
-): Promise<ReadonlyMap<string, string>> {
+): Promise<{ packages: ReadonlyMap<string, string>; metafile: Metafile }> {
   const entries: Plugin = {
     name: 'entries',
     setup(builder) {
@@ -195,23 +199,26 @@ async function bundlePackages(
     },
   };
   const names = [...specifiersByPackage.keys()];
-  const { outputFiles } = await build({
+  const { outputFiles, metafile } = await build({
     ...BUNDLE_OPTIONS,
     entryPoints: names.map((name, index) => ({ in: `entry:${name}`, out: String(index) })),
     outdir: DIST,
     write: false,
     plugins: [entries, ...PACKAGE_PLUGINS],
   });
-  return new Map(outputFiles.map(({ path, text }) => [names[parseInt(basename(path))]!, text]));
+  const packages = new Map(
+    outputFiles.map(({ path, text }) => [names[parseInt(basename(path))]!, text]),
+  );
+  return { packages, metafile };
 }
 
 /**
  * The library is an ordinary module, which any program can import (docs/reference/library.md). Its types are those
  * of one source file.
  */
-async function bundleLibrary(outdir: string): Promise<void> {
+async function bundleLibrary(outdir: string): Promise<Metafile> {
   const folder = join(ROOT, 'src/library');
-  await build({
+  const { metafile } = await build({
     ...BUNDLE_OPTIONS,
     entryPoints: [join(folder, 'openWorkspace.ts')],
     outfile: join(outdir, 'library.cjs'),
@@ -220,6 +227,7 @@ async function bundleLibrary(outdir: string): Promise<void> {
   const { outputText } = ts.transpileDeclaration(readFileSync(join(folder, 'api.ts'), 'utf8'), {});
   const types = `${outputText}export declare const openWorkspace: OpenWorkspace;\n`;
   writeFileSync(join(outdir, 'library.d.cts'), types);
+  return metafile;
 }
 
 /** Writes the bundle and its code cache. Runs the program to learn what belongs in each. */
@@ -276,7 +284,7 @@ function replaceDist(built: string): void {
 const startedMs = performance.now();
 const built = mkdtempSync(join(ROOT, 'node_modules/.wn-build-'));
 writeTable();
-const [modules] = await Promise.all([
+const [program, library, page, lookThread] = await Promise.all([
   compileProgram(),
   bundleLibrary(built),
   bundlePage(join(built, 'board')),
@@ -286,7 +294,9 @@ const [modules] = await Promise.all([
     outfile: join(built, 'lookthread.cjs'),
   }),
 ]);
-writeProgram(built, modules);
+const metafiles = [program.metafile, library, page, lookThread.metafile];
+writeFileSync(join(built, 'THIRD-PARTY-LICENSES.txt'), licensesText(ROOT, metafiles));
+writeProgram(built, program.modules);
 await writeManifest(built);
 replaceDist(built);
 const kib = Math.round(statSync(join(DIST, 'wn.cjs')).size / 1024);

@@ -2,12 +2,14 @@
 import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { build } from 'esbuild';
+import { build, type Metafile } from 'esbuild';
 
 const PAGE = join(import.meta.dirname, '../src/board/page');
 
-export async function bundlePage(outdir: string): Promise<void> {
-  await build({
+export async function bundlePage(outdir: string): Promise<Metafile> {
+  const { metafile } = await build({
+    absWorkingDir: join(import.meta.dirname, '..'),
+    metafile: true,
     entryPoints: { page: join(PAGE, 'main.tsx') },
     outdir,
     bundle: true,
@@ -23,4 +25,5 @@ export async function bundlePage(outdir: string): Promise<void> {
     logLevel: 'warning',
   });
   for (const name of ['index.html', 'icon.svg']) copyFileSync(join(PAGE, name), join(outdir, name));
+  return metafile;
 }

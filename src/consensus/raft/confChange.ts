@@ -60,10 +60,11 @@ export function changeConf(conf: ConfState, change: ConfChange): ChangedConf {
 
 /** Changes at most one voter, and any number of learners, without a joint configuration. */
 export function changeSimply(conf: ConfState, changes: readonly ConfChangeSingle[]): ChangedConf {
-  if (isJoint(conf)) throw invalid("can't apply simple config change in joint config");
+  if (isJoint(conf))
+    throw invalid('a simple change must wait until the joint configuration has ended');
   const changed = apply(conf, [], changes);
   if (difference(conf.voters, changed.conf.voters) > 1) {
-    throw invalid('more than one voter changed without entering joint config');
+    throw invalid('changing several voters at once needs a joint configuration');
   }
   return changed;
 }
@@ -73,14 +74,14 @@ export function enterJoint(
   changes: readonly ConfChangeSingle[],
   autoLeave: boolean,
 ): ChangedConf {
-  if (isJoint(conf)) throw invalid('config is already joint');
-  if (conf.voters.length === 0) throw invalid("can't make a zero-voter config joint");
+  if (isJoint(conf)) throw invalid('a joint configuration must end before the next begins');
+  if (conf.voters.length === 0) throw invalid('a joint configuration needs outgoing voters');
   const { conf: next, kept } = apply(conf, conf.voters, changes);
   return { conf: { ...next, autoLeave }, kept };
 }
 
 export function leaveJoint(conf: ConfState): ChangedConf {
-  if (!isJoint(conf)) throw invalid("can't leave a non-joint config");
+  if (!isJoint(conf)) throw invalid('there is no joint configuration to end');
   const next: ConfState = {
     voters: conf.voters,
     votersOutgoing: [],
@@ -137,7 +138,7 @@ function apply(
     else if (type === 'learner') (isOutgoing ? learnersNext : learners).add(id);
     else if (!isOutgoing) kept.delete(id);
   }
-  if (voters.size === 0) throw invalid('removed all voters');
+  if (voters.size === 0) throw invalid('the change would leave no voter');
   const next: ConfState = {
     voters: ascending(voters),
     votersOutgoing: ascending(outgoing),

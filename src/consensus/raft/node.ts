@@ -2,6 +2,10 @@
  * A member of a Raft group as a state machine: messages and ticks go in, `Ready` comes out. The
  * machine has no clock, disk or network. The same calls with the same `random` give the same
  * results.
+ *
+ * This folder is derived from etcd-io/raft (Copyright 2015 The etcd Authors, Apache-2.0; see NOTICE).
+ * It follows that library's design, state machine and names closely, so that the library's scripted
+ * test cases run against it (test/conform/raft).
  */
 import { assert } from '../../core/errors.js';
 import { createRaft } from './create.js';

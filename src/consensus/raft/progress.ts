@@ -13,7 +13,7 @@ import type { Index } from './types.js';
 export type ProgressState = 'probe' | 'replicate' | 'snapshot';
 
 export class Progress {
-  /** Last index where the member's log is known to match the leader's. */
+  /** The member has confirmed that it holds the leader's entries up to this index. */
   match: Index = 0;
   /** Next entry to send; those after `match` and before it are in flight. */
   next: Index;

@@ -245,7 +245,7 @@ export interface RaftConfig {
   readonly preVote?: boolean;
   readonly checkQuorum?: boolean;
   /**
-   * Makes a leader step down when it is no longer a voter. On by default; conformance cases may
+   * A leader that loses its vote in a change becomes a follower. On by default; conformance cases may
    * turn it off.
    */
   readonly stepDownOnRemoval?: boolean;

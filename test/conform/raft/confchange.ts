@@ -13,6 +13,18 @@ import { describeConf, describeProgress } from './describe.js';
 
 const TYPES = { v: 'voter', l: 'learner', r: 'remove', u: 'update' } as const;
 
+/** The words that etcd's cases expect for each of our refusals. */
+const EXPECTED: Readonly<Record<string, string>> = {
+  'a simple change must wait until the joint configuration has ended':
+    "can't apply simple config change in joint config",
+  'changing several voters at once needs a joint configuration':
+    'more than one voter changed without entering joint config',
+  'a joint configuration must end before the next begins': 'config is already joint',
+  'a joint configuration needs outgoing voters': "can't make a zero-voter config joint",
+  'there is no joint configuration to end': "can't leave a non-joint config",
+  'the change would leave no voter': 'removed all voters',
+};
+
 /** Parses text such as `v1 l2 r3 u4`. */
 export function parseChanges(text: string): readonly ConfChangeSingle[] {
   return text
@@ -35,7 +47,7 @@ export function confChangeRunner(): (directive: Directive) => string {
       const { conf, kept } = change(tracker, directive);
       tracker.switchTo(conf, kept, lastIndex);
     } catch (error) {
-      if (error instanceof WnError) return `${error.message}\n`;
+      if (error instanceof WnError) return `${EXPECTED[error.message] ?? error.message}\n`;
       throw error;
     }
     return `${describeConf(tracker.conf)}\n${describeProgress(tracker.progress)}`;
