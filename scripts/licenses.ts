@@ -27,6 +27,9 @@ function section(folder: string): string {
   };
   const files = readdirSync(folder).filter((file) => LICENSE_FILE.test(file));
   if (license === undefined) throw new Error(`the bundled package ${name} names no licence`);
-  const texts = files.length > 0 ? files.sort().map(read) : [`The package has no licence file. Its author is ${JSON.stringify(author)}.`];
+  const texts =
+    files.length > 0
+      ? files.sort().map(read)
+      : [`The package has no licence file. Its author is ${JSON.stringify(author)}.`];
   return `${[`${name} ${version} (${license})`, ...texts].join('\n\n')}\n`;
 }

@@ -79,6 +79,7 @@ function unknownCommand(table: CommandTable, first: string, second: string | und
     return new WnError('usage', message, { hint });
   }
   const names = [...table.ids, ...table.topics];
-  const hint = hintForWord(first) ?? guessHint(first, names, 'wn ', 'wn help lists the commands');
+  const hint =
+    hintForWord(first) ?? guessHint(first, names, 'wn ', 'wn help --all lists the commands');
   return new WnError('usage', `no command: ${first}`, { hint });
 }

@@ -1,7 +1,7 @@
 /** Shows help for all commands or for one. The manual comes from the same descriptions. */
 import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command.js';
 import type { CommandDescription } from '../cli/help/describe.js';
-import { commandHelp, overview, topicHelp } from '../cli/help/help.js';
+import { commandHelp, overview, shortOverview, topicHelp } from '../cli/help/help.js';
 import { readDescriptions } from '../cli/help/manifest.js';
 import { guessHint } from '../cli/suggest.js';
 
@@ -18,9 +18,15 @@ export default class Help extends WnCommand<typeof Help, HelpResult> {
     command: Args.string({ multiple: true, description: 'The command, as in wn help remote add.' }),
   };
   static override readonly flags = {
+    all: Flags.boolean({ description: 'List all commands, not only the everyday ones.' }),
     version: Flags.boolean({ description: 'Show the version instead.' }),
   };
-  static override readonly examples = ['wn help', 'wn help commit', 'wn help remote add'];
+  static override readonly examples = [
+    'wn help',
+    'wn help --all',
+    'wn help commit',
+    'wn help remote add',
+  ];
   static override readonly result = '{version, commands: [{id, summary, args, flags, …}], text}';
   static override readonly paged = true;
 
@@ -29,13 +35,17 @@ export default class Help extends WnCommand<typeof Help, HelpResult> {
     if (this.flags.version) return { version, commands: [], text: `wn ${version}\n` };
     const all = await readDescriptions(this.context.table);
     const words = this.args.command ?? [];
-    if (words.length === 0) return { version, commands: [], text: overview(all, version) };
+    if (words.length === 0) {
+      // Programs that read the JSON expect every command in its text.
+      const list = this.flags.all || this.context.json ? overview : shortOverview;
+      return { version, commands: [], text: list(all, version) };
+    }
     const id = words.join(' ');
     const command = all.find((candidate) => candidate.id === id);
     const below = all.filter((candidate) => candidate.id.startsWith(`${id} `));
     if (command === undefined && below.length === 0) {
       const names = all.map((candidate) => candidate.id);
-      const hint = guessHint(id, names, 'wn help ', 'wn help lists the commands');
+      const hint = guessHint(id, names, 'wn help ', 'wn help --all lists the commands');
       throw new WnError('usage', `no command: ${id}`, { hint });
     }
     const texts = command === undefined ? [] : [commandHelp(command)];

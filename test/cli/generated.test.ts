@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { completionScript, SHELLS, type Shell } from '../../src/cli/help/completion.js';
 import type { CommandDescription } from '../../src/cli/help/describe.js';
 import { describeAll } from '../../src/main/bundle.js';
-import { commandHelp, flagLabel, overview } from '../../src/cli/help/help.js';
+import { commandHelp, flagLabel, overview, shortOverview } from '../../src/cli/help/help.js';
 import { byPurpose } from '../../src/cli/purposes.js';
 import { removeFolder, tempFolder } from '../conform/tempdir.js';
 import { skip } from '../support/skip.js';
@@ -71,6 +71,12 @@ describe('help', () => {
     const visible = commands.filter(({ hidden }) => !hidden).map(({ id }) => id);
     assert.deepEqual(listed.toSorted(), visible.toSorted());
     assert.match(overview(commands, '1'), /\nFILES AND HISTORY\n {2}init .*\n {2}status .*\n/);
+  });
+
+  it('lists twenty everyday commands, and says how to see the others', () => {
+    const text = shortOverview(commands, '1');
+    assert.equal(commands.filter(({ id }) => text.includes(`\n  ${id}  `)).length, 20);
+    assert.match(text, /run wn help --all\.\n$/);
   });
 
   it('fits a terminal of 80 columns, but for examples and usage', () => {

@@ -61,7 +61,7 @@ const ALONE: readonly Row[] = [
   ['show a.md --at zzzz', 'log'],
   ['conflicts a.md --resolve mine', 'conflicts'],
   ['init', 'status'],
-  ['help none', 'help'],
+  ['help none', 'help --all'],
   ['remote remove none', 'remote list'],
   ['clone . ../copy'],
   ['sync', 'remote add NAME ADDRESS', 'again'],

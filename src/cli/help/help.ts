@@ -77,7 +77,20 @@ const FIRST_STEPS: readonly (readonly [command: string, text: string])[] = [
   ['wn sync', 'Exchange changes between the copies.'],
 ];
 
+/** The commands that `wn help` lists without `--all`. */
+const EVERYDAY = new Set([
+  ...['init', 'status', 'commit', 'log', 'diff', 'undo', 'restore', 'conflicts'],
+  ...['clone', 'sync', 'remote add', 'schedule', 'invite', 'join'],
+  ...['list', 'set', 'claim', 'release', 'board', 'backup'],
+]);
+
 /** The text of `wn` and `wn help`. */
+export function shortOverview(commands: readonly CommandDescription[], version: string): string {
+  const everyday = commands.filter(({ id }) => EVERYDAY.has(id));
+  return `${overview(everyday, version)}For all commands, run wn help --all.\n`;
+}
+
+/** The text of `wn help --all`. */
 export function overview(commands: readonly CommandDescription[], version: string): string {
   const groups = byPurpose(commands).map((group) => {
     const rows = group.commands.map(({ id, summary }): [string, string] => [id, summary]);
@@ -87,7 +100,7 @@ export function overview(commands: readonly CommandDescription[], version: strin
     `wn ${version} - keeps a folder of plain files in sync across machines`,
     section('USAGE', '  wn [-C DIR] COMMAND [arguments] [flags]'),
     section('FIRST STEPS', list(FIRST_STEPS, COMMAND_CHARS_MAX)),
-    ...groups,
+    ...groups.filter((group) => group !== ''),
     'For more about a command, run wn help COMMAND.\n',
   ].join('\n\n');
 }

@@ -157,6 +157,6 @@ describe('usage errors', () => {
     assert.match((await wn(['complation', 'bash'])).stderr, /hint: did you mean wn completion\?/);
     assert.match((await wn(['help', 'bacth'])).stderr, /hint: did you mean wn help batch\?/);
     assert.match((await wn(['completion', 'bash', '--jsn'])).stderr, /did you mean --json\?/);
-    assert.match((await wn(['qqqqqqqq'])).stderr, /hint: wn help lists the commands/);
+    assert.match((await wn(['qqqqqqqq'])).stderr, /hint: wn help --all lists the commands/);
   });
 });
