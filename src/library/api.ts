@@ -18,14 +18,14 @@ export interface Workspace {
   sync(remotes?: readonly string[]): Promise<SyncAnswer>;
   /** Makes this device the only owner of a task. Throws `conflict` if somebody else is. */
   claim(path: string, options?: ClaimRequest): Promise<Claim>;
-  /** Tells what happens to files, by whoever. Ends when `signal` is aborted. */
+  /** Yields each change to a file, whoever made it. Ends when `signal` is aborted. */
   watch(options?: WatchRequest): AsyncIterable<SeenChange>;
   /** Queues a command for the workers of the workspace. */
   submitJob(command: readonly string[]): Promise<JobAnswer>;
   /** Queues a script of the workspace, such as `release.js`, whose steps are recorded. */
   submitScript(path: string, input?: Readonly<Record<string, unknown>>): Promise<JobAnswer>;
   job(name: string): Promise<JobAnswer>;
-  /** Waits for what is under way, and lets go of the repository. */
+  /** Waits for running calls, and closes the repository. */
   close(): Promise<void>;
 }
 

@@ -108,16 +108,16 @@ class OpenedWorkspace implements api.Workspace {
   }
 
   async claim(path: string, { leaseMs = STRONG_LEASE_MS_DEFAULT } = {}): Promise<api.Claim> {
-    const terms = { leaseMs, timeoutMs: STRONG_TIMEOUT_MS };
+    const options = { leaseMs, timeoutMs: STRONG_TIMEOUT_MS };
     const ask = <Answer>(question: (group: ConsensusClient) => Promise<Answer>): Promise<Answer> =>
       this.#enqueue((repository) => question(new ConsensusClient(this.#context, repository)));
-    const claimed = await ask((group) => claimPath(group, group.repository.path(path), terms));
+    const claimed = await ask((group) => claimPath(group, group.repository.path(path), options));
     const { token } = claimed;
     const held = ({ until }: { readonly until: string }): api.Claim => ({
       path: claimed.path,
       token,
       until,
-      renew: async () => held(await ask((group) => renew(group, token, terms))),
+      renew: async () => held(await ask((group) => renew(group, token, options))),
       release: async () => void (await ask((group) => release(group, token, STRONG_TIMEOUT_MS))),
     });
     return held(claimed);

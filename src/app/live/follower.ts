@@ -4,7 +4,7 @@
  */
 import { WnError } from '../../core/errors.js';
 import { BackgroundTask } from '../../core/backgroundTask.js';
-import { backOffMs, sleep, type BackOff } from '../../core/retry.js';
+import { backOffMs, isWriteBlocked, sleep, type BackOff } from '../../core/retry.js';
 import type { Remote } from '../../repo/config/settings.js';
 import type { HaveEntry } from '../../repo/history/travel.js';
 import { runSync } from '../../sync/driver.js';
@@ -229,6 +229,8 @@ export class Follower {
     this.unreported = { sent: 0, received: 0 };
     for (const source of ['mail', 'connection']) this.problems.clear(source);
     const written = await this.updateFiles().catch(rethrowIfBug);
+    // Otherwise the files would stay out of date until the next change arrives.
+    if (isWriteBlocked(written)) this.live.files.schedule();
     await this.report(
       written instanceof WnError
         ? { ...counts, applied: 0, conflicts: 0, error: written.message }

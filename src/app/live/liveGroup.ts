@@ -14,11 +14,11 @@ const FILES_INTERVAL_MS = 2_000;
 /** Lets whoever asked for a decision act on it before the update of the files takes the lock. */
 const FILES_DELAY_MS = 20;
 
-/** Returns a client that all users of `live` can share. The caller closes `kept`. */
-export function openGroup(live: LiveWorkspace, kept?: PooledConnection): WorkerClient {
+/** Returns a client that all users of `live` can share. The caller closes `pool`. */
+export function openGroup(live: LiveWorkspace, pool?: PooledConnection): WorkerClient {
   return new WorkerClient(live.context, live.repository, {
     write: (work) => live.commit(work),
-    pool: kept,
+    pool,
   });
 }
 

@@ -3,7 +3,7 @@
  * and passes them on to its subscribers: `wn watch`, the board, a worker, connected remotes.
  *
  * All users share one replica through `read`, `write` and `commit`, and never wait for another
- * machine within these. The other files of this folder add what only some users need: `liveGroup.ts`
+ * machine within those calls. The other files of this folder add what only some users need: `liveGroup.ts`
  * the consensus group, `remoteSync.ts` and `follow.ts` the remotes, `saves.ts` automatic commits.
  */
 import { BackgroundTask, type BackgroundWork } from '../../core/backgroundTask.js';

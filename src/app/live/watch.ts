@@ -84,13 +84,13 @@ export async function watch(
     for await (const events of live.changes(select, { signal, since: start, maxWaitMs })) {
       const isOver = clock.monotonicMs() >= endMs;
       if (events.length > 0 && replica.strong.index > decided) {
-        // Whoever hears of a decision reads the file next.
+        // The user, or the command of `--exec`, reads the file next, so it must have the decision.
         decided = replica.strong.index;
         await refreshing.idle();
         await live.files.drain();
       }
       for (const event of events) if (!(await report(event))) return;
-      // One last fetch comes before the time-out.
+      // Fetches once more before the time-out, so that it can’t hide a task that a remote has.
       if (clock.monotonicMs() >= fetchMs || (isOver && fetchMs < Infinity)) {
         await fetchTasks(live, problems, warn);
         fetchMs = isOver ? Infinity : clock.monotonicMs() + FETCH_MS;

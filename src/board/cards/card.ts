@@ -23,7 +23,7 @@ import { schemaForReading } from '../../app/results/worknode.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import { summariseCard, cardClaim } from './cardSummary.js';
 import { asJson, formFields } from './fieldInfo.js';
-import type { Card, HistoryEntry, CardConflict, Json, ConflictSide } from './types.js';
+import type { Card, HistoryEntry, CardConflict, Json, CardConflictSide } from './types.js';
 
 const CHANGES_MAX = 50;
 
@@ -137,10 +137,10 @@ function toCardConflict(replica: Replica, found: Conflict): CardConflict {
 }
 
 function side(
-  keep: ConflictSide['keep'],
+  keep: CardConflictSide['keep'],
   value: unknown,
   by: Pick<LosingValue, 'by' | 'byName' | 'time'> | null,
-): ConflictSide {
+): CardConflictSide {
   return {
     keep,
     value: (value ?? null) as Json,

@@ -30,8 +30,8 @@ export async function editCard(session: BoardSession, id: string, edit: Edit): P
   const { repository, group, live } = session;
   if (await live.read(() => needsGroup(repository, id, edit))) {
     // Others can use this copy while the group decides.
-    const terms = { expect: [], token: undefined, timeoutMs: STRONG_TIMEOUT_MS };
-    await change(repository, id, edit, new StrongCommitter(group, terms));
+    const options = { expect: [], token: undefined, timeoutMs: STRONG_TIMEOUT_MS };
+    await change(repository, id, edit, new StrongCommitter(group, options));
   } else await live.commit(() => change(repository, id, edit, repository.own));
 }
 

@@ -141,10 +141,10 @@ export interface CardConflict {
   /** Such as `status`, `line 12` or `name`. */
   readonly about: string;
   /** Two sides. The first one shows now. */
-  readonly sides: readonly ConflictSide[];
+  readonly sides: readonly CardConflictSide[];
 }
 
-export interface ConflictSide {
+export interface CardConflictSide {
   /** Send it back to keep this side. */
   readonly keep: 'mine' | 'theirs';
   /** A field's value, a piece of text, a path, or `deleted`. Null for none. */
@@ -155,7 +155,7 @@ export interface ConflictSide {
 
 export interface Resolution {
   readonly key: string;
-  readonly keep: ConflictSide['keep'];
+  readonly keep: CardConflictSide['keep'];
 }
 
 // Work

@@ -36,10 +36,10 @@ export function jobLog({ replica }: Repository, name: string, from: number): Job
 export async function claimCard(group: ConsensusClient, id: string): Promise<void> {
   const { repository } = group;
   const { node, path } = cardEntry(repository, id);
-  const terms = { leaseMs: CARD_LEASE_MS, timeoutMs: STRONG_TIMEOUT_MS };
+  const options = { leaseMs: CARD_LEASE_MS, timeoutMs: STRONG_TIMEOUT_MS };
   const held = claimOn(repository.replica, node);
-  if (held?.owner === repository.replica.device) await renew(group, held.token, terms);
-  else await claimPath(group, path, terms);
+  if (held?.owner === repository.replica.device) await renew(group, held.token, options);
+  else await claimPath(group, path, options);
 }
 
 /** Throws `fenced` if this device has no claim on the card. */

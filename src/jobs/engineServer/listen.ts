@@ -48,10 +48,11 @@ export async function serveWorkers(
   const engine = new MeasuredEngine(pool, context.clock);
   const status =
     http === undefined ? null : await serveMetrics(context, engine, parseListenAddress(http));
-  const tell = (address: string): Promise<void> => ready(address, status?.place ?? null);
+  const report = (address: string): Promise<void> => ready(address, status?.place ?? null);
   try {
-    if (isSocketPath(listen)) await serveLocal(context, engine, resolve(context.cwd, listen), tell);
-    else await serveMembers(context, engine, listen, tell);
+    if (isSocketPath(listen))
+      await serveLocal(context, engine, resolve(context.cwd, listen), report);
+    else await serveMembers(context, engine, listen, report);
   } finally {
     await status?.close();
     await engine.close();
@@ -73,9 +74,9 @@ async function serveMetrics(
 }
 
 async function serveLocal(context: Context, engine: MeasuredEngine, path: string, ready: Ready) {
-  const tell = errorReporter(context);
+  const report = errorReporter(context);
   const stop = await context.network.listenLocal(path, (channel) => {
-    serveOne(context, engine, channel).catch(tell);
+    serveOne(context, engine, channel).catch(report);
   });
   await ready(path);
   await untilStopped(context);
@@ -98,17 +99,17 @@ async function serveMembers(
     const caps = device === null ? [] : authority.actingCaps(device, ports.clock.wallMs());
     return [...caps].some(({ cap }) => hasActs(cap.act, ACT.execute));
   };
-  const tell = errorReporter(context);
+  const report = errorReporter(context);
   const listener = await context.network.listen({
     place: parseListenAddress(listen),
     seed,
     serve: async (channel, from) => {
       if (await mayUse(channel.peer)) return serveOne(context, engine, channel);
-      tell(new WnError('denied', `${from} was turned away: it lacks the right execute`));
+      report(new WnError('denied', `${from} was turned away: it lacks the right execute`));
       await refuse(channel, 'the engine serves only devices with the right execute');
     },
-    failed: tell,
-    refused: (from, why) => tell(`${from} was turned away: ${why}`),
+    failed: report,
+    refused: (from, why) => report(`${from} was turned away: ${why}`),
   });
   const { workspace } = await readConfig(portsOf(context, repository.location).storage);
   await ready(

@@ -37,7 +37,7 @@ export interface ClaimedJob {
   readonly sinceWallMs: number;
 }
 
-/** What a job does: `commandRun.ts` or `scriptRun.ts`. */
+/** Runs the command (`commandRun.ts`) or the script (`scriptRun.ts`) of an attempt. */
 export interface JobRun {
   run(): Promise<void>;
   /** Makes `run` end within this time. */

@@ -30,7 +30,7 @@ export type ChangedNodes = ReadonlySet<NodeId> | 'all';
 
 export class JobQueue {
   private readonly jobs: JobList;
-  /** How far `jobs` was read. */
+  /** The position up to which `jobs` has the changes. */
   private position: Position | null = null;
   /** True if something may have changed since then. */
   private isStale = true;

@@ -26,7 +26,7 @@ import type { WorkerContext } from './workerContext.js';
 import { sendRequest } from './httpStep.js';
 import { badArgument, stringify, StepFailure, expectObject, expectText } from './stepArguments.js';
 
-/** Where steps are carried out. */
+/** The worker and the job for which a step runs. */
 export interface StepContext {
   readonly worker: WorkerContext;
   /** Environment variables of the job, for its commands. */

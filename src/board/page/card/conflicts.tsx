@@ -1,5 +1,5 @@
 /** Changes that exclude each other, with a button for each side. */
-import type { Card, CardConflict, Json, ConflictSide } from '../../api.js';
+import type { Card, CardConflict, Json, CardConflictSide } from '../../api.js';
 import { runAction } from '../data/actions.js';
 import { ago, useNow } from '../parts/time.js';
 import { showAuthor, showField, showValue } from '../data/format.js';
@@ -23,7 +23,7 @@ interface ChoiceProps {
 
 function Choice({ card, conflict, isLocked }: ChoiceProps) {
   const nowMs = useNow();
-  const choose = (keep: ConflictSide['keep']): void => {
+  const choose = (keep: CardConflictSide['keep']): void => {
     const resolution = { key: conflict.key, keep };
     void runAction(`cards/${card.id}/conflicts`, resolution, { cards: [card.id] });
   };
