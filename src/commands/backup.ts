@@ -1,9 +1,9 @@
 /** Writes everything in this copy to one file. */
-import { backUp, type BackedUp } from '../app/copies/backups.js';
+import { backUp, type BackupResult } from '../app/copies/backups.js';
 import { Args, WnCommand, type TextOutput } from '../cli/command.js';
 import { counted } from '../app/results/counted.js';
 
-export default class Backup extends WnCommand<typeof Backup, BackedUp> {
+export default class Backup extends WnCommand<typeof Backup, BackupResult> {
   static override readonly summary = 'Back up the workspace to one file';
   static override readonly purpose = 'care';
   static override readonly description =
@@ -22,11 +22,11 @@ export default class Backup extends WnCommand<typeof Backup, BackedUp> {
   static override readonly reports = true;
   static override readonly result = '{file, bytes, commits, missing}';
 
-  protected async execute(): Promise<BackedUp> {
+  protected async execute(): Promise<BackupResult> {
     return backUp(this.context, this.args.file);
   }
 
-  protected render({ file, bytes, commits, missing }: BackedUp, out: TextOutput): void {
+  protected render({ file, bytes, commits, missing }: BackupResult, out: TextOutput): void {
     out.line`${file}: ${counted(commits, 'commit')}, ${counted(bytes, 'byte')}`;
     if (missing === 0) return;
     out.line`${out.style.yellow('!')} ${counted(missing, 'chunk')} of files are missing here and in the backup: run wn pull, then back up again`;

@@ -1,9 +1,9 @@
 /** Rebuilds the index. */
 import { WnCommand, type TextOutput } from '../cli/command.js';
-import { rebuildIndex, type Reindexed } from '../app/copies/maintenance.js';
+import { rebuildIndex, type ReindexResult } from '../app/copies/maintenance.js';
 import { counted } from '../app/results/counted.js';
 
-export default class Reindex extends WnCommand<typeof Reindex, Reindexed> {
+export default class Reindex extends WnCommand<typeof Reindex, ReindexResult> {
   static override readonly summary = 'Rebuild the index from the logs';
   static override readonly purpose = 'care';
   static override readonly description =
@@ -13,11 +13,11 @@ export default class Reindex extends WnCommand<typeof Reindex, Reindexed> {
   static override readonly reports = true;
   static override readonly result = '{commits, viewHash}';
 
-  protected async execute(): Promise<Reindexed> {
+  protected async execute(): Promise<ReindexResult> {
     return rebuildIndex(this.context);
   }
 
-  protected render({ commits, viewHash }: Reindexed, out: TextOutput): void {
+  protected render({ commits, viewHash }: ReindexResult, out: TextOutput): void {
     out.line`${counted(commits, 'commit')} folded; view ${viewHash}`;
   }
 }

@@ -382,5 +382,3 @@ export const STORED_ABSENT_CHUNKS_MAX = 4_096;
 // Git repositories as storages
 /** Bytes of an answer that stay in memory. */
 export const SPOOL_MEMORY_BYTES_MAX = 16 * MIB;
-/** An export joins the commits of a longer history. */
-export const GIT_EXPORTED_COMMITS_MAX = 500;

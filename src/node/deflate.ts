@@ -21,7 +21,7 @@ export const nodeDeflate: Deflate = {
 };
 
 /**
- * The result of zlib's synchronous calls with `info`, which the types don't tell. `bytesWritten`
+ * The result of zlib's synchronous calls with `info`, which Node's types lack. `bytesWritten`
  * counts the input taken.
  */
 export interface Inflated {

@@ -8,7 +8,7 @@ export function isTerminal(fd: 0 | 1 | 2): boolean {
     const stat = fstatSync(fd);
     if (!stat.isCharacterDevice() || stat.rdev === statSync('/dev/null').rdev) return false;
   } catch {
-    // Closed by whoever started us (`>&-`); or there is no /dev/null, and tty must tell.
+    // Closed by whoever started us (`>&-`); or there is no /dev/null, so `node:tty` must decide.
     if (process.platform !== 'win32') return false;
   }
   return process.getBuiltinModule('node:tty').isatty(fd);

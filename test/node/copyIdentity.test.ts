@@ -2,7 +2,12 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
-import { bootId, isRenumbered, placeMark, pluggedIn } from '../../src/node/disk/copyIdentity.js';
+import {
+  bootId,
+  hasUnstableInode,
+  placeMark,
+  removableDiskSequence,
+} from '../../src/node/disk/copyIdentity.js';
 import { throws } from '../conform/expect.js';
 import { removeFolder, tempFolder } from '../conform/tempdir.js';
 
@@ -53,9 +58,9 @@ describe('place of a repository', () => {
   });
 
   it('tells folders on FAT by their birth, in hundredths of a second', () => {
-    assert.equal(isRenumbered({ birthtimeNs: 1_766_431_120_010_000_000n }), true);
-    assert.equal(isRenumbered({ birthtimeNs: 1_766_431_120_014_000_000n }), false);
-    assert.equal(isRenumbered({ birthtimeNs: 0n }), false, 'none is told');
+    assert.equal(hasUnstableInode({ birthtimeNs: 1_766_431_120_010_000_000n }), true);
+    assert.equal(hasUnstableInode({ birthtimeNs: 1_766_431_120_014_000_000n }), false);
+    assert.equal(hasUnstableInode({ birthtimeNs: 0n }), false, 'none is told');
   });
 
   it('knows how often a disk has been plugged in, and of one that is built in nothing', () => {
@@ -68,9 +73,9 @@ describe('place of a repository', () => {
       fs.symlinkSync(`../${bus}/block/sdb/sdb1`, `${folder}/of-${bus}/${number}`);
       return `${folder}/of-${bus}`;
     };
-    assert.equal(pluggedIn(root, sys('usb2')), '17');
-    assert.equal(pluggedIn(root, sys('ata1')), null);
-    assert.equal(pluggedIn(root, `${folder}/nothing`), null);
+    assert.equal(removableDiskSequence(root, sys('usb2')), '17');
+    assert.equal(removableDiskSequence(root, sys('ata1')), null);
+    assert.equal(removableDiskSequence(root, `${folder}/nothing`), null);
   });
 
   it('knows the boot', () => {

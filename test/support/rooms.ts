@@ -91,8 +91,8 @@ export const INTERFACES: Readonly<Record<string, string>> = {
   'jobs/worker': 'sandbox worker',
   node: 'clock deflate home openBrowser opensshKey readGit rng sshFields tty',
   'node/disk':
-    'copyIdentity diskClock durable entries faults fileModes keyValue lock namedCounters ' +
-    'paths readFile spool storage traits trustedRoot writtenLogs',
+    'copyIdentity durable entries faults keyValue lock namedCounters paths probes readFile ' +
+    'spool storage trustedRoot writtenLogs',
   'node/net':
     'connection engineMetrics framing listen localSocket mdns metrics proxy statusServer tcp ' +
     'tls webClient workerMetrics',

@@ -10,7 +10,7 @@ import { assert, WnError } from '../../core/errors.js';
 import { showId, type WorkspaceId } from '../../core/model/ids.js';
 import { SSH_LOGIN_MS } from '../../core/limits.js';
 import type { Storage } from '../../core/ports.js';
-import { keepsRights } from '../../node/disk/fileModes.js';
+import { keepsPermissions } from '../../node/disk/probes.js';
 import { adoptWorkspace } from '../../repo/birth.js';
 import { changedHere } from '../../repo/trustedCommands.js';
 import { isUnintroduced } from '../../repo/introduction.js';
@@ -25,7 +25,7 @@ import { beginAdoptingFiles } from '../../tree/commit/takeIn.js';
 import { askWorkspace } from '../../sync/askWorkspace.js';
 import { rememberStorage, type StorageMemory } from '../../sync/storage/memory.js';
 import { folderNameOf, showAddress } from '../remotes/connect/address.js';
-import { checkEmpty, holdsFiles, placeFor } from './create.js';
+import { checkEmpty, holdsFiles, prepareLocation } from './create.js';
 import type { Context } from '../workspace/context.js';
 import { checkServeCommand } from '../remotes/connect/dialSsh.js';
 import type { OpenedConnection } from '../remotes/exchangeContext.js';
@@ -36,7 +36,7 @@ import { futureCommitWarnings, waitingForTime } from '../results/clocks.js';
 import { adoptedFilesResult } from '../results/takenIn.js';
 import type { Stored } from './stored.js';
 import { quotedIfNeeded } from '../../core/text/shellWord.js';
-import { copyFor, renewMembership, type Joined, type Renewed } from './renewal.js';
+import { findExistingCopy, renewMembership, type Joined, type Renewed } from './renewal.js';
 import { deviceKey, noteHome, portsOf, repositoryOf } from '../workspace/repository.js';
 
 export interface AdoptOptions {
@@ -59,7 +59,7 @@ export async function joinWorkspace(
   const ticket = decodeTicket(ticketText, context.clock.wallMs());
   const { ws, name } = ticket;
   const folder = safeFolderName(name);
-  const copy = await copyFor(context, ticket, dir, folder);
+  const copy = await findExistingCopy(context, ticket, dir, folder);
   if (copy !== null) return renewMembership(context, copy, ticket);
   const address = via ?? ticket.addresses[0];
   if (address === undefined) {
@@ -67,18 +67,18 @@ export async function joinWorkspace(
       hint: 'nothing was changed; ask for one with an address: wn invite --via ADDRESS',
     });
   }
-  const origin = originAt(context, address, serveCommand);
-  const root = folderFor(context, dir, folder);
-  const stored = await storedAt(context, origin, ticket.seed, ws);
+  const origin = originRemote(context, address, serveCommand);
+  const root = targetFolder(context, dir, folder);
+  const stored = await storageKeysAt(context, origin, ticket.seed, ws);
   const key = await deviceKey(context, null);
   const caps = redeem(ticket, toHex(key.publicKey), context.clock.wallMs(), context.rng);
   const config = { workspace: ws, name, device: toHex(key.publicKey), remotes: [], settings: {} };
   const joining = { deviceName: key.name, caps };
-  return adoptFrom(context, root, { config, joining, ...stored }, origin);
+  return createCopyFrom(context, root, { config, joining, ...stored }, origin);
 }
 
 /** The keys for the files of a storage. Empty if the workspace is anywhere else. */
-async function storedAt(
+async function storageKeysAt(
   context: Context,
   origin: Remote,
   seed: Uint8Array,
@@ -86,7 +86,7 @@ async function storedAt(
 ): Promise<Partial<Stored>> {
   const { storage } = endpointOf(origin, context.cwd);
   if (storage === null) return {};
-  return (await import('./stored.js')).findStored(context, storage, seed, workspace);
+  return (await import('./stored.js')).findWorkspaceInStorage(context, storage, seed, workspace);
 }
 
 /** Makes another copy for this device. The copy writes to a log of its own. */
@@ -95,24 +95,24 @@ export async function cloneWorkspace(
   address: string,
   { dir, serveCommand }: AdoptOptions,
 ): Promise<Joined> {
-  const origin = originAt(context, address, serveCommand);
-  if (dir !== undefined) folderFor(context, dir, dir);
+  const origin = originRemote(context, address, serveCommand);
+  if (dir !== undefined) targetFolder(context, dir, dir);
   const key = await deviceKey(context, null);
   const device = toHex(key.publicKey);
-  const standing = await standingAt(context, origin, key.seed, device);
-  const { workspace, name, caps = [], opened = null, memory } = standing;
+  const source = await identifySource(context, origin, key.seed, device);
+  const { workspace, name, caps = [], opened = null, memory } = source;
   try {
-    const root = folderFor(context, dir, safeFolderName(name));
+    const root = targetFolder(context, dir, safeFolderName(name));
     const config = { workspace, name, device, remotes: [], settings: {} };
     const joining = { deviceName: key.name, caps };
-    const beginning = { config, joining, ...(memory !== undefined && { memory }) };
-    return await adoptFrom(context, root, beginning, origin, opened);
+    const initial = { config, joining, ...(memory !== undefined && { memory }) };
+    return await createCopyFrom(context, root, initial, origin, opened);
   } finally {
     await opened?.channel.close();
   }
 }
 
-export function originAt(
+export function originRemote(
   context: Context,
   address: string,
   serveCommand: string | undefined,
@@ -122,7 +122,7 @@ export function originAt(
 }
 
 /** Existing files join the workspace only if the user named their folder. */
-function folderFor(context: Context, dir: string | undefined, byDefault: string): string {
+function targetFolder(context: Context, dir: string | undefined, byDefault: string): string {
   const root = resolve(context.cwd, dir ?? byDefault);
   if (dir === undefined)
     checkEmpty(
@@ -133,7 +133,7 @@ function folderFor(context: Context, dir: string | undefined, byDefault: string)
   return root;
 }
 
-interface Standing extends Partial<Stored> {
+interface SourceWorkspace extends Partial<Stored> {
   readonly workspace: WorkspaceId;
   readonly name: string;
   /** Capabilities that this device received but hasn't committed yet, so no log carries them. */
@@ -142,18 +142,18 @@ interface Standing extends Partial<Stored> {
   readonly opened?: OpenedConnection;
 }
 
-/** Finds out which workspace is at an address. A remote machine tells only members. */
-async function standingAt(
+/** Finds out which workspace is at an address. A remote machine answers only members of that workspace. */
+async function identifySource(
   context: Context,
   origin: Remote,
   seed: Uint8Array,
   device: string,
-): Promise<Standing> {
+): Promise<SourceWorkspace> {
   const endpoint = endpointOf(origin, context.cwd);
   const { storage, folder, workspace } = endpoint;
   const name = folderNameOf(endpoint.address);
   if (storage !== null) {
-    return (await import('./stored.js')).findStored(context, storage, seed, null);
+    return (await import('./stored.js')).findWorkspaceInStorage(context, storage, seed, null);
   }
   if (workspace !== null) return { workspace, name };
   if (endpoint.device !== null) {
@@ -170,41 +170,42 @@ async function standingAt(
       },
     );
   }
-  if (folder === null) return { name, ...(await askOver(context, endpoint, device)) };
+  if (folder === null) return { name, ...(await identifyRemoteSource(context, endpoint, device)) };
   const from = repositoryAt(folder);
-  if (from !== null) return standingIn(portsOf(context, from).storage, device);
+  if (from !== null) return identifyLocalSource(portsOf(context, from).storage, device);
   throw new WnError('unreachable', `no wn repository at ${folder}`, {
     hint: 'nothing was changed',
   });
 }
 
-async function standingIn(storage: Storage, device: string): Promise<Standing> {
+async function identifyLocalSource(storage: Storage, device: string): Promise<SourceWorkspace> {
   const { workspace, name, device: owner } = await readConfig(storage);
   const joining = owner === device ? await readJoining(storage) : null;
   return { workspace, name, ...(joining !== null && { caps: joining.caps }) };
 }
 
-async function askOver(
+async function identifyRemoteSource(
   context: Context,
   endpoint: Endpoint,
   device: string,
 ): Promise<{ readonly workspace: WorkspaceId; readonly opened: OpenedConnection }> {
-  const line = await endpoint.open(context, null);
+  const connection = await endpoint.open(context, null);
   try {
     const ports = { clock: context.clock, rng: context.rng };
-    const asked = await askWorkspace(line.channel, device, ports, SSH_LOGIN_MS);
-    const { workspace, hello, channel } = asked;
-    const [fault, gone] = [() => line.fault(), () => line.gone()];
+    const response = await askWorkspace(connection.channel, device, ports, SSH_LOGIN_MS);
+    const { workspace, hello, channel } = response;
+    const [fault, gone] = [() => connection.fault(), () => connection.gone()];
     return { workspace, opened: { hello, channel, fault, gone } };
   } catch (error) {
-    throw (await line.fault()) ?? error;
+    throw (await connection.fault()) ?? error;
   }
 }
 
-const OPEN_DISK = 'that disk keeps no access rights: anybody who has it can read everything';
+const NO_PERMISSIONS_WARNING =
+  'that disk keeps no access rights: anybody who has it can read everything';
 
 /** The initial configuration and membership of a new copy. */
-export interface Beginning {
+export interface InitialState {
   readonly config: Config;
   readonly joining: Joining;
   /** What is known of the storage that the workspace comes from. */
@@ -214,25 +215,25 @@ export interface Beginning {
 }
 
 /** Makes a copy in a folder. Compares files that are there already, and writes the others. */
-export async function adoptFrom(
+export async function createCopyFrom(
   context: Context,
   root: string,
-  beginning: Beginning | ((location: Location) => Promise<Beginning>),
+  initial: InitialState | ((location: Location) => Promise<InitialState>),
   origin: Remote,
   opened: OpenedConnection | null = null,
 ): Promise<Joined> {
   const hasFiles = holdsFiles(root);
-  const location = await placeFor(context, root, hasFiles);
+  const location = await prepareLocation(context, root, hasFiles);
   let arrived = false;
   try {
     const ports = location.openPorts();
     await noteHome(context, ports);
     const { config, joining, confirm, memory } =
-      typeof beginning === 'function' ? await beginning(location) : beginning;
+      typeof initial === 'function' ? await initial(location) : initial;
     if (memory !== undefined) await rememberStorage(ports.storage, origin.name, memory);
-    const whole = changedHere(config, ports, (was) => ({ ...was, remotes: [origin] }));
+    const withOrigin = changedHere(config, ports, (was) => ({ ...was, remotes: [origin] }));
     if (hasFiles) await beginAdoptingFiles(ports.storage, joining.deviceName);
-    const replica = await adoptWorkspace(ports, whole, joining);
+    const replica = await adoptWorkspace(ports, withOrigin, joining);
     const repository = repositoryOf(context, location, replica);
     try {
       const { ends, takenIn, unwritten } = await exchange(context, repository, [origin], 'pull', {
@@ -240,7 +241,7 @@ export async function adoptFrom(
       });
       arrived = confirm === undefined && replica.authority.genesis() !== null;
       const [end] = ends;
-      assert(end !== undefined, 'an exchange with a remote that came to nothing');
+      assert(end !== undefined, `the exchange with ${origin.name} returned no result`);
       if (end.error !== null) throw end.error;
       await confirm?.();
       arrived = true;
@@ -248,7 +249,7 @@ export async function adoptFrom(
       if (isUnintroduced(replica)) await exchange(context, repository, [origin], 'sync');
       const { workspace, name } = config;
       const notes = [
-        ...(keepsRights(location.data) ? [] : [OPEN_DISK]),
+        ...(keepsPermissions(location.data) ? [] : [NO_PERMISSIONS_WARNING]),
         ...futureCommitWarnings(replica, waitingForTime(replica).early),
       ];
       return {
@@ -265,14 +266,14 @@ export async function adoptFrom(
       await repository.close();
     }
   } catch (error) {
-    if (arrived) throw goOn(error, root);
+    if (arrived) throw withResumeHint(error, root);
     location.discard();
     throw error;
   }
 }
 
 /** Keeps partly received data, since a large workspace takes long to fetch. */
-function goOn(error: unknown, root: string): unknown {
+function withResumeHint(error: unknown, root: string): unknown {
   if (!(error instanceof WnError)) return error;
   return new WnError(error.code, error.message, {
     hint: `what arrived is kept; go on with: wn -C ${quotedIfNeeded(root)} pull`,

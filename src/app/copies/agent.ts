@@ -4,7 +4,7 @@ import { redeem } from '../../caps/ticket.js';
 import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import { endpointOf } from '../remotes/endpoint.js';
-import { adoptFrom, originAt } from './adopt.js';
+import { createCopyFrom, originRemote } from './adopt.js';
 import type { Joined } from './renewal.js';
 import { checkEmpty } from './create.js';
 import type { Context } from '../workspace/context.js';
@@ -37,7 +37,7 @@ export async function cloneAs(
       hint: 'nothing was changed; is a variable not set? Give one: --as NAME',
     });
   }
-  const origin = originAt(context, address, undefined);
+  const origin = originRemote(context, address, undefined);
   const { folder } = endpointOf(origin, context.cwd);
   const from = folder === null ? null : repositoryAt(folder);
   if (from === null) {
@@ -55,7 +55,7 @@ export async function cloneAs(
     const terms = { act, path: home, expiresMs: forMs === undefined || forMs === 0 ? null : forMs };
     return makeTicket(repository, { ...terms, via: [from.root], name: null });
   });
-  return adoptFrom(
+  return createCopyFrom(
     context,
     root,
     async (location) => {

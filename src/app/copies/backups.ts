@@ -21,7 +21,7 @@ import {
 import { ReplicaStore } from '../../sync/replicaStore.js';
 import type { Refused } from '../../tree/paths/names.js';
 import { safeFolderName } from './adopt.js';
-import { checkEmpty, placeFor } from './create.js';
+import { checkEmpty, prepareLocation } from './create.js';
 import { writeWhole } from './bundles.js';
 import type { Context } from '../workspace/context.js';
 import {
@@ -35,7 +35,7 @@ import {
 /** Stops counting missing chunks here. */
 const MISSING_COUNTED_MAX = 10_000;
 
-export interface BackedUp {
+export interface BackupResult {
   readonly file: string;
   readonly bytes: number;
   readonly commits: number;
@@ -50,7 +50,7 @@ export interface BackedUp {
  * Writes a backup to the file `name`. Throws `usage` for a file inside the workspace, and
  * `disk_full` or another error if it can't write the file.
  */
-export async function backUp(context: Context, name: string): Promise<BackedUp> {
+export async function backUp(context: Context, name: string): Promise<BackupResult> {
   const { replica, location } = await openRepository(context);
   const file = resolve(context.cwd, name);
   if (!relative(location.root, file).startsWith('..')) {
@@ -97,19 +97,19 @@ export async function restoreBackup(
     const head = await checkBackup(createReadStream(file));
     const root = resolve(context.cwd, dir ?? safeFolderName(head.config.name));
     checkEmpty(root);
-    return await restoreAt(context, root, file, head);
+    return await restoreInto(context, root, file, head);
   } catch (error) {
     throw worldFault(error, file);
   }
 }
 
-async function restoreAt(
+async function restoreInto(
   context: Context,
   root: string,
   file: string,
   { config, joining }: BackupHead,
 ): Promise<Restored> {
-  const location = await placeFor(context, root, false);
+  const location = await prepareLocation(context, root, false);
   try {
     const { publicKey, name: deviceName } = await deviceKey(context, null);
     const device = toHex(publicKey);

@@ -39,10 +39,10 @@ export interface Made {
 /** Throws `exists` or `usage`. */
 export async function makeWorkspace(context: Context, options: InitOptions): Promise<Made> {
   const root = resolve(context.cwd, options.folder);
-  const location = await placeFor(context, root, options.here);
+  const location = await prepareLocation(context, root, options.here);
   try {
-    const recovery = recoveryFor(context, root, options);
-    const name = nameFor(options, root);
+    const recovery = prepareRecoveryKey(context, root, options);
+    const name = workspaceName(options, root);
     const key = await deviceKey(context, null);
     const ports = location.openPorts();
     await noteHome(context, ports);
@@ -67,7 +67,7 @@ export async function makeWorkspace(context: Context, options: InitOptions): Pro
 }
 
 /** Throws `usage` if the name is too long for a ticket. */
-function nameFor({ name }: InitOptions, root: string): string {
+function workspaceName({ name }: InitOptions, root: string): string {
   if (name === undefined) return basename(root) || 'workspace';
   if (name !== '' && utf8(name).byteLength <= NAME_BYTES_MAX) return name;
   throw new WnError('usage', `a workspace’s name has 1 to ${NAME_BYTES_MAX} bytes`, {
@@ -75,7 +75,7 @@ function nameFor({ name }: InitOptions, root: string): string {
   });
 }
 
-export interface NewPlace extends Location {
+export interface NewLocation extends Location {
   readonly openPorts: () => DiskPorts;
   /** Closes the ports' files, then removes the data and the folders that were made for it. */
   readonly discard: () => void;
@@ -85,7 +85,11 @@ export interface NewPlace extends Location {
  * Makes the folder and its data folder. In a Git work tree, the data folder is inside the Git
  * folder.
  */
-export async function placeFor(context: Context, root: string, here: boolean): Promise<NewPlace> {
+export async function prepareLocation(
+  context: Context,
+  root: string,
+  here: boolean,
+): Promise<NewLocation> {
   if (repositoryAt(root) !== null) {
     throw new WnError('exists', `${root} is a wn workspace already`, {
       hint: 'nothing was changed; see: wn status',
@@ -111,7 +115,7 @@ export async function placeFor(context: Context, root: string, here: boolean): P
   };
   try {
     if (there !== null) rmSync(there.data, { recursive: true, force: true });
-    const data = await dataFor(root, git);
+    const data = await chooseDataFolder(root, git);
     let ports: DiskPorts | undefined;
     const openPorts = (): DiskPorts => (ports ??= portsOf(context, { root, data }));
     const discard = (): void => {
@@ -149,7 +153,7 @@ function makeRoot(root: string): readonly string[] {
   }
 }
 
-async function dataFor(root: string, git: string | null): Promise<string> {
+async function chooseDataFolder(root: string, git: string | null): Promise<string> {
   if (git === null) {
     const data = join(root, '.wn');
     await createRoot(data);
@@ -173,7 +177,11 @@ interface NewRecovery {
  * On a terminal, a new workspace gets a recovery key unless the user declines. Elsewhere it gets
  * one only if the user names a file for it.
  */
-function recoveryFor(context: Context, root: string, options: InitOptions): NewRecovery | null {
+function prepareRecoveryKey(
+  context: Context,
+  root: string,
+  options: InitOptions,
+): NewRecovery | null {
   if (options.noRecoveryKey || (options.recoveryKey === undefined && !context.interactive))
     return null;
   const file =

@@ -2,7 +2,6 @@
 import { resolve } from 'node:path';
 import { hlcMs, type Hlc } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
-import { GIT_EXPORTED_COMMITS_MAX } from '../../core/limits.js';
 import { beyond, frontierAt } from '../../repo/history/frontier.js';
 import { differingNodes, pastAt, touches, type Past } from '../../repo/past.js';
 import type { Replica } from '../../repo/replica.js';
@@ -18,14 +17,17 @@ import type { Repository } from '../workspace/repository.js';
 import { checkEmpty } from './create.js';
 import { runGit } from './runGit.js';
 
-export interface ExportedToGit {
+/** An joins the commits of a longer history. */
+const GIT_EXPORTED_COMMITS_MAX = 500;
+
+export interface GitExportResult {
   readonly folder: string;
   /** Commits that changed files. */
   readonly commits: number;
 }
 
 /** A commit of the workspace, and what a Git commit says of it. */
-interface Step {
+interface ExportStep {
   readonly time: Hlc;
   readonly strong: StrongCommit | null;
   readonly author: string;
@@ -40,7 +42,7 @@ export async function exportGit(
   { replica }: Repository,
   name: string,
   progress: Progress,
-): Promise<ExportedToGit> {
+): Promise<GitExportResult> {
   const folder = resolve(cwd, name);
   checkEmpty(folder);
   const counted = { commits: 0 };
@@ -59,8 +61,8 @@ async function* commitsFor(
   counted: { commits: number },
   progress: Progress,
 ): AsyncGenerator<string | Uint8Array> {
-  const steps = gathered(await stepsOf(replica));
-  const files = new Map<string, Known>();
+  const steps = squashToLimit(await listSteps(replica));
+  const files = new Map<string, ExportedFile>();
   let before: Past | null = null;
   for (const [index, step] of steps.entries()) {
     progress(index, steps.length);
@@ -82,8 +84,8 @@ async function* commitsFor(
   }
 }
 
-/** Each past state costs time that grows with the history after it, so there are not too many. */
-function gathered(steps: readonly Step[]): readonly Step[] {
+/** Squashes neighbours in a long history, because each past state costs time that grows with the history. */
+function squashToLimit(steps: readonly ExportStep[]): readonly ExportStep[] {
   const size = Math.ceil(steps.length / GIT_EXPORTED_COMMITS_MAX);
   if (size <= 1) return steps;
   return Array.from({ length: Math.ceil(steps.length / size) }, (_, index) => {
@@ -93,10 +95,10 @@ function gathered(steps: readonly Step[]): readonly Step[] {
   });
 }
 
-async function stepsOf(replica: Replica): Promise<readonly Step[]> {
+async function listSteps(replica: Replica): Promise<readonly ExportStep[]> {
   const messages = new StrongMessages(replica, await loadStrongCommits(replica));
   const { items } = timeline(replica, messages, { limit: 0 });
-  const steps = items.flatMap((listed): Step[] => {
+  const steps = items.flatMap((listed): ExportStep[] => {
     if ('at' in listed) {
       const { device, deviceName } = deviceShown(replica, listed.author);
       const message = messages.of(listed) ?? '';
@@ -115,17 +117,17 @@ async function stepsOf(replica: Replica): Promise<readonly Step[]> {
 }
 
 /** A file at a path: the worknode, and what Git would see of it. */
-interface Known {
+interface ExportedFile {
   readonly node: NodeId;
   readonly content: string;
 }
 
-/** `files`: those before, by path, which this brings up to date. */
+/** `files` holds the files of `before` by path. This function updates it to `now`. */
 function changesBetween(
   replica: Replica,
   before: Past | null,
   now: Past,
-  files: Map<string, Known>,
+  files: Map<string, ExportedFile>,
 ): readonly (readonly (string | Uint8Array)[])[] {
   const touched = before === null ? null : differingNodes(replica, before, now);
   const written = (entry: Entry): readonly (readonly (string | Uint8Array)[])[] => {

@@ -18,7 +18,7 @@ import { checkEmpty, makeWorkspace } from './create.js';
 import { GitCheckout } from './gitCheckout.js';
 import { openWithGit } from './gitSource.js';
 
-export interface ImportedFromGit {
+export interface GitImportResult {
   readonly path: string;
   readonly commits: number;
   /** Files of the last Git commit that aren't in the workspace, with the reasons. */
@@ -42,7 +42,7 @@ export async function importGit(
   context: Context,
   { from, folder }: ImportOptions,
   progress: (done: number, total: number) => void,
-): Promise<ImportedFromGit> {
+): Promise<GitImportResult> {
   const { cwd, env } = context;
   const root = resolve(cwd, folder);
   checkEmpty(root);

@@ -13,16 +13,16 @@ import { findRepository, type Location } from '../workspace/location.js';
 import { openRepository, portsOf } from '../workspace/repository.js';
 import { checkLedger } from '../workspace/ledger.js';
 import { adoptedFilesResult, type AdoptedFilesResult } from '../results/takenIn.js';
-import { mendFromRemotes, sweepMending, type Mending } from './repair.js';
+import { repairFromRemotes, removeAbandonedRepair, type RepairResult } from './repair.js';
 
-export interface Checked extends Mending {
+export interface Checked extends RepairResult {
   readonly ok: boolean;
   readonly logs: number;
   readonly commits: number;
   readonly viewHash: string;
   readonly frontier: readonly string[];
   readonly problems: readonly LogProblem[];
-  /** The files here compared with the workspace's, if their record was made anew. */
+  /** Present if the record of the folder was rebuilt: how its files differ from the workspace. */
   readonly folder?: AdoptedFilesResult;
 }
 
@@ -34,21 +34,21 @@ export async function checkRepository(
   const location = findRepository(context.cwd, context.env);
   const first = await check(context, location, options.full, progress);
   if (first.ok || !options.repair) return { ...first, mended: [], failed: [] };
-  const damaged = await openTolerant(context, location);
-  const mending = await mendFromRemotes(context, location, damaged, first.problems).finally(() =>
+  const damaged = await openDespiteDamage(context, location);
+  const repair = await repairFromRemotes(context, location, damaged, first.problems).finally(() =>
     damaged.close(),
   );
   let left = first;
-  if (mending.mended.length > 0) {
+  if (repair.mended.length > 0) {
     await (await reindexAt(context, location)).close();
     left = await check(context, location, options.full, progress);
   }
-  if (left.ok || !left.problems.every(isTreeProblem)) return { ...left, ...mending };
-  // A new index takes every file for changed, so that missing ones are written again.
+  if (left.ok || !left.problems.every(isTreeProblem)) return { ...left, ...repair };
+  // With a new index every file counts as changed, so missing files are written again.
   await (await reindexAt(context, location)).close();
   const folder = await renewTreeRecord(context);
-  const mended = [...mending.mended, ...left.problems.map(({ file }) => file)];
-  return { ...left, ...mending, ok: true, problems: [], mended, ...(folder && { folder }) };
+  const mended = [...repair.mended, ...left.problems.map(({ file }) => file)];
+  return { ...left, ...repair, ok: true, problems: [], mended, ...(folder && { folder }) };
 }
 
 async function check(
@@ -56,8 +56,8 @@ async function check(
   location: Location,
   full: boolean,
   progress: (commits: number) => void,
-): Promise<Omit<Checked, keyof Mending>> {
-  const replica = await openTolerant(context, location);
+): Promise<Omit<Checked, keyof RepairResult>> {
+  const replica = await openDespiteDamage(context, location);
   try {
     const result = await fsck(replica, { full, progress });
     const problems = [
@@ -90,8 +90,8 @@ async function strongProblems(
 }
 
 /** Opens a repository even if its logs are damaged, so that the check can report the damage. */
-async function openTolerant(context: Context, location: Location): Promise<Replica> {
-  const ports = await freePorts(context, location);
+async function openDespiteDamage(context: Context, location: Location): Promise<Replica> {
+  const ports = await unlockedPorts(context, location);
   try {
     return await Replica.open(ports, context.lockTimeoutMs);
   } catch (error) {
@@ -100,12 +100,12 @@ async function openTolerant(context: Context, location: Location): Promise<Repli
   }
 }
 
-export interface Reindexed {
+export interface ReindexResult {
   readonly commits: number;
   readonly viewHash: string;
 }
 
-export async function rebuildIndex(context: Context): Promise<Reindexed> {
+export async function rebuildIndex(context: Context): Promise<ReindexResult> {
   const replica = await reindexAt(context, findRepository(context.cwd, context.env));
   try {
     return { commits: replica.history.commitCount(), viewHash: replica.view.hash() };
@@ -115,11 +115,11 @@ export async function rebuildIndex(context: Context): Promise<Reindexed> {
 }
 
 async function reindexAt(context: Context, location: Location): Promise<Replica> {
-  return Replica.reindex(await freePorts(context, location), context.lockTimeoutMs);
+  return Replica.reindex(await unlockedPorts(context, location), context.lockTimeoutMs);
 }
 
 /** In a batch, an earlier line may have left the repository open and locked. */
-async function freePorts(context: Context, location: Location): Promise<ReplicaPorts> {
+async function unlockedPorts(context: Context, location: Location): Promise<ReplicaPorts> {
   await closeSession(context);
   const ports = portsOf(context, location);
   await checkFormat(ports.storage);
@@ -132,12 +132,12 @@ const SEAL_BYTES_MIN = 16 * 1024;
 export async function packRepository(context: Context): Promise<CompactionResult> {
   const repository = await openRepository(context);
   const { replica, work } = repository;
-  await sweepMending(repository);
+  await removeAbandonedRepair(repository);
   await work.compact();
   return gc(replica, SEAL_BYTES_MIN, SAVED_KEPT_MS);
 }
 
-/** No remote has this record, but the files and the workspace are enough to make it anew. */
+/** No remote has this record, but the files and the workspace are enough to rebuild it. */
 const TREE_DAMAGED = 'the record of the working directory is damaged';
 
 const isTreeProblem = ({ what }: LogProblem): boolean => what === TREE_DAMAGED;

@@ -11,10 +11,10 @@ import { showDevice, showId } from '../../core/model/ids.js';
 import type { Context } from '../workspace/context.js';
 import { findRepository } from '../workspace/location.js';
 import { deviceKey, workingIn } from '../workspace/repository.js';
-import { takeOn } from './renewal.js';
+import { commitCapabilities } from './renewal.js';
 import { readRecoveryKey } from '../workspace/recoveryKey.js';
 
-export interface Regained {
+export interface RecoveryResult {
   readonly workspace: string;
   readonly device: string;
   /** The device's name in this workspace. */
@@ -26,7 +26,7 @@ export interface Regained {
 /**
  * Works offline. Throws `denied` for another workspace's key, `exists` for another device's copy.
  */
-export async function regainRights(context: Context, file: string): Promise<Regained> {
+export async function regainRights(context: Context, file: string): Promise<RecoveryResult> {
   const location = findRepository(context.cwd, context.env);
   const device = await deviceKey(context, location);
   return workingIn(context, location, async (repository) => {
@@ -47,7 +47,11 @@ export async function regainRights(context: Context, file: string): Promise<Rega
       const { home } = root.cap;
       const terms = { aud, home, act: ALL_ACTS, nbf: null, exp: null, fields: null };
       const caps = [delegate(root, terms, key, replica.ports.rng)];
-      await takeOn(repository, { deviceName: device.name, caps }, context.lockTimeoutMs);
+      await commitCapabilities(
+        repository,
+        { deviceName: device.name, caps },
+        context.lockTimeoutMs,
+      );
     }
     const name = replica.authority.deviceOf(aud).name ?? device.name;
     return { workspace: showId(replica.ws), device: showDevice(aud), name, regained };

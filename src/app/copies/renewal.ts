@@ -57,7 +57,7 @@ export interface Renewed extends Joined, Right {
  * Finds an existing copy of the ticket's workspace: in `dir`, or without `dir` around the current
  * folder. Throws `exists` if another workspace is there.
  */
-export async function copyFor(
+export async function findExistingCopy(
   context: Context,
   { ws }: Ticket,
   dir: string | undefined,
@@ -100,7 +100,7 @@ export async function renewMembership(
     const { replica } = repository;
     if (replica.device !== device) throw copiedWithData(location);
     const caps = redeem(ticket, device, context.clock.wallMs(), context.rng);
-    await takeOn(repository, { deviceName: key.name, caps }, context.lockTimeoutMs);
+    await commitCapabilities(repository, { deviceName: key.name, caps }, context.lockTimeoutMs);
     const given = caps.at(-1);
     assert(given !== undefined, 'a ticket that gives nothing');
     const acting = [...replica.authority.actingCaps(device, context.clock.wallMs())];
@@ -128,7 +128,7 @@ function showRight({ view, root }: Replica, { cap }: SignedCap): Right {
 }
 
 /** Commits capabilities that this copy's device received. From then on it acts under them. */
-export async function takeOn(
+export async function commitCapabilities(
   { replica, signer }: Repository,
   taken: Joining,
   lockTimeoutMs: number,

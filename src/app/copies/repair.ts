@@ -26,7 +26,7 @@ import {
   type Repository,
 } from '../workspace/repository.js';
 
-export interface Mending {
+export interface RepairResult {
   /** Repaired files in the repository's data. */
   readonly mended: readonly string[];
   /** Remotes that couldn't help. */
@@ -37,20 +37,20 @@ export interface Mending {
  * Asks each remote in turn for the records that are still damaged. The caller must rebuild the
  * index afterwards.
  */
-export async function mendFromRemotes(
+export async function repairFromRemotes(
   context: Context,
   location: Location,
   replica: Replica,
   problems: readonly LogProblem[],
-): Promise<Mending> {
+): Promise<RepairResult> {
   const mended = new Set<string>();
-  const failed: Mending['failed'][number][] = [];
+  const failed: RepairResult['failed'][number][] = [];
   const damaged = { location, replica };
   for (const remote of replica.config.remotes) {
-    const left = problems.filter((each) => isRepairable(each) && !mended.has(each.file));
-    if (left.length === 0) break;
+    const remaining = problems.filter((each) => isRepairable(each) && !mended.has(each.file));
+    if (remaining.length === 0) break;
     try {
-      const repair = (peer: Replica) => repairFrom(replica, peer, left);
+      const repair = (peer: Replica) => repairFrom(replica, peer, remaining);
       const files = await withPeer(context, damaged, remote, repair);
       for (const file of files) mended.add(file);
       if (files.length === 0)
@@ -87,25 +87,25 @@ async function withPeer<T>(
       },
     );
   }
-  if (folder === null) return withCopy(context, damaged, remote, work);
-  const there = repositoryAt(folder);
-  if (there === null) {
+  if (folder === null) return withTemporaryCopy(context, damaged, remote, work);
+  const peerLocation = repositoryAt(folder);
+  if (peerLocation === null) {
     throw new WnError('unreachable', `no wn repository at ${folder}`, {
       hint: 'is the disk there?',
     });
   }
-  return workingIn(context, there, ({ replica }) => work(replica));
+  return workingIn(context, peerLocation, ({ replica }) => work(replica));
 }
 
 const LOCK = 'mending.lock';
-const folderOf = ({ data }: Location): string => join(data, 'mending');
+const temporaryFolder = ({ data }: Location): string => join(data, 'mending');
 
 /**
  * Removes the temporary copy of a repair that was killed. It can be as large as the whole
  * workspace.
  */
-export async function sweepMending({ location, replica }: Damaged): Promise<void> {
-  const folder = folderOf(location);
+export async function removeAbandonedRepair({ location, replica }: Damaged): Promise<void> {
+  const folder = temporaryFolder(location);
   if (!existsSync(folder)) return;
   const release = await replica.ports.storage.lock(LOCK);
   if (release === null) return;
@@ -113,7 +113,7 @@ export async function sweepMending({ location, replica }: Damaged): Promise<void
   release();
 }
 
-async function withCopy<T>(
+async function withTemporaryCopy<T>(
   context: Context,
   { location, replica }: Damaged,
   remote: Remote,
@@ -125,7 +125,7 @@ async function withCopy<T>(
       hint: 'wait until it ends',
     });
   }
-  const folder = folderOf(location);
+  const folder = temporaryFolder(location);
   const remove = (): void => {
     rmSync(folder, { recursive: true, force: true });
   };
@@ -149,17 +149,17 @@ async function emptyCopy(
   { config, author }: Replica,
   folder: string,
 ): Promise<Repository> {
-  const place = { root: folder, data: folder };
-  const ports = portsOf(context, place);
+  const temporary = { root: folder, data: folder };
+  const ports = portsOf(context, temporary);
   const { name: deviceName } = await deviceKey(context, location);
   const same = changedHere({ ...config, remotes: [], settings: {} }, ports, () => config);
   const joining = author.given ?? { deviceName, caps: [] };
-  return repositoryOf(context, place, await adoptWorkspace(ports, same, joining));
+  return repositoryOf(context, temporary, await adoptWorkspace(ports, same, joining));
 }
 
 /** Fetches commits and content. Writes no files, since only `Repository.work` does that. */
-async function fetchAll(context: Context, here: Repository, remote: Remote): Promise<void> {
-  const endpoint = endpointOf(remote, here.location.root);
-  const { error } = await runSession(new ExchangeContext(context, here), endpoint, 'pull');
+async function fetchAll(context: Context, copy: Repository, remote: Remote): Promise<void> {
+  const endpoint = endpointOf(remote, copy.location.root);
+  const { error } = await runSession(new ExchangeContext(context, copy), endpoint, 'pull');
   if (error !== null) throw error;
 }

@@ -15,7 +15,7 @@ export interface Stored {
 }
 
 /** `workspace` is null if it isn't known yet. Throws `denied` without a key, `usage` for several. */
-export async function findStored(
+export async function findWorkspaceInStorage(
   context: Context,
   address: StorageAddress,
   seed: Uint8Array,

@@ -5,7 +5,7 @@
 import { WnError } from '../../core/errors.js';
 import { quotedIfNeeded } from '../../core/text/shellWord.js';
 import { CLOCK_AHEAD_MAX_MS } from '../../core/limits.js';
-import { diskTimeMs } from '../../node/disk/diskClock.js';
+import { diskTimeMs } from '../../node/disk/probes.js';
 import { settleDue } from '../../repo/runs.js';
 import { settingOf } from '../../repo/config/setting.js';
 import type { Remote } from '../../repo/config/settings.js';

@@ -1,9 +1,9 @@
 /** Writes the files with their history to a new Git repository. */
-import { exportGit, type ExportedToGit } from '../../app/copies/exportGit.js';
+import { exportGit, type GitExportResult } from '../../app/copies/exportGit.js';
 import { counted } from '../../app/results/counted.js';
 import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
 
-export default class ExportGit extends WnCommand<typeof ExportGit, ExportedToGit> {
+export default class ExportGit extends WnCommand<typeof ExportGit, GitExportResult> {
   static override readonly purpose = 'files';
   static override readonly summary = 'Write the history to a new Git repository';
   static override readonly description =
@@ -18,7 +18,7 @@ export default class ExportGit extends WnCommand<typeof ExportGit, ExportedToGit
   static override readonly reports = true;
   static override readonly result = '{folder, commits}';
 
-  protected async execute(): Promise<ExportedToGit> {
+  protected async execute(): Promise<GitExportResult> {
     const repository = await this.repository();
     await repository.flush();
     return this.progress('exporting', (update) =>
@@ -26,7 +26,7 @@ export default class ExportGit extends WnCommand<typeof ExportGit, ExportedToGit
     );
   }
 
-  protected render({ folder, commits }: ExportedToGit, out: TextOutput): void {
+  protected render({ folder, commits }: GitExportResult, out: TextOutput): void {
     out.line`${folder}: ${counted(commits, 'commit')}`;
   }
 }

@@ -1,10 +1,10 @@
 /** Makes a workspace of a Git repository's files and their history. */
 import { basename, resolve } from 'node:path';
 import { counted } from '../../app/results/counted.js';
-import { importGit, type ImportedFromGit } from '../../app/copies/importGit.js';
+import { importGit, type GitImportResult } from '../../app/copies/importGit.js';
 import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
 
-export default class ImportGit extends WnCommand<typeof ImportGit, ImportedFromGit> {
+export default class ImportGit extends WnCommand<typeof ImportGit, GitImportResult> {
   static override readonly purpose = 'files';
   static override readonly summary = 'Make a workspace of a Git repository';
   static override readonly description =
@@ -28,14 +28,14 @@ export default class ImportGit extends WnCommand<typeof ImportGit, ImportedFromG
   static override readonly reports = true;
   static override readonly result = '{path, commits, refused: [{path, why}], recoveryKey}';
 
-  protected async execute(): Promise<ImportedFromGit> {
+  protected async execute(): Promise<GitImportResult> {
     const { repository: from, dir } = this.args;
     const named = basename(resolve(this.context.cwd, from)).replace(/\.git$/, '');
     const options = { from, folder: dir ?? named };
     return this.progress('importing', (update) => importGit(this.context, options, update));
   }
 
-  protected render(result: ImportedFromGit, out: TextOutput): void {
+  protected render(result: GitImportResult, out: TextOutput): void {
     const { path, commits, refused, recoveryKey } = result;
     out.line`${path}: ${counted(commits, 'commit')}`;
     if (recoveryKey !== null) out.line`recovery key: ${recoveryKey} (keep it somewhere else)`;

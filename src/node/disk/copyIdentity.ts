@@ -18,21 +18,21 @@ const COMMAND_TIMEOUT_MS = 2_000;
 /**
  * 32 hex digits over machine id, inode and birth time of `root`, or the first two if the file
  * system keeps no birth time. The machine id itself isn't shown, as machine-id(5) asks. Linux
- * numbers the files of a FAT disk anew at each mount. So there, the name of the folder above
+ * renumbers the files of a FAT disk at each mount. So there, the name of the folder above
  * replaces the inode.
  */
 export function placeMark(root: string): string {
   const stat = atPath(root, () => fs.lstatSync(root, { bigint: true }));
-  const folder = isRenumbered(stat) ? basename(dirname(resolve(root))) : stat.ino;
-  return markOf(`wn/place/1\0${machineId()}\0${folder}\0${stat.birthtimeNs}`);
+  const folder = hasUnstableInode(stat) ? basename(dirname(resolve(root))) : stat.ino;
+  return hashMark(`wn/place/1\0${machineId()}\0${folder}\0${stat.birthtimeNs}`);
 }
 
-function markOf(text: string): string {
+function hashMark(text: string): string {
   return createHash('sha256').update(text).digest('hex').slice(0, MARK_HEX_CHARS);
 }
 
 /** Null on systems without that file. */
-function firstLineOf(file: string): string | null {
+function readFirstLine(file: string): string | null {
   const line = readText(file)?.split('\n', 1)[0]?.trim() ?? '';
   return line === '' || line === 'uninitialized' ? null : line;
 }
@@ -44,14 +44,14 @@ function firstLineOf(file: string): string | null {
 export function inodeMark(path: string): string | null {
   const stat = fs.lstatSync(path, { bigint: true, throwIfNoEntry: false });
   if (stat === undefined) return null;
-  const inode = isRenumbered(stat) ? basename(path) : stat.ino;
-  return markOf(`wn/inode/1\0${inode}\0${stat.birthtimeNs}`);
+  const inode = hasUnstableInode(stat) ? basename(path) : stat.ino;
+  return hashMark(`wn/inode/1\0${inode}\0${stat.birthtimeNs}`);
 }
 
 /** FAT and exFAT round birth times to 10 ms. If there are none, only the inode is left. */
 const FAT_TICK_NS = 10_000_000n;
 
-export function isRenumbered({ birthtimeNs }: Pick<fs.BigIntStats, 'birthtimeNs'>): boolean {
+export function hasUnstableInode({ birthtimeNs }: Pick<fs.BigIntStats, 'birthtimeNs'>): boolean {
   return process.platform === 'linux' && birthtimeNs > 0n && birthtimeNs % FAT_TICK_NS === 0n;
 }
 
@@ -61,15 +61,15 @@ export function isRenumbered({ birthtimeNs }: Pick<fs.BigIntStats, 'birthtimeNs'
  * power.
  */
 export function bootId(folder?: string): string {
-  const plugged = folder === undefined ? null : pluggedIn(folder);
+  const plugged = folder === undefined ? null : removableDiskSequence(folder);
   const id =
-    firstLineOf('/proc/sys/kernel/random/boot_id') ??
+    readFirstLine('/proc/sys/kernel/random/boot_id') ??
     new Date(Date.now() - uptime() * 1_000).toISOString().slice(0, 16);
   return plugged === null ? id : `${id} ${plugged}`;
 }
 
 /** The number of a folder's disk among those plugged in since the boot; null if it is built in. */
-export function pluggedIn(folder: string, devices = '/sys/dev/block'): string | null {
+export function removableDiskSequence(folder: string, devices = '/sys/dev/block'): string | null {
   if (process.platform !== 'linux') return null;
   try {
     const { dev } = fs.lstatSync(folder, { bigint: true });
@@ -77,38 +77,38 @@ export function pluggedIn(folder: string, devices = '/sys/dev/block'): string | 
     const minor = (dev & 0xffn) | ((dev >> 12n) & 0xffff_ff00n);
     const disk = `${devices}/${major}:${minor}`;
     if (!/\/(?:usb|mmc)\d/.test(fs.readlinkSync(disk))) return null;
-    // A partition's own folder has no such file; that of its disk is above it.
-    return firstLineOf(`${disk}/diskseq`) ?? firstLineOf(`${disk}/../diskseq`);
+    // For a partition, the file is in the folder of the whole disk, one level up.
+    return readFirstLine(`${disk}/diskseq`) ?? readFirstLine(`${disk}/../diskseq`);
   } catch {
-    return null; // no disk of its own
+    return null; // the folder is on no block device, as with tmpfs or overlayfs
   }
 }
 
 /** The id of this installation, or the host name if there is nothing better. */
 function machineId(): string {
   const id =
-    firstLineOf('/etc/machine-id') ??
-    firstLineOf('/var/lib/dbus/machine-id') ??
-    firstLineOf('/etc/hostid') ??
+    readFirstLine('/etc/machine-id') ??
+    readFirstLine('/var/lib/dbus/machine-id') ??
+    readFirstLine('/etc/hostid') ??
     machineIdByCommand();
   return id ?? `host:${hostname()}`;
 }
 
-/** macOS and Windows keep the id where only their own tools look. */
+/** macOS and Windows have no file with the id, so a system program must print it. */
 function machineIdByCommand(): string | null {
   if (process.platform === 'darwin') {
-    const text = outputOf('/usr/sbin/ioreg', ['-rd1', '-c', 'IOPlatformExpertDevice']);
+    const text = runForOutput('/usr/sbin/ioreg', ['-rd1', '-c', 'IOPlatformExpertDevice']);
     return /"IOPlatformUUID" = "([^"]+)"/.exec(text)?.[1] ?? null;
   }
   if (process.platform === 'win32') {
     const key = 'HKLM\\SOFTWARE\\Microsoft\\Cryptography';
     const reg = `${process.env['SystemRoot'] ?? 'C:\\Windows'}\\System32\\reg.exe`;
-    return /MachineGuid\s+REG_SZ\s+(\S+)/.exec(outputOf(reg, ['query', key]))?.[1] ?? null;
+    return /MachineGuid\s+REG_SZ\s+(\S+)/.exec(runForOutput(reg, ['query', key]))?.[1] ?? null;
   }
   return null;
 }
 
-function outputOf(command: string, args: readonly string[]): string {
+function runForOutput(command: string, args: readonly string[]): string {
   try {
     return execFileSync(command, args, {
       encoding: 'utf8',

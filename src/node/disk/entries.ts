@@ -31,7 +31,7 @@ export function toFileStat(stat: StatPart): FileStat {
 const FAT_TICK_MS = 10;
 
 /**
- * Drops values that can't be trusted on FAT and exFAT. Linux numbers files anew at each mount, so
+ * Drops values that can't be trusted on FAT and exFAT. Linux renumbers files at each mount, so
  * inode and birth time don't identify a moved file. Windows leaves a folder's time unchanged when
  * something comes into the folder.
  */

@@ -1,7 +1,7 @@
 /**
  * The disposable index on LMDB: memory-mapped, with transactions across processes and readers that
  * never wait. Nothing is synced. After a power cut without a clean close, the caller removes the
- * files (`wipeKeyValue`) and builds them anew. The writable map stays off, since it would kill the
+ * files (`wipeKeyValue`) and rebuilds them. The writable map stays off, since it would kill the
  * process on a full disk (SIGBUS).
  */
 import * as fs from 'node:fs';
@@ -25,8 +25,8 @@ const FILE_NAMES = [FILE_NAME, `${FILE_NAME}-lock`];
  * each write otherwise, since LMDB keeps all pages that a snapshot may need.
  */
 const WRITES_PER_CHECK = 256;
-/** Number of pairs that a range copies at once. Between two lots, anything may be written. */
-const RANGE_LOT = 256;
+/** Number of pairs that a range copies at once. Between two batches, anything may be written. */
+const RANGE_BATCH = 256;
 
 type Database = Lmdb.RootDatabase<Buffer, Uint8Array>;
 type Range = Parameters<KeyValue['range']>[0];
@@ -63,13 +63,13 @@ export async function openKeyValue(dir: string): Promise<KeyValue> {
     // would then be given out twice. This setting is missing in lmdb-js' types.
     maxFreeSpaceToRetain: 0,
   } as const;
-  const turns = readOnly ? null : await LockedFile.of(file);
+  const fileLock = readOnly ? null : await LockedFile.of(file);
   try {
-    await turns?.free();
-    const database = inTurn(turns, () => open<Buffer, Uint8Array>(settings));
-    return new LmdbKeyValue(database, dir, turns);
+    await fileLock?.waitUntilFree();
+    const database = whileLocked(fileLock, () => open<Buffer, Uint8Array>(settings));
+    return new LmdbKeyValue(database, dir, fileLock);
   } catch (error) {
-    turns?.close();
+    fileLock?.close();
     throw indexFault(error, dir);
   }
 }
@@ -89,8 +89,8 @@ export async function openPrivateKeyValue(): Promise<KeyValue> {
  * another was committed meanwhile, the next writer builds on the older one (OpenLDAP ITS#9496).
  * Closing the last use destroys mutexes, even if another process is just opening the map.
  */
-function inTurn<T>(turns: LockedFile | null, work: () => T): T {
-  return turns === null ? work() : turns.take(work);
+function whileLocked<T>(fileLock: LockedFile | null, work: () => T): T {
+  return fileLock === null ? work() : fileLock.withLock(work);
 }
 
 /**
@@ -142,13 +142,13 @@ class LmdbKeyValue implements KeyValue {
   readonly #database: Database;
   readonly #dir: string;
   /** Null if the map can only be read. */
-  readonly #turns: LockedFile | null;
+  readonly #fileLock: LockedFile | null;
   #writes = 0;
 
-  constructor(database: Database, dir: string, turns: LockedFile | null) {
+  constructor(database: Database, dir: string, fileLock: LockedFile | null) {
     this.#database = database;
     this.#dir = dir;
-    this.#turns = turns;
+    this.#fileLock = fileLock;
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
@@ -160,24 +160,36 @@ class LmdbKeyValue implements KeyValue {
   *range({ from, to, reverse = false, limit = Infinity }: Range): Generator<Pair> {
     let [low, high] = [from, to];
     let after: Uint8Array | undefined;
-    for (let left = limit; left > 0; left -= RANGE_LOT) {
+    for (let left = limit; left > 0; left -= RANGE_BATCH) {
       if (Buffer.compare(low, high) >= 0) return;
-      const lot = this.#lot(low, high, reverse, after !== undefined, Math.min(left, RANGE_LOT));
-      yield* lot;
-      after = lot.at(-1)?.[0];
-      if (after === undefined || lot.length < RANGE_LOT) return;
+      const batch = this.#batch(
+        low,
+        high,
+        reverse,
+        after !== undefined,
+        Math.min(left, RANGE_BATCH),
+      );
+      yield* batch;
+      after = batch.at(-1)?.[0];
+      if (after === undefined || batch.length < RANGE_BATCH) return;
       if (reverse) high = after;
       else low = after;
     }
   }
 
   /** At most `limit` pairs of `[low, high)`, or of `(low, high)` once `low` was given out. */
-  #lot(low: Uint8Array, high: Uint8Array, reverse: boolean, open: boolean, limit: number): Pair[] {
+  #batch(
+    low: Uint8Array,
+    high: Uint8Array,
+    reverse: boolean,
+    open: boolean,
+    limit: number,
+  ): Pair[] {
     const bounds = reverse
       ? { start: high, exclusiveStart: true, end: low, inclusiveEnd: true }
       : { start: low, exclusiveStart: open, end: high };
     const found: Pair[] = [];
-    // A lot is read at once, so it needs no snapshot, which would take half as long again.
+    // A batch is read at once, so it needs no snapshot, which would take half as long again.
     const options = { ...bounds, reverse, limit, snapshot: false };
     for (const { key, value } of this.#database.getRange(options)) {
       found.push([plain(key), plain(value)]);
@@ -186,8 +198,8 @@ class LmdbKeyValue implements KeyValue {
   }
 
   write(changes: Iterable<readonly [key: Uint8Array, value: Uint8Array | null]>): void {
-    const turns = this.#turns;
-    if (turns === null) {
+    const fileLock = this.#fileLock;
+    if (fileLock === null) {
       throw new WnError('read_only', 'can’t write the index: the file system is read-only', {
         hint: READ_ONLY_HINT,
       });
@@ -196,7 +208,7 @@ class LmdbKeyValue implements KeyValue {
     // Skips empty commits: after one, LMDB takes another process's next commit for its own.
     if (all.every(([key, value]) => value === null && this.get(key) === undefined)) return;
     try {
-      turns.take(() => {
+      fileLock.withLock(() => {
         retryAborted(() => {
           this.#database.transactionSync(() => {
             for (const [key, value] of all) {
@@ -221,8 +233,8 @@ class LmdbKeyValue implements KeyValue {
 
   /** Closes within this call, since everything was written by the time `write` returned. */
   async close(): Promise<void> {
-    await inTurn(this.#turns, () => this.#database.close());
-    this.#turns?.close();
+    await whileLocked(this.#fileLock, () => this.#database.close());
+    this.#fileLock?.close();
   }
 }
 

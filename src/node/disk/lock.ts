@@ -60,8 +60,8 @@ export function isLocalFuse(path: string, mountinfo: string): boolean {
 }
 
 /**
- * Tries once; null if another holder lives. Throws `busy` with the reason if a lock wouldn't
- * exclude every writer, and the system's own error if the lock file can't be opened.
+ * Tries once. Returns null if somebody else holds the lock. Throws `busy` with the reason if a lock
+ * wouldn't exclude every writer, and the system's own error if the lock file can't be opened.
  */
 export async function tryLock(path: string): Promise<(() => void) | null> {
   const fd = fs.openSync(
@@ -72,7 +72,7 @@ export async function tryLock(path: string): Promise<(() => void) | null> {
   let held = false;
   try {
     refuseNetwork(path);
-    held = (await lockFd(fd, path)) && isStill(path, fd);
+    held = (await lockFd(fd, path)) && isSameFile(path, fd);
   } finally {
     if (!held) fs.closeSync(fd);
   }
@@ -106,7 +106,7 @@ export function refuseNetwork(path: string): void {
   );
 }
 
-function lockless(path: string, error: unknown): WnError {
+function noLocksError(path: string, error: unknown): WnError {
   return new WnError('busy', `can’t write here: this file system has no locks for '${path}'`, {
     hint: READ_HERE,
     details: { reason: 'no_locks', errno: errnoOf(error) },
@@ -148,22 +148,22 @@ export class LockedFile {
 
   /**
    * Resolves when nobody has the turn. A process that was stopped during its turn (Ctrl-Z) keeps it
-   * until it goes on. Blocking would be wrong here, since a blocked thread hears of no signal.
+   * until it goes on. Blocking would be wrong here, since a blocked thread can't handle signals.
    */
-  async free(): Promise<void> {
+  async waitUntilFree(): Promise<void> {
     while (!this.isFree()) await sleep(TURN_RETRY_MS);
   }
 
   private isFree(): boolean {
     const { fd, extensions } = this;
-    const isFree = this.attempt(() => extensions.tryLock(fd, ...TURN_RANGE));
+    const isFree = this.retryInterrupted(() => extensions.tryLock(fd, ...TURN_RANGE));
     if (isFree) extensions.unlock(fd, ...TURN_RANGE);
     return isFree;
   }
 
-  take<T>(work: () => T): T {
+  withLock<T>(work: () => T): T {
     const { fd, extensions } = this;
-    this.attempt(() => extensions.waitForLockSync(fd, ...TURN_RANGE));
+    this.retryInterrupted(() => extensions.waitForLockSync(fd, ...TURN_RANGE));
     try {
       return work();
     } finally {
@@ -171,12 +171,12 @@ export class LockedFile {
     }
   }
 
-  private attempt<T>(lock: () => T): T {
+  private retryInterrupted<T>(lock: () => T): T {
     for (;;) {
       try {
         return lock();
       } catch (error) {
-        if (errnoOf(error) !== 'EINTR') throw lockless(this.path, error);
+        if (errnoOf(error) !== 'EINTR') throw noLocksError(this.path, error);
       }
     }
   }
@@ -200,12 +200,12 @@ async function lockFd(fd: number, path: string): Promise<boolean> {
   try {
     return extensions.tryLock(fd);
   } catch (error) {
-    throw lockless(path, error);
+    throw noLocksError(path, error);
   }
 }
 
 /** False if somebody put another file in the lock's place between open and lock. */
-function isStill(path: string, fd: number): boolean {
+function isSameFile(path: string, fd: number): boolean {
   const named = fs.lstatSync(path, { throwIfNoEntry: false });
   const held = fs.fstatSync(fd);
   return named !== undefined && named.ino === held.ino && named.dev === held.dev;

@@ -19,7 +19,7 @@ import { checkOwner, checkRoot } from './trustedRoot.js';
 export interface NodeStorage extends Storage {
   /**
    * Removes files that a crash left half-written, and returns their number. Only the holder of the
-   * repository's lock may call this: another's unfinished file looks the same.
+   * repository's lock may call this: the unfinished file of a running process looks the same.
    */
   sweep(): Promise<number>;
   /** Closes the files kept open for appending; nothing is lost without it. */

@@ -8,7 +8,7 @@ import { dirname } from 'node:path';
 import { WnError } from '../../core/errors.js';
 import { makeFolder } from './durable.js';
 import { worldFault, atPath } from './faults.js';
-import { keepsRights } from './fileModes.js';
+import { keepsPermissions } from './probes.js';
 import { literal } from '../../core/text/shellWord.js';
 
 const OTHERS_BITS = 0o077;
@@ -21,7 +21,7 @@ const OTHERS_BITS = 0o077;
  */
 export function checkRoot(root: string): void {
   const stat = statRoot(root);
-  if (isOpen(stat.mode) && !keepsRights(root)) return;
+  if (allowsOthers(stat.mode) && !keepsPermissions(root)) return;
   checkMode(root, stat.mode & 0o777, 'd');
   if (isOwner(stat) || process.geteuid?.() === 0) return;
   throw new WnError('unsafe_mode', `'${root}' belongs to another user (${stat.uid})`, {
@@ -33,16 +33,16 @@ export function checkRoot(root: string): void {
 /** Throws `unsafe_mode` unless the folder is our own: its owner couldn't write root's files. */
 export function checkOwner(root: string): void {
   const stat = statRoot(root);
-  if (isOwner(stat) || (isOpen(stat.mode) && !keepsRights(root))) return;
+  if (isOwner(stat) || (allowsOthers(stat.mode) && !keepsPermissions(root))) return;
   throw new WnError('unsafe_mode', `'${root}' belongs to another user (${stat.uid}); not written`, {
     hint: `run the command as its owner: sudo -u '#${stat.uid}' …`,
     details: { uid: stat.uid },
   });
 }
 
-/** Whether the folder belongs to another user, or to anybody who has its disk. */
+/** Whether the folder belongs to another user, or is on a disk that keeps no owners. */
 export function isOthers(root: string): boolean {
-  return !isOwner(statRoot(root)) || (process.platform !== 'win32' && !keepsRights(root));
+  return !isOwner(statRoot(root)) || (process.platform !== 'win32' && !keepsPermissions(root));
 }
 
 /** Makes the folder (its parent must exist) with mode 700; `exists` if something is there. */
@@ -53,13 +53,13 @@ export async function createRoot(root: string): Promise<void> {
   if (!made) throw new WnError('exists', `'${root}' exists already; it was left as it is`);
 }
 
-function isOpen(mode: number): boolean {
+function allowsOthers(mode: number): boolean {
   return process.platform !== 'win32' && (mode & OTHERS_BITS) !== 0;
 }
 
 /** Throws `unsafe_mode` if group or others have any right on a file or folder of ours. */
 export function checkMode(path: string, mode: number, kind: 'd' | 'f'): void {
-  if (!isOpen(mode)) return;
+  if (!allowsOthers(mode)) return;
   if (kind === 'f') refuseOpenDisk(path);
   throw new WnError('unsafe_mode', `'${path}' is open to other users (mode ${mode.toString(8)})`, {
     hint: `chmod ${kind === 'd' ? '700' : '600'} ${literal(path)}`,
@@ -69,7 +69,7 @@ export function checkMode(path: string, mode: number, kind: 'd' | 'f'): void {
 
 /** Throws `unsafe_mode` if anybody who has the disk could read a secret in `file`. */
 export function refuseOpenDisk(file: string): void {
-  if (process.platform === 'win32' || keepsRights(dirname(file))) return;
+  if (process.platform === 'win32' || keepsPermissions(dirname(file))) return;
   throw new WnError('unsafe_mode', `'${file}' can’t be kept from others: its disk has no rights`, {
     hint: 'keep the device’s key on a disk of this machine: set WN_HOME to a folder there',
   });

@@ -9,7 +9,7 @@ import { utf8 } from '../../core/bytes.js';
 import { crc32c } from '../../core/encoding/crc32c.js';
 import { WnError } from '../../core/errors.js';
 import { ensureFolder } from '../disk/durable.js';
-import { keepsRights } from '../disk/fileModes.js';
+import { keepsPermissions } from '../disk/probes.js';
 import { checkOwner, checkRoot } from '../disk/trustedRoot.js';
 import { readText } from '../disk/readFile.js';
 
@@ -92,7 +92,7 @@ function ownFolder({ XDG_RUNTIME_DIR: runtime }: Env): string | null {
     ensureFolder(folder);
     checkRoot(folder);
     checkOwner(folder);
-    return keepsRights(folder) ? folder : null;
+    return keepsPermissions(folder) ? folder : null;
   } catch (error) {
     if (error instanceof WnError || (error as NodeJS.ErrnoException).code !== undefined)
       return null;

@@ -1,7 +1,7 @@
 /**
  * Notices changes in chosen folders, by the system's file notifications. Doesn't look into their
- * subfolders: the caller names each folder, and leaves out ignored ones. Some disks tell nothing, so
- * callers have to look now and then, too.
+ * subfolders: the caller names each folder, and leaves out ignored ones. Some file systems send no
+ * notifications, so callers also have to poll.
  */
 import { watch, type FSWatcher } from 'node:fs';
 import { join } from 'node:path';

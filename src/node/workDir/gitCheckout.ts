@@ -59,6 +59,6 @@ function isFolder(path: string): boolean {
   try {
     return statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
   } catch {
-    return false; // a file stands on the way to it, or nobody may look
+    return false; // a parent is a file, or can't be read
   }
 }

@@ -75,7 +75,7 @@ const SYSTEM_CONFIGS: readonly string[] = [
  */
 function maySet(setting: RegExp, git: string, env: Environment): boolean {
   if ((env['GIT_CONFIG_COUNT'] ?? env['GIT_CONFIG_PARAMETERS']) !== undefined) return true;
-  const [home, ofUser] = [homeOf(env), userConfigFolder(env)];
+  const [home, ofUser] = [userFolder(env), userConfigFolder(env)];
   const configs = [
     join(sharedGitFolder(git), 'config'),
     join(git, 'config.worktree'),
@@ -91,11 +91,11 @@ function maySet(setting: RegExp, git: string, env: Environment): boolean {
   });
 }
 
-function homeOf(env: Environment): string | undefined {
+function userFolder(env: Environment): string | undefined {
   return env['HOME'] ?? env['USERPROFILE'];
 }
 
 function userConfigFolder(env: Environment): string | null {
-  const home = homeOf(env);
+  const home = userFolder(env);
   return env['XDG_CONFIG_HOME'] || (home === undefined ? null : join(home, '.config'));
 }

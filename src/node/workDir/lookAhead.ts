@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { SHARE_ENV, Worker } from 'node:worker_threads';
 import { LOOK_AHEAD_FILES_MIN, LOOK_AHEAD_THREADS_MAX } from '../../core/limits.js';
 import type { LookAhead, PackedFiles } from '../../core/ports.js';
-import { Looker, STATE, type SharedScanBuffers } from './lookShared.js';
+import { UntouchedChecker, STATE, type SharedScanBuffers } from './lookShared.js';
 
 /** Built beside the bundle. Sources use the built one, too, since a thread loads no TypeScript. */
 const THREAD = join(
@@ -33,7 +33,7 @@ export function startLookAhead(
   files: PackedFiles,
   threads: number,
   program = THREAD,
-): LookingAhead {
+): ThreadedLookAhead {
   const count = files.offsets.length;
   const shared: SharedScanBuffers = {
     root,
@@ -42,7 +42,7 @@ export function startLookAhead(
     rest: new Int32Array(new SharedArrayBuffer(4)),
   };
   shared.rest[0] = count;
-  return new LookingAhead(
+  return new ThreadedLookAhead(
     shared,
     Array.from({ length: threads }, () => startThread(shared, program)),
   );
@@ -55,20 +55,20 @@ function startThread(shared: SharedScanBuffers, program: string): Promise<void> 
       env: SHARE_ENV,
       resourceLimits: { maxYoungGenerationSizeMb: THREAD_YOUNG_MIB },
     });
-    thread.on('error', () => undefined); // the caller looks himself
+    thread.on('error', () => undefined); // the caller checks the files that the thread left
     thread.on('exit', () => resolve());
     thread.unref();
   });
 }
 
-export class LookingAhead implements LookAhead {
-  private readonly looker: Looker;
+export class ThreadedLookAhead implements LookAhead {
+  private readonly checker: UntouchedChecker;
 
   constructor(
     private readonly shared: SharedScanBuffers,
     private readonly threads: readonly Promise<void>[],
   ) {
-    this.looker = new Looker(shared.root, shared.files);
+    this.checker = new UntouchedChecker(shared.root, shared.files);
   }
 
   isUntouched(number: number): boolean {
@@ -77,7 +77,7 @@ export class LookingAhead implements LookAhead {
     const state = Atomics.load(states, number);
     if (state === STATE.untouched || state === STATE.touched) return state === STATE.untouched;
     Atomics.store(states, number, STATE.taken);
-    return this.looker.isUntouched(number);
+    return this.checker.isUntouched(number);
   }
 
   /** Makes the threads end soon; there is no need to wait for that. */

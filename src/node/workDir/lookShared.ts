@@ -21,7 +21,7 @@ export interface SharedScanBuffers {
 }
 
 /** Checks whether a file is unchanged; false for folders, and for files that can't be read. */
-export class Looker {
+export class UntouchedChecker {
   private readonly view: DataView;
   private readonly bytes: Buffer;
 

@@ -26,10 +26,9 @@ import { errnoOf, isMissing, worldFault } from '../disk/faults.js';
 import { startLookAhead, threadsFor } from './lookAhead.js';
 import { checkName, checkPath, foldersAbove, parentOf } from '../disk/paths.js';
 import { readRange } from '../disk/readFile.js';
-import { keepsRights } from '../disk/fileModes.js';
+import { keepsPermissions, probeTraits } from '../disk/probes.js';
 import { writeTogether, type StagedWrite } from './writeFiles.js';
-import { probeTraits } from '../disk/traits.js';
-import type { Traits } from '../disk/traits.js';
+import type { Traits } from '../disk/probes.js';
 import {
   badName,
   behindSymlink,
@@ -91,7 +90,7 @@ class DiskWorkDir implements WorkDir {
   #toFileStat(path: Path, stat: fs.Stats): FileStat {
     const found = reliableStat(toFileStat(stat));
     if (this.#wasExecutable === null || found.kind !== 'file') return found;
-    this.#hasRunBits ??= keepsRights(this.#probed());
+    this.#hasRunBits ??= keepsPermissions(this.#probed());
     return this.#hasRunBits ? found : { ...found, executable: this.#wasExecutable(path) };
   }
 
@@ -107,14 +106,14 @@ class DiskWorkDir implements WorkDir {
   }
 
   stat(path: Path): FileStat | null {
-    return this.#look(path, (absolute) => {
+    return this.#inspect(path, (absolute) => {
       const stat = workfile.statOf(absolute);
       return stat === undefined ? null : this.#toFileStat(path, stat);
     });
   }
 
   read(path: Path): Uint8Array | null {
-    return this.#look(path, (absolute) => {
+    return this.#inspect(path, (absolute) => {
       const fd = workfile.openRegular(absolute);
       if (fd === null) return null;
       try {
@@ -128,7 +127,7 @@ class DiskWorkDir implements WorkDir {
   }
 
   readLink(path: Path): string | null {
-    return this.#look(path, (absolute) => {
+    return this.#inspect(path, (absolute) => {
       const target = workfile.readLinkBytes(absolute);
       if (target === null) return null;
       const text = target.toString('utf8');
@@ -171,7 +170,7 @@ class DiskWorkDir implements WorkDir {
 
   clearLeftovers(folder: Path): void {
     if (this.stat(folder)?.kind !== 'folder') return;
-    this.#look(folder, workfile.clearLeftovers);
+    this.#inspect(folder, workfile.clearLeftovers);
   }
 
   setExecutable(path: Path, executable: boolean): FileStat {
@@ -204,7 +203,7 @@ class DiskWorkDir implements WorkDir {
       const there = workfile.statOf(target);
       const respelled = there !== undefined && this.#isOneName(from, to);
       if (there !== undefined && !respelled) throw taken(to);
-      if (respelled) workfile.respell(source, target);
+      if (respelled) workfile.renameSpelling(source, target);
       else giveName(to, [source, dirname(target)], () => fs.renameSync(source, target));
       syncFolderSync(dirname(target));
       if (parentOf(from) !== parentOf(to)) syncFolderSync(dirname(source));
@@ -288,7 +287,7 @@ class DiskWorkDir implements WorkDir {
   }
 
   /** Reads at `path`; null if a folder on the way is missing. */
-  #look<T>(path: Path, run: (absolute: string) => T | null): T | null {
+  #inspect<T>(path: Path, run: (absolute: string) => T | null): T | null {
     try {
       if (path !== '' && !this.#reachable(path)) return null;
       return run(this.#absolute(path));
@@ -297,7 +296,7 @@ class DiskWorkDir implements WorkDir {
     }
   }
 
-  /** Runs a change at `path`, after checking its folders anew. */
+  /** Runs a change at `path`, after checking its folders again. */
   #change<T>(path: Path, run: (absolute: string) => T): T {
     try {
       return run(this.#locate(path));

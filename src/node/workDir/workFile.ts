@@ -53,7 +53,7 @@ export function openRegular(path: string): number | null {
   return null;
 }
 
-/** The target as it stands in the file system; null if `path` is no symlink. */
+/** The target as the file system stores it; null if `path` is no symlink. */
 export function readLinkBytes(path: string): Buffer | null {
   try {
     return fs.readlinkSync(path, { encoding: 'buffer' });
@@ -211,7 +211,7 @@ function copy(file: string, to: string): void {
  * of a file onto itself may do nothing. The name between is a visible one, so that after a crash
  * the file is found, not lost.
  */
-export function respell(from: string, to: string): void {
+export function renameSpelling(from: string, to: string): void {
   const between = `${to}.renamed`;
   if (statOf(between) !== undefined) {
     throw Object.assign(new Error('taken'), { code: 'EEXIST' });

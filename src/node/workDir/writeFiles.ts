@@ -42,7 +42,7 @@ export async function writeTogether(steps: Steps, files: readonly FileWrite[]): 
     const finished = begun.map((each, at) => {
       if (typeof each === 'string') return each;
       try {
-        return each && whyNot(() => steps.finish(each, synced[at] ?? null));
+        return each && resultOrReason(() => steps.finish(each, synced[at] ?? null));
       } catch (error) {
         failures.push(error as Error);
         return null;
@@ -57,7 +57,7 @@ export async function writeTogether(steps: Steps, files: readonly FileWrite[]): 
 }
 
 /** The result of `step`, or why that file alone can't be written. */
-function whyNot<T>(step: () => T): T | string {
+function resultOrReason<T>(step: () => T): T | string {
   try {
     return step();
   } catch (error) {
@@ -79,7 +79,7 @@ function beginSome(
   for (const file of files) {
     if (begun.length === FILES_AT_A_TIME || bytes >= BYTES_AT_A_TIME) break;
     try {
-      const each = whyNot(() => steps.begin(file, begun.length));
+      const each = resultOrReason(() => steps.begin(file, begun.length));
       begun.push(each);
       bytes += typeof each === 'string' ? 0 : (each?.temp.bytes ?? 0);
     } catch (error) {

@@ -1,0 +1,82 @@
+/** Finds out how a disk behaves by making and removing a file, because no system call reports it. */
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import type { WorkDir } from '../../core/ports.js';
+import { TEMP_PREFIX } from './durable.js';
+
+/** `f_type` of statfs(2) on Linux: msdos and vfat, exfat. */
+const WITHOUT_PERMISSIONS: ReadonlySet<number> = new Set([0x4d44, 0x2011_bab0]);
+/** Some mount options make these keep permissions: NTFS by two drivers, and FUSE. */
+const DEPENDS_ON_MOUNT: ReadonlySet<number> = new Set([0x5346_544e, 0x7366_746e, 0x6573_5546]);
+
+const resultsByFolder = new Map<string, boolean>();
+
+/**
+ * Whether the disk keeps the permissions of single files. On FAT and exFAT, all files have those of
+ * the mount, and chmod(2) changes nothing. The same goes for Windows and some network drives.
+ * `folder` must have been created with mode 0700.
+ */
+export function keepsPermissions(folder: string): boolean {
+  const known = resultsByFolder.get(folder);
+  if (known !== undefined) return known;
+  const answer = probePermissions(folder);
+  resultsByFolder.set(folder, answer);
+  return answer;
+}
+
+function probePermissions(folder: string): boolean {
+  if (process.platform === 'win32') return false;
+  const type = process.platform === 'linux' ? fs.statfsSync(folder).type >>> 0 : 0;
+  if (WITHOUT_PERMISSIONS.has(type)) return false;
+  const isPrivate = (fs.lstatSync(folder).mode & 0o777) === 0o700;
+  if (isPrivate && !DEPENDS_ON_MOUNT.has(type)) return true;
+  const probe = `${folder}/${TEMP_PREFIX}rights-${process.pid}`;
+  // If no file can be made, assumes permissions, so that the caller still checks them.
+  return withProbe(probe, true, () => (fs.lstatSync(probe).mode & 0o777) === 0o600);
+}
+
+/** Makes a file that exists while `inspect` runs. Returns `otherwise` if it can't be made. */
+function withProbe<T>(file: string, otherwise: T, inspect: () => T): T {
+  try {
+    fs.closeSync(fs.openSync(file, 'wx', 0o600));
+  } catch {
+    return otherwise;
+  }
+  try {
+    return inspect();
+  } finally {
+    fs.unlinkSync(file);
+  }
+}
+
+export type Traits = WorkDir['traits'];
+
+/**
+ * How `folder` treats case and Unicode forms in names, which can differ between folders of one disk.
+ * If nothing can be written there, returns the traits of a plain Linux disk.
+ */
+export function probeTraits(folder: string): Traits {
+  const rest = `${Math.random().toString(36).slice(2)}-é`.normalize('NFC');
+  const probe = `${folder}/${TEMP_PREFIX}${rest}`;
+  return withProbe(probe, { caseInsensitive: false, normalises: false }, () => ({
+    caseInsensitive: exists(`${folder}/${TEMP_PREFIX.toUpperCase()}${rest}`),
+    normalises: exists(`${folder}/${TEMP_PREFIX}${rest.normalize('NFD')}`),
+  }));
+}
+
+function exists(path: string): boolean {
+  return fs.lstatSync(path, { throwIfNoEntry: false }) !== undefined;
+}
+
+/** The time by the disk's clock, since a network drive has its own. Null if nothing can be written. */
+export function diskTimeMs(folder: string): number | null {
+  const file = join(folder, `clock-${process.pid}`);
+  try {
+    fs.writeFileSync(file, '');
+    return fs.statSync(file).mtimeMs;
+  } catch {
+    return null; // the exchange reports what is wrong with the disk
+  } finally {
+    fs.rmSync(file, { force: true });
+  }
+}
