@@ -9,6 +9,7 @@ import { remoteFile } from '../../../sync/remoteFiles.js';
 import { cacheFile } from '../../../sync/storage/memory.js';
 import { atPath } from '../../../node/disk/faults.js';
 import type { Context } from '../../workspace/context.js';
+import { debug } from '../../workspace/debugLog.js';
 import { sshCommand } from './sshCall.js';
 
 /** With `replica`, the adapter caches what it has read, under the name of the `remote`. */
@@ -21,7 +22,22 @@ export function openStorage(
   const { env, interactive } = context;
   const ssh = sshCommand(context, replica?.config ?? null);
   const cache = replica ? cacheFile(replica.ports.storage, remoteFile(remote, 'stored')) : null;
+  debug(context, 'connection', () => `opening ${describeStorage(address)}`);
   return context.network.openStorage(address, { env, interactive, ssh, cache });
+}
+
+function describeStorage(address: StorageAddress): string {
+  switch (address.kind) {
+    case 'folder':
+      return `the folder ${address.folder}`;
+    case 'git-https':
+      return address.url;
+    case 's3':
+      return `s3://${address.bucket}/${address.folder} at ${address.endpoint ?? 'the configured endpoint'}`;
+    case 'git-ssh':
+    case 'sftp':
+      return `${address.path} at ${address.host} by ${address.kind}`;
+  }
 }
 
 /**
