@@ -91,9 +91,10 @@ export class StrongGroup {
     const asking = {
       context,
       here,
-      hops: 1,
       visited: [],
-      groupOf: () => new ConsensusClient(context, here),
+      connectFolder: (): never => {
+        throw new Error('the benchmark has no folder as a remote');
+      },
       timeoutMs: TIMEOUT_MS,
     };
     const { voters } = ledger.state.configuration;

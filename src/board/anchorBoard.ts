@@ -5,15 +5,13 @@
 import { setMaxListeners } from 'node:events';
 import { LiveWorkspace } from '../app/live/liveWorkspace.js';
 import { EventFeed, type BoardSession } from './cards/session.js';
-import { Guests } from './cards/guests.js';
-import type { GuestHost } from '../app/group/guest.js';
+import { Guests, NO_GROUP } from './cards/guests.js';
 import { readBrowserTicket } from '../app/rights/tickets.js';
 import type { RunningBoard } from '../app/servers/anchor.js';
 import type { AnchorWorkspaces, HostedWorkspace } from '../app/servers/anchorWorkspaces.js';
 import type { Context } from '../app/workspace/context.js';
 import { toFailure } from '../app/workspace/failure.js';
 import { repositoryOf } from '../app/workspace/repository.js';
-import { WnError } from '../core/errors.js';
 import { parseId, showId, type WorkspaceId } from '../core/model/ids.js';
 import { ADVICE } from '../node/net/listen.js';
 import { BoardServer, type Site, type Tls } from './server.js';
@@ -131,17 +129,3 @@ function workspaceIn(path: string): WorkspaceId | null {
     return null;
   }
 }
-
-const cantDecide = (): Promise<never> =>
-  Promise.reject(
-    new WnError('no_quorum', 'the board of an anchor can’t ask the consensus group', {
-      hint: 'nothing was changed; use wn claim or wn set --strong on a device of yours',
-    }),
-  );
-
-const NO_GROUP: GuestHost = {
-  settle: cantDecide,
-  refresh: cantDecide,
-  status: cantDecide,
-  attest: cantDecide,
-};

@@ -50,7 +50,7 @@ export async function serveBoard(
   const repository = await openRepository(context);
   const live = new LiveWorkspace(context, repository);
   const own = new BoardSession(live, new EventFeed(live));
-  const guests = new Guests(live, own.news, own.group);
+  const guests = new Guests(live, own.news, own.group.decider);
   const { path, port: usual } = await stableAddress(context, repository);
   const signIn = new SignIn<BoardSession>(context.clock, path);
   const siteAt = (asked: string): Promise<Site | null> =>

@@ -57,9 +57,8 @@ export const STRONG_RECEIPT_BYTES_MAX = CBOR_BYTES_MAX;
 export const STRONG_LEDGER_WINDOW_BYTES = 1 * MIB;
 /** Most entries to evaluate again on opening; beyond that, a checkpoint is written. */
 export const STRONG_CHECKPOINT_ENTRIES = 4_096;
-/** The same for a ledger opened by a single command, or this share of its worknodes and answers. */
+/** The same for a ledger that each command opens again. */
 export const STRONG_REPLAYED_MAX = 64;
-export const STRONG_REPLAYED_SHARE = 0.05;
 export const STRONG_CHECKPOINT_BYTES = 4 * MIB;
 
 // Raft (src/consensus/raft): defaults, and limits of a member's queues
@@ -112,8 +111,6 @@ export const STRONG_RECORDS_PER_MESSAGE = 4_096;
 /** Usual time for an answer; after it, the next member is asked in parallel. */
 export const STRONG_HEAD_START_MS = 300;
 export const STRONG_PARALLEL_DIALS_MAX = 4;
-/** Time that a sync waits for the process that writes the ledger before it takes in records. */
-export const STRONG_TAKE_LOCK_MS = 500;
 
 // Voting anchors (src/app/group/voter.ts)
 /** Length of Raft's tick. Followers miss a leader after 10 to 20 ticks. */
@@ -131,8 +128,6 @@ export const STRONG_GATHER_MS = 10;
 export const STRONG_PIGGYBACK_MS = 20;
 /** Time after which unanswered requests are submitted again. */
 export const STRONG_RESUBMIT_MS = 1_000;
-/** Delay before settled entries are applied again to a replica that is locked. */
-export const STRONG_FOLD_AGAIN_MS = 1_000;
 /** Time that a removed member still answers others that may not know of its removal. */
 export const STRONG_LINGER_MS = 10_000;
 /** Timeout for the greeting on a line to a member. */

@@ -54,6 +54,11 @@ export interface ReplicaPorts extends StatePorts {
 export class Replica extends ReplicaState {
   readonly intake: Intake;
   readonly author: CommitAuthor;
+  /**
+   * The open ledger, which is opaque to this layer. The application sets it at first use, so that
+   * most commands never load the consensus code.
+   */
+  ledgerStore: object | null = null;
   private readonly lock: SharedLock;
   private grouped = false;
   private generation = '';

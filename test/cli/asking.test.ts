@@ -32,7 +32,7 @@ async function asked(
     clock,
     rng: new SimRng(1),
     timeoutMs,
-    ends: () => Promise.resolve([[reach, reach]]),
+    contacts: () => Promise.resolve([[reach, reach]]),
     ask: next,
   };
   askAnyone(question).then(
@@ -71,7 +71,7 @@ describe('asking the group', () => {
       clock,
       rng: new SimRng(1),
       timeoutMs: 10_000,
-      ends: () => Promise.resolve([[reach]]),
+      contacts: () => Promise.resolve([[reach]]),
       ask,
     }).then((heard) => (isHeard = heard));
     await clock.runUntil(() => isHeard, 30_000);
@@ -89,7 +89,7 @@ describe('asking the group', () => {
       clock,
       rng: new SimRng(1),
       timeoutMs: 10_000,
-      ends: () => Promise.resolve([]),
+      contacts: () => Promise.resolve([]),
     };
     await assert.rejects(askAnyone({ ...question, ask: () => Promise.resolve() }), {
       code: 'no_quorum',
@@ -114,7 +114,7 @@ describe('asking the group', () => {
       clock,
       rng: new SimRng(1),
       timeoutMs: 10_000,
-      ends: () => Promise.resolve([[reach]]),
+      contacts: () => Promise.resolve([[reach]]),
     };
     let said: WnError | null = null;
     askAnyone({ ...question, ask: () => Promise.resolve() }).catch(

@@ -1,7 +1,7 @@
 /** Whom a repository asks about its consensus group. */
 import assert from 'node:assert/strict';
 import { contactsOf, type ContactOptions } from '../../src/app/group/contacts.js';
-import { linger } from '../../src/app/group/lingering.js';
+import { linger } from '../../src/app/group/temporaryVoter.js';
 import type { Voter } from '../../src/app/group/voter.js';
 import { createServer, type AddressInfo } from 'node:net';
 import { showWnAddress } from '../../src/app/remotes/connect/address.js';

@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { repositoryAt } from '../../src/app/workspace/location.js';
 import { openAt, type Repository } from '../../src/app/workspace/repository.js';
-import { whileVoting } from '../../src/app/group/temporaryVoter.js';
+import { routeOf } from '../../src/app/group/route.js';
+import type { Voter } from '../../src/app/group/voter.js';
 import { nodeClock } from '../../src/node/clock.js';
 import { memoryContext } from '../cli/memory.js';
 import { eventually } from '../support/anchor.js';
@@ -34,7 +35,7 @@ describe('a voter without a right', function () {
     const actingCaps = authority.actingCaps.bind(authority);
     let hasRight = false;
     authority.actingCaps = (...asked) => (hasRight ? actingCaps(...asked) : []);
-    await whileVoting(context, repository, async (voter) => {
+    const work = async (voter: Voter): Promise<void> => {
       const claims = (): number =>
         [...voter.ledger.state.nodes.entries()].filter(([, { claim }]) => claim !== null).length;
       // A new leader gives the claim its full time again.
@@ -43,6 +44,7 @@ describe('a voter without a right', function () {
       assert.equal(claims(), 1);
       hasRight = true;
       await eventually('its end', () => Promise.resolve(claims() === 0));
-    });
+    };
+    await routeOf(context, repository, {}).voter.withVoter(work, () => assert.fail('no member'));
   });
 });

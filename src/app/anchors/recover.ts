@@ -10,13 +10,12 @@ import { isUnanswered } from '../../core/retry.js';
 import { showId } from '../../core/model/ids.js';
 import type { RecoveryOptions } from '../../consensus/ledger/succession.js';
 import type { Context } from '../workspace/context.js';
-import { loneVoter } from '../group/local.js';
 import type { ConsensusClient } from '../group/client.js';
 import { missingHistory } from '../group/ledgerCopy.js';
-import { needsRecovery, rightlessMembers } from '../group/membership.js';
+import { loneVoter, needsRecovery, rightlessMembers } from '../group/membership.js';
 import { wasRevoked } from '../remotes/refusals.js';
 import { rethrowIfBug } from '../workspace/failure.js';
-import { growLedger } from '../workspace/ledger.js';
+import { ledgerStoreOf } from '../workspace/ledger.js';
 import { hasRight } from '../group/requests/rights.js';
 import { beginNewGroup } from '../group/rollback.js';
 import { readSeat, SEAT_BYTES, writeSeat } from '../../repo/seat.js';
@@ -52,7 +51,7 @@ export async function recover(
   const seat = (await readSeat(ports)) ?? toHex(ports.rng.bytes(SEAT_BYTES));
   await writeSeat(ports, seat);
   const own = await signer();
-  return growLedger(replica, context.lockTimeoutMs, async (ledger) => {
+  return ledgerStoreOf(replica).grow(context.lockTimeoutMs, async (ledger) => {
     const { group: old, index, configuration } = ledger.state;
     const voter = { device, seat, address: '' };
     await beginNewGroup(replica, ledger, { nowMs: ports.clock.wallMs(), voter, signer: own, by });

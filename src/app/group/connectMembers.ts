@@ -12,79 +12,82 @@ import type { DeciderConnection } from '../../consensus/driver/decider.js';
  */
 export type Dialer = (signal: AbortSignal) => Promise<DeciderConnection>;
 
+/** Dialers in order of preference. A tier's turn comes once all tiers before it have failed. */
+export type DialerTiers = readonly (readonly Dialer[])[];
+
 /** A connection, or the error that prevented it. */
 export type DialResult =
   | {
-      readonly end: DeciderConnection;
+      readonly connection: DeciderConnection;
       /** True if there is nobody else to try. */
       readonly isLast: boolean;
     }
   | { readonly error: unknown };
 
-type Arrived = { readonly end: DeciderConnection } | { readonly error: unknown };
+type Attempt = { readonly connection: DeciderConnection } | { readonly error: unknown };
 
 /**
  * Yields each member as soon as it is reached or has failed. Ends if nobody is left, or the time is
- * over. A group's turn comes once all before it have failed. Closes connections that the caller
+ * over.  Closes connections that the caller
  * didn't take.
  */
 export async function* dialAll(
   clock: Clock,
-  groups: readonly (readonly Dialer[])[],
+  tiers: DialerTiers,
   timeoutMs: number,
 ): AsyncGenerator<DialResult> {
-  const later = groups.filter(({ length }) => length > 0);
-  let left: readonly Dialer[] = [];
-  const arrived: Arrived[] = [];
-  const underWay = new Set<AbortController>();
+  const laterTiers = tiers.filter(({ length }) => length > 0);
+  let waiting: readonly Dialer[] = [];
+  const finished: Attempt[] = [];
+  const running = new Set<AbortController>();
   let isOver = false;
   let wake: () => void = () => undefined;
   const giveUp = (): void => {
     isOver = true;
-    for (const attempt of underWay) attempt.abort();
+    for (const attempt of running) attempt.abort();
     wake();
   };
-  const begin = (reach: Dialer): void => {
+  const begin = (dial: Dialer): void => {
     const attempt = new AbortController();
-    underWay.add(attempt);
-    const settle = (one: Arrived): void => {
-      underWay.delete(attempt);
-      if (!isOver) arrived.push(one);
-      else if ('end' in one) void one.end.close();
+    running.add(attempt);
+    const settle = (one: Attempt): void => {
+      running.delete(attempt);
+      if (!isOver) finished.push(one);
+      else if ('connection' in one) void one.connection.close();
       wake();
     };
-    reach(attempt.signal).then(
-      (end) => settle({ end }),
+    dial(attempt.signal).then(
+      (connection) => settle({ connection }),
       (error: unknown) => settle({ error }),
     );
   };
   const cancel = clock.after(timeoutMs, giveUp);
   try {
     for (;;) {
-      const one = arrived.shift();
-      const isThrough = arrived.length + left.length + underWay.size === 0;
-      const isLast = isThrough && later.length === 0;
+      const one = finished.shift();
+      const isTierDone = finished.length + waiting.length + running.size === 0;
+      const isLast = isTierDone && laterTiers.length === 0;
       if (one !== undefined) {
-        yield 'end' in one ? { ...one, isLast } : one;
+        yield 'connection' in one ? { ...one, isLast } : one;
         continue;
       }
       if (isOver || isLast) return;
-      if (isThrough) left = later.shift() ?? [];
-      const [next] = left;
-      if (next !== undefined && underWay.size < STRONG_PARALLEL_DIALS_MAX) {
-        left = left.slice(1);
+      if (isTierDone) waiting = laterTiers.shift() ?? [];
+      const [next] = waiting;
+      if (next !== undefined && running.size < STRONG_PARALLEL_DIALS_MAX) {
+        waiting = waiting.slice(1);
         begin(next);
       }
       let cancelStart = (): void => undefined;
       await new Promise<void>((resolve) => {
         wake = resolve;
-        if (left.length > 0) cancelStart = clock.after(STRONG_HEAD_START_MS, resolve);
+        if (waiting.length > 0) cancelStart = clock.after(STRONG_HEAD_START_MS, resolve);
       });
       cancelStart();
     }
   } finally {
     cancel();
     giveUp();
-    for (const one of arrived) if ('end' in one) await one.end.close();
+    for (const one of finished) if ('connection' in one) await one.connection.close();
   }
 }

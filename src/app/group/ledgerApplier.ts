@@ -1,62 +1,63 @@
 /**
- * Applies new entries of a ledger to the replica, in the replica's turns. If the replica can't be
- * written now, tries again later; the ledger keeps the entries.
+ * Applies a running voter's new entries to the replica, in the background, so that the voter never
+ * waits for the replica's lock. If the replica can't be written now, tries again later.
  */
-import { isWriteBlocked, sleep } from '../../core/retry.js';
-import { STRONG_FOLD_AGAIN_MS } from '../../consensus/limits.js';
 import type { Ledger } from '../../consensus/ledger/ledger.js';
-import type { SharedReplica } from '../../sync/shared.js';
-import { takenFrom } from '../workspace/ledger.js';
+import { isWriteBlocked, sleep } from '../../core/retry.js';
+import type { Replica } from '../../repo/replica.js';
+import { changesAfter } from '../workspace/ledger.js';
+import type { RunWrite } from './ledgerCopy.js';
+
+const RETRY_MS = 1_000;
 
 export class LedgerApplier {
-  private unfolded = false;
+  private hasNewEntries = false;
   private running: Promise<void> | null = null;
-  private ended = false;
-  private dropped = false;
+  private isFinishing = false;
+  private isCancelled = false;
 
   constructor(
-    private readonly shared: SharedReplica,
+    private readonly replica: Replica,
+    private readonly write: RunWrite,
     private readonly ledger: Ledger,
     private readonly failed: (error: unknown) => void,
   ) {}
 
   /** Call this when the ledger has new entries. */
-  begin(): void {
-    this.unfolded = true;
-    this.running ??= this.run()
-      .catch(this.failed)
-      .finally(() => (this.running = null));
+  schedule(): void {
+    this.hasNewEntries = true;
+    this.running ??= this.run();
   }
 
   /** Resolves once the replica has all entries of the ledger, or can't be written. */
-  async end(): Promise<void> {
-    this.ended = true;
-    while (this.running !== null && !this.dropped) await this.running;
+  async finish(): Promise<void> {
+    this.isFinishing = true;
+    while (this.running !== null && !this.isCancelled) await this.running;
   }
 
   /** Call this when another ledger has replaced this one. No more of its entries are applied. */
-  drop(): void {
-    this.dropped = true;
+  cancel(): void {
+    this.isCancelled = true;
   }
 
   private async run(): Promise<void> {
-    const { shared, ledger } = this;
-    const { replica } = shared;
-    while (this.unfolded) {
-      this.unfolded = false;
+    const { replica, ledger } = this;
+    while (this.hasNewEntries) {
+      this.hasNewEntries = false;
       try {
-        await shared.write(async () => {
-          if (this.dropped) return;
-          await replica.takeStrong(() => Promise.resolve(takenFrom(ledger, replica.strong.index)));
+        await this.write(async () => {
+          if (this.isCancelled) return;
+          await replica.takeStrong(() =>
+            Promise.resolve(changesAfter(ledger, replica.strong.index)),
+          );
         });
-        shared.announce();
       } catch (error) {
-        if (!isWriteBlocked(error)) throw error;
-        if (this.ended) return;
-        this.unfolded = true;
-        const { clock } = replica.ports;
-        await sleep(clock, STRONG_FOLD_AGAIN_MS);
+        if (!isWriteBlocked(error)) this.failed(error);
+        if (!isWriteBlocked(error) || this.isFinishing) break;
+        this.hasNewEntries = true;
+        await sleep(replica.ports.clock, RETRY_MS);
       }
     }
+    this.running = null;
   }
 }

@@ -1,45 +1,55 @@
-/** This repository's copy of the group's ledger. Adds new entries and applies them to the replica. */
-import type { DeciderConnection } from '../../consensus/driver/decider.js';
+/**
+ * This repository's copy of the ledger, as deciders use it. Adds entries in turn with the other
+ * writers of this process, fetches entries from elsewhere, and keeps the files up to date.
+ */
+import type { CallOptions, Decider } from '../../consensus/driver/decider.js';
 import type { Ledger } from '../../consensus/ledger/ledger.js';
 import { WnError } from '../../core/errors.js';
-import { growLedger, openLedger, writeLedger } from '../workspace/ledger.js';
+import { ledgerStoreOf, type LedgerStore } from '../workspace/ledger.js';
 import type { Repository } from '../workspace/repository.js';
 
-/** Runs writes to a replica that others in this process share. Also updates the files. */
+/** Runs a write to the replica or the files, once no other writer of this process is at work. */
 export type RunWrite = <T>(work: () => Promise<T>) => Promise<T>;
 
 export class LedgerCopy {
+  readonly store: LedgerStore;
+
   constructor(
     readonly repository: Repository,
     private readonly lockTimeoutMs: number,
-    /** Null if nobody else in this process uses the replica. */
+    /** Null if nobody else in this process uses the replica. If set, its owner updates the files. */
     private readonly inTurn: RunWrite | null,
-  ) {}
+  ) {
+    this.store = ledgerStoreOf(repository.replica);
+  }
 
-  /** Changes the replica or the files, in turns if others in this process share them. */
   write<T>(work: () => Promise<T>): Promise<T> {
     return this.inTurn === null ? work() : this.inTurn(work);
   }
 
   /** The ledger as it is now. Throws `no_quorum` until the workspace's history has arrived. */
   async open(): Promise<Ledger> {
-    const { replica } = this.repository;
-    if (replica.genesis === null) throw missingHistory();
-    return openLedger(replica);
+    if (this.repository.replica.genesis === null) throw missingHistory();
+    return this.store.open();
   }
 
-  /** Runs `work` to add entries, while holding the writer's lock. It mustn't wait for others. */
+  /** Like `LedgerStore.grow`, in turn with the other writers. */
   async grow<T>(work: (ledger: Ledger) => Promise<T>): Promise<T> {
-    const { replica, work: files } = this.repository;
-    // Commits the earlier lines of a batch first, so that their changes are signed in their
-    // author's name.
-    await files.flushGroup();
-    return this.write(() => growLedger(replica, this.lockTimeoutMs, work));
+    await this.flushBatch();
+    return this.write(() => this.store.grow(this.lockTimeoutMs, work));
   }
 
   /** Like `grow`, but leaves the replica alone, and so doesn't wait for its writers. */
   append<T>(work: (ledger: Ledger) => Promise<T>): Promise<T> {
-    return writeLedger(this.repository.replica, this.lockTimeoutMs, work);
+    return this.store.append(this.lockTimeoutMs, work);
+  }
+
+  /**
+   * Signs and writes the earlier lines of `wn batch`. Applying entries flushes the replica without
+   * a key, which fails while commits wait to be signed.
+   */
+  async flushBatch(): Promise<void> {
+    await this.repository.work.flushGroup();
   }
 
   /** Writes the group's decisions to the files on disk. */
@@ -48,34 +58,34 @@ export class LedgerCopy {
   }
 
   /**
-   * Fetches the ledger from `end`, at least up to entry `upTo`. Writes changed files at once,
+   * Fetches the ledger from `source`, at least up to entry `index`. Writes changed files at once,
    * because the owner of a new claim reads the task next.
    */
-  async takeFrom(end: DeciderConnection, upTo: number, timeoutMs: number): Promise<void> {
+  async fetchUpTo(source: Decider, index: number, options: CallOptions): Promise<void> {
     const { replica, work } = this.repository;
     const before = replica.strong.index;
-    while ((await this.open()).head().index < upTo) {
-      const isMore = await this.takeNext(end, timeoutMs);
-      if (!isMore && (await this.open()).head().index < upTo) {
+    while ((await this.open()).head().index < index) {
+      const hasGrown = await this.fetchNext(source, options);
+      if (!hasGrown && (await this.open()).head().index < index) {
         throw new WnError('unreachable', 'the ledger that was promised did not come');
       }
     }
     const isShared = this.inTurn !== null;
     // Another process may have fetched these entries already, without applying them yet.
     if (!isShared) replica.catchUp();
-    if (replica.strong.index < upTo) await this.grow(() => Promise.resolve());
+    if (replica.strong.index < index) await this.grow(() => Promise.resolve());
     if (replica.strong.index > before && !isShared) await work.updateFiles();
   }
 
-  /** Fetches everything that `end` has, committed or not. */
-  async takeAll(end: DeciderConnection, timeoutMs: number): Promise<void> {
-    while (await this.takeNext(end, timeoutMs));
+  /** Fetches every entry that `source` has, without asking the group whether there are more. */
+  async fetchAll(source: Decider, options: CallOptions): Promise<void> {
+    while (await this.fetchNext(source, options));
   }
 
-  /** False if `end` has no further entries that belong to this ledger. */
-  private async takeNext(end: DeciderConnection, timeoutMs: number): Promise<boolean> {
+  /** False if `source` has no further entries that belong to this ledger. */
+  private async fetchNext(source: Decider, options: CallOptions): Promise<boolean> {
     const { index } = (await this.open()).head();
-    const records = await end.records(index, { timeoutMs, hops: 0 });
+    const records = await source.records(index, options);
     if (records.length === 0) return false;
     return (await this.grow((ledger) => ledger.take(index, records))).length > 0;
   }

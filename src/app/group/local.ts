@@ -1,225 +1,152 @@
 /**
- * Decides for a consensus group whose only voter is this repository. No server is needed: a command
- * decides its own requests while it holds the repository's lock. Lease deadlines are stored between
- * commands, and start anew after a reboot.
+ * Decides for a group whose only voter is this repository. No server runs: the command takes the
+ * ledger's lock and appends the entries itself. That lock is why two processes can't both get a
+ * claim. Lease deadlines are stored between commands, and start again after a reboot.
  */
-import type { Signer } from '../../core/model/crypto.js';
-import { STRONG_ACTIONS_MAX } from '../../consensus/limits.js';
-import type { GroupStatus } from '../../consensus/driver/decider.js';
-import { RunningMember } from '../../consensus/driver/member.js';
-import type { MemberOptions } from '../../consensus/driver/options.js';
+import {
+  DeciderWrapper,
+  type CallOptions,
+  type Decider,
+  type GroupStatus,
+  type RefreshOptions,
+  type SubmitOptions,
+} from '../../consensus/driver/decider.js';
 import { isConfiguring } from '../../consensus/driver/proposals.js';
 import { WriteAheadLog } from '../../consensus/driver/wal.js';
-import { attest } from '../../consensus/strong/fresh.js';
-import { genesisOf } from '../../consensus/strong/group.js';
-import type { Settled } from '../../consensus/ledger/ledgerIndex.js';
-import { Leases, type Expired } from '../../consensus/strong/leases.js';
 import type { Ledger } from '../../consensus/ledger/ledger.js';
-import { decide } from '../../consensus/ledger/loneVoter.js';
-import type {
-  Attestation,
-  Inquiry,
-  Member as GroupMember,
-  SignedRequest,
-} from '../../consensus/strong/types.js';
+import { decide, type LoneVoter } from '../../consensus/ledger/loneVoter.js';
+import { attest } from '../../consensus/strong/fresh.js';
+import { Leases } from '../../consensus/strong/leases.js';
+import type { Attestation, Inquiry, SignedRequest } from '../../consensus/strong/types.js';
 import { key } from '../../repo/index/tables.js';
 import type { Replica } from '../../repo/replica.js';
-import { seatOf, takeSeat } from '../../repo/seat.js';
-import { votersAtWork } from '../workspace/voting.js';
-import type { GroupAccess } from './access.js';
+import { takeSeat } from '../../repo/seat.js';
 import type { LedgerCopy } from './ledgerCopy.js';
-import { newNonce, signedRequest } from './requests/requests.js';
-import { hasRight } from './requests/rights.js';
+import { decidesAlone, loneVoter } from './membership.js';
+import { expiryRequests } from './requests/requests.js';
 
-/** Raft's tick, in milliseconds. Short, because a lone voter waits for nobody. */
-const TICK_MS = 100;
-/** In the index, since deadlines are void after a restart of the machine anyway. */
+/** The index is enough for the deadlines, because a reboot makes them useless anyway. */
 const LEASES = key.meta('leases');
 
-export class AloneAccess implements GroupAccess {
-  constructor(private readonly copy: LedgerCopy) {}
+export class LocalDecider extends DeciderWrapper {
+  private readonly replica: Replica;
 
-  async submit(
+  constructor(
+    private readonly copy: LedgerCopy,
+    next: Decider,
+  ) {
+    super(next);
+    this.replica = copy.repository.replica;
+  }
+
+  override async submit(
     requests: readonly SignedRequest[],
-    timeoutMs: number,
-  ): Promise<readonly Settled[] | null> {
-    const { replica, signer } = this.copy.repository;
-    const { ports, genesis } = replica;
-    // This first check needs no lock.
-    if (votersAtWork.has(replica) || !decidesAlone(replica, await this.copy.open())) return null;
-    return this.copy.grow(async (ledger) => {
-      const voter = await loneVoter(replica, ledger);
-      if (voter === null || (await signer()).publicKey !== voter.device) return null;
-      if (requests.length === 0 && isTimed(replica, ledger)) return [];
-      if (genesis !== null) await takeSeat(ports, genesis.header.epoch);
-      return decideAlone(replica, ledger, voter, await signer(), requests, timeoutMs);
-    });
+    options: SubmitOptions,
+  ): Promise<number> {
+    // A change of membership needs Raft, even in a group of one.
+    const index = requests.some(isConfiguring) ? null : await this.decide(requests, options);
+    return index ?? this.next.submit(requests, options);
   }
 
-  /**
-   * Like `submit`, but only writes the ledger. The next `submit` or `read` applies the entries and
-   * ends expired claims. So the holder of one may still write, which is safe: nobody else gets the
-   * worknode before the ledger has the claim's end.
-   */
-  async append(requests: readonly SignedRequest[]): Promise<readonly Settled[] | null> {
-    const { replica, signer } = this.copy.repository;
-    const { storage, clock } = replica.ports;
-    if (votersAtWork.has(replica) || !decidesAlone(replica, await this.copy.open())) return null;
-    return this.copy.append(async (ledger) => {
-      const [voter, own] = [await loneVoter(replica, ledger), await signer()];
-      const raft = await WriteAheadLog.left(storage, ledger);
-      if (voter?.device !== own.publicKey || raft.hasEntries) return null;
-      const term = Math.max(ledger.state.term, raft.term + 1);
-      return decide(
-        ledger,
-        { member: voter.id, signer: own, term, nowMs: clock.wallMs() },
-        requests,
-      );
-    });
+  override async refresh(options: RefreshOptions): Promise<number> {
+    if (await this.isCurrent()) return (await this.copy.open()).head().index;
+    return (await this.decide([], { ledgerOnly: false })) ?? this.next.refresh(options);
   }
 
-  async read(timeoutMs: number): Promise<number | null> {
-    const isRead = (await this.isCurrent()) || (await this.submit([], timeoutMs)) !== null;
-    return isRead ? (await this.copy.open()).head().index : null;
-  }
-
-  async status(): Promise<GroupStatus | null> {
+  override async status(options: CallOptions): Promise<GroupStatus> {
     const ledger = await this.copy.open();
-    const voter = await loneVoter(this.copy.repository.replica, ledger);
-    if (voter === null) return null;
+    const voter = await loneVoter(this.replica, ledger);
+    if (voter === null) return this.next.status(options);
     const { device, address } = voter;
     const { group, term, index: commit } = ledger.state;
     const members = [{ device, address, role: 'voter', state: 'leads' } as const];
     return { group: group.id, term, leader: device, commit, members };
   }
 
-  async attest(inquiry: Inquiry): Promise<readonly Attestation[] | null> {
-    const { replica, signer } = this.copy.repository;
+  override async attest(inquiry: Inquiry, options: CallOptions): Promise<readonly Attestation[]> {
     const ledger = await this.copy.open();
-    const voter = await loneVoter(replica, ledger);
-    return voter && [attest(ledger.state, voter.id, inquiry, await signer())];
+    const voter = await loneVoter(this.replica, ledger);
+    if (voter === null) return this.next.attest(inquiry, options);
+    return [attest(ledger.state, voter.id, inquiry, await this.copy.repository.signer())];
   }
 
-  /** True if nothing is left to decide or to apply. */
+  /** True if this repository is the only voter, and has no claim to end and no entry to apply. */
   async isCurrent(): Promise<boolean> {
-    const { replica } = this.copy.repository;
+    const { replica } = this;
     const ledger = await this.copy.open();
-    if (votersAtWork.has(replica) || replica.strong.index < ledger.head().index) return false;
-    return (await loneVoter(replica, ledger)) !== null && isTimed(replica, ledger);
+    if (this.isVoterRunning || replica.strong.index < ledger.head().index) return false;
+    return (await loneVoter(replica, ledger)) !== null && areLeasesCurrent(replica, ledger);
+  }
+
+  /** A running voter holds the ledger's lock, so waiting for that lock would be in vain. */
+  private get isVoterRunning(): boolean {
+    return this.copy.store.voter !== null;
+  }
+
+  /**
+   * Returns the ledger's last index once the outcomes are durable. Null if this repository can't
+   * decide directly; nothing was decided then.
+   *
+   * `ledgerOnly` skips the replica, and with it the stored deadlines, so no claim ends. The holder
+   * of an expired claim may then still write. That is safe, because nobody else gets the worknode
+   * before the ledger has the claim's end.
+   */
+  private async decide(
+    requests: readonly SignedRequest[],
+    { ledgerOnly = false }: Pick<SubmitOptions, 'ledgerOnly'>,
+  ): Promise<number | null> {
+    const { replica, copy } = this;
+    if (this.isVoterRunning || !decidesAlone(replica, await copy.open())) return null;
+    const underLock = async (ledger: Ledger): Promise<number | null> => {
+      const voter = await this.voterFor(ledger);
+      if (voter === null) return null;
+      if (ledgerOnly) await decide(ledger, voter, requests);
+      else await expireAndDecide(replica, ledger, voter, requests);
+      return ledger.head().index;
+    };
+    return ledgerOnly ? copy.append(underLock) : copy.grow(underLock);
+  }
+
+  /** Call this under the ledger's lock: until then, another process could add a member. */
+  private async voterFor(ledger: Ledger): Promise<LoneVoter | null> {
+    const { ports, genesis } = this.replica;
+    const member = await loneVoter(this.replica, ledger);
+    if (member === null || genesis === null) return null;
+    const signer = await this.copy.repository.signer();
+    if (signer.publicKey !== member.device) return null;
+    const raft = await WriteAheadLog.left(ports.storage, ledger);
+    // A killed voter has left entries in Raft's log. They have their indexes already, so a voter
+    // must commit them before the ledger gets others.
+    if (raft.hasEntries) return null;
+    await takeSeat(ports, genesis.header.epoch);
+    const term = Math.max(ledger.state.term, raft.term + 1);
+    return { member: member.id, signer, term, nowMs: ports.clock.wallMs() };
   }
 }
 
-/**
- * True if this device is the group's only member. Also true in a copy of the repository, which may
- * not vote; `loneVoter` excludes copies.
- */
-export function decidesAlone({ device }: Replica, ledger: Ledger): boolean {
-  const { voters, outgoing, learners } = ledger.state.configuration;
-  const isAlone = voters.length + outgoing.length + learners.length === 1;
-  return isAlone && voters[0]?.device === device;
-}
-
-/**
- * This repository's member, if it is the only voter. Null otherwise, and in a copied or restored
- * repository, which has no seat.
- */
-export async function loneVoter(replica: Replica, ledger: Ledger): Promise<GroupMember | null> {
-  const [only] = ledger.state.configuration.voters;
-  const { genesis, ports } = replica;
-  if (only === undefined || genesis === null || !decidesAlone(replica, ledger)) return null;
-  return (await seatOf(ports, genesisOf(genesis).seat)) === only.seat ? only : null;
-}
-
-/**
- * True if no claim has expired, and the deadlines of all claims are stored. `decideAlone` sees to
- * both.
- */
-function isTimed({ ports, tables }: Replica, ledger: Ledger): boolean {
-  const nowMs = ports.clock.monotonicMs();
-  const kept = tables.get(LEASES) ?? null;
-  const leases = Leases.restored(kept, ledger.state, ports.bootId, nowMs);
-  return leases.due(nowMs).length === 0 && leases.isStoredIn(kept, ports.bootId);
-}
-
-/**
- * Ends expired claims, then decides `requests` and returns their outcomes. Everything is durable by
- * then.
- */
-async function decideAlone(
+/** Ends expired claims, decides `requests`, and stores the new deadlines. */
+async function expireAndDecide(
   replica: Replica,
   ledger: Ledger,
-  { id }: GroupMember,
-  signer: Signer,
+  voter: LoneVoter,
   requests: readonly SignedRequest[],
-  timeoutMs: number,
-): Promise<readonly Settled[]> {
-  const { storage, clock, bootId } = replica.ports;
-  const kept = replica.tables.get(LEASES) ?? null;
-  const leases = Leases.restored(kept, ledger.state, bootId, clock.monotonicMs());
-  const over = expiryRequests(replica, ledger, signer, leases.due(clock.monotonicMs()));
+): Promise<void> {
+  const { clock, bootId } = replica.ports;
+  const stored = replica.tables.get(LEASES) ?? null;
+  const leases = Leases.restored(stored, ledger.state, bootId, clock.monotonicMs());
+  const expiries = expiryRequests(replica, ledger, voter.signer, leases.due(clock.monotonicMs()));
   const before = ledger.head().index;
-  const all = [...over, ...requests];
-  const raft = await WriteAheadLog.left(storage, ledger);
-  const term = Math.max(ledger.state.term, raft.term + 1);
-  const answers =
-    raft.hasEntries || all.some(isConfiguring)
-      ? await decideByRaft(replica, ledger, { id, signer }, all, timeoutMs)
-      : await decide(ledger, { member: id, signer, term, nowMs: clock.wallMs() }, all);
+  await decide(ledger, voter, [...expiries, ...requests]);
   for (const { outcome } of ledger.effects(before)) {
     if (outcome.outcome === 'accepted') leases.observe(outcome.effects, clock.monotonicMs());
   }
-  if (!leases.isStoredIn(kept, bootId)) replica.tables.put(LEASES, leases.kept(bootId));
-  return answers.slice(over.length);
+  if (!leases.isStoredIn(stored, bootId)) replica.tables.put(LEASES, leases.encode(bootId));
 }
 
-/** Also completes what a killed process has left in Raft's log. */
-async function decideByRaft(
-  { ports }: Replica,
-  ledger: Ledger,
-  voter: Pick<MemberOptions, 'id' | 'signer'>,
-  requests: readonly SignedRequest[],
-  timeoutMs: number,
-): Promise<readonly Settled[]> {
-  const { storage, clock, rng } = ports;
-  let failure: unknown = null;
-  const member = await RunningMember.start({
-    ...{ ...voter, ledger, storage, clock, rng, tickMs: TICK_MS },
-    send: () => undefined,
-    admits: () => true,
-    expire: () => [],
-    settled: () => undefined,
-    failed: (error) => (failure = error),
-  });
-  const answers = Promise.all(member.submit(requests, timeoutMs));
-  await answers.catch(() => undefined);
-  await member.stop();
-  if (failure !== null) throw failure as Error;
-  return answers;
-}
-
-/**
- * Makes the requests that end expired claims, unless they were renewed meanwhile. Leaders of larger
- * groups use it, too. Makes none while this device has no capability, since the group would refuse
- * them. Those claims stay held until this device has a capability again, another leader ends them,
- * or a device with the right releases them.
- */
-export function expiryRequests(
-  replica: Replica,
-  ledger: Ledger,
-  signer: Signer,
-  expired: readonly Expired[],
-): readonly SignedRequest[] {
-  if (!hasRight(replica)) return [];
-  const requests: SignedRequest[] = [];
-  for (let at = 0; at < expired.length; at += STRONG_ACTIONS_MAX) {
-    const actions = expired
-      .slice(at, at + STRONG_ACTIONS_MAX)
-      .map((claim) => ({ action: 'expire', ...claim }) as const);
-    const nonce = newNonce(replica);
-    const transactions = actions.map(() => ({ actions: 1, expects: 0 }));
-    requests.push(
-      signedRequest(replica, ledger, signer, { actions, expects: [], nonce, transactions }),
-    );
-  }
-  return requests;
+/** True if no claim has expired, and the deadlines of all claims are stored. */
+function areLeasesCurrent({ ports, tables }: Replica, ledger: Ledger): boolean {
+  const nowMs = ports.clock.monotonicMs();
+  const stored = tables.get(LEASES) ?? null;
+  const leases = Leases.restored(stored, ledger.state, ports.bootId, nowMs);
+  return leases.due(nowMs).length === 0 && leases.isStoredIn(stored, ports.bootId);
 }

@@ -2,6 +2,7 @@
 import { ACT } from '../../caps/acts.js';
 import type { MemberStatus } from '../../consensus/driver/decider.js';
 import type { MemberCall } from '../../consensus/driver/links.js';
+import type { Ledger } from '../../consensus/ledger/ledger.js';
 import { isMajority, membersOf } from '../../consensus/strong/configuration.js';
 import { genesisOf } from '../../consensus/strong/group.js';
 import type { StrongState } from '../../consensus/strong/state.js';
@@ -24,7 +25,23 @@ export async function memberHere(
 }
 
 /**
- * The member as which another member calls this repository. Null if the caller isn't allowed to.
+ * True if this device is the group's only member. Also true in a copy of the repository, which may
+ * not vote; `loneVoter` excludes copies.
+ */
+export function decidesAlone({ device }: Replica, ledger: Ledger): boolean {
+  const { voters, outgoing, learners } = ledger.state.configuration;
+  const isAlone = voters.length + outgoing.length + learners.length === 1;
+  return isAlone && voters[0]?.device === device;
+}
+
+/** This repository's member, if it is the group's only one. Null otherwise. */
+export async function loneVoter(replica: Replica, ledger: Ledger): Promise<Member | null> {
+  return decidesAlone(replica, ledger) ? memberHere(replica, ledger.state.configuration) : null;
+}
+
+/**
+ * This repository's new identity in the group, as named in a member's call. The call is how a new
+ * member learns that it was added. Null if the call names another seat, or the caller may not call.
  */
 export async function invitedBy(
   { caller, id, seat }: MemberCall,
@@ -37,8 +54,8 @@ export async function invitedBy(
 }
 
 /**
- * Also admits callers that aren't members yet as far as this copy knows. They may belong to a newer
- * configuration.
+ * True for a known member. Also true for an unknown device with the right to vote, which may belong
+ * to a configuration that hasn't arrived here yet.
  */
 export function mayCall(
   replica: Replica,

@@ -1,5 +1,5 @@
 /**
- * Keeps the connection to a member open between questions. A worker asks many times a second, and a
+ * Keeps the connection to a member open between calls. A worker asks many times a second, and a
  * new connection takes ten times as long as an answer.
  */
 import { RpcClient } from '../../consensus/driver/rpcClient.js';
@@ -8,30 +8,30 @@ import { STRONG_POOLED_MS } from '../../consensus/limits.js';
 import type { Clock } from '../../core/ports.js';
 
 export class PooledConnection {
-  private line: RpcClient | null = null;
-  /** Servers limit their connections, so a line stays only as long as there are requests. */
+  private idle: RpcClient | null = null;
+  /** Servers limit their connections, so this one stays only as long as there are requests. */
   private untilMs = -Infinity;
 
   constructor(private readonly clock: Clock) {}
 
-  /** Call this with each request. The first answer long after the last one closes the line. */
+  /** Call this with each request. Reads alone don't keep the connection open. */
   noteRequest(): void {
     this.untilMs = this.clock.monotonicMs() + STRONG_POOLED_MS;
   }
 
-  /** Hands out the open line, if there is one. The caller closes it or gives it back. */
+  /** Hands out the open connection, if there is one. The caller closes it or gives it back. */
   take(): DeciderConnection | null {
-    const { line } = this;
-    this.line = null;
-    return line?.isOpen === true ? line : null;
+    const { idle } = this;
+    this.idle = null;
+    return idle?.isOpen === true ? idle : null;
   }
 
-  /** Keeps a line that has just answered, or else closes it. */
-  async giveBack(end: DeciderConnection): Promise<void> {
-    const isWanted = this.line === null && this.clock.monotonicMs() < this.untilMs;
-    if (!isWanted || !(end instanceof RpcClient)) return end.close();
-    end.watchWhileIdle();
-    this.line = end;
+  /** Keeps a connection that has just answered, or else closes it. */
+  async giveBack(connection: DeciderConnection): Promise<void> {
+    const isWanted = this.idle === null && this.clock.monotonicMs() < this.untilMs;
+    if (!isWanted || !(connection instanceof RpcClient)) return connection.close();
+    connection.watchWhileIdle();
+    this.idle = connection;
   }
 
   async close(): Promise<void> {

@@ -1,18 +1,18 @@
 /**
- * Asks voters elsewhere, for a repository that doesn't vote. Fetches and verifies the ledger before
- * it reports a result. `contacts.ts` lists whom to ask, `askMembers.ts` asks them until one answers.
+ * Asks voters elsewhere, for a repository that doesn't vote. Before a call returns, it fetches the
+ * new entries and verifies their certificates. `contacts.ts` lists whom to ask, and `askMembers.ts`
+ * asks them until one answers.
  */
 import type {
   CallOptions,
-  DeciderConnection,
+  Decider,
   GroupStatus,
+  RefreshOptions,
 } from '../../consensus/driver/decider.js';
 import { unknownOutcome } from '../../consensus/driver/waiters.js';
+import { IF_FORKED, isRefusedRecords } from '../../consensus/ledger/step.js';
 import { isMajority } from '../../consensus/strong/configuration.js';
 import { lastEntryOn } from '../../consensus/strong/fresh.js';
-import type { Settled } from '../../consensus/ledger/ledgerIndex.js';
-import { IF_FORKED, isRefusedRecords } from '../../consensus/ledger/step.js';
-import { requestId } from '../../consensus/strong/request.js';
 import type {
   Attestation,
   Inquiry,
@@ -21,198 +21,193 @@ import type {
 } from '../../consensus/strong/types.js';
 import { WnError } from '../../core/errors.js';
 import { isDeviceRefused } from '../../core/retry.js';
-import type { Context } from '../workspace/context.js';
 import { storagesOf } from '../remotes/endpoint.js';
-import type { GroupAccess, ReadOptions } from './access.js';
-import { decidesAlone } from './local.js';
+import type { Context } from '../workspace/context.js';
+import { debug } from '../workspace/debugLog.js';
+import { recordsAfter } from '../workspace/ledger.js';
 import { askAnyone } from './askMembers.js';
+import { dialAll, type DialerTiers } from './connectMembers.js';
 import { contactsOf, type ContactOptions } from './contacts.js';
-import type { PooledConnection } from './pooledConnection.js';
 import type { LedgerCopy } from './ledgerCopy.js';
-import { dialAll, type Dialer } from './connectMembers.js';
-import { needsRecovery, rightlessMembers } from './membership.js';
+import { decidesAlone, needsRecovery, rightlessMembers } from './membership.js';
+import type { PooledConnection } from './pooledConnection.js';
 import { CLOCK_SKEW, GROUP_RECOVERED } from './requests/refusals.js';
 import { checkRight, hasRight } from './requests/rights.js';
 
-export interface RemoteOptions extends Pick<ContactOptions, 'visited' | 'groupOf'> {
-  /** The number of hops that a question may take to reach a voter. */
-  readonly hops: number;
+export interface RemoteDeciderOptions extends Pick<ContactOptions, 'visited' | 'connectFolder'> {
   readonly pool: PooledConnection | undefined;
 }
 
-export class RemoteAccess implements GroupAccess {
+export class RemoteDecider implements Decider {
   constructor(
     private readonly context: Context,
     private readonly copy: LedgerCopy,
-    private readonly options: RemoteOptions,
+    private readonly options: RemoteDeciderOptions,
   ) {}
 
   /** Doesn't check this device's right: the request may be older, or made by another device. */
-  async submit(requests: readonly SignedRequest[], timeoutMs: number): Promise<readonly Settled[]> {
+  submit(requests: readonly SignedRequest[], options: CallOptions): Promise<number> {
     this.options.pool?.noteRequest();
-    await this.ask(timeoutMs, async (end, leftMs) => {
-      const index = await end
-        .submit(requests, this.within(leftMs))
-        .catch((error: unknown) => this.explained(error, end, leftMs));
-      await this.copy.takeFrom(end, index, leftMs).catch(asUnknown);
-    });
-    const ledger = await this.copy.open();
-    return requests.map(({ bytes }) => {
-      const index = ledger.find(requestId(bytes));
-      if (index === null) throw unproven();
-      return ledger.settled(index);
-    });
-  }
-
-  /**
-   * Explains a refusal. The request may have been for a group that was recovered meanwhile, or made
-   * with an outdated time. The ledger tells, so this fetches it.
-   */
-  private async explained(
-    error: unknown,
-    end: DeciderConnection,
-    timeoutMs: number,
-  ): Promise<never> {
-    if (!isDeviceRefused(error)) throw error;
-    const asked = (await this.copy.open()).state.group.id;
-    try {
-      await this.copy.takeFrom(end, await end.refresh(this.within(timeoutMs)), timeoutMs);
-    } catch {
-      throw error;
-    }
-    const isSame = (await this.copy.open()).state.group.id === asked;
-    if (isSame && error.code === 'denied') throw error;
-    const { code, text, hint } = isSame ? CLOCK_SKEW : GROUP_RECOVERED;
-    throw new WnError(code, text, { hint });
-  }
-
-  async read(timeoutMs: number, { withoutRight = false }: ReadOptions = {}): Promise<number> {
-    if (!withoutRight) checkRight(this.copy.repository.replica);
-    return this.ask(timeoutMs, async (end, leftMs) => {
-      const index = await end.refresh(this.within(leftMs));
-      await this.copy.takeFrom(end, index, leftMs);
+    return this.ask(options, async (member, limits) => {
+      const index = await member
+        .submit(requests, limits)
+        .catch((error: unknown) => this.explainRefusal(error, member, limits));
+      await this.copy.fetchUpTo(member, index, limits).catch(asUnknownOutcome);
       return index;
     });
   }
 
-  async status(timeoutMs: number): Promise<GroupStatus> {
-    checkRight(this.copy.repository.replica);
-    return this.ask(timeoutMs, (end, leftMs) => end.status(this.within(leftMs)));
+  async refresh(options: RefreshOptions): Promise<number> {
+    if (options.withoutRight !== true) checkRight(this.copy.repository.replica);
+    return this.ask(options, (member, limits) => this.catchUpWith(member, limits));
   }
 
-  async attest(inquiry: Inquiry, timeoutMs: number): Promise<readonly Attestation[]> {
-    return this.attestWith([], inquiry, timeoutMs);
+  async records(after: number): Promise<readonly Uint8Array[]> {
+    return recordsAfter(await this.copy.open(), after);
   }
 
-  /** Adds others' signatures to `own` until a majority has signed. A voter only signs for itself. */
-  async attestWith(
-    own: readonly Attestation[],
-    inquiry: Inquiry,
-    timeoutMs: number,
-  ): Promise<readonly Attestation[]> {
-    const words = new Map<MemberId, Attestation>();
-    const isEnough = async (given: readonly Attestation[]): Promise<boolean> => {
-      const { configuration, nodes } = (await this.copy.open()).state;
-      for (const one of given) words.set(one.member, one);
-      for (const [member, one] of words) {
-        const agrees =
-          one.configuration === configuration.index &&
-          one.last === (lastEntryOn({ nodes }, inquiry.node) ?? 0);
-        if (!agrees) words.delete(member);
-      }
-      return isMajority(configuration, (id) => words.has(id));
-    };
-    if (await isEnough(own)) return [...words.values()];
+  async status(options: CallOptions): Promise<GroupStatus> {
     checkRight(this.copy.repository.replica);
-    await this.ask(timeoutMs, async (end, leftMs) => {
-      // A voter, which has signed itself, receives the ledger from its group.
-      if (own.length === 0)
-        await this.copy.takeFrom(end, await end.refresh(this.within(leftMs)), leftMs);
-      if (!(await isEnough(await end.attest(inquiry, this.within(leftMs))))) throw unattested();
-    });
-    return [...words.values()];
+    return this.ask(options, (member, limits) => member.status(limits));
   }
 
   /**
-   * Fetches the ledger from everybody within reach. Recovery uses this, because a group without a
-   * majority can't tell which entries are committed.
+   * Asks until a majority has signed, since a voter signs only for itself. `own` has the signature
+   * of this repository's voter, if one runs.
+   */
+  async attest(
+    inquiry: Inquiry,
+    options: CallOptions,
+    own: readonly Attestation[] = [],
+  ): Promise<readonly Attestation[]> {
+    const signatures = new Map<MemberId, Attestation>();
+    const isMajorityWith = async (added: readonly Attestation[]): Promise<boolean> => {
+      const { configuration, nodes } = (await this.copy.open()).state;
+      for (const one of added) signatures.set(one.member, one);
+      // The ledger may have grown since an earlier signature, which then attests an old state.
+      for (const [member, one] of signatures) {
+        const agrees =
+          one.configuration === configuration.index &&
+          one.last === (lastEntryOn({ nodes }, inquiry.node) ?? 0);
+        if (!agrees) signatures.delete(member);
+      }
+      return isMajority(configuration, (id) => signatures.has(id));
+    };
+    if (await isMajorityWith(own)) return [...signatures.values()];
+    checkRight(this.copy.repository.replica);
+    await this.ask(options, async (member, limits) => {
+      // A running voter holds the ledger's lock, and gets new entries from its group.
+      if (own.length === 0) await this.catchUpWith(member, limits);
+      if (!(await isMajorityWith(await member.attest(inquiry, limits)))) throw tooFewSignatures();
+    });
+    return [...signatures.values()];
+  }
+
+  /**
+   * Fetches the ledger from everybody within reach. A recovery needs this, because a group without
+   * a majority can't say which entries are committed.
    */
   async collect(timeoutMs: number): Promise<void> {
-    const { clock } = this.context;
-    for await (const one of dialAll(clock, await this.ends(1, timeoutMs, true), timeoutMs)) {
-      if ('error' in one) continue;
+    const contacts = await this.contacts(timeoutMs, { withLearners: true });
+    for await (const result of dialAll(this.context.clock, contacts, timeoutMs)) {
+      if ('error' in result) continue;
       try {
-        await this.copy.takeAll(one.end, timeoutMs);
+        await this.copy.fetchAll(result.connection, { timeoutMs, hops: 0 });
       } catch (error) {
         if (!(error instanceof WnError) || error.code === 'damage') throw error;
       } finally {
-        await one.end.close();
+        await result.connection.close();
       }
     }
   }
 
-  private within(timeoutMs: number): CallOptions {
-    return { timeoutMs, hops: this.options.hops - 1 };
+  private async catchUpWith(member: Decider, limits: CallOptions): Promise<number> {
+    const index = await member.refresh(limits);
+    await this.copy.fetchUpTo(member, index, limits);
+    return index;
   }
 
-  private async ask<T>(
-    timeoutMs: number,
-    ask: (end: DeciderConnection, leftMs: number) => Promise<T>,
-  ): Promise<T> {
-    const { clock, rng } = this.context;
-    const { repository } = this.copy;
-    const ends = (): Promise<readonly (readonly Dialer[])[]> =>
-      this.ends(this.options.hops, timeoutMs);
+  /**
+   * A request may be refused only because this ledger is out of date: the group was recovered, or
+   * its time has moved on. So this fetches the ledger, after which the same command can succeed.
+   */
+  private async explainRefusal(
+    error: unknown,
+    member: Decider,
+    limits: CallOptions,
+  ): Promise<never> {
+    if (!isDeviceRefused(error)) throw error;
+    const groupBefore = (await this.copy.open()).state.group.id;
     try {
-      const storages = storagesOf(repository).map(({ name }) => name);
+      await this.catchUpWith(member, limits);
+    } catch {
+      throw error;
+    }
+    const isSameGroup = (await this.copy.open()).state.group.id === groupBefore;
+    if (isSameGroup && error.code === 'denied') throw error;
+    const { code, text, hint } = isSameGroup ? CLOCK_SKEW : GROUP_RECOVERED;
+    throw new WnError(code, text, { hint });
+  }
+
+  /** Makes `call` to one contact after another, until one answers. */
+  private async ask<T>(
+    { timeoutMs, hops }: CallOptions,
+    call: (member: Decider, limits: CallOptions) => Promise<T>,
+  ): Promise<T> {
+    const { context } = this;
+    try {
       return await askAnyone({
-        clock,
-        rng,
+        clock: context.clock,
+        rng: context.rng,
         timeoutMs,
-        ends,
-        ask,
-        storages,
+        contacts: () => (hops === 0 ? Promise.resolve([]) : this.contacts(timeoutMs)),
+        ask: (member, leftMs) => call(member, { timeoutMs: leftMs, hops: hops - 1 }),
+        storages: storagesOf(this.copy.repository).map(({ name }) => name),
         pool: this.options.pool,
+        onFailure: ({ message }) =>
+          debug(context, 'retry', () => `a contact of the group gave no answer: ${message}`),
       });
     } catch (error) {
-      const { replica } = repository;
-      if (!(error instanceof WnError)) throw error;
-      // This device refuses a voter without a right, and may be refused by it.
-      const isRefused = error.code === 'denied' && hasRight(replica);
-      if (error.code !== 'no_quorum' && !isRefused) throw error;
-      const ledger = await this.copy.open();
-      const { configuration } = ledger.state;
-      const gone = rightlessMembers(replica, configuration);
-      if (needsRecovery(configuration, gone)) throw ofRetired(error);
-      if (isRefused) throw error;
-      // A lone voter has nobody to ask. If this happens, this folder is a copy and the original
-      // decides.
-      throw decidesAlone(replica, ledger) ? ofCopy(error) : error;
+      throw error instanceof WnError ? await this.explainSilence(error) : error;
     }
   }
 
-  private async ends(
-    hops: number,
-    timeoutMs: number,
-    forRecords = false,
-  ): Promise<readonly (readonly Dialer[])[]> {
-    if (hops === 0) return [];
+  /** Replaces "try again later" by a better hint, if the ledger shows that waiting won't help. */
+  private async explainSilence(error: WnError): Promise<WnError> {
+    const { replica } = this.copy.repository;
+    // This device refuses a voter without a right, and may be refused by that voter.
+    const isRefused = error.code === 'denied' && hasRight(replica);
+    if (error.code !== 'no_quorum' && !isRefused) return error;
+    const ledger = await this.copy.open();
+    const { configuration } = ledger.state;
+    if (needsRecovery(configuration, rightlessMembers(replica, configuration))) {
+      return votersWithoutRight(error);
+    }
+    // A lone voter never asks others. So this folder is a copy of it, which has no seat.
+    return !isRefused && decidesAlone(replica, ledger) ? onlyOriginalDecides(error) : error;
+  }
+
+  private async contacts(timeoutMs: number, { withLearners = false } = {}): Promise<DialerTiers> {
     const { context, options, copy } = this;
-    const asking = { ...options, context, here: copy.repository, hops: hops - 1, timeoutMs };
-    return contactsOf(asking, await copy.open(), forRecords);
+    const here = copy.repository;
+    return contactsOf({ ...options, context, here, timeoutMs }, await copy.open(), withLearners);
   }
 }
 
-/**
- * The request was decided, but its outcome didn't arrive. So this mustn't report that nothing was
- * done.
- */
-function asUnknown(error: unknown): never {
+/** The group has decided, but the outcome didn't arrive. The error mustn't say that nothing changed. */
+function asUnknownOutcome(error: unknown): never {
   if (!(error instanceof WnError) || error.code === 'damage') throw error;
-  throw isRefusedRecords(error) ? unproven(error) : unknownOutcome(error);
+  throw isRefusedRecords(error) ? missingOutcome(error) : unknownOutcome(error);
 }
 
-function ofCopy(cause: WnError): WnError {
+export function missingOutcome(cause?: WnError): WnError {
+  return new WnError('unknown_outcome', 'the group has answered, but its ledger lacks the answer', {
+    hint: `to find out, run: wn commit --resume; ${IF_FORKED}`,
+    ...(cause !== undefined && { cause }),
+  });
+}
+
+function onlyOriginalDecides(cause: WnError): WnError {
   return new WnError(
     'no_quorum',
     `this is a copy, and only the original can decide: ${cause.message}`,
@@ -225,7 +220,7 @@ function ofCopy(cause: WnError): WnError {
   );
 }
 
-function ofRetired(cause: WnError): WnError {
+function votersWithoutRight(cause: WnError): WnError {
   return new WnError(
     'no_quorum',
     'most voters have no valid right any more, and no majority answers',
@@ -236,13 +231,6 @@ function ofRetired(cause: WnError): WnError {
   );
 }
 
-function unattested(): WnError {
+function tooFewSignatures(): WnError {
   return new WnError('no_quorum', 'no majority has signed that this is the latest commit');
-}
-
-function unproven(cause?: WnError): WnError {
-  return new WnError('unknown_outcome', 'the group has answered, but its ledger lacks the answer', {
-    hint: `to find out, run: wn commit --resume; ${IF_FORKED}`,
-    ...(cause !== undefined && { cause }),
-  });
 }

@@ -1,36 +1,103 @@
 /**
- * Notices that an old backup was restored over a repository which decides alone, and keeps it from
- * contradicting its lost decisions. The device's home still has notes of them.
+ * Protects against an old backup that was restored over a lone voter. That voter would give its
+ * lost indexes to new entries, and could grant a claim twice. The device's home (`WN_HOME`) isn't
+ * part of the backup, so notes there show how far the ledger had come.
  */
+import {
+  DeciderWrapper,
+  type CallOptions,
+  type RefreshOptions,
+  type SubmitOptions,
+} from '../../consensus/driver/decider.js';
 import type { Ledger } from '../../consensus/ledger/ledger.js';
 import { recoverGroup, type RecoveryOptions } from '../../consensus/ledger/succession.js';
+import type { SignedRequest } from '../../consensus/strong/types.js';
 import { tokenAt } from '../../repo/fencingTokens.js';
 import type { Replica } from '../../repo/replica.js';
 import { giveUpSeat } from '../../repo/seat.js';
 import { strongLogOf, tokensOf } from '../../repo/writtenLogs.js';
-import { decidesAlone, loneVoter } from './local.js';
 import type { LedgerCopy } from './ledgerCopy.js';
+import type { LocalDecider } from './local.js';
+import { decidesAlone, loneVoter } from './membership.js';
 
-/**
- * Notes how far this copy knows the group's decisions. Notes those of other voters only where the
- * workspace was made: an old backup of another copy never decides alone.
- */
-export function noteDecided(replica: Replica, ledger: Ledger): void {
-  const { ports, ws, genesis, device } = replica;
-  const isAlone = decidesAlone(replica, ledger);
-  if (ports.written === undefined || (!isAlone && genesis?.header.dev !== device)) return;
-  const noted = [
-    [strongLogOf(ws, isAlone ? 'alone' : 'others'), ledger.head().index],
-    [tokensOf(ws), replica.strong.lastToken],
-  ] as const;
-  for (const [log, last] of noted)
-    if (ports.written.last(log) < last) ports.written.note(log, last);
+export class RollbackGuard extends DeciderWrapper {
+  /** Stays set after success: a repository that has given up its seat still looks rolled back. */
+  private recovery: Promise<void> | null = null;
+
+  /** `collect` fetches the entries that other devices have. */
+  constructor(
+    private readonly copy: LedgerCopy,
+    private readonly local: LocalDecider,
+    private readonly collect: () => Promise<void>,
+  ) {
+    super(local);
+  }
+
+  override async submit(
+    requests: readonly SignedRequest[],
+    options: SubmitOptions,
+  ): Promise<number> {
+    await this.ledger();
+    const index = await this.next.submit(requests, options);
+    noteDecided(this.copy.repository.replica, await this.copy.open());
+    return index;
+  }
+
+  /** A lone voter's refresh can add entries, too: those that end expired claims. */
+  override async refresh(options: RefreshOptions): Promise<number> {
+    if (await this.local.isCurrent()) return (await this.copy.open()).head().index;
+    await this.ledger();
+    return this.next.refresh(options);
+  }
+
+  override async records(after: number, options: CallOptions): Promise<readonly Uint8Array[]> {
+    await this.ledger();
+    return this.next.records(after, options);
+  }
+
+  /** Opens the ledger. Recovers first if it was rolled back. */
+  async ledger(): Promise<Ledger> {
+    const ledger = await this.copy.open();
+    if (!isRolledBack(this.copy.repository.replica, ledger)) return ledger;
+    this.recovery ??= this.recover().catch((error: unknown) => {
+      this.recovery = null;
+      throw error;
+    });
+    await this.recovery;
+    return this.copy.open();
+  }
+
+  /**
+   * Fetches the lost entries from other devices. If some are still missing, the founder begins a
+   * new group after its last entry, and other devices drop the missing ones when they hear of it.
+   * Any other device gives up its seat, and so does a founder whose group has had other voters since.
+   */
+  private async recover(): Promise<void> {
+    await this.collect();
+    const { replica, signer } = this.copy.repository;
+    const { ports, genesis } = replica;
+    await this.copy.grow(async (ledger) => {
+      const member = await loneVoter(replica, ledger);
+      if (member === null || !isRolledBack(replica, ledger)) return;
+      const key = await signer();
+      if (key.publicKey !== genesis?.header.dev || isBehindNote(replica, ledger, 'others')) {
+        return giveUpSeat(ports);
+      }
+      const { device, seat, address } = member;
+      await beginNewGroup(replica, ledger, {
+        nowMs: ports.clock.wallMs(),
+        voter: { device, seat, address },
+        signer: key,
+        by: { key, control: null },
+      });
+    });
+  }
 }
 
 /**
- * Begins a new group at the ledger's last entry, in which only this copy votes. Its tokens are
- * greater than all that this device knows of, also if its clock was set back. Each recovery raises
- * them, so it may take several.
+ * Begins a new group at the ledger's last entry, in which only this repository votes. Its fencing
+ * tokens must exceed all that this device has seen, even if the clock was set back. Each recovery
+ * raises the tokens, so that may take several recoveries.
  */
 export async function beginNewGroup(
   { ports: { written }, ws }: Replica,
@@ -44,49 +111,31 @@ export async function beginNewGroup(
   written?.note(strongLogOf(ws, 'others'), -1);
 }
 
-export function isRolledBack(replica: Replica, ledger: Ledger): boolean {
+/**
+ * Notes the ledger's last index and the last token in the device's home. If other voters decide,
+ * only the founder needs the note: its old backup may be from the time when it decided alone.
+ */
+function noteDecided(replica: Replica, ledger: Ledger): void {
+  const { ports, ws, genesis, device } = replica;
+  const isAlone = decidesAlone(replica, ledger);
+  if (ports.written === undefined || (!isAlone && genesis?.header.dev !== device)) return;
+  const notes = [
+    [strongLogOf(ws, isAlone ? 'alone' : 'others'), ledger.head().index],
+    [tokensOf(ws), replica.strong.lastToken],
+  ] as const;
+  for (const [log, last] of notes) {
+    if (ports.written.last(log) < last) ports.written.note(log, last);
+  }
+}
+
+function isRolledBack(replica: Replica, ledger: Ledger): boolean {
   return (
     decidesAlone(replica, ledger) &&
-    (isBehind(replica, ledger, 'alone') || mayOthersVote(replica, ledger))
+    (isBehindNote(replica, ledger, 'alone') || isBehindNote(replica, ledger, 'others'))
   );
 }
 
-function isBehind({ ports, ws }: Replica, ledger: Ledger, by: 'alone' | 'others'): boolean {
+/** True if the home notes a later entry than the ledger has, decided alone or by other voters. */
+function isBehindNote({ ports, ws }: Replica, ledger: Ledger, by: 'alone' | 'others'): boolean {
   return (ports.written?.last(strongLogOf(ws, by)) ?? -1) > ledger.head().index;
-}
-
-/** True if others have voted after the ledger's last entry. */
-function mayOthersVote(replica: Replica, ledger: Ledger): boolean {
-  return isBehind(replica, ledger, 'others');
-}
-
-/**
- * Fetches the lost decisions from others with `collect`. If nobody has all of them, begins a new
- * group after the last one that is left; others drop the rest when they hear of it. Gives up this
- * copy's vote if others may vote by now.
- */
-export async function recoverFromRollback(
-  copy: LedgerCopy,
-  collect: () => Promise<void>,
-): Promise<void> {
-  await collect();
-  const { replica, signer } = copy.repository;
-  const { ports, genesis } = replica;
-  await copy.grow(async (ledger) => {
-    const voter = await loneVoter(replica, ledger);
-    if (voter === null || !isRolledBack(replica, ledger)) return;
-    const own = await signer();
-    if (own.publicKey !== genesis?.header.dev || mayOthersVote(replica, ledger)) {
-      return giveUpSeat(ports);
-    }
-    const { device, seat, address } = voter;
-    const by = { key: own, control: null };
-    const nowMs = ports.clock.wallMs();
-    await beginNewGroup(replica, ledger, {
-      nowMs,
-      voter: { device, seat, address },
-      signer: own,
-      by,
-    });
-  });
 }

@@ -1,61 +1,66 @@
-/** Serves requests by others about the group. Decides them in this repository or forwards them. */
-import { checkAdmissible } from '../../consensus/driver/proposals.js';
-import type { Decider, CallOptions } from '../../consensus/driver/decider.js';
-import type { Attestation, Inquiry, SignedRequest } from '../../consensus/strong/types.js';
+/**
+ * Builds a repository's route to its consensus group: a chain of deciders. Each one handles a call
+ * if it can, and otherwise passes it to the next.
+ *
+ *   RollbackGuard    first recovers, if an old backup was restored over this repository
+ *   LocalDecider     decides, if this repository is the only voter
+ *   TemporaryVoter   votes for the length of the call, if this repository is a member
+ *   RemoteDecider    asks members and remotes, and fetches the ledger from them
+ *
+ * The choice is made anew for each call, because another process can change the membership at any
+ * time. Whichever decider handles a call, the outcomes end up in this repository's ledger.
+ */
+import type { Decider } from '../../consensus/driver/decider.js';
+import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import type { Context } from '../workspace/context.js';
-import type { Repository } from '../workspace/repository.js';
-import { ConsensusClient, HOPS_MAX } from './client.js';
-import type { RunWrite } from './ledgerCopy.js';
-import { recordsAfter } from '../workspace/ledger.js';
-import { deniedToNoQuorum, checkUnrevoked } from './requests/rights.js';
+import { asThere, type Repository } from '../workspace/repository.js';
+import { FolderGateway, Gateway } from './gateway.js';
+import { GuestDecider } from './guest.js';
+import { LedgerCopy, type RunWrite } from './ledgerCopy.js';
+import { LocalDecider } from './local.js';
+import type { PooledConnection } from './pooledConnection.js';
+import { RemoteDecider } from './remote.js';
+import { RollbackGuard } from './rollback.js';
+import { TemporaryVoter } from './temporaryVoter.js';
+
+export interface RouteOptions {
+  /** Set if others in this process share the replica. */
+  readonly write?: RunWrite;
+  /** Set to keep the connection to a voter open between calls. */
+  readonly pool?: PooledConnection | undefined;
+  /** Data folders on this machine that the call has passed through. They aren't asked again. */
+  readonly visited?: readonly string[];
+}
+
+export interface Route {
+  /** The start of the chain. */
+  readonly decider: Decider;
+  readonly copy: LedgerCopy;
+  readonly guard: RollbackGuard;
+  readonly local: LocalDecider;
+  readonly voter: TemporaryVoter;
+  readonly remote: RemoteDecider;
+}
+
+export function routeOf(caller: Context, repository: Repository, options: RouteOptions): Route {
+  const { location, replica, hostDecider } = repository;
+  // Calls others as this repository's device, even if the user works in another folder.
+  const context = { ...caller, env: { ...caller.env, WN_DIR: location.data } };
+  const visited = [...(options.visited ?? []), location.data];
+  const connectFolder = (there: Repository): FolderGateway => {
+    const { guard } = routeOf(asThere(context, there.location), there, { visited });
+    return new FolderGateway(there, guard);
+  };
+  const copy = new LedgerCopy(repository, context.lockTimeoutMs, options.write ?? null);
+  const remote = new RemoteDecider(context, copy, { visited, connectFolder, pool: options.pool });
+  const voter = new TemporaryVoter(context, copy, remote);
+  const local = new LocalDecider(copy, voter);
+  const guard = new RollbackGuard(copy, local, () => remote.collect(STRONG_TIMEOUT_MS));
+  const decider = hostDecider === null ? guard : new GuestDecider(replica, hostDecider);
+  return { decider, copy, guard, local, voter, remote };
+}
 
 /** The decider with which a server of this repository answers other devices. */
 export function gatewayTo(context: Context, repository: Repository, write: RunWrite): Decider {
-  return new RepositoryHost(context, repository, write);
-}
-
-class RepositoryHost implements Decider {
-  constructor(
-    private readonly context: Context,
-    private readonly repository: Repository,
-    private readonly write: RunWrite,
-  ) {}
-
-  async submit(requests: readonly SignedRequest[], terms: CallOptions): Promise<number> {
-    const { replica } = this.repository;
-    const group = this.group(terms);
-    const ledger = await group.ledger();
-    for (const signed of requests)
-      checkAdmissible(ledger.state, signed, replica.ports.clock.wallMs());
-    checkUnrevoked(replica, ledger, requests);
-    await group.settle(requests, terms.timeoutMs);
-    return this.reached(group);
-  }
-
-  async refresh(terms: CallOptions): Promise<number> {
-    const group = this.group(terms);
-    await group.refresh(terms.timeoutMs).catch(deniedToNoQuorum);
-    return this.reached(group);
-  }
-
-  async records(after: number): Promise<readonly Uint8Array[]> {
-    return recordsAfter(await this.group({ hops: 0 }).ledger(), after);
-  }
-
-  status(terms: CallOptions): ReturnType<Decider['status']> {
-    return this.group(terms).status(terms.timeoutMs).catch(deniedToNoQuorum);
-  }
-
-  attest(inquiry: Inquiry, terms: CallOptions): Promise<readonly Attestation[]> {
-    return this.group(terms).attest(inquiry, terms.timeoutMs).catch(deniedToNoQuorum);
-  }
-
-  private group({ hops }: Pick<CallOptions, 'hops'>): ConsensusClient {
-    const options = { hops: Math.min(hops, HOPS_MAX - 1), write: this.write };
-    return new ConsensusClient(this.context, this.repository, options);
-  }
-
-  private async reached(group: ConsensusClient): Promise<number> {
-    return (await group.ledger()).head().index;
-  }
+  return new Gateway(repository, routeOf(context, repository, { write }).guard);
 }

@@ -1,99 +1,140 @@
 /**
- * Takes part in a group of several voters, from a repository that isn't a server. Its voter runs
- * only for the duration of a command.
+ * Votes for a member that isn't a server, such as the founder while it adds the first anchor. Its
+ * voter runs only for the length of a call, or of a command that makes several calls.
  */
-import type { Settled } from '../../consensus/ledger/ledgerIndex.js';
+import { DeciderWrapper, type CallOptions } from '../../consensus/driver/decider.js';
+import { STRONG_HANDOVER_MS, STRONG_TICK_MS } from '../../consensus/limits.js';
+import { isJoint, membersOf } from '../../consensus/strong/configuration.js';
 import type { Attestation, Inquiry, SignedRequest } from '../../consensus/strong/types.js';
 import { WnError } from '../../core/errors.js';
-import { SharedReplica } from '../../sync/shared.js';
+import { sleep } from '../../core/retry.js';
+import type { Replica } from '../../repo/replica.js';
 import type { Context } from '../workspace/context.js';
-import { openLedger } from '../workspace/ledger.js';
-import type { Repository } from '../workspace/repository.js';
-import type { GroupAccess } from './access.js';
-import { callAnywhere } from './callMember.js';
-import { linger } from './lingering.js';
+import { callAnywhere, probeMember } from './callMember.js';
+import type { LedgerCopy } from './ledgerCopy.js';
 import { memberHere } from './membership.js';
-import type { RemoteAccess } from './remote.js';
+import type { RemoteDecider } from './remote.js';
 import { Voter } from './voter.js';
 
-export class MemberAccess implements GroupAccess {
+/** Leaves `status` to the other members, because a voter that has just started knows nothing. */
+export class TemporaryVoter extends DeciderWrapper {
   private voter: Voter | null = null;
 
   constructor(
     private readonly context: Context,
-    private readonly repository: Repository,
-    private readonly others: RemoteAccess,
-  ) {}
-
-  submit(
-    requests: readonly SignedRequest[],
-    timeoutMs: number,
-  ): Promise<readonly Settled[] | null> {
-    return this.voting((voter) => voter.settle(requests, timeoutMs));
+    private readonly copy: LedgerCopy,
+    private readonly remote: RemoteDecider,
+  ) {
+    super(remote);
   }
 
-  read(timeoutMs: number): Promise<number | null> {
-    return this.voting((voter) => voter.refresh({ timeoutMs }));
-  }
-
-  /** Leaves this to the others, because a voter that has just started knows nothing of them. */
-  status(): Promise<null> {
-    return Promise.resolve(null);
-  }
-
-  attest(inquiry: Inquiry, timeoutMs: number): Promise<readonly Attestation[] | null> {
-    return this.voting(async (voter) =>
-      this.others.attestWith(await voter.attest(inquiry, { timeoutMs }), inquiry, timeoutMs),
+  override submit(requests: readonly SignedRequest[], options: CallOptions): Promise<number> {
+    return this.withVoter(
+      (voter) => voter.submitOwn(requests, options),
+      () => this.next.submit(requests, options),
     );
   }
 
-  get isVoting(): boolean {
+  override refresh(options: CallOptions): Promise<number> {
+    return this.withVoter(
+      (voter) => voter.refresh(options),
+      () => this.next.refresh(options),
+    );
+  }
+
+  override attest(inquiry: Inquiry, options: CallOptions): Promise<readonly Attestation[]> {
+    return this.withVoter(
+      async (voter) => this.remote.attest(inquiry, options, await voter.attest(inquiry, options)),
+      () => this.next.attest(inquiry, options),
+    );
+  }
+
+  get isRunning(): boolean {
     return this.voter !== null;
   }
 
   /**
-   * Runs `work` while this repository votes. Returns null without running it if the repository isn't
-   * a member. Questions within `work` use the same voter.
+   * Runs `work` while this repository votes, or `otherwise` if it isn't a member. Calls made within
+   * `work` use the same voter.
    */
-  async voting<T>(work: (voter: Voter) => Promise<T>): Promise<T | null> {
+  async withVoter<T>(work: (voter: Voter) => Promise<T>, otherwise: () => Promise<T>): Promise<T> {
     if (this.voter !== null) return work(this.voter);
-    return whileVoting(this.context, this.repository, async (voter) => {
-      this.voter = voter;
-      const { index } = voter.ledger.state.configuration;
-      try {
-        const result = await work(voter);
-        await linger(this.context, this.repository.replica, voter, index);
-        return result;
-      } finally {
-        this.voter = null;
-      }
+    let fail: (error: unknown) => void = () => undefined;
+    const failure = new Promise<never>((_, reject) => (fail = reject));
+    // The voter can fail while nothing awaits this promise.
+    failure.catch(() => undefined);
+    const voter = await this.start(fail);
+    if (voter === null) return otherwise();
+    try {
+      return await Promise.race([this.workAndLinger(voter, work), failure]);
+    } finally {
+      await voter.stop();
+    }
+  }
+
+  /** Null if this repository isn't a member, or can't sign as one. */
+  private async start(fail: (error: WnError) => void): Promise<Voter | null> {
+    const { context, copy } = this;
+    const { replica, signer } = copy.repository;
+    const { configuration } = (await copy.open()).state;
+    if ((await memberHere(replica, configuration)) === null) return null;
+    const key = await signer();
+    // Another user's folder may be open here without its key, and so can't sign votes.
+    if (key.publicKey !== replica.device) return null;
+    await copy.flushBatch();
+    return Voter.start({
+      replica,
+      write: (work) => copy.write(work),
+      signer: key,
+      lockTimeoutMs: context.lockTimeoutMs,
+      dial: (to) => callAnywhere(context, replica, to),
+      left: () => undefined,
+      failed: (error) =>
+        fail(error instanceof WnError ? error : new WnError('internal', String(error))),
     });
+  }
+
+  private async workAndLinger<T>(voter: Voter, work: (voter: Voter) => Promise<T>): Promise<T> {
+    const { index } = voter.ledger.state.configuration;
+    // Stays set if the voter fails, so that the abandoned `work` can't start another.
+    this.voter = voter;
+    try {
+      const result = await work(voter);
+      await linger(this.context, this.copy.repository.replica, voter, index);
+      return result;
+    } finally {
+      this.voter = null;
+    }
   }
 }
 
-/** Runs `work` with a voter of this repository. Null if the repository isn't a member. */
-export async function whileVoting<T>(
+/**
+ * Keeps the voter running until the other members know of a change of membership. They can't call
+ * this voter afterwards, and it may be the only one with the entries that they need. Doesn't wait
+ * for members that can't be reached. `startIndex` is the index of the configuration at the start.
+ */
+export async function linger(
   context: Context,
-  { replica, signer }: Repository,
-  work: (voter: Voter) => Promise<T>,
-): Promise<T | null> {
-  const { configuration } = (await openLedger(replica)).state;
-  if ((await memberHere(replica, configuration)) === null) return null;
-  const shared = new SharedReplica(replica, replica.ports.clock);
-  let fail: (error: WnError) => void = () => undefined;
-  const failure = new Promise<never>((_, reject) => (fail = reject));
-  failure.catch(() => undefined);
-  const voter = await Voter.start({
-    ...{ shared, signer: await signer(), lockTimeoutMs: context.lockTimeoutMs },
-    dial: (to) => callAnywhere(context, shared.replica, to),
-    left: () => undefined,
-    failed: (error) =>
-      fail(error instanceof WnError ? error : new WnError('internal', String(error))),
-  });
-  if (voter === null) return null;
-  try {
-    return await Promise.race([work(voter), failure]);
-  } finally {
-    await voter.stop();
+  replica: Replica,
+  voter: Voter,
+  startIndex: number,
+): Promise<void> {
+  const { clock } = replica.ports;
+  const untilMs = clock.monotonicMs() + STRONG_HANDOVER_MS;
+  for (;;) {
+    const { configuration } = voter.ledger.state;
+    const { index, learners } = configuration;
+    const isStable = !isJoint(configuration);
+    if (isStable && index === startIndex && learners.length === 0) return;
+    const leftMs = untilMs - clock.monotonicMs();
+    if (leftMs <= 0) return;
+    const timeout = new AbortController();
+    const cancel = clock.after(leftMs, () => timeout.abort());
+    const probes = membersOf(configuration).map((member) =>
+      probeMember(context, replica, member, leftMs, { signal: timeout.signal }),
+    );
+    const answers = (await Promise.all(probes).finally(cancel)).filter((one) => one !== null);
+    if (isStable && answers.every((one) => one !== 'voteless' && one.commit >= index)) return;
+    await sleep(clock, STRONG_TICK_MS);
   }
 }

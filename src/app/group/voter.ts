@@ -1,14 +1,13 @@
 /**
- * This repository's voter in a group of several. While it runs, it holds `strong/lock`, keeps
- * connections to the other members, and applies new entries to the replica in its turns. A failed
- * write, or a group that contradicts this copy's ledger, stops it. `dial` opens the connections.
+ * This repository's running voter: a Raft member with its connections. An anchor runs one for each
+ * workspace, and `temporaryVoter.ts` for the length of a call. It holds the ledger's lock until it
+ * stops. A failed write stops it, and so does a group that contradicts its ledger.
  */
 import { assert, WnError } from '../../core/errors.js';
 import type { Signer } from '../../core/model/crypto.js';
 import { STRONG_RESUBMIT_MS, STRONG_HANDOVER_MS, STRONG_TICK_MS } from '../../consensus/limits.js';
 import type { SecureChannel } from '../../core/ports.js';
-import { sleep } from '../../core/retry.js';
-import { checkAdmissible } from '../../consensus/driver/proposals.js';
+import { every, sleep } from '../../core/retry.js';
 import { RunningMember } from '../../consensus/driver/member.js';
 import type { MemberOptions } from '../../consensus/driver/options.js';
 import type {
@@ -35,30 +34,31 @@ import type {
 import { waitForLock } from '../../repo/lock.js';
 import type { Replica } from '../../repo/replica.js';
 import { takeSeat } from '../../repo/seat.js';
-import type { SharedReplica } from '../../sync/shared.js';
-import { expiryRequests } from './local.js';
+import type { RunWrite } from './ledgerCopy.js';
 import { LedgerApplier } from './ledgerApplier.js';
-import { recordsAfter, STRONG_LOCK } from '../workspace/ledger.js';
-import { votersAtWork } from '../workspace/voting.js';
+import { ledgerStoreOf, recordsAfter, STRONG_LOCK } from '../workspace/ledger.js';
 import { invitedBy, mayCall, memberHere, roleOf } from './membership.js';
-import { checkUnrevoked, isRevoked } from './requests/rights.js';
+import { expiryRequests } from './requests/requests.js';
+import { checkReceived, isRevoked } from './requests/rights.js';
 
 export interface VoterOptions {
-  readonly shared: SharedReplica;
+  readonly replica: Replica;
+  /** Runs the writes that apply new entries to the replica. */
+  readonly write: RunWrite;
   readonly signer: Signer;
   readonly lockTimeoutMs: number;
   /** Opens a channel to another member. Throws `WnError`. */
   readonly dial: (to: GroupMember) => Promise<SecureChannel>;
   /**
-   * Called when the group has removed this repository, which may have to tell the other members.
+   * Called when the group has removed this member. The voter keeps running, because the other
+   * members may not know of the change yet.
    */
   readonly left: () => void;
   /** Called when the voter has stopped by itself. */
   readonly failed: (error: unknown) => void;
-  /**
-   * `decided` receives the duration of each decision, `synced` the time to make a batch durable.
-   */
+  /** Receives the duration of each decision. */
   readonly decided?: (ms: number) => void;
+  /** Receives the time that it took to make a batch durable. */
   readonly synced?: (ms: number) => void;
   /** Receives the ledger's size whenever new entries are durable there. */
   readonly grown?: (bytes: number) => void;
@@ -68,14 +68,15 @@ export class Voter implements Decider {
   private member: RunningMember | null = null;
   private stopping: Promise<void> | null = null;
   /** False for a member that was just added, and has yet to receive its own configuration. */
-  private wasIn: boolean;
+  private wasInGroup: boolean;
   /**
-   * The highest index that a caller was told of. The caller may then fetch the ledger up to there.
+   * The highest index that `submit` has returned. `records` waits until the ledger has that entry,
+   * since committed entries are written with a short delay.
    */
-  private promised = 0;
+  private promisedIndex = 0;
   /** Callers that wait for new entries in the ledger. */
-  private readonly growing: (() => void)[] = [];
-  private readonly folding: LedgerApplier;
+  private readonly writeWaiters: (() => void)[] = [];
+  private readonly applier: LedgerApplier;
 
   private constructor(
     private readonly options: VoterOptions,
@@ -84,8 +85,9 @@ export class Voter implements Decider {
     private readonly links: Links,
     private readonly release: () => void,
   ) {
-    this.folding = new LedgerApplier(options.shared, ledger, (error) => void this.end(error));
-    this.wasIn = this.isIn;
+    const { replica, write } = options;
+    this.applier = new LedgerApplier(replica, write, ledger, (error) => void this.fail(error));
+    this.wasInGroup = this.isInGroup;
   }
 
   /**
@@ -93,7 +95,7 @@ export class Voter implements Decider {
    * ledger that adds this repository. Throws `busy` or `damage`.
    */
   static async start(options: VoterOptions, call: MemberCall | null = null): Promise<Voter | null> {
-    const { replica } = options.shared;
+    const { replica } = options;
     const { genesis, ports } = replica;
     if (genesis === null) return null;
     const release = await waitForLock(ports, options.lockTimeoutMs, STRONG_LOCK);
@@ -118,9 +120,9 @@ export class Voter implements Decider {
     self: GroupMember,
     release: () => void,
   ): Promise<Voter> {
-    const { shared, signer, dial } = options;
-    const { clock, rng } = shared.replica.ports;
-    const storage = timed(shared.replica.ports, options.synced);
+    const { replica, signer, dial } = options;
+    const { clock, rng } = replica.ports;
+    const storage = withTimedAppends(replica.ports, options.synced);
     const links = new Links({
       ...{ self, clock, rng, dial },
       isMember: (caller) => voter.isMember(caller),
@@ -130,16 +132,16 @@ export class Voter implements Decider {
     voter.member = await RunningMember.start({
       ...{ id: self.id, ledger, storage, clock, rng, signer, tickMs: STRONG_TICK_MS },
       send: (to, frame) => links.send(to, frame),
-      admits: (signed) => !isRevoked(shared.replica, ledger, signed),
-      expire: (expired) => expiryRequests(shared.replica, ledger, signer, expired),
+      admits: (signed) => !isRevoked(replica, ledger, signed),
+      expire: (expired) => expiryRequests(replica, ledger, signer, expired),
       settled: (settled) => voter.settled(settled),
-      failed: (error) => void voter.end(error),
+      failed: (error) => void voter.fail(error),
     });
     links.setMembers(membersOf(voter.configuration));
     const supersede = voter.supersede.bind(voter);
     const lastIndex = (): number => voter.running().lastIndex;
-    votersAtWork.set(shared.replica, { ledger, self: self.id, lastIndex, supersede });
-    voter.folding.begin();
+    ledgerStoreOf(replica).voter = { ledger, id: self.id, lastIndex, supersede };
+    voter.applier.schedule();
     return voter;
   }
 
@@ -154,66 +156,58 @@ export class Voter implements Decider {
     return membersOf(this.configuration).find(({ id }) => id === lead) ?? null;
   }
 
-  /** Returns the outcomes once this copy's ledger has them. Throws `unknown_outcome`. */
-  async settle(requests: readonly SignedRequest[], timeoutMs: number): Promise<readonly Settled[]> {
-    const settled = await this.decide(requests, timeoutMs);
-    await this.holds(lastOf(settled));
-    return settled;
+  /**
+   * Like `submit`, for requests that this process has signed or checked. Resolves only once they
+   * are written to the ledger, because the caller reads it next.
+   */
+  async submitOwn(requests: readonly SignedRequest[], { timeoutMs }: CallOptions): Promise<number> {
+    const index = await this.decide(requests, timeoutMs);
+    await this.untilWritten(index);
+    return index;
   }
 
   /**
-   * Returns the outcomes once they are committed. Submits the requests again at intervals, because
-   * a leader that fails can lose them.
+   * Returns the last index of the outcomes once they are committed. Submits the requests again at
+   * intervals, because a leader that fails can lose them.
    */
-  private async decide(
-    requests: readonly SignedRequest[],
-    timeoutMs: number,
-  ): Promise<readonly Settled[]> {
-    const { clock } = this.options.shared.replica.ports;
+  private async decide(requests: readonly SignedRequest[], timeoutMs: number): Promise<number> {
+    const { clock } = this.options.replica.ports;
     const untilMs = clock.monotonicMs() + timeoutMs;
-    const put = (): Promise<readonly Settled[]> =>
+    const propose = (): Promise<readonly Settled[]> =>
       Promise.all(this.running().submit(requests, untilMs - clock.monotonicMs()));
-    const answers = put();
-    let cancel: () => void = () => undefined;
-    const again = (): void => {
-      cancel = clock.after(STRONG_RESUBMIT_MS, () => {
-        put().catch(() => undefined);
-        again();
-      });
-    };
-    again();
+    const outcomes = propose();
+    const cancel = every(clock, STRONG_RESUBMIT_MS, () => void propose().catch(() => undefined));
     try {
-      return await answers;
+      return (await outcomes).reduce((last, { index }) => Math.max(last, index), 0);
     } finally {
       cancel();
     }
   }
 
   /** Resolves once this copy's ledger has the entry `index`. */
-  private async holds(index: number): Promise<void> {
+  private async untilWritten(index: number): Promise<void> {
     while (this.ledger.head().index < index && this.stopping === null) {
       this.running().writeSettled();
-      await new Promise<void>((resolve) => this.growing.push(resolve));
+      await new Promise<void>((resolve) => this.writeWaiters.push(resolve));
     }
   }
 
   // `Decider`: requests by other members and devices
 
   async submit(requests: readonly SignedRequest[], { timeoutMs }: CallOptions): Promise<number> {
-    const { replica } = this.options.shared;
+    const { replica } = this.options;
     const { clock } = replica.ports;
     const startMs = clock.monotonicMs();
-    for (const signed of requests) checkAdmissible(this.ledger.state, signed, clock.wallMs());
-    checkUnrevoked(replica, this.ledger, requests);
-    const index = lastOf(await this.decide(requests, timeoutMs));
-    this.promised = Math.max(this.promised, index);
+    checkReceived(replica, this.ledger, requests);
+    const index = await this.decide(requests, timeoutMs);
+    this.promisedIndex = Math.max(this.promisedIndex, index);
     this.options.decided?.(clock.monotonicMs() - startMs);
     return index;
   }
 
   /** Waits for a leader if there is none. */
   async refresh({ timeoutMs }: Pick<CallOptions, 'timeoutMs'>): Promise<number> {
-    const { clock } = this.options.shared.replica.ports;
+    const { clock } = this.options.replica.ports;
     const untilMs = clock.monotonicMs() + timeoutMs;
     for (;;) {
       const leftMs = untilMs - clock.monotonicMs();
@@ -228,20 +222,20 @@ export class Voter implements Decider {
   }
 
   async records(after: number): Promise<readonly Uint8Array[]> {
-    await this.holds(this.promised);
+    await this.untilWritten(this.promisedIndex);
     return recordsAfter(this.ledger, after);
   }
 
   /** Signs only once this copy has everything that was committed when the inquiry came. */
   async attest(
     inquiry: Inquiry,
-    terms: Pick<CallOptions, 'timeoutMs'>,
+    options: Pick<CallOptions, 'timeoutMs'>,
   ): Promise<readonly Attestation[]> {
-    await this.refresh(terms);
+    await this.refresh(options);
     return [attest(this.ledger.state, this.self.id, inquiry, this.options.signer)];
   }
 
-  /** Current figures, without asking others. */
+  /** Figures for the anchor's metrics. `led` is true if any leader is known. */
   gauges(): {
     readonly term: number;
     readonly commit: number;
@@ -291,69 +285,70 @@ export class Voter implements Decider {
   /** Hands leadership over if it leads, then stops. */
   async stop(): Promise<void> {
     const { member } = this;
-    const { clock } = this.options.shared.replica.ports;
-    const heir = member === null ? undefined : this.heirOf(member);
-    if (member !== null && heir !== undefined) {
+    const { clock } = this.options.replica.ports;
+    const successor = member === null ? undefined : this.successorOf(member);
+    if (member !== null && successor !== undefined) {
       const untilMs = clock.monotonicMs() + STRONG_HANDOVER_MS;
-      member.handOver(heir);
+      member.handOver(successor);
       while (member.isLeader && clock.monotonicMs() < untilMs) await sleep(clock, STRONG_TICK_MS);
     }
-    await this.letGo();
+    await this.shutDown();
   }
 
-  /** The voter whose log is closest to the leader's. Undefined if this voter doesn't lead. */
-  private heirOf({ progress }: RunningMember): MemberId | undefined {
-    const able = [...progress].filter(
+  /** The active voter with the longest log. Undefined if this voter doesn't lead. */
+  private successorOf({ progress }: RunningMember): MemberId | undefined {
+    const candidates = [...progress].filter(
       ([id, { isLearner, recentActive }]) => id !== this.self.id && !isLearner && recentActive,
     );
-    return able.sort(([, a], [, b]) => b.match - a.match)[0]?.[0];
+    return candidates.sort(([, a], [, b]) => b.match - a.match)[0]?.[0];
   }
 
   private running(): RunningMember {
-    assert(this.member !== null, 'a voter that was never started');
+    assert(this.member !== null, `voter ${this.self.id} was used before its Raft member started`);
     return this.member;
   }
 
   private isMember(caller: GroupMember): boolean {
     const { configuration, nextMember } = this.ledger.state;
     const known = [this.configuration, configuration].flatMap(membersOf);
-    return mayCall(this.options.shared.replica, known, nextMember, caller);
+    return mayCall(this.options.replica, known, nextMember, caller);
   }
 
   private settled(settled: readonly Settled[]): void {
     if (settled.length > 0) this.options.grown?.(this.ledger.bytes);
-    for (const resolve of this.growing.splice(0)) resolve();
+    for (const resolve of this.writeWaiters.splice(0)) resolve();
     if (settled.length === 0) return;
-    this.folding.begin();
+    this.applier.schedule();
     this.links.setMembers(membersOf(this.configuration));
-    if (this.wasIn && !this.isIn) this.options.left();
-    this.wasIn = this.isIn;
+    if (this.wasInGroup && !this.isInGroup) this.options.left();
+    this.wasInGroup = this.isInGroup;
   }
 
   /** True if the committed configuration has this member. */
-  private get isIn(): boolean {
+  private get isInGroup(): boolean {
     return membersOf(this.ledger.state.configuration).some(({ id }) => id === this.self.id);
   }
 
   private async supersede(why: string, details = {}): Promise<void> {
-    this.folding.drop();
+    this.applier.cancel();
     const hint = 'to let it vote again: wn anchors add';
-    await this.end(new WnError('conflict', why, { hint, details }));
+    await this.fail(new WnError('conflict', why, { hint, details }));
   }
 
-  private async end(error: unknown): Promise<void> {
+  private async fail(error: unknown): Promise<void> {
     if (this.stopping !== null) return;
-    await this.letGo();
+    await this.shutDown();
     this.options.failed(error);
   }
 
-  private letGo(): Promise<void> {
-    votersAtWork.delete(this.options.shared.replica);
+  private shutDown(): Promise<void> {
     this.stopping ??= (async () => {
       await this.member?.stop();
-      for (const resolve of this.growing.splice(0)) resolve();
+      for (const resolve of this.writeWaiters.splice(0)) resolve();
       this.links.close();
-      await this.folding.end();
+      await this.applier.finish();
+      // Only now: a sync would otherwise wait for the lock, in a turn that the applier needs.
+      ledgerStoreOf(this.options.replica).voter = null;
       this.release();
     })();
     return this.stopping;
@@ -361,7 +356,7 @@ export class Voter implements Decider {
 }
 
 /** Measures how long appends take until they are durable. */
-function timed(
+function withTimedAppends(
   { storage, clock }: Replica['ports'],
   synced: VoterOptions['synced'],
 ): MemberOptions['storage'] {
@@ -375,10 +370,6 @@ function timed(
       synced(clock.monotonicMs() - startMs);
     },
   };
-}
-
-function lastOf(settled: readonly Settled[]): number {
-  return settled.reduce((last, { index }) => Math.max(last, index), 0);
 }
 
 type MemberState = MemberStatus['state'];

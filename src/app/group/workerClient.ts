@@ -1,159 +1,149 @@
 /**
- * The consensus group as a worker asks it: one question at a time. A device that votes runs its voter
- * for the duration of a question, and can't run two. Requests that come meanwhile wait. Then one
- * signature covers them and they are settled together, which costs hardly more than one. The recorded
- * steps of several jobs even share a request, with a transaction for each.
+ * The consensus group as a worker uses it, with many jobs at once. Transactions that arrive while
+ * others are being decided get one signature together, and `batching.ts` submits them in one call.
+ * The recorded steps of several jobs even share a request, with a transaction for each job.
  */
-import { WATCH_GROUP_MS } from '../../core/limits.js';
-import { semaphore } from '../../core/pool.js';
-import { isRetryable, sleep } from '../../core/retry.js';
 import type { Settled } from '../../consensus/ledger/ledgerIndex.js';
 import type { SignedRequest } from '../../consensus/strong/types.js';
+import type { WnError } from '../../core/errors.js';
+import { semaphore } from '../../core/pool.js';
+import { isRetryable, retry, sleep, type BackOff } from '../../core/retry.js';
+import { debug } from '../workspace/debugLog.js';
 import { rethrowIfBug } from '../workspace/failure.js';
+import { BatchingDecider } from './batching.js';
 import { ConsensusClient } from './client.js';
+import type { CreationStepCache } from './requests/creationChains.js';
 import { newNonce, signedTogether, type Proposal } from './requests/requests.js';
 
 /** Jobs whose steps share a request. Reading one job's record decodes those of the others, too. */
 const JOB_RECORDS_TOGETHER = 64;
+const RESUBMIT: BackOff = { firstMs: 1_000, maxMs: 1_000 };
 
 type Transaction = Pick<Proposal, 'actions' | 'expects'>;
 
-/** A transaction on its way to the group. It keeps its request through all retries. */
-interface Asked {
-  /** Null for a request that the caller has signed. */
-  readonly options: Transaction | null;
+/** A transaction on its way to the group. */
+interface Pending {
+  readonly transaction: Transaction;
   /** True if it only adds to the record of a job's steps. */
   readonly isRecord: boolean;
   readonly timeoutMs: number;
-  /** Null until its turn. */
-  signed: SignedRequest | null;
-  /** Its position in a request that it shares with others. Null if it has its own. */
-  place: number | null;
+  /** Set once. A retry with a newly signed request could apply the transaction twice. */
+  signed?: SignedRequest;
+  /** The transaction's position in `signed`, if it shares that request with others. */
+  position?: number;
 }
 
-interface Waiting {
-  readonly asked: Asked;
+interface Waiter {
+  readonly pending: Pending;
   readonly resolve: (settled: Settled) => void;
   readonly reject: (error: unknown) => void;
 }
 
 export class WorkerClient extends ConsensusClient {
-  private readonly inOrder = semaphore(1);
-  private waiting: Waiting[] = [];
+  override readonly decider = new BatchingDecider(this.context.clock, this.route.decider);
+  private readonly oneAtATime = semaphore(1);
+  private readonly queue: Waiter[] = [];
+  private readonly creationSteps: CreationStepCache = new Map();
 
   /**
-   * Signs a request and settles it. Once the group may have accepted it, retries until the outcome is
-   * known: the same request always gets the same answer. `mustCount` retries from the first failure
-   * on.
+   * Signs a transaction and has it decided. Once the group may have accepted it, retries until the
+   * outcome is known. With `mustCount`, also retries while the group can't be reached at all.
    */
-  decide(options: Transaction, timeoutMs: number, mustCount = false): Promise<Settled> {
-    return this.untilKnown({ options, isRecord: false, timeoutMs, ...UNSIGNED }, mustCount);
+  decide(transaction: Transaction, timeoutMs: number, mustCount = false): Promise<Settled> {
+    return this.untilKnown({ transaction, isRecord: false, timeoutMs }, mustCount);
   }
 
   /**
-   * Like `decide` with `mustCount`, for the record of a job's steps. An accepted outcome may have the
-   * effects on other jobs, too.
+   * Like `decide` with `mustCount`, for the record of a job's steps. An accepted outcome may also
+   * list the effects on other jobs.
    */
-  async record(options: Transaction, timeoutMs: number): Promise<Settled> {
-    const asked: Asked = { options, isRecord: true, timeoutMs, ...UNSIGNED };
-    const settled = await this.untilKnown(asked, true).catch((error: unknown) => {
-      if (asked.place === null || rethrowIfBug(error).code !== 'denied') throw error;
+  async record(transaction: Transaction, timeoutMs: number): Promise<Settled> {
+    const pending: Pending = { transaction, isRecord: true, timeoutMs };
+    const settled = await this.untilKnown(pending, true).catch((error: unknown) => {
+      if (pending.position === undefined || rethrowIfBug(error).code !== 'denied') throw error;
       return null;
     });
-    if (settled !== null && asked.place === null) return settled;
-    // The group refuses the whole request if the right to one of the jobs is missing.
-    if (settled?.outcome.outcome !== 'accepted') return this.decide(options, timeoutMs, true);
-    const { outcome } = settled;
-    const refused = outcome.refused?.find(({ place }) => place === asked.place);
+    if (settled !== null && pending.position === undefined) return settled;
+    // The group refuses a shared request as a whole if the right to one of its jobs is missing.
+    if (settled?.outcome.outcome !== 'accepted') return this.decide(transaction, timeoutMs, true);
+    const refused = settled.outcome.refused?.find(({ place }) => place === pending.position);
     if (refused === undefined) return settled;
     const { reason, winner } = refused;
     return { ...settled, outcome: { outcome: 'rejected', reason, winner } };
   }
 
-  override settle(
-    requests: readonly SignedRequest[],
-    timeoutMs: number,
-  ): Promise<readonly Settled[]> {
-    const asked = { options: null, isRecord: false, timeoutMs, place: null };
-    return Promise.all(requests.map((signed) => this.inTurn({ ...asked, signed })));
+  private untilKnown(pending: Pending, mustCount: boolean): Promise<Settled> {
+    const { context } = this;
+    let mustKnow = mustCount;
+    const retryIf = (error: WnError): boolean => {
+      mustKnow ||= error.code === 'unknown_outcome';
+      return mustKnow && isRetryable(error);
+    };
+    const onRetry = ({ message }: WnError, delayMs: number): void =>
+      debug(
+        context,
+        'retry',
+        () => `sending a request again in ${Math.round(delayMs)} ms: ${message}`,
+      );
+    return retry(context, { backOff: RESUBMIT, retryIf, onRetry }, () => this.enqueue(pending));
   }
 
-  override refresh(timeoutMs: number): Promise<void> {
-    return this.inOrder(() => super.refresh(timeoutMs));
-  }
-
-  private async untilKnown(asked: Asked, mustCount: boolean): Promise<Settled> {
-    const { clock } = this.repository.replica.ports;
-    for (let isOpen = mustCount; ;) {
-      try {
-        return await this.inTurn(asked);
-      } catch (error) {
-        isOpen ||= rethrowIfBug(error).code === 'unknown_outcome';
-        if (!isOpen || !isRetryable(error)) throw error;
-      }
-      await sleep(clock, WATCH_GROUP_MS);
-    }
-  }
-
-  private inTurn(asked: Asked): Promise<Settled> {
+  private enqueue(pending: Pending): Promise<Settled> {
     return new Promise((resolve, reject) => {
-      this.waiting.push({ asked, resolve, reject });
-      if (this.waiting.length === 1) void this.inOrder(() => this.settleWaiting());
+      this.queue.push({ pending, resolve, reject });
+      if (this.queue.length === 1) void this.oneAtATime(() => this.flush());
     });
   }
 
-  private async settleWaiting(): Promise<void> {
-    // Lets those join who are about to ask, such as the jobs of one message from the engine.
-    const { clock } = this.repository.replica.ports;
-    await sleep(clock, 0);
-    const waiting = this.waiting.splice(0);
+  private async flush(): Promise<void> {
+    // Lets callers join that are about to ask, such as the jobs of one message from the engine.
+    await sleep(this.context.clock, 0);
+    const waiters = this.queue.splice(0);
     try {
-      await this.sign(partsOf(waiting.filter(({ asked }) => asked.signed === null)));
+      await this.sign(groupIntoRequests(waiters.filter(({ pending }) => !pending.signed)));
     } catch (error) {
-      for (const { reject } of waiting) reject(error);
+      for (const { reject } of waiters) reject(error);
       return;
     }
-    const byRequest = new Map<SignedRequest, Waiting[]>();
-    for (const one of waiting) {
-      const { signed } = one.asked;
-      if (signed !== null) byRequest.set(signed, [...(byRequest.get(signed) ?? []), one]);
+    const byRequest = new Map<SignedRequest, Waiter[]>();
+    for (const waiter of waiters) {
+      const { signed } = waiter.pending;
+      if (signed !== undefined) byRequest.set(signed, [...(byRequest.get(signed) ?? []), waiter]);
     }
-    if (byRequest.size > 0) await this.settleSigned([...byRequest]);
+    await Promise.all([...byRequest].map(([signed, sharers]) => this.settleFor(sharers, signed)));
   }
 
-  private async settleSigned(all: readonly (readonly [SignedRequest, Waiting[]])[]): Promise<void> {
-    const requests = all.map(([signed]) => signed);
-    const waiting = all.flatMap(([, some]) => some);
-    const timeoutMs = Math.max(...waiting.map(({ asked }) => asked.timeoutMs));
+  private async settleFor(waiters: readonly Waiter[], signed: SignedRequest): Promise<void> {
+    const timeoutMs = Math.max(...waiters.map(({ pending }) => pending.timeoutMs));
+    const ledgerOnly = waiters.every(({ pending }) => pending.isRecord);
     try {
-      const settled = waiting.every(({ asked }) => asked.isRecord)
-        ? await this.settleInLedger(requests, timeoutMs)
-        : await super.settle(requests, timeoutMs);
-      for (const [at, [, some]] of all.entries()) for (const one of some) one.resolve(settled[at]!);
+      const [settled] = await this.settle([signed], timeoutMs, { ledgerOnly });
+      for (const { resolve } of waiters) resolve(settled!);
     } catch (error) {
-      // One request may have spoilt the others.
-      if (all.length === 1 || isRetryable(rethrowIfBug(error)))
-        for (const one of waiting) one.reject(error);
-      else for (const one of all) await this.settleSigned([one]);
+      for (const { reject } of waiters) reject(error);
     }
   }
 
-  /** Makes a request of each part. Splits parts that are too large, and rejects other failures. */
-  private async sign(parts: readonly (readonly Waiting[])[]): Promise<void> {
-    if (parts.length === 0) return;
+  /**
+   * Signs a request for each group of waiters. Halves a group whose request can't be made, since it
+   * may be too large. Rejects a single waiter whose request can't be made.
+   */
+  private async sign(groups: readonly (readonly Waiter[])[]): Promise<void> {
+    if (groups.length === 0) return;
     const { replica, signer } = this.repository;
-    const proposals = parts.map((part) => ({
-      ...joined(part.flatMap(({ asked }) => asked.options ?? [])),
+    const proposals = groups.map((waiters) => ({
+      ...combine(waiters.map(({ pending }) => pending.transaction)),
       nonce: newNonce(replica),
     }));
-    const signed = signedTogether(replica, await this.ledger(), await signer(), proposals);
-    const halves = parts.flatMap((part, at) => {
-      const made = signed[at]!;
-      const half = Math.floor(part.length / 2);
-      if (made instanceof Error && half > 0) return [part.slice(0, half), part.slice(half)];
-      for (const [place, { asked, reject }] of part.entries()) {
-        if (made instanceof Error) reject(made);
-        else Object.assign(asked, { signed: made, place: part.length > 1 ? place : null });
+    const ledger = await this.ledger();
+    const results = signedTogether(replica, ledger, await signer(), proposals, this.creationSteps);
+    const halves = groups.flatMap((waiters, at) => {
+      const result = results[at]!;
+      const half = Math.floor(waiters.length / 2);
+      if (result instanceof Error && half > 0) return [waiters.slice(0, half), waiters.slice(half)];
+      for (const [position, { pending, reject }] of waiters.entries()) {
+        if (result instanceof Error) reject(result);
+        else Object.assign(pending, { signed: result }, waiters.length > 1 && { position });
       }
       return [];
     });
@@ -161,24 +151,22 @@ export class WorkerClient extends ConsensusClient {
   }
 }
 
-const UNSIGNED = { signed: null, place: null } as const;
-
-/** Groups those that can share a request. A claim can't, since its entry identifies it. */
-function partsOf(waiting: readonly Waiting[]): readonly (readonly Waiting[])[] {
-  const parts = waiting.filter(({ asked }) => !asked.isRecord).map((one) => [one]);
-  const records = waiting.filter(({ asked }) => asked.isRecord);
-  while (records.length > 0) parts.push(records.splice(0, JOB_RECORDS_TOGETHER));
-  return parts;
+/** Only records share a request. A claim can't, because the index of its entry identifies it. */
+function groupIntoRequests(waiters: readonly Waiter[]): readonly (readonly Waiter[])[] {
+  const groups = waiters.filter(({ pending }) => !pending.isRecord).map((waiter) => [waiter]);
+  const records = waiters.filter(({ pending }) => pending.isRecord);
+  while (records.length > 0) groups.push(records.splice(0, JOB_RECORDS_TOGETHER));
+  return groups;
 }
 
-function joined(wishes: readonly Transaction[]): Omit<Proposal, 'nonce'> {
-  const transactions = wishes.map(({ actions, expects }) => ({
+function combine(all: readonly Transaction[]): Omit<Proposal, 'nonce'> {
+  const transactions = all.map(({ actions, expects }) => ({
     actions: actions.length,
     expects: expects.length,
   }));
   return {
-    actions: wishes.flatMap(({ actions }) => actions),
-    expects: wishes.flatMap(({ expects }) => expects),
-    ...(wishes.length > 1 && { transactions }),
+    actions: all.flatMap(({ actions }) => actions),
+    expects: all.flatMap(({ expects }) => expects),
+    ...(all.length > 1 && { transactions }),
   };
 }

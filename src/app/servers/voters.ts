@@ -100,7 +100,8 @@ export class Voters {
         isTied = await writeAnchorSeat(ports, seat);
       };
       const options: VoterOptions = {
-        ...{ shared, signer, lockTimeoutMs: context.lockTimeoutMs },
+        ...{ replica: shared.replica, signer, lockTimeoutMs: context.lockTimeoutMs },
+        write: (work) => shared.write(work).finally(() => shared.announce()),
         dial: (to) => this.call(shared.replica, to),
         left: () => void this.leave(workspace, hosted),
         failed: (error) => void this.ended(workspace, hosted, error),

@@ -9,6 +9,7 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { redeem, type Ticket } from '../../caps/ticket.js';
+import type { Decider } from '../../consensus/driver/decider.js';
 import { toHex } from '../../core/bytes.js';
 import { signerFromSeed } from '../../core/model/crypto.js';
 import { mappedStorage } from '../../core/mappedStorage.js';
@@ -64,12 +65,13 @@ export function removeGuest({ data }: Location, id: string): void {
 
 /**
  * Opens the repository as a guest. `host` is the same one, opened as this machine's device. It must
- * stay open for longer, because both share the index.
+ * stay open for longer, because both share the index. `hostDecider` submits the guest's requests.
  */
 export async function openGuest(
   context: Context,
   location: Location,
   host: Replica,
+  hostDecider: Decider,
   id: string,
 ): Promise<Repository> {
   const ports = portsOf(context, location, () => homeFolder(context.env));
@@ -83,7 +85,7 @@ export async function openGuest(
   const Copy = settingOf(host.config, 'receive.materialise') ? WorkCopy : FilelessCopy;
   const work = new Copy(replica, dir, signer, context.lockTimeoutMs);
   await introduce(replica, signer, context.lockTimeoutMs);
-  return new Repository(location, replica, work, context, signer);
+  return new Repository(location, replica, work, context, signer, hostDecider);
 }
 
 function keyFolder({ data }: Location, id: string): string {

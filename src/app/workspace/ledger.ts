@@ -1,15 +1,10 @@
 /**
- * The strong log in a repository. Opens it beside the replica, and applies new entries to the
- * replica's data.
+ * A repository's ledger on disk. `LedgerStore` keeps it open, lets one writer at a time add
+ * entries, and applies them to the replica. Commands, syncs and a running voter all go through it.
  */
 import { assert, WnError } from '../../core/errors.js';
 import type { Commit } from '../../core/model/commit.js';
-import {
-  STRONG_RECORDS_BYTES,
-  STRONG_REPLAYED_MAX,
-  STRONG_REPLAYED_SHARE,
-  STRONG_TAKE_LOCK_MS,
-} from '../../consensus/limits.js';
+import { STRONG_RECORDS_BYTES, STRONG_REPLAYED_MAX } from '../../consensus/limits.js';
 import { mappedStorage } from '../../core/mappedStorage.js';
 import { semaphore } from '../../core/pool.js';
 import type { Storage } from '../../core/ports.js';
@@ -23,55 +18,197 @@ import { Ledger } from '../../consensus/ledger/ledger.js';
 import { decodeLedgerRecord, LOG } from '../../consensus/ledger/records.js';
 import { configurationBehind } from '../../consensus/ledger/step.js';
 import { bringsRecovery, successorIn } from '../../consensus/ledger/succession.js';
-import type { Configuration, Effect } from '../../consensus/strong/types.js';
+import type { Configuration, Effect, MemberId } from '../../consensus/strong/types.js';
 import type { LogProblem } from '../../repo/log/check.js';
 import { waitForLock } from '../../repo/lock.js';
-import type { Replica } from '../../repo/replica.js';
+import type { Replica, StrongRecords } from '../../repo/replica.js';
 import { giveUpSeat, keepingSeat } from '../../repo/seat.js';
 import type { StrongBatch, StrongTaken } from '../../repo/strongLog.js';
-import { votersAtWork, type Votes } from './voting.js';
 
 /**
- * The lock for writing to the ledger. A command holds it for a moment, an anchor as long as it
- * votes.
+ * The lock for writing to the ledger. A command holds it for a moment, a voter as long as it runs.
  */
 export const STRONG_LOCK = 'strong/lock';
+/** A sync waits this long for the ledger's lock. Then it leaves the records to a later sync. */
+const SYNC_LOCK_TIMEOUT_MS = 500;
+/** A checkpoint of a large ledger costs more, so it waits for this share of the state's items. */
+const REPLAYED_SHARE = 0.05;
 
-/**
- * Keeps ledgers open, because loading the state for each batch of records would take most of the
- * time.
- */
-const lastOpened = new WeakMap<Replica, Ledger>();
+/** What the store needs of a voter that runs in this process. */
+export interface AttachedVoter {
+  readonly ledger: Ledger;
+  readonly id: MemberId;
+  /** The last entry on the voter's disk. */
+  readonly lastIndex: () => number;
+  /**
+   * Stops the voter, because its group has gone on without it. Doesn't wait for a turn of the
+   * replica, since the caller is in one.
+   */
+  readonly supersede: (why: string, details?: WnError['details']) => Promise<void>;
+}
 
-/** Ledgers that this process is writing to. Until that is durable, others read the state before it. */
-const growing = new WeakMap<Replica, Ledger>();
+type TakeResult = Awaited<ReturnType<StrongRecords['take']>>;
 
-/** Lets one caller at a time update a replica's open ledger. */
-const updating = new WeakMap<Replica, ReturnType<typeof semaphore>>();
+const NOTHING_TAKEN: TakeResult = { count: 0, upTo: 0 };
 
-/** Opens the ledger for reading. */
+/** The replica's store, which lives as long as the replica. */
+export function ledgerStoreOf(replica: Replica): LedgerStore {
+  const { ledgerStore } = replica;
+  if (ledgerStore instanceof LedgerStore) return ledgerStore;
+  return (replica.ledgerStore = new LedgerStore(replica));
+}
+
+/** Opens the replica's ledger for reading. */
 export function openLedger(replica: Replica): Promise<Ledger> {
-  return ledgerOf(replica, false);
+  return ledgerStoreOf(replica).open();
 }
 
-async function ledgerOf(replica: Replica, writer: boolean): Promise<Ledger> {
-  const inUse = (): Ledger | undefined => votersAtWork.get(replica)?.ledger ?? growing.get(replica);
-  const inTurn = updating.get(replica) ?? semaphore(1);
-  updating.set(replica, inTurn);
-  return inUse() ?? inTurn(async () => inUse() ?? currentLedger(replica, writer));
-}
+export class LedgerStore {
+  /** Set while a voter runs in this process. That voter holds the lock and is the only writer. */
+  voter: AttachedVoter | null = null;
+  /** Stays open, because loading the state for each call would take most of the call's time. */
+  private cached: Ledger | null = null;
+  /**
+   * Set while `append` runs. Readers get this ledger as it is: reading the file meanwhile would
+   * show them entries that aren't durable yet.
+   */
+  private appending: Ledger | null = null;
+  private readonly oneAtATime = semaphore(1);
 
-async function currentLedger(replica: Replica, writer: boolean): Promise<Ledger> {
-  const { genesis, ports } = replica;
-  assert(genesis !== null, 'a ledger without a genesis');
-  const last = lastOpened.get(replica);
-  const ledger =
-    (await last?.catchUp(writer)) === true && last !== undefined
-      ? last
-      : await Ledger.open({ storage: ports.storage, genesis: genesisOf(genesis), writer });
-  lastOpened.set(replica, ledger);
-  if (writer) growing.set(replica, ledger);
-  return ledger;
+  constructor(private readonly replica: Replica) {}
+
+  /** The ledger for reading, with the entries that other processes have added. */
+  open(): Promise<Ledger> {
+    return this.load(false);
+  }
+
+  /**
+   * Runs `work` to add entries, then applies them to the replica. `work` must not wait for the
+   * network, because it holds the replica's lock and the ledger's, taken in this order.
+   */
+  async grow<T>(lockTimeoutMs: number, work: (ledger: Ledger) => Promise<T>): Promise<T> {
+    const { replica } = this;
+    let result!: T;
+    let isReplaced = false;
+    const underLocks = async (ledger: Ledger): Promise<StrongTaken> => {
+      const wasMovedAway = ledger.head().index === 0 && replica.strong.index > 0;
+      result = await work(ledger);
+      isReplaced = wasMovedAway && ledger.head().index > 0;
+      const items = ledger.state.nodes.size + ledger.state.answered.size;
+      if (ledger.unsaved > Math.max(STRONG_REPLAYED_MAX, REPLAYED_SHARE * items))
+        await ledger.checkpoint();
+      return changesAfter(ledger, replica.strong.index);
+    };
+    await replica.takeStrong(() => this.append(lockTimeoutMs, underLocks), lockTimeoutMs);
+    // The replica still has the effects of the earlier ledger, which may have had other entries.
+    if (isReplaced) await replica.transact(() => replica.renew(), lockTimeoutMs);
+    return result;
+  }
+
+  /**
+   * Runs `work` to add entries, under the ledger's lock alone. The replica lacks the new entries
+   * until the next `grow`.
+   */
+  async append<T>(lockTimeoutMs: number, work: (ledger: Ledger) => Promise<T>): Promise<T> {
+    const release = await waitForLock(this.replica.ports, lockTimeoutMs, STRONG_LOCK);
+    try {
+      return await work(await this.load(true));
+    } finally {
+      this.appending = null;
+      release();
+    }
+  }
+
+  /**
+   * The records that a sync sends. Leaves out entries that the replica lacks: another process may
+   * be writing them, and a power cut could still undo that.
+   */
+  async recordsForSync(after: number): Promise<StrongBatch> {
+    const durable = this.voter === null ? this.replica.strong.index : Infinity;
+    const records = await recordsAfter(await this.open(), after, durable);
+    const last = records.at(-1);
+    const end = last === undefined ? null : decodeLedgerRecord(last);
+    return { records, upTo: end?.record === 'certificate' ? end.certificate.index : after };
+  }
+
+  /**
+   * Adds the records that a sync has received. A running voter gets its entries from its group
+   * instead, but the records can show that it must stop.
+   */
+  async takeFromSync(after: number, records: readonly Uint8Array[]): Promise<TakeResult> {
+    const { replica, voter } = this;
+    const ledger = await this.open();
+    const mayDiverge =
+      voter !== null || after < Math.max(ledger.head().index, replica.strong.index);
+    if (mayDiverge && bringsRecovery(ledger, { after, records })) {
+      return this.takeRecovery(after, records);
+    }
+    // This check comes first: `wasRemoved` throws if the voter has decided otherwise since the restore.
+    if (voter !== null && hasForgotten(voter, records)) {
+      await giveUpSeat(replica.ports);
+      await voter.supersede(
+        'its data is older than what it has signed: a backup was restored',
+        FORGOTTEN,
+      );
+    } else if (voter !== null && wasRemoved(voter, after, records)) {
+      await voter.supersede('this member was removed');
+    }
+    // Waiting for the voter's lock would be in vain, and would hold up all users of the replica.
+    if (this.voter !== null) return NOTHING_TAKEN;
+    const taken = await this.grow(SYNC_LOCK_TIMEOUT_MS, (locked) => locked.take(after, records));
+    return { count: taken.length, upTo: taken.at(-1)?.index ?? 0 };
+  }
+
+  /** Switches to the ledger of a recovered group, which may lack entries that this one has. */
+  private async takeRecovery(after: number, records: readonly Uint8Array[]): Promise<TakeResult> {
+    const { replica, voter } = this;
+    const { ports } = replica;
+    const genesis = this.genesis();
+    const offered = { storage: ports.storage, genesis: genesisOf(genesis), after, records };
+    if (voter !== null) {
+      // Forged records must not stop a voter.
+      if ((await successorIn(offered)) === null) return NOTHING_TAKEN;
+      await voter.supersede('the group was recovered without this member');
+    }
+    return replica.transact(async () => {
+      const release = await waitForLock(ports, SYNC_LOCK_TIMEOUT_MS, STRONG_LOCK);
+      try {
+        const successor = await successorIn(offered);
+        if (successor === null) return NOTHING_TAKEN;
+        const before = replica.strong.index;
+        const { index, loses } = successor;
+        const put = (): Promise<void> => keepingSeat(ports, successor.put);
+        // A ledger that was moved away has no entries to lose, but the replica has their effects.
+        if (loses || after < before) await replica.renew(put);
+        else await replica.takeStrong(() => put().then(() => ports.strong(before, genesis)));
+        return { count: Math.max(1, index - before), upTo: index };
+      } finally {
+        release();
+      }
+    });
+  }
+
+  private async load(writer: boolean): Promise<Ledger> {
+    const inUse = (): Ledger | null => this.voter?.ledger ?? this.appending;
+    // Two concurrent reads of the file would add the same entries to the cached ledger twice.
+    return inUse() ?? this.oneAtATime(async () => inUse() ?? this.readFile(writer));
+  }
+
+  private async readFile(writer: boolean): Promise<Ledger> {
+    const { storage } = this.replica.ports;
+    const genesis = this.genesis();
+    if (this.cached === null || !(await this.cached.catchUp(writer))) {
+      this.cached = await Ledger.open({ storage, genesis: genesisOf(genesis), writer });
+    }
+    if (writer) this.appending = this.cached;
+    return this.cached;
+  }
+
+  private genesis(): Commit {
+    const { genesis, ws } = this.replica;
+    assert(genesis !== null, `the ledger of ${ws} was opened before its first commit arrived`);
+    return genesis;
+  }
 }
 
 /** The next records after an entry, up to a size limit. */
@@ -84,57 +221,11 @@ export function recordsAfter(
 }
 
 /**
- * Implements `StrongRecords.read`. Leaves out entries that aren't folded here: another process may be
- * writing them, and a power cut could still undo that.
- */
-export async function readRecords(replica: Replica, after: number): Promise<StrongBatch> {
-  const folded = votersAtWork.has(replica) ? Infinity : replica.strong.index;
-  const records = await recordsAfter(await openLedger(replica), after, folded);
-  const last = records.at(-1);
-  const end = last === undefined ? null : decodeLedgerRecord(last);
-  return { records, upTo: end?.record === 'certificate' ? end.certificate.index : after };
-}
-
-/**
- * Implements `StrongRecords.take`. A voter in this process holds the lock and gets new entries from
- * its group, so it needs no records from others.
- */
-export async function takeRecords(
-  replica: Replica,
-  after: number,
-  records: readonly Uint8Array[],
-): Promise<{ readonly count: number; readonly upTo: number }> {
-  const voter = votersAtWork.get(replica);
-  const here = await openLedger(replica);
-  const mayDiverge =
-    voter !== undefined || after < Math.max(here.head().index, replica.strong.index);
-  if (mayDiverge && bringsRecovery(here, { after, records })) {
-    return takeRecovery(replica, after, records);
-  }
-  // This check comes first: `hasLeft` throws if the voter has decided otherwise since the restore.
-  if (voter !== undefined && hasForgotten(voter, records)) {
-    await giveUpSeat(replica.ports);
-    await voter.supersede(
-      'its data is older than what it has signed: a backup was restored',
-      FORGOTTEN,
-    );
-  } else if (voter !== undefined && hasLeft(voter, after, records)) {
-    await voter.supersede('this member was removed');
-  }
-  // Waiting for its lock would be in vain, and would hold up everybody who shares the replica.
-  if (votersAtWork.has(replica)) return { count: 0, upTo: 0 };
-  const taken = await growLedger(replica, STRONG_TAKE_LOCK_MS, (ledger) =>
-    ledger.take(after, records),
-  );
-  return { count: taken.length, upTo: taken.at(-1)?.index ?? 0 };
-}
-
-/**
  * True if the records show that the group has removed this voter. The leader doesn't tell removed
  * members, so they learn it from a sync.
  */
-function hasLeft(
-  { ledger: { state }, self }: Votes,
+function wasRemoved(
+  { ledger: { state }, id: self }: AttachedVoter,
   after: number,
   records: readonly Uint8Array[],
 ): boolean {
@@ -149,7 +240,7 @@ function hasLeft(
  * restored from a backup.
  */
 function hasForgotten(
-  { ledger: { state }, self, lastIndex }: Votes,
+  { ledger: { state }, id: self, lastIndex }: AttachedVoter,
   records: readonly Uint8Array[],
 ): boolean {
   const { configuration, group } = state;
@@ -162,39 +253,6 @@ function hasForgotten(
   });
 }
 
-/** Switches to the ledger of a recovered group, which may lack entries that this copy has. */
-async function takeRecovery(
-  replica: Replica,
-  after: number,
-  records: readonly Uint8Array[],
-): Promise<{ readonly count: number; readonly upTo: number }> {
-  const { genesis, ports } = replica;
-  assert(genesis !== null, 'a ledger without a genesis');
-  const offered = { storage: ports.storage, genesis: genesisOf(genesis), after, records };
-  const voter = votersAtWork.get(replica);
-  if (voter !== undefined) {
-    // Stops a voter only if the records are valid.
-    if ((await successorIn(offered)) === null) return { count: 0, upTo: 0 };
-    await voter.supersede('the group was recovered without this member');
-  }
-  return replica.transact(async () => {
-    const release = await waitForLock(ports, STRONG_TAKE_LOCK_MS, STRONG_LOCK);
-    try {
-      const successor = await successorIn(offered);
-      if (successor === null) return { count: 0, upTo: 0 };
-      const before = replica.strong.index;
-      const { index, loses } = successor;
-      const put = (): Promise<void> => keepingSeat(ports, successor.put);
-      // A ledger that was moved away has no entries to lose, but the replica still has their effects.
-      if (loses || after < before) await replica.renew(put);
-      else await replica.takeStrong(() => put().then(() => ports.strong(before, genesis)));
-      return { count: Math.max(1, index - before), upTo: index };
-    } finally {
-      release();
-    }
-  });
-}
-
 /** The effects of the ledger in `storage` after an entry. */
 export async function strongAfter(
   storage: Storage,
@@ -202,10 +260,11 @@ export async function strongAfter(
   genesis: Commit,
 ): Promise<StrongTaken> {
   const ledger = await Ledger.open({ storage, genesis: genesisOf(genesis), writer: false });
-  return takenFrom(ledger, after);
+  return changesAfter(ledger, after);
 }
 
-export function takenFrom(ledger: Ledger, after: number): StrongTaken {
+/** What the entries after `after` change in the replica. */
+export function changesAfter(ledger: Ledger, after: number): StrongTaken {
   const { index, successions } = ledger.state;
   return { index, changes: changesOf(ledger.effects(after)), successions };
 }
@@ -223,52 +282,6 @@ function changesOf(settled: Iterable<Settled>): readonly StrongChange[] {
 
 function isOfWorknode(effect: Effect): effect is StrongEffect {
   return effect.effect !== 'configured';
-}
-
-/**
- * Runs `grow` to add to the ledger, then applies the new entries to the replica. `grow` must not
- * wait for the network, because it holds the writer's lock.
- */
-export async function growLedger<T>(
-  replica: Replica,
-  lockTimeoutMs: number,
-  grow: (ledger: Ledger) => Promise<T>,
-): Promise<T> {
-  let grown: { readonly result: T } | null = null;
-  let isReplaced = false;
-  const growAndSave = async (ledger: Ledger): Promise<StrongTaken> => {
-    const wasMovedAway = ledger.head().index === 0 && replica.strong.index > 0;
-    grown = { result: await grow(ledger) };
-    isReplaced = wasMovedAway && ledger.head().index > 0;
-    // A checkpoint costs the more, the larger the state is.
-    const records = ledger.state.nodes.size + ledger.state.answered.size;
-    const isDue = ledger.unsaved > Math.max(STRONG_REPLAYED_MAX, STRONG_REPLAYED_SHARE * records);
-    if (isDue) await ledger.checkpoint();
-    return takenFrom(ledger, replica.strong.index);
-  };
-  await replica.takeStrong(() => writeLedger(replica, lockTimeoutMs, growAndSave), lockTimeoutMs);
-  // The replica still has the effects of the earlier ledger, which may have had other entries.
-  if (isReplaced) await replica.transact(() => replica.renew(), lockTimeoutMs);
-  assert(grown !== null, 'a ledger that nobody let grow');
-  return (grown as { readonly result: T }).result;
-}
-
-/**
- * Runs `write` with the ledger, under the ledger's own lock. The replica lacks the new entries until
- * the next `growLedger`.
- */
-export async function writeLedger<T>(
-  replica: Replica,
-  lockTimeoutMs: number,
-  write: (ledger: Ledger) => Promise<T>,
-): Promise<T> {
-  const release = await waitForLock(replica.ports, lockTimeoutMs, STRONG_LOCK);
-  try {
-    return await write(await ledgerOf(replica, true));
-  } finally {
-    growing.delete(replica);
-    release();
-  }
 }
 
 /**

@@ -5,6 +5,7 @@
 import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join, relative, resolve, sep } from 'node:path';
+import type { Decider } from '../../consensus/driver/decider.js';
 import { utf8 } from '../../core/bytes.js';
 import { signerFromSeed, type Signer } from '../../core/model/crypto.js';
 import { WnError } from '../../core/errors.js';
@@ -35,6 +36,7 @@ import { chunkBoundaries } from '../../tree/text/chunker.js';
 import type { WorkFolder } from '../../tree/commit/edit.js';
 import { WorkCopy } from '../../tree/commit/workCopy.js';
 import type { Context, Session } from './context.js';
+import type { LedgerStore } from './ledger.js';
 import { openForReading } from './readOnly.js';
 import { findRepository, lookForRepository, type Location } from './location.js';
 import { migrateOutOfWorktree } from './worktree.js';
@@ -53,6 +55,8 @@ export class Repository implements Session {
     readonly own: WorkCopy,
     private readonly context: Context,
     readonly signer: () => Promise<Signer>,
+    /** Set for a guest, whose requests to the group are submitted by the device that hosts it. */
+    readonly hostDecider: Decider | null = null,
   ) {}
 
   get work(): WorkFolder {
@@ -252,11 +256,15 @@ export function portsOf(
     },
     strongRecords: {
       isHeld: () => storage.readSync('strong/log', 0, 1) !== null,
-      read: async (replica, after) => (await import('./ledger.js')).readRecords(replica, after),
+      read: async (replica, after) => (await loadLedgerStore(replica)).recordsForSync(after),
       take: async (replica, after, records) =>
-        (await import('./ledger.js')).takeRecords(replica, after, records),
+        (await loadLedgerStore(replica)).takeFromSync(after, records),
     },
   };
+}
+
+async function loadLedgerStore(replica: Replica): Promise<LedgerStore> {
+  return (await import('./ledger.js')).ledgerStoreOf(replica);
 }
 
 function diamondTypes(): DiamondTypes {

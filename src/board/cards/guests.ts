@@ -3,7 +3,8 @@ import { toHex, utf8 } from '../../core/bytes.js';
 import { ACT, hasActs } from '../../caps/acts.js';
 import type { Cap } from '../../caps/cap.js';
 import type { Ticket } from '../../caps/ticket.js';
-import { guestHosts, type GuestHost } from '../../app/group/guest.js';
+import { refusingDecider, type Decider } from '../../consensus/driver/decider.js';
+import { WnError } from '../../core/errors.js';
 import { LiveWorkspace } from '../../app/live/liveWorkspace.js';
 import { isAdmitting } from '../../app/rights/tickets.js';
 import { Holders } from '../../app/rights/holders.js';
@@ -12,6 +13,14 @@ import { whyNotInForce } from '../../app/results/capabilities.js';
 import { addGuest, guestsOf, openGuest, removeGuest } from '../../app/workspace/guest.js';
 import { BoardSession, type EventFeed } from './session.js';
 
+/** For the guests of an anchor, which has no route of its own to the group. */
+export const NO_GROUP = refusingDecider(
+  () =>
+    new WnError('no_quorum', 'the board of an anchor can’t ask the consensus group', {
+      hint: 'nothing was changed; use wn claim or wn set --strong on a device of yours',
+    }),
+);
+
 export class Guests {
   private readonly open = new Map<string, BoardSession>();
 
@@ -19,7 +28,7 @@ export class Guests {
     private readonly live: LiveWorkspace,
     private readonly news: EventFeed,
     /** How guests reach the consensus group. */
-    private readonly group: GuestHost,
+    private readonly hostDecider: Decider,
   ) {}
 
   /**
@@ -65,10 +74,9 @@ export class Guests {
   private async enter(id: string): Promise<BoardSession> {
     const { context, repository: own } = this.live;
     const repository = await this.live.commit(() =>
-      openGuest(context, own.location, own.replica, id),
+      openGuest(context, own.location, own.replica, this.hostDecider, id),
     );
     const { replica } = repository;
-    guestHosts.set(replica, this.group);
     const isAdmitted = (): boolean => {
       const acting = replica.authority.actingCap(replica.device, context.clock.wallMs(), mayRead);
       return acting !== null && mayRead(acting.cap);

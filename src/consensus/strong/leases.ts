@@ -27,7 +27,7 @@ export interface Expired {
   readonly renewal: number;
 }
 
-const KEPT = record('leases', {
+const STORED_LEASES = record('leases', {
   boot: text('boot'),
   deadlines: list(
     'leases',
@@ -51,7 +51,7 @@ export class Leases {
   }
 
   /**
-   * Restores deadlines stored by `kept` during the same boot. Claims changed since then start anew,
+   * Restores deadlines stored by `encode` during the same boot. Claims changed since then start anew,
    * and so does everything after a restart of the machine.
    */
   static restored(
@@ -62,9 +62,9 @@ export class Leases {
   ): Leases {
     const leases = Leases.restarted(state, nowMs);
     if (bytes === null) return leases;
-    const kept = KEPT.decode(decodeCanonical(bytes));
-    if (kept.boot !== boot) return leases;
-    for (const { node, ...deadline } of kept.deadlines) {
+    const stored = STORED_LEASES.decode(decodeCanonical(bytes));
+    if (stored.boot !== boot) return leases;
+    for (const { node, ...deadline } of stored.deadlines) {
       const now = leases.deadlines.get(node);
       // Within one boot the clock never goes back, so a deadline beyond a full lease isn't valid.
       if (now?.token !== deadline.token || now.renewal !== deadline.renewal) continue;
@@ -97,17 +97,17 @@ export class Leases {
       .map(([node, { token, renewal }]) => ({ node, token, renewal }));
   }
 
-  /** True if `kept` has these deadlines. Without any claim, nothing has to be kept. */
-  isStoredIn(kept: Uint8Array | null, boot: string): boolean {
-    if (kept === null) return this.deadlines.size === 0;
-    return equalBytes(kept, this.kept(boot));
+  /** True if `stored` has these deadlines. Without any claim, nothing has to be stored. */
+  isStoredIn(stored: Uint8Array | null, boot: string): boolean {
+    if (stored === null) return this.deadlines.size === 0;
+    return equalBytes(stored, this.encode(boot));
   }
 
   /** Encodes the deadlines for `restored`. `boot` identifies the machine's current boot. */
-  kept(boot: string): Uint8Array {
+  encode(boot: string): Uint8Array {
     const deadlines = [...this.deadlines]
       .sort(([a], [b]) => (a < b ? -1 : 1))
       .map(([node, deadline]) => ({ node, ...deadline }));
-    return encodeCanonical(KEPT.encode({ boot, deadlines }));
+    return encodeCanonical(STORED_LEASES.encode({ boot, deadlines }));
   }
 }

@@ -64,7 +64,7 @@ describe('leases', () => {
 
   it('go on where they were within one boot, and start again after another', () => {
     const { state } = claimed();
-    const bytes = Leases.restarted(state, 1_000).kept('boot 1');
+    const bytes = Leases.restarted(state, 1_000).encode('boot 1');
     assert.equal(nextDueMs(Leases.restored(bytes, state, 'boot 1', 5_000)), 6_000);
     assert.equal(nextDueMs(Leases.restored(bytes, state, 'boot 2', 5_000)), 10_000);
     assert.equal(nextDueMs(Leases.restored(null, state, 'boot 1', 5_000)), 10_000);
@@ -72,7 +72,7 @@ describe('leases', () => {
 
   it('that were renewed or given up since they were kept are not believed', () => {
     const log = claimed();
-    const bytes = Leases.restarted(log.state, 1_000).kept('boot');
+    const bytes = Leases.restarted(log.state, 1_000).encode('boot');
     log.ask(BOB, [{ action: 'renew', node: B, token: 2, leaseMs: 5_000 }]);
     log.ask(ALICE, [{ action: 'unclaim', node: A, token: 1 }]);
     const leases = Leases.restored(bytes, log.state, 'boot', 5_000);

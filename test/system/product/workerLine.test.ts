@@ -4,10 +4,9 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pipeline, Transform } from 'node:stream';
 import { openWorkspace } from '../../../src/library/openWorkspace.js';
-import { openLedger, takeRecords, STRONG_LOCK } from '../../../src/app/workspace/ledger.js';
+import { ledgerStoreOf, openLedger, STRONG_LOCK } from '../../../src/app/workspace/ledger.js';
 import { closeSession } from '../../../src/app/workspace/context.js';
 import { openRepository } from '../../../src/app/workspace/repository.js';
-import { votersAtWork } from '../../../src/app/workspace/voting.js';
 import { nodeClock } from '../../../src/node/clock.js';
 import { memoryContext } from '../../cli/memory.js';
 import { finished, startWn } from '../../support/program.js';
@@ -144,9 +143,10 @@ describe('a worker whose group is on another machine', function () {
       const release = await replica.ports.storage.lock(STRONG_LOCK);
       const lastIndex = (): number => ledger.head().index;
       const supersede = (): never => assert.fail('it was stopped');
-      votersAtWork.set(replica, { ledger, self: 1, lastIndex, supersede });
+      const store = ledgerStoreOf(replica);
+      store.voter = { ledger, id: 1, lastIndex, supersede };
       // Waiting for the voter's lock would end with `busy`.
-      const taken = await takeRecords(replica, 0, await ledger.records(0, Infinity));
+      const taken = await store.takeFromSync(0, await ledger.records(0, Infinity));
       assert.deepEqual(taken, { count: 0, upTo: 0 });
       release?.();
     } finally {

@@ -13,36 +13,42 @@ import { opAt } from '../../../repo/fold/ops.js';
 import { commitOf } from '../../../repo/history/frontier.js';
 import type { Replica } from '../../../repo/replica.js';
 
+/** A worker signs many requests about one job, and the inputs of an id never change. */
+export type CreationStepCache = Map<NodeId, HomeStep>;
+const CACHED_MAX = 10_000;
+
 /** The steps from the root's child down to the worknode. Empty for the root. Throws `not_found`. */
-export function creationSteps(replica: Replica, ledger: Ledger, node: NodeId): readonly HomeStep[] {
-  const home = replica.authority.homeOf(node);
-  if (home === null) {
+export function creationSteps(
+  replica: Replica,
+  ledger: Ledger,
+  node: NodeId,
+  cache: CreationStepCache,
+): readonly HomeStep[] {
+  const chain = replica.authority.homeOf(node);
+  if (chain === null) {
     throw new WnError('not_found', 'this copy doesn’t know yet in which folder that was made', {
       hint: 'nothing was changed; first fetch the rest of the history: wn pull',
     });
   }
-  return home.slice(1).map((id) => stepTo(replica, ledger, id));
+  return chain.slice(1).map((id) => stepTo(replica, ledger, id, cache));
 }
 
-/** A worker signs many requests about one job. The inputs of an id never change. */
-const known = new WeakMap<Replica, Map<NodeId, HomeStep>>();
-const KNOWN_MAX = 10_000;
-
-function stepTo(replica: Replica, ledger: Ledger, node: NodeId): HomeStep {
-  let steps = known.get(replica);
-  if (steps === undefined || steps.size === KNOWN_MAX) {
-    steps = new Map<NodeId, HomeStep>();
-    known.set(replica, steps);
-  }
-  const step = steps.get(node) ?? findStep(replica, ledger, node);
-  steps.set(node, step);
+function stepTo(
+  replica: Replica,
+  ledger: Ledger,
+  node: NodeId,
+  cache: CreationStepCache,
+): HomeStep {
+  if (cache.size >= CACHED_MAX) cache.clear();
+  const step = cache.get(node) ?? findStep(replica, ledger, node);
+  cache.set(node, step);
   return step;
 }
 
 function findStep(replica: Replica, ledger: Ledger, node: NodeId): HomeStep {
   const made = replica.view.record(node).strong?.created ?? null;
   const step = made === null ? inCommits(replica, node) : inLedger(ledger, node, made.index);
-  assert(step !== null, 'a worknode that nobody created');
+  assert(step !== null, `neither a commit nor the ledger creates worknode ${node}`);
   return step;
 }
 

@@ -5,8 +5,9 @@ import { hlcFromMs, hlcMs, nextHlc, type Hlc } from '../../../core/model/hlc.js'
 import type { NodeId } from '../../../core/model/ids.js';
 import { CLOCK_AHEAD_MAX_MS } from '../../../core/limits.js';
 import { encodeCap, type SignedCap } from '../../../caps/cap.js';
-import { STRONG_STAMP_AGE_MAX_MS } from '../../../consensus/limits.js';
+import { STRONG_ACTIONS_MAX, STRONG_STAMP_AGE_MAX_MS } from '../../../consensus/limits.js';
 import type { Ledger } from '../../../consensus/ledger/ledger.js';
+import type { Expired } from '../../../consensus/strong/leases.js';
 import { createdId, encodeRequest, signRequests } from '../../../consensus/strong/request.js';
 import type {
   Action,
@@ -20,8 +21,8 @@ import { namePlaceholderId, nameStep } from '../../../core/model/strong.js';
 import { checkOwnKey } from '../../../repo/rights/denied.js';
 import type { Replica } from '../../../repo/replica.js';
 import { claimOn, hasToken } from './claimsHere.js';
-import { creationSteps } from './creationChains.js';
-import { chainFor } from './rights.js';
+import { creationSteps, type CreationStepCache } from './creationChains.js';
+import { chainFor, hasRight } from './rights.js';
 
 export interface Proposal extends Pick<Request, 'actions' | 'expects' | 'transactions'> {
   /** 16 random bytes. The ids of new worknodes derive from them. */
@@ -41,21 +42,25 @@ export function signedRequest(
   signer: Signer,
   proposal: Proposal,
 ): SignedRequest {
-  const [signed] = signRequests([encoded(replica, ledger, signer, proposal)], signer);
-  assert(signed !== undefined, 'a request that was not signed');
+  const [signed] = signRequests(
+    [encodeProposal(replica, ledger, signer, proposal, new Map())],
+    signer,
+  );
+  assert(signed !== undefined, 'signing one request returned no signed request');
   return signed;
 }
 
-/** Like `signedRequest`, with one signature for all. A request that can't be made has its error. */
+/** Like `signedRequest`, with one signature for all. Returns the error in place of a request that can't be made. */
 export function signedTogether(
   replica: Replica,
   ledger: Ledger,
   signer: Signer,
   proposals: readonly Proposal[],
+  cache: CreationStepCache,
 ): readonly (SignedRequest | Error)[] {
   const made = proposals.map((proposal) => {
     try {
-      return encoded(replica, ledger, signer, proposal);
+      return encodeProposal(replica, ledger, signer, proposal, cache);
     } catch (error) {
       return error as Error;
     }
@@ -65,18 +70,46 @@ export function signedTogether(
   return made.map((one) => (one instanceof Error ? one : signed[requests.indexOf(one)]!));
 }
 
-function encoded(
+/**
+ * The requests that end expired claims. The group ignores an expiry if the claim was renewed
+ * meanwhile. Returns none while this device has no capability, since the group would refuse them.
+ * Those claims stay held until this device has a capability again, another leader ends them, or a
+ * device with the right releases them.
+ */
+export function expiryRequests(
+  replica: Replica,
+  ledger: Ledger,
+  signer: Signer,
+  expired: readonly Expired[],
+): readonly SignedRequest[] {
+  if (!hasRight(replica)) return [];
+  const requests: SignedRequest[] = [];
+  for (let at = 0; at < expired.length; at += STRONG_ACTIONS_MAX) {
+    const actions = expired
+      .slice(at, at + STRONG_ACTIONS_MAX)
+      .map((claim) => ({ action: 'expire', ...claim }) as const);
+    const nonce = newNonce(replica);
+    const transactions = actions.map(() => ({ actions: 1, expects: 0 }));
+    requests.push(
+      signedRequest(replica, ledger, signer, { actions, expects: [], nonce, transactions }),
+    );
+  }
+  return requests;
+}
+
+function encodeProposal(
   replica: Replica,
   ledger: Ledger,
   signer: Signer,
   { nonce, ...wanted }: Proposal,
+  cache: CreationStepCache,
 ): Uint8Array {
   checkOwnKey(replica.device, signer);
   const author = signer.publicKey;
-  const ofGroup = {
+  const withEntries = {
     ...wanted,
-    actions: wanted.actions.map((action) => withEntry(replica, action)),
-    expects: wanted.expects.map((expectation) => withEntry(replica, expectation)),
+    actions: wanted.actions.map((action) => tokenToEntry(replica, action)),
+    expects: wanted.expects.map((expectation) => tokenToEntry(replica, expectation)),
   };
   const named = namedIn(wanted.actions, { author, nonce });
   const { group } = ledger.state;
@@ -87,12 +120,12 @@ function encoded(
     nonce,
     homes: named
       .filter((node) => node !== replica.root)
-      .map((node) => stepsTo(replica, ledger, node, wanted.actions)),
-    ...ofGroup,
+      .map((node) => stepsTo(replica, ledger, node, wanted.actions, cache)),
+    ...withEntries,
   };
   const chain = chainFor(replica, group, request);
   const cap = chain.at(-1)?.id;
-  assert(cap !== undefined, 'a request under no capability');
+  assert(cap !== undefined, `the capability chain for a request of ${author} is empty`);
   const caps = chain.filter(({ sig }) => sig !== null).map(carried);
   return encodeRequest({ ...request, cap, caps });
 }
@@ -102,7 +135,7 @@ function encoded(
  * by that. Uses 0 for a claim that is over, which the group refuses. Only voters write `expire`,
  * with the index.
  */
-function withEntry<T extends Action | Expectation>(replica: Replica, part: T): T {
+function tokenToEntry<T extends Action | Expectation>(replica: Replica, part: T): T {
   if (!('token' in part) || ('action' in part && part.action === 'expire')) return part;
   const held = claimOn(replica, part.node);
   return { ...part, token: hasToken(held, part.token) ? held.entry : 0 };
@@ -114,13 +147,13 @@ function stepsTo(
   ledger: Ledger,
   node: NodeId,
   actions: readonly Action[],
+  cache: CreationStepCache,
 ): readonly HomeStep[] {
   for (const action of actions) {
-    if (action.action !== 'create' || namePlaceholderId(action.parent, action.name) !== node)
-      continue;
-    return [...creationSteps(replica, ledger, action.parent), nameStep(action.name)];
+    if (action.action !== 'create' || namePlaceholderId(action.parent, action.name) !== node) continue;
+    return [...creationSteps(replica, ledger, action.parent, cache), nameStep(action.name)];
   }
-  return creationSteps(replica, ledger, node);
+  return creationSteps(replica, ledger, node, cache);
 }
 
 /**

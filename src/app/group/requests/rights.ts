@@ -12,6 +12,7 @@ import {
   rightsFault,
   type Unsigned,
 } from '../../../consensus/strong/authority.js';
+import { checkAdmissible } from '../../../consensus/driver/proposals.js';
 import type { Ledger } from '../../../consensus/ledger/ledger.js';
 import { openRequest } from '../../../consensus/strong/request.js';
 import type {
@@ -43,12 +44,17 @@ export function checkRight(replica: Replica): void {
 }
 
 /**
- * For questions of another device, which had to prove its own right. So a denial is about this
- * device, and another one may still answer.
+ * Checks requests that came over the network. Throws `denied` or `clock` for one that the group
+ * would never accept, so that it takes no room in the log.
  */
-export function deniedToNoQuorum(error: unknown): never {
-  if (!(error instanceof WnError) || error.code !== 'denied') throw error;
-  throw new WnError('no_quorum', 'the device that was asked has no valid right', { cause: error });
+export function checkReceived(
+  replica: Replica,
+  ledger: Ledger,
+  requests: readonly SignedRequest[],
+): void {
+  const nowMs = replica.ports.clock.wallMs();
+  for (const signed of requests) checkAdmissible(ledger.state, signed, nowMs);
+  checkUnrevoked(replica, ledger, requests);
 }
 
 /**

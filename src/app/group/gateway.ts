@@ -1,0 +1,89 @@
+/**
+ * Answers other devices through a repository's own route to the group. So a laptop needs only a
+ * remote that decides, or that can reach a voter.
+ */
+import {
+  DeciderWrapper,
+  type CallOptions,
+  type DeciderConnection,
+  type GroupStatus,
+} from '../../consensus/driver/decider.js';
+import type { Ledger } from '../../consensus/ledger/ledger.js';
+import type { Attestation, Inquiry, SignedRequest } from '../../consensus/strong/types.js';
+import { WnError } from '../../core/errors.js';
+import { receiveIn } from '../remotes/overFolder.js';
+import type { Repository } from '../workspace/repository.js';
+import { checkReceived, checkUnrevoked } from './requests/rights.js';
+import type { RollbackGuard } from './rollback.js';
+
+/** Enough for a client of an anchor's client. */
+export const HOPS_MAX = 3;
+
+export class Gateway extends DeciderWrapper {
+  constructor(
+    protected readonly repository: Repository,
+    private readonly guard: RollbackGuard,
+  ) {
+    super(guard);
+  }
+
+  override async submit(requests: readonly SignedRequest[], options: CallOptions): Promise<number> {
+    this.check(await this.guard.ledger(), requests);
+    await this.next.submit(requests, passedOn(options));
+    return this.lastIndex();
+  }
+
+  override async refresh(options: CallOptions): Promise<number> {
+    await this.next.refresh(passedOn(options)).catch(deniedToNoQuorum);
+    return this.lastIndex();
+  }
+
+  override status(options: CallOptions): Promise<GroupStatus> {
+    return this.next.status(passedOn(options)).catch(deniedToNoQuorum);
+  }
+
+  override attest(inquiry: Inquiry, options: CallOptions): Promise<readonly Attestation[]> {
+    return this.next.attest(inquiry, passedOn(options)).catch(deniedToNoQuorum);
+  }
+
+  protected check(ledger: Ledger, requests: readonly SignedRequest[]): void {
+    checkReceived(this.repository.replica, ledger, requests);
+  }
+
+  private async lastIndex(): Promise<number> {
+    return (await this.guard.ledger()).head().index;
+  }
+}
+
+/** A remote that is a folder on this machine, opened by this process. */
+export class FolderGateway extends Gateway implements DeciderConnection {
+  override async submit(requests: readonly SignedRequest[], options: CallOptions): Promise<number> {
+    const index = await super.submit(requests, options);
+    // No server runs there that would write the changed files.
+    await receiveIn(this.repository);
+    return index;
+  }
+
+  /** The caller can write to the folder anyway, so the log needs no protection from its junk. */
+  protected override check(ledger: Ledger, requests: readonly SignedRequest[]): void {
+    checkUnrevoked(this.repository.replica, ledger, requests);
+  }
+
+  close(): Promise<void> {
+    return this.repository.close();
+  }
+}
+
+/** Another device chooses only the timeout, and can't make a call travel farther than usual. */
+function passedOn({ timeoutMs, hops }: CallOptions): CallOptions {
+  return { timeoutMs, hops: Math.min(hops, HOPS_MAX - 1) };
+}
+
+/**
+ * The caller has proved its own right, so a denial is about the gateway's device. `no_quorum` makes
+ * the caller try another remote.
+ */
+function deniedToNoQuorum(error: unknown): never {
+  if (!(error instanceof WnError) || error.code !== 'denied') throw error;
+  throw new WnError('no_quorum', 'the device that was asked has no valid right', { cause: error });
+}

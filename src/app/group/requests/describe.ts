@@ -1,0 +1,39 @@
+/** Describes requests and outcomes for the debug log. Leaves out values, which are file contents. */
+import type { Settled } from '../../../consensus/ledger/ledgerIndex.js';
+import { openRequest } from '../../../consensus/strong/request.js';
+import type { Action, SignedRequest } from '../../../consensus/strong/types.js';
+import { showId, type NodeId } from '../../../core/model/ids.js';
+import type { Replica } from '../../../repo/replica.js';
+
+const ACTIONS_NAMED_MAX = 3;
+
+/** Such as `renew t.md, set t.md`. */
+export function describeRequest(replica: Replica, signed: SignedRequest): string {
+  const actions = openRequest(signed).request?.actions ?? [];
+  const named = actions.slice(0, ACTIONS_NAMED_MAX).map((one) => describeAction(replica, one));
+  const more = actions.length - named.length;
+  return `${named.join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
+}
+
+function describeAction({ view }: Replica, action: Action): string {
+  const pathOf = (node: NodeId): string => view.pathOf(node) ?? showId(node);
+  switch (action.action) {
+    case 'configure':
+      return `${action.changes.map(({ change }) => change).join(' and ')} member`;
+    case 'create':
+      return `create ${action.name}`;
+    case 'claim': {
+      const [only, ...others] = action.nodes;
+      const isOne = only !== undefined && others.length === 0;
+      return `claim ${isOne ? pathOf(only) : `one of ${action.nodes.length}`}`;
+    }
+    default:
+      return `${action.action} ${pathOf(action.node)}`;
+  }
+}
+
+/** Such as `rejected (claimed) in entry 17`. */
+export function describeOutcome({ index, outcome }: Settled): string {
+  const reason = outcome.outcome === 'rejected' ? ` (${outcome.reason})` : '';
+  return `${outcome.outcome}${reason} in entry ${index}`;
+}
