@@ -96,13 +96,13 @@ export const STRONG_WAITING_PER_DEVICE_MAX = STRONG_WAITING_MAX / 4;
 /** Certificates received before the entries that they cover. */
 export const STRONG_CERTIFICATES_WAITING_MAX = 256;
 
-// Questions to a group (src/consensus/driver/rpcMessages.ts, src/app/group/contacts.ts)
+// Calls to a decider on another device (src/consensus/driver/rpcMessages.ts, src/app/group/contacts.ts)
 export const STRONG_RPC_ITEMS_MAX = 65_536;
 /** Longest timeout that a caller may ask for. */
 export const STRONG_RPC_TIMEOUT_MS_MAX = 60_000;
-/** Time after which an unused line is closed. */
+/** Time after which an unused connection is closed. */
 export const STRONG_RPC_IDLE_MS = 60_000;
-/** Time for which a worker keeps its line after a request. */
+/** Time for which a worker keeps its connection after a request. */
 export const STRONG_POOLED_MS = 30_000;
 /** Share of the timeout passed on to the next member, so that its answer arrives in time. */
 export const STRONG_ANSWER_SHARE = 0.9;
@@ -130,15 +130,15 @@ export const STRONG_PIGGYBACK_MS = 20;
 export const STRONG_RESUBMIT_MS = 1_000;
 /** Time that a removed member still answers others that may not know of its removal. */
 export const STRONG_LINGER_MS = 10_000;
-/** Timeout for the greeting on a line to a member. */
+/** Timeout for the greeting on a connection to a member. */
 export const STRONG_CALL_MS = 5_000;
 
-// Lines between members of a group (src/consensus/driver/links.ts)
-/** Size of a line's send queue; frames beyond it are dropped. */
+// Connections between members of a group (src/consensus/driver/links.ts)
+/** Size of a connection's send queue; frames beyond it are dropped. */
 export const STRONG_QUEUE_BYTES_MAX = 16 * MIB;
 /**
  * An idle side sends an empty message at this interval. After `STRONG_SILENT_MS` without one, the
- * line is closed.
+ * connection is closed.
  */
 export const STRONG_KEEPALIVE_MS = 1_000;
 export const STRONG_SILENT_MS = 4_000;

@@ -70,10 +70,10 @@ export async function addAnchor(
   { url, keepFounder, timeoutMs }: AddAnchorOptions,
 ): Promise<AddedAnchor> {
   const { repository } = group;
-  const address = anchorAt(repository, url);
+  const address = anchorAddress(repository, url);
   const { chain, isNew } = await rightToVote(repository, address.device);
-  const seat = await host(context, repository, address, chain);
-  // Only now: an anchor that refuses or can't be reached gets no right.
+  const seat = await requestHosting(context, repository, address, chain);
+  // The grant comes after the call, so that an anchor that refuses or is unreachable gets no right.
   if (isNew) await grant(repository, chain);
   const anchor = { device: address.device, seat, address: showWnAddress(address) };
   const remote = await push(context, repository, anchor.address);
@@ -84,8 +84,8 @@ export async function addAnchor(
     await push(context, repository, anchor.address);
   }
   // If the founder votes beside others, somebody kept it on purpose.
-  const isKept = moved && (await group.ledger()).state.configuration.voters.length > 1;
-  const joining = { anchor, chain, keepFounder: keepFounder || isKept, timeoutMs };
+  const wasFounderKept = moved && (await group.ledger()).state.configuration.voters.length > 1;
+  const joining = { anchor, chain, keepFounder: keepFounder || wasFounderKept, timeoutMs };
   const { voters } = await group.whileVoting(() => join(context, group, joining));
   const founderLeft = !voters.some((member) => member.address === '');
   return {
@@ -98,7 +98,7 @@ export async function addAnchor(
 }
 
 /** Completes an anchor's address with this workspace. Throws `usage`. */
-function anchorAt({ replica, location }: Repository, url: string): WnAddress {
+function anchorAddress({ replica, location }: Repository, url: string): WnAddress {
   const whole = withWorkspace(url, replica.ws);
   checkCallable(whole);
   const address = parseAddressOfKind('wn', whole, location.root);
@@ -148,7 +148,7 @@ async function grant({ own: copy }: Repository, chain: Chain): Promise<void> {
 /** An anchor stores, forwards and votes. The only thing that it writes is its own introduction. */
 const ANCHOR_ACTS = ACT.read | ACT.vote;
 
-async function host(
+async function requestHosting(
   context: Context,
   { replica }: Repository,
   address: WnAddress,
@@ -206,7 +206,7 @@ async function hasMoved(
   );
 }
 
-interface Joining {
+interface JoinOptions {
   readonly anchor: Anchor;
   readonly chain: Chain;
   readonly keepFounder: boolean;
@@ -217,22 +217,22 @@ interface Joining {
 async function join(
   context: Context,
   group: ConsensusClient,
-  { anchor, chain, keepFounder, timeoutMs }: Joining,
+  { anchor, chain, keepFounder, timeoutMs }: JoinOptions,
 ): Promise<Configuration> {
   const { device, seat } = anchor;
-  const isIt = (member: Member): boolean => member.device === device && member.seat === seat;
+  const isThisAnchor = (member: Member): boolean => member.device === device && member.seat === seat;
   await group.refresh(timeoutMs);
   let { state } = await group.ledger();
   const members = membersOf(state.configuration);
-  if (!members.some(isIt)) {
-    if (members.some((member) => member.device === device)) throw replaced(device);
+  if (!members.some(isThisAnchor)) {
+    if (members.some((member) => member.device === device)) throw seatChanged(device);
     const member = { id: state.nextMember, ...anchor };
     const caps = chain.map(carried);
     await configure(group, [{ change: 'add', member, caps }], timeoutMs);
     ({ state } = await group.ledger());
   }
-  await untilThere(context, group, [anchor], state.index, timeoutMs);
-  const learner = state.configuration.learners.find(isIt);
+  await untilMajorityHas(context, group, [anchor], state.index, timeoutMs);
+  const learner = state.configuration.learners.find(isThisAnchor);
   if (learner === undefined) return state.configuration;
   const founder = state.configuration.voters.find(({ address }) => address === '');
   const changes: MembershipChange[] = [{ change: 'promote', id: learner.id }];
@@ -240,11 +240,11 @@ async function join(
   const configuration = await configure(group, changes, timeoutMs);
   // Waits until the remaining members know of the change. Without the leaving voter they couldn't
   // learn of it.
-  await untilThere(context, group, [anchor], configuration.index, timeoutMs);
+  await untilMajorityHas(context, group, [anchor], configuration.index, timeoutMs);
   return configuration;
 }
 
-function replaced(device: DeviceId): WnError {
+function seatChanged(device: DeviceId): WnError {
   return new WnError(
     'conflict',
     'that anchor’s data was copied or made anew after it began to vote',
@@ -267,14 +267,14 @@ async function configure(
   for (;;) {
     const { configuration } = (await group.ledger()).state;
     if (!isJoint(configuration)) return configuration;
-    if (clock.monotonicMs() > untilMs) throw unfinished();
+    if (clock.monotonicMs() > untilMs) throw changeUnfinished();
     await sleep(clock, STRONG_TICK_MS);
     await group.follow(timeoutMs);
   }
 }
 
 /** Resolves once a majority of these anchors has the entry `index`. */
-async function untilThere(
+async function untilMajorityHas(
   context: Context,
   group: ConsensusClient,
   anchors: readonly Pick<Member, 'device' | 'address'>[],
@@ -286,16 +286,16 @@ async function untilThere(
   const untilMs = clock.monotonicMs() + timeoutMs;
   for (;;) {
     const asked = anchors.map((anchor) => statusFrom(context, replica, anchor, timeoutMs));
-    const there = (await Promise.all(asked)).filter((status) => (status?.commit ?? -1) >= index);
-    if (there.length > anchors.length / 2) return;
-    if (clock.monotonicMs() > untilMs) throw unfinished();
+    const answered = (await Promise.all(asked)).filter((status) => (status?.commit ?? -1) >= index);
+    if (answered.length > anchors.length / 2) return;
+    if (clock.monotonicMs() > untilMs) throw changeUnfinished();
     await sleep(clock, STRONG_TICK_MS);
     // A founder elsewhere votes, and so tells the anchors, only while somebody asks it.
     await group.follow(timeoutMs).catch(rethrowIfBug);
   }
 }
 
-function unfinished(): WnError {
+function changeUnfinished(): WnError {
   return new WnError('no_quorum', 'the group has not finished this change yet', {
     hint: 'the group finishes it once its members reach each other; to check, run the command again; if it never finishes, the anchor’s log says why',
   });
@@ -315,18 +315,18 @@ export async function removeAnchor(
   timeoutMs: number,
 ): Promise<RemovedAnchor> {
   const { replica } = group.repository;
-  // Taking part writes to the log, so this refuses before.
+  // Starting a voter adds an entry to the log, so a lone voter checks the argument first.
   if (await group.isCurrent()) removable(replica, (await group.ledger()).state.configuration, who);
   return group.whileVoting(async () => {
     await group.refresh(timeoutMs);
     const { configuration } = (await group.ledger()).state;
     const member = removable(replica, configuration, who);
-    await checkLeft(context, group, configuration, member, timeoutMs);
+    await checkRemainingVoters(context, group, configuration, member, timeoutMs);
     const changed = await configure(group, [{ change: 'remove', id: member.id }], timeoutMs);
     // The user may switch the anchor off after this returns, so the others must know of the change
     // by then.
     const left = changed.voters.filter(({ address }) => address !== '');
-    if (left.length > 0) await untilThere(context, group, left, changed.index, timeoutMs);
+    if (left.length > 0) await untilMajorityHas(context, group, left, changed.index, timeoutMs);
     return { device: showDevice(member.device), voters: changed.voters.length };
   });
 }
@@ -356,7 +356,7 @@ function removable(replica: Replica, configuration: Configuration, who: string):
  * Throws `no_quorum` if most of the remaining voters don't answer. The change would wait for them,
  * and block all other requests.
  */
-async function checkLeft(
+async function checkRemainingVoters(
   context: Context,
   { repository: { replica } }: ConsensusClient,
   { voters }: Configuration,
@@ -370,8 +370,8 @@ async function checkLeft(
       ? voter.device === replica.device
       : (await statusFrom(context, replica, voter, timeoutMs)) !== null,
   );
-  const there = (await Promise.all(asked)).filter(Boolean);
-  if (there.length > left.length / 2) return;
+  const answered = (await Promise.all(asked)).filter(Boolean);
+  if (answered.length > left.length / 2) return;
   throw new WnError('no_quorum', 'without it, too few voters can be reached to decide', {
     hint: 'it stays in the group; run this again once the others answer: wn anchors status',
   });

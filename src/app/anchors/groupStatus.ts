@@ -50,14 +50,14 @@ export async function groupResult(
   const { state } = await openLedger(replica);
   const { configuration, group, term, index } = state;
   const here = await memberHere(replica, configuration);
-  const asked = membersOf(configuration);
+  const known = membersOf(configuration);
   const answers = new Map<DeviceId, GroupStatus>();
   const voteless = new Set<DeviceId>();
   await Promise.all(
-    asked.map(async (member) => {
-      const heard = await probeMember(context, replica, member, timeoutMs);
-      if (heard === 'voteless') voteless.add(member.device);
-      else if (heard !== null) answers.set(member.device, heard);
+    known.map(async (member) => {
+      const answer = await probeMember(context, replica, member, timeoutMs);
+      if (answer === 'voteless') voteless.add(member.device);
+      else if (answer !== null) answers.set(member.device, answer);
     }),
   );
   // A member that missed the last election may still report the previous leader.
@@ -65,7 +65,7 @@ export async function groupResult(
   const decidesAlone = here !== null && configuration.voters.length === 1;
   const leader = decidesAlone ? here.device : (newest?.leader ?? null);
   const rightless = new Set(rightlessMembers(replica, configuration).map(({ device }) => device));
-  const members = newest?.members ?? asked.map((member) => unheard(configuration, member));
+  const members = newest?.members ?? known.map((member) => statusFromLedger(configuration, member));
   return {
     group: showId(group.id),
     term: newest?.term ?? term,
@@ -74,7 +74,7 @@ export async function groupResult(
     lost: await lostEntries(replica.ports.storage),
     ...((await lacksRightfulMajority(replica)) && { needsRecovery: true as const }),
     members: members.map(({ device, address, role, state: seen }) => ({
-      ...namedAs(replica, device),
+      ...deviceAndName(replica, device),
       address,
       role: role === 'learner' ? 'learner' : 'voter',
       ...(voteless.has(device)
@@ -98,11 +98,11 @@ export function toVoteAgain({ voters }: Configuration, device: DeviceId): string
   return `${first}, then wn anchors add with its address`;
 }
 
-function unheard(configuration: Configuration, { id, device, address }: Member): MemberStatus {
+function statusFromLedger(configuration: Configuration, { id, device, address }: Member): MemberStatus {
   return { device, address, role: roleOf(configuration, id), state: 'unknown' };
 }
 
-function namedAs(replica: Replica, device: DeviceId): Pick<MemberResult, 'device' | 'name'> {
+function deviceAndName(replica: Replica, device: DeviceId): Pick<MemberResult, 'device' | 'name'> {
   const shown = deviceShown(replica, device);
   return { device: shown.device, name: shown.deviceName };
 }

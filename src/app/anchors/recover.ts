@@ -44,8 +44,8 @@ export async function recover(
   { key, timeoutMs }: RecoverOptions,
 ): Promise<RecoveredResult> {
   const { replica, signer } = group.repository;
-  const by = await whoMay(context, group, key);
-  await checkLost(group, timeoutMs);
+  const by = await recoveryAuthority(context, group, key);
+  await checkGroupIsLost(group, timeoutMs);
   await group.collect(timeoutMs);
   const { ports, device } = replica;
   const seat = (await readSeat(ports)) ?? toHex(ports.rng.bytes(SEAT_BYTES));
@@ -65,12 +65,12 @@ export async function recover(
 }
 
 /** Throws `conflict` if a majority answers or this repository decides alone. */
-async function checkLost(group: ConsensusClient, timeoutMs: number): Promise<void> {
+async function checkGroupIsLost(group: ConsensusClient, timeoutMs: number): Promise<void> {
   const { replica } = group.repository;
   if ((await loneVoter(replica, await group.ledger())) === null) {
     // Asks in any case, because the group may have other voters by now.
     const fault = await group.refresh(timeoutMs).then(() => null, rethrowIfBug);
-    if (await isRevokedAway(group)) return;
+    if (await isMajorityRevoked(group)) return;
     if (isUnanswered(fault)) return;
     if (fault !== null) throw fault;
   }
@@ -83,7 +83,7 @@ async function checkLost(group: ConsensusClient, timeoutMs: number): Promise<voi
  * True if no majority is left without revoked voters. Their answers don't count: a stolen anchor
  * must not prevent its own replacement.
  */
-async function isRevokedAway(group: ConsensusClient): Promise<boolean> {
+async function isMajorityRevoked(group: ConsensusClient): Promise<boolean> {
   const { replica } = group.repository;
   const { configuration } = (await group.ledger()).state;
   const rightless = rightlessMembers(replica, configuration);
@@ -92,7 +92,7 @@ async function isRevokedAway(group: ConsensusClient): Promise<boolean> {
 }
 
 /** Throws `denied`, `invalid` or `not_found`. */
-async function whoMay(
+async function recoveryAuthority(
   context: Context,
   { repository }: ConsensusClient,
   file: string | undefined,
@@ -121,6 +121,6 @@ async function whoMay(
       bytes !== null &&
       decodeGroup(bytes).ops.some((op) => op.op === 'genesis' && op.recovery === key.publicKey),
   );
-  assert(control != null, 'a recovery key that no genesis names');
+  assert(control != null, () => `the first commit of ${replica.ws} doesn’t name the recovery key that was accepted`);
   return { key, control };
 }

@@ -50,9 +50,9 @@ export interface LeaseOptions {
 export function claimPath(
   group: ConsensusClient,
   path: string,
-  terms: LeaseOptions,
+  options: LeaseOptions,
 ): Promise<ClaimResult> {
-  return claim(group, [nodeAt(group.repository.replica, path)], path, terms);
+  return claim(group, [nodeAt(group.repository.replica, path)], path, options);
 }
 
 const TRIES_MAX = 8;
@@ -65,14 +65,14 @@ export async function claimNext(
   context: Context,
   group: ConsensusClient,
   words: readonly string[],
-  terms: LeaseOptions,
+  options: LeaseOptions,
   warn: Warn,
 ): Promise<ClaimResult> {
   const { replica } = group.repository;
   // This copy may be out of date: tasks may be done, or new ones missing.
-  const failures = await catchUpWithRemotes(context, group.repository, terms.timeoutMs / 2);
+  const failures = await catchUpWithRemotes(context, group.repository, options.timeoutMs / 2);
   for (let tries = 0; tries < TRIES_MAX; tries++) {
-    await group.refresh(terms.timeoutMs);
+    await group.refresh(options.timeoutMs);
     const seen = replica.strong.index;
     const found = findItems(group.repository, words, replica.ports.clock.wallMs())
       .map(({ entry }) => entry.node)
@@ -81,9 +81,9 @@ export async function claimNext(
     const free = claimable(replica, found);
     if (free.length === 0) break;
     try {
-      const claimed = await claim(group, free.slice(0, STRONG_CANDIDATES_MAX), 'all', terms);
+      const claimed = await claim(group, free.slice(0, STRONG_CANDIDATES_MAX), 'all', options);
       if (!(await hasChanged(group, seen, claimed.token))) return claimed;
-      await release(group, claimed.token, terms.timeoutMs);
+      await release(group, claimed.token, options.timeoutMs);
     } catch (error) {
       if (!(error instanceof WnError) || error.code !== 'conflict') throw error;
     }
@@ -136,7 +136,7 @@ export async function renew(
   const actions = [{ action: 'renew', node, token, leaseMs } as const];
   await send(group, { actions, about: lastPath(replica.view, node) }, timeoutMs);
   const claim = claimOn(replica, node);
-  assert(claim !== null, 'a claim that was renewed and is not here');
+  assert(claim !== null, () => `the group renewed claim ${token}, but the replica has no claim on ${node}`);
   return claimResult(replica, { node, claim }, sinceMs);
 }
 
@@ -185,7 +185,7 @@ export function tokenNamed(
   path: string | undefined,
   flag: number | undefined,
 ): number {
-  if (flag === undefined && path !== undefined) return tokenAt(repository, path);
+  if (flag === undefined && path !== undefined) return ownTokenOn(repository, path);
   const token = tokenOf(context, flag);
   if (token !== undefined) return token;
   throw new WnError('usage', 'no claim was named', {
@@ -194,7 +194,7 @@ export function tokenNamed(
 }
 
 /** The token of this device's claim on a path. */
-function tokenAt(repository: Repository, argument: string): number {
+function ownTokenOn(repository: Repository, argument: string): number {
   const { replica } = repository;
   const held = claimOn(replica, nodeAt(replica, repository.path(argument)));
   if (held?.owner === replica.device) return held.token;

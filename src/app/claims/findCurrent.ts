@@ -30,13 +30,13 @@ export async function findCurrentItems(
   if (query === null || !asksForReady(query)) return find();
   const { replica } = repository;
   const nowMs = context.clock.wallMs();
-  const isDoubtful = isAnyClaimOver(replica, nowMs) || isAnyClaimAhead(replica, nowMs);
-  if (isDoubtful) await askGroup(context, repository);
+  const mayHaveExpired = isAnyClaimOver(replica, nowMs) || isAnyClaimAhead(replica, nowMs);
+  if (mayHaveExpired) await askGroup(context, repository);
   const found = find();
   if (found.length > 0 || context.inBatch) return found;
   if (!hasFetched) await fetchAll(context, repository, warn);
   const fetched = find();
-  if (fetched.length > 0 || isDoubtful || !isAnyClaimOver(replica, Infinity)) return fetched;
+  if (fetched.length > 0 || mayHaveExpired || !isAnyClaimOver(replica, Infinity)) return fetched;
   // A claim may have the stamp of a clock that was ahead. Only the group knows when it ends.
   await askGroup(context, repository);
   return find();

@@ -11,20 +11,20 @@ import { WnError, type ExitCode } from '../../core/errors.js';
 import { sleep } from '../../core/retry.js';
 import type { Context } from '../workspace/context.js';
 
-const LOOK_MS = 50;
+const POLL_MS = 50;
 /** The time for the last output to arrive after the command has ended. */
-const LAST_WORDS_MS = 1_000;
+const LAST_OUTPUT_MS = 1_000;
 /**
  * Kills the command when its standard input closes without a line, which means that `wn` was
  * killed.
  */
-const GUARD = 'read line || kill -KILL "$0"';
+const WATCHDOG = 'read line || kill -KILL "$0"';
 
 export class GuardedCommand {
-  private readonly isGroup: boolean;
+  private readonly hasProcessGroup: boolean;
   private child: ChildProcess | null = null;
   private readonly exit: Promise<ExitCode>;
-  private guard: ChildProcess | null = null;
+  private watchdog: ChildProcess | null = null;
   private readonly cancels: (() => void)[] = [];
   private isKilled = false;
   /** True once the command has ended. Processes that it left behind may then continue. */
@@ -34,22 +34,22 @@ export class GuardedCommand {
     private readonly context: Context,
     private readonly command: readonly string[],
     /** Additional environment variables. */
-    told: Readonly<Record<string, string>>,
+    extraEnv: Readonly<Record<string, string>>,
     /** If given, the command has no input and this receives its output. */
-    private readonly hear?: (output: Buffer) => void,
+    private readonly onOutput?: (output: Buffer) => void,
   ) {
-    this.isGroup = process.platform !== 'win32' && (hear !== undefined || !hasTerminal());
+    this.hasProcessGroup = process.platform !== 'win32' && (onOutput !== undefined || !hasTerminal());
     this.exit = new Promise((resolve, reject) => {
-      this.child = this.start(told);
+      this.child = this.start(extraEnv);
       this.child.once('error', reject);
       this.child.once('exit', (code, signal) => {
         const end = (): void => resolve(exitOf(code, signal));
-        if (hear === undefined) return end();
+        if (onOutput === undefined) return end();
         // A process that the command left behind may keep the output open for ever.
         this.child?.once('close', end);
-        this.context.clock.after(LAST_WORDS_MS, end);
+        this.context.clock.after(LAST_OUTPUT_MS, end);
       });
-      if (this.child.pid !== undefined) this.guard = this.guarded(this.child.pid);
+      if (this.child.pid !== undefined) this.watchdog = this.startWatchdog(this.child.pid);
     });
   }
 
@@ -61,8 +61,8 @@ export class GuardedCommand {
   async ended(): Promise<ExitCode> {
     try {
       const exit = await this.exit;
-      while (this.cancels.length > 0 && !this.isKilled && this.isLeft()) {
-        await sleep(this.context.clock, LOOK_MS);
+      while (this.cancels.length > 0 && !this.isKilled && this.hasSurvivors()) {
+        await sleep(this.context.clock, POLL_MS);
       }
       return exit;
     } catch (cause) {
@@ -71,7 +71,7 @@ export class GuardedCommand {
     } finally {
       this.isOver = true;
       for (const cancel of this.cancels) cancel();
-      this.guard?.kill('SIGKILL');
+      this.watchdog?.kill('SIGKILL');
     }
   }
 
@@ -84,7 +84,7 @@ export class GuardedCommand {
     const { clock } = this.context;
     // Ctrl-C at a terminal has already reached the command. Many programs abort without clean-up at
     // a second one.
-    const waitMs = signal === 'SIGINT' && !this.isGroup ? withinMs / 2 : 0;
+    const waitMs = signal === 'SIGINT' && !this.hasProcessGroup ? withinMs / 2 : 0;
     if (waitMs === 0) this.send(signal);
     else this.cancels.push(clock.after(waitMs, () => void this.send('SIGTERM')));
     this.cancels.push(clock.after(withinMs, () => this.kill()));
@@ -95,51 +95,51 @@ export class GuardedCommand {
     this.send('SIGKILL');
   }
 
-  private start(told: Readonly<Record<string, string>>): ChildProcess {
+  private start(extraEnv: Readonly<Record<string, string>>): ChildProcess {
     const { cwd, env, json, inBatch } = this.context;
     const [program = '', ...args] = this.command;
-    const { hear } = this;
+    const { onOutput } = this;
     const child = spawn(program, args, {
       cwd,
-      env: { ...env, ...told },
+      env: { ...env, ...extraEnv },
       // A batch's standard input holds its next lines. With --json, standard output is reserved for
       // wn's own document.
       stdio:
-        hear === undefined
+        onOutput === undefined
           ? [inBatch ? 'ignore' : 'inherit', json ? 2 : 'inherit', 'inherit']
           : ['ignore', 'pipe', 'pipe'],
-      detached: this.isGroup,
+      detached: this.hasProcessGroup,
     });
-    if (hear !== undefined) for (const from of [child.stdout, child.stderr]) from?.on('data', hear);
+    if (onOutput !== undefined) for (const from of [child.stdout, child.stderr]) from?.on('data', onOutput);
     return child;
   }
 
   /** Starts a process that kills the command if `wn` itself is killed. */
-  private guarded(pid: number): ChildProcess | null {
+  private startWatchdog(pid: number): ChildProcess | null {
     if (process.platform === 'win32') return null;
-    const guard = spawn('/bin/sh', ['-c', GUARD, String(this.isGroup ? -pid : pid)], {
+    const watchdog = spawn('/bin/sh', ['-c', WATCHDOG, String(this.hasProcessGroup ? -pid : pid)], {
       stdio: ['pipe', 'ignore', 'ignore'],
       detached: true,
     });
-    guard.on('error', () => undefined);
-    guard.unref();
-    return guard;
+    watchdog.on('error', () => undefined);
+    watchdog.unref();
+    return watchdog;
   }
 
   /** Returns false if no process could receive the signal. */
   private send(signal: NodeJS.Signals | 0): boolean {
     const { pid, exitCode = null, signalCode = null } = this.child ?? {};
     const hasEnded = exitCode !== null || signalCode !== null;
-    if (this.isOver || pid === undefined || (hasEnded && !this.isGroup)) return false;
+    if (this.isOver || pid === undefined || (hasEnded && !this.hasProcessGroup)) return false;
     try {
-      return process.kill(this.isGroup ? -pid : pid, signal);
+      return process.kill(this.hasProcessGroup ? -pid : pid, signal);
     } catch {
       return false;
     }
   }
 
-  private isLeft(): boolean {
-    return this.send(0) && (process.platform !== 'linux' || hasLiving(this.child?.pid));
+  private hasSurvivors(): boolean {
+    return this.send(0) && (process.platform !== 'linux' || hasLiveProcess(this.child?.pid));
   }
 }
 
@@ -157,7 +157,7 @@ function hasTerminal(): boolean {
  * True if the process group has a process that isn't a zombie. Containers often have no init
  * process that removes zombies.
  */
-function hasLiving(group: number | undefined): boolean {
+function hasLiveProcess(group: number | undefined): boolean {
   return readdirSync('/proc').some((name) => {
     if (!/^\d+$/.test(name)) return false;
     try {

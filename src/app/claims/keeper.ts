@@ -30,8 +30,8 @@ const STOP_SHARE = 1 / 4;
  */
 const GRACE_MS = STRONG_STOP_MS + 2 * STRONG_TIMEOUT_MS;
 
-/** A claim with its terms. */
-export interface HeldClaim extends LeaseOptions {
+/** A claim that this process holds, with its lease options. */
+export interface ClaimWithLease extends LeaseOptions {
   readonly claimed: ClaimResult;
   /**
    * The monotonic time just before the claim was requested. Counting from there ends the lease here
@@ -48,7 +48,7 @@ export interface HeldClaim extends LeaseOptions {
 export async function runUnderClaim(
   context: Context,
   group: ConsensusClient,
-  held: HeldClaim,
+  held: ClaimWithLease,
   command: readonly string[],
 ): Promise<Outcome<ClaimResult>> {
   const { interruption } = context;
@@ -56,26 +56,26 @@ export async function runUnderClaim(
   const keeper = new LeaseKeeper(context, group, held, (inMs) => running.stop('SIGTERM', inMs));
   if (signal.aborted || keeper.isLate) {
     await keeper.end();
-    throw signal.aborted ? interrupted() : late(held);
+    throw signal.aborted ? interrupted() : tooLateToRun(held);
   }
   const { path, token } = held.claimed;
   const task = relative(context.cwd, join(group.repository.location.root, path));
   const running = new GuardedCommand(context, command, { WN_TOKEN: String(token), WN_TASK: task });
   const forget = interruption.onInterrupt(() => running.kill(), GRACE_MS);
-  const passOn = (): void =>
+  const forwardSignal = (): void =>
     running.stop(signal.reason === 'SIGINT' ? 'SIGINT' : 'SIGTERM', STRONG_STOP_MS);
-  signal.addEventListener('abort', passOn);
+  signal.addEventListener('abort', forwardSignal);
   try {
     const exit = await running.ended().finally(() => keeper.end());
     if (signal.aborted) throw interrupted();
     return new Outcome(held.claimed, exit, `${command[0]} ended with ${exit}`, 'failed');
   } finally {
-    signal.removeEventListener('abort', passOn);
+    signal.removeEventListener('abort', forwardSignal);
     forget();
   }
 }
 
-function late({ claimed }: HeldClaim): WnError {
+function tooLateToRun({ claimed }: ClaimWithLease): WnError {
   return new WnError(
     'fenced',
     `the claim on ${claimed.path} took so long that little of its time is left`,
@@ -90,13 +90,13 @@ export class LeaseKeeper {
   private cancelRenewal: () => void = () => undefined;
   private cancelStop: () => void = () => undefined;
   /** The command must have ended by this monotonic time. */
-  private goneMs = 0;
+  private deadlineMs = 0;
   private until: string;
   private state: 'held' | 'lost' | 'given up' | 'ended' = 'held';
   /** The reason why the last renewal failed. */
   private fault: WnError | null = null;
   /** The entry that made the claim. */
-  private readonly made: number | null;
+  private readonly claimEntry: number | null;
 
   /**
    * `stop` must end the command within the given time. The keeper calls it when the claim is lost
@@ -105,13 +105,13 @@ export class LeaseKeeper {
   constructor(
     private readonly context: Context,
     private readonly group: ConsensusClient,
-    private readonly held: HeldClaim,
+    private readonly held: ClaimWithLease,
     private readonly stop: (withinMs: number) => void,
   ) {
     this.until = held.claimed.until;
-    this.made = held.entry ?? entryOfToken(group.repository.replica, held.claimed.token);
+    this.claimEntry = held.entry ?? entryOfToken(group.repository.replica, held.claimed.token);
     this.countFrom(held.sinceMs);
-    this.wait();
+    this.scheduleRenewal();
   }
 
   /**
@@ -120,15 +120,15 @@ export class LeaseKeeper {
    */
   async end(): Promise<void> {
     const { state } = this;
-    this.rest('ended');
+    this.stopTimers('ended');
     await this.renewing;
     if (state === 'lost') throw this.lost();
     if (state === 'held') await this.giveUp();
   }
 
-  /** Leaves the claim to its end, as if this process had died. */
+  /** Lets the claim expire, as if this process had died. */
   abandon(): void {
-    this.rest('ended');
+    this.stopTimers('ended');
   }
 
   /** True if it is already time to stop the command. */
@@ -141,29 +141,29 @@ export class LeaseKeeper {
   }
 
   private get leftMs(): number {
-    return this.goneMs - this.context.clock.monotonicMs();
+    return this.deadlineMs - this.context.clock.monotonicMs();
   }
 
   /** Schedules the stop by a timer of its own, so that it happens even while a renewal hangs. */
   private countFrom(sinceMs: number): void {
-    this.goneMs = sinceMs + this.held.leaseMs * (1 - MARGIN_SHARE);
+    this.deadlineMs = sinceMs + this.held.leaseMs * (1 - MARGIN_SHARE);
     this.cancelStop();
     const { clock } = this.context;
     this.cancelStop = clock.after(this.leftMs - this.stopMs, () => this.lose());
   }
 
   private lose(): void {
-    this.rest('lost');
+    this.stopTimers('lost');
     this.stop(Math.min(this.stopMs, this.leftMs));
   }
 
-  private rest(state: typeof this.state): void {
+  private stopTimers(state: typeof this.state): void {
     this.state = state;
     this.cancelRenewal();
     this.cancelStop();
   }
 
-  private wait(): void {
+  private scheduleRenewal(): void {
     const leftMs = Math.max(this.leftMs - this.stopMs, 0);
     this.cancelRenewal = this.context.clock.after(leftMs / RENEWALS_PER_LEASE, () => {
       this.renewing = this.renew();
@@ -183,16 +183,16 @@ export class LeaseKeeper {
       this.fault = toFailure(error);
       if (this.state !== 'held') return;
       // If the user released the task meanwhile, the command continues without the claim.
-      if (await this.endedByThisDevice(this.fault)) return this.rest('given up');
+      if (await this.endedByThisDevice(this.fault)) return this.stopTimers('given up');
       if (this.fault.code === 'fenced') return this.lose();
     }
-    this.wait();
+    this.scheduleRenewal();
   }
 
   private async giveUp(): Promise<void> {
     const { claimed, timeoutMs } = this.held;
-    const isHurried = this.context.interruption.reason !== undefined;
-    const waitMs = isHurried ? Math.min(timeoutMs, STRONG_TIMEOUT_MS) : timeoutMs;
+    const isInterrupted = this.context.interruption.reason !== undefined;
+    const waitMs = isInterrupted ? Math.min(timeoutMs, STRONG_TIMEOUT_MS) : timeoutMs;
     try {
       await (this.held.giveUp?.() ?? handOver(this.context, this.group, claimed.token, waitMs));
     } catch (error) {
@@ -209,7 +209,7 @@ export class LeaseKeeper {
 
   private async endedByThisDevice({ code }: WnError): Promise<boolean> {
     const { replica } = this.group.repository;
-    return code === 'fenced' && this.made !== null && (await endedByThisDevice(replica, this.made));
+    return code === 'fenced' && this.claimEntry !== null && (await endedByThisDevice(replica, this.claimEntry));
   }
 
   private lost(): WnError {

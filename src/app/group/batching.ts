@@ -1,7 +1,7 @@
 /**
  * Lets a process with many concurrent callers, such as a worker, make one call to the group at a
  * time. A repository can run only one temporary voter, and the pool keeps only one connection.
- * Requests that arrive during a call are submitted together afterwards. They share an fsync and a
+ * Requests that arrive during a call are submitted together afterwards. These requests share an fsync and a
  * certificate, so a batch costs little more than a single request.
  */
 import {

@@ -19,14 +19,14 @@ export async function callMember(
   replica: Replica,
   { address: url, device }: Pick<Member, 'address' | 'device'>,
   purpose: CallKind,
-  patience?: DialOptions,
+  dialOptions?: DialOptions,
 ): Promise<SecureChannel> {
   const endpoint = endpointOf(url, context.cwd);
   // Behind an address that doesn't prove the callee's device could be an impostor.
   if (endpoint.device === null) {
     throw new WnError('unreachable', `no member is reached at ${url}`);
   }
-  const { channel } = await endpoint.open(context, replica.config, patience);
+  const { channel } = await endpoint.open(context, replica.config, dialOptions);
   const options = { timeoutMs: STRONG_CALL_MS, expected: device };
   const store = new ReplicaStore(replica);
   return (await callFor(purpose, store, channel, replica.ports, options)).channel;
@@ -61,8 +61,8 @@ export async function callAnywhere(
 export async function statusFrom(
   ...asked: Parameters<typeof probeMember>
 ): Promise<GroupStatus | null> {
-  const heard = await probeMember(...asked);
-  return heard === 'voteless' ? null : heard;
+  const answer = await probeMember(...asked);
+  return answer === 'voteless' ? null : answer;
 }
 
 /** Like `statusFrom`, but returns `voteless` if the member answers and doesn't vote. */
@@ -71,16 +71,16 @@ export async function probeMember(
   replica: Replica,
   member: Pick<Member, 'address' | 'device'>,
   timeoutMs: number,
-  patience?: DialOptions,
+  dialOptions?: DialOptions,
 ): Promise<GroupStatus | 'voteless' | null> {
   if (member.address === '') return null;
   try {
-    const channel = await callMember(context, replica, member, 'group', patience);
-    const line = new RpcClient(channel, replica.ports.clock);
+    const channel = await callMember(context, replica, member, 'group', dialOptions);
+    const client = new RpcClient(channel, replica.ports.clock);
     try {
-      return await line.status({ timeoutMs, hops: 0 });
+      return await client.status({ timeoutMs, hops: 0 });
     } finally {
-      await line.close();
+      await client.close();
     }
   } catch (error) {
     if (!(error instanceof WnError)) throw error;

@@ -50,7 +50,7 @@ export async function settlePending(
   const path = `${PENDING_FOLDER}/${requestId(signed.bytes)}`;
   const content: Canonical = [purpose, encodeSigned(signed), message, overrules];
   const isNew = await storage.create(path, encodeCanonical(content));
-  if (!isNew && (await isVoid(group, signed))) {
+  if (!isNew && (await wasForLostGroup(group, signed))) {
     await storage.remove(path);
     throw new WnError('conflict', 'the group was recovered before it decided on this', {
       hint: 'the request is void; if your files don’t hold its changes, run the command again',
@@ -61,7 +61,7 @@ export async function settlePending(
   try {
     const settled = await settleOne(group, signed, timeoutMs).catch((error: unknown) => {
       if (isNew) throw error;
-      return answerOfThen(group, signed, error, untilMs - clock.monotonicMs());
+      return earlierOutcome(group, signed, error, untilMs - clock.monotonicMs());
     });
     await storage.remove(path);
     return settled;
@@ -78,7 +78,7 @@ export async function settleOne(
   timeoutMs: number,
 ): Promise<Settled> {
   const [settled] = await group.settle([signed], timeoutMs);
-  assert(settled !== undefined, 'an answer to nothing');
+  assert(settled !== undefined, () => `request ${requestId(signed.bytes)} was settled without an outcome`);
   return settled;
 }
 
@@ -87,14 +87,14 @@ export async function settleOne(
  * earlier one may still have been accepted, and the ledger has its outcome. Throws the refusal if
  * there is none.
  */
-async function answerOfThen(
+async function earlierOutcome(
   group: ConsensusClient,
   signed: SignedRequest,
   error: unknown,
   timeoutMs: number,
 ): Promise<Settled> {
   if (!(error instanceof WnError)) throw error;
-  if (!REFUSED.has(error.code)) throw unknownOutcome(error);
+  if (!FINAL_REFUSALS.has(error.code)) throw unknownOutcome(error);
   const answer = await group.answered(signed, timeoutMs).catch((cause: unknown) => {
     throw cause instanceof WnError ? unknownOutcome(cause) : cause;
   });
@@ -103,18 +103,18 @@ async function answerOfThen(
 }
 
 /** True if the request was for a group that was lost, and the recovered ledger lacks it. */
-async function isVoid(group: ConsensusClient, signed: SignedRequest): Promise<boolean> {
+async function wasForLostGroup(group: ConsensusClient, signed: SignedRequest): Promise<boolean> {
   const ledger = await group.ledger();
   const { id, request } = openRequest(signed);
   return request?.group !== ledger.state.group.id && ledger.find(id) === null;
 }
 
 /** Answers by a member that the request can't be accepted any more. */
-const REFUSED: ReadonlySet<string> = new Set(['denied', 'clock', 'conflict']);
+const FINAL_REFUSALS: ReadonlySet<string> = new Set(['denied', 'clock', 'conflict']);
 
 /** Oldest first. */
 export async function pendingRequests(storage: Storage): Promise<readonly PendingRequest[]> {
-  const kept: PendingRequest[] = [];
+  const pending: PendingRequest[] = [];
   for (const path of await storage.list(PENDING_FOLDER)) {
     const bytes = await storage.read(path);
     if (bytes === null) continue;
@@ -123,14 +123,14 @@ export async function pendingRequests(storage: Storage): Promise<readonly Pendin
       decodeCanonical(bytes),
       'kept request',
     );
-    kept.push({
+    pending.push({
       purpose: asText(purpose, 'purpose') as PendingKind,
       signed: decodeSigned(signed),
       message: message === null ? null : asText(message, 'message'),
       overrules: overrules === true,
     });
   }
-  return kept.sort((a, b) => madeAtMs(a) - madeAtMs(b));
+  return pending.sort((a, b) => madeAtMs(a) - madeAtMs(b));
 }
 
 /** The time in the request's own stamp. */

@@ -42,13 +42,13 @@ export async function send(
   const signed = signedRequest(replica, await group.ledger(), await signer(), options);
   const settled =
     stored === undefined
-      ? await settleOne(group, signed, timeoutMs).catch(asRepeatable)
+      ? await settleOne(group, signed, timeoutMs).catch(withRepeatHint)
       : await settlePending(group, { ...stored, signed }, timeoutMs);
   const what = typeof about === 'string' ? about : about(settled, signed);
   return { signed, settled, effects: effectsOf(replica, settled, what) };
 }
 
-function asRepeatable(error: unknown): never {
+function withRepeatHint(error: unknown): never {
   if (!(error instanceof WnError) || error.code !== 'unknown_outcome') throw error;
   throw new WnError('unknown_outcome', error.message, {
     hint: 'the group may have accepted it or not; run the same command again',

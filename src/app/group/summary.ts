@@ -14,7 +14,7 @@ export interface GroupBrief {
   readonly rightless?: readonly string[];
 }
 
-/** Holds requests whose outcome isn't known yet (`keptRequests.ts`). */
+/** Holds requests whose outcome isn't known yet (`pendingRequests.ts`). */
 export const PENDING_FOLDER = 'strong/pending';
 
 /** The number of requests that may still be accepted. */

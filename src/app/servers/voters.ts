@@ -1,7 +1,7 @@
 /**
  * An anchor's voters: one for each workspace whose group has the anchor as a member. A voter that
  * fails is logged and stays stopped until the anchor restarts. The others continue. A voter that has
- * forgotten entries gives up its seat instead, so that it can join anew at once.
+ * forgotten entries gives up its seat instead, so that it can join again at once.
  */
 import { WnError } from '../../core/errors.js';
 import type { Signer } from '../../core/model/crypto.js';
@@ -34,10 +34,11 @@ export interface VotersOptions {
 }
 
 export class Voters {
+  /** Voters that run or are starting. */
   private readonly voters = new Map<WorkspaceId, Promise<Voter | null>>();
-  private readonly live = new Map<WorkspaceId, Voter>();
+  private readonly running = new Map<WorkspaceId, Voter>();
   /** Workspaces whose voter has failed. */
-  private readonly out = new Set<WorkspaceId>();
+  private readonly failedForGood = new Set<WorkspaceId>();
   /** Workspaces for which the log already says that the anchor can't vote. */
   private readonly seatless = new Set<WorkspaceId>();
   /** Workspaces whose voter was removed and still answers. Abort to stop it at once. */
@@ -52,7 +53,7 @@ export class Voters {
   }
 
   gauges(): readonly GroupGauges[] {
-    return [...this.live].map(([workspace, voter]) => ({
+    return [...this.running].map(([workspace, voter]) => ({
       workspace: labelOf(workspace),
       ...voter.gauges(),
     }));
@@ -70,7 +71,7 @@ export class Voters {
    * calls it.
    */
   async look(workspace: WorkspaceId, call: MemberCall | null = null): Promise<void> {
-    if (this.isStopping || this.voters.has(workspace) || this.out.has(workspace)) return;
+    if (this.isStopping || this.voters.has(workspace) || this.failedForGood.has(workspace)) return;
     const starting = this.start(workspace, call).catch((error: unknown) => {
       this.failed(workspace, error);
       return null;
@@ -89,35 +90,36 @@ export class Voters {
       const { ports } = shared.replica;
       const seat = await readSeat(ports);
       if (seat === null) {
-        await this.tellSeatless(shared.replica);
+        await this.reportMissingSeat(shared.replica);
         return null;
       }
-      // Earlier versions wrote no marks.
-      let isTied = await writeAnchorSeat(ports, seat);
-      const tie = async (): Promise<void> => {
-        if (isTied) return;
-        isTied = true;
-        isTied = await writeAnchorSeat(ports, seat);
+      // Ties the seat to the ledger's file, so that a copy of this folder can't vote. If there is
+      // no ledger yet, `synced` tries again.
+      let isSeatTied = await writeAnchorSeat(ports, seat);
+      const tieSeat = async (): Promise<void> => {
+        if (isSeatTied) return;
+        isSeatTied = true;
+        isSeatTied = await writeAnchorSeat(ports, seat);
       };
       const options: VoterOptions = {
         ...{ replica: shared.replica, signer, lockTimeoutMs: context.lockTimeoutMs },
         write: (work) => shared.write(work).finally(() => shared.announce()),
         dial: (to) => this.call(shared.replica, to),
         left: () => void this.leave(workspace, hosted),
-        failed: (error) => void this.ended(workspace, hosted, error),
+        failed: (error) => void this.onVoterFailed(workspace, hosted, error),
         grown: (bytes) => noteLedgerSize(ports, seat, bytes),
         decided: (ms) => metrics.decided(labelOf(workspace), ms),
         synced: (ms) => {
           metrics.synced(labelOf(workspace), ms);
-          tie().catch((error: unknown) => this.failed(workspace, error));
+          tieSeat().catch((error: unknown) => this.failed(workspace, error));
         },
       };
       voter = await Voter.start(options, call);
       if (voter === null) {
-        await this.tellSeatless(shared.replica);
+        await this.reportMissingSeat(shared.replica);
         return null;
       }
-      this.live.set(workspace, voter);
+      this.running.set(workspace, voter);
       this.seatless.delete(workspace);
       log.info('votes', { workspace: showId(workspace), member: voter.self.id });
       return voter;
@@ -127,7 +129,7 @@ export class Voters {
   }
 
   /** Logs once that this anchor is a member but may not vote. Only its operator can fix that. */
-  private async tellSeatless(replica: Replica): Promise<void> {
+  private async reportMissingSeat(replica: Replica): Promise<void> {
     const { ws, genesis, device } = replica;
     if (genesis === null || replica.strong.index === 0 || this.seatless.has(ws)) return;
     const { configuration } = (await openLedger(replica)).state;
@@ -163,7 +165,7 @@ export class Voters {
     this.lingering.set(workspace, lingering);
     await sleep(context.clock, STRONG_LINGER_MS, lingering.signal);
     this.lingering.delete(workspace);
-    if (this.isStopping || voter !== this.live.get(workspace)) return;
+    if (this.isStopping || voter !== this.running.get(workspace)) return;
     await voter.stop();
     this.forget(workspace, hosted);
     // The group may have added this anchor again meanwhile.
@@ -171,7 +173,7 @@ export class Voters {
   }
 
   /** Handles a voter that has stopped by itself. */
-  private async ended(
+  private async onVoterFailed(
     workspace: WorkspaceId,
     hosted: HostedWorkspace,
     error: unknown,
@@ -179,11 +181,12 @@ export class Voters {
     const { replica } = hosted.shared;
     try {
       if (!(error instanceof WnError) || error.details['forgotten'] !== true) throw error;
-      // Only a leader's word shows the loss. A stolen member must not end others' votes for good.
+      // The only evidence of the loss is a leader's message. If a revoked member could have sent
+      // it, this anchor keeps its seat: a stolen member must not end others' votes for good.
       const { configuration } = (await openLedger(replica)).state;
       if (rightlessMembers(replica, configuration).length > 0) throw error;
       await giveUpSeat(replica.ports);
-      await this.tellSeatless(replica);
+      await this.reportMissingSeat(replica);
     } catch (fault) {
       this.failed(workspace, fault);
     }
@@ -192,14 +195,14 @@ export class Voters {
 
   private forget(workspace: WorkspaceId, hosted: HostedWorkspace): void {
     this.voters.delete(workspace);
-    this.live.delete(workspace);
+    this.running.delete(workspace);
     hosted.release();
   }
 
   private failed(workspace: WorkspaceId, error: unknown): void {
     // A later call may start the voter after a recovery without this anchor, or after a full disk.
     const isConflict = error instanceof WnError && error.code === 'conflict';
-    if (!isConflict && !isWriteBlocked(error)) this.out.add(workspace);
+    if (!isConflict && !isWriteBlocked(error)) this.failedForGood.add(workspace);
     const why = error instanceof WnError ? error.message : String(error);
     const next = error instanceof WnError ? error.hint : undefined;
     const facts = { workspace: showId(workspace), why, ...(next !== undefined && { next }) };
@@ -221,7 +224,7 @@ export class Voters {
     this.isStopping = true;
     for (const lingering of this.lingering.values()) lingering.abort();
     await Promise.all(this.voters.values());
-    await Promise.all([...this.live.values()].map((voter) => voter.stop()));
+    await Promise.all([...this.running.values()].map((voter) => voter.stop()));
   }
 }
 

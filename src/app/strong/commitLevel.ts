@@ -36,8 +36,8 @@ export function committerOf(
       hint: 'add --strong, so that the group compares and writes in one step',
     });
   }
-  if (strong) return strongly(context, repository, { expect, token, timeoutMs });
-  return token === undefined ? repository.own : fenced(context, repository, token, timeoutMs);
+  if (strong) return strongCommitter(context, repository, { expect, token, timeoutMs });
+  return token === undefined ? repository.own : fencedCommitter(context, repository, token, timeoutMs);
 }
 
 /**
@@ -50,21 +50,21 @@ export async function ownCommits(
   { token: flag, timeout = STRONG_TIMEOUT_MS }: Pick<Level, 'token' | 'timeout'>,
 ): Promise<WorkCopy> {
   const token = tokenOf(context, flag);
-  if (token !== undefined) await (await fenced(context, repository, token, timeout)).confirm();
+  if (token !== undefined) await (await fencedCommitter(context, repository, token, timeout)).confirm();
   return repository.own;
 }
 
-async function strongly(
+async function strongCommitter(
   context: Context,
   repository: Repository,
-  terms: StrongOptions,
+  options: StrongOptions,
 ): Promise<Committer> {
   const { ConsensusClient } = await import('../group/client.js');
   const { StrongCommitter } = await import('./strongCommit.js');
-  return new StrongCommitter(new ConsensusClient(context, repository), terms);
+  return new StrongCommitter(new ConsensusClient(context, repository), options);
 }
 
-async function fenced(
+async function fencedCommitter(
   context: Context,
   repository: Repository,
   token: number,

@@ -53,9 +53,9 @@ function expectValue(
   if (strongField(replica, node, path)?.released === null) {
     return { expect: 'value', node, path, value };
   }
-  const current = valueNow(replica, node, path);
+  const current = currentValue(replica, node, path);
   if (sameValue(current, value)) return { expect: 'unowned', node, path };
-  throw new WnError('conflict', `${text}: it is ${shownNow(replica, node, path)}`, {
+  throw new WnError('conflict', `${text}: it is ${currentValueText(replica, node, path)}`, {
     hint: 'nothing was changed; look at it (wn show), then decide again',
     details: { reason: 'value', value: current ?? null },
   });
@@ -127,7 +127,7 @@ export function failedOn(
   const { node, path } = failed;
   const shown = `${lastPath(replica.view, node)}#${fieldName(path)}`;
   if (typeof path[0] !== 'string') return shown;
-  return `${shown} is ${shownNow(replica, node, path)}`;
+  return `${shown} is ${currentValueText(replica, node, path)}`;
 }
 
 function holds(replica: Replica, one: Expectation): boolean {
@@ -137,14 +137,14 @@ function holds(replica: Replica, one: Expectation): boolean {
   if (one.expect === 'unowned') return owned === null;
   if (one.expect === 'index') return owned?.index === one.index;
   const value = one.value === undefined ? undefined : asValue(one.value);
-  return owned !== null && sameValue(valueNow(replica, one.node, one.path), value);
+  return owned !== null && sameValue(currentValue(replica, one.node, one.path), value);
 }
 
-function valueNow({ view }: Replica, node: NodeId, path: FieldPath): Value | undefined {
+function currentValue({ view }: Replica, node: NodeId, path: FieldPath): Value | undefined {
   return view.fields(node).get(path.join('.'))?.value;
 }
 
-function shownNow(replica: Replica, node: NodeId, path: FieldPath): string {
-  const value = valueNow(replica, node, path);
+function currentValueText(replica: Replica, node: NodeId, path: FieldPath): string {
+  const value = currentValue(replica, node, path);
   return value === undefined ? 'unset' : JSON.stringify(valueResult(value));
 }

@@ -35,7 +35,7 @@ export class FencedCommitter implements Committing<Committed> {
     // Edits that can follow the strong commit don't keep the fields out of it.
     probe.afterwards = () => undefined;
     await work.plan(probe, fill);
-    const isFields = [...probe.planned()].every((op) => op.op === 'field' && isUsers(op.path[0]));
+    const isFields = [...probe.planned()].every((op) => op.op === 'field' && isUserField(op.path[0]));
     if (!isFields) {
       await this.confirm();
       return work.change(message, fill);
@@ -43,10 +43,10 @@ export class FencedCommitter implements Committing<Committed> {
     const draft = new StrongDraft(replica, newNonce(replica));
     await work.plan(draft, fill);
     const { writes } = draft;
-    const said = writes.length === 0 ? null : message;
-    const strong = await this.confirm(writes, said);
+    const writtenMessage = writes.length === 0 ? null : message;
+    const strong = await this.confirm(writes, writtenMessage);
     await work.updateFiles();
-    await noteMessage(work, said, strong.index);
+    await noteMessage(work, writtenMessage, strong.index);
     await commitLater(work, draft);
     return { commit: null, ops: writes.length, refused: [], materialised: null, strong };
   }
@@ -84,9 +84,9 @@ export class FencedCommitter implements Committing<Committed> {
     const { replica } = group.repository;
     const node = await ownNode(group, token, timeoutMs);
     const held = claimOn(replica, node);
-    assert(held !== null, 'a claim that is held and is not');
+    assert(held !== null, () => `token ${token} was found on ${node}, which has no claim`);
     const renewal = { action: 'renew', node, token, leaseMs: held.leaseMs } as const;
-    const actions = [renewal, ...writes, ...this.givenBack(writes)];
+    const actions = [renewal, ...writes, ...this.releasesFor(writes)];
     const about = replica.view.pathOf(node) ?? 'it';
     const stored = { purpose: 'commit', message } as const;
     const { settled, signed } = await send(group, { actions, about, stored }, timeoutMs);
@@ -94,7 +94,7 @@ export class FencedCommitter implements Committing<Committed> {
   }
 
   /** Releases for all written fields, except those that `wn.yaml` declares as strong. */
-  private givenBack(writes: readonly StrongWrite[]): readonly StrongWrite[] {
+  private releasesFor(writes: readonly StrongWrite[]): readonly StrongWrite[] {
     const { replica, work } = this.group.repository;
     const schema = schemaForReading(work);
     return writes.flatMap((write) => {
@@ -106,10 +106,10 @@ export class FencedCommitter implements Committing<Committed> {
   }
 }
 
-function isUsers(name: string | number | undefined): boolean {
+function isUserField(name: string | number | undefined): boolean {
   return typeof name === 'string';
 }
 
 function isFieldOf(write: StrongWrite, node: NodeId): boolean {
-  return write.action === 'set' && write.node === node && isUsers(write.path[0]);
+  return write.action === 'set' && write.node === node && isUserField(write.path[0]);
 }

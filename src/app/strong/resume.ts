@@ -23,13 +23,13 @@ import {
 import { effectsOf } from '../group/requests/refusals.js';
 
 /** The result of one request, in the form of its own command. */
-type Answer = CommittedResult | ClaimResult;
+type RequestResult = CommittedResult | ClaimResult;
 
 /** The results of several requests, oldest first, in the form of `--json`. */
 export interface ResumeResult {
   readonly settled: readonly {
     readonly ok?: boolean;
-    readonly result?: Answer;
+    readonly result?: RequestResult;
     readonly error?: { readonly message?: string; readonly hint?: string };
   }[];
 }
@@ -42,7 +42,7 @@ export interface ResumeResult {
 export async function resume(
   group: ConsensusClient,
   timeoutMs: number,
-): Promise<Answer | Outcome<CommittedResult> | ResumeResult> {
+): Promise<RequestResult | Outcome<CommittedResult> | ResumeResult> {
   const all = await pendingRequests(group.repository.replica.ports.storage);
   const [only] = all;
   if (only === undefined) return committedResult(NOTHING);
@@ -50,11 +50,11 @@ export async function resume(
   const { clock } = group.repository.replica.ports;
   const untilMs = clock.monotonicMs() + timeoutMs;
   const endings: CommandEnding[] = [];
-  for (const kept of all) {
+  for (const pending of all) {
     const leftMs = untilMs - clock.monotonicMs();
     // If nobody answered for the last request, nobody will answer for this one.
-    const isInVain = leftMs <= 0 || endings.at(-1)?.exit === EXIT.noQuorum;
-    const one = isInVain ? Promise.reject(unknownOutcome()) : settleOne(group, kept, leftMs);
+    const isHopeless = leftMs <= 0 || endings.at(-1)?.exit === EXIT.noQuorum;
+    const one = isHopeless ? Promise.reject(unknownOutcome()) : settleOne(group, pending, leftMs);
     endings.push(await one.then(endingOf<unknown>, asEnding));
   }
   const failures = endings.flatMap(({ failure }) => failure ?? []);
@@ -67,23 +67,23 @@ export async function resume(
 function summary(failures: readonly WnError[], result: ResumeResult): WnError {
   const unknown = failures.filter(({ exit }) => exit === EXIT.noQuorum).length;
   const lost = failures.length - unknown;
-  const said = [
+  const counts = [
     ...(lost > 0 ? [`${lost} failed`] : []),
     ...(unknown > 0 ? [`the outcome of ${unknown} is unknown`] : []),
   ];
-  const [worst] = [...failures].sort((a, b) => badness(b) - badness(a));
+  const [worst] = [...failures].sort((a, b) => severity(b) - severity(a));
   return new WnError(
     worst?.code ?? 'failed',
-    `of ${result.settled.length} requests ${said.join(' and ')}`,
-    { hint: unknown > 0 ? STILL_KEPT : 'the result lists the answer to each', result },
+    `of ${result.settled.length} requests ${counts.join(' and ')}`,
+    { hint: unknown > 0 ? STILL_PENDING : 'the result lists the answer to each', result },
   );
 }
 
-const STILL_KEPT =
+const STILL_PENDING =
   'the group may still accept it; run wn commit --resume again once the group can be reached';
 
 /** Ranks damage as the worst, then an unknown outcome. */
-function badness({ code }: WnError): number {
+function severity({ code }: WnError): number {
   const exit = ERROR_EXIT[code];
   return exit === EXIT.noQuorum ? EXIT.damage - 0.5 : exit;
 }
@@ -97,21 +97,21 @@ const NOTHING = { commit: null, ops: 0, refused: [], materialised: null } as con
 
 async function settleOne(
   group: ConsensusClient,
-  kept: PendingRequest,
+  pending: PendingRequest,
   timeoutMs: number,
-): Promise<Answer | Outcome<CommittedResult>> {
+): Promise<RequestResult | Outcome<CommittedResult>> {
   const { replica, own: work } = group.repository;
-  const settled = await settlePending(group, kept, timeoutMs);
-  const what = failedOn(replica, kept.signed, settled) ?? 'what was asked for';
+  const settled = await settlePending(group, pending, timeoutMs);
+  const what = failedOn(replica, pending.signed, settled) ?? 'what was asked for';
   const ops = effectsOf(replica, settled, what).length;
   await work.updateFiles();
-  if (kept.purpose === 'commit') {
-    const strong = await strongPart(group, settled, kept.signed);
-    await noteMessage(work, kept.message, settled.index, kept.overrules);
+  if (pending.purpose === 'commit') {
+    const strong = await strongPart(group, settled, pending.signed);
+    await noteMessage(work, pending.message, settled.index, pending.overrules);
     return committedResult({ ...NOTHING, ops, strong });
   }
   const claim = claimMadeBy(replica, settled);
   // The claim may date from the first attempt, so its lease counts from there.
-  const sinceMs = Math.min(replica.ports.clock.wallMs(), madeAtMs(kept));
+  const sinceMs = Math.min(replica.ports.clock.wallMs(), madeAtMs(pending));
   return claimResult(replica, claim, sinceMs);
 }

@@ -40,7 +40,7 @@ export interface StrongOptions {
 export class StrongCommitter implements Committing<Committed> {
   constructor(
     private readonly group: ConsensusClient,
-    private readonly terms: StrongOptions,
+    private readonly options: StrongOptions,
   ) {}
 
   /** Throws `conflict`, `fenced`, `denied`, `no_quorum` or `unknown_outcome`. */
@@ -59,7 +59,7 @@ export class StrongCommitter implements Committing<Committed> {
   ): Promise<Committed> {
     const { own, replica } = this.group.repository;
     // Expectations refer to the group's current state, which this copy may not have yet.
-    if (this.terms.expect.length > 0) await this.group.refresh(this.terms.timeoutMs);
+    if (this.options.expect.length > 0) await this.group.refresh(this.options.timeoutMs);
     const draft = new StrongDraft(replica, newNonce(replica));
     const refused = await this.group.write(() => own.plan(draft, change));
     const { writes } = draft;
@@ -67,7 +67,7 @@ export class StrongCommitter implements Committing<Committed> {
       await this.group.write(() => commitLater(own, draft));
       return { commit: null, ops: 0, refused, materialised: null };
     }
-    const given = this.terms.expect.map((text) => parseExpectation(this.group.repository, text));
+    const given = this.options.expect.map((text) => parseExpectation(this.group.repository, text));
     const seen = expectAsSeen(replica, writes, (node) => draft.isMade(node));
     const overrules = writes.some((write) => mayOverrule(replica, write));
     const proposal = {
@@ -79,7 +79,7 @@ export class StrongCommitter implements Committing<Committed> {
         'the strong commit',
       stored: { purpose: 'commit', message, overrules } as const,
     };
-    const { strong, ops } = await commitStrong(this.group, proposal, this.terms.timeoutMs);
+    const { strong, ops } = await commitStrong(this.group, proposal, this.options.timeoutMs);
     await this.group.write(async () => {
       await noteMessage(own, message, strong.index, overrules);
       await commitLater(own, draft);
@@ -88,7 +88,7 @@ export class StrongCommitter implements Committing<Committed> {
   }
 
   private async claim(): Promise<readonly Expectation[]> {
-    const { token, timeoutMs } = this.terms;
+    const { token, timeoutMs } = this.options;
     if (token === undefined) return [];
     return [{ expect: 'token', node: await ownNode(this.group, token, timeoutMs), token }];
   }

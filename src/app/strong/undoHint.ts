@@ -36,7 +36,7 @@ export async function refuseStrong(
   commit: StrongCommit,
   further = '',
 ): Promise<never> {
-  const commands = await waysBack(repository, commit);
+  const commands = await undoCommands(repository, commit);
   const id = name({ id: commit.request });
   throw new WnError('invalid', `${id} is a strong commit, which wn undo can’t take back`, {
     hint: `nothing was changed; to take it back: ${commands}${further}`,
@@ -47,7 +47,7 @@ function name({ id }: { readonly id: string }): string {
   return showId(id).slice(0, NAME_CHARS);
 }
 
-async function waysBack(repository: Repository, commit: StrongCommit): Promise<string> {
+async function undoCommands(repository: Repository, commit: StrongCommit): Promise<string> {
   const { replica } = repository;
   const { index, request, writes } = commit;
   const time = commit.hlc - 1n;
@@ -59,12 +59,12 @@ async function waysBack(repository: Repository, commit: StrongCommit): Promise<s
   await repository.flush();
   const frontier = frontierAt(replica.history, time);
   const before = await pastAt(replica, { frontier, time, strong: { index: index - 1 } });
-  const wayBack = (node: NodeId): string => {
+  const undoCommand = (node: NodeId): string => {
     const path = pathWord(lastPath(replica.view, node));
     const own = writes.filter((write) => write.node === node);
     return commandFor(path, own, before, showHlc(time));
   };
-  return nodes.map(wayBack).join(', ');
+  return nodes.map(undoCommand).join(', ');
 }
 
 function commandFor(

@@ -104,7 +104,7 @@ export function checkReceipt(
     term: entry.term,
     time: timeOf(entry.data),
     outcome: outcome.outcome,
-    effects: outcome.outcome === 'accepted' ? outcome.effects.map(effectShown) : [],
+    effects: outcome.outcome === 'accepted' ? outcome.effects.map(effectResult) : [],
   };
   const why = verdict.ok ? nonceFault(receipt, nonce) : FAULTS[verdict.fault];
   if (!verdict.ok || why !== null) {
@@ -129,7 +129,7 @@ function nonceFault({ fresh }: Receipt, nonce: string | undefined): string | nul
     : 'it answers another nonce: it may be older than yours';
 }
 
-function effectShown(effect: Effect): EffectResult {
+function effectResult(effect: Effect): EffectResult {
   if (effect.effect === 'configured') {
     const voters = effect.configuration.voters.map(({ device }) => showDevice(device));
     return { effect: effect.effect, voters };

@@ -61,22 +61,22 @@ export class Certifier {
   private silentTicks = 0;
   private turn = 0;
   private records: Extract<Frame, { frame: 'records' }> | null = null;
-  private readonly behind: Behind;
+  private readonly writer: DelayedWriter;
 
   constructor(private readonly options: CertifierOptions) {
-    this.behind = new Behind(options, (runs) =>
-      this.kept(runs.flatMap(({ evaluated }) => evaluated.map(settledOf))),
+    this.writer = new DelayedWriter(options, (runs) =>
+      this.written(runs.flatMap(({ evaluated }) => evaluated.map(settledOf))),
     );
   }
 
   /** Resolves when the ledger holds all settled entries. */
   idle(): Promise<void> {
-    return this.behind.idle();
+    return this.writer.idle();
   }
 
   /** Writes settled entries to the ledger now, for a caller that is about to read it. */
   writeSettled(): void {
-    this.behind.write();
+    this.writer.write();
   }
 
   /** Sends a vote. The entries that it covers must be durable. */
@@ -111,7 +111,7 @@ export class Certifier {
     const made = this.options.voting.take(vote);
     if (made === null) return;
     if ('evidence' in made) {
-      this.behind.queue(async () => void (await this.options.ledger.keep(made)));
+      this.writer.queue(async () => void (await this.options.ledger.keep(made)));
       return;
     }
     this.take(made);
@@ -146,15 +146,15 @@ export class Certifier {
 
   private settle(certificate: Certificate): void {
     const evaluated = this.options.overlay.settle(certificate.index);
-    this.tell(evaluated.map(settledOf));
-    this.behind.add({ evaluated, certificate });
+    this.answerWaiters(evaluated.map(settledOf));
+    this.writer.add({ evaluated, certificate });
     // Members removed by a change may stop at once, so the remaining ones must have it on disk.
     const changes = evaluated.some(({ entry }) => entry.type === 'confChange');
     if (changes || this.options.reads.isWaiting) this.writeSettled();
   }
 
   /** Tells waiting callers the outcomes of newly certified entries. */
-  private tell(settled: readonly Settled[]): void {
+  private answerWaiters(settled: readonly Settled[]): void {
     const { waiters, observe } = this.options;
     for (const one of settled) {
       const { request, outcome } = one;
@@ -166,7 +166,7 @@ export class Certifier {
   }
 
   /** Called once these entries are in the ledger. */
-  private kept(settled: readonly Settled[]): void {
+  private written(settled: readonly Settled[]): void {
     const { ledger, waiters, reads } = this.options;
     const { index } = ledger.head();
     waiters.inLedger(index, (first) => ledger.settled(first));
@@ -181,10 +181,10 @@ export class Certifier {
    */
   remind(last: Index, committed: Index): void {
     const { overlay, ledger, others, send } = this.options;
-    const goesOn = overlay.headIndex !== this.settledTo;
+    const hasProgressed = overlay.headIndex !== this.settledTo;
     this.settledTo = overlay.headIndex;
-    if (goesOn) this.silentTicks = 0;
-    if (goesOn) return;
+    if (hasProgressed) this.silentTicks = 0;
+    if (hasProgressed) return;
     if (overlay.headIndex < last) {
       const change = overlay.firstChange ?? Infinity;
       const index = change <= committed ? change : last;
@@ -216,15 +216,17 @@ export class Certifier {
     if (to !== undefined) send(to, { frame: 'ask', after: ledger.head().index });
   }
 
-  hand(after: Index, to: Member): void {
+  /** Answers another member that asks for the ledger's records. */
+  sendRecords(after: Index, to: Member): void {
     this.writeSettled();
-    this.behind.queue(async () => {
+    this.writer.queue(async () => {
       const records = await this.options.ledger.records(after, STRONG_RECORDS_BYTES);
       if (records.length > 0) this.options.send(to, { frame: 'records', after, records });
     });
   }
 
-  offered(records: Extract<Frame, { frame: 'records' }>): void {
+  /** Keeps records from another member for `takeOffered`. */
+  offer(records: Extract<Frame, { frame: 'records' }>): void {
     this.records = records;
   }
 
@@ -238,17 +240,17 @@ export class Certifier {
     if (records.after > ledger.head().index) return false;
     const settled = await this.options
       .write(() => ledger.take(records.after, records.records))
-      .catch(refusal);
+      .catch(ignoreInvalid);
     if (settled.length === 0) return false;
     overlay.restart(ledger.state);
-    this.tell(settled);
-    this.kept(settled);
+    this.answerWaiters(settled);
+    this.written(settled);
     return true;
   }
 }
 
 /** Ignores records that are invalid. */
-function refusal(error: unknown): readonly Settled[] {
+function ignoreInvalid(error: unknown): readonly Settled[] {
   if (error instanceof WnError && error.code === 'invalid') return [];
   throw error;
 }
@@ -270,7 +272,7 @@ function settledOf({ entry, evaluation }: Pick<EvaluatedEntry, 'entry' | 'evalua
  * fsync. This loses nothing: certified entries are already durable in the logs of a majority.
  * Readers of the ledger call `write` to skip the delay.
  */
-class Behind {
+class DelayedWriter {
   private unwritten: CertifiedRun[] = [];
   private last: Promise<void> = Promise.resolve();
   private cancelWrite: (() => void) | null = null;
@@ -278,7 +280,7 @@ class Behind {
   constructor(
     private readonly options: CertifierOptions,
     /** Called after these runs were written to the ledger. */
-    private readonly kept: (runs: readonly CertifiedRun[]) => void,
+    private readonly written: (runs: readonly CertifiedRun[]) => void,
   ) {}
 
   add(run: CertifiedRun): void {
@@ -302,7 +304,7 @@ class Behind {
       const runs = this.unwritten.splice(0);
       if (runs.length === 0) return;
       await this.options.write(() => this.options.ledger.extend(runs));
-      this.kept(runs);
+      this.written(runs);
     });
   }
 

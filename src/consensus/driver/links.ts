@@ -1,5 +1,5 @@
 /**
- * Connections to the other members of a group: one line for each, dialled by either side and
+ * Connections to the other members of a group: one connection for each, dialled by either side and
  * reopened when lost. Frames for an unreachable member are dropped. The caller opens channels and
  * decides who is a member.
  *
@@ -25,7 +25,7 @@ export interface LinksOptions {
   readonly dial: (to: Member) => Promise<SecureChannel>;
   /** Returns true if this member knows the caller as a member. */
   readonly isMember: (caller: Member) => boolean;
-  /** Handles a frame. Throws `invalid` if it is malformed; the line is then closed. */
+  /** Handles a frame. Throws `invalid` if it is malformed; the connection is then closed. */
   readonly received: (frame: Uint8Array, from: Member) => void;
 }
 
@@ -35,7 +35,7 @@ export class Links {
 
   constructor(private readonly options: LinksOptions) {}
 
-  /** Connects to these members and drops lines to all others. */
+  /** Connects to these members and drops connections to all others. */
   setMembers(members: readonly Member[]): void {
     if (this.closed) return;
     const others = members.filter(({ id }) => id !== this.options.self.id);
@@ -53,7 +53,7 @@ export class Links {
     this.links.get(to.id)?.send(frame);
   }
 
-  /** Serves a line that another member opened, until it ends. */
+  /** Serves a connection that another member opened, until it ends. */
   async accept({ caller, id, seat, channel, frames }: MemberCall): Promise<void> {
     const { self, isMember } = this.options;
     const isMeant = id === self.id && seat === self.seat;
@@ -61,7 +61,7 @@ export class Links {
       if (this.closed || !isMeant || !isMember(caller)) return;
       await this.link(caller).take(channel, frames, false);
     } catch (error) {
-      passOver(error);
+      ignoreUnlessBug(error);
     } finally {
       await channel.close();
     }
@@ -81,7 +81,7 @@ export class Links {
 }
 
 class Link {
-  private line: MemberConnection | null = null;
+  private connection: MemberConnection | null = null;
   private dialling = false;
   private failures = 0;
   private closed = false;
@@ -93,13 +93,13 @@ class Link {
   ) {}
 
   send(frame: Uint8Array): void {
-    this.line?.send(frame);
+    this.connection?.send(frame);
   }
 
-  /** Dials the member if there is no line. A member without an address has to call this one. */
+  /** Dials the member if there is no connection. A member without an address has to call this one. */
   reach(member = this.member): void {
     this.member = member;
-    if (this.closed || this.dialling || this.line !== null || this.member.address === '') return;
+    if (this.closed || this.dialling || this.connection !== null || this.member.address === '') return;
     this.dialling = true;
     this.cancelDial = this.options.clock.after(this.pauseMs(), () => {
       void this.dial().finally(() => {
@@ -114,43 +114,43 @@ class Link {
   }
 
   private async dial(): Promise<void> {
-    if (this.closed || this.line !== null) return;
+    if (this.closed || this.connection !== null) return;
     this.failures += 1;
     const { dial, self } = this.options;
     try {
       const channel = inPieces(await dial(this.member));
       const { id, seat } = this.member;
       await channel.send(encodeCanonical(GREETING.encode({ caller: self, id, seat })));
-      void this.take(channel, channel.frames(), true).catch(passOver);
+      void this.take(channel, channel.frames(), true).catch(ignoreUnlessBug);
     } catch (error) {
       // While closing, the objects that a call uses may be closed already.
-      if (!this.closed) passOver(error);
+      if (!this.closed) ignoreUnlessBug(error);
     }
   }
 
-  /** Uses a line until it ends. Closes it at once if the existing line takes precedence. */
+  /** Uses a connection until it ends. Closes it at once if the existing connection takes precedence. */
   async take(
     channel: SecureChannel,
     frames: AsyncIterable<Uint8Array>,
-    mine: boolean,
+    isOutgoing: boolean,
   ): Promise<void> {
     const { self, clock, received } = this.options;
     const isLower = self.id < this.member.id;
-    const line = new MemberConnection(channel, clock, mine === isLower);
-    const old = this.line;
-    if (this.closed || (old?.byLower === true && !line.byLower && !old.isSilent)) {
-      line.close();
+    const connection = new MemberConnection(channel, clock, isOutgoing === isLower);
+    const old = this.connection;
+    if (this.closed || (old?.isDialledByLowerId === true && !connection.isDialledByLowerId && !old.isSilent)) {
+      connection.close();
       return;
     }
-    this.line = line;
+    this.connection = connection;
     old?.close();
     try {
-      await line.listen(frames, (frame) => {
+      await connection.listen(frames, (frame) => {
         this.failures = 0;
         received(frame, this.member);
       });
     } finally {
-      if (this.line === line) this.line = null;
+      if (this.connection === connection) this.connection = null;
       this.reach();
     }
   }
@@ -158,7 +158,7 @@ class Link {
   close(): void {
     this.closed = true;
     this.cancelDial();
-    this.line?.close();
+    this.connection?.close();
   }
 }
 
@@ -169,7 +169,7 @@ const GREETING = record('greeting', {
   seat: id('seat', 8),
 });
 
-/** A line opened by another member, after its greeting. */
+/** A connection opened by another member, after its greeting. */
 export interface MemberCall {
   readonly caller: Member;
   /** The member that the caller wants to reach. */
@@ -180,7 +180,7 @@ export interface MemberCall {
 }
 
 /**
- * Reads the greeting of an incoming line. Returns null and closes the channel if the caller's
+ * Reads the greeting of an incoming connection. Returns null and closes the channel if the caller's
  * device isn't the one that the greeting names, or if no greeting arrives in time.
  */
 export async function readCall(
@@ -198,7 +198,7 @@ export async function readCall(
       if (greeting.caller.device === opened.peer) return { ...greeting, channel, frames: rest };
     }
   } catch (error) {
-    passOver(error);
+    ignoreUnlessBug(error);
   } finally {
     cancel();
   }
@@ -207,9 +207,9 @@ export async function readCall(
 }
 
 /**
- * Ignores a broken or rejected line, which is dialled again. Throws any error that isn't a
+ * Ignores a broken or rejected connection, which is dialled again. Throws any error that isn't a
  * `WnError`.
  */
-function passOver(error: unknown): void {
+function ignoreUnlessBug(error: unknown): void {
   if (!(error instanceof WnError)) throw error;
 }

@@ -48,7 +48,7 @@ export class RunningMember {
   private readonly inbox: Message[] = [];
   private readonly proposer: Proposer;
   private readonly outbox: Outbox;
-  private readonly expiring: LeaseTimer;
+  private readonly leaseTimer: LeaseTimer;
   private unsaved: Ready['hardState'] = null;
   private running: Promise<void> | null = null;
   private kicked = false;
@@ -65,7 +65,7 @@ export class RunningMember {
     const last = log.lastIndex();
     const from = ledger.head().index + 1;
     if (from <= last) this.overlay.append(log.entries(from, last + 1, Infinity));
-    this.expiring = new LeaseTimer(options.clock, this.overlay);
+    this.leaseTimer = new LeaseTimer(options.clock, this.overlay);
     this.voting = new VoteSigner(id, signer, this.overlay);
     this.outbox = new Outbox(options.clock, send, this.voting);
     this.reads = new PendingReads(rng);
@@ -96,9 +96,9 @@ export class RunningMember {
       send: (to, frame) => this.send(to, frame),
       others: () => this.peers.others(),
       leader: () => (this.isLeader ? null : this.peers.find(this.leader)),
-      observe: (effects) => this.expiring.observe(effects),
+      observe: (effects) => this.leaseTimer.observe(effects),
       settled,
-      write: (work) => this.untilRoom(work),
+      write: (work) => this.retryWhileDiskFull(work),
       failed: (error) => this.fail(error),
     });
   }
@@ -222,9 +222,9 @@ export class RunningMember {
       case 'ballot':
         return this.voteAt(read.index, from);
       case 'ask':
-        return this.certifier.hand(read.after, from);
+        return this.certifier.sendRecords(read.after, from);
       case 'records':
-        this.certifier.offered(read);
+        this.certifier.offer(read);
         return this.kick();
     }
   }
@@ -267,7 +267,7 @@ export class RunningMember {
   }
 
   /** Repeats `write` while the disk is full, since somebody may free space. */
-  private async untilRoom<T>(write: () => Promise<T>): Promise<T> {
+  private async retryWhileDiskFull<T>(write: () => Promise<T>): Promise<T> {
     const { clock, tickMs } = this.options;
     for (;;) {
       try {
@@ -283,7 +283,7 @@ export class RunningMember {
   private async run(): Promise<void> {
     for (;;) {
       this.kicked = false;
-      this.takeIn();
+      this.stepRaft();
       await this.catchUp();
       this.certifier.certify(this.raft.raft.log.applied);
       this.proposer.propose();
@@ -329,7 +329,7 @@ export class RunningMember {
   }
 
   /** Passes everything that arrived since the last batch to Raft. */
-  private takeIn(): void {
+  private stepRaft(): void {
     const { ticks } = this;
     // Once a batch is enough: the previous batch's proposals are in the log by now.
     if (ticks > 0) this.expireClaims();
@@ -346,7 +346,7 @@ export class RunningMember {
   }
 
   private expireClaims(): void {
-    const due = this.expiring.due();
+    const due = this.leaseTimer.due();
     if (due.length > 0) this.proposer.add(this.options.expire(due));
   }
 
@@ -356,11 +356,11 @@ export class RunningMember {
     for (const message of messages) if (mayPrecedePersistence(message)) this.sendRaft(message);
     this.outbox.flush();
     if (ready.snapshot !== null) {
-      await this.untilRoom(() => this.log.restart(hardState));
+      await this.retryWhileDiskFull(() => this.log.restart(hardState));
       this.unsaved = null;
     }
-    const votes = await this.keep({ hardState, entries }, ready.mustSync);
-    if (ready.softState !== null) this.expiring.lead(this.isLeader);
+    const votes = await this.persistAndVote({ hardState, entries }, ready.mustSync);
+    if (ready.softState !== null) this.leaseTimer.lead(this.isLeader);
     this.unsaved = ready.mustSync ? null : hardState;
     for (const message of messages) if (!mayPrecedePersistence(message)) this.sendRaft(message);
     for (const vote of votes) this.certifier.vote(vote);
@@ -371,15 +371,15 @@ export class RunningMember {
       this.reads.applied(this.options.ledger.head().index);
       this.certifier.writeSettled();
     }
-    await this.untilRoom(() => this.log.trim());
+    await this.retryWhileDiskFull(() => this.log.trim());
   }
 
   /**
    * Writes entries to disk while evaluating them, then returns this member's votes. Removes entries
    * that can't be evaluated, or the member could never restart; no message has mentioned them yet.
    */
-  private async keep(batch: WalBatch, isDue: boolean): Promise<readonly Vote[]> {
-    const written = isDue && this.untilRoom(() => this.log.append(batch));
+  private async persistAndVote(batch: WalBatch, isDue: boolean): Promise<readonly Vote[]> {
+    const written = isDue && this.retryWhileDiskFull(() => this.log.append(batch));
     try {
       this.overlay.append(batch.entries);
       const votes = this.voting.votes(batch.entries, this.raft.raft.term, this.committed);

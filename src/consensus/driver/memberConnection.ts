@@ -1,11 +1,11 @@
 /**
  * Connection to another member of the group. Frames queue up to a limit and are dropped beyond it;
- * Raft sends again whatever matters. The line closes after a long silence.
+ * Raft sends again whatever matters. The connection closes after a long silence.
  */
 import { STRONG_QUEUE_BYTES_MAX, STRONG_KEEPALIVE_MS, STRONG_SILENT_MS } from '../limits.js';
 import type { Clock, SecureChannel } from '../../core/ports.js';
 
-const SIGN_OF_LIFE = new Uint8Array();
+const KEEPALIVE = new Uint8Array();
 
 export class MemberConnection {
   private readonly queue: Uint8Array[] = [];
@@ -20,16 +20,16 @@ export class MemberConnection {
     private readonly channel: SecureChannel,
     private readonly clock: Clock,
     /**
-     * True if the member with the lower id dialled. Of two lines opened at once, both sides keep
+     * True if the member with the lower id dialled. Of two connections opened at once, both sides keep
      * that one.
      */
-    readonly byLower: boolean,
+    readonly isDialledByLowerId: boolean,
   ) {
     this.heardMs = this.sentMs = clock.monotonicMs();
     this.watch();
   }
 
-  /** Never throws; if the line breaks, `listen` ends. */
+  /** Never throws; if the connection breaks, `listen` ends. */
   send(frame: Uint8Array): void {
     if (this.closed || this.queuedBytes + frame.byteLength > STRONG_QUEUE_BYTES_MAX) return;
     this.queue.push(frame);
@@ -51,7 +51,7 @@ export class MemberConnection {
     this.sending = false;
   }
 
-  /** Passes frames to `take` until the line ends for any reason. The caller then opens another. */
+  /** Passes frames to `take` until the connection ends for any reason. The caller then opens another. */
   async listen(
     frames: AsyncIterable<Uint8Array>,
     take: (frame: Uint8Array) => void,
@@ -75,7 +75,7 @@ export class MemberConnection {
     this.cancelWatch = this.clock.after(STRONG_KEEPALIVE_MS, () => {
       const nowMs = this.clock.monotonicMs();
       if (nowMs - this.heardMs > STRONG_SILENT_MS) return this.close();
-      if (nowMs - this.sentMs >= STRONG_KEEPALIVE_MS && !this.sending) this.send(SIGN_OF_LIFE);
+      if (nowMs - this.sentMs >= STRONG_KEEPALIVE_MS && !this.sending) this.send(KEEPALIVE);
       this.watch();
     });
   }

@@ -10,22 +10,22 @@ import type { Member, MemberId } from '../strong/types.js';
 import type { VoteSigner } from './voteSigner.js';
 import { encodeFrames, type Frame } from './wire.js';
 
-interface Waiting {
+interface PendingFrames {
   readonly to: Member;
   readonly frames: Frame[];
   readonly sinceMs: number;
   isUrgent: boolean;
   /** The newest frame of each kind that may be replaced. */
-  readonly words: Map<string, Frame>;
+  readonly replaceable: Map<string, Frame>;
 }
 
 export class Outbox {
-  private readonly waiting = new Map<MemberId, Waiting>();
+  private readonly waiting = new Map<MemberId, PendingFrames>();
   /**
    * Members that recently asked for something, and until when they probably wait for the answer.
    */
   private readonly asking = new Map<MemberId, number>();
-  private isTimed = false;
+  private isTimerSet = false;
 
   constructor(
     private readonly clock: Pick<Clock, 'after' | 'monotonicMs'>,
@@ -42,20 +42,20 @@ export class Outbox {
   }
 
   add(to: Member, frame: Frame): void {
-    const waiting = this.waiting.get(to.id) ?? newWaiting(to, this.clock.monotonicMs());
+    const waiting = this.waiting.get(to.id) ?? newPendingFrames(to, this.clock.monotonicMs());
     this.waiting.set(to.id, waiting);
-    const said = whatIsSaid(frame);
-    if (said !== null) waiting.words.delete(said);
-    const mayWait = (isWord(frame) || this.isSpared(frame, to.id)) && !this.isAsking(to.id);
-    if (mayWait && said !== null && isWord(frame) && !this.isKept(frame)) {
-      waiting.words.set(said, frame);
+    const kind = replaceableKind(frame);
+    if (kind !== null) waiting.replaceable.delete(kind);
+    const mayWait = (isProgressOnly(frame) || this.isForSpareVoter(frame, to.id)) && !this.isAsking(to.id);
+    if (mayWait && kind !== null && isProgressOnly(frame) && !this.mustArrive(frame)) {
+      waiting.replaceable.set(kind, frame);
     } else {
       waiting.frames.push(frame);
       waiting.isUrgent ||= !mayWait;
     }
   }
 
-  private isKept(frame: Frame): boolean {
+  private mustArrive(frame: Frame): boolean {
     return frame.frame === 'certificate' && this.voting.settlesChange(frame.certificate);
   }
 
@@ -63,16 +63,16 @@ export class Outbox {
    * Returns true for entries to a voter that the majority can do without; it then gets several
    * batches as one.
    */
-  private isSpared(frame: Frame, to: MemberId): boolean {
-    return whatIsSaid(frame) === 'committed' && this.voting.isSpare(to);
+  private isForSpareVoter(frame: Frame, to: MemberId): boolean {
+    return replaceableKind(frame) === 'committed' && this.voting.isSpare(to);
   }
 
   flush(): void {
     for (const one of this.waiting.values()) if (one.isUrgent) this.sendAll(one);
-    if (this.waiting.size === 0 || this.isTimed) return;
-    this.isTimed = true;
+    if (this.waiting.size === 0 || this.isTimerSet) return;
+    this.isTimerSet = true;
     this.clock.after(2 * STRONG_PIGGYBACK_MS, () => {
-      this.isTimed = false;
+      this.isTimerSet = false;
       for (const one of this.waiting.values()) one.isUrgent ||= this.hasWaited(one);
       this.flush();
     });
@@ -82,18 +82,18 @@ export class Outbox {
    * Sends waiting frames. Replaceable ones go along only after their delay, since sending them each
    * time would save nothing.
    */
-  private sendAll(one: Waiting): void {
-    const { to, words } = one;
+  private sendAll(one: PendingFrames): void {
+    const { to, replaceable } = one;
     const frames = one.frames.splice(0);
     one.isUrgent = false;
-    if (words.size === 0 || this.hasWaited(one)) {
+    if (replaceable.size === 0 || this.hasWaited(one)) {
       this.waiting.delete(to.id);
-      frames.push(...words.values());
+      frames.push(...replaceable.values());
     }
     for (const message of encodeFrames(frames)) this.send(to, message);
   }
 
-  private hasWaited({ sinceMs }: Waiting): boolean {
+  private hasWaited({ sinceMs }: PendingFrames): boolean {
     return this.clock.monotonicMs() - sinceMs >= STRONG_PIGGYBACK_MS;
   }
 
@@ -106,21 +106,21 @@ export class Outbox {
   }
 }
 
-function newWaiting(to: Member, sinceMs: number): Waiting {
-  return { to, frames: [], sinceMs, isUrgent: false, words: new Map() };
+function newPendingFrames(to: Member, sinceMs: number): PendingFrames {
+  return { to, frames: [], sinceMs, isUrgent: false, replaceable: new Map() };
 }
 
 /**
  * Returns a key for frames that a later frame of the same kind makes obsolete: commit indexes, and
  * certificates in one configuration. Returns null for all other frames.
  */
-function whatIsSaid(frame: Frame): string | null {
+function replaceableKind(frame: Frame): string | null {
   if (frame.frame === 'certificate') return `certified ${frame.certificate.configuration}`;
   return frame.frame === 'raft' && frame.message.type === 'MsgApp' ? 'committed' : null;
 }
 
 /** Returns true if the frame carries only a certificate or a commit index. */
-function isWord(frame: Frame): boolean {
+function isProgressOnly(frame: Frame): boolean {
   if (frame.frame === 'certificate') return true;
   return (
     frame.frame === 'raft' && frame.message.type === 'MsgApp' && frame.message.entries.length === 0

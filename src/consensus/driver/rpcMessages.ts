@@ -100,8 +100,8 @@ const REPLY = union(
 );
 export type RpcReply = Decoded<typeof REPLY>;
 
-export function encodeCall(question: RpcCall): Uint8Array {
-  return encodeCanonical(CALL.encode(question));
+export function encodeCall(call: RpcCall): Uint8Array {
+  return encodeCanonical(CALL.encode(call));
 }
 
 /** Throws `invalid`. */
@@ -109,8 +109,8 @@ export function decodeCall(bytes: Uint8Array): RpcCall {
   return CALL.decode(bounded(bytes));
 }
 
-export function encodeReply(answer: RpcReply): Uint8Array {
-  return encodeCanonical(REPLY.encode(answer));
+export function encodeReply(reply: RpcReply): Uint8Array {
+  return encodeCanonical(REPLY.encode(reply));
 }
 
 /** Throws `invalid`. */

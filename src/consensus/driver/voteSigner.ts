@@ -32,7 +32,7 @@ export class VoteSigner {
     private readonly overlay: Overlay,
   ) {}
 
-  /** Read anew each time: a joining member may pass a recovery, which changes the group's id. */
+  /** Read again each time: a joining member may pass a recovery, which changes the group's id. */
   private get group(): GroupId {
     return this.overlay.last.group.id;
   }

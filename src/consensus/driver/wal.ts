@@ -149,7 +149,7 @@ export class WriteAheadLog implements LogStorage {
     await this.storage.append(PATH, frames);
     this.bytes += frames.byteLength;
     for (const entry of entries) {
-      assert(placed(this.tail, entry, this.base + 1), 'an entry out of its place');
+      assert(placed(this.tail, entry, this.base + 1), () => `entry ${entry.index} doesn’t fit the write-ahead log, which has ${this.tail.length} entries after ${this.base}`);
     }
     if (hardState !== null) this.hard = hardState;
   }

@@ -56,7 +56,7 @@ export interface LedgerOptions {
 const USUAL_ENTRY_BYTES = 512;
 
 export class Ledger {
-  /** True if the log is synced and has nothing behind its last certificate, as far as it was read. */
+  /** True if the log is synced and has nothing after its last certificate, as far as it was read. */
   private isClean = false;
   /** The end of the log at the last checkpoint. */
   private checkpointedEnd: number;
@@ -64,7 +64,7 @@ export class Ledger {
   private constructor(
     private options: LedgerOptions,
     private readonly group: GroupIdentity,
-    private readonly aside: LedgerIndex,
+    private readonly ledgerIndex: LedgerIndex,
     private current: StrongState,
     private certified: LedgerHead,
     private checkpointed: number,
@@ -75,8 +75,8 @@ export class Ledger {
   /** Throws `damage` if the log is damaged before its end or doesn't match its certificates. */
   static async open(options: LedgerOptions): Promise<Ledger> {
     const group = groupOf(options.genesis);
-    const { aside, state, head } = await LedgerIndex.open(options.storage, group);
-    const ledger = new Ledger(options, group, aside, state, head, state.index);
+    const { ledgerIndex, state, head } = await LedgerIndex.open(options.storage, group);
+    const ledger = new Ledger(options, group, ledgerIndex, state, head, state.index);
     if (options.writer) await ledger.syncLog();
     await ledger.replay(options.writer);
     if (options.writer) await ledger.cutTail();
@@ -86,7 +86,7 @@ export class Ledger {
 
   /**
    * Reads the records that other processes have added. Pass `writer` only while holding the writer's
-   * lock. Returns false if the ledger has to be opened anew: the log was replaced, or another process
+   * lock. Returns false if the ledger must be opened again: the log was replaced, or another process
    * has written a checkpoint.
    */
   async catchUp(writer: boolean): Promise<boolean> {
@@ -95,13 +95,13 @@ export class Ledger {
     if (certificate === null || !(await hasAt(storage, certificate, logEnd))) return false;
     const hasMore = (await storage.size(LOG)) !== logEnd;
     if (hasMore) {
-      if (await this.aside.isOutdated()) return false;
+      if (await this.ledgerIndex.isOutdated()) return false;
       this.isClean = false;
       await this.replay(false);
     }
     if (!writer || this.isClean) return true;
-    if (await this.aside.isOutdated()) return false;
-    // Syncs the log, and cuts off what a killed process left behind the last certificate.
+    if (await this.ledgerIndex.isOutdated()) return false;
+    // Syncs the log, and cuts off what a killed process left after the last certificate.
     await storage.truncate(LOG, this.certified.logEnd);
     this.isClean = true;
     this.options = { ...this.options, writer };
@@ -152,7 +152,7 @@ export class Ledger {
    * nothing has changed.
    */
   async take(after: number, payloads: readonly Uint8Array[]): Promise<readonly Settled[]> {
-    assert(this.options.writer, 'a reader writes');
+    assert(this.options.writer, 'a ledger that was opened for reading can’t be written');
     if (after > this.current.index) throw refused('the records before them are missing');
     const size = payloads.reduce((sum, { byteLength }) => sum + byteLength, 0);
     if (size > STRONG_TAKEN_BYTES_MAX) throw refused('there are too many at once');
@@ -166,7 +166,7 @@ export class Ledger {
 
   /** Adds entries that a voter of this process has evaluated. Durable when resolved. */
   async extend(runs: readonly CertifiedRun[]): Promise<void> {
-    assert(this.options.writer, 'a reader writes');
+    assert(this.options.writer, 'a ledger that was opened for reading can’t be written');
     const frames: Uint8Array[] = [];
     let at = this.certified.logEnd;
     const write = (record: LedgerRecord): number => {
@@ -202,15 +202,15 @@ export class Ledger {
   }
 
   private entry(index: number): StrongEntry {
-    const record = readRecordAt(this.options.storage, this.aside.logOffset(index));
-    assert(record.record === 'entry', 'a place that is no entry');
+    const record = readRecordAt(this.options.storage, this.ledgerIndex.logOffset(index));
+    assert(record.record === 'entry', () => `the offset of entry ${index} points to a certificate`);
     const { term, type, data } = record;
     return { index, term, type, data };
   }
 
   /** Returns an entry's hash; for index 0, the value that starts the chain. */
   entryHash(index: number): Uint8Array {
-    return this.aside.entryHash(index);
+    return this.ledgerIndex.entryHash(index);
   }
 
   /** Stores evidence against a voter and returns its path. */
@@ -225,7 +225,7 @@ export class Ledger {
   async checkAgainst(certificate: Certificate): Promise<void> {
     const { index } = certificate;
     if (index > this.current.index) return;
-    const root = rootOf(frontierOf(index, this.aside.readHash));
+    const root = rootOf(frontierOf(index, this.ledgerIndex.readHash));
     if (equalBytes(root, certificate.root)) return;
     const theirs = this.configurationAt(certificate.configuration);
     const group = this.groupOf(certificate);
@@ -237,8 +237,8 @@ export class Ledger {
     }
     const ours = await this.certificateOf(index);
     const configuration = this.configurationAt(ours.configuration);
-    assert(configuration !== null, 'a certificate of ours under a configuration we lack');
-    await this.alarm({
+    assert(configuration !== null, () => `the ledger lacks configuration ${ours.configuration}, which its own certificate names`);
+    await this.reportFork({
       evidence: 'certificates',
       group,
       configurations: [configuration, theirs],
@@ -253,13 +253,13 @@ export class Ledger {
   }
 
   settled(index: number): Settled {
-    const { leaf: _leaf, ...settled } = this.aside.settled(index);
+    const { leaf: _leaf, ...settled } = this.ledgerIndex.settled(index);
     return settled;
   }
 
   /** Returns the index of the entry that answered a request, or null. */
   find(request: RequestId): number | null {
-    return this.current.answered.get(request)?.index ?? this.aside.find(request);
+    return this.current.answered.get(request)?.index ?? this.ledgerIndex.find(request);
   }
 
   /** Returns the result of a request, or null. Only old requests need a search of the whole log. */
@@ -290,15 +290,15 @@ export class Ledger {
 
   /** Stores the state for a quick start. Also happens automatically now and then. */
   async checkpoint(): Promise<void> {
-    assert(this.options.writer, 'a reader writes');
+    assert(this.options.writer, 'a ledger that was opened for reading can’t be written');
     if (this.unsaved === 0) return;
-    this.current = await this.aside.checkpoint(this.current, this.certified);
+    this.current = await this.ledgerIndex.checkpoint(this.current, this.certified);
     this.checkpointed = this.current.index;
     this.checkpointedEnd = this.certified.logEnd;
   }
 
   private readFrom(index: number): ReturnType<typeof readRecords> {
-    return readRecords(this.options.storage, this.aside.logOffset(index));
+    return readRecords(this.options.storage, this.ledgerIndex.logOffset(index));
   }
 
   /** Evaluates the log after the checkpoint, up to its last certificate. */
@@ -356,7 +356,7 @@ export class Ledger {
   ): void {
     if (result === null) return;
     for (const { evaluation, at } of result.evaluated) {
-      this.aside.append(evaluation, at);
+      this.ledgerIndex.append(evaluation, at);
       this.current = evaluation.state;
     }
     this.certified = { certificate: result.certificate, logEnd };
@@ -365,7 +365,7 @@ export class Ledger {
   private async checkpointIfDue(): Promise<void> {
     const isDue =
       this.current.index - this.checkpointed >= STRONG_CHECKPOINT_ENTRIES ||
-      this.aside.unwrittenBytes >= STRONG_CHECKPOINT_BYTES;
+      this.ledgerIndex.unwrittenBytes >= STRONG_CHECKPOINT_BYTES;
     if (!isDue) return;
     try {
       await this.checkpoint();
@@ -383,7 +383,7 @@ export class Ledger {
   private configurationAt(index: number): Configuration | null {
     if (index === 0) return this.group.first;
     if (!this.current.configurations.includes(index)) return null;
-    return configurationMade(this.aside.settled(index).outcome);
+    return configurationMade(this.ledgerIndex.settled(index).outcome);
   }
 
   /** Returns the first certificate that covers entry `index`. */
@@ -391,7 +391,7 @@ export class Ledger {
     for await (const { record } of this.readFrom(index)) {
       if (record.record === 'certificate') return record.certificate;
     }
-    throw ledgerDamage(this.aside.logOffset(index), 'the certificate after it is missing');
+    throw ledgerDamage(this.ledgerIndex.logOffset(index), 'the certificate after it is missing');
   }
 
   private async proof(index: number): Promise<Proof> {
@@ -402,17 +402,17 @@ export class Ledger {
         entry ??= { index, term, type, data };
         continue;
       }
-      assert(entry !== null, 'a place that is no entry');
+      assert(entry !== null, () => `the offset of entry ${index} points to a certificate`);
       const { certificate } = record;
-      const { outcome, leaf } = this.aside.settled(index);
-      const siblings = this.aside.path(index, certificate.index);
-      const prev = this.aside.entryHash(index - 1);
+      const { outcome, leaf } = this.ledgerIndex.settled(index);
+      const siblings = this.ledgerIndex.path(index, certificate.index);
+      const prev = this.ledgerIndex.entryHash(index - 1);
       return { entry, prev, outcome, leaf, siblings, certificate };
     }
-    throw ledgerDamage(this.aside.logOffset(index), 'the certificate after it is missing');
+    throw ledgerDamage(this.ledgerIndex.logOffset(index), 'the certificate after it is missing');
   }
 
-  private async alarm(evidence: Evidence): Promise<never> {
+  private async reportFork(evidence: Evidence): Promise<never> {
     const path = await this.keep(evidence);
     throw new WnError(
       'damage',

@@ -57,13 +57,13 @@ export interface LedgerHead {
   readonly logEnd: number;
 }
 
-interface Placed extends Settled {
+interface IndexedEntry extends Settled {
   readonly leaf: Leaf;
 }
 
 export class LedgerIndex {
   /** Results since the last checkpoint, kept decoded. */
-  private recent: Placed[] = [];
+  private recent: IndexedEntry[] = [];
 
   private constructor(
     private readonly storage: Storage,
@@ -78,11 +78,11 @@ export class LedgerIndex {
     storage: Storage,
     group: GroupIdentity,
   ): Promise<{
-    readonly aside: LedgerIndex;
+    readonly ledgerIndex: LedgerIndex;
     readonly state: StrongState;
     readonly head: LedgerHead;
   }> {
-    const kept = await readCheckpoint(storage, group);
+    const saved = await readCheckpoint(storage, group);
     const files = (places: number, hashes: number, outcomes: number): LedgerIndex =>
       new LedgerIndex(
         storage,
@@ -91,14 +91,14 @@ export class LedgerIndex {
         new SideFile(storage, HASHES, hashes),
         new SideFile(storage, OUTCOMES, outcomes),
       );
-    if (kept !== null) {
-      const { index } = kept.state;
+    if (saved !== null) {
+      const { index } = saved.state;
       const hashBytes = hashCount(index) * HASH_BYTES;
-      const aside = files(index * PLACE_BYTES, hashBytes, kept.outcomeBytes);
-      if (await aside.fits(kept.state)) return { aside, state: kept.state, head: kept.head };
+      const ledgerIndex = files(index * PLACE_BYTES, hashBytes, saved.outcomeBytes);
+      if (await ledgerIndex.fits(saved.state)) return { ledgerIndex, state: saved.state, head: saved.head };
     }
     const head = { certificate: null, logEnd: 0 };
-    return { aside: files(0, 0, 0), state: initialState(group), head };
+    return { ledgerIndex: files(0, 0, 0), state: initialState(group), head };
   }
 
   /**
@@ -133,7 +133,7 @@ export class LedgerIndex {
 
   /** Adds an entry; `at` is its record's offset in the log. */
   append({ state, outcome, leaf, hashes, asked }: Evaluation, at: number): void {
-    assert(state.index === this.count + 1, 'an entry out of its place');
+    assert(state.index === this.count + 1, () => `entry ${state.index} doesn’t follow the ${this.count} indexed entries`);
     const place = Buffer.alloc(PLACE_BYTES);
     place.writeBigUInt64LE(BigInt(at), 0);
     place.writeBigUInt64LE(BigInt(this.outcomes.size), 8);
@@ -160,7 +160,7 @@ export class LedgerIndex {
    * same state with less in memory: most of it stays encoded.
    */
   async checkpoint(state: StrongState, { certificate, logEnd }: LedgerHead): Promise<StrongState> {
-    assert(state.index === this.count, 'a state of another index');
+    assert(state.index === this.count, () => `the checkpoint is of entry ${state.index}, but ${this.count} entries are indexed`);
     for (const file of [this.places, this.hashes, this.outcomes]) await file.write();
     const certified = certificate === null ? null : encodeCertificate(certificate);
     const head = encodeRecord(encodeCanonical([logEnd, this.outcomes.size, certified]));
@@ -179,7 +179,7 @@ export class LedgerIndex {
   }
 
   private place(index: number): Buffer {
-    assert(index > 0 && index <= this.count, 'an entry that is not here');
+    assert(index > 0 && index <= this.count, () => `entry ${index} isn’t among the ${this.count} indexed entries`);
     const bytes = this.places.read((index - 1) * PLACE_BYTES, index * PLACE_BYTES);
     return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   }
@@ -195,7 +195,7 @@ export class LedgerIndex {
     return Uint8Array.from(this.place(index).subarray(16, 16 + HASH_BYTES));
   }
 
-  settled(index: number): Placed {
+  settled(index: number): IndexedEntry {
     const recent = this.recent[index - 1 - (this.count - this.recent.length)];
     if (recent !== undefined) return recent;
     const from = Number(this.place(index).readBigUInt64LE(8));

@@ -53,7 +53,7 @@ export async function recoverGroup(ledger: Ledger, options: RecoveryOptions): Pr
   const data = encodeRecovery(place, recovery, by.key);
   const entry: StrongEntry = { index, term: state.term + 1, type: 'recovery', data };
   const evaluation = evaluate(state, entry);
-  assert(evaluation.outcome.outcome === 'accepted', 'a recovery that nobody would accept');
+  assert(evaluation.outcome.outcome === 'accepted', 'the evaluation rejects the recovery entry that this device has just made');
   const { group, configuration, term, tree } = evaluation.state;
   const ballot = { configuration: index, term, index, root: rootOf(tree) };
   const { member, sig } = castVote(group.id, configuration, recovery.member.id, ballot, signer);
@@ -130,7 +130,7 @@ export async function successorIn({
   await clear(next);
   if (compareSuccessions(successions, ours.state.successions).counts !== 'ours') return null;
   const put = async (): Promise<void> => {
-    assert(bytes !== null, 'a log that was just written');
+    assert(bytes !== null, 'the recovered group’s log is missing just after it was written');
     const name = `${after + 1}-${toHex(ours.state.entryHash).slice(0, 16)}`;
     if (tail.lost.byteLength > 0) await storage.create(LOST + name, tail.lost);
     // Without this file, the index files are rebuilt.

@@ -32,7 +32,7 @@ const ANSWERED = record('answer', {
 });
 export type AnsweredRequest = Decoded<typeof ANSWERED>;
 
-/** Where a record has its request's id: after the heads of the array and of the id. */
+/** The offset of the request's id in a record, after the CBOR headers of the array and the id. */
 export const ANSWER_KEY_AT = 3;
 
 /** A persistent queue (Okasaki 1998, §5.2); `back` has the newest item first. */
@@ -51,7 +51,7 @@ export class Answers {
   static readonly none = new Answers(null, 0, Trie.empty(), { front: null, back: null });
 
   private constructor(
-    private readonly kept: StoredRecords | null,
+    private readonly stored: StoredRecords | null,
     /** The number of stored answers that were dropped. */
     private readonly dropped: number,
     private readonly later: Trie<AnsweredRequest>,
@@ -67,13 +67,13 @@ export class Answers {
   }
 
   private get left(): number {
-    return (this.kept?.count ?? 0) - this.dropped;
+    return (this.stored?.count ?? 0) - this.dropped;
   }
 
   get(request: RequestId): AnsweredRequest | undefined {
     const later = this.later.get(request);
     if (later !== undefined || this.left === 0) return later;
-    const place = this.kept?.find(fromHex(request)) ?? -1;
+    const place = this.stored?.find(fromHex(request)) ?? -1;
     return place < this.dropped ? undefined : this.decoded(place);
   }
 
@@ -82,19 +82,19 @@ export class Answers {
   }
 
   with(item: AnsweredRequest): Answers {
-    const { kept, dropped, later, queue } = this;
-    return new Answers(kept, dropped, later.with(item.key, item), pushed(queue, item));
+    const { stored, dropped, later, queue } = this;
+    return new Answers(stored, dropped, later.with(item.key, item), pushed(queue, item));
   }
 
   withoutOldest(): Answers {
-    const { kept, dropped, later, queue, oldest } = this;
+    const { stored, dropped, later, queue, oldest } = this;
     if (oldest === undefined) return this;
-    if (this.left > 0) return new Answers(kept, dropped + 1, later, queue);
+    if (this.left > 0) return new Answers(stored, dropped + 1, later, queue);
     return new Answers(null, 0, later.without(oldest.key), shifted(queue));
   }
 
   *[Symbol.iterator](): Generator<AnsweredRequest> {
-    for (let place = this.dropped; place < (this.kept?.count ?? 0); place++) {
+    for (let place = this.dropped; place < (this.stored?.count ?? 0); place++) {
       yield this.decoded(place);
     }
     yield* inOrder(this.queue);
@@ -102,16 +102,16 @@ export class Answers {
 
   /** Yields the framed records of a checkpoint. */
   *records(): Generator<Uint8Array> {
-    const { kept } = this;
-    for (let place = this.dropped; place < (kept?.count ?? 0); place++) yield kept!.record(place);
+    const { stored } = this;
+    for (let place = this.dropped; place < (stored?.count ?? 0); place++) yield stored!.record(place);
     for (const item of inOrder(this.queue)) {
       yield encodeRecord(encodeCanonical(ANSWERED.encode(item)));
     }
   }
 
   private decoded(place: number): AnsweredRequest {
-    assert(this.kept !== null, 'a place without records');
-    return ANSWERED.decode(decodeCanonical(this.kept.payload(place)));
+    assert(this.stored !== null, () => `stored answer ${place} was read, but no checkpoint is loaded`);
+    return ANSWERED.decode(decodeCanonical(this.stored.payload(place)));
   }
 }
 

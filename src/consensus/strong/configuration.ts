@@ -34,7 +34,7 @@ const MEMBERS = where(
 /** If `outgoing` isn't empty, the configuration is joint and both majorities must agree. */
 export const CONFIGURATION = where(
   record('configuration', {
-    /** That of the entry that created it; 0 for the first. */
+    /** The index of the entry that created this configuration; 0 for the first one. */
     index: uint('index of a configuration'),
     voters: MEMBERS,
     outgoing: MEMBERS,
@@ -99,7 +99,7 @@ export function changed(
   index: number,
   nextMember: MemberId,
 ): { readonly configuration: Configuration; readonly nextMember: MemberId } | null {
-  assert(!isJoint(configuration), 'a change within a change');
+  assert(!isJoint(configuration), () => `configuration ${configuration.index} is joint, so no other change can start`);
   const voters = new Map(configuration.voters.map((member) => [member.id, member]));
   const learners = new Map(configuration.learners.map((member) => [member.id, member]));
   const named = changes.map((change) => (change.change === 'add' ? change.member.id : change.id));
@@ -137,7 +137,7 @@ function ascending(members: Iterable<Member>): readonly Member[] {
 
 /** Returns the configuration after entry `index` has ended the joint one. */
 export function left(configuration: Configuration, index: number): Configuration {
-  assert(isJoint(configuration), 'nothing to leave');
+  assert(isJoint(configuration), () => `configuration ${configuration.index} isn’t joint, so there is no change to finish`);
   return { ...configuration, index, outgoing: [] };
 }
 

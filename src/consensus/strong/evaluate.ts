@@ -87,7 +87,7 @@ export function initialState(group: GroupIdentity): StrongState {
 
 /** Evaluates the entry after `state`. Never throws, whatever the entry contains. */
 export function evaluate(state: StrongState, entry: StrongEntry): Evaluation {
-  assert(entry.index === state.index + 1, 'an entry out of its place');
+  assert(entry.index === state.index + 1, () => `entry ${entry.index} doesn’t follow entry ${state.index}`);
   const { state: judged, outcome, asked = null } = judge(state, entry);
   const hash = entryHash(state.group.id, entry, state.entryHash);
   const leaf = { entry: hash, outcome: outcomeHash(outcome) };
@@ -306,7 +306,7 @@ function stepOf(
   acting: ActionContext,
 ): ActionResult {
   const action = acting.request.actions[place];
-  assert(action !== undefined, 'an action that is not there');
+  assert(action !== undefined, 'a transaction names an action that its request lacks');
   switch (action.action) {
     case 'set':
       return write(nodes, action, acting);

@@ -2,7 +2,7 @@
  * Deadlines of claims, kept only by the leader on its monotonic clock; wall clocks are never
  * compared. A new leader doesn't know how long a lease has run, so every claim gets its full time
  * again and none ends early (Gray and Cheriton 1989). A group with a single voter stores its
- * deadlines on disk. The clock starts anew when the machine restarts, and stored deadlines are then
+ * deadlines on disk. The clock starts again when the machine restarts, and stored deadlines are then
  * ignored.
  */
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
@@ -43,7 +43,7 @@ const STORED_LEASES = record('leases', {
 export class Leases {
   private constructor(private readonly deadlines: Map<NodeId, Deadline>) {}
 
-  /** Starts every lease anew, for a new leader or after a restart of the machine. */
+  /** Starts every lease again, for a new leader or after a restart of the machine. */
   static restarted(state: StrongState, nowMs: number): Leases {
     const leases = new Leases(new Map());
     for (const [node, claim] of state.nodes.claims()) leases.start(node, claim, nowMs);
@@ -51,7 +51,7 @@ export class Leases {
   }
 
   /**
-   * Restores deadlines stored by `encode` during the same boot. Claims changed since then start anew,
+   * Restores deadlines stored by `encode` during the same boot. Claims changed since then start again,
    * and so does everything after a restart of the machine.
    */
   static restored(

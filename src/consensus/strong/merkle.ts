@@ -101,7 +101,7 @@ function levelsOf(size: number): number[] {
 
 /** Returns the sibling hashes from leaf `index` up to the root of the first `size` leaves. */
 export function inclusionPath(index: number, size: number, read: ReadHash): Uint8Array[] {
-  assert(index < size, 'a path of a leaf that is not there');
+  assert(index < size, () => `leaf ${index} isn’t in a tree of ${size} leaves`);
   return pathIn(index, 0, size, read);
 }
 
@@ -190,7 +190,7 @@ export function treeOf(leaves: readonly Uint8Array[]): {
   }
   const read: ReadHash = (at) => {
     const hash = hashes[at];
-    assert(hash !== undefined, 'a hash of the tree that was not kept');
+    assert(hash !== undefined, 'a hash was read beyond the end of the tree');
     return hash;
   };
   return { root: rootOf(tree), path: (index) => inclusionPath(index, leaves.length, read) };

@@ -77,7 +77,7 @@ const WORKNODE = record('worknode', {
   claim: nullable(CLAIM),
 });
 
-/** Where a record has its worknode's id: after the heads of the array and of the id. */
+/** The offset of the worknode's id in a record, after the CBOR headers of the array and the id. */
 export const NODE_KEY_AT = 2;
 
 export class Nodes {
@@ -108,7 +108,7 @@ export class Nodes {
   }
 
   private decoded(place: number): readonly [NodeId, NodeState] {
-    assert(this.stored !== null, 'a place without records');
+    assert(this.stored !== null, () => `stored worknode ${place} was read, but no checkpoint is loaded`);
     return decodeNode(decodeCanonical(this.stored.payload(place), FRAME_BYTES_MAX));
   }
 

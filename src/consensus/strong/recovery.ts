@@ -110,8 +110,8 @@ export function stepsBetween(
   from: number,
   to: number,
 ): readonly number[] {
-  const anew = successions.findLast(({ index }) => index <= to)?.index ?? 0;
-  return configurations.filter((made) => made > from && made >= anew && made <= to);
+  const lastRecovery = successions.findLast(({ index }) => index <= to)?.index ?? 0;
+  return configurations.filter((made) => made > from && made >= lastRecovery && made <= to);
 }
 
 /** Returns the group whose members certify under the configuration made at that index. */

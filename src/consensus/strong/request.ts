@@ -214,7 +214,7 @@ export function createdId(
 
 /** Signs a batch of encoded requests with one signature. */
 export function signRequests(requests: readonly Uint8Array[], signer: Signer): SignedRequest[] {
-  assert(requests.length <= STRONG_SIGNED_TOGETHER_MAX, 'too many requests at once');
+  assert(requests.length <= STRONG_SIGNED_TOGETHER_MAX, () => `${requests.length} requests are too many for one signature`);
   if (requests.length === 0) return [];
   const ids = requests.map(requestIdBytes);
   const tree = treeOf(ids.map(leafHash));

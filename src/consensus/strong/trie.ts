@@ -57,7 +57,7 @@ function isBranch<V>(slot: Slot<V>): slot is Branch<V> {
 /** Returns the value of a lower-case hex digit, 0 to 15. */
 function digitAt(key: string, depth: number): number {
   const code = key.charCodeAt(depth);
-  assert(code > 0, 'one id begins another');
+  assert(code > 0, 'one key of the trie is a prefix of another');
   return code < 58 ? code - 48 : code - 87;
 }
 

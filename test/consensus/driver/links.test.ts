@@ -17,7 +17,7 @@ import { Seeded, SimRng } from '../../sim/random.js';
 import { memberOf } from '../strong/fixtures.js';
 
 function isConnected(links: Links | undefined, to: number): boolean {
-  return links?.['links'].get(to)?.['line']?.isSilent === false;
+  return links?.['links'].get(to)?.['connection']?.isSilent === false;
 }
 
 /** Members that can call each other. */

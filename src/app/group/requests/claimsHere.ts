@@ -56,8 +56,8 @@ function isClaim(effect: Effect): effect is Extract<Effect, { readonly effect: '
   return effect.effect === 'claimed';
 }
 
-function findClaim(replica: Replica, isIt: (claim: FoldedClaim) => boolean): ClaimHere | null {
-  for (const one of claimsHere(replica)) if (isIt(one.claim)) return one;
+function findClaim(replica: Replica, matches: (claim: FoldedClaim) => boolean): ClaimHere | null {
+  for (const one of claimsHere(replica)) if (matches(one.claim)) return one;
   return null;
 }
 

@@ -18,20 +18,20 @@ export function effectsOf(replica: Replica, { outcome }: Settled, what: string):
   throw refusal(replica, outcome.reason, outcome.winner, what);
 }
 
-interface Meaning {
+interface Explanation {
   readonly code: ErrorCode;
   readonly text: string;
   readonly hint: string;
 }
 
 const AGAIN = 'nothing was changed; look at it (wn show), then decide again';
-const MISSING_RIGHT: Meaning = {
+const MISSING_RIGHT: Explanation = {
   code: 'denied',
   text: 'this device lacks the right for that',
   hint: 'nothing was changed; ask for a ticket with it: wn invite --act write,strong',
 };
 /** This device is up to date by now, since a refusal comes with the current ledger. */
-export const GROUP_RECOVERED: Meaning = {
+export const GROUP_RECOVERED: Explanation = {
   code: 'conflict',
   text: 'the group was recovered since this device last heard of it',
   hint: 'nothing was changed; this device is up to date now, so run the same command again',
@@ -40,7 +40,7 @@ export const GROUP_RECOVERED: Meaning = {
  * The group's clock may have been wrong instead. This device knows its time by now, and uses it for
  * the next request.
  */
-export const CLOCK_SKEW: Meaning = {
+export const CLOCK_SKEW: Explanation = {
   code: 'clock',
   text: 'the clocks of this machine and of the group differ too much',
   hint: 'nothing was changed; set this clock if it is wrong, else run the same command again',
@@ -50,13 +50,13 @@ export const CLOCK_SKEW: Meaning = {
  * Two processes of one device may both want the task. So an earlier claim by this device doesn't
  * belong to this process.
  */
-const claimedHere = (token: number): Meaning => ({
+const claimedHere = (token: number): Explanation => ({
   code: 'conflict',
   text: 'this device has claimed it already',
   hint: `go on with --token ${token} if it was you who claimed it; else take another: wn claim --next ready`,
 });
 
-const MEANINGS: Partial<Record<Reason, Meaning>> = {
+const EXPLANATIONS: Partial<Record<Reason, Explanation>> = {
   claimed: {
     code: 'conflict',
     text: 'somebody else has claimed it',
@@ -102,20 +102,20 @@ const MEANINGS: Partial<Record<Reason, Meaning>> = {
 function refusal(replica: Replica, reason: Reason, winner: Winner | null, what: string): WnError {
   const isOwnClaim = reason === 'claimed' && winner?.author === replica.device;
   const token = isOwnClaim ? tokenOfEntry(replica, winner.index) : null;
-  const meaning = (token === null ? MEANINGS[reason] : claimedHere(token)) ?? {
+  const explanation = (token === null ? EXPLANATIONS[reason] : claimedHere(token)) ?? {
     code: 'failed',
     text: `the group refused it (${reason})`,
     hint: 'nothing was changed',
   };
-  const who = winner === null ? null : winnerShown(replica, winner);
+  const who = winner === null ? null : winnerDetails(replica, winner);
   const by = who === null ? '' : `: ${authorName(who.owner, who.ownerName)}, ${who.time}`;
-  return new WnError(meaning.code, `${what}: ${meaning.text}${by}`, {
-    hint: meaning.hint,
+  return new WnError(explanation.code, `${what}: ${explanation.text}${by}`, {
+    hint: explanation.hint,
     details: { reason, ...who },
   });
 }
 
-function winnerShown(replica: Replica, { index, author, value, timeMs }: Winner) {
+function winnerDetails(replica: Replica, { index, author, value, timeMs }: Winner) {
   const { device, deviceName } = deviceShown(replica, author);
   const time = showTime(hlcFromMs(timeMs));
   return { owner: device, ownerName: deviceName, index, time, ...(value !== null && { value }) };

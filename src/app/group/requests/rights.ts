@@ -105,12 +105,12 @@ export function chainFor(replica: Replica, group: GroupIdentity, request: Unsign
   // admin's capability is preferred.
   const mayEnd = ({ cap }: SignedCap): boolean =>
     request.actions.every((one) => one.action !== 'unclaim' || isAdminOf({ cap, homes }, one.node));
-  const able = caps.filter(allows(request.actions));
-  const own = able.find(mayEnd) ?? able[0];
+  const sufficient = caps.filter(allows(request.actions));
+  const own = sufficient.find(mayEnd) ?? sufficient[0];
   if (own === undefined && request.actions.every((action) => caps.some(allows([action])))) {
     const first = caps.filter(allows(request.actions.slice(0, 1)));
     const others = request.actions.filter((action) => !first.some(allows([action])));
-    throw notTogether(replica, others);
+    throw needsSeveralRights(replica, others);
   }
   const leaf = own ?? caps[0];
   const given = replica.author.given?.caps ?? [];
@@ -121,7 +121,7 @@ export function chainFor(replica: Replica, group: GroupIdentity, request: Unsign
 
 const PATHS_NAMED_MAX = 5;
 
-function notTogether({ view }: Replica, actions: readonly Action[]): WnError {
+function needsSeveralRights({ view }: Replica, actions: readonly Action[]): WnError {
   const paths = new Set<string>();
   for (const action of actions) {
     const at = 'node' in action ? action.node : 'parent' in action ? action.parent : null;
@@ -148,7 +148,7 @@ export function claimable(replica: Replica, nodes: readonly NodeId[]): readonly 
       return home === null || isWithin(home, cap.home);
     }),
   );
-  const placeOf = ([first]: readonly NodeId[]): number =>
+  const rankOf = ([first]: readonly NodeId[]): number =>
     first === undefined ? nodes.length : nodes.indexOf(first);
-  return choices.sort((a, b) => placeOf(a) - placeOf(b))[0] ?? [];
+  return choices.sort((a, b) => rankOf(a) - rankOf(b))[0] ?? [];
 }
