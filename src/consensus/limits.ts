@@ -43,23 +43,14 @@ export const STRONG_FIELDS_PER_NODE_MAX = 512;
 /** Longer values are kept as a hash. */
 export const STRONG_VALUE_KEPT_BYTES = 1 * KIB;
 
-// Strong commits: caches and receipts of this program
-/** Few, since each keeps small buffers, and with them a page of 8 KiB, in memory. */
-export const STRONG_SIGNATURES_CACHED_MAX = 512;
-export const STRONG_CHAINS_CACHED_MAX = 1_024;
-export const STRONG_STEPS_CACHED_MAX = 16_384;
-/** Votes per voter and configuration that wait for others. */
-export const STRONG_VOTES_KEPT_MAX = 1_024;
+// Strong commits: receipts
 export const STRONG_RECEIPT_BYTES_MAX = CBOR_BYTES_MAX;
 
 // The strong ledger on disk
-/** Read size; a record is shorter. */
-export const STRONG_LEDGER_WINDOW_BYTES = 1 * MIB;
 /** Most entries to evaluate again on opening; beyond that, a checkpoint is written. */
 export const STRONG_CHECKPOINT_ENTRIES = 4_096;
 /** The same for a ledger that each command opens again. */
 export const STRONG_REPLAYED_MAX = 64;
-export const STRONG_CHECKPOINT_BYTES = 4 * MIB;
 
 // Raft (src/consensus/raft): defaults, and limits of a member's queues
 export const RAFT_MSG_BYTES_MAX = 1 * MIB;
@@ -77,14 +68,7 @@ export const RAFT_ELECTION_TICKS = 10;
 export const RAFT_HEARTBEAT_TICKS = 1;
 /** A record of the write-ahead log: an entry with its frame. */
 export const RAFT_RECORD_BYTES_MAX = 2 * MIB;
-/** Entries kept in memory although the ledger holds them. */
-export const RAFT_TAIL_ENTRIES = 4_096;
-/** At this size, the write-ahead log is rewritten without entries that the ledger holds. */
-export const RAFT_WAL_BYTES_TARGET = 16 * MIB;
 export const STRONG_FRAME_BYTES_MAX = 4 * MIB;
-/** Votes sent per batch. The newest are kept, since their certificates cover the older entries. */
-export const STRONG_BALLOTS_PER_BATCH_MAX = 16;
-export const STRONG_TALLIES_MAX = 8;
 export const STRONG_FORWARDED_TOGETHER_MAX = 256;
 /** Largest lead of a leader's clock over a follower's. */
 export const STRONG_LEADER_AHEAD_MS = 2 * 60_000;
@@ -93,24 +77,13 @@ export const STRONG_RECORDS_BYTES = 1 * MIB;
 export const STRONG_WAITING_MAX = 4_096;
 /** The share of one device. */
 export const STRONG_WAITING_PER_DEVICE_MAX = STRONG_WAITING_MAX / 4;
-/** Certificates received before the entries that they cover. */
-export const STRONG_CERTIFICATES_WAITING_MAX = 256;
 
-// Calls to a decider on another device (src/consensus/driver/rpcMessages.ts, src/app/group/contacts.ts)
+// Calls to a decider on another device (src/consensus/driver/rpcMessages.ts)
 export const STRONG_RPC_ITEMS_MAX = 65_536;
 /** Longest timeout that a caller may ask for. */
 export const STRONG_RPC_TIMEOUT_MS_MAX = 60_000;
 /** Time after which an unused connection is closed. */
 export const STRONG_RPC_IDLE_MS = 60_000;
-/** Time for which a worker keeps its connection after a request. */
-export const STRONG_POOLED_MS = 30_000;
-/** Share of the timeout passed on to the next member, so that its answer arrives in time. */
-export const STRONG_ANSWER_SHARE = 0.9;
-/** Entries and certificates in one message. */
-export const STRONG_RECORDS_PER_MESSAGE = 4_096;
-/** Usual time for an answer; after it, the next member is asked in parallel. */
-export const STRONG_HEAD_START_MS = 300;
-export const STRONG_PARALLEL_DIALS_MAX = 4;
 
 // Voting anchors (src/app/group/voter.ts)
 /** Length of Raft's tick. Followers miss a leader after 10 to 20 ticks. */
@@ -119,8 +92,6 @@ export const STRONG_TICK_MS = 100;
 export const STRONG_HANDOVER_MS = 2_000;
 /** Longest delay before certified entries are written to the ledger. */
 export const STRONG_WRITE_DELAY_MS = 200;
-/** Longest time that requests wait for earlier entries to be certified, so as to share a batch. */
-export const STRONG_GATHER_MS = 10;
 /**
  * Time that certificates and commit indexes wait for entries to travel with. Without entries, they
  * leave after at most three times this delay.
@@ -128,10 +99,6 @@ export const STRONG_GATHER_MS = 10;
 export const STRONG_PIGGYBACK_MS = 20;
 /** Time after which unanswered requests are submitted again. */
 export const STRONG_RESUBMIT_MS = 1_000;
-/** Time that a removed member still answers others that may not know of its removal. */
-export const STRONG_LINGER_MS = 10_000;
-/** Timeout for the greeting on a connection to a member. */
-export const STRONG_CALL_MS = 5_000;
 
 // Connections between members of a group (src/consensus/driver/links.ts)
 /** Size of a connection's send queue; frames beyond it are dropped. */

@@ -21,7 +21,15 @@ async function annAndBen(world: SimWorld): Promise<readonly [SimMachine, SimMach
   ann.write('b.md', 'b\n');
   await ann.ok('init');
   await ann.ok('commit');
-  await ann.ok('clone', '.', ben.folder, '--as', 'ben', '--act', 'write,strong,admin,vote,delegate');
+  await ann.ok(
+    'clone',
+    '.',
+    ben.folder,
+    '--as',
+    'ben',
+    '--act',
+    'write,strong,admin,vote,delegate',
+  );
   return [ann, ben];
 }
 

@@ -12,9 +12,9 @@ export const INTERFACES: Readonly<Record<string, string>> = {
   'app/copies':
     'adopt agent backups bundles create exportGit importGit maintenance recovery renewal',
   'app/group':
-    'callMember client events guest ledgerCopy local membership pendingRequests ' +
-    'pooledConnection rollback route send summary voter workerClient',
-  'app/group/requests': 'claimsHere refusals requests rights',
+    'callMember client events ledgerCopy membership pendingRequests pooledConnection rollback ' +
+    'route send summary voter workerClient',
+  'app/group/requests': 'claimsHere creationChains describe refusals requests rights',
   'app/live':
     'changes follow follower liveGroup liveWorkspace problemFilter remoteSync saves wakeUp ' +
     'watch',
@@ -36,7 +36,7 @@ export const INTERFACES: Readonly<Record<string, string>> = {
   'app/sync': 'synchronise',
   'app/workspace':
     'context debugLog failure fileUpdater given guest ledger location outcome recoveryKey ' +
-    'repository secretFile voting worktree',
+    'repository secretFile worktree',
   board: 'anchorBoard api qrCode serveBoard server',
   'board/cards': 'board card cardSummary editCard fieldInfo guests people session types work',
   'board/page/board': 'boardView',

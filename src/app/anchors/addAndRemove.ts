@@ -220,7 +220,8 @@ async function join(
   { anchor, chain, keepFounder, timeoutMs }: JoinOptions,
 ): Promise<Configuration> {
   const { device, seat } = anchor;
-  const isThisAnchor = (member: Member): boolean => member.device === device && member.seat === seat;
+  const isThisAnchor = (member: Member): boolean =>
+    member.device === device && member.seat === seat;
   await group.refresh(timeoutMs);
   let { state } = await group.ledger();
   const members = membersOf(state.configuration);

@@ -98,7 +98,10 @@ export function toVoteAgain({ voters }: Configuration, device: DeviceId): string
   return `${first}, then wn anchors add with its address`;
 }
 
-function statusFromLedger(configuration: Configuration, { id, device, address }: Member): MemberStatus {
+function statusFromLedger(
+  configuration: Configuration,
+  { id, device, address }: Member,
+): MemberStatus {
   return { device, address, role: roleOf(configuration, id), state: 'unknown' };
 }
 

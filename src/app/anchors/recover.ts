@@ -121,6 +121,9 @@ async function recoveryAuthority(
       bytes !== null &&
       decodeGroup(bytes).ops.some((op) => op.op === 'genesis' && op.recovery === key.publicKey),
   );
-  assert(control != null, () => `the first commit of ${replica.ws} doesn’t name the recovery key that was accepted`);
+  assert(
+    control != null,
+    () => `the first commit of ${replica.ws} doesn’t name the recovery key that was accepted`,
+  );
   return { key, control };
 }

@@ -136,7 +136,10 @@ export async function renew(
   const actions = [{ action: 'renew', node, token, leaseMs } as const];
   await send(group, { actions, about: lastPath(replica.view, node) }, timeoutMs);
   const claim = claimOn(replica, node);
-  assert(claim !== null, () => `the group renewed claim ${token}, but the replica has no claim on ${node}`);
+  assert(
+    claim !== null,
+    () => `the group renewed claim ${token}, but the replica has no claim on ${node}`,
+  );
   return claimResult(replica, { node, claim }, sinceMs);
 }
 

@@ -38,7 +38,8 @@ export class GuardedCommand {
     /** If given, the command has no input and this receives its output. */
     private readonly onOutput?: (output: Buffer) => void,
   ) {
-    this.hasProcessGroup = process.platform !== 'win32' && (onOutput !== undefined || !hasTerminal());
+    this.hasProcessGroup =
+      process.platform !== 'win32' && (onOutput !== undefined || !hasTerminal());
     this.exit = new Promise((resolve, reject) => {
       this.child = this.start(extraEnv);
       this.child.once('error', reject);
@@ -110,7 +111,8 @@ export class GuardedCommand {
           : ['ignore', 'pipe', 'pipe'],
       detached: this.hasProcessGroup,
     });
-    if (onOutput !== undefined) for (const from of [child.stdout, child.stderr]) from?.on('data', onOutput);
+    if (onOutput !== undefined)
+      for (const from of [child.stdout, child.stderr]) from?.on('data', onOutput);
     return child;
   }
 

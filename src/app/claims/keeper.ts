@@ -209,7 +209,11 @@ export class LeaseKeeper {
 
   private async endedByThisDevice({ code }: WnError): Promise<boolean> {
     const { replica } = this.group.repository;
-    return code === 'fenced' && this.claimEntry !== null && (await endedByThisDevice(replica, this.claimEntry));
+    return (
+      code === 'fenced' &&
+      this.claimEntry !== null &&
+      (await endedByThisDevice(replica, this.claimEntry))
+    );
   }
 
   private lost(): WnError {

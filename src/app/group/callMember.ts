@@ -1,6 +1,5 @@
 /** Calls another member of the group at its address in the ledger. */
 import { WnError } from '../../core/errors.js';
-import { STRONG_CALL_MS } from '../../consensus/limits.js';
 import type { SecureChannel } from '../../core/ports.js';
 import { RpcClient } from '../../consensus/driver/rpcClient.js';
 import type { GroupStatus } from '../../consensus/driver/decider.js';
@@ -12,6 +11,9 @@ import { callFor } from '../../sync/handover.js';
 import { ReplicaStore } from '../../sync/replicaStore.js';
 import type { Context } from '../workspace/context.js';
 import { endpointOf, endpointOrNull } from '../remotes/endpoint.js';
+
+/** Timeout for the greeting on a connection to a member. */
+const GREETING_TIMEOUT_MS = 5_000;
 
 /** Throws `unreachable` or `denied`. */
 export async function callMember(
@@ -27,7 +29,7 @@ export async function callMember(
     throw new WnError('unreachable', `no member is reached at ${url}`);
   }
   const { channel } = await endpoint.open(context, replica.config, dialOptions);
-  const options = { timeoutMs: STRONG_CALL_MS, expected: device };
+  const options = { timeoutMs: GREETING_TIMEOUT_MS, expected: device };
   const store = new ReplicaStore(replica);
   return (await callFor(purpose, store, channel, replica.ports, options)).channel;
 }

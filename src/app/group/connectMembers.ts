@@ -2,9 +2,13 @@
  * Connects to members, best first. Starts the next attempt when one fails or takes longer than a
  * short head start. So an unreachable member costs only a moment.
  */
-import { STRONG_HEAD_START_MS, STRONG_PARALLEL_DIALS_MAX } from '../../consensus/limits.js';
 import type { Clock } from '../../core/ports.js';
 import type { DeciderConnection } from '../../consensus/driver/decider.js';
+
+const PARALLEL_DIALS_MAX = 4;
+
+/** Usual time to connect. After it, the next member is dialled in parallel. */
+const HEAD_START_MS = 300;
 
 /**
  * Connects to a member. The signal cancels an unfinished attempt and closes its connection.
@@ -74,14 +78,14 @@ export async function* dialAll(
       if (isOver || isLast) return;
       if (isTierDone) waiting = laterTiers.shift() ?? [];
       const [next] = waiting;
-      if (next !== undefined && running.size < STRONG_PARALLEL_DIALS_MAX) {
+      if (next !== undefined && running.size < PARALLEL_DIALS_MAX) {
         waiting = waiting.slice(1);
         begin(next);
       }
       let cancelStart = (): void => undefined;
       await new Promise<void>((resolve) => {
         wake = resolve;
-        if (waiting.length > 0) cancelStart = clock.after(STRONG_HEAD_START_MS, resolve);
+        if (waiting.length > 0) cancelStart = clock.after(HEAD_START_MS, resolve);
       });
       cancelStart();
     }

@@ -78,7 +78,11 @@ async function connect(
   const { replica } = here;
   const { clock } = replica.ports;
   const dialOptions = { connectMs: timeoutMs, signal };
-  const stream = await endpoint.open({ ...context, interactive: false }, replica.config, dialOptions);
+  const stream = await endpoint.open(
+    { ...context, interactive: false },
+    replica.config,
+    dialOptions,
+  );
   const hangUp = (): void => void stream.channel.close();
   signal.addEventListener('abort', hangUp);
   try {

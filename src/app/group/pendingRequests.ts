@@ -78,7 +78,10 @@ export async function settleOne(
   timeoutMs: number,
 ): Promise<Settled> {
   const [settled] = await group.settle([signed], timeoutMs);
-  assert(settled !== undefined, () => `request ${requestId(signed.bytes)} was settled without an outcome`);
+  assert(
+    settled !== undefined,
+    () => `request ${requestId(signed.bytes)} was settled without an outcome`,
+  );
   return settled;
 }
 

@@ -4,8 +4,10 @@
  */
 import { RpcClient } from '../../consensus/driver/rpcClient.js';
 import type { DeciderConnection } from '../../consensus/driver/decider.js';
-import { STRONG_POOLED_MS } from '../../consensus/limits.js';
 import type { Clock } from '../../core/ports.js';
+
+/** Time for which a worker keeps its connection after a request. */
+const KEEP_OPEN_MS = 30_000;
 
 export class PooledConnection {
   private idle: RpcClient | null = null;
@@ -16,7 +18,7 @@ export class PooledConnection {
 
   /** Call this with each request. Reads alone don't keep the connection open. */
   noteRequest(): void {
-    this.untilMs = this.clock.monotonicMs() + STRONG_POOLED_MS;
+    this.untilMs = this.clock.monotonicMs() + KEEP_OPEN_MS;
   }
 
   /** Hands out the open connection, if there is one. The caller closes it or gives it back. */

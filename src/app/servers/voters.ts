@@ -6,7 +6,6 @@
 import { WnError } from '../../core/errors.js';
 import type { Signer } from '../../core/model/crypto.js';
 import { showId, type WorkspaceId } from '../../core/model/ids.js';
-import { STRONG_LINGER_MS } from '../../consensus/limits.js';
 import type { SecureChannel } from '../../core/ports.js';
 import { isWriteBlocked, sleep } from '../../core/retry.js';
 import type { AnchorMetrics, GroupGauges } from '../../node/net/metrics.js';
@@ -23,6 +22,9 @@ import { rightlessMembers } from '../group/membership.js';
 import { Voter, type VoterOptions } from '../group/voter.js';
 import type { AnchorWorkspaces, HostedWorkspace } from './anchorWorkspaces.js';
 import type { ServerLog } from './log.js';
+
+/** Time that a removed member still answers others that may not know of its removal. */
+const LINGER_MS = 10_000;
 
 export interface VotersOptions {
   /** Its `WN_HOME` has the anchor's own key. */
@@ -163,7 +165,7 @@ export class Voters {
     if (this.isStopping || voter === null) return;
     const lingering = new AbortController();
     this.lingering.set(workspace, lingering);
-    await sleep(context.clock, STRONG_LINGER_MS, lingering.signal);
+    await sleep(context.clock, LINGER_MS, lingering.signal);
     this.lingering.delete(workspace);
     if (this.isStopping || voter !== this.running.get(workspace)) return;
     await voter.stop();

@@ -37,7 +37,9 @@ export function committerOf(
     });
   }
   if (strong) return strongCommitter(context, repository, { expect, token, timeoutMs });
-  return token === undefined ? repository.own : fencedCommitter(context, repository, token, timeoutMs);
+  return token === undefined
+    ? repository.own
+    : fencedCommitter(context, repository, token, timeoutMs);
 }
 
 /**
@@ -50,7 +52,8 @@ export async function ownCommits(
   { token: flag, timeout = STRONG_TIMEOUT_MS }: Pick<Level, 'token' | 'timeout'>,
 ): Promise<WorkCopy> {
   const token = tokenOf(context, flag);
-  if (token !== undefined) await (await fencedCommitter(context, repository, token, timeout)).confirm();
+  if (token !== undefined)
+    await (await fencedCommitter(context, repository, token, timeout)).confirm();
   return repository.own;
 }
 

@@ -35,7 +35,9 @@ export class FencedCommitter implements Committing<Committed> {
     // Edits that can follow the strong commit don't keep the fields out of it.
     probe.afterwards = () => undefined;
     await work.plan(probe, fill);
-    const isFields = [...probe.planned()].every((op) => op.op === 'field' && isUserField(op.path[0]));
+    const isFields = [...probe.planned()].every(
+      (op) => op.op === 'field' && isUserField(op.path[0]),
+    );
     if (!isFields) {
       await this.confirm();
       return work.change(message, fill);

@@ -4,12 +4,7 @@
  * from the leader. `member.ts` decides when a vote may be sent.
  */
 import { WnError } from '../../core/errors.js';
-import {
-  RAFT_ELECTION_TICKS,
-  STRONG_WRITE_DELAY_MS,
-  STRONG_CERTIFICATES_WAITING_MAX,
-  STRONG_RECORDS_BYTES,
-} from '../limits.js';
+import { RAFT_ELECTION_TICKS, STRONG_WRITE_DELAY_MS, STRONG_RECORDS_BYTES } from '../limits.js';
 import type { Index } from '../raft/types.js';
 import type { Settled } from '../ledger/ledgerIndex.js';
 import type { CertifiedRun } from '../ledger/step.js';
@@ -20,6 +15,9 @@ import type { PendingReads } from './reads.js';
 import type { VoteSigner } from './voteSigner.js';
 import type { Waiters } from './waiters.js';
 import type { Frame } from './wire.js';
+
+/** Certificates received before the entries that they cover. */
+const CERTIFICATES_WAITING_MAX = 256;
 
 /**
  * Ticks to wait before asking for records. A member that is merely busy has the entries already and
@@ -123,7 +121,7 @@ export class Certifier {
   take(certificate: Certificate): void {
     if (certificate.index <= this.options.overlay.headIndex) return;
     this.certificates.push(certificate);
-    this.certificates = this.certificates.slice(-STRONG_CERTIFICATES_WAITING_MAX);
+    this.certificates = this.certificates.slice(-CERTIFICATES_WAITING_MAX);
   }
 
   /**

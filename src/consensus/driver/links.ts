@@ -99,7 +99,8 @@ class Link {
   /** Dials the member if there is no connection. A member without an address has to call this one. */
   reach(member = this.member): void {
     this.member = member;
-    if (this.closed || this.dialling || this.connection !== null || this.member.address === '') return;
+    if (this.closed || this.dialling || this.connection !== null || this.member.address === '')
+      return;
     this.dialling = true;
     this.cancelDial = this.options.clock.after(this.pauseMs(), () => {
       void this.dial().finally(() => {
@@ -138,7 +139,10 @@ class Link {
     const isLower = self.id < this.member.id;
     const connection = new MemberConnection(channel, clock, isOutgoing === isLower);
     const old = this.connection;
-    if (this.closed || (old?.isDialledByLowerId === true && !connection.isDialledByLowerId && !old.isSilent)) {
+    if (
+      this.closed ||
+      (old?.isDialledByLowerId === true && !connection.isDialledByLowerId && !old.isSilent)
+    ) {
       connection.close();
       return;
     }

@@ -46,7 +46,8 @@ export class Outbox {
     this.waiting.set(to.id, waiting);
     const kind = replaceableKind(frame);
     if (kind !== null) waiting.replaceable.delete(kind);
-    const mayWait = (isProgressOnly(frame) || this.isForSpareVoter(frame, to.id)) && !this.isAsking(to.id);
+    const mayWait =
+      (isProgressOnly(frame) || this.isForSpareVoter(frame, to.id)) && !this.isAsking(to.id);
     if (mayWait && kind !== null && isProgressOnly(frame) && !this.mustArrive(frame)) {
       waiting.replaceable.set(kind, frame);
     } else {

@@ -28,7 +28,10 @@ export class Overlay {
       if (entry.index <= this.head.index) continue;
       this.evaluated.length = entry.index - this.head.index - 1;
       const before = this.last;
-      assert(before.index === entry.index - 1, () => `entry ${entry.index} doesn’t follow entry ${before.index}`);
+      assert(
+        before.index === entry.index - 1,
+        () => `entry ${entry.index} doesn’t follow entry ${before.index}`,
+      );
       const strong = toStrong(entry);
       this.evaluated.push({ entry: strong, before, evaluation: evaluate(before, strong) });
     }
@@ -72,7 +75,10 @@ export class Overlay {
   /** Removes and returns the entries up to and including `index`, for the ledger. */
   settle(index: Index): readonly EvaluatedEntry[] {
     const settled = this.evaluated.slice(0, index - this.head.index);
-    assert(settled.at(-1)?.entry.index === index, () => `entry ${index} is certified, but wasn’t evaluated`);
+    assert(
+      settled.at(-1)?.entry.index === index,
+      () => `entry ${index} is certified, but wasn’t evaluated`,
+    );
     this.evaluated = this.evaluated.slice(settled.length);
     this.head = settled.at(-1)?.evaluation.state ?? this.head;
     return settled;

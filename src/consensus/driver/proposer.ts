@@ -3,7 +3,7 @@
  * the leader. A configuration change is proposed only after the previous one is certified.
  * `waiters.ts` tracks the callers.
  */
-import { STRONG_FORWARDED_TOGETHER_MAX, STRONG_GATHER_MS, STRONG_WAITING_MAX } from '../limits.js';
+import { STRONG_FORWARDED_TOGETHER_MAX, STRONG_WAITING_MAX } from '../limits.js';
 import { LEAVE_JOINT } from '../raft/confCodec.js';
 import type { RaftNode } from '../raft/node.js';
 import type { RaftId } from '../raft/types.js';
@@ -15,6 +15,9 @@ import type { MemberOptions } from './options.js';
 import type { Overlay } from './overlay.js';
 import { isConfiguring } from './proposals.js';
 import { confChangeOf } from './translate.js';
+
+/** Longest time that requests wait for earlier entries to be certified, so as to share a batch. */
+const GATHER_MS = 10;
 
 export interface ProposerOptions extends Pick<MemberOptions, 'clock' | 'admits'> {
   readonly raft: RaftNode;
@@ -72,7 +75,7 @@ export class Proposer {
       this.hasWaited = false;
       return false;
     }
-    this.cancelWait ??= clock.after(STRONG_GATHER_MS, () => {
+    this.cancelWait ??= clock.after(GATHER_MS, () => {
       this.hasWaited = true;
       wake();
     });

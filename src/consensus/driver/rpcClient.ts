@@ -6,17 +6,16 @@
 import { batches } from '../../core/batches.js';
 import { WnError, type ErrorCode } from '../../core/errors.js';
 import { STRONG_TAKEN_BYTES_MAX } from '../../core/limits.js';
-import {
-  STRONG_ANSWER_SHARE,
-  STRONG_FORWARDED_TOGETHER_MAX,
-  STRONG_RECORDS_BYTES,
-} from '../limits.js';
+import { STRONG_FORWARDED_TOGETHER_MAX, STRONG_RECORDS_BYTES } from '../limits.js';
 import type { Clock, SecureChannel } from '../../core/ports.js';
 import type { Attestation, Inquiry, SignedRequest } from '../strong/types.js';
 import type { DeciderConnection, GroupStatus, CallOptions } from './decider.js';
 import { inPieces } from './pieces.js';
 import { decodeReply, encodeCall, type RpcReply, type RpcCall } from './rpcMessages.js';
 import { unknownOutcome } from './waiters.js';
+
+/** Share of the timeout passed on to the next member, so that its answer arrives in time. */
+const ANSWER_SHARE = 0.9;
 
 export class RpcClient implements DeciderConnection {
   private readonly channel: SecureChannel;
@@ -138,7 +137,7 @@ export class RpcClient implements DeciderConnection {
 
 /** The callee gets less time than the caller waits, so that its reply can still arrive. */
 function forCallee({ timeoutMs, hops }: CallOptions): CallOptions {
-  return { timeoutMs: Math.max(0, timeoutMs * STRONG_ANSWER_SHARE), hops };
+  return { timeoutMs: Math.max(0, timeoutMs * ANSWER_SHARE), hops };
 }
 
 type ReplyOf<Say> = Extract<RpcReply, { readonly say: Say }>;

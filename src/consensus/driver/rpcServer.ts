@@ -1,16 +1,14 @@
 /** Serves a decider to another device over a channel, one call at a time (`rpcMessages.ts`). */
 import { batches } from '../../core/batches.js';
 import { WnError, type ErrorCode } from '../../core/errors.js';
-import {
-  STRONG_RPC_TIMEOUT_MS_MAX,
-  STRONG_RPC_IDLE_MS,
-  STRONG_RECORDS_BYTES,
-  STRONG_RECORDS_PER_MESSAGE,
-} from '../limits.js';
+import { STRONG_RPC_TIMEOUT_MS_MAX, STRONG_RPC_IDLE_MS, STRONG_RECORDS_BYTES } from '../limits.js';
 import type { Clock, SecureChannel } from '../../core/ports.js';
 import type { Decider } from './decider.js';
 import { inPieces } from './pieces.js';
 import { decodeCall, encodeReply, type RpcReply, type RpcCall } from './rpcMessages.js';
+
+/** Entries and certificates in one message. */
+const RECORDS_PER_MESSAGE = 4_096;
 
 /**
  * Answers until the caller hangs up, stays idle too long, or `mayAsk` returns false: a right can
@@ -78,7 +76,7 @@ async function replyTo(
 /** Splits records into messages: those between two certificates may exceed the size of one. */
 function recordsIn(records: readonly Uint8Array[]): readonly RpcReply[] {
   const sizeOf = ({ byteLength }: Uint8Array): number => byteLength;
-  const [bytesMax, countMax] = [STRONG_RECORDS_BYTES, STRONG_RECORDS_PER_MESSAGE];
+  const [bytesMax, countMax] = [STRONG_RECORDS_BYTES, RECORDS_PER_MESSAGE];
   const messages = [...batches(records, sizeOf, bytesMax, countMax)];
   const last = messages.pop() ?? [];
   return [

@@ -12,7 +12,10 @@ import { decodeRequest } from '../strong/request.js';
 import type { StrongEntry } from '../strong/types.js';
 
 export function toRaft({ type, ...entry }: StrongEntry): RaftEntry {
-  assert(type !== 'recovery', () => `entry ${entry.index} is a recovery, which Raft’s log can’t hold`);
+  assert(
+    type !== 'recovery',
+    () => `entry ${entry.index} is a recovery, which Raft’s log can’t hold`,
+  );
   if (type === 'normal' || entry.data.byteLength === 0) return { type, ...entry };
   return { type, ...entry, data: encodeConfChange(confChangeOf(entry.data)) };
 }
@@ -33,7 +36,10 @@ export function confChangeIn(entry: RaftEntry): ConfChange {
   const { data } = toStrong(entry);
   if (data.byteLength === 0) return LEAVE_JOINT;
   const [action] = decodeRequest(decodeEntryData(data).signed.bytes).actions;
-  assert(action?.action === 'configure', () => `entry ${entry.index} is a configuration change without a configure action`);
+  assert(
+    action?.action === 'configure',
+    () => `entry ${entry.index} is a configuration change without a configure action`,
+  );
   const changes = raftChanges(action.changes);
   return { transition: 'explicit', changes, context: NO_BYTES };
 }

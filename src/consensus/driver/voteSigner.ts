@@ -7,7 +7,6 @@
 import type { Signer } from '../../core/model/crypto.js';
 import { equalBytes } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
-import { STRONG_BALLOTS_PER_BATCH_MAX, STRONG_TALLIES_MAX } from '../limits.js';
 import { REPLACE_VOTER } from '../raft/log.js';
 import type { RaftEntry, Index, Term } from '../raft/types.js';
 import { castVote, certificateFault, mayVoteFor, type Ballot } from '../strong/certificate.js';
@@ -17,6 +16,12 @@ import { rootOf } from '../strong/merkle.js';
 import { Tally } from '../ledger/tally.js';
 import type { Certificate, GroupId, MemberId, Vote } from '../strong/types.js';
 import type { EvaluatedEntry, Overlay } from './overlay.js';
+
+/** Configurations whose votes are counted at the same time. */
+const TALLIES_MAX = 8;
+
+/** Votes sent per batch. The newest are kept, since their certificates cover the older entries. */
+const BALLOTS_PER_BATCH_MAX = 16;
 
 export class VoteSigner {
   /** Ends of batches that this member hasn't voted for yet. */
@@ -76,7 +81,7 @@ export class VoteSigner {
       if (ballot?.term !== term) continue;
       if (mayVoteFor(ballots.at(-1) ?? this.last, ballot)) ballots.push(ballot);
     }
-    const newest = ballots.slice(-STRONG_BALLOTS_PER_BATCH_MAX);
+    const newest = ballots.slice(-BALLOTS_PER_BATCH_MAX);
     return newest.flatMap((ballot) => this.sign(ballot) ?? []);
   }
 
@@ -131,7 +136,7 @@ export class VoteSigner {
       tally = new Tally(this.group, configuration);
       this.tallies.set(configuration.index, tally);
       for (const index of this.tallies.keys()) {
-        if (this.tallies.size > STRONG_TALLIES_MAX) this.tallies.delete(index);
+        if (this.tallies.size > TALLIES_MAX) this.tallies.delete(index);
       }
     }
     const taken = tally.take(vote, vote === this.last);

@@ -24,7 +24,7 @@ import { record } from '../../core/encoding/codec.js';
 import { concat, equalBytes, idBytes, toHex, utf8 } from '../../core/bytes.js';
 import { assert, WnError } from '../../core/errors.js';
 import { encodeRecord, readRecord } from '../../core/model/frame.js';
-import { RAFT_RECORD_BYTES_MAX, RAFT_TAIL_ENTRIES, RAFT_WAL_BYTES_TARGET } from '../limits.js';
+import { RAFT_RECORD_BYTES_MAX } from '../limits.js';
 import type { Path } from '../../core/ports.js';
 import { isUnfinished } from '../../core/model/tornTail.js';
 import { limitSize } from '../raft/entries.js';
@@ -37,6 +37,12 @@ import type { Ledger } from '../ledger/ledger.js';
 import type { GroupId } from '../strong/types.js';
 import type { MemberOptions } from './options.js';
 import { toRaft } from './translate.js';
+
+/** At this size, the write-ahead log is rewritten without entries that the ledger holds. */
+const WAL_BYTES_TARGET = 16 * 1024 * 1024;
+
+/** Entries kept in memory although the ledger holds them. */
+const TAIL_ENTRIES = 4_096;
 
 const PATH: Path = 'strong/raft';
 const MAGIC = utf8('wnraft-1\n');
@@ -57,7 +63,7 @@ export class WriteAheadLog implements LogStorage {
   private group: GroupId;
   private bytes = 0;
   /** File size at which the file is rewritten. */
-  private bytesMax = RAFT_WAL_BYTES_TARGET;
+  private bytesMax = WAL_BYTES_TARGET;
 
   private constructor(
     private readonly storage: MemberOptions['storage'],
@@ -149,7 +155,11 @@ export class WriteAheadLog implements LogStorage {
     await this.storage.append(PATH, frames);
     this.bytes += frames.byteLength;
     for (const entry of entries) {
-      assert(placed(this.tail, entry, this.base + 1), () => `entry ${entry.index} doesn’t fit the write-ahead log, which has ${this.tail.length} entries after ${this.base}`);
+      assert(
+        placed(this.tail, entry, this.base + 1),
+        () =>
+          `entry ${entry.index} doesn’t fit the write-ahead log, which has ${this.tail.length} entries after ${this.base}`,
+      );
     }
     if (hardState !== null) this.hard = hardState;
   }
@@ -172,8 +182,8 @@ export class WriteAheadLog implements LogStorage {
   /** Drops entries that the ledger holds, except for a tail that followers may still need. */
   async trim(): Promise<void> {
     const held = this.ledger.head().index;
-    const drop = Math.min(held - RAFT_TAIL_ENTRIES - this.base, this.tail.length);
-    if (drop > RAFT_TAIL_ENTRIES) {
+    const drop = Math.min(held - TAIL_ENTRIES - this.base, this.tail.length);
+    if (drop > TAIL_ENTRIES) {
       this.tail = this.tail.slice(drop);
       this.base += drop;
     }
@@ -191,7 +201,7 @@ export class WriteAheadLog implements LogStorage {
     const bytes = concat([MAGIC, ...frames]);
     await this.storage.replace(PATH, bytes);
     this.bytes = bytes.byteLength;
-    this.bytesMax = Math.max(RAFT_WAL_BYTES_TARGET, 2 * bytes.byteLength);
+    this.bytesMax = Math.max(WAL_BYTES_TARGET, 2 * bytes.byteLength);
   }
 
   // LogStorage, as Raft reads it

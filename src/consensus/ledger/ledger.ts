@@ -8,7 +8,7 @@ import { encodeRecord } from '../../core/model/frame.js';
 import { hashHex } from '../../core/model/crypto.js';
 import { assert, WnError } from '../../core/errors.js';
 import { STRONG_TAKEN_BYTES_MAX } from '../../core/limits.js';
-import { STRONG_CHECKPOINT_BYTES, STRONG_CHECKPOINT_ENTRIES } from '../limits.js';
+import { STRONG_CHECKPOINT_ENTRIES } from '../limits.js';
 import { hlcMs } from '../../core/model/hlc.js';
 import type { Storage } from '../../core/ports.js';
 import { LedgerIndex, type LedgerHead, type Settled } from './ledgerIndex.js';
@@ -44,6 +44,9 @@ import type {
   SignedRequest,
   StrongEntry,
 } from '../strong/types.js';
+
+/** A checkpoint is also due once this much of the index is only in memory. */
+const CHECKPOINT_BYTES = 4 * 1024 * 1024;
 
 export interface LedgerOptions {
   readonly storage: Storage;
@@ -237,7 +240,10 @@ export class Ledger {
     }
     const ours = await this.certificateOf(index);
     const configuration = this.configurationAt(ours.configuration);
-    assert(configuration !== null, () => `the ledger lacks configuration ${ours.configuration}, which its own certificate names`);
+    assert(
+      configuration !== null,
+      () => `the ledger lacks configuration ${ours.configuration}, which its own certificate names`,
+    );
     await this.reportFork({
       evidence: 'certificates',
       group,
@@ -365,7 +371,7 @@ export class Ledger {
   private async checkpointIfDue(): Promise<void> {
     const isDue =
       this.current.index - this.checkpointed >= STRONG_CHECKPOINT_ENTRIES ||
-      this.ledgerIndex.unwrittenBytes >= STRONG_CHECKPOINT_BYTES;
+      this.ledgerIndex.unwrittenBytes >= CHECKPOINT_BYTES;
     if (!isDue) return;
     try {
       await this.checkpoint();

@@ -95,7 +95,8 @@ export class LedgerIndex {
       const { index } = saved.state;
       const hashBytes = hashCount(index) * HASH_BYTES;
       const ledgerIndex = files(index * PLACE_BYTES, hashBytes, saved.outcomeBytes);
-      if (await ledgerIndex.fits(saved.state)) return { ledgerIndex, state: saved.state, head: saved.head };
+      if (await ledgerIndex.fits(saved.state))
+        return { ledgerIndex, state: saved.state, head: saved.head };
     }
     const head = { certificate: null, logEnd: 0 };
     return { ledgerIndex: files(0, 0, 0), state: initialState(group), head };
@@ -133,7 +134,10 @@ export class LedgerIndex {
 
   /** Adds an entry; `at` is its record's offset in the log. */
   append({ state, outcome, leaf, hashes, asked }: Evaluation, at: number): void {
-    assert(state.index === this.count + 1, () => `entry ${state.index} doesn’t follow the ${this.count} indexed entries`);
+    assert(
+      state.index === this.count + 1,
+      () => `entry ${state.index} doesn’t follow the ${this.count} indexed entries`,
+    );
     const place = Buffer.alloc(PLACE_BYTES);
     place.writeBigUInt64LE(BigInt(at), 0);
     place.writeBigUInt64LE(BigInt(this.outcomes.size), 8);
@@ -160,7 +164,10 @@ export class LedgerIndex {
    * same state with less in memory: most of it stays encoded.
    */
   async checkpoint(state: StrongState, { certificate, logEnd }: LedgerHead): Promise<StrongState> {
-    assert(state.index === this.count, () => `the checkpoint is of entry ${state.index}, but ${this.count} entries are indexed`);
+    assert(
+      state.index === this.count,
+      () => `the checkpoint is of entry ${state.index}, but ${this.count} entries are indexed`,
+    );
     for (const file of [this.places, this.hashes, this.outcomes]) await file.write();
     const certified = certificate === null ? null : encodeCertificate(certificate);
     const head = encodeRecord(encodeCanonical([logEnd, this.outcomes.size, certified]));
@@ -179,7 +186,10 @@ export class LedgerIndex {
   }
 
   private place(index: number): Buffer {
-    assert(index > 0 && index <= this.count, () => `entry ${index} isn’t among the ${this.count} indexed entries`);
+    assert(
+      index > 0 && index <= this.count,
+      () => `entry ${index} isn’t among the ${this.count} indexed entries`,
+    );
     const bytes = this.places.read((index - 1) * PLACE_BYTES, index * PLACE_BYTES);
     return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   }

@@ -14,12 +14,15 @@ import {
 import { WnError } from '../../core/errors.js';
 import { encodeRecord, readRecord, RECORD_HEAD_BYTES } from '../../core/model/frame.js';
 import { RESYNC_BYTES_MAX } from '../../core/limits.js';
-import { STRONG_ENTRY_BYTES_MAX, STRONG_LEDGER_WINDOW_BYTES } from '../limits.js';
+import { STRONG_ENTRY_BYTES_MAX } from '../limits.js';
 import type { Path, Storage } from '../../core/ports.js';
 import { isUnfinished } from '../../core/model/tornTail.js';
 import { decodeCertificate, encodeCertificate } from '../strong/certificate.js';
 import { asEntryType, typeNumber } from '../strong/entry.js';
 import type { Certificate, StrongEntryType, LedgerRecord } from '../strong/types.js';
+
+/** Read size; a record is shorter. */
+const LEDGER_WINDOW_BYTES = 1024 * 1024;
 
 export const LOG: Path = 'strong/log';
 
@@ -75,7 +78,7 @@ export async function* readRecords(
   from: number,
 ): AsyncGenerator<ReadRecord, void, undefined> {
   for (let start = from; ;) {
-    const window = await storage.read(LOG, start, start + STRONG_LEDGER_WINDOW_BYTES);
+    const window = await storage.read(LOG, start, start + LEDGER_WINDOW_BYTES);
     if (window === null || window.byteLength === 0) return;
     let at = 0;
     for (;;) {

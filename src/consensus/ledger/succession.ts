@@ -53,7 +53,10 @@ export async function recoverGroup(ledger: Ledger, options: RecoveryOptions): Pr
   const data = encodeRecovery(place, recovery, by.key);
   const entry: StrongEntry = { index, term: state.term + 1, type: 'recovery', data };
   const evaluation = evaluate(state, entry);
-  assert(evaluation.outcome.outcome === 'accepted', 'the evaluation rejects the recovery entry that this device has just made');
+  assert(
+    evaluation.outcome.outcome === 'accepted',
+    'the evaluation rejects the recovery entry that this device has just made',
+  );
   const { group, configuration, term, tree } = evaluation.state;
   const ballot = { configuration: index, term, index, root: rootOf(tree) };
   const { member, sig } = castVote(group.id, configuration, recovery.member.id, ballot, signer);

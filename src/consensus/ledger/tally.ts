@@ -5,11 +5,13 @@
  */
 import { equalBytes } from '../../core/bytes.js';
 import { verify } from '../../core/model/crypto.js';
-import { STRONG_VOTES_KEPT_MAX } from '../limits.js';
 import { ballotHash, isSameBallot } from '../strong/certificate.js';
 import { isMajority, voterOf } from '../strong/configuration.js';
 import type { Evidence } from './evidence.js';
 import type { Certificate, Configuration, GroupId, MemberId, Vote } from '../strong/types.js';
+
+/** Votes per voter and configuration that wait for others. */
+const VOTES_KEPT_MAX = 1_024;
 
 export type TallyResult =
   | { readonly taken: 'counted' }
@@ -51,7 +53,7 @@ export class Tally {
       const votes = [same, vote] as const;
       return { taken: 'evidence', evidence: { evidence: 'votes', group, configuration, votes } };
     }
-    this.votes.set(vote.member, [...kept, vote].slice(-STRONG_VOTES_KEPT_MAX));
+    this.votes.set(vote.member, [...kept, vote].slice(-VOTES_KEPT_MAX));
     return this.certify(vote);
   }
 

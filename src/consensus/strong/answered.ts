@@ -103,14 +103,18 @@ export class Answers {
   /** Yields the framed records of a checkpoint. */
   *records(): Generator<Uint8Array> {
     const { stored } = this;
-    for (let place = this.dropped; place < (stored?.count ?? 0); place++) yield stored!.record(place);
+    for (let place = this.dropped; place < (stored?.count ?? 0); place++)
+      yield stored!.record(place);
     for (const item of inOrder(this.queue)) {
       yield encodeRecord(encodeCanonical(ANSWERED.encode(item)));
     }
   }
 
   private decoded(place: number): AnsweredRequest {
-    assert(this.stored !== null, () => `stored answer ${place} was read, but no checkpoint is loaded`);
+    assert(
+      this.stored !== null,
+      () => `stored answer ${place} was read, but no checkpoint is loaded`,
+    );
     return ANSWERED.decode(decodeCanonical(this.stored.payload(place)));
   }
 }

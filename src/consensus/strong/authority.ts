@@ -11,7 +11,6 @@ import { equalBytes } from '../../core/bytes.js';
 import { orNull } from '../../core/errors.js';
 import { nodeId, type CapId, type DeviceId, type NodeId } from '../../core/model/ids.js';
 import { HOME_IDS_MAX } from '../../core/limits.js';
-import { STRONG_CHAINS_CACHED_MAX, STRONG_STEPS_CACHED_MAX } from '../limits.js';
 import { createdId } from './request.js';
 import type {
   Action,
@@ -22,6 +21,12 @@ import type {
   Reason,
   Request,
 } from './types.js';
+
+/** Ids computed from creation steps that are remembered. */
+const STEPS_CACHED_MAX = 16_384;
+
+/** Verified capability chains that are remembered. */
+const CHAINS_CACHED_MAX = 1_024;
 
 /** The worknodes from the root down to each worknode, itself included. */
 export type Homes = ReadonlyMap<NodeId, readonly NodeId[]>;
@@ -67,7 +72,7 @@ function chainLeaf(
   const known = checked.get(id);
   if (known?.group === group && sameCaps(known.caps, caps)) return known.leaf;
   const leaf = checkChain(group, id, caps);
-  if (checked.size >= STRONG_CHAINS_CACHED_MAX) checked.delete(checked.keys().next().value ?? '');
+  if (checked.size >= CHAINS_CACHED_MAX) checked.delete(checked.keys().next().value ?? '');
   checked.set(id, { group, caps, leaf });
   return leaf;
 }
@@ -136,7 +141,7 @@ function stepDown(step: HomeStep, parent: NodeId): NodeId {
     if (equalBytes(known.step.salt, salt)) return known.id;
   }
   const id = nodeId(device, salt, index, parent);
-  if (steps.size >= STRONG_STEPS_CACHED_MAX) steps.clear();
+  if (steps.size >= STEPS_CACHED_MAX) steps.clear();
   steps.set(key, { step, parent, id });
   return id;
 }

@@ -45,8 +45,14 @@ export function castVote(
   ballot: Ballot,
   signer: Signer,
 ): Vote {
-  assert(voterOf(configuration, member)?.device === signer.publicKey, () => `the signing key isn’t that of voter ${member} in configuration ${configuration.index}`);
-  assert(ballot.configuration === configuration.index, () => `the ballot is for configuration ${ballot.configuration}, not ${configuration.index}`);
+  assert(
+    voterOf(configuration, member)?.device === signer.publicKey,
+    () => `the signing key isn’t that of voter ${member} in configuration ${configuration.index}`,
+  );
+  assert(
+    ballot.configuration === configuration.index,
+    () => `the ballot is for configuration ${ballot.configuration}, not ${configuration.index}`,
+  );
   return { ...ballot, member, sig: signer.sign(ballotHash(group, configuration, ballot)) };
 }
 

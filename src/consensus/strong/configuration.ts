@@ -99,7 +99,10 @@ export function changed(
   index: number,
   nextMember: MemberId,
 ): { readonly configuration: Configuration; readonly nextMember: MemberId } | null {
-  assert(!isJoint(configuration), () => `configuration ${configuration.index} is joint, so no other change can start`);
+  assert(
+    !isJoint(configuration),
+    () => `configuration ${configuration.index} is joint, so no other change can start`,
+  );
   const voters = new Map(configuration.voters.map((member) => [member.id, member]));
   const learners = new Map(configuration.learners.map((member) => [member.id, member]));
   const named = changes.map((change) => (change.change === 'add' ? change.member.id : change.id));
@@ -137,7 +140,10 @@ function ascending(members: Iterable<Member>): readonly Member[] {
 
 /** Returns the configuration after entry `index` has ended the joint one. */
 export function left(configuration: Configuration, index: number): Configuration {
-  assert(isJoint(configuration), () => `configuration ${configuration.index} isn’t joint, so there is no change to finish`);
+  assert(
+    isJoint(configuration),
+    () => `configuration ${configuration.index} isn’t joint, so there is no change to finish`,
+  );
   return { ...configuration, index, outgoing: [] };
 }
 

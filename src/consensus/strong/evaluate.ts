@@ -87,7 +87,10 @@ export function initialState(group: GroupIdentity): StrongState {
 
 /** Evaluates the entry after `state`. Never throws, whatever the entry contains. */
 export function evaluate(state: StrongState, entry: StrongEntry): Evaluation {
-  assert(entry.index === state.index + 1, () => `entry ${entry.index} doesn’t follow entry ${state.index}`);
+  assert(
+    entry.index === state.index + 1,
+    () => `entry ${entry.index} doesn’t follow entry ${state.index}`,
+  );
   const { state: judged, outcome, asked = null } = judge(state, entry);
   const hash = entryHash(state.group.id, entry, state.entryHash);
   const leaf = { entry: hash, outcome: outcomeHash(outcome) };

@@ -108,7 +108,10 @@ export class Nodes {
   }
 
   private decoded(place: number): readonly [NodeId, NodeState] {
-    assert(this.stored !== null, () => `stored worknode ${place} was read, but no checkpoint is loaded`);
+    assert(
+      this.stored !== null,
+      () => `stored worknode ${place} was read, but no checkpoint is loaded`,
+    );
     return decodeNode(decodeCanonical(this.stored.payload(place), FRAME_BYTES_MAX));
   }
 

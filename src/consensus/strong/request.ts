@@ -22,7 +22,6 @@ import {
   STRONG_ACTIONS_MAX,
   STRONG_EXPECTS_MAX,
   STRONG_REQUEST_BYTES_MAX,
-  STRONG_SIGNATURES_CACHED_MAX,
   STRONG_SIGNED_TOGETHER_MAX,
 } from '../limits.js';
 import {
@@ -35,6 +34,9 @@ import {
 } from './actions.js';
 import { HASH_BYTES, leafHash, treeOf, wayUp, type PathStep } from './merkle.js';
 import type { TransactionSize, HomeStep, Request, RequestId, SignedRequest } from './types.js';
+
+/** Few, since each keeps small buffers, and with them a page of 8 KiB, in memory. */
+const SIGNATURES_CACHED_MAX = 512;
 
 /** Format versions: a request with one transaction, and with several. */
 const [ONE, SEVERAL] = [1, 2];
@@ -214,7 +216,10 @@ export function createdId(
 
 /** Signs a batch of encoded requests with one signature. */
 export function signRequests(requests: readonly Uint8Array[], signer: Signer): SignedRequest[] {
-  assert(requests.length <= STRONG_SIGNED_TOGETHER_MAX, () => `${requests.length} requests are too many for one signature`);
+  assert(
+    requests.length <= STRONG_SIGNED_TOGETHER_MAX,
+    () => `${requests.length} requests are too many for one signature`,
+  );
   if (requests.length === 0) return [];
   const ids = requests.map(requestIdBytes);
   const tree = treeOf(ids.map(leafHash));
@@ -264,7 +269,7 @@ export function isSignedBy(author: DeviceId, id: Uint8Array, signed: SignedReque
   }
   const root = way[way.length - 1]?.hash ?? id;
   const good = verify(author, hash('wn/requests/1', root), sig);
-  if (checked.size >= STRONG_SIGNATURES_CACHED_MAX) {
+  if (checked.size >= SIGNATURES_CACHED_MAX) {
     checked.delete(checked.keys().next().value ?? 0);
   }
   checked.set(key, { author, sig, good, way, siblings });

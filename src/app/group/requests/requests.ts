@@ -150,7 +150,8 @@ function stepsTo(
   cache: CreationStepCache,
 ): readonly HomeStep[] {
   for (const action of actions) {
-    if (action.action !== 'create' || namePlaceholderId(action.parent, action.name) !== node) continue;
+    if (action.action !== 'create' || namePlaceholderId(action.parent, action.name) !== node)
+      continue;
     return [...creationSteps(replica, ledger, action.parent, cache), nameStep(action.name)];
   }
   return creationSteps(replica, ledger, node, cache);
