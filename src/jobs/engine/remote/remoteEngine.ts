@@ -56,6 +56,7 @@ export class RemoteEngine implements Engine {
     this.count += 1;
     const execution = new RemoteExecution(this, this.count, start);
     signal?.addEventListener('abort', () => execution.interrupt(), { once: true });
+    if (signal?.aborted === true) execution.interrupt();
     const first = await execution.begin();
     return {
       first,
@@ -173,7 +174,13 @@ class RemoteExecution {
   async begin(): Promise<Turn> {
     for (;;) {
       if (this.isClosed) return CLOSED;
-      this.connection = await this.engine.pick();
+      const connection = await this.engine.pick();
+      // A cancellation while the engine was starting had no connection to tell.
+      if (this.isClosed) {
+        this.engine.startIdleTimer();
+        return CLOSED;
+      }
+      this.connection = connection;
       this.connection.load += 1;
       try {
         const start = this.engine.snapshots.withSnapshot({ ...this.start, records: this.records });
