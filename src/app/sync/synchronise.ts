@@ -314,7 +314,8 @@ async function resultOf(
   const { code, message, hint } = error;
   const failure = { code, message, ...(hint !== undefined && { hint }) };
   const sinceMs = isRetryable(error) ? await msSinceLastSync(repository, name) : null;
-  const tolerated = sinceMs !== null && sinceMs <= tolerateMs;
+  // After the clock was set back, the last exchange seems to be in the future.
+  const tolerated = sinceMs !== null && Math.abs(sinceMs) < tolerateMs;
   return { name, ok: false, ...counts, error: failure, ...(tolerated && { toleratedMs: sinceMs }) };
 }
 
