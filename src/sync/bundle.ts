@@ -102,7 +102,8 @@ export async function readBundle(
     if (!(error instanceof WnError) || error.code !== 'damage') throw error;
     await intake.flush();
     const { added, blobs } = intake;
-    throw new WnError('damage', `${error.message}; wn has kept the ${added} commits before that`, {
+    const kept = added === 1 ? '1 commit' : `${added} commits`;
+    throw new WnError('damage', `${error.message}; wn has kept ${kept} before that`, {
       hint: 'copy the file again, then repeat wn unbundle; it adds only commits that are missing',
       details: { added, blobs },
       cause: error,

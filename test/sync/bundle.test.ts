@@ -128,7 +128,7 @@ describe('a bundle', () => {
     const bytes = await bundleOf(a);
     for (let length = MAGIC.byteLength; length < bytes.byteLength; length++) {
       const [, b] = trio();
-      await fails(bytes.subarray(0, length), b, 'damage', /cut short.*\d commits before that/);
+      await fails(bytes.subarray(0, length), b, 'damage', /cut short.*\d commits? before that/);
       assert.ok(b.contents().every((id) => a.contents().includes(id)));
       if (length % 100 !== 0) continue;
       await readBundle(piecesOf(bytes), b);

@@ -64,7 +64,7 @@ export function readAnchorConfig(root: string, clock: Clock): AnchorConfig {
     else if (name === 'address') address = hostAndPort(file, value);
     else if (name === 'refuse') refuse = devices(file, name, value);
     else if (name === 'owners') owners = devices(file, name, value);
-    else throw bad(file, `it has no ${name}`);
+    else throw bad(file, `${name} is not a setting`);
   }
   const { connections, connectionsPerAddress, connectionsUnproven } = numbers;
   const { bytesPerSecond, signaturesPerSecond } = numbers;

@@ -274,7 +274,7 @@ function moveOps(
   const placementOf = (id: NodeId): ReturnType<typeof view.record>['placed'] =>
     view.record(id).placed;
   if (makesCycle(node, target.parent, placementOf)) {
-    throw new WnError('invalid', `${path} would come to lie in itself`, {
+    throw new WnError('invalid', `${path} would be inside itself`, {
       hint: `nothing was changed; move ${baseName(view.pathOf(target.parent) ?? 'that folder')} out of it first: wn mv`,
     });
   }

@@ -42,7 +42,7 @@ export class Schema {
     if (found !== undefined) return found;
     const known = this.types.map((type) => type.name).join(', ');
     throw new WnError('not_found', `wn.yaml declares no type ${name}; nothing was changed`, {
-      hint: known === '' ? 'declare it in wn.yaml' : `It declares: ${known}.`,
+      hint: known === '' ? 'declare it in wn.yaml' : `declare it there, or use one of: ${known}`,
     });
   }
 

@@ -89,11 +89,11 @@ function targetOf(replica: Replica, wished: CommitRef | null, kind: 'change' | '
   const what = kind === 'change' ? 'undo' : 'redo';
   throw new WnError(
     'not_found',
-    `nothing to ${what}: this device has no change here that could be`,
+    `nothing to ${what}: this device has no ${kind === 'change' ? 'change' : 'undo'} to take back`,
     {
       hint:
         kind === 'change'
-          ? 'name a commit to take back that one: wn undo COMMIT; see wn log'
+          ? 'to take back another commit, name it: wn undo COMMIT; see wn log'
           : 'a redo takes back the newest undo; see wn log',
     },
   );
