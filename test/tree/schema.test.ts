@@ -86,7 +86,8 @@ describe('tree/schema: what it says of a path', () => {
     assert.throws(
       () => schema.typeNamed('bug'),
       (error: WnError) =>
-        error.code === 'not_found' && error.hint === 'declare it there, or use one of: task, data, other',
+        error.code === 'not_found' &&
+        error.hint === 'declare it there, or use one of: task, data, other',
     );
   });
 

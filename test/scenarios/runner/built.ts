@@ -4,12 +4,14 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { Machine } from '../../commands/machine.js';
 import { removeFolder, tempFolder } from '../../conform/tempdir.js';
-import { runScenario, type Invocation, type Printed, type ScenarioHost } from './run.js';
+import { runScenario } from './run.js';
+import type { Invocation, Printed, ScenarioHost } from './shell.js';
 
 const PROGRAM = join(import.meta.dirname, '../../../bin/wn.js');
 
 class BuiltHost implements ScenarioHost {
   readonly root = tempFolder();
+  readonly knowsErrorCodes = false;
   readonly #machines = new Map<string, Machine>();
 
   folderOf(name: string): string {
@@ -19,20 +21,20 @@ class BuiltHost implements ScenarioHost {
     return machine.folder;
   }
 
-  async wn({ machine, cwd, env, argv }: Invocation): Promise<Printed> {
+  async wn({ machine, cwd, env, argv, redirectsStdout }: Invocation): Promise<Printed> {
     const home = this.#machines.get(machine)?.home;
     // One file for both streams keeps their order.
     const file = join(this.root, 'output');
     const fd = fs.openSync(file, 'w');
-    const { status } = spawnSync(process.execPath, [PROGRAM, ...argv], {
+    const { status, stdout } = spawnSync(process.execPath, [PROGRAM, ...argv], {
       cwd,
       env: { PATH: process.env['PATH'], WN_HOME: home, HOME: home, CI: 'true', ...env },
-      stdio: ['ignore', fd, fd],
+      stdio: ['ignore', redirectsStdout ? 'pipe' : fd, fd],
     });
     fs.closeSync(fd);
     const output = fs.readFileSync(file, 'utf8');
     fs.rmSync(file);
-    return { output, exit: status ?? -1 };
+    return { output, redirected: String(stdout ?? ''), exit: status ?? -1 };
   }
 
   control(directive: string): never {

@@ -1,25 +1,36 @@
 /**
  * The notation of scenarios. A line such as `ann$ wn sync` is typed on the machine `ann`. The lines
- * below it are what it prints, with `[exit N]` if it fails. Lines that begin with `# ` between blank
- * lines, or at the top, are comments. `UPDATE=1` rewrites the printed lines.
+ * below it are what it prints, with `[exit 14 conflict]` if it fails. Lines that begin with `# ` after
+ * a blank line, or at the top, are comments. `UPDATE=1` rewrites the printed lines.
  *
- *     ann$ [VAR=value] wn …    also cat, cd, cp, echo … > FILE, ls, mkdir, mv, rm
- *     @write ann FILE          writes the lines below into the file
- *     @use NAME                runs `setups/NAME.txt`, whose commands must succeed, and prints nothing
- *     @follow-hint [N] [A=b…]  runs the Nth command that the last hint names, with `b` for the word
- *                              `A`. The command must succeed, even with `UPDATE=1`.
+ *     ann$ [VAR=value] wn …   may end with `> FILE` or `| LINE`
+ *     ann$ mv a b                `sh` runs every other line, which must succeed
+ *     @write ann FILE            writes the lines below into the file
+ *     @use NAME                  runs `setups/NAME.txt`, whose commands must succeed; prints nothing
+ *     @follow-hint [ben$] wn …   runs a command that the last command, or the last one that failed,
+ *                                has named. A word in capitals in the hint stands for any word.
+ *     @retry [WORD…]             runs the last command that failed again, with more words at its end
+ *
+ * The command of `@follow-hint` and `@retry` must succeed, even with `UPDATE=1`.
  *
  * These need the simulated world:
  *
- *     ann$ wn … &              starts a command, and shows what it prints at once
- *     @advance 11s             lets time pass, and shows what started commands print meanwhile
- *     @cut ann ben, @heal      drops packets between two machines, or to `storage`; ends all cuts
- *     @clock ann -2h           sets a machine's wall clock wrong
+ *     ann$ wn … &                starts a command, and shows what it prints at once
+ *     @advance 11s               lets time pass, and shows what started commands print meanwhile
+ *     @cut ann ben, @heal        drops packets between two machines, or to `storage`; ends all cuts
+ *     @clock ann -2h             sets a machine's wall clock wrong
  *     @stop ann, @kill ann, @suspend ann, @resume ann, @wait ann
- *                              act on the last command that the machine started with `&`
+ *                                act on the last command that the machine started with `&`
+ *     @log ann TEXT              shows the last line with that text in the log of that command
  *
- * Tokens, keys and ids appear as `[TOKEN1]`, `[KEY1]` and `[ID1]`, and later lines can use those.
+ * Tokens, keys, ids and the like appear as `[TOKEN1]`, `[KEY1]` and `[ID1]`. Later lines can use those.
  */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+export const SCENARIOS = join(import.meta.dirname, '..');
+
+export const readScript = (path: string): string => readFileSync(join(SCENARIOS, path), 'utf8');
 
 export interface ScriptStep {
   /** Comments and blank lines before the step. */
@@ -45,11 +56,14 @@ const NUMBERED: readonly (readonly [name: string, pattern: RegExp])[] = [
   ['SECRET', /\bwn[a-z]*\d*[:_.-]?[\w-]{80,}/g],
   ['KEY', /\bz6Mk\w{44}\b/g],
   ['TOKEN', /(?<=\btoken"?[ :]+)\d{6,}/g],
-  ['ID', /\b(?![0-9]{11,}\b)(?:[0-9a-hjkmnp-tv-z]{10}|[0-9a-hjkmnp-tv-z]{20,})\b/g],
+  ['CURSOR', /(?<=--after |"next":")[\w-]{20,}/g],
+  ['STAMP', /\b\d{13}\.\d+/g],
+  ['ID', /\b(?!\d+\b)(?:[0-9a-hjkmnp-tv-z]{10}|[0-9a-hjkmnp-tv-z]{20,})\b/g],
 ];
 
 /** English words of ten letters that have only the letters of ids. */
-const WORDS = /^(afterwards|agreements|attachment|parameters|references|remembered|statements)$/;
+const WORDS =
+  /^(afterwards|agreements|attachment|characters|parameters|references|remembered|statements)$/;
 
 /** Replaces what differs between runs by placeholders, and back. */
 export class Placeholders {
@@ -62,6 +76,10 @@ export class Placeholders {
       .replaceAll(this.root, '[ROOT]')
       .replace(/\b\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d(\.\d+)?)?Z/g, '[TIME]')
       .replace(/\b\d+(\.\d+)? (ms|kB|MB|KiB|MiB)\b/g, '[N] $2')
+      .replace(/(?<=^ended: (?:ticket )?)\w{8}(?=,)/gm, '[NAME]')
+      .replace(/(?<=^jobs\/\w+-)\w{8}(?=\.md)/gm, '[RANDOM]')
+      .replace(/(?<=\bentry )\d+|(?<=, term )\d+/g, '[N]')
+      .replace(/(\w)\1{39,}/g, '$1$1$1[…]')
       .replace(/ +$/gm, '');
     for (const [kind, pattern] of NUMBERED) {
       text = text.replace(pattern, (value) =>

@@ -1,13 +1,8 @@
 /** Runs scenarios in the simulated world. */
 import { inWorld } from '../../world/load.js';
 import type { SimCommand, SimWorld } from '../../world/world.js';
-import {
-  runScenario,
-  scenariosIn,
-  type Invocation,
-  type Printed,
-  type ScenarioHost,
-} from './run.js';
+import { runScenario, scenariosIn } from './run.js';
+import { exitLine, type Invocation, type Printed, type ScenarioHost } from './shell.js';
 
 /** A command that was started with `&` gets this long to print its first lines. */
 const START_MS = 200;
@@ -18,6 +13,7 @@ function millisecondsOf(duration = ''): number {
 }
 
 class SimulatedHost implements ScenarioHost {
+  readonly knowsErrorCodes = true;
   /** The commands that were started with `&` and haven't been shown to end, with what was shown. */
   readonly #background = new Map<SimCommand, number>();
 
@@ -31,18 +27,29 @@ class SimulatedHost implements ScenarioHost {
     return this.world.machine(machine).folder;
   }
 
-  async wn({ machine, cwd, env, argv }: Invocation): Promise<Printed> {
-    const isBackground = argv.at(-1) === '&';
-    const words = isBackground ? argv.slice(0, -1) : argv;
-    const command = this.world.machine(machine).startWith({ cwd, env }, words);
-    if (!isBackground) return { exit: (await command.wait()).exit, output: command.output };
-    this.#background.set(command, 0);
-    await this.world.advance(START_MS);
-    return { exit: 0, output: this.#newOutput(command) };
+  async wn({
+    machine,
+    cwd,
+    env,
+    argv,
+    redirectsStdout,
+    isBackground,
+  }: Invocation): Promise<Printed> {
+    const command = this.world.machine(machine).startWith({ cwd, env }, argv);
+    if (isBackground) {
+      this.#background.set(command, 0);
+      await this.world.advance(START_MS);
+      if (command.isRunning) return { exit: 0, output: this.#newOutput(command) };
+      this.#background.delete(command);
+    }
+    const { exit, failure } = await command.wait();
+    const output = redirectsStdout ? command.stderr : command.output;
+    return { exit, code: failure?.code, output, redirected: command.stdout };
   }
 
   async control(directive: string, [first = '', second = '']: readonly string[]): Promise<string> {
     const { world } = this;
+    if (directive === 'log') return this.#logLine(first, second);
     if (directive === 'advance') await world.advance(millisecondsOf(first));
     else if (directive === 'cut') world.network.cut(first, second);
     else if (directive === 'heal') world.network.heal();
@@ -64,12 +71,18 @@ class SimulatedHost implements ScenarioHost {
     return command;
   }
 
+  #logLine(machine: string, text: string): string {
+    const lines = this.#startedOn(machine).stderr.split('\n');
+    return lines.findLast((line) => line.includes(text))?.replace(/"time":"[^"]*",/, '') ?? '';
+  }
+
   /** Leaves out a server's log, whose lines depend on each detail of timing. */
   #newOutput(command: SimCommand): string {
     const output = command.output.slice(this.#background.get(command));
     this.#background.set(command, command.output.length);
     if (!command.isRunning) this.#background.delete(command);
-    const end = command.answer === null ? '' : `[exit ${command.answer.exit}]\n`;
+    const { answer } = command;
+    const end = answer === null ? '' : exitLine({ exit: answer.exit, code: answer.failure?.code });
     return output.replace(/^\{"time":.*\n/gm, '') + end;
   }
 }
