@@ -1,67 +1,129 @@
+/** Whatever a page cites exists: links, headings, files, npm scripts and names in the code. */
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 
 const ROOT = join(import.meta.dirname, '..');
-/** A file or folder of the source, as pages name it. */
-const SOURCE = /`((?:src|test|scripts|bench|bin|deploy)\/[\w./@-]+)`/g;
-const LINK = /\]\((?!\w+:)([^)#\s]*)(?:#([^)\s]+))?\)/g;
+
+/** A Markdown link or an HTML image without a scheme: its path and its anchor. */
+const LINK = /(?:\]\(|\bsrc(?:set)?=")(?!\w+:)([^)"#\s]*)(?:#([^)\s]+))?[)"]/g;
+/** A path in the repository: in backticks, or at the start of a line of a listing. */
+const PATH = /(?<=`|^)(?:src|test|scripts|bench|bin|deploy|examples|docs|\.ci)\/[\w./@-]*/gm;
+const FILE_NAME = /(?<=`)[\w.]+\.tsx?(?=`)/g;
+const NPM_SCRIPT = /(?<=npm run )[\w:]+\b(?![:…])/g;
+/** `someName`, `SomeName`, `SOME_NAME` or `Some.name`, in backticks. Plain words don't count. */
+const CODE_NAME = /(?<=`)(?=[\w.]*[A-Z])[A-Za-z]\w*(?:\.\w+)?(?=(?:\(\))?`)/g;
+const PAGE_PATH = /\bdocs\/(?:guide|reference|design|img)\/[\w-]+\.\w+/g;
+
+/** Names that pages take from other programs, or from users' files. */
+const FOREIGN_NAMES: ReadonlySet<string> = new Set(['Makefile', 'Origin', 'updatedAt']);
+
+function read(path: string): string {
+  return readFileSync(join(ROOT, path), 'utf8');
+}
+
+function exists(path: string): boolean {
+  return existsSync(join(ROOT, path));
+}
+
+function filesBelow(folder: string): string[] {
+  return readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' }).map((name) =>
+    join(folder, name),
+  );
+}
+
+function matches(text: string, pattern: RegExp): string[] {
+  return text.match(pattern) ?? [];
+}
 
 /** The anchors that GitHub gives a page's headings. */
-function anchorsOf(path: string): readonly string[] {
-  const headings = readFileSync(path, 'utf8').match(/^#+ .*$/gm) ?? [];
-  return headings.map((heading) =>
+function headingAnchors(page: string): string[] {
+  return matches(read(page), /(?<=^#+ ).*$/gm).map((heading) =>
     heading
-      .replace(/^#+ /, '')
       .toLowerCase()
       .replace(/[^\p{L}\p{N}\s_-]/gu, '')
       .replace(/\s/g, '-'),
   );
 }
 
+/** A name that is left only in a comment is as stale there as on the page. */
+function withoutComments(source: string): string {
+  return source.replace(/^\s*(?:\/\*|\*|\/\/).*$/gm, '');
+}
+
 describe('pages', () => {
-  const pages = ['.', 'bench', 'docs/guide', 'docs/reference', 'docs/design'].flatMap((folder) =>
-    readdirSync(join(ROOT, folder))
-      .filter((name) => name.endsWith('.md'))
-      .map((name) => join(folder, name)),
+  const pages = [...readdirSync(ROOT), ...filesBelow('docs'), ...filesBelow('bench')].filter(
+    (path) => path.endsWith('.md'),
   );
+  let sources: ReadonlyMap<string, string>;
 
-  for (const page of pages) {
-    it(`${page} links to pages and headings that exist`, () => {
-      const text = readFileSync(join(ROOT, page), 'utf8');
-      const dead = [...text.matchAll(LINK)].filter(([, path = '', anchor]) => {
-        const target = path === '' ? join(ROOT, page) : join(ROOT, dirname(page), path);
-        return !existsSync(target) || (anchor !== undefined && !anchorsOf(target).includes(anchor));
-      });
-      assert.deepEqual(
-        dead.map(([link]) => link),
-        [],
-      );
-    });
+  before(() => {
+    const paths = ['src', 'test', 'scripts', 'bench', 'bin', 'deploy']
+      .flatMap(filesBelow)
+      .filter((path) => /\.(?:tsx?|[mc]?js|service|yaml)$/.test(path));
+    sources = new Map(paths.map((path) => [path, read(path)]));
+  });
 
-    it(`${page} names source files that exist`, () => {
-      const named = [...readFileSync(join(ROOT, page), 'utf8').matchAll(SOURCE)];
-      const paths = named.map(([, path = '']) => path);
-      assert.deepEqual(
-        paths.filter((path) => !existsSync(join(ROOT, path))),
-        [],
-      );
-    });
-  }
-
-  it('docs/design/architecture.md names functions and classes that exist', () => {
-    const sources = readdirSync(join(ROOT, 'src'), { recursive: true, encoding: 'utf8' })
-      .filter((path) => path.endsWith('.ts'))
-      .map((path) => readFileSync(join(ROOT, 'src', path), 'utf8'))
-      .join('\n');
-    const defined = new Set(sources.match(/(?<=\b(?:function\*?|class|interface) )\w+/g));
-    const page = readFileSync(join(ROOT, 'docs/design/architecture.md'), 'utf8');
-    const named = [...page.matchAll(/`(\w*[a-z][A-Z]\w*)(?:\.\w+)?`/g)].map(
-      ([, name = '']) => name,
-    );
+  /** Fails with each match of `pattern` that `isKnown` rejects, and with its page. */
+  function assertKnown(pattern: RegExp, isKnown: (cited: string) => boolean): void {
+    const cited = pages.flatMap((page) => matches(read(page), pattern).map((it) => [page, it]));
+    assert.ok(cited.length > 0, `no page matches ${pattern}`);
+    const unknown = cited.filter(([, it = '']) => !isKnown(it));
     assert.deepEqual(
-      named.filter((name) => !defined.has(name)),
+      unknown.map((pair) => pair.join(': ')),
       [],
     );
+  }
+
+  it('link to files and headings that exist', () => {
+    const dead = pages.flatMap((page) =>
+      [...read(page).matchAll(LINK)]
+        .filter(([, path = '', anchor]) => {
+          const target = path === '' ? page : join(dirname(page), path);
+          if (!exists(target)) return true;
+          return anchor !== undefined && !headingAnchors(target).includes(anchor);
+        })
+        .map(([link]) => `${page}: ${link}`),
+    );
+    assert.deepEqual(dead, []);
+  });
+
+  it('are all linked from the README', () => {
+    const readme = read('README.md');
+    const unlinked = pages.filter((page) => page !== 'README.md' && !readme.includes(`(${page}`));
+    assert.deepEqual(unlinked, []);
+  });
+
+  it('cite paths that exist', () => {
+    assertKnown(PATH, exists);
+  });
+
+  it('cite names of source files that exist', () => {
+    const names = new Set([...sources.keys()].map((path) => basename(path)));
+    assertKnown(FILE_NAME, (name) => names.has(name));
+  });
+
+  it('cite npm scripts that exist', () => {
+    const { scripts } = JSON.parse(read('package.json')) as { scripts: object };
+    assertKnown(NPM_SCRIPT, (name) => name in scripts);
+  });
+
+  it('cite names that the code has', () => {
+    const words = new Set(
+      [...sources.values()].flatMap((text) => matches(withoutComments(text), /\w+/g)),
+    );
+    assertKnown(
+      CODE_NAME,
+      (name) => FOREIGN_NAMES.has(name) || name.split('.').every((part) => words.has(part)),
+    );
+  });
+
+  it('exist where the code cites them', () => {
+    const missing = [...sources].flatMap(([path, text]) =>
+      matches(text, PAGE_PATH)
+        .filter((page) => !exists(page))
+        .map((page) => `${path}: ${page}`),
+    );
+    assert.deepEqual(missing, []);
   });
 });
