@@ -62,8 +62,8 @@ function memoryMb(): number {
   return Math.round(Number(/VmRSS:\s+(\d+)/.exec(status)?.[1]) / 1_000);
 }
 
-function row(measure: string, ours: string, goal = '-'): Row {
-  return { measure, ours, peer: '-', ratio: '-', goal };
+function row(measure: string, ours: string): Row {
+  return { measure, ours, peer: '-', ratio: '-' };
 }
 
 const records = await live();

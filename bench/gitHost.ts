@@ -118,7 +118,7 @@ function measure(devices: Devices): Row[] {
   const compare = (what: string, ours: () => number, theirs: () => number): Row => {
     const { a, b, ratio } = paired(RUNS, ours, theirs);
     const peer = `\`git fetch && git push\` ${b.toFixed(0)} ms`;
-    return row(what, `${a.toFixed(0)} ms`, peer, ratio, '1.5');
+    return row(what, `${a.toFixed(0)} ms`, peer, ratio);
   };
   return [
     compare('`wn sync` that gets a commit and sends one', syncBothWays, gitBothWays),

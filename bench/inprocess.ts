@@ -97,7 +97,6 @@ export async function durableRow(folder: string): Promise<Row[]> {
       `${a.toFixed(2)} ms`,
       `fdatasync ${b.toFixed(2)} ms`,
       a / b,
-      'at most 2 ×, or under 1 ms;',
     ),
   ];
 }
@@ -135,7 +134,6 @@ export async function textRows(folder: string, root: string): Promise<Row[]> {
           `${mine.toFixed(0)} ms`,
           `${peer} in memory ${ms.toFixed(0)} ms`,
           mine / ms,
-          'under 1',
         ),
       );
   }
@@ -145,7 +143,6 @@ export async function textRows(folder: string, root: string): Promise<Row[]> {
       ours: `${mine.toFixed(0)} ms`,
       peer: '',
       ratio: '',
-      goal: '',
     });
   return rows;
 }
@@ -230,22 +227,19 @@ export async function flatRows(
       `${last.status.toFixed(0)} ms`,
       `${first.status.toFixed(0)} ms`,
       last.status / first.status,
-      '1.2',
     ),
     row(
       '`commit`, CPU: 1,000,000 ops against 10,000',
       `${last.commit.toFixed(0)} ms`,
       `${first.commit.toFixed(0)} ms`,
       last.commit / first.commit,
-      '1.2',
     ),
-    row(
-      'memory of a command on 100,000 ops',
-      `${middle.rss.toFixed(0)} MiB`,
-      'bound 100 MB',
-      (middle.rss * 1.048576) / 100,
-      '1',
-    ),
+    {
+      measure: 'memory of a command on 100,000 ops',
+      ours: `${middle.rss.toFixed(0)} MiB`,
+      peer: '',
+      ratio: '',
+    },
   ];
 }
 

@@ -59,22 +59,10 @@ const rate = ([jobs = 0]: readonly number[]): string =>
 const times = ([, p50 = 0, p99 = 0]: readonly number[]): string =>
   `${p50.toFixed(1)} and ${p99.toFixed(1)} ms`;
 const rows: readonly Row[] = [
-  row(
-    `jobs, ${JOBS} submitted at once`,
-    rate(ours),
-    `BullMQ ${rate(bullMq)}`,
-    ours[0] / bullMq[0],
-    'at least 3',
-  ),
-  row('the same', rate(ours), `Restate ${rate(restate)}`, ours[0] / restate[0], 'at least 1'),
-  row(
-    'one job, p50 and p99',
-    times(ours),
-    `BullMQ ${times(bullMq)}`,
-    ours[1] / bullMq[1],
-    'below 1',
-  ),
-  row('the same', times(ours), `Restate ${times(restate)}`, ours[1] / restate[1], 'below 1'),
+  row(`jobs, ${JOBS} submitted at once`, rate(ours), `BullMQ ${rate(bullMq)}`, ours[0] / bullMq[0]),
+  row('the same', rate(ours), `Restate ${rate(restate)}`, ours[0] / restate[0]),
+  row('one job, p50 and p99', times(ours), `BullMQ ${times(bullMq)}`, ours[1] / bullMq[1]),
+  row('the same', times(ours), `Restate ${times(restate)}`, ours[1] / restate[1]),
 ];
 console.table(rows);
 writeSection('bench:jobs', 'Jobs of three steps, each durable before the next begins.', rows);

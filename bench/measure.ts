@@ -3,6 +3,10 @@
  */
 import { spawnSync } from 'node:child_process';
 
+// Node.js would read these certificates at each start, which doubles the time of a bare `node`. Every
+// benchmark imports this file, so no process that it starts inherits the variable.
+delete process.env['NODE_EXTRA_CA_CERTS'];
+
 export interface Sample {
   readonly wallMs: number;
   readonly cpuMs: number;
@@ -22,15 +26,13 @@ export function run(
   command: readonly string[],
   options: { cwd: string; input?: string; env?: Record<string, string> },
 ): Sample {
-  // Node would read these certificates at each start, which takes longer than the rest of it.
-  const { NODE_EXTRA_CA_CERTS: _certificates, ...environment } = process.env;
   const started = performance.now();
   const timed = ['/usr/bin/time', '-f', '%U %S %M', ...command];
   const [program = '', ...args] = timed;
   const { status, stderr } = spawnSync(program, args, {
     cwd: options.cwd,
     encoding: 'utf8',
-    env: { ...environment, ...options.env },
+    env: { ...process.env, ...options.env },
     ...(options.input === undefined ? {} : { input: options.input }),
     maxBuffer: 1 << 30,
   });
@@ -61,19 +63,16 @@ export interface Row {
   readonly ours: string;
   readonly peer: string;
   readonly ratio: string;
-  readonly goal: string;
 }
 
 export function table(rows: readonly Row[]): string {
-  const head = '| measure | ours | peer | ratio | goal |\n|---|---|---|---|---|\n';
+  const head = '| measure | ours | peer | ratio |\n|---|---|---|---|\n';
   return (
     head +
-    rows
-      .map((row) => `| ${row.measure} | ${row.ours} | ${row.peer} | ${row.ratio} | ${row.goal} |\n`)
-      .join('')
+    rows.map((row) => `| ${row.measure} | ${row.ours} | ${row.peer} | ${row.ratio} |\n`).join('')
   );
 }
 
-export function row(measure: string, ours: string, peer: string, ratio: number, goal: string): Row {
-  return { measure, ours, peer, ratio: `${ratio.toFixed(2)} ×`, goal: `${goal} ×` };
+export function row(measure: string, ours: string, peer: string, ratio: number): Row {
+  return { measure, ours, peer, ratio: `${ratio.toFixed(2)} ×` };
 }

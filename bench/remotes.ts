@@ -17,7 +17,7 @@ const BIN = join(import.meta.dirname, '../bin/wn.js');
 
 export class Remotes {
   private readonly anchors: AnchorProcess[] = [];
-  private readonly env: Readonly<Record<string, string>>;
+  private readonly env: Record<string, string>;
 
   private constructor(
     readonly top: string,
@@ -51,6 +51,12 @@ export class Remotes {
     for (const anchor of this.anchors) await anchor.stop('SIGTERM');
     await this.sshd.stop();
     rmSync(this.top, { recursive: true, force: true });
+  }
+
+  /** Makes Git's `ssh` keep its login open between commands, as wn does by default. */
+  keepGitLogins(keep: boolean): void {
+    const sharing = ` -o ControlMaster=auto -o ControlPersist=30 -o ControlPath=${this.path('git-login')}`;
+    this.env['GIT_SSH_COMMAND'] = this.sshd.command() + (keep ? sharing : '');
   }
 
   path(name: string): string {

@@ -34,25 +34,13 @@ function git(cwd: string, ...args: readonly string[]): string {
   return execFileSync('git', [...who, ...args], { cwd, encoding: 'utf8', maxBuffer: 1 << 30 });
 }
 
-/**
- * Measures once without NODE_EXTRA_CA_CERTS, as on a user's machine, and once with it if it is set
- * here. Reading the certificates takes Node longer than the rest of its start.
- */
 function startRows(): Row[] {
   const folder = repository('start');
   writeFileSync(join(folder, 'a.md'), '# A\n');
   run(wn(folder, 'commit', '-m', 'a'), { cwd: folder, env });
-  const certificates = process.env['NODE_EXTRA_CA_CERTS'];
-  const rows = [startRow(folder, 'start-up: `wn status`, CPU', {})];
-  if (certificates === undefined) return rows;
-  const more = { NODE_EXTRA_CA_CERTS: certificates };
-  return [...rows, startRow(folder, 'the same, with `NODE_EXTRA_CA_CERTS`', more)];
-}
-
-function startRow(folder: string, measure: string, more: Readonly<Record<string, string>>): Row {
   // Ten runs at a time, because CPU time is reported in hundredths of a second.
   const ten = 'for i in 0 1 2 3 4 5 6 7 8 9; do "$@" || exit; done';
-  const options = { cwd: folder, env: { ...env, ...more } };
+  const options = { cwd: folder, env };
   const cpuMs = (...command: readonly string[]): number =>
     run(['sh', '-c', ten, 'ten', ...command], options).cpuMs / 10;
   const { a, b, ratio } = paired(
@@ -60,7 +48,9 @@ function startRow(folder: string, measure: string, more: Readonly<Record<string,
     () => cpuMs(...wn(folder, 'status')),
     () => cpuMs(process.execPath, '-e', '0'),
   );
-  return row(measure, `${a.toFixed(0)} ms`, `bare node ${b.toFixed(0)} ms`, ratio, '1.6');
+  return [
+    row('start-up: `wn status`, CPU', `${a.toFixed(0)} ms`, `bare node ${b.toFixed(0)} ms`, ratio),
+  ];
 }
 
 const GIT_AS_DURABLE = ['-c', 'core.fsync=all', '-c', 'core.fsyncMethod=fsync'];
@@ -83,15 +73,15 @@ function batchRows(): Row[] {
   const input = (): string => Array.from({ length: lines }, () => `set a.md n=${n++}\n`).join('');
   const batch = (): number =>
     (lines * 1000) / run(wn(folder, 'batch'), { cwd: folder, env, input: input() }).wallMs;
-  const peers: readonly (readonly [peer: string, goal: string, perSecond: () => number])[] = [
-    ['loop of `git commit`', 'at least 100', () => gitLoop(gitFolder, [], n++)],
-    ['loop of `git commit`, synced', 'at least 100', () => gitLoop(gitFolder, GIT_AS_DURABLE, n++)],
-    ['`git fast-import`', 'at least 1', () => gitImport(lines)],
+  const peers: readonly (readonly [peer: string, perSecond: () => number])[] = [
+    ['loop of `git commit`', () => gitLoop(gitFolder, [], n++)],
+    ['loop of `git commit`, synced', () => gitLoop(gitFolder, GIT_AS_DURABLE, n++)],
+    ['`git fast-import`', () => gitImport(lines)],
   ];
-  return peers.map(([peer, goal, perSecond]) => {
+  return peers.map(([peer, perSecond]) => {
     const { a, b, ratio } = paired(RUNS, batch, perSecond);
     const measure = '`wn batch`, durable commits a second';
-    return row(measure, a.toFixed(0), `${peer} ${b.toFixed(0)}`, ratio, goal);
+    return row(measure, a.toFixed(0), `${peer} ${b.toFixed(0)}`, ratio);
   });
 }
 
@@ -150,7 +140,6 @@ function sizeRow(): Row {
     kb(ours),
     `packed Git ${kb(theirs)}`,
     ours / theirs,
-    '1.5',
   );
 }
 
@@ -183,7 +172,6 @@ function statusRow(): Row {
     `${a.toFixed(0)} ms`,
     `git status ${b.toFixed(0)} ms`,
     ratio,
-    '4',
   );
 }
 
@@ -209,7 +197,7 @@ try {
     if (chosen.length > 0 && !chosen.includes(name)) continue;
     for (const each of await measure()) {
       rows.push(each);
-      console.log(`${each.measure}: ${each.ours}; ${each.peer}; ${each.ratio} (goal ${each.goal})`);
+      console.log(`${each.measure}: ${each.ours}; ${each.peer}; ${each.ratio}`);
     }
   }
 } finally {

@@ -110,7 +110,7 @@ async function bucketRows(folder: string): Promise<readonly Row[]> {
     const measure = 'a bucket: requests of a first clone of 100,000 commits';
     return [
       ...rowsOf('a bucket', ours, '`rclone bisync`', theirs),
-      { measure, ours: requests, peer: '', ratio: '', goal: 'under 100' },
+      { measure, ours: requests, peer: '', ratio: '' },
     ];
   } finally {
     await proxy.close();
@@ -142,8 +142,8 @@ function rowsOf(place: string, cost: Cost, peer: string, theirs: Cost): readonly
   const kilobytes = (bytes: number): string => `${Math.round(bytes / 1000)} kB`;
   const compare = (what: string, of: (cost: Cost) => number, show = kilobytes): Row => {
     const [a, b] = [of(cost), of(theirs)];
-    const compared = row(`${place}: ${what}`, show(a), `${peer} ${show(b)}`, a / b, '');
-    return { ...compared, goal: '', ...(show === kilobytes && b < 1_000 && { ratio: '' }) };
+    const compared = row(`${place}: ${what}`, show(a), `${peer} ${show(b)}`, a / b);
+    return { ...compared, ...(show === kilobytes && b < 1_000 && { ratio: '' }) };
   };
   return [
     compare('requests', ({ requests }) => requests, String),

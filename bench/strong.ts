@@ -65,7 +65,6 @@ async function oneClient(ours: Swapping, peer: Swapping): Promise<Row> {
     text(mine),
     `etcd ${text(theirs)}`,
     mine / theirs,
-    'at most 1.2',
   );
 }
 
@@ -85,7 +84,6 @@ async function manyInFlight(ours: Swapping, peer: Swapping): Promise<readonly Ro
       text(median(rates)),
       `etcd ${text(median(theirs))}`,
       median(rates) / median(theirs),
-      'at least 5',
     ),
   );
 }
@@ -98,13 +96,7 @@ async function failOvers(ours: Swapping, peer: Swapping): Promise<Row> {
   }
   const [mine, theirs] = [Math.max(...a), Math.max(...b)];
   const text = (ms: number): string => `${ms.toFixed(0)} ms`;
-  return row(
-    `fail-over, longest of ${ROUNDS}`,
-    text(mine),
-    `etcd ${text(theirs)}`,
-    mine / theirs,
-    'at most 1.0',
-  );
+  return row(`fail-over, longest of ${ROUNDS}`, text(mine), `etcd ${text(theirs)}`, mine / theirs);
 }
 
 const folder = mkdtempSync(join(tmpdir(), 'wn-bench-strong-'));
@@ -117,7 +109,7 @@ try {
     const rows: Row[] = [];
     for (const measure of [oneClient, manyInFlight, oneClientLater, failOvers]) {
       for (const made of [await measure(ours, peer)].flat()) {
-        console.log(`${made.measure}: ${made.ours}, ${made.peer}, ${made.ratio} (${made.goal})`);
+        console.log(`${made.measure}: ${made.ours}, ${made.peer}, ${made.ratio}`);
         rows.push(made);
       }
     }

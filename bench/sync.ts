@@ -7,7 +7,7 @@ import { randomFillSync } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { whyNoSshd } from '../test/system/support/sshd.js';
-import { median, paired, row, run, type Row, type Sample } from './measure.js';
+import { median, paired, row, type Row, type Sample } from './measure.js';
 import { missing, Remotes } from './remotes.js';
 import { writeSection } from './results.js';
 
@@ -43,21 +43,23 @@ async function smallRows(remotes: Remotes): Promise<Row[]> {
     edit();
     return sync(remote)();
   };
-  const [none, one] = ['`wn sync` with nothing to do, by SSH', '`wn sync` of one commit, by SSH'];
-  const usual = [
-    beyondStart(none, sync('origin'), 'git fetch', fetch),
-    beyondStart(one, syncOne('origin'), 'git push', push),
+  const rows = (how: string, remote: string): Row[] => [
+    compare(`\`wn sync\` with nothing to do, ${how}`, sync(remote), 'git fetch', fetch),
+    compare(`\`wn sync\` of one commit, ${how}`, syncOne(remote), 'git push', push),
   ];
-  // Without a shared login. Git logs in each time, unless its user configures `ssh` to share
-  // logins.
   remotes.wn('lap', ['config', 'core.sshPersist', '0']);
-  return [
-    ...usual,
-    beyondStart(`${none} with a login of its own`, sync('origin'), 'git fetch', fetch),
-    beyondStart(`${one} with a login of its own`, syncOne('origin'), 'git push', push),
-    overall('`wn sync` with nothing to do, an anchor', sync('anchor'), 'git fetch', fetch),
-    overall('`wn sync` of one commit, an anchor', syncOne('anchor'), 'git push', push),
+  const fresh = [
+    ...rows('by SSH, a fresh login for both', 'origin'),
+    ...rows('with an anchor (Git: a fresh SSH login)', 'anchor'),
   ];
+  remotes.wn('lap', ['config', 'core.sshPersist', '30']);
+  remotes.keepGitLogins(true);
+  // The first command of each program opens the login that the others use.
+  sync('origin')();
+  fetch();
+  const kept = rows('by SSH, an open login for both', 'origin');
+  remotes.keepGitLogins(false);
+  return [...fresh, ...kept];
 }
 
 function gitPair(remotes: Remotes): void {
@@ -69,25 +71,10 @@ function gitPair(remotes: Remotes): void {
   remotes.git('git-lap', ['push', '-qu', 'origin', 'main']);
 }
 
-/**
- * Both commands start a program at each end, one after the other. So this subtracts twice the time
- * of the bare program (`node -e 0`, `git --version`), measured in the same round. The time for
- * loading `wn` itself is included, and so are `ssh` and the programs that `git` starts.
- */
-function beyondStart(what: string, ours: () => number, peer: string, theirs: () => number): Row {
-  const start = (...command: string[]): number => run(command, { cwd: '.' }).wallMs;
-  const { a, b, ratio } = paired(
-    SMALL_RUNS,
-    () => ours() - 2 * start(process.execPath, '-e', '0'),
-    () => theirs() - 2 * start('git', '--version'),
-  );
-  const measure = `${what}, beyond the start of two \`node\``;
-  return row(measure, ms(a), `${peer}, beyond two \`git\`, ${ms(b)}`, ratio, '1.0');
-}
-
-function overall(what: string, ours: () => number, peer: string, theirs: () => number): Row {
+/** Compares the time that a user waits, from the start of a command to its exit. */
+function compare(what: string, ours: () => number, peer: string, theirs: () => number): Row {
   const { a, b, ratio } = paired(SMALL_RUNS, ours, theirs);
-  return row(`${what}, overall`, ms(a), `${peer} by SSH ${ms(b)}`, ratio, '1.0');
+  return row(what, ms(a), `${peer} ${ms(b)}`, ratio);
 }
 
 /** Clones the same 100,000 one-field commits, packed by each program. */
@@ -107,18 +94,21 @@ async function cloneRows(remotes: Remotes): Promise<Row[]> {
     remotes.url('git-long', port),
     remotes.path('git-copy'),
   ];
+  // By default wn keeps its login open between the runs, so Git does, too.
+  remotes.keepGitLogins(true);
   const { a, b, ratio } = paired(
     LARGE_RUNS,
     () => cleanly(remotes, 'copy', () => remotes.wn('.', words()).wallMs),
     () => cleanly(remotes, 'git-copy', () => remotes.git('.', gitWords()).wallMs),
   );
+  remotes.keepGitLogins(false);
   const ours = await remotes.counted((port) => remotes.wnCommand(words(port)));
   const theirs = await remotes.counted((port) => ['git', ...gitWords(port)]);
   const what = 'clone of 100,000 one-field commits, by SSH';
   const mb = (bytes: number): string => `${(bytes / MB).toFixed(1)} MB`;
   return [
-    row(what, seconds(a), `git clone ${seconds(b)}`, ratio, '1.5'),
-    row(`${what}: bytes`, mb(ours), `git clone ${mb(theirs)}`, ours / theirs, '1.2'),
+    row(what, seconds(a), `git clone ${seconds(b)}`, ratio),
+    row(`${what}: bytes`, mb(ours), `git clone ${mb(theirs)}`, ours / theirs),
   ];
 }
 
@@ -167,8 +157,7 @@ async function blobRows(remotes: Remotes): Promise<Row[]> {
     measure: what,
     ours: mbs(median(speeds)),
     peer,
-    ratio: `${(median(speeds) / 100).toFixed(2)} × the goal`,
-    goal: 'at least 100 MB/s',
+    ratio: `${(median(speeds) / median(cat)).toFixed(2)} ×`,
   }));
 }
 
@@ -208,9 +197,7 @@ if (why !== null) {
       if (chosen.length > 0 && !chosen.includes(name)) continue;
       for (const each of await measure(remotes)) {
         rows.push(each);
-        console.log(
-          `${each.measure}: ${each.ours}; ${each.peer}; ${each.ratio} (goal ${each.goal})`,
-        );
+        console.log(`${each.measure}: ${each.ours}; ${each.peer}; ${each.ratio}`);
       }
     }
   } finally {
@@ -219,7 +206,7 @@ if (why !== null) {
   if (chosen.length === 0) {
     writeSection(
       'bench:sync',
-      `Medians of ${LARGE_RUNS} or more, interleaved with the peer in\none run, over loopback and one OpenSSH server; whole processes at both ends. A login of\nwn's stays open for half a minute, but in the rows that say otherwise; Git's would if its user told it so.`,
+      `Medians of ${LARGE_RUNS} or more, interleaved with the peer in\none run, over loopback and one OpenSSH server; whole processes at both ends. By default wn keeps\nan SSH login open for half a minute. Git does so only with ControlMaster in the settings of ssh.`,
       rows,
     );
   }

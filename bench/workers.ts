@@ -28,8 +28,8 @@ const FLEET = 10;
 
 const folder = mkdtempSync(join(tmpdir(), 'wn-bench-workers-'));
 const rows: Row[] = [];
-const row = (measure: string, ours: string, goal = '-'): void => {
-  rows.push({ measure, ours, peer: '-', ratio: '-', goal });
+const row = (measure: string, ours: string): void => {
+  rows.push({ measure, ours, peer: '-', ratio: '-' });
   console.log(measure, ours);
 };
 const sum = (values: readonly number[]): number => values.reduce((all, one) => all + one, 0);
@@ -50,9 +50,9 @@ async function starts(): Promise<void> {
   await (await startWorkers(join(folder, 'starts'))).end();
   const startedMs = performance.now();
   const peer = await startWorkers(join(folder, 'starts'));
-  row('start of a worker', `${Math.round(performance.now() - startedMs)} ms`, 'below 1000 ms');
+  row('start of a worker', `${Math.round(performance.now() - startedMs)} ms`);
   const [start, end] = await singles(peer);
-  row('from submitting a job to its start', start, 'below 50 ms');
+  row('from submitting a job to its start', start);
   row('from submitting a job to its end', end);
   await peer.end();
 }
@@ -136,7 +136,7 @@ async function sleeping(): Promise<void> {
   const [few, before] = await restarted(await startWorkers(there), 10);
   const [many, after] = await restarted(few, SLEEPING - 10);
   const each = `${((after - before) / (SLEEPING - 10) / 1_000).toFixed(1)} KB`;
-  row(`memory for each of ${SLEEPING} sleeping jobs, after a restart`, each, 'below 5 KB');
+  row(`memory for each of ${SLEEPING} sleeping jobs, after a restart`, each);
   await many.reported('running', 1);
   const firstMs = Date.now() - dueMs;
   await many.reported('succeeded', SLEEPING);
@@ -168,9 +168,9 @@ async function fleet(): Promise<void> {
     const anchor = group.anchors.map(({ pid }) => pid);
     const memory = (): string => `${mb([...anchor, ...peer.pids()])}; the anchor ${mb(anchor)}`;
     await pause(10_000);
-    row(`an anchor and ${FLEET} workers that wait for jobs`, memory(), 'below 300 MB');
+    row(`an anchor and ${FLEET} workers that wait for jobs`, memory());
     const ms = await peer.run(100);
-    row('the same with their engines, after 100 jobs at once', memory(), 'below 300 MB');
+    row('the same with their engines, after 100 jobs at once', memory());
     row('those 100 jobs', `${(ms / 1_000).toFixed(1)} s`);
     await peer.end();
   } finally {

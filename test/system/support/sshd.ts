@@ -110,11 +110,12 @@ function configText(folder: string, port: number, extra: readonly string[]): str
     'StrictModes no',
     'PrintMotd no',
     'AcceptEnv WN_HOME',
+    // sshd uses the first line for each keyword, so `extra` can replace the next one.
+    ...extra,
     // Otherwise each login runs the tester's own .bashrc, which can take a second.
     `SetEnv HOME=${folder}`,
     'MaxStartups 100',
     'PermitRootLogin yes',
-    ...extra,
     '',
   ].join('\n');
 }
