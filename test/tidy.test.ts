@@ -287,6 +287,18 @@ describe('tidy', () => {
     assert.deepEqual(circlesIn(below), []);
   });
 
+  it('no files of the application import each other in a circle, not even for types', () => {
+    const imports = all
+      .filter(({ layer }) => layer === 'app')
+      .map((source): [string, string[]] => [
+        source.path,
+        importsOf(source)
+          .filter(({ from }) => from.startsWith('.'))
+          .map(({ from }) => resolved(source.path, from).replace(/\.js$/, '.ts')),
+      ]);
+    assert.deepEqual(circlesIn(new Map(imports)), []);
+  });
+
   it('no two exported types share a name', () => {
     const declaration = /^export (?:abstract )?(?:interface|type|class|enum) (\w+)/;
     const firstPath = new Map<string, string>();

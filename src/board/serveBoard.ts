@@ -8,8 +8,13 @@ import { RemoteSync } from '../app/live/remoteSync.js';
 import { commitSaves } from '../app/live/saves.js';
 import { sendRest } from '../app/remotes/catchUp.js';
 import { delegable, type RightOptions } from '../app/rights/delegating.js';
-import { revokeUnlessPrinted } from '../app/rights/lostTicket.js';
-import { capOf, encodeTicket, grantTicket, makeTicket } from '../app/rights/tickets.js';
+import {
+  capOf,
+  encodeTicket,
+  grantTicket,
+  makeTicket,
+  revokeUnlessPrinted,
+} from '../app/rights/tickets.js';
 import type { Context } from '../app/workspace/context.js';
 import { deviceKey, openRepository, type Repository } from '../app/workspace/repository.js';
 import { WnError } from '../core/errors.js';

@@ -4,8 +4,7 @@ import { Flags, WnCommand, type TextOutput } from '../cli/command.js';
 import { showFetchAddresses } from '../app/remotes/connect/address.js';
 import { storagesOf } from '../app/remotes/endpoint.js';
 import { shareKeys } from '../app/remotes/exchangeAll.js';
-import { revokeUnlessPrinted } from '../app/rights/lostTicket.js';
-import { issueTicket, TICKET_EXPIRES_MS } from '../app/rights/tickets.js';
+import { issueTicket, revokeUnlessPrinted, TICKET_EXPIRES_MS } from '../app/rights/tickets.js';
 import { rightFlags } from '../cli/options/rightFlags.js';
 import { showId } from '../core/model/ids.js';
 

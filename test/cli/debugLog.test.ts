@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { debug } from '../../src/app/workspace/debugLog.js';
+import { inWorld } from '../world/load.js';
 import { memoryContext, memorySink } from './memory.js';
 
 const ON = { WN_LOG: 'debug' };
@@ -53,4 +54,30 @@ describe('the debug log', () => {
     await new Promise(setImmediate);
     assert.equal(attempts, 1);
   });
+
+  it('shows a join, a sync, a claim through an anchor, and retries, but no ticket', () =>
+    inWorld(async (world) => {
+      const [ann, ben, host] = [world.machine('ann'), world.machine('ben'), world.machine('host')];
+      for (const { env } of [ben, host]) Object.assign(env, ON);
+      const anchor = await host.serveAnchor();
+      ann.write('t.md', '---\nstatus: todo\n---\n');
+      const { workspace } = (await ann.ok('init', '--no-recovery-key')) as { workspace: string };
+      await ann.ok('commit');
+      await ann.ok('anchors', 'add', anchor.address);
+      const terms = ['--act', 'write,strong', '--via', `${anchor.address}/${workspace}`];
+      const { ticket } = (await ann.ok('invite', ...terms)) as { ticket: string };
+      assert.equal((await ann.run('sync')).notices, '');
+
+      const joined = await ben.run('join', ticket, '.');
+      assert.match(joined.notices, /Z connection: dialing wn:\/\/\w+@host:5000/);
+      assert.match((await ben.run('sync')).notices, /Z exchange: sync with origin: /);
+      assert.match((await ben.run('claim', 't.md')).notices, /Z decision: claim.*t\.md.*accepted/);
+      assert.match(anchor.command.stderr, /Z connection: from \S+ did:key:\w+ wants group/);
+      assert.match(anchor.command.stderr, /Z exchange: from \S+ commits sent [1-9]/);
+
+      await anchor.stop();
+      const { notices } = await ben.run('sync', '--retry', '5s');
+      assert.match(notices, /Z connection: wn:\S+ failed: .*\n.*Z retry: origin in \d+ ms/s);
+      for (const { stderr } of world.commands) assert.ok(!stderr.includes(ticket.slice(-40)));
+    }));
 });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { batches } from '../../src/core/batches.js';
+import { batches } from '../../src/core/collections.js';
 
 describe('batches', () => {
   const sizes = (items: readonly number[], sizeMax: number, countMax?: number) => [

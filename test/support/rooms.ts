@@ -28,15 +28,15 @@ export const INTERFACES: Readonly<Record<string, string>> = {
     'listing operations overridden paging quarantined revision statistics strongCommit ' +
     'strongCommits takenIn timeline worknode',
   'app/rights':
-    'audit chains delegating devices granting holders leaving lostTicket quarantine ' +
-    'revocationPlan revoke tickets',
+    'audit chains delegating devices granting holders leaving quarantine revocationPlan ' +
+    'revoke tickets',
   'app/schedule': 'schedule unattended',
   'app/servers': 'allow anchor anchorWorkspaces listen log relay serve serveLan serveRelay',
   'app/strong': 'commitLevel makeReceipt resume strongCommit undoHint verifyReceipt',
   'app/sync': 'synchronise',
   'app/workspace':
     'context debugLog failure fileUpdater given guest ledger location outcome recoveryKey ' +
-    'repository secretFile worktree',
+    'repository secretFile',
   board: 'anchorBoard api qrCode serveBoard server',
   'board/cards': 'board card cardSummary editCard fieldInfo guests people session types work',
   'board/page/board': 'boardView',
@@ -73,7 +73,7 @@ export const INTERFACES: Readonly<Record<string, string>> = {
     'nodes outcome receipt receiptText recovery request state storedRecords trie types ' +
     'worknodes',
   core: EVERY_FILE,
-  'core/encoding': 'canonical cborWriter codec crc32c itemLimit mailedLine value',
+  'core/encoding': 'canonical cborWriter codec crc32c mailedLine value',
   'core/model': EVERY_FILE,
   'core/text': EVERY_FILE,
   crdt: 'counter names register registry set tree types value versions',

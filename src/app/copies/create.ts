@@ -15,10 +15,14 @@ import { gitFolder, gitTop } from '../../node/workDir/gitCheckout.js';
 import { createRoot } from '../../node/disk/trustedRoot.js';
 import { createWorkspace } from '../../repo/birth.js';
 import type { Context } from '../workspace/context.js';
-import { inGitFolder, repositoryAt, type Location } from '../workspace/location.js';
+import {
+  inGitFolder,
+  placeInWorktree,
+  repositoryAt,
+  type Location,
+} from '../workspace/location.js';
 import { deviceKey, noteHome, portsOf, type DiskPorts } from '../workspace/repository.js';
 import { writeSecretFile } from '../workspace/secretFile.js';
-import { placeInWorktree } from '../workspace/worktree.js';
 
 const OTHER_FOLDER = 'nothing was changed; name another folder';
 const OTHER_KEY_FILE = 'nothing was made; name another: --recovery-key FILE';

@@ -4,15 +4,17 @@ import { ACT, hasActs } from '../../caps/acts.js';
 import { leafOf, verifyChain, withCaps } from '../../caps/attenuate.js';
 import { carried } from '../../caps/cap.js';
 import { decodeTicket, encodeTicket, invite, type Ticket } from '../../caps/ticket.js';
-import { orNull } from '../../core/errors.js';
-import type { CapId } from '../../core/model/ids.js';
+import { orNull, WnError } from '../../core/errors.js';
+import { showId, type CapId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Context } from '../workspace/context.js';
-import type { Repository } from '../workspace/repository.js';
+import { workingIn, type Repository } from '../workspace/repository.js';
 import { writeSecretFile } from '../workspace/secretFile.js';
 import { readTextArgument, type TextArgument } from '../workspace/given.js';
 import { showMs } from '../results/capabilities.js';
 import { delegable, type Delegation, type RightOptions } from './delegating.js';
+import { toFailure } from '../workspace/failure.js';
+import type { Location } from '../workspace/location.js';
 
 export { encodeTicket };
 
@@ -115,4 +117,33 @@ export function readTicketArgument(context: Context, argument: string): Promise<
   const hint =
     'nothing was changed; give the file that wn invite --out wrote, or - for standard input';
   return readTextArgument(context, argument, 'wn-ticket-', hint);
+}
+
+const ALONE = { since: null, withInvited: false, withTickets: false, force: true } as const;
+
+/** Notes a committed ticket that the command is about to print. If printing fails, wn revokes it. */
+export function revokeUnlessPrinted(context: Context, location: Location, cap: CapId): void {
+  context.shared.unprinted ??= [];
+  context.shared.unprinted.push({ revoke: (why) => revokeLost(context, location, cap, why) });
+}
+
+async function revokeLost(
+  context: Context,
+  location: Location,
+  cap: CapId,
+  failure: WnError,
+): Promise<WnError> {
+  const id = showId(cap);
+  let hint = 'nobody got the ticket, so wn revoked it; mend the output, then run the command again';
+  try {
+    const { capByPrefix } = await import('./chains.js');
+    const { revoke } = await import('./revoke.js');
+    await workingIn({ ...context, inBatch: false }, location, (repository) =>
+      revoke(context, repository, [capByPrefix(repository.replica, id)], 'a lost ticket', ALONE),
+    );
+  } catch (error) {
+    const why = toFailure(error).message;
+    hint = `nobody got the ticket, but its right is still listed (${why}); to end it: wn cap revoke ${id}`;
+  }
+  return new WnError(failure.code, failure.message, { hint, cause: failure });
 }

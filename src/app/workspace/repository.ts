@@ -38,9 +38,12 @@ import { WorkCopy } from '../../tree/commit/workCopy.js';
 import type { Context, Session } from './context.js';
 import type { LedgerStore } from './ledger.js';
 import { openForReading } from './readOnly.js';
-import { findRepository, lookForRepository, type Location } from './location.js';
-import { migrateOutOfWorktree } from './worktree.js';
-import { hintForRevision } from './revisionHint.js';
+import {
+  findRepository,
+  lookForRepository,
+  migrateOutOfWorktree,
+  type Location,
+} from './location.js';
 
 const PATHS_CACHED_MAX = 1_000;
 
@@ -330,4 +333,10 @@ export function deviceKeyIn(context: Context, home: string, name?: string): Prom
     ...(passphraseFile !== undefined && { passphraseFile }),
     ...(name !== undefined && { name }),
   });
+}
+
+/** A hint for arguments that look like a Git revision but were taken for a path or id. */
+function hintForRevision(word: string): string | undefined {
+  if (!/^(?:HEAD|@|[\w/]+~\d*$)/.test(word)) return undefined;
+  return '@ is the newest state, and @~3 the one before the last three commits of this device: wn diff --from @~3, wn show PATH --at @~3';
 }

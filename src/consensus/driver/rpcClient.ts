@@ -3,7 +3,7 @@
  * connection, because a late reply would be mistaken for the next call's. A request that was sent
  * but got no reply has an unknown outcome; it hasn't failed.
  */
-import { batches } from '../../core/batches.js';
+import { batches } from '../../core/collections.js';
 import { WnError, type ErrorCode } from '../../core/errors.js';
 import { STRONG_TAKEN_BYTES_MAX } from '../../core/limits.js';
 import { STRONG_FORWARDED_TOGETHER_MAX, STRONG_RECORDS_BYTES } from '../limits.js';

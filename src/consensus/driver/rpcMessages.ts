@@ -13,6 +13,7 @@
  */
 import {
   asText,
+  boundItems,
   decodeCanonical,
   encodeCanonical,
   type Canonical,
@@ -33,7 +34,6 @@ import {
   type Decoded,
   type DecodedFields,
 } from '../../core/encoding/codec.js';
-import { boundItems } from '../../core/encoding/itemLimit.js';
 import { SYNC_REASON_CHARS_MAX } from '../../core/limits.js';
 import {
   STRONG_FORWARDED_TOGETHER_MAX,

@@ -1,5 +1,5 @@
 /** Serves a decider to another device over a channel, one call at a time (`rpcMessages.ts`). */
-import { batches } from '../../core/batches.js';
+import { batches } from '../../core/collections.js';
 import { WnError, type ErrorCode } from '../../core/errors.js';
 import { STRONG_RPC_TIMEOUT_MS_MAX, STRONG_RPC_IDLE_MS, STRONG_RECORDS_BYTES } from '../limits.js';
 import type { Clock, SecureChannel } from '../../core/ports.js';

@@ -16,7 +16,7 @@ import { asArray, asBytes, encodeCanonical, viewCanonical } from '../../core/enc
 import type { Canonical } from '../../core/encoding/canonical.js';
 import { bytes, flag, list, record, uint, union, word } from '../../core/encoding/codec.js';
 import type { Decoded } from '../../core/encoding/codec.js';
-import { batches } from '../../core/batches.js';
+import { batches } from '../../core/collections.js';
 import { STRONG_FRAME_BYTES_MAX } from '../limits.js';
 import { newMessage } from '../raft/messages.js';
 import type { Message, MessageType } from '../raft/types.js';

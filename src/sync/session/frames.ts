@@ -27,6 +27,7 @@ import {
   asArray,
   asText,
   asUint,
+  boundItems,
   encodeCanonical,
   viewCanonical,
   type Canonical,
@@ -49,7 +50,6 @@ import {
 import { concat, fromHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import type { WorkspaceId } from '../../core/model/ids.js';
-import { boundItems } from '../../core/encoding/itemLimit.js';
 import {
   CHUNK_BYTES_MAX,
   FRAME_BYTES_MAX,
