@@ -8,9 +8,8 @@ import { Seeded } from '../sim/random.js';
 import { Hostile, worksOn } from '../simulation/hostile.js';
 import { World } from '../simulation/world.js';
 import type { Forger } from '../support/forger.js';
-import { rounds } from '../support/seed.js';
 
-const HISTORIES = rounds(30);
+const HISTORIES = 30;
 const COMMITS = 15;
 
 const NUMBERS = [0, 1, 5, 2 ** 16, 2 ** 32, 2 ** 48, Number.MAX_SAFE_INTEGER];
