@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { ConsensusClient } from '../../src/app/group/client.js';
+import { Gateway } from '../../src/app/group/gateway.js';
 import { Ledger } from '../../src/consensus/ledger/ledger.js';
 import { STRONG_RECEIPT_BYTES_MAX } from '../../src/consensus/limits.js';
 import { expectFollowed } from '../commands/followHints.js';
@@ -169,12 +170,9 @@ describe('a hint on the group', () => {
 
   it('leads to a fresh receipt once the voters sign', async () => {
     await lap.ok('set', TASK, 'by=lap', '--strong');
-    const { attest } = ConsensusClient.prototype;
-    end = () => void (ConsensusClient.prototype.attest = attest);
-    ConsensusClient.prototype.attest = function (...asked) {
-      const isVoter = this.repository.location.root === desk.folder;
-      return isVoter ? Promise.resolve([]) : attest.apply(this, asked);
-    };
+    const { attest } = Gateway.prototype;
+    end = () => void (Gateway.prototype.attest = attest);
+    Gateway.prototype.attest = () => Promise.resolve([]);
     const line = `show ${TASK} --receipt --strong`;
     await expectFollowed(lap, [
       [`${line} ${BRIEFLY}`, 'no_quorum', /try again later/, () => (end(), line)],
