@@ -24,7 +24,7 @@ const REPLACED: Readonly<Record<string, string>> = {
   'node:os': 'os.ts',
   'node/deflate.js': 'deflate.ts',
   'node/disk/copyIdentity.js': 'copyIdentity.ts',
-  'node/disk/diskClock.js': 'diskClock.ts',
+  'node/disk/probes.js': 'probes.ts',
   'node/disk/keyValue.js': 'keyValue.ts',
   'jobs/node/engineProcess.js': 'engineProcess.ts',
 };

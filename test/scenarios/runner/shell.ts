@@ -149,7 +149,7 @@ export class Shell {
 function sh(line: string, cwd: string, input = ''): string {
   const options = { cwd, input, env: { PATH: process.env['PATH'], LC_ALL: 'C' } };
   const { status, stdout, stderr } = spawnSync('sh', ['-ec', line], options);
-  assert.ok(status === 0, `${line} must succeed:\n${stderr}`);
+  assert.ok(status === 0, `${line} must succeed:\n${String(stderr)}`);
   return String(stdout);
 }
 
