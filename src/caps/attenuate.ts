@@ -42,8 +42,8 @@ export type ChainResult = { readonly ok: true; readonly chain: Chain } | CapRefu
  * Checks that a worknode with this creation chain lies at or below `limit`. Compares whole ids, so
  * `/ab` isn't within `/a`. An empty limit contains nothing.
  */
-export function isWithin(home: readonly NodeId[], limit: readonly NodeId[]): boolean {
-  return limit.length > 0 && limit.every((id, depth) => home[depth] === id);
+export function isWithin(creationChain: readonly NodeId[], limit: readonly NodeId[]): boolean {
+  return limit.length > 0 && limit.every((id, depth) => creationChain[depth] === id);
 }
 
 /** The reason why `child` is wider than `parent`; null if it isn't. Doesn't check signatures. */
@@ -51,7 +51,7 @@ export function whyWiderThanParent(child: Cap, parent: Cap): DenyReason | null {
   if (child.ws !== parent.ws) return 'wrong_workspace';
   if (child.iss !== parent.aud) return 'wrong_issuer';
   if (!hasActs(parent.act, ACT.delegate)) return 'no_delegate';
-  if (!isWithin(child.home, parent.home)) return 'wider_home';
+  if (!isWithin(child.scope, parent.scope)) return 'wider_home';
   if (!hasActs(parent.act, child.act)) return 'wider_acts';
   if ((child.nbf ?? 0) < (parent.nbf ?? 0)) return 'wider_time';
   if ((child.exp ?? Infinity) > (parent.exp ?? Infinity)) return 'wider_time';
@@ -60,7 +60,7 @@ export function whyWiderThanParent(child: Cap, parent: Cap): DenyReason | null {
 
 /** Checks that `wide` permits everything that `narrow` permits. Ignores their times. */
 export function covers(wide: Cap, narrow: Cap): boolean {
-  const reaches = isWithin(narrow.home, wide.home) && hasActs(wide.act, narrow.act);
+  const reaches = isWithin(narrow.scope, wide.scope) && hasActs(wide.act, narrow.act);
   return reaches && fieldsWithin(narrow.fields, wide.fields);
 }
 
@@ -122,7 +122,7 @@ export function isSigned({ id, cap, sig }: SignedCap): boolean {
 }
 
 /** The terms that an issuer chooses. */
-export type CapTerms = Pick<Cap, 'aud' | 'home' | 'act' | 'nbf' | 'exp' | 'fields'>;
+export type CapTerms = Pick<Cap, 'aud' | 'scope' | 'act' | 'nbf' | 'exp' | 'fields'>;
 
 /**
  * Issues a capability under `parent`. Throws `denied` if `parent` doesn't allow it, and `invalid`

@@ -1,5 +1,5 @@
 /**
- * Capabilities: the holder (`aud`) may do `act` within a scope (`home`) for a limited time. The
+ * Capabilities: the holder (`aud`) may do `act` within `scope` for a limited time. The
  * issuer (`iss`) grants this under its own capability (`prf`). This file has the canonical bytes,
  * ids and signatures, and the root capabilities that genesis implies. `attenuate.ts` checks whether
  * a capability is valid.
@@ -33,7 +33,12 @@ import { ALGORITHMS } from '../core/model/commit.js';
 import { badPublicKey, hashHex, type Signer } from '../core/model/crypto.js';
 import { assert, WnError } from '../core/errors.js';
 import { rootNode, type CapId, type DeviceId, type WorkspaceId } from '../core/model/ids.js';
-import { CAP_BYTES_MAX, CAP_FIELDS_MAX, HOME_IDS_MAX, NAME_BYTES_MAX } from '../core/limits.js';
+import {
+  CAP_BYTES_MAX,
+  CAP_FIELDS_MAX,
+  CREATION_CHAIN_IDS_MAX,
+  NAME_BYTES_MAX,
+} from '../core/limits.js';
 import { ALL_ACTS } from './acts.js';
 
 export const CAP_VERSION = 1;
@@ -75,7 +80,7 @@ const PARTS = {
   /** The key that may use the capability. */
   aud: key('holder'),
   /** Creation chain from the root worknode down. `[root]` means the whole workspace. */
-  home: list('worknodes of a home', id('worknode of a home', 16), HOME_IDS_MAX, 1),
+  scope: list('worknodes of a scope', id('worknode of a scope', 16), CREATION_CHAIN_IDS_MAX, 1),
   /** Bits of `ACT`. Never zero. */
   act: uint('rights'),
   /** Start of validity in milliseconds since 1970, inclusive. Null means always. */
@@ -97,8 +102,8 @@ const PARTS_COUNT = 12;
 
 export function encodeCap(cap: Cap): Uint8Array {
   assert(
-    cap.home.length > 0 && cap.act > 0,
-    () => `a capability needs a scope and a right, got ${cap.home.length} ids and act ${cap.act}`,
+    cap.scope.length > 0 && cap.act > 0,
+    () => `a capability needs a scope and a right, got ${cap.scope.length} ids and act ${cap.act}`,
   );
   return encodeCanonical(CAP.encode({ ...cap, version: CAP_VERSION, alg: ALGORITHMS }));
 }
@@ -175,7 +180,7 @@ function impliedCap(ws: WorkspaceId, creator: DeviceId, holder: DeviceId): Signe
     ws,
     iss: creator,
     aud: holder,
-    home: [rootNode(ws)],
+    scope: [rootNode(ws)],
     act: ALL_ACTS,
     nbf: null,
     exp: null,

@@ -61,7 +61,7 @@ export function whyMayNotRevoke(by: Chain, of: Chain, hasCut: boolean): CapRefus
   const isAdmin =
     hasActs(revoker.cap.act, ACT.admin) &&
     revoker.cap.fields === null &&
-    isWithin(ended.cap.home, revoker.cap.home);
+    isWithin(ended.cap.scope, revoker.cap.scope);
   if (isAdmin && rankOf(by) < rankOf(of)) return null;
   if (hasCut) return deny('may_not_reach_back');
   return of.some(({ id }) => id === revoker.id) ? null : deny('may_not_revoke');

@@ -90,8 +90,8 @@ export function invite(chain: Chain, terms: TicketTerms, signer: Signer, rng: Rn
 export function redeem(ticket: Ticket, device: DeviceId, nowMs: number, rng: Rng): Chain {
   const own = leafOf(ticket.caps);
   checkTime(own, nowMs);
-  const { home, nbf, exp, fields } = own.cap;
-  const terms = { aud: device, home, act: ticket.act, nbf, exp, fields };
+  const { scope, nbf, exp, fields } = own.cap;
+  const terms = { aud: device, scope, act: ticket.act, nbf, exp, fields };
   return [...ticket.caps, delegate(own, terms, signerFromSeed(ticket.seed), rng)];
 }
 

@@ -23,7 +23,7 @@ import { hlcMs } from '../core/model/hlc.js';
 import {
   CAP_GRANTS_PER_COMMIT_MAX,
   CAP_REVOCATIONS_PER_COMMIT_MAX,
-  HOME_IDS_MAX,
+  CREATION_CHAIN_IDS_MAX,
 } from '../core/limits.js';
 import type { CutEntry, Op } from '../core/model/op.js';
 import { ACT, hasActs, type Act } from './acts.js';
@@ -58,9 +58,9 @@ export interface AdmissionView extends CapView {
 export interface AuthorityView extends AdmissionView {
   /**
    * Creation chain of a worknode, from the root down to itself; `[root]` for the root. Null if the
-   * create op of one of them is missing, or beyond `HOME_IDS_MAX`.
+   * create op of one of them is missing, or beyond `CREATION_CHAIN_IDS_MAX`.
    */
-  homeOf(node: NodeId): readonly NodeId[] | null;
+  creationChainOf(node: NodeId): readonly NodeId[] | null;
 }
 
 export type CapVerdict = { readonly ok: true } | CapRefusal;
@@ -149,8 +149,8 @@ export function admit(
  * groups, and for commands that check more than the verdict does (`delete` in a worknode's current
  * folder).
  */
-export function permits(cap: Cap, act: Act, home: readonly NodeId[]): boolean {
-  return hasActs(cap.act, ACT[act]) && isWithin(home, cap.home);
+export function permits(cap: Cap, act: Act, creationChain: readonly NodeId[]): boolean {
+  return hasActs(cap.act, ACT[act]) && isWithin(creationChain, cap.scope);
 }
 
 /**
@@ -211,15 +211,15 @@ function carriedCaps(groups: CommitFacts['groups']): readonly CarriedCap[] | Cap
 function authorizeOps(
   commit: CommitFacts,
   cap: Cap,
-  authority: Pick<AuthorityView, 'ws' | 'homeOf'>,
+  authority: Pick<AuthorityView, 'ws' | 'creationChainOf'>,
 ): CapRefusal | null {
-  const homes = ownHomes(commit, authority);
+  const creationChainOf = withOwnCreations(commit, authority);
   let held: CapRefusal | null = null;
   for (const group of commit.groups) {
     if (group === null) continue;
     const { scope, ops } = group;
-    if (scope !== null && !isWithin(scope, cap.home)) return deny('outside_home', 'its scope');
-    const judge = { cap, scope: scope ?? cap.home, homes, root: rootNode(authority.ws) };
+    if (scope !== null && !isWithin(scope, cap.scope)) return deny('outside_home', 'its scope');
+    const judge = { cap, scope: scope ?? cap.scope, creationChainOf, root: rootNode(authority.ws) };
     for (const op of ops) {
       const refusal = judgeOp(op, judge);
       if (refusal !== null && !refusal.held) return refusal;
@@ -235,34 +235,34 @@ function authorizeOps(
 export function whyOpDenied(
   cap: Cap,
   op: Op,
-  { ws, homeOf }: Pick<AuthorityView, 'ws' | 'homeOf'>,
+  { ws, creationChainOf }: Pick<AuthorityView, 'ws' | 'creationChainOf'>,
 ): string | null {
-  const refusal = judgeOp(op, { cap, scope: cap.home, homes: homeOf, root: rootNode(ws) });
+  const refusal = judgeOp(op, { cap, scope: cap.scope, creationChainOf, root: rootNode(ws) });
   return refusal === null || refusal.held ? null : refusal.detail;
 }
 
-type HomeOf = AuthorityView['homeOf'];
+type CreationChainOf = AuthorityView['creationChainOf'];
 
-/** Extends `homeOf` with the worknodes that the commit itself creates. Parents come first. */
-function ownHomes(
+/** Extends `creationChainOf` with the worknodes that the commit itself creates. Parents come first. */
+function withOwnCreations(
   { header, groups }: CommitFacts,
-  authority: Pick<AuthorityView, 'homeOf'>,
-): HomeOf {
+  authority: Pick<AuthorityView, 'creationChainOf'>,
+): CreationChainOf {
   if (!groups.some((group) => group?.ops.some(isCreate) ?? false)) {
-    return (node) => authority.homeOf(node);
+    return (node) => authority.creationChainOf(node);
   }
   const own = new Map<NodeId, readonly NodeId[] | null>();
-  const homeOf: HomeOf = (node) =>
-    own.has(node) ? (own.get(node) ?? null) : authority.homeOf(node);
+  const creationChainOf: CreationChainOf = (node) =>
+    own.has(node) ? (own.get(node) ?? null) : authority.creationChainOf(node);
   for (const { salt, ops } of groups.filter((group) => group !== null)) {
     ops.forEach((op, index) => {
       if (op.op !== 'create') return;
       const id = nodeId(header.dev, salt, index, op.parent);
-      const above = homeOf(op.parent);
-      own.set(id, above === null || above.length >= HOME_IDS_MAX ? null : [...above, id]);
+      const above = creationChainOf(op.parent);
+      own.set(id, above === null || above.length >= CREATION_CHAIN_IDS_MAX ? null : [...above, id]);
     });
   }
-  return homeOf;
+  return creationChainOf;
 }
 
 function isCreate(op: Op): boolean {
@@ -272,7 +272,7 @@ function isCreate(op: Op): boolean {
 interface Judge {
   readonly cap: Cap;
   readonly scope: readonly NodeId[];
-  readonly homes: HomeOf;
+  readonly creationChainOf: CreationChainOf;
   readonly root: NodeId;
 }
 
@@ -293,28 +293,29 @@ function judgeOp(op: Op, judge: Judge): CapRefusal | null {
       return judgePlace(op.node, op.parent, judge);
     case 'delete':
       if (op.node === judge.root) return deny('root_fixed');
-      return requireRight('delete', judge.homes(op.node), judge);
+      return requireRight('delete', judge.creationChainOf(op.node), judge);
     case 'field':
-      return requireRight('write', judge.homes(op.node), judge, op.path[0]);
+      return requireRight('write', judge.creationChainOf(op.node), judge, op.path[0]);
     case 'revive':
     case 'text':
-      return requireRight('write', judge.homes(op.node), judge);
+      return requireRight('write', judge.creationChainOf(op.node), judge);
   }
 }
 
 function judgeCreate(parent: NodeId, judge: Judge): CapRefusal | null {
-  const home = judge.homes(parent);
-  if (home !== null && home.length >= HOME_IDS_MAX) return deny('home_too_deep');
-  return requireRight('create', home, judge);
+  const creationChain = judge.creationChainOf(parent);
+  if (creationChain !== null && creationChain.length >= CREATION_CHAIN_IDS_MAX)
+    return deny('home_too_deep');
+  return requireRight('create', creationChain, judge);
 }
 
 function judgePlace(node: NodeId, parent: NodeId, judge: Judge): CapRefusal | null {
   if (node === judge.root) return deny('root_fixed');
-  const home = judge.homes(node);
+  const creationChain = judge.creationChainOf(node);
   return mostSevere([
-    requireRight('write', home, judge),
-    requireRight('delete', home === null ? null : home.slice(0, -1), judge),
-    requireRight('create', judge.homes(parent), judge),
+    requireRight('write', creationChain, judge),
+    requireRight('delete', creationChain === null ? null : creationChain.slice(0, -1), judge),
+    requireRight('create', judge.creationChainOf(parent), judge),
   ]);
 }
 
@@ -323,7 +324,7 @@ function judgePlace(node: NodeId, parent: NodeId, judge: Judge): CapRefusal | nu
  */
 export function requireRight(
   act: Act,
-  home: readonly NodeId[] | null,
+  creationChain: readonly NodeId[] | null,
   { cap, scope }: Pick<Judge, 'cap' | 'scope'>,
   field?: string | number,
 ): CapRefusal | null {
@@ -331,7 +332,7 @@ export function requireRight(
   if (cap.fields !== null && !cap.fields.some((name) => name === field)) {
     return deny('outside_fields', cap.fields.join(', '));
   }
-  if (home === null) return hold('unknown_home');
-  if (!isWithin(home, cap.home)) return deny('outside_home', act);
-  return isWithin(home, scope) ? null : deny('outside_scope');
+  if (creationChain === null) return hold('unknown_home');
+  if (!isWithin(creationChain, cap.scope)) return deny('outside_home', act);
+  return isWithin(creationChain, scope) ? null : deny('outside_scope');
 }

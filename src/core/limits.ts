@@ -122,7 +122,7 @@ export const CAP_REVOCATIONS_PER_COMMIT_MAX = 1_024;
  * Ids in a creation chain, including the root's. Moves can make the chain longer than the tree is
  * deep.
  */
-export const HOME_IDS_MAX = 256;
+export const CREATION_CHAIN_IDS_MAX = 256;
 
 // Capabilities: what this program keeps and hands out
 export const CAP_SIGNATURES_CACHED_MAX = 4_096;

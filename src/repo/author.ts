@@ -98,8 +98,12 @@ export class CommitAuthor {
     const needed = acts.reduce((bits, act) => bits | ACT[act], 0);
     const able = this.held.filter(({ cap }) => hasActs(cap.act, needed));
     if (able.length === 0) return false;
-    const homes = nodes.map((node) => this.replica.authority.homeOf(node));
-    return able.some(({ cap }) => homes.every((home) => home === null || isWithin(home, cap.home)));
+    const creationChains = nodes.map((node) => this.replica.authority.creationChainOf(node));
+    return able.some(({ cap }) =>
+      creationChains.every(
+        (creationChain) => creationChain === null || isWithin(creationChain, cap.scope),
+      ),
+    );
   }
 
   /**

@@ -21,7 +21,7 @@ import {
   creator,
   fixedRng,
   forge,
-  home,
+  creationChain,
   keyOf,
   mallory,
   node,
@@ -44,12 +44,16 @@ function judge(...chain: readonly SignedCap[]): string {
 }
 
 describe('caps/attenuate', () => {
-  const toAlice = forge(ROOT_CAP, creator, alice, { home: home('a'), nbf: 100, exp: 200 });
+  const toAlice = forge(ROOT_CAP, creator, alice, {
+    scope: creationChain('a'),
+    nbf: 100,
+    exp: 200,
+  });
   const child = (change: Partial<Cap>): SignedCap =>
-    forge(toAlice, alice, bob, { home: home('a'), nbf: 100, exp: 200, ...change });
+    forge(toAlice, alice, bob, { scope: creationChain('a'), nbf: 100, exp: 200, ...change });
 
   it('returns the chain from the root down', () => {
-    const toBob = child({ home: home('a/x') });
+    const toBob = child({ scope: creationChain('a/x') });
     const result = verifyChain(toBob, viewOf(toAlice, toBob));
     assert.ok(result.ok);
     assert.deepEqual(
@@ -72,15 +76,15 @@ describe('caps/attenuate', () => {
   describe('a child that exceeds its parent', () => {
     const cases: readonly [string, Partial<Cap>, string][] = [
       ['not at all', {}, 'ok'],
-      ['a smaller home', { home: home('a/x/1') }, 'ok'],
+      ['a smaller scope', { scope: creationChain('a/x/1') }, 'ok'],
       ['fewer rights', { act: ACT.read }, 'ok'],
       ['a shorter time', { nbf: 101, exp: 199 }, 'ok'],
       ['fields', { fields: ['status'] }, 'ok'],
-      ['the parent of its home', { home: [ROOT] }, 'wider_home'],
-      ['a sibling whose name begins alike', { home: home('ab') }, 'wider_home'],
-      ['another folder', { home: home('b') }, 'wider_home'],
-      ['a home without the root', { home: [node('a')] }, 'wider_home'],
-      ['a home that skips a level', { home: [ROOT, node('a/x')] }, 'wider_home'],
+      ['the parent of its home', { scope: [ROOT] }, 'wider_home'],
+      ['a sibling whose name begins alike', { scope: creationChain('ab') }, 'wider_home'],
+      ['another folder', { scope: creationChain('b') }, 'wider_home'],
+      ['a scope without the root', { scope: [node('a')] }, 'wider_home'],
+      ['a scope that skips a level', { scope: [ROOT, node('a/x')] }, 'wider_home'],
       ['a right more', { act: parseActs('write,admin') }, 'wider_acts'],
       ['an earlier beginning', { nbf: 99 }, 'wider_time'],
       ['no beginning', { nbf: null }, 'wider_time'],
@@ -93,7 +97,7 @@ describe('caps/attenuate', () => {
     }
   });
 
-  it('compares homes by whole ids: /a is not /ab', () => {
+  it('compares scopes by whole ids: /a is not /ab', () => {
     const [a, ab] = ['11'.repeat(16), `${'11'.repeat(15)}12`];
     assert.ok(isWithin([ROOT, a], [ROOT, a]));
     assert.ok(isWithin([ROOT, a, ab], [ROOT, a]));
@@ -102,7 +106,7 @@ describe('caps/attenuate', () => {
     assert.ok(!isWithin([ROOT + a], [ROOT, a]));
   });
 
-  it('an empty home contains nothing, and is contained in nothing', () => {
+  it('an empty scope contains nothing, and is contained in nothing', () => {
     assert.ok(!isWithin([ROOT], []));
     assert.ok(!isWithin([], []));
     assert.ok(!isWithin([], [ROOT]));
@@ -124,7 +128,7 @@ describe('caps/attenuate', () => {
   });
 
   it('needs the holder of the parent as issuer', () => {
-    const same = { home: home('a'), nbf: 100, exp: 200 };
+    const same = { scope: creationChain('a'), nbf: 100, exp: 200 };
     assert.equal(judge(toAlice, forge(toAlice, mallory, mallory, same)), 'wrong_issuer');
     const named = forge(toAlice, mallory, mallory, { ...same, iss: alice.publicKey });
     assert.equal(judge(toAlice, named), 'bad_signature');
@@ -222,7 +226,12 @@ describe('caps/attenuate', () => {
   describe('delegate', () => {
     it('issues what verifies', () => {
       const one = delegate(ROOT_CAP, terms(alice), creator, fixedRng('one'));
-      const two = delegate(one, terms(bob, { home: home('b'), exp: 5 }), alice, fixedRng('two'));
+      const two = delegate(
+        one,
+        terms(bob, { scope: creationChain('b'), exp: 5 }),
+        alice,
+        fixedRng('two'),
+      );
       assert.equal(judge(one, two), 'ok');
       assert.equal(two.cap.prf, one.id);
     });
@@ -254,8 +263,8 @@ const FIELDS = ['p', 'q'];
 function rights(cap: Cap): ReadonlySet<string> {
   const all = new Set<string>();
   const nodes = TREE.filter((path) => {
-    const chain = home(path).join(' ') + ' ';
-    return chain.startsWith(cap.home.join(' ') + ' ');
+    const chain = creationChain(path).join(' ') + ' ';
+    return chain.startsWith(cap.scope.join(' ') + ' ');
   });
   const times = TIMES.filter((at) => at >= (cap.nbf ?? 0) && (cap.exp === null || at < cap.exp));
   const acts = ACTS.filter((act) => Math.floor(cap.act / act) % 2 === 1);
@@ -268,10 +277,10 @@ function rights(cap: Cap): ReadonlySet<string> {
   return all;
 }
 
-type Limits = Pick<Cap, 'home' | 'act' | 'nbf' | 'exp' | 'fields'>;
+type Limits = Pick<Cap, 'scope' | 'act' | 'nbf' | 'exp' | 'fields'>;
 
-const anyHome = fc.oneof(
-  { weight: 8, arbitrary: fc.constantFrom(...TREE).map(home) },
+const anyScope = fc.oneof(
+  { weight: 8, arbitrary: fc.constantFrom(...TREE).map(creationChain) },
   { weight: 1, arbitrary: fc.constantFrom([node('a')], [ROOT, node('a/x')], [node('a'), ROOT]) },
 );
 const anyTime = fc.constantFrom(null, 0, 1, 2, 3, 4);
@@ -282,7 +291,7 @@ const anyAct = fc
 
 /** A narrowing step for each field. Some steps use an arbitrary value instead. */
 const step = fc.record({
-  home: fc.option(anyHome, { freq: 3 }),
+  scope: fc.option(anyScope, { freq: 3 }),
   deeper: fc.nat(5),
   act: fc.option(anyAct, { freq: 3 }),
   drop: fc.constantFrom(0, ACT.write, ACT.admin),
@@ -293,11 +302,11 @@ const step = fc.record({
 });
 type Step = typeof step extends fc.Arbitrary<infer T> ? T : never;
 
-function follow(parent: Limits, { home: to, deeper, act, drop, nbf, exp, fields }: Step): Limits {
-  const below = TREE.map(home).filter((one) => isBelow(one, parent.home));
+function follow(parent: Limits, { scope: to, deeper, act, drop, nbf, exp, fields }: Step): Limits {
+  const below = TREE.map(creationChain).filter((one) => isBelow(one, parent.scope));
   const kept = act === null || act === undefined ? parent.act : act;
   return {
-    home: to ?? below[deeper % Math.max(below.length, 1)] ?? parent.home,
+    scope: to ?? below[deeper % Math.max(below.length, 1)] ?? parent.scope,
     act: kept - drop > 0 && Math.floor(kept / Math.max(drop, 1)) % 2 === 1 ? kept - drop : kept,
     nbf: nbf === null ? parent.nbf : nbf.to,
     exp: exp === null ? parent.exp : exp.to,
@@ -345,12 +354,17 @@ describe('caps/attenuate, properties', () => {
   });
 
   it('a valid chain with any one value changed, and not signed anew, never verifies', () => {
-    const one = forge(ROOT_CAP, creator, alice, { home: home('a'), nbf: 1, exp: 4 });
-    const two = forge(one, alice, bob, { home: home('a/x'), nbf: 1, exp: 3, fields: ['p', 'q'] });
+    const one = forge(ROOT_CAP, creator, alice, { scope: creationChain('a'), nbf: 1, exp: 4 });
+    const two = forge(one, alice, bob, {
+      scope: creationChain('a/x'),
+      nbf: 1,
+      exp: 3,
+      fields: ['p', 'q'],
+    });
     assert.equal(judge(one, two), 'ok');
     const key = fc.constantFrom(...[...people, mallory].map((signer) => signer.publicKey));
     const change = fc.oneof(
-      fc.record({ home: anyHome }),
+      fc.record({ scope: anyScope }),
       fc.record({ act: anyAct }),
       fc.record({ nbf: anyTime }),
       fc.record({ exp: anyTime }),

@@ -5,13 +5,13 @@ import {
   type Canonical,
 } from '../../src/core/encoding/canonical.js';
 import { fromHex, toHex } from '../../src/core/bytes.js';
-import { CAP_BYTES_MAX, CAP_FIELDS_MAX, HOME_IDS_MAX } from '../../src/core/limits.js';
+import { CAP_BYTES_MAX, CAP_FIELDS_MAX, CREATION_CHAIN_IDS_MAX } from '../../src/core/limits.js';
 import { verifyChain } from '../../src/caps/attenuate.js';
 import { decodeCap, encodeCap, rootCap, type Cap, type SignedCap } from '../../src/caps/cap.js';
-import { alice, creator, forge, home, node, ROOT_CAP, viewOf, WS } from './fixtures.js';
+import { alice, creator, forge, creationChain, node, ROOT_CAP, viewOf, WS } from './fixtures.js';
 
 const full = forge(ROOT_CAP, creator, alice, {
-  home: home('a/x'),
+  scope: creationChain('a/x'),
   nbf: 1_000,
   exp: 2_000_000_000_000,
   fields: ['due', 'status'],
@@ -39,7 +39,7 @@ describe('caps/cap', () => {
 
   it('gives the root capability everything, bound to workspace and creator', () => {
     assert.equal(ROOT_CAP.cap.act, 1023);
-    assert.deepEqual(ROOT_CAP.cap.home, home(''));
+    assert.deepEqual(ROOT_CAP.cap.scope, creationChain(''));
     assert.equal(ROOT_CAP.sig, null);
     assert.equal(rootCap(WS, creator.publicKey).id, ROOT_CAP.id);
     assert.notEqual(rootCap(WS, alice.publicKey).id, ROOT_CAP.id);
@@ -78,10 +78,10 @@ describe('caps/cap', () => {
       ['a holder of small order', edited(4, new Uint8Array(32))],
       ['a holder that is not canonical', edited(4, new Uint8Array(32).fill(255))],
       ['a long holder', edited(4, Uint8Array.of(...key, 0))],
-      ['an empty home', edited(5, [])],
-      ['a home that is text', edited(5, '/a')],
+      ['an empty scope', edited(5, [])],
+      ['a scope that is text', edited(5, '/a')],
       ['a worknode of 15 bytes', edited(5, [new Uint8Array(15)])],
-      ['a home over its bound', edited(5, ids(HOME_IDS_MAX + 1))],
+      ['a scope over its bound', edited(5, ids(CREATION_CHAIN_IDS_MAX + 1))],
       ['no right', edited(6, 0)],
       ['negative rights', edited(6, -1)],
       ['rights as text', edited(6, 'write')],
@@ -108,9 +108,9 @@ describe('caps/cap', () => {
     });
 
     it('and what stands at the bound is not', () => {
-      assert.ok(isKnown(edited(5, ids(HOME_IDS_MAX))));
+      assert.ok(isKnown(edited(5, ids(CREATION_CHAIN_IDS_MAX))));
       assert.ok(isKnown(edited(11, names(CAP_FIELDS_MAX))));
-      assert.ok(edited(5, ids(HOME_IDS_MAX)).byteLength < CAP_BYTES_MAX);
+      assert.ok(edited(5, ids(CREATION_CHAIN_IDS_MAX)).byteLength < CAP_BYTES_MAX);
     });
   });
 
@@ -162,8 +162,8 @@ describe('caps/cap', () => {
       { ws: '11'.repeat(32) },
       { iss: alice.publicKey },
       { aud: creator.publicKey },
-      { home: home('a') },
-      { home: [...home('a/x'), node('a/y')] },
+      { scope: creationChain('a') },
+      { scope: [...creationChain('a/x'), node('a/y')] },
       { act: 1 },
       { nbf: null },
       { exp: null },

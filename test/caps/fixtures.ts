@@ -84,8 +84,8 @@ export function node(path: string): NodeId {
   return path === '' ? ROOT : toHex(hash('wn/node/1', utf8(path))).slice(0, 32);
 }
 
-/** Creation chain of a path: `home('a/b')` is that of root, a and a/b. */
-export function home(path: string): readonly NodeId[] {
+/** Creation chain of a path: `scope('a/b')` is that of root, a and a/b. */
+export function creationChain(path: string): readonly NodeId[] {
   if (path === '') return [ROOT];
   const parts = path.split('/');
   return [ROOT, ...parts.map((_, depth) => node(parts.slice(0, depth + 1).join('/')))];
@@ -93,13 +93,13 @@ export function home(path: string): readonly NodeId[] {
 
 export const TREE: readonly string[] = ['', 'a', 'a/x', 'a/x/1', 'a/y', 'ab', 'ab/x', 'b', 'b/x'];
 
-const HOMES = new Map(TREE.map((path) => [node(path), home(path)]));
+const CREATION_CHAINS = new Map(TREE.map((path) => [node(path), creationChain(path)]));
 
 /** Unlimited terms with all rights of `--act write,delegate`. */
 export function terms(aud: Signer, change: Partial<CapTerms> = {}): CapTerms {
   return {
     aud: aud.publicKey,
-    home: [ROOT],
+    scope: [ROOT],
     act: parseActs('write,delegate'),
     nbf: null,
     exp: null,
@@ -144,7 +144,7 @@ export function authorityOf(
   return {
     ...viewOf(...caps),
     isRevoked: () => false,
-    homeOf: (id) => more.get(id) ?? HOMES.get(id) ?? null,
+    creationChainOf: (id) => more.get(id) ?? CREATION_CHAINS.get(id) ?? null,
   };
 }
 
@@ -232,7 +232,11 @@ export const ops = {
 
 /** A capability for Alice with these terms, directly from the creator. */
 export function aliceMay(acts: string, path = 'a', change: Partial<Cap> = {}): SignedCap {
-  return forge(ROOT_CAP, creator, alice, { act: parseActs(acts), home: home(path), ...change });
+  return forge(ROOT_CAP, creator, alice, {
+    act: parseActs(acts),
+    scope: creationChain(path),
+    ...change,
+  });
 }
 
 /** Alice's verdict for ops under a capability. */

@@ -15,7 +15,7 @@ import {
   bob,
   mallory,
   ROOT_CAP,
-  home,
+  creationChain,
   forge,
   viewOf,
   authorityOf,
@@ -29,7 +29,7 @@ import {
 describe('caps/verdict, capabilities', () => {
   describe('granting', () => {
     const delegable = aliceMay('write,delegate', 'a');
-    const toBob = forge(delegable, alice, bob, { act: ACT.read, home: home('a/x') });
+    const toBob = forge(delegable, alice, bob, { act: ACT.read, scope: creationChain('a/x') });
 
     it('what one holds, to others', () => {
       assert.equal(may(delegable, ops.grant(toBob)), 'ok');
@@ -38,7 +38,7 @@ describe('caps/verdict, capabilities', () => {
     it('not more than that, nor without the right to delegate', () => {
       assert.equal(may(delegable, ops.grant(forge(delegable, alice, bob))), 'wider_home');
       const plain = aliceMay('write');
-      const granted = forge(plain, alice, bob, { act: ACT.read, home: home('a') });
+      const granted = forge(plain, alice, bob, { act: ACT.read, scope: creationChain('a') });
       assert.equal(may(plain, ops.grant(granted)), 'no_delegate');
     });
 
@@ -106,7 +106,13 @@ describe('caps/verdict, capabilities', () => {
   it('forty joiners of one ticket, offline, are all members', () => {
     const root = verifyChain(ROOT_CAP, viewOf());
     assert.ok(root.ok);
-    const rights = { act: parseActs('write'), home: home('a'), nbf: null, exp: null, fields: null };
+    const rights = {
+      act: parseActs('write'),
+      scope: creationChain('a'),
+      nbf: null,
+      exp: null,
+      fields: null,
+    };
     const offer = { name: 'w', addresses: [], ...rights };
     const ticket = invite(root.chain, offer, creator, fixedRng('forty'));
     const ids = new Set<string>();

@@ -21,7 +21,7 @@ import {
   creator,
   fixedRng,
   forge,
-  home,
+  creationChain,
   keyOf,
   mallory,
   node,
@@ -53,9 +53,9 @@ function edited(
   return { bytes: toHex(bytes), sig: toHex(signer.sign(fromHex(capId(bytes)))) };
 }
 
-const a = forge(ROOT_CAP, creator, alice, { home: home('a'), nbf: 1_000, exp: 2_000 });
+const a = forge(ROOT_CAP, creator, alice, { scope: creationChain('a'), nbf: 1_000, exp: 2_000 });
 const under = (change: Parameters<typeof forge>[3]): SignedCap =>
-  forge(a, alice, bob, { home: home('a/x'), nbf: 1_000, exp: 2_000, ...change });
+  forge(a, alice, bob, { scope: creationChain('a/x'), nbf: 1_000, exp: 2_000, ...change });
 const good = under({});
 const some = forge(ROOT_CAP, creator, alice, { fields: ['due', 'status'] });
 const silent = forge(ROOT_CAP, creator, alice, { act: parseActs('write') });
@@ -85,9 +85,9 @@ const chains: readonly (readonly [string, string, readonly Link[]])[] = [
   ['fewer fields', 'ok', [some, forge(some, alice, bob, { fields: ['due'] })].map(link)],
   ['depth 8', 'ok', deep(8).map(link)],
   ['depth 9', 'too_deep', deep(9).map(link)],
-  ['a sibling folder', 'wider_home', [a, under({ home: home('ab') })].map(link)],
-  ['the parent folder', 'wider_home', [a, under({ home: [ROOT] })].map(link)],
-  ['a home that skips a level', 'wider_home', [a, under({ home: [ROOT, node('a/x')] })].map(link)],
+  ['a sibling folder', 'wider_home', [a, under({ scope: creationChain('ab') })].map(link)],
+  ['the parent folder', 'wider_home', [a, under({ scope: [ROOT] })].map(link)],
+  ['a home that skips a level', 'wider_home', [a, under({ scope: [ROOT, node('a/x')] })].map(link)],
   ['a right more', 'wider_acts', [a, under({ act: parseActs('write,admin') })].map(link)],
   ['an earlier beginning', 'wider_time', [a, under({ nbf: 999 })].map(link)],
   ['child outlives parent', 'wider_time', [a, under({ exp: 2_001 })].map(link)],
@@ -106,7 +106,7 @@ const chains: readonly (readonly [string, string, readonly Link[]])[] = [
   [
     'an issuer who does not hold the parent',
     'wrong_issuer',
-    [a, forge(a, mallory, bob, { home: home('a'), nbf: 1_000, exp: 2_000 })].map(link),
+    [a, forge(a, mallory, bob, { scope: creationChain('a'), nbf: 1_000, exp: 2_000 })].map(link),
   ],
   ['signed by another', 'bad_signature', [a, forge(a, mallory, bob, good.cap)].map(link)],
   [
@@ -139,7 +139,13 @@ const chains: readonly (readonly [string, string, readonly Link[]])[] = [
   ['an expiry that is a float', 'invalid', [edited(a, creator, replace(8, 0.5))]],
 ];
 
-const terms = { act: parseActs('write'), home: home('a'), nbf: null, exp: NOW_MS, fields: null };
+const terms = {
+  act: parseActs('write'),
+  scope: creationChain('a'),
+  nbf: null,
+  exp: NOW_MS,
+  fields: null,
+};
 const offer = { name: 'runbooks', addresses: ['ssh://me@desk/~/runbooks'], ...terms };
 const line = encodeTicket(invite([ROOT_CAP], offer, creator, fixedRng('vectors')));
 

@@ -3,7 +3,7 @@ import { authorize, permits } from '../../src/caps/verdict.js';
 import {
   creator,
   ROOT_CAP,
-  home,
+  creationChain,
   authorityOf,
   commitOf,
   outcome,
@@ -17,7 +17,7 @@ describe('caps/verdict, moves', () => {
 
   it('moving a folder into mine gives me nothing', () => {
     assert.equal(may(mine, ops.move('b', 'a')), 'outside_home');
-    // Someone with the right moved it in. Its home hasn't changed.
+    // Someone with the right moved it in. Its creation chain hasn't changed.
     assert.equal(may(mine, ops.text('b')), 'outside_home');
     assert.equal(may(mine, ops.create('b')), 'outside_home');
     assert.equal(may(mine, ops.delete('b/x')), 'outside_home');
@@ -37,7 +37,7 @@ describe('caps/verdict, moves', () => {
     assert.equal(may(holder, ops.move('a/x/1', 'a/x')), 'ok');
   });
 
-  it('a chain of moves through three homes: only where it was created counts', () => {
+  it('a chain of moves through three folders: only where it was created counts', () => {
     // a/x/1 was created in a/x. The creator moves it to b, then to ab, then back.
     const steps = ['b', 'ab', 'a/x'].map((to) => ops.move('a/x/1', to));
     for (const op of steps) {
@@ -60,8 +60,8 @@ describe('caps/verdict, moves', () => {
   });
 
   it('what a command checks besides: delete where the worknode shows now', () => {
-    assert.ok(permits(mine.cap, 'delete', home('a/y')));
-    assert.ok(!permits(mine.cap, 'delete', home('b')));
-    assert.ok(!permits(mine.cap, 'admin', home('a/y')));
+    assert.ok(permits(mine.cap, 'delete', creationChain('a/y')));
+    assert.ok(!permits(mine.cap, 'delete', creationChain('b')));
+    assert.ok(!permits(mine.cap, 'admin', creationChain('a/y')));
   });
 });

@@ -19,7 +19,7 @@ import {
   creator,
   fixedRng,
   forge,
-  home,
+  creationChain,
   mallory,
   NOW_MS,
   recovery,
@@ -99,9 +99,9 @@ describe('who may revoke', () => {
     assert.equal(may(toBob, toCarol), 'ok');
     assert.equal(may(toAlice, toBob), 'may_not_revoke');
     assert.equal(may(toCarol, toBob), 'may_not_revoke');
-    const local = forge(ROOT_CAP, creator, alice, { act: ADMIN, home: home('a') });
-    const near = forge(toBob, bob, mallory, { act: WRITE, home: home('a/x') });
-    const beside = forge(toBob, bob, mallory, { act: WRITE, home: home('ab') });
+    const local = forge(ROOT_CAP, creator, alice, { act: ADMIN, scope: creationChain('a') });
+    const near = forge(toBob, bob, mallory, { act: WRITE, scope: creationChain('a/x') });
+    const beside = forge(toBob, bob, mallory, { act: WRITE, scope: creationChain('ab') });
     const all = viewOf(toBob, local, near, beside);
     const of = (cap: SignedCap): Chain => {
       const verified = verifyChain(cap, all);

@@ -27,7 +27,7 @@ import {
   creator,
   fixedRng,
   forge,
-  home,
+  creationChain,
   keyOf,
   mallory,
   NOW_MS,
@@ -44,7 +44,7 @@ const offer: TicketTerms = {
   name: 'runbooks',
   addresses: ['ssh://me@desk/~/runbooks'],
   act: parseActs('write'),
-  home: home('a'),
+  scope: creationChain('a'),
   nbf: null,
   exp: NOW_MS + 7 * DAY_MS,
   fields: null,
@@ -137,12 +137,12 @@ describe('caps/ticket', () => {
     it('keeps folder, fields and times', () => {
       const narrow = invite(
         [ROOT_CAP],
-        { ...offer, home: home('a/x'), fields: ['status'], nbf: NOW_MS },
+        { ...offer, scope: creationChain('a/x'), fields: ['status'], nbf: NOW_MS },
         creator,
         rng,
       );
       const joined = last(redeem(narrow, bob.publicKey, NOW_MS, rng)).cap;
-      assert.deepEqual(joined.home, home('a/x'));
+      assert.deepEqual(joined.scope, creationChain('a/x'));
       assert.deepEqual(joined.fields, ['status']);
       assert.deepEqual([joined.nbf, joined.exp], [NOW_MS, offer.exp]);
     });
@@ -167,8 +167,8 @@ describe('caps/ticket', () => {
     });
 
     it('is refused for more than one has', () => {
-      const some = forge(ROOT_CAP, creator, alice, { home: home('a') });
-      for (const change of [{ home: home('ab') }, { act: ACT.admin }]) {
+      const some = forge(ROOT_CAP, creator, alice, { scope: creationChain('a') });
+      for (const change of [{ scope: creationChain('ab') }, { act: ACT.admin }]) {
         const more = { ...offer, ...change };
         assert.equal(errorOf(() => invite([ROOT_CAP, some], more, alice, rng)).code, 'denied');
       }

@@ -13,7 +13,7 @@ import {
   ROOT,
   ROOT_CAP,
   node,
-  home,
+  creationChain,
   TREE,
   forge,
   authorityOf,
@@ -78,7 +78,7 @@ describe('caps/verdict, properties', () => {
       anyActs,
       (drafts, top, acts) => {
         const act = acts.reduce((sum, name) => sum + ACT[name], 0);
-        const cap = forge(ROOT_CAP, creator, alice, { home: home(top), act });
+        const cap = forge(ROOT_CAP, creator, alice, { scope: creationChain(top), act });
         const reach = new Set(subtree(top));
         const expected = drafts.every(
           ({ needs, touchesRoot }) =>
@@ -102,8 +102,8 @@ describe('caps/verdict, properties', () => {
   });
 
   it('what is known more never turns a verdict round, but settles what was held', () => {
-    const chain = [forge(ROOT_CAP, creator, alice, { home: home('a') })];
-    chain.push(forge(chain[0] ?? ROOT_CAP, alice, bob, { home: home('a') }));
+    const chain = [forge(ROOT_CAP, creator, alice, { scope: creationChain('a') })];
+    chain.push(forge(chain[0] ?? ROOT_CAP, alice, bob, { scope: creationChain('a') }));
     const [cap] = chain.slice(1);
     assert.ok(cap !== undefined);
     const seen = { settled: 0, same: 0 };
@@ -111,7 +111,10 @@ describe('caps/verdict, properties', () => {
       const commit = commitOf(bob, cap, [op]);
       const all = authorityOf(chain);
       const some = new Set<NodeId>([ROOT, ...known.map(node)]);
-      const less = { ...all, homeOf: (id: NodeId) => (some.has(id) ? all.homeOf(id) : null) };
+      const less = {
+        ...all,
+        creationChainOf: (id: NodeId) => (some.has(id) ? all.creationChainOf(id) : null),
+      };
       const [early, late] = [authorize(commit, less), authorize(commit, all)];
       if (!early.ok && early.held) seen.settled++;
       else {
@@ -124,9 +127,9 @@ describe('caps/verdict, properties', () => {
   });
 
   it('terms that were never signed anew grant nothing to their thief', () => {
-    const granted = forge(ROOT_CAP, creator, alice, { home: home('a') });
+    const granted = forge(ROOT_CAP, creator, alice, { scope: creationChain('a') });
     const property = fc.property(anyPath, fc.integer({ min: 1, max: 1023 }), (top, act) => {
-      const cap: Cap = { ...granted.cap, aud: mallory.publicKey, home: home(top), act };
+      const cap: Cap = { ...granted.cap, aud: mallory.publicKey, scope: creationChain(top), act };
       const stolen = forge(ROOT_CAP, mallory, mallory, { ...cap, iss: creator.publicKey });
       const commit = commitOf(mallory, stolen, [ops.grant(stolen), ops.text(top)]);
       assert.equal(outcome(authorize(commit, authorityOf([granted]))), 'bad_signature');

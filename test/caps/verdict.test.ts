@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { OpGroup } from '../../src/core/model/commit.js';
-import { HOME_IDS_MAX } from '../../src/core/limits.js';
+import { CREATION_CHAIN_IDS_MAX } from '../../src/core/limits.js';
 import { nodeId, type NodeId } from '../../src/core/model/ids.js';
 import type { Op } from '../../src/core/model/op.js';
 import { ACT, type Act } from '../../src/caps/acts.js';
@@ -19,7 +19,7 @@ import {
   RECOVERY_CAP,
   genesisCommit,
   node,
-  home,
+  creationChain,
   forge,
   authorityOf,
   commitOf,
@@ -199,10 +199,10 @@ describe('caps/verdict', () => {
       assert.equal(may(cap, ops.create('b'), inside, edit), 'outside_home');
     });
 
-    it(`refuses a worknode nested deeper than ${HOME_IDS_MAX}, and takes one at the bound`, () => {
+    it(`refuses a worknode nested deeper than ${CREATION_CHAIN_IDS_MAX}, and takes one at the bound`, () => {
       const deep = [
-        ...home('a'),
-        ...Array.from({ length: HOME_IDS_MAX }, (_, at) => node(`d${at}`)),
+        ...creationChain('a'),
+        ...Array.from({ length: CREATION_CHAIN_IDS_MAX }, (_, at) => node(`d${at}`)),
       ];
       const at = (depth: number): string => {
         const parent = deep[depth - 1] ?? '';
@@ -210,13 +210,15 @@ describe('caps/verdict', () => {
         const op: Op = { op: 'create', parent, name: 'n', type: 'file' };
         return outcome(authorize(commitOf(alice, cap, [op]), authorityOf([cap], more)));
       };
-      assert.equal(at(HOME_IDS_MAX - 1), 'ok');
-      assert.equal(at(HOME_IDS_MAX), 'home_too_deep');
+      assert.equal(at(CREATION_CHAIN_IDS_MAX - 1), 'ok');
+      assert.equal(at(CREATION_CHAIN_IDS_MAX), 'home_too_deep');
     });
 
     it('keeps to the scope of a group, which keeps to the capability', () => {
       const scoped = (path: string, op: Op): string =>
-        outcome(authorize(commitOf(alice, cap, [op], { scope: home(path) }), authorityOf([cap])));
+        outcome(
+          authorize(commitOf(alice, cap, [op], { scope: creationChain(path) }), authorityOf([cap])),
+        );
       assert.equal(scoped('a/x', ops.text('a/x/1')), 'ok');
       assert.equal(scoped('a/x', ops.text('a/y')), 'outside_scope');
       assert.equal(scoped('a/x', ops.move('a/x/1', 'a/y')), 'outside_scope');
@@ -304,8 +306,8 @@ describe('caps/verdict', () => {
       capOf(): null {
         return null;
       }
-      homeOf(id: NodeId): readonly NodeId[] | null {
-        return plain.homeOf(id);
+      creationChainOf(id: NodeId): readonly NodeId[] | null {
+        return plain.creationChainOf(id);
       }
       isRevoked(): boolean {
         return plain.isRevoked([], null);

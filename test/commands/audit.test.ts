@@ -97,7 +97,7 @@ describe('wn audit', function () {
       const [creator] = authority.roots;
       assert.ok(creator !== undefined);
       // This capability rests on one that only the creator could pass on.
-      const terms = { home: [root], act: ALL_ACTS, nbf: null, exp: null, fields: null };
+      const terms = { scope: [root], act: ALL_ACTS, nbf: null, exp: null, fields: null };
       const chosen = { ws, iss: signer.publicKey, aud: nobody.publicKey, prf: creator.id };
       const { cap, sig } = signCap({ ...terms, ...chosen, n: '00'.repeat(16) }, signer);
       return { op: 'grant', cap: encodeCap(cap), sig };

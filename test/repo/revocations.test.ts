@@ -52,8 +52,8 @@ async function revoke(by: Device, of: Device): Promise<void> {
 function newRight(by: Device, of: Device): Op {
   const own = by.replica.authority.actingCap(by.replica.device, by.clock.wallMs());
   assert(own !== null);
-  const { home } = own.cap;
-  const terms = { home, act: parseActs('write'), nbf: null, exp: null, fields: null };
+  const { scope } = own.cap;
+  const terms = { scope, act: parseActs('write'), nbf: null, exp: null, fields: null };
   const aud = of.signer.publicKey;
   const { cap, sig } = delegate(own, { aud, ...terms }, by.signer, by.replica.ports.rng);
   return { op: 'grant', cap: encodeCap(cap), sig: sig ?? new Uint8Array() };

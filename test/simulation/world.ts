@@ -84,9 +84,9 @@ export class World {
     const own = replica.authority.actingCap(replica.device, by.clock.wallMs());
     const chain = own === null ? null : verifyChain(own, replica.authority);
     if (own === null || chain?.ok !== true) throw new Error(`${by.name} may not invite`);
-    const { home, fields } = own.cap;
+    const { scope, fields } = own.cap;
     const act = wished & own.cap.act;
-    const terms = { name: 'sim', addresses: [], act, home, nbf: null, exp: null, fields };
+    const terms = { name: 'sim', addresses: [], act, scope, nbf: null, exp: null, fields };
     const ticket = invite(chain.chain, terms, by.signer, this.rng);
     const cap = ticket.caps.at(-1);
     await work.change(null, (draft) => {

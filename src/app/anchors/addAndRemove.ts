@@ -136,7 +136,7 @@ async function rightToVote(repository: Repository, device: DeviceId): Promise<Ri
   }
   if (isKnown) return { chain: verified.chain.slice(1), isNew: false };
   const { nbf, exp } = own.cap;
-  const terms = { aud: device, home: [replica.root], act: ANCHOR_ACTS, nbf, exp, fields: null };
+  const terms = { aud: device, scope: [replica.root], act: ANCHOR_ACTS, nbf, exp, fields: null };
   const cap = delegate(own, terms, await signer(), ports.rng);
   return { chain: [...verified.chain.slice(1), cap], isNew: true };
 }

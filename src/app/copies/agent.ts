@@ -51,8 +51,12 @@ export async function cloneAs(
   const isOutside = relative(from.root, resolve(context.cwd, path ?? '.')).startsWith('..');
   const there = asThere({ ...context, cwd: isOutside ? from.root : context.cwd }, from);
   const ticket = await workingIn(there, from, (repository) => {
-    const home = path === undefined ? null : repository.path(path);
-    const terms = { act, path: home, expiresMs: forMs === undefined || forMs === 0 ? null : forMs };
+    const folderPath = path === undefined ? null : repository.path(path);
+    const terms = {
+      act,
+      path: folderPath,
+      expiresMs: forMs === undefined || forMs === 0 ? null : forMs,
+    };
     return makeTicket(repository, { ...terms, via: [from.root], name: null });
   });
   return createCopyFrom(

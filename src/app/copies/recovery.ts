@@ -44,8 +44,8 @@ export async function regainRights(context: Context, file: string): Promise<Reco
       ({ cap }) => cap.prf === root.id && cap.exp === null && covers(cap, root.cap),
     );
     if (regained) {
-      const { home } = root.cap;
-      const terms = { aud, home, act: ALL_ACTS, nbf: null, exp: null, fields: null };
+      const { scope } = root.cap;
+      const terms = { aud, scope, act: ALL_ACTS, nbf: null, exp: null, fields: null };
       const caps = [delegate(root, terms, key, replica.ports.rng)];
       await commitCapabilities(
         repository,

@@ -122,7 +122,7 @@ export async function renewMembership(
 function showRight({ view, root }: Replica, { cap }: SignedCap): Right {
   return {
     act: showActs(cap.act),
-    below: view.pathOf(cap.home.at(-1) ?? root),
+    below: view.pathOf(cap.scope.at(-1) ?? root),
     expires: cap.exp === null ? null : showTime(hlcFromMs(cap.exp)),
   };
 }

@@ -27,11 +27,11 @@ export interface RightResult {
 }
 
 export function rightResult(replica: Replica, signed: SignedCap): RightResult {
-  const { act, home, nbf, exp, fields } = signed.cap;
+  const { act, scope, nbf, exp, fields } = signed.cap;
   const why = whyNotInForce(replica, signed);
   return {
     act: showActs(act).split(',').sort(),
-    path: replica.view.pathOf(home.at(-1) ?? replica.root),
+    path: replica.view.pathOf(scope.at(-1) ?? replica.root),
     ...(fields !== null && { fields }),
     from: showMs(nbf),
     expires: showMs(exp),

@@ -31,11 +31,12 @@ export function delegable(replica: Replica, options: RightOptions): Delegation {
   const { authority, author, ports } = replica;
   const nowMs = ports.clock.wallMs();
   const act = parseActs(options.act);
-  const asked = options.path === null ? null : authority.homeOf(nodeAt(replica, options.path));
+  const asked =
+    options.path === null ? null : authority.creationChainOf(nodeAt(replica, options.path));
   const { held } = author;
   const serving = held.find(
     ({ cap }) =>
-      hasActs(cap.act, act | ACT.delegate) && (asked === null || isWithin(asked, cap.home)),
+      hasActs(cap.act, act | ACT.delegate) && (asked === null || isWithin(asked, cap.scope)),
   );
   const own = serving ?? held.find(({ cap }) => hasActs(cap.act, ACT.delegate)) ?? held[0];
   const chain = own === undefined ? null : verifyChain(own, withCaps(authority, author.carried));
@@ -44,10 +45,10 @@ export function delegable(replica: Replica, options: RightOptions): Delegation {
       hint: 'ask another member for a ticket (wn invite) and use it here: wn join TICKET',
     });
   }
-  const home = options.path === null ? own.cap.home : asked;
-  if (home === null) throw new WnError('not_found', `nothing at ${options.path ?? ''}`);
+  const scope = options.path === null ? own.cap.scope : asked;
+  if (scope === null) throw new WnError('not_found', `nothing at ${options.path ?? ''}`);
   const { nbf, exp: until, fields } = own.cap;
   const exp =
     options.expiresMs === null ? until : Math.min(nowMs + options.expiresMs, until ?? Infinity);
-  return { chain: chain.chain, terms: { act, home, nbf, exp, fields } };
+  return { chain: chain.chain, terms: { act, scope, nbf, exp, fields } };
 }

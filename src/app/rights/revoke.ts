@@ -275,7 +275,7 @@ function checkAdminRemains(
   const administrators = allCaps(replica).filter(
     (signed) =>
       hasActs(signed.cap.act, ACT.admin) &&
-      signed.cap.home.length === 1 &&
+      signed.cap.scope.length === 1 &&
       signed.cap.aud !== recovery &&
       whyNotInForce(replica, signed) === null,
   );

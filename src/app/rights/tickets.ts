@@ -96,11 +96,11 @@ export async function issueTicket(
 
 /** Warnings about a grant's terms and addresses. */
 export function warningsFor(
-  { home, act }: Delegation['terms'],
+  { scope, act }: Delegation['terms'],
   addresses: readonly string[],
   guessed: boolean,
 ): readonly string[] {
-  const readsAll = home.length > 1 && hasActs(act, ACT.read) ? [READS_ALL] : [];
+  const readsAll = scope.length > 1 && hasActs(act, ACT.read) ? [READS_ALL] : [];
   if (guessed) return [ONLY_HERE, ...readsAll];
   const isLocal = addresses.every((one) => one.startsWith('/') || one.startsWith('file://'));
   return isLocal ? [ONLY_PATHS, ...readsAll] : readsAll;

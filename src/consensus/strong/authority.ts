@@ -10,14 +10,14 @@ import { requireRight, whyHolderMayNotUse } from '../../caps/verdict.js';
 import { equalBytes } from '../../core/bytes.js';
 import { orNull } from '../../core/errors.js';
 import { nodeId, type CapId, type DeviceId, type NodeId } from '../../core/model/ids.js';
-import { HOME_IDS_MAX } from '../../core/limits.js';
+import { CREATION_CHAIN_IDS_MAX } from '../../core/limits.js';
 import { createdId } from './request.js';
 import type {
   Action,
   CarriedBytes,
   MembershipChange,
   GroupIdentity,
-  HomeStep,
+  CreationStep,
   Reason,
   Request,
 } from './types.js';
@@ -29,7 +29,7 @@ const STEPS_CACHED_MAX = 16_384;
 const CHAINS_CACHED_MAX = 1_024;
 
 /** The worknodes from the root down to each worknode, itself included. */
-export type Homes = ReadonlyMap<NodeId, readonly NodeId[]>;
+export type CreationChains = ReadonlyMap<NodeId, readonly NodeId[]>;
 
 /** A request whose capability isn't chosen yet. */
 export type Unsigned = Omit<Request, 'cap' | 'caps'>;
@@ -37,7 +37,7 @@ export type Unsigned = Omit<Request, 'cap' | 'caps'>;
 /** The author's capability, and the locations of the worknodes in the request. */
 export interface RequestRights {
   readonly cap: Cap;
-  readonly homes: Homes;
+  readonly creationChains: CreationChains;
 }
 
 /** Returns the capability if `device` holds it at the given time, else null. */
@@ -106,34 +106,34 @@ export function readCaps(caps: readonly CarriedBytes[]): readonly CarriedCap[] |
 }
 
 /** Returns the locations that a request proves, including those of the worknodes that it creates. */
-export function homesOf(group: GroupIdentity, request: Unsigned): Homes {
-  const homes = new Map<NodeId, readonly NodeId[]>([[group.root, [group.root]]]);
-  for (const proven of request.homes) {
-    const home = [group.root];
+export function provenCreationChains(group: GroupIdentity, request: Unsigned): CreationChains {
+  const creationChains = new Map<NodeId, readonly NodeId[]>([[group.root, [group.root]]]);
+  for (const proven of request.creationSteps) {
+    const creationChain = [group.root];
     let at = group.root;
     for (const step of proven) {
       at = stepDown(step, at);
-      home.push(at);
+      creationChain.push(at);
     }
-    homes.set(at, home);
+    creationChains.set(at, creationChain);
   }
   request.actions.forEach((action, index) => {
     if (action.action !== 'create') return;
-    const above = homes.get(action.parent);
-    if (above === undefined || above.length >= HOME_IDS_MAX) return;
+    const above = creationChains.get(action.parent);
+    if (above === undefined || above.length >= CREATION_CHAIN_IDS_MAX) return;
     const id = createdId(request, index, action.parent);
-    homes.set(id, [...above, id]);
+    creationChains.set(id, [...above, id]);
   });
-  return homes;
+  return creationChains;
 }
 
-const steps = new Map<number, { step: HomeStep; parent: NodeId; id: NodeId }>();
+const steps = new Map<number, { step: CreationStep; parent: NodeId; id: NodeId }>();
 
 /**
  * Computes the id of a child worknode. Results are cached, since the same worknodes are written
  * often.
  */
-function stepDown(step: HomeStep, parent: NodeId): NodeId {
+function stepDown(step: CreationStep, parent: NodeId): NodeId {
   const { device, salt, index } = step;
   const key = new DataView(salt.buffer, salt.byteOffset).getUint32(0) + index;
   const known = steps.get(key);
@@ -184,23 +184,27 @@ function actionFault(group: GroupIdentity, rights: RequestRights, action: Action
 }
 
 function lacks(
-  { cap, homes }: RequestRights,
+  { cap, creationChains }: RequestRights,
   act: Act,
   node: NodeId,
   field?: string | number,
 ): Reason | null {
-  const home = homes.get(node);
-  if (home === undefined) return 'home';
-  return requireRight(act, home, { cap, scope: cap.home }, field) === null ? null : 'right';
+  const creationChain = creationChains.get(node);
+  if (creationChain === undefined) return 'home';
+  return requireRight(act, creationChain, { cap, scope: cap.scope }, field) === null
+    ? null
+    : 'right';
 }
 
 /**
  * Returns true if the author is an admin at the worknode's location. Without proof of the location,
  * returns false.
  */
-export function isAdminOf({ cap, homes }: RequestRights, node: NodeId): boolean {
-  const home = homes.get(node);
-  return home !== undefined && hasActs(cap.act, ACT.admin) && isWithin(home, cap.home);
+export function isAdminOf({ cap, creationChains }: RequestRights, node: NodeId): boolean {
+  const creationChain = creationChains.get(node);
+  return (
+    creationChain !== undefined && hasActs(cap.act, ACT.admin) && isWithin(creationChain, cap.scope)
+  );
 }
 
 /** Returns true if every new member proves its device's right to vote in this group. */
@@ -213,7 +217,7 @@ export function mayVote(
     if (change.change !== 'add') return true;
     const { member, caps } = change;
     const cap = lastCap(group, caps, member.device, timeMs);
-    return cap !== null && hasActs(cap.act, ACT.vote) && isWithin([group.root], cap.home);
+    return cap !== null && hasActs(cap.act, ACT.vote) && isWithin([group.root], cap.scope);
   });
 }
 

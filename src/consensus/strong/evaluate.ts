@@ -1,7 +1,7 @@
 /**
  * Computes the outcome of an entry. The outcome depends only on the log up to that entry, so all
  * voters and later verifiers get the same one. Every sequence of bytes has an outcome. The order of
- * the checks is part of the format (docs/design/consensus.md, section 3).
+ * the checks is part of the format (docs/design/consensus.md).
  */
 import { toHex } from '../../core/bytes.js';
 import { assert } from '../../core/errors.js';
@@ -10,7 +10,13 @@ import type { DeviceId } from '../../core/model/ids.js';
 import { CLOCK_AHEAD_MAX_MS } from '../../core/limits.js';
 import { STRONG_STAMP_AGE_MAX_MS } from '../limits.js';
 import { Answers, isForgotten, remember } from './answered.js';
-import { heldCap, homesOf, mayVote, rightsFault, type RequestRights } from './authority.js';
+import {
+  heldCap,
+  provenCreationChains,
+  mayVote,
+  rightsFault,
+  type RequestRights,
+} from './authority.js';
 import { claim, expire, renew, unclaim } from './claims.js';
 import { changed, isJoint, left } from './configuration.js';
 import { decodeEntryData, entryHash, firstHash, treeLeaf, type Leaf } from './entry.js';
@@ -224,7 +230,7 @@ function untimely(state: StrongState, { group, author, hlc }: Request): Reason |
 function rightsOf({ group, timeMs }: StrongState, request: Request): RequestRights | Reason {
   const cap = heldCap(group, request.author, request.cap, request.caps, timeMs);
   if (cap === null) return 'capability';
-  const rights = { cap, homes: homesOf(group, request) };
+  const rights = { cap, creationChains: provenCreationChains(group, request) };
   return rightsFault(group, rights, request) ?? rights;
 }
 

@@ -17,7 +17,7 @@ import { ALGORITHMS, hlcOf } from '../../core/model/commit.js';
 import { hash, verify, type Signer } from '../../core/model/crypto.js';
 import { assert, WnError } from '../../core/errors.js';
 import { nodeId, type DeviceId, type NodeId } from '../../core/model/ids.js';
-import { HOME_IDS_MAX } from '../../core/limits.js';
+import { CREATION_CHAIN_IDS_MAX } from '../../core/limits.js';
 import {
   STRONG_ACTIONS_MAX,
   STRONG_EXPECTS_MAX,
@@ -33,7 +33,7 @@ import {
   encodeExpectation,
 } from './actions.js';
 import { HASH_BYTES, leafHash, treeOf, wayUp, type PathStep } from './merkle.js';
-import type { TransactionSize, HomeStep, Request, RequestId, SignedRequest } from './types.js';
+import type { TransactionSize, CreationStep, Request, RequestId, SignedRequest } from './types.js';
 
 /** Few, since each keeps small buffers, and with them a page of 8 KiB, in memory. */
 const SIGNATURES_CACHED_MAX = 512;
@@ -62,7 +62,7 @@ export function encodeRequest(request: Request): Uint8Array {
     encodeCaps(request.caps),
     fromUint64(request.hlc),
     request.nonce,
-    request.homes.map((home) => home.map(encodeStep)),
+    request.creationSteps.map((steps) => steps.map(encodeStep)),
     actions.map(encodeAction),
     expects.map(encodeExpectation),
     ...(transactions === undefined ? [] : [transactions.map(encodeExtent)]),
@@ -88,7 +88,7 @@ const encodedHere = new WeakMap<Uint8Array, Request>();
 export function decodeRequest(bytes: Uint8Array): Request {
   const parts = asArray(decodeCanonical(bytes, STRONG_REQUEST_BYTES_MAX), 'request');
   const isSeveral = parts[0] === SEVERAL;
-  const [version, alg, group, author, cap, caps, hlc, nonce, homes, actions, expects, extents] =
+  const [version, alg, group, author, cap, caps, hlc, nonce, chains, actions, expects, extents] =
     asArray(parts, 'request', isSeveral ? PARTS + 1 : PARTS);
   if ((version !== ONE && !isSeveral) || alg !== ALGORITHMS) {
     throw new WnError('invalid', 'a request of another version');
@@ -104,7 +104,7 @@ export function decodeRequest(bytes: Uint8Array): Request {
     caps: decodeCaps(caps),
     hlc: hlcOf(hlc),
     nonce: asBytes(nonce, 'nonce', 16),
-    homes: asArray(homes, 'homes').map(decodeHome),
+    creationSteps: asArray(chains, 'creation chains').map(decodeSteps),
     actions: actionList.map(decodeAction),
     expects: expectList.map(decodeExpectation),
     ...(isSeveral && { transactions: decodeExtents(extents, actionList, expectList) }),
@@ -146,16 +146,17 @@ function decodeExtents(
   return extents;
 }
 
-function encodeStep({ device, salt, index }: HomeStep): Canonical {
+function encodeStep({ device, salt, index }: CreationStep): Canonical {
   return [idBytes(device), salt, index];
 }
 
-function decodeHome(value: Canonical): readonly HomeStep[] {
-  const steps = asArray(value, 'home');
+function decodeSteps(value: Canonical): readonly CreationStep[] {
+  const steps = asArray(value, 'creation chain');
   // The limit includes the root, which isn't listed.
-  if (steps.length >= HOME_IDS_MAX) throw new WnError('invalid', 'a home that is too deep');
+  if (steps.length >= CREATION_CHAIN_IDS_MAX)
+    throw new WnError('invalid', 'a creation chain that is too deep');
   return steps.map((step) => {
-    const [device, salt, index] = asArray(step, 'step of a home', 3);
+    const [device, salt, index] = asArray(step, 'step of a creation chain', 3);
     return {
       device: idHex(asBytes(device, 'device', 32)),
       salt: asBytes(salt, 'salt', 16),

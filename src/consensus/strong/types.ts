@@ -69,7 +69,7 @@ export interface GroupIdentity {
 }
 
 /** One worknode on the path from the root, with the data that its id is computed from. */
-export interface HomeStep {
+export interface CreationStep {
   readonly device: DeviceId;
   /** 16 bytes. */
   readonly salt: Uint8Array;
@@ -87,7 +87,7 @@ export interface Request {
   /** 16 random bytes. */
   readonly nonce: Uint8Array;
   /** For each named worknode, the path from the root's child down to it. The root needs none. */
-  readonly homes: readonly (readonly HomeStep[])[];
+  readonly creationSteps: readonly (readonly CreationStep[])[];
   readonly actions: readonly Action[];
   readonly expects: readonly Expectation[];
   /** The transactions, decided separately and in order; missing if the request is a single one. */

@@ -116,7 +116,7 @@ export function create(
   const above = nodeOf(nodes, parent);
   if (above.deleted !== null) return reject('deleted', above.deleted);
   const node = createdId(acting.request, place, parent);
-  if (!acting.rights.homes.has(node)) return reject('home');
+  if (!acting.rights.creationChains.has(node)) return reject('home');
   const state = nodeOf(nodes, node);
   if (state.deleted !== null || state.created !== null) return reject('exists', state.deleted);
   return changedNode(nodes, node, { ...state, created: acting.index }, [

@@ -279,7 +279,7 @@ function isCount(value: FieldValue): value is number {
  * expired since. Nothing counts that a revoked device wrote.
  */
 function whyNotRunnable(replica: Replica, node: NodeId): string | null {
-  const chain = replica.authority.homeOf(node);
+  const chain = replica.authority.creationChainOf(node);
   if (chain?.length !== 3 || !isJobsFolder(replica, chain[1])) {
     return 'it was made elsewhere and moved here';
   }
@@ -345,7 +345,7 @@ export function mayRecord(
   node: NodeId,
   { author, timeMs }: Pick<Settled, 'author' | 'timeMs'>,
 ): boolean {
-  const chain = replica.authority.homeOf(node);
+  const chain = replica.authority.creationChainOf(node);
   return author !== null && chain != null && mayExecute(replica, author, chain, timeMs);
 }
 

@@ -17,7 +17,7 @@ import {
   type NodeId,
   type WorkspaceId,
 } from '../../core/model/ids.js';
-import { HOME_IDS_MAX } from '../../core/limits.js';
+import { CREATION_CHAIN_IDS_MAX } from '../../core/limits.js';
 import type { Op } from '../../core/model/op.js';
 import { countActs } from '../../caps/acts.js';
 import { covers, isSigned, verifyChain, type Chain } from '../../caps/attenuate.js';
@@ -61,14 +61,14 @@ export type DeviceRecord = Decoded<typeof DEVICE>;
 export type Judgement =
   { readonly state: 'live' } | { readonly state: 'dead' | 'held' | null; readonly why: string };
 
-const HOMES_CACHED_MAX = 4_096;
+const CREATION_CHAINS_CACHED_MAX = 4_096;
 
 export class Authority implements AuthorityView {
   private genesisCache: Genesis | null = null;
   private rootsCache: readonly SignedCap[] | null = null;
   private readonly caps = new Map<CapId, CarriedCap>();
   private readonly devices = new Map<DeviceId, DeviceRecord>();
-  private readonly homes = new Map<NodeId, readonly NodeId[]>();
+  private readonly creationChains = new Map<NodeId, readonly NodeId[]>();
   /** Capabilities of each device, widest first. Cached until they change. */
   private readonly given = new Map<DeviceId, readonly SignedCap[]>();
   /** Chains of valid capabilities. */
@@ -114,27 +114,27 @@ export class Authority implements AuthorityView {
   }
 
   /** Cached for good: a worknode's id commits to its whole creation chain. */
-  homeOf(node: NodeId): readonly NodeId[] | null {
-    const known = this.homes.get(node);
+  creationChainOf(node: NodeId): readonly NodeId[] | null {
+    const known = this.creationChains.get(node);
     if (known !== undefined) return known;
-    const home = this.findHome(node);
-    if (home === null) return null;
-    if (this.homes.size >= HOMES_CACHED_MAX) this.homes.clear();
-    this.homes.set(node, home);
-    return home;
+    const creationChain = this.findCreationChain(node);
+    if (creationChain === null) return null;
+    if (this.creationChains.size >= CREATION_CHAINS_CACHED_MAX) this.creationChains.clear();
+    this.creationChains.set(node, creationChain);
+    return creationChain;
   }
 
-  private findHome(node: NodeId): readonly NodeId[] | null {
+  private findCreationChain(node: NodeId): readonly NodeId[] | null {
     const root = rootNode(this.ws);
-    const home: NodeId[] = [];
+    const creationChain: NodeId[] = [];
     for (let at = node; at !== root;) {
-      home.push(at);
+      creationChain.push(at);
       const { created } = this.fold.node(at);
-      if (created === null || home.length > HOME_IDS_MAX) return null;
+      if (created === null || creationChain.length > CREATION_CHAIN_IDS_MAX) return null;
       at = created.parent;
     }
-    home.push(root);
-    return home.reverse();
+    creationChain.push(root);
+    return creationChain.reverse();
   }
 
   /** Decides whether a commit counts, based on its past. */
@@ -303,17 +303,17 @@ export class Authority implements AuthorityView {
    * change.
    */
   mayDeleteIn(folder: NodeId, device: DeviceId, nowMs: number): boolean {
-    const home = this.homeOf(folder);
-    if (home === null) return true;
-    const acting = this.actingCap(device, nowMs, (cap) => permits(cap, 'delete', home));
-    return acting === null || permits(acting.cap, 'delete', home);
+    const creationChain = this.creationChainOf(folder);
+    if (creationChain === null) return true;
+    const acting = this.actingCap(device, nowMs, (cap) => permits(cap, 'delete', creationChain));
+    return acting === null || permits(acting.cap, 'delete', creationChain);
   }
 
   refresh(): void {
     this.genesisCache = null;
     this.rootsCache = null;
     this.caps.clear();
-    this.homes.clear();
+    this.creationChains.clear();
     this.devices.clear();
     this.given.clear();
     this.chains.clear();
@@ -330,7 +330,7 @@ export function holdsAt({ cap }: SignedCap, nowMs: number): boolean {
 }
 
 function widestFirst({ cap: a }: SignedCap, { cap: b }: SignedCap): number {
-  if (a.home.length !== b.home.length) return a.home.length - b.home.length;
+  if (a.scope.length !== b.scope.length) return a.scope.length - b.scope.length;
   const more = countActs(b.act) - countActs(a.act);
   if (more !== 0) return more;
   const [ends, otherEnds] = [a.exp ?? Infinity, b.exp ?? Infinity];

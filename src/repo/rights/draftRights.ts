@@ -12,7 +12,7 @@ export class DraftRights {
   /** Capabilities that allow all ops of the current commit. */
   private able: readonly SignedCap[];
   /** Creation chains of worknodes that the draft creates. */
-  private readonly homes = new Map<NodeId, readonly NodeId[]>();
+  private readonly creationChains = new Map<NodeId, readonly NodeId[]>();
 
   constructor(
     private readonly caps: readonly SignedCap[],
@@ -26,7 +26,10 @@ export class DraftRights {
    * none allows it. The verdict would notice that only after the earlier commits were made.
    */
   allowTogether(op: Op): boolean {
-    const view = { ws: this.authority.ws, homeOf: (node: NodeId) => this.homeOf(node) };
+    const view = {
+      ws: this.authority.ws,
+      creationChainOf: (node: NodeId) => this.creationChainOf(node),
+    };
     const reasons = this.caps.map(({ cap }) => whyOpDenied(cap, op, view));
     const allowing = this.caps.filter((_, at) => reasons[at] === null);
     if (allowing.length === 0) throw denied(reasons[0] ?? 'no capability');
@@ -36,11 +39,11 @@ export class DraftRights {
   }
 
   created(node: NodeId, parent: NodeId): void {
-    const above = this.homeOf(parent);
-    if (above !== null) this.homes.set(node, [...above, node]);
+    const above = this.creationChainOf(parent);
+    if (above !== null) this.creationChains.set(node, [...above, node]);
   }
 
-  private homeOf(node: NodeId): readonly NodeId[] | null {
-    return this.homes.get(node) ?? this.authority.homeOf(node);
+  private creationChainOf(node: NodeId): readonly NodeId[] | null {
+    return this.creationChains.get(node) ?? this.authority.creationChainOf(node);
   }
 }

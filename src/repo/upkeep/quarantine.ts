@@ -63,7 +63,10 @@ export function commitsOf({ log, first, last }: RevokedChange): readonly CommitR
 
 /** The reason why this device isn't allowed to make a change itself. Null if it is. */
 export function whyDenied({ author, authority }: Replica, op: Op): string | null {
-  const view = { ws: authority.ws, homeOf: (node: NodeId) => authority.homeOf(node) };
+  const view = {
+    ws: authority.ws,
+    creationChainOf: (node: NodeId) => authority.creationChainOf(node),
+  };
   const reasons = author.held.map(({ cap }) => whyOpDenied(cap, op, view));
   return reasons.includes(null) ? null : (reasons[0] ?? 'this device has no rights here');
 }

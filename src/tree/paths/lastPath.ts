@@ -3,7 +3,7 @@
  * last. The path is only for messages; nothing can be opened there.
  */
 import type { NodeId } from '../../core/model/ids.js';
-import { HOME_IDS_MAX } from '../../core/limits.js';
+import { CREATION_CHAIN_IDS_MAX } from '../../core/limits.js';
 import type { View } from '../../repo/view.js';
 import { joinPath } from './names.js';
 
@@ -12,7 +12,7 @@ import { joinPath } from './names.js';
  */
 export function lastPath(view: View, node: NodeId): string {
   const names: string[] = [];
-  for (let at = node; names.length < HOME_IDS_MAX;) {
+  for (let at = node; names.length < CREATION_CHAIN_IDS_MAX;) {
     const shown = view.pathOf(at);
     if (shown !== null) return names.reduceRight((path, name) => joinPath(path, name), shown);
     const { placed } = view.record(at);

@@ -7,7 +7,7 @@ import { parseActs } from '../../../src/caps/acts.js';
 import { createdId } from '../../../src/consensus/strong/request.js';
 import type { Action, EntryOutcome } from '../../../src/consensus/strong/types.js';
 import { changedNode, UNTOUCHED } from '../../../src/consensus/strong/worknodes.js';
-import { forge, home, node } from '../../caps/fixtures.js';
+import { forge, creationChain, node } from '../../caps/fixtures.js';
 import {
   A,
   add,
@@ -109,8 +109,8 @@ describe('evaluation: several transactions in one request', () => {
       { actions: 1, expects: 0 },
       { actions: 1, expects: 0 },
     ];
-    const homes = NODES.slice(0, 1).map(({ home: steps }) => steps);
-    const outcome = log.ask(ALICE, [set(A, 1), set(B, 1)], { homes, transactions });
+    const creationSteps = NODES.slice(0, 1).map(({ steps }) => steps);
+    const outcome = log.ask(ALICE, [set(A, 1), set(B, 1)], { creationSteps, transactions });
     assert.equal(word(outcome), 'home');
   });
 });
@@ -247,14 +247,14 @@ describe('evaluation: all or none', () => {
       ],
     );
     const again = log.ask(BOB, [set(file, 'done')]);
-    assert.equal(word(again), 'home', 'another has to prove its home');
+    assert.equal(word(again), 'home', 'another has to prove its creation chain');
     const [a] = NODES;
     const proven = [
-      ...(a?.home ?? []),
+      ...(a?.steps ?? []),
       { device: alice.publicKey, salt: nonce, index: 0 },
       { device: alice.publicKey, salt: nonce, index: 1 },
     ];
-    assert.equal(word(log.ask(BOB, [set(file, 'done')], { homes: [proven] })), 'accepted');
+    assert.equal(word(log.ask(BOB, [set(file, 'done')], { creationSteps: [proven] })), 'accepted');
   });
 
   it('no worknode is created twice', () => {
@@ -370,7 +370,11 @@ describe('evaluation: claims', () => {
     assert.equal(word(log.ask(ALICE, [end(1)])), 'accepted');
     assert.equal(log.state.nodes.size, 0);
     log.ask(ALICE, [claim([A])]);
-    assert.equal(word(log.ask(CREATOR, [end(4)], { homes: [] })), 'owner', 'no home, no admin');
+    assert.equal(
+      word(log.ask(CREATOR, [end(4)], { creationSteps: [] })),
+      'owner',
+      'no creation chain, no admin',
+    );
     assert.equal(word(log.ask(CREATOR, [end(4)])), 'accepted');
   });
 });
@@ -378,7 +382,11 @@ describe('evaluation: claims', () => {
 describe('evaluation: rights', () => {
   const may = (acts: string, path = '', change = {}): Who => ({
     key: alice,
-    cap: forge(ROOT_CAP, creator, alice, { act: parseActs(acts), home: home(path), ...change }),
+    cap: forge(ROOT_CAP, creator, alice, {
+      act: parseActs(acts),
+      scope: creationChain(path),
+      ...change,
+    }),
   });
 
   it('every action but an expiry takes `strong`, and its own right', () => {
@@ -397,10 +405,10 @@ describe('evaluation: rights', () => {
     }
   });
 
-  it('reach as far as the home of the capability', () => {
+  it('reach as far as the scope of the capability', () => {
     const inA = {
       key: alice,
-      cap: forge(ROOT_CAP, creator, alice, { act: STRONG, home: [ROOT, A] }),
+      cap: forge(ROOT_CAP, creator, alice, { act: STRONG, scope: [ROOT, A] }),
     };
     assert.equal(word(new TestLog().ask(inA, [set(A, 1)])), 'accepted');
     assert.equal(word(new TestLog().ask(inA, [set(B, 1)])), 'right');
@@ -413,12 +421,12 @@ describe('evaluation: rights', () => {
     assert.equal(word(new TestLog().ask(fields, [set(A, 1, ['title'])])), 'right');
   });
 
-  it('rest on a home that is proven, and a claimed one proves nothing', () => {
+  it('rest on a creation chain that is proven, and a claimed one proves nothing', () => {
     assert.equal(word(new TestLog().ask(ALICE, [set(node('a'), 1)])), 'home');
-    assert.equal(word(new TestLog().ask(ALICE, [set(A, 1)], { homes: [] })), 'home');
+    assert.equal(word(new TestLog().ask(ALICE, [set(A, 1)], { creationSteps: [] })), 'home');
     const [a] = NODES;
-    const moved = [{ ...(a?.home[0] ?? worknode('x').home[0]), index: 1 }];
-    assert.equal(word(new TestLog().ask(ALICE, [set(A, 1)], { homes: [moved] })), 'home');
+    const moved = [{ ...(a?.steps[0] ?? worknode('x').steps[0]), index: 1 }];
+    assert.equal(word(new TestLog().ask(ALICE, [set(A, 1)], { creationSteps: [moved] })), 'home');
   });
 
   it('rest on the whole chain, carried along, however often it was seen before', () => {

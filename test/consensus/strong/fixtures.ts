@@ -23,7 +23,7 @@ import type {
   MembershipChange,
   StrongEntryType,
   Expectation,
-  HomeStep,
+  CreationStep,
   Member,
   MemberId,
   EntryOutcome,
@@ -110,11 +110,11 @@ export const ALICE: Who = { key: alice, cap: ALICE_CAP };
 export const BOB: Who = { key: bob, cap: BOB_CAP };
 
 /** Returns a worknode below the root, with the proof of its location. */
-export function worknode(name: string): { readonly id: NodeId; readonly home: [HomeStep] } {
+export function worknode(name: string): { readonly id: NodeId; readonly steps: [CreationStep] } {
   const salt = Uint8Array.from(hash('wn/file/1', utf8(name)).subarray(0, 16));
   const step = { device: creator.publicKey, salt, index: 0 };
   const author = { author: creator.publicKey, nonce: salt };
-  return { id: createdId(author, 0, ROOT), home: [step] };
+  return { id: createdId(author, 0, ROOT), steps: [step] };
 }
 
 export const NODES = ['a', 'b', 'c'].map(worknode);
@@ -132,7 +132,7 @@ export function request(
     caps: who.cap.sig === null ? [] : carried(who.cap),
     hlc: hlcFromMs(NOW_MS),
     nonce: nextNonce(),
-    homes: NODES.map(({ home }) => home),
+    creationSteps: NODES.map(({ steps }) => steps),
     actions,
     expects: [],
     ...change,

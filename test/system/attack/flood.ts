@@ -37,7 +37,7 @@ export function requests(
   const encoded = Array.from({ length: count }, () =>
     encodeRequest({
       ...common,
-      ...{ hlc, nonce: randomBytes(16), homes: [], actions: [set], expects: [] },
+      ...{ hlc, nonce: randomBytes(16), creationSteps: [], actions: [set], expects: [] },
     }),
   );
   return signRequests(encoded, signer);

@@ -8,13 +8,13 @@ import type { NodeId } from '../../../core/model/ids.js';
 import { decodeEntryData } from '../../../consensus/strong/entry.js';
 import type { Ledger } from '../../../consensus/ledger/ledger.js';
 import { createdId, decodeRequest } from '../../../consensus/strong/request.js';
-import type { HomeStep } from '../../../consensus/strong/types.js';
+import type { CreationStep } from '../../../consensus/strong/types.js';
 import { opAt } from '../../../repo/fold/ops.js';
 import { commitOf } from '../../../repo/history/frontier.js';
 import type { Replica } from '../../../repo/replica.js';
 
 /** A worker signs many requests about one job, and the inputs of an id never change. */
-export type CreationStepCache = Map<NodeId, HomeStep>;
+export type CreationStepCache = Map<NodeId, CreationStep>;
 const CACHED_MAX = 10_000;
 
 /** The steps from the root's child down to the worknode. Empty for the root. Throws `not_found`. */
@@ -23,8 +23,8 @@ export function creationSteps(
   ledger: Ledger,
   node: NodeId,
   cache: CreationStepCache,
-): readonly HomeStep[] {
-  const chain = replica.authority.homeOf(node);
+): readonly CreationStep[] {
+  const chain = replica.authority.creationChainOf(node);
   if (chain === null) {
     throw new WnError('not_found', 'this copy doesn’t know yet in which folder that was made', {
       hint: 'nothing was changed; first fetch the rest of the history: wn pull',
@@ -38,14 +38,14 @@ function stepTo(
   ledger: Ledger,
   node: NodeId,
   cache: CreationStepCache,
-): HomeStep {
+): CreationStep {
   if (cache.size >= CACHED_MAX) cache.clear();
   const step = cache.get(node) ?? findStep(replica, ledger, node);
   cache.set(node, step);
   return step;
 }
 
-function findStep(replica: Replica, ledger: Ledger, node: NodeId): HomeStep {
+function findStep(replica: Replica, ledger: Ledger, node: NodeId): CreationStep {
   const made = replica.view.record(node).strong?.created ?? null;
   const step = made === null ? inCommits(replica, node) : inLedger(ledger, node, made.index);
   assert(step !== null, `neither a commit nor the ledger creates worknode ${node}`);
@@ -53,7 +53,7 @@ function findStep(replica: Replica, ledger: Ledger, node: NodeId): HomeStep {
 }
 
 /** Also finds worknodes whose commit has no effect, because an adopted worknode keeps its id. */
-function inCommits({ view, history, fold }: Replica, node: NodeId): HomeStep | null {
+function inCommits({ view, history, fold }: Replica, node: NodeId): CreationStep | null {
   const { created } = view.record(node);
   const ref = created === null ? null : commitOf(history, created.at);
   if (created === null || ref === null) return null;
@@ -63,7 +63,7 @@ function inCommits({ view, history, fold }: Replica, node: NodeId): HomeStep | n
   return made === null ? null : { device, salt: made.group.salt, index: made.indexInGroup };
 }
 
-function inLedger(ledger: Ledger, node: NodeId, index: number): HomeStep | null {
+function inLedger(ledger: Ledger, node: NodeId, index: number): CreationStep | null {
   const [entry] = ledger.entries(index, index + 1, Infinity);
   if (entry === undefined) return null;
   const request = decodeRequest(decodeEntryData(entry.data).signed.bytes);

@@ -13,7 +13,7 @@ import type {
   Action,
   CarriedBytes,
   Expectation,
-  HomeStep,
+  CreationStep,
   Request,
   SignedRequest,
 } from '../../../consensus/strong/types.js';
@@ -118,7 +118,7 @@ function encodeProposal(
     author,
     hlc: stampFor(replica, ledger),
     nonce,
-    homes: named
+    creationSteps: named
       .filter((node) => node !== replica.root)
       .map((node) => stepsTo(replica, ledger, node, wanted.actions, cache)),
     ...withEntries,
@@ -148,7 +148,7 @@ function stepsTo(
   node: NodeId,
   actions: readonly Action[],
   cache: CreationStepCache,
-): readonly HomeStep[] {
+): readonly CreationStep[] {
   for (const action of actions) {
     if (action.action !== 'create' || namePlaceholderId(action.parent, action.name) !== node)
       continue;

@@ -6,7 +6,7 @@ import { ACT, hasActs } from '../../../caps/acts.js';
 import { findCap, isWithin, verifyChain, withCaps, type Chain } from '../../../caps/attenuate.js';
 import type { Cap, SignedCap } from '../../../caps/cap.js';
 import {
-  homesOf,
+  provenCreationChains,
   isAdminOf,
   readCaps,
   rightsFault,
@@ -33,7 +33,7 @@ export function hasRight(replica: Replica): boolean {
 
 /** Checks that a capability grants `acts` in the whole workspace, as voters need. */
 export function grantsEverywhere({ root }: Replica, acts: number): (cap: Cap) => boolean {
-  return ({ act, home }) => hasActs(act, acts) && isWithin([root], home);
+  return ({ act, scope }) => hasActs(act, acts) && isWithin([root], scope);
 }
 
 /**
@@ -98,13 +98,15 @@ function chainIn(authority: Replica['authority'], { cap, caps }: Request): Chain
 export function chainFor(replica: Replica, group: GroupIdentity, request: Unsigned): Chain {
   checkRight(replica);
   const caps = replica.author.held;
-  const homes = homesOf(group, request);
+  const creationChains = provenCreationChains(group, request);
   const allows = (actions: readonly Action[]) => (held: SignedCap) =>
-    rightsFault(group, { cap: held.cap, homes }, { actions }) === null;
+    rightsFault(group, { cap: held.cap, creationChains }, { actions }) === null;
   // Only an admin can end other devices' claims, and only the group knows whose claim it is. So an
   // admin's capability is preferred.
   const mayEnd = ({ cap }: SignedCap): boolean =>
-    request.actions.every((one) => one.action !== 'unclaim' || isAdminOf({ cap, homes }, one.node));
+    request.actions.every(
+      (one) => one.action !== 'unclaim' || isAdminOf({ cap, creationChains }, one.node),
+    );
   const sufficient = caps.filter(allows(request.actions));
   const own = sufficient.find(mayEnd) ?? sufficient[0];
   if (own === undefined && request.actions.every((action) => caps.some(allows([action])))) {
@@ -144,8 +146,8 @@ export function claimable(replica: Replica, nodes: readonly NodeId[]): readonly 
   const strong = held.filter(({ cap }) => hasActs(cap.act, ACT.strong | ACT.write));
   const choices = (strong.length > 0 ? strong : held).map(({ cap }) =>
     nodes.filter((node) => {
-      const home = replica.authority.homeOf(node);
-      return home === null || isWithin(home, cap.home);
+      const creationChain = replica.authority.creationChainOf(node);
+      return creationChain === null || isWithin(creationChain, cap.scope);
     }),
   );
   const rankOf = ([first]: readonly NodeId[]): number =>
