@@ -86,7 +86,7 @@ describe('a group that was recovered', () => {
       assert.equal(state.nodes.get(B)?.claim?.token, before.index);
       assert.equal(state.successions.at(-1)?.chosen, key === recovery);
     }
-    await assert.rejects(recover(ledger, mallory), /nobody would accept/);
+    await assert.rejects(recover(ledger, mallory), /rejects the recovery entry/);
   });
 
   it('takes no request that was made for the old one, and answers those it had answered', async () => {
