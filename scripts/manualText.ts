@@ -47,7 +47,10 @@ export const ENVIRONMENT: readonly (readonly [name: string, meaning: string])[] 
   ['WN_TOKEN', 'Fencing token of a claim, instead of --token.'],
   ['WN_PASSPHRASE_FILE', 'File with the passphrase of a key.'],
   ['WN_PAGER, PAGER', 'Program that shows long text on a terminal. Default: less -FRX.'],
-  ['WN_LOG', 'With debug, wn prints what it does, and the stack of an internal error.'],
+  [
+    'WN_LOG',
+    'With debug, wn prints each connection, exchange, decision and retry, and the stack of an internal error.',
+  ],
   ['NO_COLOR', 'Any text turns colours off.'],
   ['CI', 'With true, wn never asks a question.'],
 ];
