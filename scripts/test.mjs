@@ -35,8 +35,8 @@ const TEMPORARY_BYTES_MIN = 2 * 2 ** 30;
 const TIERS = {
   fast: {
     files: [
-      'test/@(simulation|scenarios)/**/*.test.ts',
-      'test/!(system|simulation|scenarios)/**/*.test.ts',
+      'test/@(world|simulation|scenarios)/**/*.test.ts',
+      'test/!(system|world|simulation|scenarios)/**/*.test.ts',
       'test/*.test.ts',
     ],
     moreWorkers: 1,
