@@ -27,7 +27,7 @@ import { bootId, placeMark } from '../src/node/disk/copyIdentity.js';
 import { nodeRng } from '../src/node/rng.js';
 import { createRoot } from '../src/node/disk/trustedRoot.js';
 import { openStorage } from '../src/node/disk/storage.js';
-import { createWorkspace } from '../src/repo/birth.js';
+import { createWorkspace } from '../src/repo/create.js';
 import type { Replica } from '../src/repo/replica.js';
 import { NO_STRONG_LOG } from '../src/repo/strongLog.js';
 import { chunkBoundaries } from '../src/tree/text/chunker.js';

@@ -1,7 +1,7 @@
 /** Answers the page's requests with the functions that commands use, too. `api.ts` has the types. */
 import { WnError } from '../core/errors.js';
 import { loadStrongCommits } from '../app/results/strongCommit.js';
-import { wordsOf } from '../app/results/finding.js';
+import { wordsOf } from '../app/results/findFiles.js';
 import { schemaForReading } from '../app/results/worknode.js';
 import { loadBoard } from './cards/board.js';
 import { author } from './cards/cardSummary.js';

@@ -7,7 +7,7 @@ import { LiveWorkspace } from '../app/live/liveWorkspace.js';
 import { RemoteSync } from '../app/live/remoteSync.js';
 import { commitSaves } from '../app/live/saves.js';
 import { sendRest } from '../app/remotes/catchUp.js';
-import { delegable, type RightOptions } from '../app/rights/delegating.js';
+import { planDelegation, type RightOptions } from '../app/rights/delegation.js';
 import {
   capOf,
   encodeTicket,
@@ -72,7 +72,7 @@ export async function serveBoard(
     if (phone === null) await ready({ address });
     else {
       const options = { ...phone, path: phone.path === null ? null : repository.path(phone.path) };
-      delegable(repository.replica, options);
+      planDelegation(repository.replica, options);
       for (const [session, guest] of await guests.enterAll()) signIn.admit(session, guest);
       const there = await board.listen(
         {

@@ -15,17 +15,20 @@ import { TextOutput } from './output.js';
 import { page } from './pager.js';
 import { present, printFailure } from './present.js';
 import { processContext, type ProcessContext } from './processContext.js';
-import { prepare, rerouteHelp, type Prepared } from './run.js';
+import { prepare, rerouteHelp, type PreparedCommand } from './run.js';
 import { hasUnprinted, printTickets, revokeUnprinted } from './unprinted.js';
 
 /**
  * The time for the remaining clean-up after an interrupted command's own time is over, in
  * milliseconds.
  */
-const SETTLING_MS = 2_000;
+const CLEAN_UP_MS = 2_000;
 
 /** Finds the command of a line. Throws `usage`. */
-type Find = (argv: readonly string[], context: CommandContext) => Prepared | Promise<Prepared>;
+type Find = (
+  argv: readonly string[],
+  context: CommandContext,
+) => PreparedCommand | Promise<PreparedCommand>;
 
 /** Never rejects. Only tests pass another `find`. */
 export async function main(
@@ -35,7 +38,7 @@ export async function main(
 ): Promise<void> {
   const earlyLogin = isExchange(argv, table) ? beginLogin(argv) : null;
   const context = await processContext(table, argv, earlyLogin);
-  let prepared: Prepared | undefined;
+  let prepared: PreparedCommand | undefined;
   const graceMs = (): number =>
     Math.max(prepared?.class.graceMs ?? 0, context.interruption.graceMs);
   listenToSignals(context.interruption, graceMs);
@@ -121,7 +124,7 @@ function listenToSignals(interruption: ProcessInterruption, graceMs: () => numbe
     if (interruption.reason !== undefined) return die(signal);
     process.exitCode = EXIT.interrupted;
     interruption.interrupt(signal);
-    setTimeout(() => die(signal), graceMs() + SETTLING_MS).unref();
+    setTimeout(() => die(signal), graceMs() + CLEAN_UP_MS).unref();
   };
   const die = (signal: NodeJS.Signals): void => {
     process.removeAllListeners(signal);

@@ -7,7 +7,7 @@ import { hasFlag } from '../core/text/shellWords.js';
 
 export type AnyCommand = WnCommand<CommandClass, unknown>;
 
-export interface Prepared {
+export interface PreparedCommand {
   readonly id: string;
   readonly command: AnyCommand;
   readonly class: CommandClass;
@@ -17,19 +17,19 @@ export interface Prepared {
 export function prepare(
   argv: readonly string[],
   context: CommandContext,
-): Prepared | Promise<Prepared> {
+): PreparedCommand | Promise<PreparedCommand> {
   const { id, argv: rest } = rerouteHelp(argv, context.table);
   const loading = context.table.load(id);
-  if (!(loading instanceof Promise)) return made(id, loading, rest, context);
-  return loading.then((commandClass) => made(id, commandClass, rest, context));
+  if (!(loading instanceof Promise)) return instantiate(id, loading, rest, context);
+  return loading.then((commandClass) => instantiate(id, commandClass, rest, context));
 }
 
-function made(
+function instantiate(
   id: string,
   commandClass: CommandClass,
   argv: readonly string[],
   context: CommandContext,
-): Prepared {
+): PreparedCommand {
   const command = new commandClass([...argv], context.table.oclif, context);
   return { id, command, class: commandClass };
 }

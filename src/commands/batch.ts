@@ -1,7 +1,7 @@
 /** Runs the commands on standard input. */
 import { Outcome, ServerCommand } from '../cli/command.js';
 import { runBatch } from '../cli/batch.js';
-import { stdinChunks } from '../app/workspace/given.js';
+import { stdinChunks } from '../app/workspace/input.js';
 
 export default class Batch extends ServerCommand<typeof Batch> {
   static override readonly summary = 'Run many commands in one process';

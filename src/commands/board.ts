@@ -4,7 +4,7 @@ import { printTickets } from '../cli/unprinted.js';
 import { qrCode } from '../board/qrCode.js';
 import { addressAt, serveBoard, type BoardReady, type PhoneOptions } from '../board/serveBoard.js';
 import { phoneRightFlags } from '../cli/options/rightFlags.js';
-import type { RightOptions } from '../app/rights/delegating.js';
+import type { RightOptions } from '../app/rights/delegation.js';
 import { readTls } from '../board/server.js';
 import { openBrowser } from '../node/openBrowser.js';
 

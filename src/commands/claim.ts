@@ -1,6 +1,6 @@
 /** Claims a task for one owner at a time. */
 import { Args, Flags, WnCommand, WnError, type Outcome, type TextOutput } from '../cli/command.js';
-import { isTaskDone } from '../app/results/finding.js';
+import { isTaskDone } from '../app/results/findFiles.js';
 import { claimNext, claimPath, type ClaimResult } from '../app/claims/claims.js';
 import { leaseFlag, timeoutFlag } from '../cli/options/groupFlags.js';
 import { ConsensusClient } from '../app/group/client.js';

@@ -1,6 +1,6 @@
 /** Lists all files, or those that match a query. */
 import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
-import { unreadableFiles, unreadableTimes } from '../app/results/finding.js';
+import { unreadableFiles, unreadableTimes } from '../app/results/findFiles.js';
 import { findCurrentItems } from '../app/claims/findCurrent.js';
 import { type ListedItem, type ListItem, listItem } from '../app/results/listing.js';
 import { pageOf, type Page } from '../app/results/paging.js';

@@ -2,7 +2,7 @@
 import { Args, Flags, type Outcome } from '../cli/command.js';
 import { committedResult, type CommittedResult } from '../app/results/committed.js';
 import { committerOf } from '../app/strong/commitLevel.js';
-import { readStdin } from '../app/workspace/given.js';
+import { readStdin } from '../app/workspace/input.js';
 import { createWorknode } from '../tree/commit/edit.js';
 import { CommitCommand, commitFlags } from '../cli/options/commitCommand.js';
 

@@ -15,7 +15,7 @@ import type { Replica } from '../repo/replica.js';
 import { countConflicts } from '../tree/conflicts/conflicts.js';
 import { baseName, isWithin, joinPath, parentPath, isUnder } from '../tree/paths/names.js';
 import { isIncomplete, unwrittenPaths } from '../tree/write/upToDate.js';
-import { discardHint } from '../tree/commit/reach.js';
+import { discardHint } from '../tree/commit/forbidden.js';
 import type { UncommittedChange, TreeStatus } from '../tree/scan/uncommitted.js';
 import { renderInvalid, renderOverridden } from '../cli/render/committed.js';
 

@@ -4,7 +4,7 @@ import { STRONG_LEASE_MS_DEFAULT, STRONG_TIMEOUT_MS } from '../consensus/limits.
 import { WnError } from '../core/errors.js';
 import { LOCK_TIMEOUT_MS } from '../core/limits.js';
 import { realWorld } from '../node/world/world.js';
-import { wordsOf } from '../app/results/finding.js';
+import { wordsOf } from '../app/results/findFiles.js';
 import { listItem } from '../app/results/listing.js';
 import { committedResult } from '../app/results/committed.js';
 import { schemaForReading, worknodeResult } from '../app/results/worknode.js';

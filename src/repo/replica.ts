@@ -11,13 +11,13 @@ import { CommitAuthor } from './author.js';
 import {
   readConfig,
   readJoining,
-  readPlace,
+  readCopyIdentity,
   writeConfig,
   type Config,
   type Joining,
   type CopyIdentity,
 } from './config/settings.js';
-import type { Chunk } from './history/travel.js';
+import type { Chunk } from './history/transfer.js';
 import { isOfThisBoot, noteBoot } from './index/boot.js';
 import { encodeSeq, PRESENT } from './index/records.js';
 import { INDEX_VERSION, key, RENEWING, TABLE_NAMES, Tables, versionOf } from './index/tables.js';
@@ -85,8 +85,9 @@ export class Replica extends ReplicaState {
   static async open(ports: ReplicaPorts, lockTimeoutMs = LOCK_TIMEOUT_MS): Promise<Replica> {
     const indexed = (): Promise<Replica | null> => Replica.openIndexed(ports);
     // While we waited for the lock, another process may have built the index and may still use it.
-    const anew = async (): Promise<Replica> => (await indexed()) ?? Replica.build(ports, false);
-    const replica = (await indexed()) ?? (await locked(ports, lockTimeoutMs, anew));
+    const openOrBuild = async (): Promise<Replica> =>
+      (await indexed()) ?? Replica.build(ports, false);
+    const replica = (await indexed()) ?? (await locked(ports, lockTimeoutMs, openOrBuild));
     if (versionOf(replica.tables) === INDEX_VERSION) return replica;
     try {
       return await replica.transact(() => Promise.resolve(replica), lockTimeoutMs);
@@ -111,7 +112,7 @@ export class Replica extends ReplicaState {
 
   private static async on(ports: ReplicaPorts, tables: Tables): Promise<Replica> {
     const { storage } = ports;
-    const [config, place] = [await readConfig(storage), await readPlace(storage)];
+    const [config, place] = [await readConfig(storage), await readCopyIdentity(storage)];
     return new Replica(ports, config, tables, place, await readJoining(storage));
   }
 

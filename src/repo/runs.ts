@@ -16,7 +16,7 @@ import type { RecordPosition } from './log/segment.js';
 import { checkLogCount, PendingQuota } from './rights/quota.js';
 import type { Replica } from './replica.js';
 import type { ReplicaState } from './replicaState.js';
-import type { HaveEntry, Ingested, Rejection, CommitRun, TimedRun } from './history/travel.js';
+import type { HaveEntry, Ingested, Rejection, CommitRun, TimedRun } from './history/transfer.js';
 import { blobsIn, chunksIn, strongBlobsIn } from './blobs/wanted.js';
 import { beginAppending } from './writer.js';
 import { mergeSorted } from '../core/collections.js';

@@ -17,7 +17,7 @@
 import { utf8 } from '../core/bytes.js';
 import type { Epoch } from '../core/model/ids.js';
 import type { Storage } from '../core/ports.js';
-import { readPlace, writeCopyIdentity, type CopyIdentity } from './config/settings.js';
+import { readCopyIdentity, writeCopyIdentity, type CopyIdentity } from './config/settings.js';
 import type { WrittenLogs } from './writtenLogs.js';
 
 /** 8 bytes, hex. */
@@ -133,7 +133,7 @@ async function untakenPlace(
   { storage, placeMark }: Ports,
   genesis: Epoch,
 ): Promise<CopyIdentity | null> {
-  const place = await readPlace(storage);
+  const place = await readCopyIdentity(storage);
   const isFounder = place?.epoch === genesis && place.mark === placeMark;
   return isFounder && place.seated !== true ? place : null;
 }

@@ -25,7 +25,7 @@ import type {
   StrongExchange,
   SyncStore,
 } from './session/store.js';
-import type { TimedRun } from '../repo/history/travel.js';
+import type { TimedRun } from '../repo/history/transfer.js';
 
 export class ReplicaStore implements SyncStore, BundleSource {
   private strongExchange: StrongExchange | undefined;

@@ -9,7 +9,7 @@ import {
 import type { Op } from '../../src/core/model/op.js';
 import { ingest } from '../../src/repo/runs.js';
 import { checkLogCount } from '../../src/repo/rights/quota.js';
-import type { Ingested, CommitRun } from '../../src/repo/history/travel.js';
+import type { Ingested, CommitRun } from '../../src/repo/history/transfer.js';
 import { Hostile, worksOn } from '../simulation/hostile.js';
 import { World } from '../simulation/world.js';
 

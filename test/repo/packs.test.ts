@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { hashHex } from '../../src/core/model/crypto.js';
 import { fsck, repairFrom } from '../../src/repo/upkeep/checkAndRepair.js';
 import { PACKS_FOLDER } from '../../src/repo/blobs/packs.js';
-import type { Chunk } from '../../src/repo/history/travel.js';
+import type { Chunk } from '../../src/repo/history/transfer.js';
 import type { Device } from '../simulation/device.js';
 import { World } from '../simulation/world.js';
 

@@ -7,7 +7,7 @@ import { parseActs } from '../../src/caps/acts.js';
 import { verifyChain } from '../../src/caps/attenuate.js';
 import { encodeCap } from '../../src/caps/cap.js';
 import { invite, redeem, type Ticket } from '../../src/caps/ticket.js';
-import { adoptWorkspace, createWorkspace } from '../../src/repo/birth.js';
+import { adoptWorkspace, createWorkspace } from '../../src/repo/create.js';
 import { runSync, type SyncReport } from '../../src/sync/driver.js';
 import { syncStores } from '../../src/sync/inProcess.js';
 import { ReplicaStore } from '../../src/sync/replicaStore.js';

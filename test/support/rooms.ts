@@ -24,18 +24,18 @@ export const INTERFACES: Readonly<Record<string, string>> = {
   'app/remotes/connect':
     'address dialRelay dialSsh earlyLogin lanMembers logins openStorage storageAddress',
   'app/results':
-    'authorship capabilities clocks commit committed conflict counted fileDiff finding ' +
-    'listing operations overridden paging quarantined revision statistics strongCommit ' +
-    'strongCommits takenIn timeline worknode',
+    'adoptedFiles authorship capabilities clocks commit committed conflict counted fileDiff ' +
+    'findFiles listing operations overridden paging quarantined revision statistics ' +
+    'strongCommit strongCommits timeline worknode',
   'app/rights':
-    'audit chains delegating devices granting holders leaving quarantine revocationPlan ' +
-    'revoke tickets',
+    'audit chains delegation devices grant holders leaving quarantine revocationPlan revoke ' +
+    'tickets',
   'app/schedule': 'schedule unattended',
   'app/servers': 'allow anchor anchorWorkspaces listen log relay serve serveLan serveRelay',
   'app/strong': 'commitLevel makeReceipt resume strongCommit undoHint verifyReceipt',
   'app/sync': 'synchronise',
   'app/workspace':
-    'context debugLog failure fileUpdater given guest ledger location outcome recoveryKey ' +
+    'context debugLog failure fileUpdater guest input ledger location outcome recoveryKey ' +
     'repository secretFile',
   board: 'anchorBoard api qrCode serveBoard server',
   'board/cards': 'board card cardSummary editCard fieldInfo guests people session types work',
@@ -102,13 +102,13 @@ export const INTERFACES: Readonly<Record<string, string>> = {
   'node/workDir': 'folderWatch gitCheckout gitRules workDir',
   'node/world': 'network world',
   repo:
-    'arrivals author birth draft fencingTokens futureGenesis introduction lock nodeOps past ' +
+    'arrivals author create draft fencingTokens futureGenesis introduction lock nodeOps past ' +
     'prefix replica replicaState runs seat strongLog strongPast trustedCommands view writer ' +
     'writtenLogs',
   'repo/blobs': 'blobs packs wanted',
   'repo/config': 'setting settings',
   'repo/fold': 'deletes fold hiddenText node ops seen strong',
-  'repo/history': 'change frontier history travel',
+  'repo/history': 'change frontier history transfer',
   'repo/index': 'boot citations commits ids records tables touches',
   'repo/log': 'append check records scan sealed segment store',
   'repo/rights': 'authority denied draftRights quota revocations',
@@ -122,7 +122,7 @@ export const INTERFACES: Readonly<Record<string, string>> = {
     'digest effects frames have havePages hello pack readHello refusal session store strong',
   'sync/storage': 'exchangeFiles keyring keys memory names',
   'tree/commit':
-    'clockAhead edit editBody filelessCopy reach revival setFields strongDraft takeIn ' +
+    'adoptFiles clockAhead edit editBody filelessCopy forbidden revival setFields strongDraft ' +
     'workCopy',
   'tree/conflicts': 'chooseSide conflicts contentSides overridden resolve textClashes',
   'tree/fields':

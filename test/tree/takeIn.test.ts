@@ -5,7 +5,7 @@ import {
   beginAdoptingFiles,
   endAdoptingFiles,
   type AdoptedFiles,
-} from '../../src/tree/commit/takeIn.js';
+} from '../../src/tree/commit/adoptFiles.js';
 import { ReplicaStore } from '../../src/sync/replicaStore.js';
 import type { Device } from '../simulation/device.js';
 import { Dead } from '../simulation/fuse.js';

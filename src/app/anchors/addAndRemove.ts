@@ -29,7 +29,7 @@ import {
   showWnAddress,
   type WnAddress,
 } from '../remotes/connect/address.js';
-import { deviceShown } from '../results/authorship.js';
+import { deviceResult } from '../results/authorship.js';
 import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import { exchange } from '../remotes/exchangeAll.js';
@@ -336,7 +336,7 @@ export async function removeAnchor(
 function removable(replica: Replica, configuration: Configuration, who: string): Member {
   const members = membersOf(configuration);
   const url = replica.config.remotes.find(({ name }) => name === who)?.url ?? who;
-  const named = members.filter(({ device }) => deviceShown(replica, device).deviceName === who);
+  const named = members.filter(({ device }) => deviceResult(replica, device).deviceName === who);
   const member =
     members.find(({ device, address }) => showDevice(device) === who || address === url) ??
     (named.length === 1 ? named[0] : undefined);

@@ -5,7 +5,7 @@ import { membersOf } from '../../consensus/strong/configuration.js';
 import { lostEntries, type LostEntries } from '../../consensus/ledger/succession.js';
 import type { Configuration, Member } from '../../consensus/strong/types.js';
 import type { Replica } from '../../repo/replica.js';
-import { deviceShown } from '../results/authorship.js';
+import { deviceResult } from '../results/authorship.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import { probeMember } from '../group/callMember.js';
@@ -106,7 +106,7 @@ function statusFromLedger(
 }
 
 function deviceAndName(replica: Replica, device: DeviceId): Pick<MemberResult, 'device' | 'name'> {
-  const shown = deviceShown(replica, device);
+  const shown = deviceResult(replica, device);
   return { device: shown.device, name: shown.deviceName };
 }
 

@@ -13,8 +13,8 @@ import { lastPath } from '../../tree/paths/lastPath.js';
 import { nodeAt } from '../../tree/commit/workCopy.js';
 import type { Context } from '../workspace/context.js';
 import { catchUpWithRemotes, sendChangesTo } from '../remotes/catchUp.js';
-import { deviceShown } from '../results/authorship.js';
-import { findItems } from '../results/finding.js';
+import { deviceResult } from '../results/authorship.js';
+import { findItems } from '../results/findFiles.js';
 import type { Repository } from '../workspace/repository.js';
 import {
   claimMadeBy,
@@ -254,7 +254,7 @@ export function claimResult(
   { node, claim }: ClaimHere,
   sinceMs: number,
 ): ClaimResult {
-  const { device, deviceName } = deviceShown(replica, claim.owner);
+  const { device, deviceName } = deviceResult(replica, claim.owner);
   return {
     path: lastPath(replica.view, node),
     owner: device,

@@ -12,7 +12,7 @@ import { isAnyClaimOver } from '../../tree/query/readiness.js';
 import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
-import { findItems, parseSelector, leadingPath } from '../results/finding.js';
+import { findItems, parseSelector, leadingPath } from '../results/findFiles.js';
 import type { ListedItem } from '../results/listing.js';
 
 export type Warn = (text: string) => Promise<void>;

@@ -11,7 +11,7 @@ import { showId, type WorkspaceId } from '../../core/model/ids.js';
 import { SSH_LOGIN_MS } from '../../core/limits.js';
 import type { Storage } from '../../core/ports.js';
 import { keepsPermissions } from '../../node/disk/probes.js';
-import { adoptWorkspace } from '../../repo/birth.js';
+import { adoptWorkspace } from '../../repo/create.js';
 import { changedHere } from '../../repo/trustedCommands.js';
 import { isUnintroduced } from '../../repo/introduction.js';
 import {
@@ -21,7 +21,7 @@ import {
   type Joining,
   type Remote,
 } from '../../repo/config/settings.js';
-import { beginAdoptingFiles } from '../../tree/commit/takeIn.js';
+import { beginAdoptingFiles } from '../../tree/commit/adoptFiles.js';
 import { askWorkspace } from '../../sync/askWorkspace.js';
 import { rememberStorage, type StorageMemory } from '../../sync/storage/memory.js';
 import { folderNameOf, showAddress } from '../remotes/connect/address.js';
@@ -33,7 +33,7 @@ import { exchange } from '../remotes/exchangeAll.js';
 import { endpointOf, type Endpoint } from '../remotes/endpoint.js';
 import { repositoryAt, type Location } from '../workspace/location.js';
 import { futureCommitWarnings, waitingForTime } from '../results/clocks.js';
-import { adoptedFilesResult } from '../results/takenIn.js';
+import { adoptedFilesResult } from '../results/adoptedFiles.js';
 import type { Stored } from './stored.js';
 import { quotedIfNeeded } from '../../core/text/shellWord.js';
 import { findExistingCopy, renewMembership, type Joined, type Renewed } from './renewal.js';

@@ -9,7 +9,7 @@ import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import { showDevice, showId } from '../../core/model/ids.js';
 import { worldFault } from '../../node/disk/faults.js';
-import { adoptWorkspace } from '../../repo/birth.js';
+import { adoptWorkspace } from '../../repo/create.js';
 import { changedHere } from '../../repo/trustedCommands.js';
 import {
   checkBackup,

@@ -13,7 +13,7 @@ import { ensureFolder, removeEmpty } from '../../node/disk/durable.js';
 import { errnoOf, worldFault } from '../../node/disk/faults.js';
 import { gitFolder, gitTop } from '../../node/workDir/gitCheckout.js';
 import { createRoot } from '../../node/disk/trustedRoot.js';
-import { createWorkspace } from '../../repo/birth.js';
+import { createWorkspace } from '../../repo/create.js';
 import type { Context } from '../workspace/context.js';
 import {
   inGitFolder,

@@ -7,7 +7,7 @@ import { differingNodes, pastAt, touches, type Past } from '../../repo/past.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Entry } from '../../repo/view.js';
 import { renderNode } from '../../tree/text/renderFile.js';
-import { authorName, authorOf, deviceShown } from '../results/authorship.js';
+import { authorName, authorOf, deviceResult } from '../results/authorship.js';
 import { messageOf } from '../results/commit.js';
 import { loadStrongCommits, StrongMessages } from '../results/strongCommit.js';
 import type { StrongCommit } from '../results/strongCommits.js';
@@ -100,7 +100,7 @@ async function listSteps(replica: Replica): Promise<readonly ExportStep[]> {
   const { items } = timeline(replica, messages, { limit: 0 });
   const steps = items.flatMap((listed): ExportStep[] => {
     if ('at' in listed) {
-      const { device, deviceName } = deviceShown(replica, listed.author);
+      const { device, deviceName } = deviceResult(replica, listed.author);
       const message = messages.of(listed) ?? '';
       return [
         { time: listed.hlc, strong: listed, author: authorName(device, deviceName), message },

@@ -6,13 +6,13 @@ import { fsck, gc, type CompactionResult } from '../../repo/upkeep/checkAndRepai
 import type { LogProblem } from '../../repo/log/check.js';
 import { Replica, type ReplicaPorts } from '../../repo/replica.js';
 import { checkFormat } from '../../repo/config/settings.js';
-import { beginAdoptingFiles, endAdoptingFiles } from '../../tree/commit/takeIn.js';
+import { beginAdoptingFiles, endAdoptingFiles } from '../../tree/commit/adoptFiles.js';
 import { removeTreeRecord, TreeState } from '../../tree/snapshot/state.js';
 import { closeSession, type Context } from '../workspace/context.js';
 import { findRepository, type Location } from '../workspace/location.js';
 import { openRepository, portsOf } from '../workspace/repository.js';
 import { checkLedger } from '../workspace/ledger.js';
-import { adoptedFilesResult, type AdoptedFilesResult } from '../results/takenIn.js';
+import { adoptedFilesResult, type AdoptedFilesResult } from '../results/adoptedFiles.js';
 import { repairFromRemotes, removeAbandonedRepair, type RepairResult } from './repair.js';
 
 export interface Checked extends RepairResult {

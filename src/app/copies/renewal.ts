@@ -15,10 +15,10 @@ import { quotedIfNeeded } from '../../core/text/shellWord.js';
 import type { Replica } from '../../repo/replica.js';
 import { readConfig, writeJoining, type Joining } from '../../repo/config/settings.js';
 import type { Context } from '../workspace/context.js';
-import { lookForRepository, repositoryAt, type Location } from '../workspace/location.js';
+import { findRepositoryOrNull, repositoryAt, type Location } from '../workspace/location.js';
 import { deviceKey, portsOf, workingIn, type Repository } from '../workspace/repository.js';
 import type { Refused } from '../../tree/paths/names.js';
-import type { AdoptedFilesResult } from '../results/takenIn.js';
+import type { AdoptedFilesResult } from '../results/adoptedFiles.js';
 
 export interface Right {
   readonly act: string;
@@ -63,7 +63,7 @@ export async function findExistingCopy(
   dir: string | undefined,
   name: string,
 ): Promise<Location | null> {
-  const around = dir === undefined ? lookForRepository(context.cwd, context.env) : null;
+  const around = dir === undefined ? findRepositoryOrNull(context.cwd, context.env) : null;
   if (around !== null && (await workspaceAt(context, around)) === ws) return around;
   const there = repositoryAt(resolve(context.cwd, dir ?? name));
   if (there === null || (await workspaceAt(context, there)) === ws) return there;

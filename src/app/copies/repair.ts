@@ -7,7 +7,7 @@ import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { WnError } from '../../core/errors.js';
 import { createRoot } from '../../node/disk/trustedRoot.js';
-import { adoptWorkspace } from '../../repo/birth.js';
+import { adoptWorkspace } from '../../repo/create.js';
 import { isRepairable, repairFrom } from '../../repo/upkeep/checkAndRepair.js';
 import { changedHere } from '../../repo/trustedCommands.js';
 import type { LogProblem } from '../../repo/log/check.js';

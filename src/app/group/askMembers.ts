@@ -129,12 +129,14 @@ function notAdmitted(cause: WnError): WnError {
 
 /** Without a cause, nobody answered in time. */
 function unreachableGroup(cause: WnError | null): WnError {
-  const why = cause?.message ?? 'no voter answered in time';
+  // A remote that passed the call on reports the same error.
+  const why = cause?.message.replace(UNREACHABLE, '') ?? 'no voter answered in time';
   const last = cause !== null && isRefusedRecords(cause) ? IF_FORKED : IF_LOST;
-  return new WnError('no_quorum', `the consensus group can’t be reached: ${why}`, {
+  return new WnError('no_quorum', UNREACHABLE + why, {
     hint: `nothing was changed; try again later, and make ordinary commits meanwhile; ${last}`,
     ...(cause !== null && { cause }),
   });
 }
 
+const UNREACHABLE = 'the consensus group can’t be reached: ';
 const IF_LOST = 'if most voters are lost for good: wn anchors recover';

@@ -6,7 +6,7 @@ import { WnError } from '../../core/errors.js';
 import { BackgroundTask } from '../../core/backgroundTask.js';
 import { backOffMs, isWriteBlocked, sleep, type BackOff } from '../../core/retry.js';
 import type { Remote } from '../../repo/config/settings.js';
-import type { HaveEntry } from '../../repo/history/travel.js';
+import type { HaveEntry } from '../../repo/history/transfer.js';
 import { runSync } from '../../sync/driver.js';
 import { CheckpointStore, lastPeer } from '../../sync/checkpointStore.js';
 import { remoteFile } from '../../sync/remoteFiles.js';

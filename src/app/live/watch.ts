@@ -14,8 +14,8 @@ import { asksForReady } from '../../tree/query/query.js';
 import { fetchMissingFolder, warnOfMissingTasks, type Warn } from '../claims/findCurrent.js';
 import type { FileEventKind, FileEvent } from '../group/events.js';
 import { catchUpWithRemotes } from '../remotes/catchUp.js';
-import { deviceShown } from '../results/authorship.js';
-import { findItems, parseSelector, leadingPath } from '../results/finding.js';
+import { deviceResult } from '../results/authorship.js';
+import { findItems, parseSelector, leadingPath } from '../results/findFiles.js';
 import type { Context } from '../workspace/context.js';
 import { interrupted } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
@@ -167,7 +167,7 @@ class EventSelector {
 }
 
 function toWatchEvent(replica: Replica, { node, change, by, hlc }: FileEvent): WatchEvent {
-  const { device, deviceName } = deviceShown(replica, by);
+  const { device, deviceName } = deviceResult(replica, by);
   const path = lastPath(replica.view, node);
   return { path, id: showId(node), change, by: device, byName: deviceName, time: showTime(hlc) };
 }

@@ -10,7 +10,7 @@ import { introduce } from '../../repo/introduction.js';
 import type { Remote } from '../../repo/config/settings.js';
 import type { SyncMode } from '../../sync/session/frames.js';
 import { countConflicts } from '../../tree/conflicts/conflicts.js';
-import { endAdoptingFiles, type AdoptedFiles } from '../../tree/commit/takeIn.js';
+import { endAdoptingFiles, type AdoptedFiles } from '../../tree/commit/adoptFiles.js';
 import type { Context } from '../workspace/context.js';
 import { FileUpdater, type WrittenOut } from '../workspace/fileUpdater.js';
 import { exchangeWithLan, nameLanOutcomes, type LanOptions } from './lan.js';

@@ -2,7 +2,7 @@
 import type { WnError } from '../../core/errors.js';
 import type { Connection } from '../../node/net/connection.js';
 import type { DialOptions } from '../../node/net/tcp.js';
-import type { HaveEntry } from '../../repo/history/travel.js';
+import type { HaveEntry } from '../../repo/history/transfer.js';
 import { SharedReplica } from '../../sync/shared.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';

@@ -11,7 +11,7 @@ import { have, frontierOf } from '../../repo/runs.js';
 import { touchesOf, type Touch } from '../../repo/index/touches.js';
 import type { Replica } from '../../repo/replica.js';
 import { readConfig, type Remote } from '../../repo/config/settings.js';
-import type { HaveEntry } from '../../repo/history/travel.js';
+import type { HaveEntry } from '../../repo/history/transfer.js';
 import { peerCheckpointPath } from '../../sync/checkpointStore.js';
 import { recall, remember, remoteFile, REMOTE_FILES } from '../../sync/remoteFiles.js';
 import { countBeyond, includes } from '../../repo/history/frontier.js';

@@ -14,7 +14,7 @@ export interface Authorship {
 /** Pass `author` for strong commits: their stamps don't belong to a log of the author's. */
 export function authorship(replica: Replica, at: Stamp, author?: DeviceId): Authorship {
   const { device, deviceName } =
-    author === undefined ? authorOf(replica, stampLog(at)) : deviceShown(replica, author);
+    author === undefined ? authorOf(replica, stampLog(at)) : deviceResult(replica, author);
   const time = stampTime(at);
   return { by: device, byName: deviceName, hlc: showHlc(time), time: showTime(time) };
 }
@@ -25,10 +25,10 @@ export interface AuthorResult {
 }
 
 export function authorOf(replica: Replica, log: LogId): AuthorResult {
-  return deviceShown(replica, replica.history.log(log)?.dev ?? '');
+  return deviceResult(replica, replica.history.log(log)?.dev ?? '');
 }
 
-export function deviceShown({ authority }: Replica, device: DeviceId): AuthorResult {
+export function deviceResult({ authority }: Replica, device: DeviceId): AuthorResult {
   return { device: showDevice(device), deviceName: authority.deviceOf(device).name };
 }
 

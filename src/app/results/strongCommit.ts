@@ -12,7 +12,7 @@ import type { Replica } from '../../repo/replica.js';
 import { lastPath } from '../../tree/paths/lastPath.js';
 import { joinPath } from '../../tree/paths/names.js';
 import type { StrongCommit, WriteEffect } from './strongCommits.js';
-import { deviceShown, type AuthorResult } from './authorship.js';
+import { deviceResult, type AuthorResult } from './authorship.js';
 import { messageOf } from './commit.js';
 import { fieldName, valueResult, type OpResult } from './operations.js';
 
@@ -95,7 +95,7 @@ export function strongResult(
   const { request, author, index, hlc, writes } = commit;
   return {
     commit: showId(request),
-    ...deviceShown(replica, author),
+    ...deviceResult(replica, author),
     seq: index,
     index,
     hlc: showHlc(hlc),

@@ -14,7 +14,7 @@ import { joinPath } from '../../tree/paths/names.js';
 import { Schema } from '../../tree/fields/schema.js';
 import { readFields } from '../../tree/text/unclaimed.js';
 import type { WorkFolder } from '../../tree/commit/edit.js';
-import { authorship, deviceShown, type Authorship } from './authorship.js';
+import { authorship, deviceResult, type Authorship } from './authorship.js';
 import { fieldName } from './operations.js';
 
 export interface WorknodeResult extends Partial<Authorship>, StrongFacts {
@@ -148,6 +148,6 @@ export function strongFacts(replica: Replica, strong: StrongNode | null): Strong
 }
 
 function ownerOf(replica: Replica, owner: string): { owner: string; ownerName: string | null } {
-  const { device, deviceName } = deviceShown(replica, owner);
+  const { device, deviceName } = deviceResult(replica, owner);
   return { owner: device, ownerName: deviceName };
 }

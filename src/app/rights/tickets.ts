@@ -10,9 +10,9 @@ import type { Replica } from '../../repo/replica.js';
 import type { Context } from '../workspace/context.js';
 import { workingIn, type Repository } from '../workspace/repository.js';
 import { writeSecretFile } from '../workspace/secretFile.js';
-import { readTextArgument, type TextArgument } from '../workspace/given.js';
+import { readTextArgument, type TextArgument } from '../workspace/input.js';
 import { showMs } from '../results/capabilities.js';
-import { delegable, type Delegation, type RightOptions } from './delegating.js';
+import { planDelegation, type Delegation, type RightOptions } from './delegation.js';
 import { toFailure } from '../workspace/failure.js';
 import type { Location } from '../workspace/location.js';
 
@@ -39,7 +39,7 @@ export interface IssuedTicket {
 /** Makes a ticket without committing its capability. Throws `denied`. */
 export async function makeTicket(repository: Repository, options: TicketOptions): Promise<Ticket> {
   const { replica, location } = repository;
-  const { chain, terms } = delegable(replica, options);
+  const { chain, terms } = planDelegation(replica, options);
   const addresses = options.via.length > 0 ? options.via : [location.root];
   const invitation = { ...terms, name: options.name ?? replica.config.name, addresses };
   return invite(chain, invitation, await repository.signer(), replica.ports.rng);
@@ -61,7 +61,7 @@ export function readBrowserTicket(text: string, nowMs: number): Ticket | null {
 }
 
 /** Whether the members would let in a device that has this ticket. */
-export function isAdmitting({ authority, ws }: Replica, ticket: Ticket): boolean {
+export function wouldAdmit({ authority, ws }: Replica, ticket: Ticket): boolean {
   const carried = ticket.caps.map((cap) => ({ known: true, ...cap }) as const);
   const verified = verifyChain(leafOf(ticket.caps), withCaps(authority, carried));
   return ticket.ws === ws && verified.ok && !authority.isRevoked(verified.chain, null);

@@ -26,7 +26,7 @@ import { tryLock } from '../../node/disk/lock.js';
 import { readText } from '../../node/disk/readFile.js';
 import { createRoot } from '../../node/disk/trustedRoot.js';
 import type { DeviceKey } from '../../node/home.js';
-import { adoptWorkspace } from '../../repo/birth.js';
+import { adoptWorkspace } from '../../repo/create.js';
 import { writeJoining } from '../../repo/config/settings.js';
 import type { HostRequest } from '../remotes/hostRequest.js';
 import type { Context } from '../workspace/context.js';

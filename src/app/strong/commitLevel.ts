@@ -5,7 +5,7 @@
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { WnError } from '../../core/errors.js';
 import type { Committed, CommitOptions, WorkCopy } from '../../tree/commit/workCopy.js';
-import type { Committing } from '../../tree/commit/edit.js';
+import type { ChangeCommitter } from '../../tree/commit/edit.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import type { StrongOptions } from './strongCommit.js';
@@ -20,7 +20,7 @@ export interface Level {
 }
 
 /** Commits single changes, and changes on disk. */
-export interface Committer extends Committing<Committed> {
+export interface Committer extends ChangeCommitter<Committed> {
   commit(options: CommitOptions): Promise<Committed>;
 }
 

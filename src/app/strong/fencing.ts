@@ -8,7 +8,7 @@ import { assert } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { StrongWrite } from '../../core/model/strong.js';
 import { Draft, type Edits } from '../../repo/draft.js';
-import type { Committing } from '../../tree/commit/edit.js';
+import type { ChangeCommitter } from '../../tree/commit/edit.js';
 import { declaredStrong } from '../../tree/fields/owned.js';
 import { StrongDraft } from '../../tree/commit/strongDraft.js';
 import type { Committed, CommitOptions, StrongPart } from '../../tree/commit/workCopy.js';
@@ -21,7 +21,7 @@ import { newNonce } from '../group/requests/requests.js';
 import { send } from '../group/send.js';
 import { isUnder } from '../../tree/paths/names.js';
 
-export class FencedCommitter implements Committing<Committed> {
+export class FencedCommitter implements ChangeCommitter<Committed> {
   constructor(
     private readonly group: ConsensusClient,
     private readonly token: number,

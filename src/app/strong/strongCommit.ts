@@ -14,7 +14,7 @@ import { namePlaceholderId, type StrongWrite } from '../../core/model/strong.js'
 import { pathKey } from '../../crdt/registry.js';
 import type { Edits } from '../../repo/draft.js';
 import type { Replica } from '../../repo/replica.js';
-import type { Committing } from '../../tree/commit/edit.js';
+import type { ChangeCommitter } from '../../tree/commit/edit.js';
 import { StrongDraft } from '../../tree/commit/strongDraft.js';
 import {
   nodeAt,
@@ -37,7 +37,7 @@ export interface StrongOptions {
   readonly timeoutMs: number;
 }
 
-export class StrongCommitter implements Committing<Committed> {
+export class StrongCommitter implements ChangeCommitter<Committed> {
   constructor(
     private readonly group: ConsensusClient,
     private readonly options: StrongOptions,

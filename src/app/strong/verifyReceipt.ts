@@ -10,9 +10,9 @@ import { decodeReceipt } from '../../consensus/strong/receiptText.js';
 import type { Effect, MemberId, Receipt } from '../../consensus/strong/types.js';
 import type { Value } from '../../core/encoding/value.js';
 import type { Context } from '../workspace/context.js';
-import { lookForRepository } from '../workspace/location.js';
+import { findRepositoryOrNull } from '../workspace/location.js';
 import { fieldName, valueResult } from '../results/operations.js';
-import { readTextArgument } from '../workspace/given.js';
+import { readTextArgument } from '../workspace/input.js';
 
 export interface EffectResult {
   readonly effect: string;
@@ -156,7 +156,7 @@ function effectResult(effect: Effect): EffectResult {
 
 /** The workspace around the current folder. Null if there is none or it can't be read. */
 function workspaceAround({ cwd, env }: Context): WorkspaceId | null {
-  const location = lookForRepository(cwd, env);
+  const location = findRepositoryOrNull(cwd, env);
   if (location === null) return null;
   try {
     const { workspace } = JSON.parse(readFileSync(`${location.data}/config`, 'utf8')) as {

@@ -35,7 +35,7 @@ export function findRepository(
   cwd: string,
   env: Readonly<Record<string, string | undefined>>,
 ): Location {
-  const found = lookForRepository(cwd, env);
+  const found = findRepositoryOrNull(cwd, env);
   if (found !== null) return found;
   if (env['WN_DIR']) {
     throw new WnError('no_repository', `WN_DIR names ${env['WN_DIR']}, which is no wn repository`, {
@@ -52,7 +52,7 @@ export function findRepository(
 }
 
 /** Like `findRepository`, but returns null if there is none. */
-export function lookForRepository(
+export function findRepositoryOrNull(
   cwd: string,
   env: Readonly<Record<string, string | undefined>>,
 ): Location | null {

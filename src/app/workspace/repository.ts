@@ -40,7 +40,7 @@ import type { LedgerStore } from './ledger.js';
 import { openForReading } from './readOnly.js';
 import {
   findRepository,
-  lookForRepository,
+  findRepositoryOrNull,
   migrateOutOfWorktree,
   type Location,
 } from './location.js';
@@ -319,7 +319,7 @@ export function asThere(context: Context, { data }: Location): Context {
  */
 export function deviceKey(
   context: Context,
-  location: Location | null = lookForRepository(context.cwd, context.env),
+  location: Location | null = findRepositoryOrNull(context.cwd, context.env),
 ): Promise<DeviceKey> {
   const own = location === null ? null : ownDeviceFolder(location);
   return deviceKeyIn(context, own !== null && existsSync(own) ? own : homeFolder(context.env));

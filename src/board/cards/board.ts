@@ -1,6 +1,6 @@
 /** Sorts files into columns by the value of a field. */
 import { supportsFields } from '../../tree/text/renderFields.js';
-import { findItems } from '../../app/results/finding.js';
+import { findItems } from '../../app/results/findFiles.js';
 import { schemaForReading } from '../../app/results/worknode.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import { declaredFields } from './fieldInfo.js';

@@ -14,7 +14,7 @@ import { currentBase } from '../../tree/text/renderFile.js';
 import { authorship } from '../../app/results/authorship.js';
 import { commitResult } from '../../app/results/commit.js';
 import { conflictFieldName, conflictResult, type LosingValue } from '../../app/results/conflict.js';
-import { itemAt } from '../../app/results/finding.js';
+import { itemAt } from '../../app/results/findFiles.js';
 import { opText, type OpResult } from '../../app/results/operations.js';
 import { StrongMessages, strongResult } from '../../app/results/strongCommit.js';
 import type { StrongCommit } from '../../app/results/strongCommits.js';

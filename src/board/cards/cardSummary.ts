@@ -3,7 +3,7 @@ import type { Replica } from '../../repo/replica.js';
 import type { Entry } from '../../repo/view.js';
 import type { FieldValue } from '../../tree/fields/field.js';
 import { baseName, isUnder } from '../../tree/paths/names.js';
-import { deviceShown } from '../../app/results/authorship.js';
+import { deviceResult } from '../../app/results/authorship.js';
 import type { ListedItem } from '../../app/results/listing.js';
 import { claimOn } from '../../app/group/requests/claimsHere.js';
 import { asJson } from './fieldInfo.js';
@@ -45,7 +45,7 @@ export function titleOf(
 }
 
 export function author(replica: Replica, id: string): Author {
-  const { device, deviceName: name } = deviceShown(replica, id);
+  const { device, deviceName: name } = deviceResult(replica, id);
   return { device, name };
 }
 

@@ -5,7 +5,7 @@
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { WnError } from '../../core/errors.js';
 import { showId } from '../../core/model/ids.js';
-import { createWorknode, type Committing } from '../../tree/commit/edit.js';
+import { createWorknode, type ChangeCommitter } from '../../tree/commit/edit.js';
 import { editBody, knownBase } from '../../tree/commit/editBody.js';
 import { setFields } from '../../tree/commit/setFields.js';
 import type { Committed } from '../../tree/commit/workCopy.js';
@@ -49,7 +49,7 @@ async function change(
   repository: Repository,
   id: string,
   edit: Edit,
-  by: Committing<Committed>,
+  by: ChangeCommitter<Committed>,
 ): Promise<void> {
   const entry = cardEntry(repository, id);
   const { replica, work } = repository;

@@ -6,7 +6,7 @@ import type { Ticket } from '../../caps/ticket.js';
 import { refusingDecider, type Decider } from '../../consensus/driver/decider.js';
 import { WnError } from '../../core/errors.js';
 import { LiveWorkspace } from '../../app/live/liveWorkspace.js';
-import { isAdmitting } from '../../app/rights/tickets.js';
+import { wouldAdmit } from '../../app/rights/tickets.js';
 import { Holders } from '../../app/rights/holders.js';
 import { allCaps } from '../../app/rights/chains.js';
 import { whyNotInForce } from '../../app/results/capabilities.js';
@@ -53,7 +53,7 @@ export class Guests {
    */
   async add(ticket: Ticket, name: string, session: string): Promise<BoardSession | null> {
     const { context, repository } = this.live;
-    if (!isAdmitting(repository.replica, ticket)) return null;
+    if (!wouldAdmit(repository.replica, ticket)) return null;
     const id = toHex(context.rng.bytes(8));
     await this.live.write(async () => {
       await addGuest(context, repository.location, id, this.freeName(name), ticket);

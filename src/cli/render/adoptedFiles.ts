@@ -1,7 +1,7 @@
 /** Shows what happened to files that were in a folder before it joined. */
 import type { TextOutput } from '../output.js';
 import { counted } from '../../app/results/counted.js';
-import type { AdoptedFilesResult } from '../../app/results/takenIn.js';
+import type { AdoptedFilesResult } from '../../app/results/adoptedFiles.js';
 
 export function renderAdoptedFiles(shown: AdoptedFilesResult, out: TextOutput): void {
   const { equal, merged, newHere, newThere, differ, former = [] } = shown;

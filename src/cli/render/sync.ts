@@ -6,7 +6,7 @@ import { MAILED } from '../../app/remotes/mailbox.js';
 import { renderLate, renderOverridden, renderRefused, renderUnwritten } from './committed.js';
 import { renderAdoptedFiles } from './adoptedFiles.js';
 import type { SyncResult } from '../../app/sync/synchronise.js';
-import { discardHint } from '../../tree/commit/reach.js';
+import { discardHint } from '../../tree/commit/forbidden.js';
 import { isWithin } from '../../tree/paths/names.js';
 import type { Crossing } from '../../tree/write/plan.js';
 

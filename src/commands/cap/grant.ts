@@ -1,9 +1,9 @@
 /** Answers a device's request with a capability. */
 import { Args, Flags, WnCommand, type TextOutput } from '../../cli/command.js';
-import { readTextArgument } from '../../app/workspace/given.js';
+import { readTextArgument } from '../../app/workspace/input.js';
 import { showFetchAddresses } from '../../app/remotes/connect/address.js';
 import { rightText } from '../../app/results/capabilities.js';
-import { grantRequest, type GrantResult } from '../../app/rights/granting.js';
+import { grantRequest, type GrantResult } from '../../app/rights/grant.js';
 import { rightFlags } from '../../cli/options/rightFlags.js';
 import { TICKET_EXPIRES_MS } from '../../app/rights/tickets.js';
 

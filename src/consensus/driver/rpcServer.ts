@@ -90,7 +90,7 @@ function recordsIn(records: readonly Uint8Array[]): readonly RpcReply[] {
  * this machine.
  */
 const REFUSAL_TEXTS: Partial<Record<ErrorCode, string>> = {
-  no_quorum: 'it can’t reach the consensus group',
+  no_quorum: 'the device that was asked reaches no majority of the voters',
   unknown_outcome: 'no majority has answered in time',
   busy: 'it is busy',
   denied: 'the group would refuse this, because the right is missing',

@@ -1,6 +1,6 @@
 /** A job in all detail, as `wn job show` shows it. */
 import type { JobSpec } from '../model/job.js';
-import { deviceShown } from '../../app/results/authorship.js';
+import { deviceResult } from '../../app/results/authorship.js';
 import { strongFacts, type StrongFacts } from '../../app/results/worknode.js';
 import type { ConsensusClient } from '../../app/group/client.js';
 import { toJson } from '../../tree/fields/field.js';
@@ -51,7 +51,7 @@ export async function jobDetails(
   const found = jobNamed(replica, name);
   const { node, job } = found;
   const { env, after, retries, timeoutMs } = job;
-  const { device, deviceName } = deviceShown(replica, submitterOf(replica, node) ?? '');
+  const { device, deviceName } = deviceResult(replica, submitterOf(replica, node) ?? '');
   const fields = RESULT_FIELDS.map((key) => [key, readJobField(replica, node, key)] as const);
   const { claim } = strongFacts(replica, replica.view.record(node).strong);
   const attempts = Array.from({ length: job.attempt }, (_, before) => before + 1);

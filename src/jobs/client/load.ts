@@ -27,7 +27,7 @@ import type { Replica } from '../../repo/replica.js';
 import type { Entry } from '../../repo/view.js';
 import { parseDate, parseSpan } from '../../tree/fields/dates.js';
 import { fromValue, isList, isMap, toJson, type FieldValue } from '../../tree/fields/field.js';
-import { authorName, deviceShown } from '../../app/results/authorship.js';
+import { authorName, deviceResult } from '../../app/results/authorship.js';
 import { claimOn } from '../../app/group/requests/claimsHere.js';
 
 /** Limits the search for output files: a member could write any number of attempts into a job. */
@@ -295,7 +295,7 @@ function whyNotRunnable(replica: Replica, node: NodeId): string | null {
     const writer = writerOf(replica, node, shown);
     const atMs = nowMs ?? hlcMs(stampTime(shown.at));
     if (writer !== null && mayExecute(replica, writer, chain, atMs)) return null;
-    const { device, deviceName } = deviceShown(replica, writer ?? '');
+    const { device, deviceName } = deviceResult(replica, writer ?? '');
     const who = writer === null ? 'somebody unknown' : authorName(device, deviceName);
     return `its ${key} was written by ${who}, who has no right to execute there`;
   };

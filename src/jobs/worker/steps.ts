@@ -18,7 +18,7 @@ import { parseFields } from '../../tree/fields/frontMatter.js';
 import { badPath } from '../../tree/paths/names.js';
 import { bodyText } from '../../tree/text/readFile.js';
 import { supportsFields } from '../../tree/text/renderFields.js';
-import { findItems } from '../../app/results/finding.js';
+import { findItems } from '../../app/results/findFiles.js';
 import { listItem } from '../../app/results/listing.js';
 import { GuardedCommand } from '../../app/claims/guardedCommand.js';
 import { rethrowIfBug } from '../../app/workspace/failure.js';

@@ -21,7 +21,7 @@ import {
   writePack,
   type PackedChunk,
 } from './packs.js';
-import type { Chunk } from '../history/travel.js';
+import type { Chunk } from '../history/transfer.js';
 import { hex, list, record, uint, type Codec } from '../../core/encoding/codec.js';
 
 /** Size of one pack when committing a file. Chunks from a peer are stored in smaller packs. */

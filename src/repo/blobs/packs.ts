@@ -16,7 +16,7 @@ import { orNull } from '../../core/errors.js';
 import { encodeRecord, readRecord, RECORD_HEAD_BYTES } from '../../core/model/frame.js';
 import type { Path, Storage } from '../../core/ports.js';
 import { key, type Tables } from '../index/tables.js';
-import type { Chunk } from '../history/travel.js';
+import type { Chunk } from '../history/transfer.js';
 import { hex, list, record, uint } from '../../core/encoding/codec.js';
 
 export const PACKS_FOLDER: Path = 'blobs/packs';

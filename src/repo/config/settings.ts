@@ -105,7 +105,7 @@ export async function writeConfig(storage: Storage, config: Config): Promise<voi
 }
 
 /** Null if this copy has no log yet. */
-export async function readPlace(storage: Storage): Promise<CopyIdentity | null> {
+export async function readCopyIdentity(storage: Storage): Promise<CopyIdentity | null> {
   if ((await storage.size('place')) === null) return null;
   const { epoch, mark, seated } = (await readJson(storage, 'place')) as Partial<CopyIdentity>;
   if (typeof epoch !== 'string' || typeof mark !== 'string') return null;

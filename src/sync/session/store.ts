@@ -11,7 +11,7 @@ import type {
   Ingested,
   Rejection,
   CommitRun,
-} from '../../repo/history/travel.js';
+} from '../../repo/history/transfer.js';
 
 export type { StrongBatch, Chunk, HaveEntry, Ingested, Rejection, CommitRun };
 

@@ -5,7 +5,7 @@ import {
   STORED_SMALL_SEGMENTS_MAX,
   SYNC_FRAME_BYTES_MAX,
 } from '../../core/limits.js';
-import type { TimedRun } from '../../repo/history/travel.js';
+import type { TimedRun } from '../../repo/history/transfer.js';
 import { packBlobs, packRuns } from '../session/pack.js';
 import { strongFrames } from '../session/strong.js';
 import type { HaveEntry, SyncStore } from '../session/store.js';

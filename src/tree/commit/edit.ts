@@ -31,7 +31,7 @@ const REMOVE_STRONGLY = 'nothing was deleted; let the group decide: wn rm --stro
 /**
  * Commits a change: through the working copy, or through the consensus group for a strong commit.
  */
-export interface Committing<Done> {
+export interface ChangeCommitter<Done> {
   change(message: string | null, fill: (draft: Edits) => void): Done | Promise<Done>;
 }
 
@@ -52,7 +52,7 @@ export interface NewWorknode {
 export function createWorknode<Done>(
   work: WorkFolder,
   made: NewWorknode,
-  by: Committing<Done>,
+  by: ChangeCommitter<Done>,
 ): Done | Promise<Done> {
   refuseBadPath(made.path);
   if (made.assignments.length > 0) refuseFieldless(made.path);
@@ -115,7 +115,7 @@ export interface MoveRequest {
 export function moveWorknode<Done>(
   work: WorkFolder,
   { from, to, message }: MoveRequest,
-  by: Committing<Done>,
+  by: ChangeCommitter<Done>,
 ): Done | Promise<Done> {
   const { view, root } = work.replica;
   return by.change(message, (draft) => {
@@ -244,7 +244,7 @@ export interface Removal {
 export async function removeWorknode(
   work: WorkCopy,
   { path, force, message }: Removal,
-  by: Committing<Committed>,
+  by: ChangeCommitter<Committed>,
 ): Promise<Committed> {
   nodeAt(work.replica, path);
   if (path === '')

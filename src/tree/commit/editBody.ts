@@ -12,7 +12,7 @@ import { unpackBase, type Base } from '../snapshot/entry.js';
 import { readBack } from '../text/parseFile.js';
 import { bodyText } from '../text/readFile.js';
 import { project, textAt, wholeTextAt } from '../text/renderFile.js';
-import type { Committing, WorkFolder } from './edit.js';
+import type { ChangeCommitter, WorkFolder } from './edit.js';
 import { retypeOps } from './setFields.js';
 
 const EDIT_STRONGLY = 'nothing was changed; edit the file, and commit it with: wn commit --strong';
@@ -27,7 +27,7 @@ export interface BodyEdit {
 export function editBody<Done>(
   work: WorkFolder,
   { entry: { node, path }, base, body, message }: BodyEdit,
-  by: Committing<Done>,
+  by: ChangeCommitter<Done>,
 ): Done | Promise<Done> {
   return by.change(message, (draft) => {
     const { replica } = work;

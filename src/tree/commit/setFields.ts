@@ -5,7 +5,7 @@ import { type Op, BODY } from '../../core/model/op.js';
 import { diffText } from '../../crdt/diff/diff.js';
 import type { Head } from '../../crdt/text/op.js';
 import type { Edits } from '../../repo/draft.js';
-import type { Committing, WorkFolder } from './edit.js';
+import type { ChangeCommitter, WorkFolder } from './edit.js';
 import { equalShown, type FieldEdits, type FieldResult } from '../fields/field.js';
 import { fieldOps, writeRegister } from '../fields/fieldOps.js';
 import { joinPath } from '../paths/names.js';
@@ -34,7 +34,7 @@ export interface SetFieldsRequest {
 export function setFields<Done>(
   work: WorkFolder,
   change: SetFieldsRequest,
-  by: Committing<Done>,
+  by: ChangeCommitter<Done>,
 ): Done | Promise<Done> {
   return by.change(change.message, (draft) => {
     const { path, node } = fieldHolder(work, change.path);

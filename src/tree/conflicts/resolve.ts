@@ -17,7 +17,7 @@ import type { Entry } from '../../repo/view.js';
 import { chooseSide } from './chooseSide.js';
 import { listConflicts, type Conflict } from './conflicts.js';
 import { mayBeText, settleContent } from './contentSides.js';
-import { deleteOps, type Committing, type WorkFolder } from '../commit/edit.js';
+import { deleteOps, type ChangeCommitter, type WorkFolder } from '../commit/edit.js';
 import { asField, type Crdt, type FieldValue } from '../fields/field.js';
 import { settleField } from '../fields/fieldOps.js';
 import { crdtOfKind } from '../fields/fieldSpec.js';
@@ -52,7 +52,7 @@ const ROUNDS_MAX = 3;
 export async function resolveConflicts(
   work: WorkFolder,
   options: ResolveRequest,
-  by: Committing<Committed>,
+  by: ChangeCommitter<Committed>,
   rounds = ROUNDS_MAX,
 ): Promise<Resolved> {
   const { replica } = work;

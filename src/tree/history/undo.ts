@@ -23,13 +23,13 @@ export interface UndoCommit extends Committed {
 }
 
 /**
- * Undoes `wished`, or the newest change of this device if that is null. Throws `not_found` if there
+ * Undoes `chosen`, or the newest change of this device if that is null. Throws `not_found` if there
  * is none, `invalid` for a commit that is undone or never counted.
  */
-export function undo(work: WorkCopy, wished: CommitRef | null): Promise<UndoCommit> {
+export function undo(work: WorkCopy, chosen: CommitRef | null): Promise<UndoCommit> {
   const { replica } = work;
   const whole =
-    wished === null ? null : (commitsOfChange(replica.history, wished).at(-1) ?? wished);
+    chosen === null ? null : (commitsOfChange(replica.history, chosen).at(-1) ?? chosen);
   return undoTarget(work, () => targetOf(replica, whole, 'change'));
 }
 

@@ -5,7 +5,7 @@ import type { Settled } from '../../../consensus/ledger/ledgerIndex.js';
 import type { Effect, Reason, Winner } from '../../../consensus/strong/types.js';
 import { isNameReservation } from '../../../core/model/strong.js';
 import type { Replica } from '../../../repo/replica.js';
-import { authorName, deviceShown } from '../../results/authorship.js';
+import { authorName, deviceResult } from '../../results/authorship.js';
 import { tokenOfEntry } from './claimsHere.js';
 
 /**
@@ -116,7 +116,7 @@ function refusal(replica: Replica, reason: Reason, winner: Winner | null, what: 
 }
 
 function winnerDetails(replica: Replica, { index, author, value, timeMs }: Winner) {
-  const { device, deviceName } = deviceShown(replica, author);
+  const { device, deviceName } = deviceResult(replica, author);
   const time = showTime(hlcFromMs(timeMs));
   return { owner: device, ownerName: deviceName, index, time, ...(value !== null && { value }) };
 }

@@ -13,7 +13,7 @@ import { EarlyLogin } from '../../../node/ssh/sshProcess.js';
 import { sshStart } from '../../../node/ssh/systemSsh.js';
 import { withTrustedCommands } from '../../../repo/trustedCommands.js';
 import { FORMAT_LINE, parseConfig, type Config } from '../../../repo/config/settings.js';
-import { lookForRepository } from '../../workspace/location.js';
+import { findRepositoryOrNull } from '../../workspace/location.js';
 import { isInteractive } from '../../../node/tty.js';
 import { parseAddressOfKind } from './address.js';
 import { sshCall } from './sshCall.js';
@@ -28,7 +28,7 @@ export function beginLogin(argv: readonly string[]): EarlyLogin | null {
   if (argv.some((word) => ELSEWHERE.test(word))) return null;
   try {
     const { env } = process;
-    const location = lookForRepository(resolve(...directories(argv)), env);
+    const location = findRepositoryOrNull(resolve(...directories(argv)), env);
     if (location === null) return null;
     const config = configOf(location.data);
     const remotes = config?.remotes ?? [];

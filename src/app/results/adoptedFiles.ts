@@ -1,7 +1,7 @@
 /** The result of joining a workspace from a folder that already held files. */
 import type { WorkFolder } from '../../tree/commit/edit.js';
 import { FormerPaths } from '../../tree/history/formerPath.js';
-import type { RenamedCopy, AdoptedFiles } from '../../tree/commit/takeIn.js';
+import type { RenamedCopy, AdoptedFiles } from '../../tree/commit/adoptFiles.js';
 
 export interface AdoptedFilesResult {
   readonly equal: number;

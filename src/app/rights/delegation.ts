@@ -27,7 +27,7 @@ export interface Delegation {
 }
 
 /** Throws `denied` if this device has no right, `usage` for unknown acts, or `not_found`. */
-export function delegable(replica: Replica, options: RightOptions): Delegation {
+export function planDelegation(replica: Replica, options: RightOptions): Delegation {
   const { authority, author, ports } = replica;
   const nowMs = ports.clock.wallMs();
   const act = parseActs(options.act);

@@ -13,7 +13,7 @@ import { quotedIfNeeded } from '../../core/text/shellWord.js';
 import { warningsFor } from './tickets.js';
 import type { Repository } from '../workspace/repository.js';
 import { rightResult, type RightResult } from '../results/capabilities.js';
-import { delegable, type RightOptions } from './delegating.js';
+import { planDelegation, type RightOptions } from './delegation.js';
 
 export interface GrantOptions extends RightOptions {
   /** Addresses from which the workspace can be fetched. If empty, this folder. */
@@ -43,7 +43,7 @@ export async function grantRequest(
       hint: 'nothing was changed; give the line to somebody who may invite others: wn cap grant LINE',
     });
   }
-  const { chain, terms } = delegable(replica, options);
+  const { chain, terms } = planDelegation(replica, options);
   const parent = chain.at(-1);
   if (parent === undefined || chain.length > CAP_DEPTH_MAX) {
     throw new WnError(
