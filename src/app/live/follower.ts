@@ -130,10 +130,7 @@ export class Follower {
 
   /** Reports why there is no connection: once, not at each attempt. */
   async reportProblem(error: string): Promise<void> {
-    // The last line must say whether the commits are in the mailbox, so each switch is reported.
-    const [source, other] = error === MAILED ? ['mail', 'connection'] : ['connection', 'mail'];
-    this.problems.clear(other);
-    if (!this.problems.isNew(source, error)) return;
+    if (!this.problems.isChange('connection', error)) return;
     const counts = { sent: 0, received: 0, applied: 0, conflicts: 0 };
     await this.report({ remote: this.remote.name, ...counts, error });
   }
@@ -227,7 +224,7 @@ export class Follower {
   private async writeAndReport(): Promise<void> {
     const counts = { remote: this.remote.name, ...this.unreported };
     this.unreported = { sent: 0, received: 0 };
-    for (const source of ['mail', 'connection']) this.problems.clear(source);
+    this.problems.clear('connection');
     const written = await this.updateFiles().catch(rethrowIfBug);
     // Otherwise the files would stay out of date until the next change arrives.
     if (isWriteBlocked(written)) this.live.files.schedule();

@@ -14,6 +14,12 @@ export class ProblemFilter {
     return true;
   }
 
+  /** Like `isNew`, for output whose last line must be true: a problem that returns is new again. */
+  isChange(source: string, message: string): boolean {
+    if (this.reported.get(source)?.has(message) !== true) this.clear(source);
+    return this.isNew(source, message);
+  }
+
   /** Call this when `source` has succeeded, so that its next problem is reported. */
   clear(source: string): void {
     this.reported.delete(source);

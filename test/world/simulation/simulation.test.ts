@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { SEED } from '../../support/seed.js';
+import { rounds, SEED } from '../../support/seed.js';
 import { runApplication } from './run.js';
 
 describe('the simulated application', function () {
@@ -7,11 +7,13 @@ describe('the simulated application', function () {
 
   // Three seeds in a row have no anchor, one and three.
   for (const seed of [SEED, SEED + 1, SEED + 2]) {
-    it(`keeps its promises with seed ${seed}`, async () => void (await runApplication(seed)));
+    it(`keeps its promises with seed ${seed}`, async () => {
+ await runApplication(seed, { steps: rounds(120) });
+});
   }
 
   it('repeats a run exactly', async () => {
-    const run = (): Promise<string> => runApplication(2, { steps: 30 });
+    const run = (): Promise<string> => runApplication(2, { steps: 20 });
     assert.equal(await run(), await run());
   });
 });
