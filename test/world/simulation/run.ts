@@ -15,7 +15,7 @@ const ANCHORS_BY_SEED = [0, 3, 1];
 const STEP_MS_MAX = 600;
 const FAULT_CHANCE = 0.2;
 /** Longer than the longest pause between two attempts to reconnect. */
-const RECOVERY_MS_MAX = 180_000;
+const RECOVERY_MS_MAX = 90_000;
 const CLOCK_ERRORS_MS = [-20_000, -2_000, 2_000, 20_000];
 
 export interface RunOptions {

@@ -8,8 +8,8 @@ describe('the simulated application', function () {
   // Three seeds in a row have no anchor, one and three.
   for (const seed of [SEED, SEED + 1, SEED + 2]) {
     it(`keeps its promises with seed ${seed}`, async () => {
- await runApplication(seed, { steps: rounds(120) });
-});
+      await runApplication(seed, { steps: rounds(120) });
+    });
   }
 
   it('repeats a run exactly', async () => {

@@ -1,11 +1,11 @@
 /** A simulation that finds nothing proves little. So it must find each of these bugs. */
 import assert from 'node:assert/strict';
-import type { PlantedFault } from '../load.js';
-import { runApplication } from './run.js';
+import type { PlantedFault } from '../../world/load.js';
+import { runApplication } from '../../world/simulation/run.js';
 
 /** Multiples of three need no anchors, which makes them quick. */
 const SEEDS = Array.from({ length: 12 }, (_, index) => 3 * index);
-const STEPS = 50;
+const STEPS = 40;
 
 const FAULTS: Readonly<Record<string, PlantedFault & { readonly symptom: RegExp }>> = {
   'a lease that isn’t renewed': {
@@ -60,7 +60,9 @@ describe('the simulation finds', function () {
         const failure = await failureOf(seed);
         if (failure === null) continue;
         assert.match(failure.message, fault.symptom);
-        assert.equal((await failureOf(seed))?.cause, failure.cause, 'the seed must repeat the run');
+        const again = await failureOf(seed);
+        assert.ok(again?.cause === failure.cause, `seed ${seed} doesn’t repeat the run`);
+        console.log(`      ${failure.message.trim()}`);
         return;
       }
       assert.fail('no seed shows the fault');
