@@ -24,6 +24,10 @@ export interface GitSource {
   readonly gitFolder: string;
   /** The path of the folder that the user named, from the top of the checkout. Empty for the top. */
   readonly subfolder: string;
+  /** The real path of the folder that the user named. Null if it is bare, or without `git`. */
+  readonly workTree: string | null;
+  /** What `git config --list` prints. Null without the program `git`. */
+  readonly settings: ReadonlyMap<string, string> | null;
   /** The current commit and its first parents, oldest first. */
   commits(): Promise<readonly GitCommit[]>;
   readTree(id: string): Promise<readonly GitEntry[]>;
@@ -61,6 +65,8 @@ export async function openWithoutGit(folder: string): Promise<GitSource> {
   return {
     gitFolder,
     subfolder: '',
+    workTree: null,
+    settings: null,
     async commits() {
       const commits: GitCommit[] = [];
       let id: string | undefined = await git.resolveRef({ ...repository, ref: 'HEAD' });

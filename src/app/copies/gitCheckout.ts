@@ -3,31 +3,65 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { WnError } from '../../core/errors.js';
 import type { GitEntry, GitSource } from '../../node/readGit.js';
-import { badPath, badName, badTarget, joinPath } from '../../tree/paths/names.js';
+import { badPath, badName, badTarget, joinPath, splitPath } from '../../tree/paths/names.js';
+import type { GitAttributes } from './gitAttributes.js';
+import { GitFileWriter, type WriteOutcome } from './gitFileWriter.js';
 
 export interface GitFile {
   readonly path: string;
+  readonly id: string;
   /** Null if the file was written. */
   readonly whyMissing: string | null;
 }
 
-/** The text that Git stores in place of a large file (git-lfs, docs/spec.md). */
-const LFS_POINTER =
-  /^version https:\/\/git-lfs\.github\.com\/spec\/v1\noid sha256:([0-9a-f]{64})\nsize \d+\n$/;
-const LFS_POINTER_BYTES_MAX = 1024;
+export interface GitWarning {
+  readonly path: string;
+  readonly why: string;
+}
+
+/** A line of `.gitattributes` that makes a checkout differ from what Git stores. */
+const CONVERTING = /^[ \t]*[^#\s].*[ \t](filter=|working-tree-encoding=|eol=crlf|ident(\s|$))/m;
+const NOT_APPLIED =
+  'its filters and conversions need the program git, so files are as Git stores them; install Git, and import again';
+
+/** The ids of blobs, by path. */
+type Blobs = ReadonlyMap<string, string>;
 
 export class GitCheckout {
   private tree: string | null = null;
-  /** Why the content of a blob couldn't be written, by the blob's id. */
-  private readonly unwritable = new Map<string, string>();
+  private readonly writer: GitFileWriter;
+  /** The versions that are missing or need a warning, by path and then by the blob's id. */
+  private readonly problems = new Map<string, Map<string, WriteOutcome>>();
+  private readonly attributeFilesByTree = new Map<string, Blobs>();
+  /** Identifies the `.gitattributes` files that the files on the disk were written with. */
+  private attributesKey: string | null = null;
+  private newestBlobs: Blobs | null = null;
 
   constructor(
     private readonly git: GitSource,
+    /** Null without the program `git`. */
+    private readonly attributes: GitAttributes | null,
     private readonly root: string,
-  ) {}
+    /** The tree of the last call of `switchTo`. */
+    private readonly newestTree: string | null,
+  ) {
+    this.writer = new GitFileWriter(git, attributes);
+  }
 
-  /** Writes only what differs from the previous tree. Null is the empty tree. */
-  async switchTo(tree: string | null): Promise<void> {
+  /**
+   * Writes only what differs from the previous tree. Null is the empty tree. `top` is the tree of
+   * the whole repository, whose attributes also apply to a subfolder.
+   */
+  async switchTo(tree: string | null, top: string): Promise<void> {
+    const files = await this.attributeFiles(top, splitPath(this.git.subfolder));
+    const key = JSON.stringify([...files]);
+    if (key !== this.attributesKey) {
+      await this.loadAttributes(files, top);
+      this.attributesKey = key;
+      // Other attributes can change a file whose blob is the same.
+      await this.update('', this.tree, null);
+      this.tree = null;
+    }
     await this.update('', this.tree, tree);
     this.tree = tree;
   }
@@ -36,10 +70,78 @@ export class GitCheckout {
   async *files(folder = '', tree = this.tree): AsyncGenerator<GitFile> {
     for (const entry of await this.entries(tree)) {
       const path = joinPath(folder, entry.name);
-      const whyMissing = whySkipped(entry, path) ?? this.unwritable.get(entry.id) ?? null;
+      const whyMissing =
+        whySkipped(entry, path) ?? this.problems.get(path)?.get(entry.id)?.whyMissing ?? null;
       if (entry.kind === 'folder' && whyMissing === null) yield* this.files(path, entry.id);
-      else yield { path, whyMissing };
+      else yield { path, id: entry.id, whyMissing };
     }
+  }
+
+  /** What came in unconverted, and older versions that are missing. `files` has the newest ones. */
+  async warnings(): Promise<readonly GitWarning[]> {
+    const all: GitWarning[] = [];
+    for (const [path, versions] of this.problems) {
+      const reasons = new Set<string>();
+      for (const [id, { warning, whyMissing }] of versions) {
+        if (warning !== undefined) reasons.add(warning);
+        if (whyMissing !== undefined && !(await this.isNewest(path, id)))
+          reasons.add(`older versions are missing from the history: ${whyMissing}`);
+      }
+      for (const why of reasons) all.push({ path, why });
+    }
+    return all;
+  }
+
+  private async isNewest(path: string, id: string): Promise<boolean> {
+    if (this.newestBlobs === null) {
+      const blobs = new Map<string, string>();
+      for await (const file of this.files('', this.newestTree)) blobs.set(file.path, file.id);
+      this.newestBlobs = blobs;
+    }
+    return this.newestBlobs.get(path) === id;
+  }
+
+  /** The `.gitattributes` files in `tree` that can apply to its folder with the path `names`. */
+  private async attributeFiles(tree: string, names: readonly string[]): Promise<Blobs> {
+    const key = [tree, ...names].join('/');
+    const known = this.attributeFilesByTree.get(key);
+    if (known !== undefined) return known;
+    const files = new Map<string, string>();
+    for (const entry of await this.entries(tree)) {
+      const { name, id, kind } = entry;
+      if (kind !== 'folder') {
+        if (name === '.gitattributes' && (kind === 'file' || kind === 'executable'))
+          files.set(name, id);
+      } else if (names.length > 0 ? name === names[0] : whySkipped(entry, name) === null) {
+        for (const [path, blob] of await this.attributeFiles(id, names.slice(1)))
+          files.set(joinPath(name, path), blob);
+      }
+    }
+    this.attributeFilesByTree.set(key, files);
+    return files;
+  }
+
+  private async loadAttributes(files: Blobs, top: string): Promise<void> {
+    const contents = new Map<string, Buffer>();
+    for (const [path, id] of files) contents.set(path, await this.readBlob(id));
+    if (this.attributes !== null)
+      return this.attributes.load(contents, top.length === 64 ? 'sha256' : 'sha1');
+    const local = join(this.git.gitFolder, 'info/attributes');
+    if (fs.existsSync(local)) contents.set('.git/info/attributes', fs.readFileSync(local));
+    for (const [path, content] of contents)
+      if (CONVERTING.test(content.toString())) this.record(path, '', { warning: NOT_APPLIED });
+  }
+
+  private record(path: string, id: string, outcome: WriteOutcome): void {
+    const versions = this.problems.get(path) ?? new Map<string, WriteOutcome>();
+    if ((outcome.warning ?? outcome.whyMissing) === undefined) versions.delete(id);
+    else this.problems.set(path, versions.set(id, outcome));
+  }
+
+  private async readBlob(id: string): Promise<Buffer> {
+    const pieces: Uint8Array[] = [];
+    await this.git.readBlob(id, (piece) => pieces.push(piece));
+    return Buffer.concat(pieces);
   }
 
   private async entries(tree: string | null): Promise<readonly GitEntry[]> {
@@ -77,44 +179,21 @@ export class GitCheckout {
       if (entry.kind === 'folder') {
         if (!isFolder) fs.mkdirSync(file);
         await this.update(path, isFolder && old?.kind === 'folder' ? old.id : null, entry.id);
-      } else if (entry.kind === 'link') await this.writeLink(file, entry);
-      else await this.writeFile(file, entry);
+      } else if (entry.kind === 'link')
+        this.record(path, entry.id, await this.writeLink(file, entry));
+      else {
+        const isNewest = (): Promise<boolean> => this.isNewest(path, entry.id);
+        this.record(path, entry.id, await this.writer.write(file, { path, entry, isNewest }));
+      }
     }
   }
 
-  private async writeLink(file: string, { id }: GitEntry): Promise<void> {
-    const pieces: Uint8Array[] = [];
-    await this.git.readBlob(id, (piece) => pieces.push(piece));
-    const target = Buffer.concat(pieces).toString();
-    const why = badTarget(target);
-    if (why === null) fs.symlinkSync(target, file);
-    else this.unwritable.set(id, why);
-  }
-
-  private async writeFile(file: string, { id, kind }: GitEntry): Promise<void> {
-    const mode = kind === 'executable' ? 0o777 : 0o666;
-    const fd = fs.openSync(file, 'wx', mode);
-    try {
-      await this.git.readBlob(id, (piece) => fs.writeFileSync(fd, piece));
-    } finally {
-      fs.closeSync(fd);
-    }
-    const written = fs.statSync(file);
-    if (written.size > LFS_POINTER_BYTES_MAX) return;
-    const hash = LFS_POINTER.exec(fs.readFileSync(file, 'latin1'))?.[1];
-    if (hash === undefined) return;
-    const content = join(
-      this.git.gitFolder,
-      'lfs/objects',
-      hash.slice(0, 2),
-      hash.slice(2, 4),
-      hash,
-    );
-    remove(file);
-    if (fs.existsSync(content)) {
-      fs.copyFileSync(content, file);
-      fs.chmodSync(file, written.mode);
-    } else this.unwritable.set(id, 'its content is in LFS; git lfs fetch --all gets it');
+  private async writeLink(file: string, { id }: GitEntry): Promise<WriteOutcome> {
+    const target = (await this.readBlob(id)).toString();
+    const whyMissing = badTarget(target);
+    if (whyMissing !== null) return { whyMissing };
+    fs.symlinkSync(target, file);
+    return {};
   }
 }
 

@@ -1,6 +1,6 @@
 /**
- * Reads a repository with three commands of `git` that only print objects and paths. A checkout by
- * Git would follow the user's settings, which can run hooks and filters and write to the repository.
+ * Reads a repository with commands of `git` that only print. A checkout by Git
+ * would follow the user's settings, which can run hooks and filters and write to the repository.
  */
 import { existsSync, realpathSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -30,10 +30,14 @@ export async function openWithGit(folder: string, env: Context['env']): Promise<
       hint: 'nothing was imported; name the folder that has .git in it, or the bare repository',
     });
   }
+  const workTree = (await locate('--is-inside-work-tree')) === 'true' ? realFolder : null;
+  const settings = parseSettings(await git('config', '--list', '-z'));
   const objects = new ObjectReader(startGit(['-C', folder, 'cat-file', '--batch'], env));
   return {
     gitFolder: resolve(realFolder, commonFolder),
     subfolder,
+    workTree,
+    settings,
     commits: async () => parseCommits(await git(...LIST_COMMITS)),
     async readTree(id) {
       const pieces: Uint8Array[] = [];
@@ -43,6 +47,12 @@ export async function openWithGit(folder: string, env: Context['env']): Promise<
     readBlob: (id, write) => objects.read(id, write),
     close: () => objects.close(),
   };
+}
+
+/** Each setting is a name, a newline, a value and a zero byte. The last value of a name wins. */
+function parseSettings(output: string): ReadonlyMap<string, string> {
+  const entries = output.matchAll(/([^\n\0]+)\n?([^\0]*)\0/g);
+  return new Map([...entries].map(([, name = '', value = '']) => [name, value]));
 }
 
 function parseCommits(output: string): readonly GitCommit[] {
@@ -68,7 +78,7 @@ function parseTree(tree: Buffer, idBytes: number): readonly GitEntry[] {
 
 function unreadable(what: string): WnError {
   return new WnError('failed', `the Git repository has ${what}`, {
-    hint: 'nothing was imported; import from a complete copy of it, made by git clone',
+    hint: 'nothing was imported; import from a complete copy of it, made by git clone without --filter',
   });
 }
 

@@ -15,7 +15,8 @@ import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import { workingIn } from '../workspace/repository.js';
 import { checkEmpty, makeWorkspace } from './create.js';
-import { GitCheckout } from './gitCheckout.js';
+import { GitAttributes } from './gitAttributes.js';
+import { GitCheckout, type GitWarning } from './gitCheckout.js';
 import { openWithGit } from './gitSource.js';
 
 export interface GitImportResult {
@@ -23,6 +24,8 @@ export interface GitImportResult {
   readonly commits: number;
   /** Files of the last Git commit that aren't in the workspace, with the reasons. */
   readonly refused: readonly Refused[];
+  /** Files that may differ from a checkout by Git, or whose older versions are missing. */
+  readonly warnings: readonly GitWarning[];
   /** The path of the workspace's recovery key. Null if there is none. */
   readonly recoveryKey: string | null;
 }
@@ -48,22 +51,25 @@ export async function importGit(
   checkEmpty(root);
   const git = await openSource(resolve(cwd, from), env);
   let recoveryKey: string | null = null;
+  let attributes: GitAttributes | null = null;
   try {
+    if (git.settings !== null) attributes = new GitAttributes(git, env);
     const snapshots = await snapshotsOf(git, from);
     const options = { folder: root, noRecoveryKey: !context.interactive, here: false };
     const made = await makeWorkspace(context, options);
     ({ recoveryKey } = made);
     let refused: readonly Refused[] = [];
-    const checkout = new GitCheckout(git, root);
+    const checkout = new GitCheckout(git, attributes, root, snapshots.at(-1)?.tree ?? null);
     await workingIn(context, made.location, async ({ own, replica }) => {
-      for (const [done, { commit, tree }] of snapshots.entries()) {
+      for (const [done, { commit, tree, top }] of snapshots.entries()) {
         progress(done, snapshots.length);
-        await checkout.switchTo(tree);
+        await checkout.switchTo(tree, top);
         ({ refused } = await own.commit({ message: messageOf(commit), force: true }));
       }
       refused = await leftOut(checkout, replica.view, refused);
     });
-    return { path: root, commits: snapshots.length, refused, recoveryKey };
+    const warnings = await checkout.warnings();
+    return { path: root, commits: snapshots.length, refused, warnings, recoveryKey };
   } catch (error) {
     if (recoveryKey !== null) rmSync(resolve(cwd, recoveryKey));
     const made = existsSync(root) ? readdirSync(root) : [];
@@ -71,6 +77,7 @@ export async function importGit(
     throw error;
   } finally {
     git.close();
+    await attributes?.close();
   }
 }
 
@@ -88,6 +95,8 @@ interface Snapshot {
   readonly commit: GitCommit;
   /** The tree of the imported folder. Null if the commit lacks that folder. */
   readonly tree: string | null;
+  /** The repository's tree at the last commit with this `tree`, for its attributes. */
+  top: string;
 }
 
 /** The commits to import. For a subfolder, these are the commits that changed it. */
@@ -101,7 +110,8 @@ async function snapshotsOf(git: GitSource, from: string): Promise<readonly Snaps
       tree = entries.find((entry) => entry.name === name && entry.kind === 'folder')?.id ?? null;
     }
     const isUnchanged = names.length > 0 && tree === (snapshots.at(-1)?.tree ?? null);
-    if (!isUnchanged) snapshots.push({ commit, tree });
+    if (!isUnchanged) snapshots.push({ commit, tree, top: commit.tree });
+    else if (tree !== null) snapshots.at(-1)!.top = commit.tree;
   }
   if ((snapshots.at(-1)?.tree ?? null) !== null) return snapshots;
   throw new WnError('not_found', `Git’s current commit has no files in ${from}`, {

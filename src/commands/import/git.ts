@@ -12,8 +12,15 @@ export default class ImportGit extends WnCommand<typeof ImportGit, GitImportResu
     'date are added to the message, because wn log shows the time of the import. Commits of merged ' +
     'branches come in with their merge.\n\n' +
     'If you name a folder inside a checkout, only that folder and the commits that changed it come ' +
-    'in. Files come as Git stores them, without its filters, except that LFS files get the content ' +
-    'that Git has already fetched. wn lists what it left out, such as submodules.\n\n' +
+    'in. wn lists what it left out, such as submodules. A partial clone that lacks objects is ' +
+    'refused: clone without --filter.\n\n' +
+    'The attributes eol, ident and working-tree-encoding apply, but the settings core.autocrlf and ' +
+    'core.eol don’t. Files with filter=lfs get the content that Git has already fetched, so run ' +
+    'git lfs fetch --all first.\n\n' +
+    'wn runs no other filter, such as git-crypt. If the checkout has that filter set up, the newest ' +
+    'version of the file is copied from there: decrypted, and with any uncommitted changes. Other ' +
+    'versions come as Git stores them. A warning names each such file. Without the program git, no ' +
+    'attribute applies, not even for LFS, and a warning names the .gitattributes file.\n\n' +
     'wn makes a new folder for the workspace. Git’s repository stays as it is.';
   static override readonly args = {
     repository: Args.string({
@@ -26,7 +33,8 @@ export default class ImportGit extends WnCommand<typeof ImportGit, GitImportResu
   };
   static override readonly examples = ['wn import git ~/code/notes', 'wn import git . ../notes'];
   static override readonly reports = true;
-  static override readonly result = '{path, commits, refused: [{path, why}], recoveryKey}';
+  static override readonly result =
+    '{path, commits, refused: [{path, why}], warnings: [{path, why}], recoveryKey}';
 
   protected async execute(): Promise<GitImportResult> {
     const { repository: from, dir } = this.args;
@@ -36,9 +44,10 @@ export default class ImportGit extends WnCommand<typeof ImportGit, GitImportResu
   }
 
   protected render(result: GitImportResult, out: TextOutput): void {
-    const { path, commits, refused, recoveryKey } = result;
+    const { path, commits, refused, warnings, recoveryKey } = result;
     out.line`${path}: ${counted(commits, 'commit')}`;
     if (recoveryKey !== null) out.line`recovery key: ${recoveryKey} (keep it somewhere else)`;
     for (const { path: left, why } of refused) out.line`  left out: ${left} (${why})`;
+    for (const { path: file, why } of warnings) out.line`  warning: ${file}: ${why}`;
   }
 }

@@ -24,6 +24,7 @@ describe('a Git repository', () => {
   const git = (folder: string, ...args: string[]): string =>
     execFileSync('git', ['-C', folder, ...args], {
       encoding: 'utf8',
+      stdio: 'pipe',
       env: { ...process.env, ...ANN },
     });
 
@@ -142,14 +143,105 @@ describe('a Git repository', () => {
     const before = contents(from);
     const { failure } = await desk.run('import', 'git', from, join(desk.root, 'to'));
     assert.equal(failure?.code, 'failed');
+    assert.match(failure?.hint ?? '', /without --filter/);
     assert.deepEqual(contents(from), before);
+  });
+
+  const pointer = (id: string, extension = ''): string =>
+    `version https://git-lfs.github.com/spec/v1\n${extension}oid sha256:${id}\nsize 5\n`;
+
+  /** Imports into the folder `name`. Each warning is one line. */
+  async function imported(from: string, name = 'to') {
+    const to = join(desk.root, name);
+    const result = await desk.ok('import', 'git', from, to);
+    const lines = (list: unknown): string[] =>
+      (list as { path: string; why: string }[]).map(({ path, why }) => `${path}: ${why}`);
+    return {
+      files: contents(to),
+      refused: lines(result.refused),
+      warnings: lines(result.warnings),
+    };
+  }
+
+  it('gives files with the conversions of their attributes, also from above the folder', async () => {
+    const from = repository(
+      'from',
+      { '.gitattributes': '*.u working-tree-encoding=UTF-16LE\n*.c ident\n' },
+      { 'd/a b.bat': 'a\nb\n', 'd/t.u': 'h\0i\0', 'd/v.c': '$Id$\n', 'd/plain': 'a\n' },
+      { 'd/.gitattributes': '*.bat eol=crlf\n' },
+    );
+    fs.writeFileSync(join(desk.root, 'attributes'), '*.c eol=crlf\n');
+    git(from, 'config', 'core.attributesFile', join(desk.root, 'attributes'));
+    const { files, warnings } = await imported(join(from, 'd'));
+    assert.deepEqual(files, {
+      '.gitattributes': '*.bat eol=crlf\n',
+      'a b.bat': 'a\r\nb\r\n',
+      't.u': 'h\0i\0',
+      'v.c': `$Id: ${git(from, 'rev-parse', 'HEAD:d/v.c').trim()} $\r\n`,
+      plain: 'a\n',
+    });
+    assert.deepEqual(warnings, []);
+    fs.mkdirSync(join(from, '.git/info'), { recursive: true });
+    fs.writeFileSync(join(from, '.git/info/attributes'), 'plain working-tree-encoding=unknown\n');
+    assert.match((await imported(from, 'bad')).warnings.join(), /^d\/plain: Git couldn’t convert/);
+    desk.env['PATH'] = from;
+    assert.deepEqual(
+      (await imported(from, 'no-git')).warnings.map((line) => line.replace(/:.*install Git.*/, '')),
+      ['.gitattributes', '.git/info/attributes', 'd/.gitattributes'],
+    );
+  });
+
+  it('gives the checked-out version of a file with a filter, and runs no filter', async () => {
+    const from = repository('from', { '.gitattributes': '*.key filter=crypt eol=crlf\n' });
+    git(from, 'config', 'filter.crypt.clean', 'tr a-z A-Z');
+    for (const text of ['old', 'new']) repository('from', { 'a.key': text });
+    const settings = join(desk.root, 'settings');
+    const ran = join(desk.root, 'ran');
+    git(from, 'config', '--file', settings, 'filter.crypt.smudge', `touch '${ran}'`);
+    desk.env['GIT_CONFIG_GLOBAL'] = settings;
+    const { files, warnings } = await imported(from);
+    assert.equal(files['a.key'], 'new');
+    assert.match(warnings.join('\n'), /^a.key: .*older versions.*\na.key: .*from the checkout.*$/);
+    git(desk.root, 'clone', '-q', '--bare', from, 'bare');
+    const bare = await imported(join(desk.root, 'bare'), 'from-bare');
+    assert.equal(bare.files['a.key'], 'NEW');
+    assert.match(bare.warnings.join('\n'), /^a.key: .*the file is as Git stores it/m);
+    assert(!fs.existsSync(ran));
+  });
+
+  it('gives LFS files by their attribute, and the import names versions that it lacks', async () => {
+    const [fetched, missing] = ['ab'.repeat(32), 'cd'.repeat(32)];
+    const from = repository(
+      'from',
+      { '.gitattributes': '*.bin filter=lfs\n', 'a.bin': pointer(missing) },
+      {
+        'a.bin': pointer(fetched),
+        'damaged.bin': pointer('ab'),
+        'example.md': pointer(fetched),
+        'packed.bin': pointer(fetched, `ext-0-zip sha256:${missing}\n`),
+      },
+    );
+    git(from, 'config', 'lfs.storage', 'store');
+    git(from, 'config', 'lfs.extension.zip.smudge', 'false');
+    fs.writeFileSync(join(from, 'packed.bin'), 'unpacked');
+    fs.mkdirSync(join(from, '.git/store/objects/ab/ab'), { recursive: true });
+    fs.writeFileSync(join(from, '.git/store/objects/ab/ab', fetched), 'large');
+    const { files, refused, warnings } = await imported(from);
+    assert.deepEqual(
+      [files['a.bin'], files['example.md'], files['packed.bin']],
+      ['large', pointer(fetched), 'unpacked'],
+    );
+    assert.match(refused.join('\n'), /^damaged.bin: its LFS pointer can’t be read.*$/);
+    assert.match(
+      warnings.join('\n'),
+      /^a.bin: older versions are missing.*git lfs fetch --all.*\npacked.bin: .*extension zip.*$/,
+    );
   });
 
   it('gives the LFS files that it has, and the import lists each file that is left out', async () => {
     const [fetched, missing] = ['ab'.repeat(32), 'cd'.repeat(32)];
-    const pointer = (id: string): string =>
-      `version https://git-lfs.github.com/spec/v1\noid sha256:${id}\nsize 5\n`;
     const from = repository('from', {
+      '.gitattributes': '*.bin filter=lfs\n',
       '.gitignore': '*.log\n',
       'a.log': 'tracked',
       'aux.md': 'a device on Windows',
