@@ -1,8 +1,8 @@
 /**
  * Adds anchors to the group and removes them. The founder is the repository in which the workspace
- * was made. To add an anchor, it hosts the workspace there, pushes the history, and makes the
- * anchor a learner. Once the anchor has caught up, it becomes a voter. The founder leaves the group
- * with the first anchor, because it is no server.
+ * was made. `addAnchor` asks the anchor to host the workspace, pushes the history, and makes the
+ * anchor a learner. Once the anchor has caught up, it becomes a voter. By default the first anchor
+ * replaces the founder as a voter, because the founder is not a server.
  */
 import { ACT } from '../../caps/acts.js';
 import { delegate, leafOf, verifyChain, type Chain } from '../../caps/attenuate.js';
@@ -56,13 +56,13 @@ export interface AddedAnchor {
 export interface AddAnchorOptions {
   readonly url: string;
   readonly keepFounder: boolean;
-  /** The limit for each step. */
+  /** The timeout for each step of adding the anchor. */
   readonly timeoutMs: number;
 }
 
 /**
- * Throws `usage`, `denied`, `unreachable` or `no_quorum`. Run it again to continue where it
- * stopped.
+ * Throws `usage`, `denied`, `unreachable` or `no_quorum`. After a failure, a second call continues
+ * where the first one stopped.
  */
 export async function addAnchor(
   context: Context,
@@ -73,17 +73,19 @@ export async function addAnchor(
   const address = anchorAddress(repository, url);
   const { chain, isNew } = await rightToVote(repository, address.device);
   const seat = await requestHosting(context, repository, address, chain);
-  // The grant comes after the call, so that an anchor that refuses or is unreachable gets no right.
+  // Commits the grant only after the anchor has agreed to host, so that an anchor that refuses or
+  // is unreachable gets no right.
   if (isNew) await grant(repository, chain);
   const anchor = { device: address.device, seat, address: showWnAddress(address) };
   const remote = await push(context, repository, anchor.address);
   const moved = await hasMoved(group, anchor);
   if (moved) {
-    // No entry can change an address. So the anchor leaves, learns of that, and joins again.
+    // The group can't change a member's address. So this removes the anchor, pushes the removal to
+    // it, and adds it again below.
     await removeAnchor(context, group, showDevice(anchor.device), timeoutMs);
     await push(context, repository, anchor.address);
   }
-  // If the founder votes beside others, somebody kept it on purpose.
+  // If the founder still votes together with anchors, a user chose to keep it as a voter.
   const wasFounderKept = moved && (await group.ledger()).state.configuration.voters.length > 1;
   const joining = { anchor, chain, keepFounder: keepFounder || wasFounderKept, timeoutMs };
   const { voters } = await group.whileVoting(() => join(context, group, joining));
@@ -145,7 +147,10 @@ async function grant({ own: copy }: Repository, chain: Chain): Promise<void> {
   await copy.change(null, (draft) => draft.add({ op: 'grant', ...carried(leafOf(chain)) }));
 }
 
-/** An anchor stores, forwards and votes. The only thing that it writes is its own introduction. */
+/**
+ * An anchor stores, forwards and votes. Its only commit publishes its own name and capability, so
+ * it needs no right to write.
+ */
 const ANCHOR_ACTS = ACT.read | ACT.vote;
 
 async function requestHosting(
@@ -181,8 +186,8 @@ async function push(context: Context, repository: Repository, url: string): Prom
 type Anchor = Pick<Member, 'device' | 'seat' | 'address'>;
 
 /**
- * True if the group has another address for this anchor. Throws `conflict` if the group couldn't
- * change it.
+ * True if the group has another address for this anchor. Throws `conflict` if the anchor is a voter
+ * and no other anchor votes, because the group then can't remove it and add it again.
  */
 async function hasMoved(
   group: ConsensusClient,
@@ -239,8 +244,8 @@ async function join(
   const changes: MembershipChange[] = [{ change: 'promote', id: learner.id }];
   if (founder !== undefined && !keepFounder) changes.push({ change: 'remove', id: founder.id });
   const configuration = await configure(group, changes, timeoutMs);
-  // Waits until the remaining members know of the change. Without the leaving voter they couldn't
-  // learn of it.
+  // Waits until the anchor has the new configuration. The founder may be leaving, and then nobody
+  // could send it to the anchor later.
   await untilMajorityHas(context, group, [anchor], configuration.index, timeoutMs);
   return configuration;
 }
@@ -291,7 +296,8 @@ async function untilMajorityHas(
     if (answered.length > anchors.length / 2) return;
     if (clock.monotonicMs() > untilMs) throw changeUnfinished();
     await sleep(clock, STRONG_TICK_MS);
-    // A founder elsewhere votes, and so tells the anchors, only while somebody asks it.
+    // A founder on another machine runs its voter only while it answers a call. So this keeps
+    // calling, to make the founder send its entries to the anchors.
     await group.follow(timeoutMs).catch(rethrowIfBug);
   }
 }
@@ -308,7 +314,9 @@ export interface RemovedAnchor {
   readonly voters: number;
 }
 
-/** `who` is a device's id or name, an address, or a remote's name. Throws `not_found` or `conflict`. */
+/**
+ * `who` is a device's id or name, an address, or a remote's name. Throws `not_found` or `conflict`.
+ */
 export async function removeAnchor(
   context: Context,
   group: ConsensusClient,

@@ -20,10 +20,11 @@ export interface MemberResult {
   readonly address: string;
   readonly role: 'voter' | 'learner';
   readonly state: 'leader' | 'follower' | 'voteless' | 'unreachable';
-  /** The command to type if it answers but doesn't vote. */
+  /** The commands that restore the member's vote. Present if the state is `voteless`. */
   readonly hint?: string;
   /**
-   * Present if its right to vote was revoked or has expired. It votes until somebody removes it.
+   * Present if the member's right to vote was revoked or has expired. The member still counts as a
+   * voter until somebody removes it.
    */
   readonly rightless?: true;
 }
@@ -33,12 +34,12 @@ export interface GroupResult {
   readonly term: number;
   /** The leader's device. Null if none is known. */
   readonly leader: string | null;
-  /** The last committed entry. */
+  /** The index of the last committed entry of the strong log. */
   readonly commit: number;
   readonly members: readonly MemberResult[];
   /** Entries that this copy had as committed, and that the recovered group lacks. */
   readonly lost: readonly LostEntries[];
-  /** Present if the voters with a right are no majority. */
+  /** Present if the voters that still have a valid right to vote are too few for a majority. */
   readonly needsRecovery?: true;
 }
 
@@ -85,7 +86,10 @@ export async function groupResult(
   };
 }
 
-/** True if the voters with a right are too few to decide, and so to remove the others. */
+/**
+ * True if the voters that still have a valid right are too few for a majority. They then can't even
+ * remove the other voters, so the group needs a recovery.
+ */
 export async function lacksRightfulMajority(replica: Replica): Promise<boolean> {
   const { configuration } = (await openLedger(replica)).state;
   return needsRecovery(configuration, rightlessMembers(replica, configuration));

@@ -23,7 +23,7 @@ import { readRecoveryKey } from '../workspace/recoveryKey.js';
 
 export interface RecoveredResult {
   readonly group: string;
-  /** The lost group. */
+  /** The id of the group that lost its majority. */
   readonly predecessor: string;
   /** The last entry of the lost group that still counts. */
   readonly upTo: number;
@@ -68,7 +68,7 @@ export async function recover(
 async function checkGroupIsLost(group: ConsensusClient, timeoutMs: number): Promise<void> {
   const { replica } = group.repository;
   if ((await loneVoter(replica, await group.ledger())) === null) {
-    // Asks in any case, because the group may have other voters by now.
+    // Asks the group even if its known voters are revoked, because it may have new voters by now.
     const fault = await group.refresh(timeoutMs).then(() => null, rethrowIfBug);
     if (await isMajorityRevoked(group)) return;
     if (isUnanswered(fault)) return;

@@ -1,7 +1,8 @@
 /**
  * Claims: leases on tasks, granted by the group to one owner at a time. A fencing token identifies
- * each claim. The owner counts the lease from before the request, so it stops before anybody else
- * can start. `keeper.ts` renews a claim while a command runs.
+ * each claim. The owner counts the lease from the moment before it sends the request. So its lease
+ * ends before the group can give the task to another device. `keeper.ts` renews a claim while a
+ * command runs.
  */
 import { assert, WnError } from '../../core/errors.js';
 import { hlcFromMs, showTime } from '../../core/model/hlc.js';
@@ -46,7 +47,7 @@ export interface LeaseOptions {
   readonly timeoutMs: number;
 }
 
-/** Throws `conflict`, with the owner, if somebody else holds it. */
+/** Throws `conflict`, with the owner, if the file is already claimed. */
 export function claimPath(
   group: ConsensusClient,
   path: string,
@@ -144,8 +145,8 @@ export async function renew(
 }
 
 /**
- * Sends this copy's changes to the task, then releases the claim. So the next owner knows them.
- * `isSent` is false if no remote has all of them. Throws `fenced`.
+ * Pushes this copy's commits before it releases the claim, so that the next owner sees the changes
+ * to the task. `isSent` is false if no remote has all of those changes. Throws `fenced`.
  */
 export async function handOver(
   context: Context,
@@ -234,8 +235,8 @@ export async function heldNode(
 }
 
 /**
- * Like `heldNode`, but only for this device's claims: another device can't write with an overheard
- * token.
+ * Like `heldNode`, but only for this device's claims: knowing the token of another device's claim
+ * must not allow a write.
  */
 export async function ownNode(
   group: ConsensusClient,

@@ -1,7 +1,7 @@
 /**
  * Finds ready tasks with current data. If a claim's lease may have run out, asks the group whether
- * the claim has ended. Fetches from remotes before it returns nothing. Answers all other queries
- * from local data.
+ * the claim has ended. If no task is ready here, fetches from the remotes and searches again.
+ * Answers all other queries from local data.
  */
 import { orNull, WnError } from '../../core/errors.js';
 import { READY_ASK_MS_MAX } from '../../core/limits.js';
@@ -43,8 +43,9 @@ export async function findCurrentItems(
 }
 
 /**
- * The strong log's time never goes back. After one clock was ahead, later claims get its time, too.
- * Such a stamp doesn't tell when the lease ends.
+ * True if a claim's start time is in the future. The strong log's time never goes back, so after
+ * one clock was ahead, later claims get that future time too. Only the group then knows when their
+ * leases end.
  */
 function isAnyClaimAhead({ tables, view }: Replica, nowMs: number): boolean {
   for (const [at] of tables.prefix(key.table('claim'))) {
@@ -60,7 +61,7 @@ async function askGroup(context: Context, repository: Repository): Promise<void>
 
 /**
  * Fetches if the words ask for ready tasks in a folder that this copy lacks. Returns true if it
- * did. Throws `usage` if the folder is still missing.
+ * fetched. Throws `usage` if the folder is still missing.
  */
 export async function fetchMissingFolder(
   context: Context,
@@ -75,7 +76,8 @@ export async function fetchMissingFolder(
   if (query === null || !asksForReady(query) || leadingPath(repository, words) !== null)
     return false;
   await fetchAll(context, repository, warn);
-  // A word without a slash may be a mistyped query instead. The parser then explains it.
+  // A word without a slash may be a mistyped query instead. The query parser reports that error
+  // later.
   if (leadingPath(repository, words) !== null || !folder.includes('/')) return true;
   throw new WnError('usage', `there is no folder ${folder} in this copy`, {
     hint: 'nothing was changed; to search all folders: wn list ready',

@@ -1,8 +1,8 @@
 /**
  * Runs a command that must not outlive its claim. Stops it with a signal, then kills it with all
- * processes that it started. For this, it has its own process group. At a terminal it has none,
- * because it needs Ctrl-C and input from there; then only the command itself gets signals.
- * `keeper.ts` decides when it must end.
+ * processes that it started. To reach those processes, the command runs in its own process group.
+ * At a terminal it stays in wn's process group, because it needs Ctrl-C and input; then only the
+ * command itself gets signals. `keeper.ts` decides when the command must end.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { closeSync, openSync, readdirSync, readFileSync } from 'node:fs';
@@ -15,8 +15,8 @@ const POLL_MS = 50;
 /** The time for the last output to arrive after the command has ended. */
 const LAST_OUTPUT_MS = 1_000;
 /**
- * Kills the command when its standard input closes without a line, which means that `wn` was
- * killed.
+ * A shell script that kills the command if `wn` dies. The script reads a pipe from `wn`, and the
+ * pipe closes when `wn` is killed.
  */
 const WATCHDOG = 'read line || kill -KILL "$0"';
 
@@ -56,8 +56,8 @@ export class GuardedCommand {
 
   /**
    * Returns the command's exit code. If the command was told to end, waits until its child
-   * processes have ended, too. Otherwise they may continue, such as a server that it started.
-   * Throws `failed` if it can't be run.
+   * processes have ended, too. If it ended by itself, its child processes, such as a server, may
+   * continue. Throws `failed` if the command can't be started.
    */
   async ended(): Promise<ExitCode> {
     try {
@@ -84,7 +84,7 @@ export class GuardedCommand {
     if (this.isOver) return;
     const { clock } = this.context;
     // Ctrl-C at a terminal has already reached the command. Many programs abort without clean-up at
-    // a second one.
+    // a second signal, so this waits before it sends SIGTERM.
     const waitMs = signal === 'SIGINT' && !this.hasProcessGroup ? withinMs / 2 : 0;
     if (waitMs === 0) this.send(signal);
     else this.cancels.push(clock.after(waitMs, () => void this.send('SIGTERM')));

@@ -22,7 +22,7 @@ const RENEWALS_PER_LEASE = 3;
  * clocks, and delays on busy machines.
  */
 const MARGIN_SHARE = 1 / 20;
-/** The share of a short lease in which the command may end by itself. */
+/** The largest share of a lease that the command gets to exit between SIGTERM and SIGKILL. */
 const STOP_SHARE = 1 / 4;
 /**
  * The longest time that an interrupted `wn` needs: to end the command, finish a renewal and release
@@ -34,8 +34,8 @@ const GRACE_MS = STRONG_STOP_MS + 2 * STRONG_TIMEOUT_MS;
 export interface ClaimWithLease extends LeaseOptions {
   readonly claimed: ClaimResult;
   /**
-   * The monotonic time just before the claim was requested. Counting from there ends the lease here
-   * before it ends elsewhere.
+   * The monotonic time just before the claim was requested. The lease counts from this time, so it
+   * ends for this process before it ends for the group.
    */
   readonly sinceMs: number;
   /** The entry that made the claim. Looked up if it is missing. */
@@ -115,8 +115,8 @@ export class LeaseKeeper {
   }
 
   /**
-   * Releases the claim after the command has ended. Throws `fenced` if somebody else could have had
-   * the task earlier.
+   * Releases the claim after the command has ended. Throws `fenced` if the claim was lost while the
+   * command ran.
    */
   async end(): Promise<void> {
     const { state } = this;
@@ -131,7 +131,7 @@ export class LeaseKeeper {
     this.stopTimers('ended');
   }
 
-  /** True if it is already time to stop the command. */
+  /** True if so little of the lease is left that the command must be stopped now. */
   get isLate(): boolean {
     return this.leftMs <= this.stopMs;
   }
@@ -202,7 +202,8 @@ export class LeaseKeeper {
       if (code !== 'fenced') {
         return this.note(`${claimed.path} stays claimed until ${this.until}: ${message}`);
       }
-      // If the lease is over only now, it was still in force while the command ran.
+      // If the deadline has passed, the lease may simply have expired after the command ended.
+      // Before the deadline, `fenced` means that the claim was lost, unless this device ended it.
       if (this.leftMs > 0 && !(await this.endedByThisDevice(this.fault))) throw this.lost();
     }
   }

@@ -1,6 +1,6 @@
 /**
- * Makes copies of a workspace that exists elsewhere: `wn join` with a ticket, `wn clone` for
- * another copy of a member's.
+ * Makes copies of a workspace that exists elsewhere: `wn join` with a ticket, `wn clone` for a
+ * device that is already a member.
  */
 import { resolve } from 'node:path';
 import type { SignedCap } from '../../caps/cap.js';
@@ -40,7 +40,10 @@ import { findExistingCopy, renewMembership, type Joined, type Renewed } from './
 import { deviceKey, noteHome, portsOf, repositoryOf } from '../workspace/repository.js';
 
 export interface AdoptOptions {
-  /** The folder, whose existing files join the workspace. Default: a new one with its name. */
+  /**
+   * The folder, whose existing files join the workspace. Default: a new folder with the workspace's
+   * name.
+   */
   readonly dir: string | undefined;
   readonly serveCommand: string | undefined;
   /** The address to fetch from, instead of the ticket's. */
@@ -138,11 +141,14 @@ interface SourceWorkspace extends Partial<Stored> {
   readonly name: string;
   /** Capabilities that this device received but hasn't committed yet, so no log carries them. */
   readonly caps?: readonly SignedCap[];
-  /** The connection that gave the answer, for reuse. */
+  /** The connection on which the remote named its workspace. The first exchange reuses it. */
   readonly opened?: OpenedConnection;
 }
 
-/** Finds out which workspace is at an address. A remote machine answers only members of that workspace. */
+/**
+ * Finds out which workspace is at an address. A remote machine answers only members of that
+ * workspace.
+ */
 async function identifySource(
   context: Context,
   origin: Remote,
@@ -283,8 +289,8 @@ function withResumeHint(error: unknown, root: string): unknown {
 }
 
 /**
- * Makes a folder name of a workspace's name. The name comes from another person, so it could be a
- * path.
+ * Turns a workspace's name into a safe folder name. Another person chose the name, so it could be a
+ * path such as `../x`.
  */
 export function safeFolderName(name: string): string {
   const safe = name

@@ -32,7 +32,7 @@ import {
   type Repository,
 } from '../workspace/repository.js';
 
-/** Stops counting missing chunks here. */
+/** The most missing chunks that a backup's result counts. */
 const MISSING_COUNTED_MAX = 10_000;
 
 export interface BackupResult {

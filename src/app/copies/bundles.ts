@@ -41,7 +41,7 @@ export async function bundleTo(
 
 /**
  * Writes a file atomically, readable by its owner only. Writes to a pipe or device directly.
- * Returns the length. Throws `not_found` if its folder is missing.
+ * Returns the number of bytes written. Throws `not_found` if its folder is missing.
  */
 export async function writeWhole(file: string, parts: AsyncIterable<Uint8Array>): Promise<number> {
   const folder = dirname(file);

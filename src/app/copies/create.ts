@@ -135,7 +135,7 @@ export async function prepareLocation(
   }
 }
 
-/** Removes as much as it can. Its own error would hide the cause of the failure. */
+/** Removes a folder and ignores file system errors, which would hide the original failure. */
 function removeAfterFailure(folder: string): void {
   try {
     rmSync(folder, { recursive: true, force: true, maxRetries: 2 });
@@ -212,7 +212,7 @@ export function checkEmpty(root: string, hint = 'name a new folder'): void {
   throw new WnError('exists', `${root} is not empty`, { hint: `nothing was changed; ${hint}` });
 }
 
-/** Throws `exists` if it isn't a folder. */
+/** True if `root` is a folder that isn't empty. Throws `exists` if `root` is a file. */
 export function holdsFiles(root: string): boolean {
   try {
     const stat = statSync(root, { throwIfNoEntry: false });

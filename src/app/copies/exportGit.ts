@@ -17,7 +17,7 @@ import type { Repository } from '../workspace/repository.js';
 import { checkEmpty } from './create.js';
 import { runGit } from './runGit.js';
 
-/** An joins the commits of a longer history. */
+/** The most Git commits that an export writes. It squashes a longer history to fit. */
 const GIT_EXPORTED_COMMITS_MAX = 500;
 
 export interface GitExportResult {
@@ -26,7 +26,7 @@ export interface GitExportResult {
   readonly commits: number;
 }
 
-/** A commit of the workspace, and what a Git commit says of it. */
+/** A commit of the workspace, with the time, author and message for its Git commit. */
 interface ExportStep {
   readonly time: Hlc;
   readonly strong: StrongCommit | null;
@@ -55,7 +55,9 @@ export async function exportGit(
 
 const BRANCH = 'main';
 
-/** Commands for `git fast-import`: a commit for each one that changed files, the oldest first. */
+/**
+ * Commands for `git fast-import`: one Git commit for each step that changed files, oldest first.
+ */
 async function* commitsFor(
   replica: Replica,
   counted: { commits: number },
@@ -84,7 +86,10 @@ async function* commitsFor(
   }
 }
 
-/** Squashes neighbours in a long history, because each past state costs time that grows with the history. */
+/**
+ * Squashes consecutive commits of a long history. Computing one past state takes time in proportion
+ * to the history, so exporting every commit would be too slow.
+ */
 function squashToLimit(steps: readonly ExportStep[]): readonly ExportStep[] {
   const size = Math.ceil(steps.length / GIT_EXPORTED_COMMITS_MAX);
   if (size <= 1) return steps;
@@ -172,7 +177,7 @@ function data(bytes: Uint8Array): readonly (string | Uint8Array)[] {
   return [`data ${bytes.byteLength}\n`, bytes, '\n'];
 }
 
-/** As C does, which Git expects for paths with odd characters. */
+/** Quotes a path like a C string, as Git expects for paths with special characters. */
 function quoted(path: string): string {
   return `"${path.replace(/["\\]/g, '\\$&').replaceAll('\n', '\\n')}"`;
 }

@@ -167,13 +167,15 @@ export class GitCheckout {
   private async update(folder: string, from: string | null, to: string | null): Promise<void> {
     const before = await this.writable(folder, from);
     const after = await this.writable(folder, to);
-    // Removes first: where names ignore case, a renamed file has the same place as before.
+    // Removes old files first. On a case-insensitive disk, removing `a` later would delete the file
+    // that was just written as `A`.
     for (const path of before.keys()) if (!after.has(path)) remove(join(this.root, path));
     for (const [path, entry] of after) {
       const old = before.get(path);
       if (old?.id === entry.id && old.kind === entry.kind) continue;
       const file = join(this.root, path);
-      // Asks the disk, since a link named `A` may be in the place of the folder `a`, and lead outside.
+      // Checks the disk, not the old tree. On a case-insensitive disk, a symlink `A` may occupy the
+      // path of the folder `a`, and writes through it could leave the workspace.
       const isFolder = fs.lstatSync(file, { throwIfNoEntry: false })?.isDirectory() === true;
       if (entry.kind !== 'folder' || !isFolder) remove(file);
       if (entry.kind === 'folder') {

@@ -1,4 +1,4 @@
-/** Makes a workspace of a Git repository's files and their history. */
+/** Creates a workspace from a Git repository's files and their history. */
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { WnError } from '../../core/errors.js';
@@ -33,13 +33,13 @@ export interface GitImportResult {
 export interface ImportOptions {
   /** A Git checkout, a folder in one, or a bare repository. */
   readonly from: string;
-  /** New or empty. */
+  /** The folder for the new workspace. It must be missing or empty. */
   readonly folder: string;
 }
 
 /**
- * Commits each state on the way to the current Git commit, without those of merged branches. Git's
- * repository stays as it is. After a failure, nothing of the workspace is left.
+ * Makes one commit for each Git commit in the first-parent history of HEAD. Git's repository stays
+ * as it is. After a failure, nothing of the workspace is left.
  */
 export async function importGit(
   context: Context,

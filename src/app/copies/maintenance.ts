@@ -22,7 +22,9 @@ export interface Checked extends RepairResult {
   readonly viewHash: string;
   readonly frontier: readonly string[];
   readonly problems: readonly LogProblem[];
-  /** Present if the record of the folder was rebuilt: how its files differ from the workspace. */
+  /**
+   * How the files on disk differ from the workspace. Present if the repair rebuilt the tree state.
+   */
   readonly folder?: AdoptedFilesResult;
 }
 
@@ -137,7 +139,10 @@ export async function packRepository(context: Context): Promise<CompactionResult
   return gc(replica, SEAL_BYTES_MIN, SAVED_KEPT_MS);
 }
 
-/** No remote has this record, but the files and the workspace are enough to rebuild it. */
+/**
+ * The problem text for a damaged tree state. No remote has the tree state, but the repair can
+ * rebuild it from the files and the workspace.
+ */
 const TREE_DAMAGED = 'the record of the working directory is damaged';
 
 const isTreeProblem = ({ what }: LogProblem): boolean => what === TREE_DAMAGED;
@@ -153,7 +158,7 @@ async function treeProblems({ ports, history }: Replica): Promise<readonly LogPr
   }
 }
 
-/** Compares all files with the workspace's, as for a folder that joins. */
+/** Rebuilds the tree state by comparing all files on disk with the workspace, as `wn join` does. */
 async function renewTreeRecord(context: Context): Promise<AdoptedFilesResult | null> {
   const { replica, work } = await openRepository(context);
   const { storage } = replica.ports;

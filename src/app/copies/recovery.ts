@@ -38,8 +38,8 @@ export async function regainRights(context: Context, file: string): Promise<Reco
         hint: 'nothing was changed; first make a copy for this device: wn backup FILE, then wn restore-backup FILE DIR',
       });
     }
-    // All rights from another source aren't enough: only capabilities issued by this key outrank
-    // everybody else's.
+    // All rights from another source aren't enough: only a capability issued by the recovery key is
+    // senior to all others.
     const regained = !replica.author.held.some(
       ({ cap }) => cap.prf === root.id && cap.exp === null && covers(cap, root.cap),
     );

@@ -45,7 +45,10 @@ export interface Joined {
   readonly note?: string;
 }
 
-/** The capability in use: the ticket's, or an earlier one that already covers it. */
+/**
+ * The result of `wn join` in an existing copy. It describes the capability now in use: the
+ * ticket's, or an earlier one that already covers it.
+ */
 export interface Renewed extends Joined, Right {
   /** False if an earlier capability covers the ticket's. The earlier one then stays in use. */
   readonly renewed: boolean;
@@ -54,8 +57,9 @@ export interface Renewed extends Joined, Right {
 }
 
 /**
- * Finds an existing copy of the ticket's workspace: in `dir`, or without `dir` around the current
- * folder. Throws `exists` if another workspace is there.
+ * Finds an existing copy of the ticket's workspace: in `dir` if that is given. Otherwise looks at
+ * or above the current folder, then in the subfolder `name`. Throws `exists` if another workspace
+ * is there.
  */
 export async function findExistingCopy(
   context: Context,

@@ -10,7 +10,7 @@ type Environment = Readonly<Record<string, string | undefined>>;
 export interface GitRun {
   readonly args: readonly string[];
   readonly env: Environment;
-  /** Standard input. The next piece is made once Git has taken the previous piece. */
+  /** Standard input. It is read only as fast as Git consumes it. */
   readonly input?: AsyncIterable<string | Uint8Array>;
 }
 
@@ -19,9 +19,9 @@ const PASSED_ON =
   /^GIT_(EXEC_PATH|CEILING_DIRECTORIES|DISCOVERY_ACROSS_FILESYSTEM|TEMPLATE_DIR|DEFAULT_\w+|CONFIG_\w+)$/i;
 
 /**
- * Without this, `GIT_DIR` and its like would lead Git to another repository than the one that the
- * user named. Git sets them for each hook. No protocol is allowed either, because reading a partial
- * clone would otherwise fetch objects into it.
+ * Removes variables such as `GIT_DIR`, which Git sets for hooks. They would point Git at another
+ * repository than the one that the user named. Also forbids network access, because reading a
+ * partial clone would otherwise fetch objects into it.
  */
 function isolated(env: Environment): Environment {
   const passed = Object.entries(env).filter(

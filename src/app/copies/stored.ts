@@ -14,7 +14,10 @@ export interface Stored {
   readonly memory: StorageMemory;
 }
 
-/** `workspace` is null if it isn't known yet. Throws `denied` without a key, `usage` for several. */
+/**
+ * `workspace` is null if it isn't known yet. Throws `denied` if `seed` opens no key file there, and
+ * `usage` if it opens those of several workspaces.
+ */
 export async function findWorkspaceInStorage(
   context: Context,
   address: StorageAddress,

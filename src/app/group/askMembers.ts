@@ -21,15 +21,17 @@ export interface AskOptions<T> {
   /** Names of remotes that only keep files, for the message if there is nobody to ask. */
   readonly storages?: readonly string[];
   readonly ask: (connection: DeciderConnection, leftMs: number) => Promise<T>;
-  /** Its connection is tried first. It gets the connection that has answered. */
+  /**
+   * The pool's open connection is tried first. The connection that answers goes back to the pool.
+   */
   readonly pool?: PooledConnection | undefined;
   /** Called for each contact that fails, if another may be tried. */
   readonly onFailure?: (error: WnError) => void;
 }
 
 /**
- * Throws `no_quorum`, `unknown_outcome`, `denied` or `clock`, and errors that no other member could
- * avoid.
+ * Throws `no_quorum`, `unknown_outcome`, `denied` or `clock`, and at once any error for which
+ * asking another member wouldn't help.
  */
 export async function askAnyone<T>(options: AskOptions<T>): Promise<T> {
   const { clock, rng, timeoutMs, contacts, storages = [] } = options;
@@ -103,7 +105,7 @@ class Failures {
   }
 }
 
-/** There is nobody to ask, so no retry can help. */
+/** The error for a copy that knows no member or remote to ask. No retry can help. */
 function noContacts(storages: readonly string[]): WnError {
   const [storage] = storages;
   if (storage !== undefined) {
@@ -127,9 +129,9 @@ function notAdmitted(cause: WnError): WnError {
   return new WnError('denied', message, { hint: `nothing was changed; ${hint}`, details, cause });
 }
 
-/** Without a cause, nobody answered in time. */
+/** The error for a group that can't be reached. `cause` is null if nobody answered in time. */
 function unreachableGroup(cause: WnError | null): WnError {
-  // A remote that passed the call on reports the same error.
+  // A gateway's error already has this prefix. Strips it, so that it doesn't appear twice.
   const why = cause?.message.replace(UNREACHABLE, '') ?? 'no voter answered in time';
   const last = cause !== null && isRefusedRecords(cause) ? IF_FORKED : IF_LOST;
   return new WnError('no_quorum', UNREACHABLE + why, {

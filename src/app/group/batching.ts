@@ -1,8 +1,8 @@
 /**
  * Lets a process with many concurrent callers, such as a worker, make one call to the group at a
  * time. A repository can run only one temporary voter, and the pool keeps only one connection.
- * Requests that arrive during a call are submitted together afterwards. These requests share an fsync and a
- * certificate, so a batch costs little more than a single request.
+ * Requests that arrive during a call are submitted together afterwards. These requests share an
+ * fsync and a certificate, so a batch costs little more than a single request.
  */
 import {
   DeciderWrapper,
@@ -46,7 +46,7 @@ export class BatchingDecider extends DeciderWrapper {
   }
 
   private async flush(): Promise<void> {
-    // Lets callers join the batch that are about to submit, such as renewals with the same timer.
+    // Waits one tick, so that other requests of the same moment, such as renewals, join the batch.
     await sleep(this.clock, 0);
     await this.send(this.queue.splice(0));
   }

@@ -24,7 +24,7 @@ export async function callMember(
   dialOptions?: DialOptions,
 ): Promise<SecureChannel> {
   const endpoint = endpointOf(url, context.cwd);
-  // Behind an address that doesn't prove the callee's device could be an impostor.
+  // Calls only addresses that contain a device's key. At any other, an impostor could answer.
   if (endpoint.device === null) {
     throw new WnError('unreachable', `no member is reached at ${url}`);
   }
@@ -35,8 +35,9 @@ export async function callMember(
 }
 
 /**
- * Calls a member for a voter that has no address itself, and so can't be called. If the member has
- * moved, the ledger has its old address, and only a remote of this copy has the new one.
+ * Dials a member at its address in the ledger and at every remote with its device, and returns the
+ * first connection. If the member has moved, only a remote has the new address. A temporary voter
+ * needs this, because it has no address at which the member could call it.
  */
 export async function callAnywhere(
   context: Context,

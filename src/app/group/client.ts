@@ -1,7 +1,7 @@
 /**
  * The consensus group as commands use it. Callers needn't know whether this repository decides by
  * itself, votes with others or asks them: `route.ts` chooses. Outcomes are always read from this
- * repository's own ledger, so nobody's word counts without a certificate.
+ * repository's own ledger, so an answer counts only with a valid certificate.
  */
 import type { CallOptions, Decider, GroupStatus } from '../../consensus/driver/decider.js';
 import type { Ledger } from '../../consensus/ledger/ledger.js';
@@ -32,8 +32,8 @@ export class ConsensusClient {
   }
 
   /**
-   * Has requests decided, and returns their outcomes. Throws `unknown_outcome` if the group may
-   * still accept them.
+   * Submits requests to the group, and returns their outcomes. Throws `unknown_outcome` if the
+   * group may still accept them.
    *
    * With `ledgerOnly`, a lone voter is faster, because the replica gets the entries only with a
    * later `settle` or `refresh`. Until then, syncs and backups lack them.
@@ -65,7 +65,9 @@ export class ConsensusClient {
     }
   }
 
-  /** Brings this repository's ledger up to date with the group. A lone voter ends expired claims. */
+  /**
+   * Brings this repository's ledger up to date with the group. A lone voter ends expired claims.
+   */
   async refresh(timeoutMs: number): Promise<void> {
     await this.decider.refresh(within(timeoutMs));
   }
@@ -99,7 +101,10 @@ export class ConsensusClient {
     return this.route.guard.ledger();
   }
 
-  /** Changes the replica or the files, in turn with others in this process that share them. */
+  /**
+   * Runs `work`, which changes the replica or the files, once no other task of this process is
+   * writing to them.
+   */
   write<T>(work: () => Promise<T>): Promise<T> {
     return this.route.copy.write(work);
   }
@@ -119,7 +124,9 @@ export class ConsensusClient {
     return this.route.voter.withVoter(work, work);
   }
 
-  /** Like `refresh`, but does nothing within `whileVoting`: a running voter receives new entries. */
+  /**
+   * Like `refresh`, but does nothing within `whileVoting`: a running voter receives new entries.
+   */
   async follow(timeoutMs: number): Promise<void> {
     if (!this.route.voter.isRunning) await this.refresh(timeoutMs);
   }

@@ -16,7 +16,7 @@ const HEAD_START_MS = 300;
  */
 export type Dialer = (signal: AbortSignal) => Promise<DeciderConnection>;
 
-/** Dialers in order of preference. A tier's turn comes once all tiers before it have failed. */
+/** Dialers in order of preference. A tier is tried only after all earlier tiers have failed. */
 export type DialerTiers = readonly (readonly Dialer[])[];
 
 /** A connection, or the error that prevented it. */
@@ -32,8 +32,7 @@ type Attempt = { readonly connection: DeciderConnection } | { readonly error: un
 
 /**
  * Yields each member as soon as it is reached or has failed. Ends if nobody is left, or the time is
- * over.  Closes connections that the caller
- * didn't take.
+ * over. Closes the connections that the caller didn't take.
  */
 export async function* dialAll(
   clock: Clock,

@@ -1,9 +1,10 @@
 /**
  * Lists the members and remotes that can answer for the group, best first. Voters come first, by
  * their addresses in the ledger. Then come remotes, which may be voters or reach one. Folders on
- * this machine come last, since they would use the same connections. If the group needs the vote of
- * a repository without an address, only a remote or a folder leads to it, so voters come last.
- * Connections never prompt for a passphrase, because a claim would time out meanwhile.
+ * this machine come last, since they would use the same connections. There is one exception: if a
+ * majority needs the vote of a repository without an address, the voters come last, because only a
+ * remote or a folder can reach that repository. Connections never prompt for a passphrase, because
+ * a claim would time out meanwhile.
  */
 import { WnError } from '../../core/errors.js';
 import { RpcClient } from '../../consensus/driver/rpcClient.js';
@@ -24,7 +25,9 @@ export interface ContactOptions {
   readonly here: Repository;
   /** Data folders on this machine that the call has passed through. They aren't listed. */
   readonly visited: readonly string[];
-  /** Connects to a remote that is a folder on this machine. Closing the connection closes `there`. */
+  /**
+   * Connects to a remote that is a folder on this machine. Closing the connection closes `there`.
+   */
   readonly connectFolder: (there: Repository) => DeciderConnection;
   readonly timeoutMs: number;
 }
@@ -47,7 +50,8 @@ export function contactsOf(
   for (const { device, address: url } of [...voters, ...outgoing]) {
     const endpoint = endpointOrNull(url, location.root);
     if (device === replica.device || endpoint === null || skipped.has(url)) continue;
-    // These addresses come from other people, so only those that prove the device are safe to call.
+    // These addresses come from other people, so this dials only addresses at which the peer must
+    // prove that it has the member's key.
     if (endpoint.device === device) members.push((signal) => connect(options, endpoint, signal));
     skipped.add(url);
   }

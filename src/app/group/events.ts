@@ -56,8 +56,8 @@ export async function strongEvents(
 }
 
 /**
- * True if this device itself ended the claim that entry `made` had made, by a release or by
- * deleting the task. False if the lease expired or another device ended the claim.
+ * True if this device itself ended the claim that began at the entry with index `made`, by a
+ * release or by deleting the task. False if the lease expired or another device ended the claim.
  */
 export async function endedByThisDevice(replica: Replica, made: number): Promise<boolean> {
   const ledger = await openLedger(replica);
@@ -65,7 +65,10 @@ export async function endedByThisDevice(replica: Replica, made: number): Promise
   return end?.author === replica.device && !hasExpired(ledger, end.index);
 }
 
-/** The entry that ended the claim that entry `made` had made. Null if the claim is in force. */
+/**
+ * Finds the entry that ended a claim. `made` is the index of the entry that began the claim. Null
+ * if the claim is in force.
+ */
 export function endOfClaim(ledger: Ledger, made: number): ClaimEnd | null {
   for (const { index, author, outcome } of ledger.effects(made)) {
     if (outcome.outcome !== 'accepted') continue;

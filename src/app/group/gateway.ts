@@ -16,7 +16,10 @@ import type { Repository } from '../workspace/repository.js';
 import { checkReceived, checkUnrevoked } from './requests/rights.js';
 import type { RollbackGuard } from './rollback.js';
 
-/** Enough for a client of an anchor's client. */
+/**
+ * The most hops that a call may travel to a voter. This lets a laptop ask a desktop that asks an
+ * anchor.
+ */
 export const HOPS_MAX = 3;
 
 export class Gateway extends DeciderWrapper {
@@ -64,7 +67,10 @@ export class FolderGateway extends Gateway implements DeciderConnection {
     return index;
   }
 
-  /** The caller can write to the folder anyway, so the log needs no protection from its junk. */
+  /**
+   * The caller can write to the folder anyway, so this checks only for revocations, not for invalid
+   * requests that would waste room in the log.
+   */
   protected override check(ledger: Ledger, requests: readonly SignedRequest[]): void {
     checkUnrevoked(this.repository.replica, ledger, requests);
   }
@@ -74,7 +80,7 @@ export class FolderGateway extends Gateway implements DeciderConnection {
   }
 }
 
-/** Another device chooses only the timeout, and can't make a call travel farther than usual. */
+/** The options for forwarding a call. Keeps the caller's timeout, but caps its number of hops. */
 function passedOn({ timeoutMs, hops }: CallOptions): CallOptions {
   return { timeoutMs, hops: Math.min(hops, HOPS_MAX - 1) };
 }

@@ -11,7 +11,10 @@ import {
 import type { SignedRequest } from '../../consensus/strong/types.js';
 import type { Replica } from '../../repo/replica.js';
 
-/** Guest and host share their files, so the guest's replica only has to read them again. */
+/**
+ * Submits through the host. Both share one repository, so the guest's replica only has to reload to
+ * see the outcome.
+ */
 export class GuestDecider extends DeciderWrapper {
   constructor(
     private readonly replica: Replica,

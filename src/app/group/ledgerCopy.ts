@@ -1,6 +1,6 @@
 /**
- * This repository's copy of the ledger, as deciders use it. Adds entries in turn with the other
- * writers of this process, fetches entries from elsewhere, and keeps the files up to date.
+ * This repository's copy of the ledger, as deciders use it. Adds entries while no other task of
+ * this process writes, fetches entries from elsewhere, and keeps the files up to date.
  */
 import type { CallOptions, Decider } from '../../consensus/driver/decider.js';
 import type { Ledger } from '../../consensus/ledger/ledger.js';
@@ -17,7 +17,10 @@ export class LedgerCopy {
   constructor(
     readonly repository: Repository,
     private readonly lockTimeoutMs: number,
-    /** Null if nobody else in this process uses the replica. If set, its owner updates the files. */
+    /**
+     * Serialises writes to a replica that other tasks of this process share. Whoever passes it also
+     * updates the files on disk. Null if the replica isn't shared.
+     */
     private readonly inTurn: RunWrite | null,
   ) {
     this.store = ledgerStoreOf(repository.replica);
@@ -33,7 +36,7 @@ export class LedgerCopy {
     return this.store.open();
   }
 
-  /** Like `LedgerStore.grow`, in turn with the other writers. */
+  /** Like `LedgerStore.grow`, but first waits for the other writers of this process. */
   async grow<T>(work: (ledger: Ledger) => Promise<T>): Promise<T> {
     await this.flushBatch();
     return this.write(() => this.store.grow(this.lockTimeoutMs, work));
@@ -91,7 +94,7 @@ export class LedgerCopy {
   }
 }
 
-/** For a copy that lacks the workspace's first commit. */
+/** The error for a copy that lacks the workspace's first commit. */
 export function missingHistory(): WnError {
   return new WnError('no_quorum', 'the history of this workspace is not here yet', {
     hint: 'nothing was changed; fetch it first: wn pull',

@@ -25,7 +25,10 @@ import type { LedgerCopy } from './ledgerCopy.js';
 import { decidesAlone, loneVoter } from './membership.js';
 import { expiryRequests } from './requests/requests.js';
 
-/** The index is enough for the deadlines, because a reboot makes them useless anyway. */
+/**
+ * The key of the lease deadlines in the repository's index. They needn't be durable, because they
+ * use the monotonic clock, which a reboot resets.
+ */
 const LEASES = key.meta('leases');
 
 export class LocalDecider extends DeciderWrapper {
@@ -115,8 +118,8 @@ export class LocalDecider extends DeciderWrapper {
     const signer = await this.copy.repository.signer();
     if (signer.publicKey !== member.device) return null;
     const raft = await WriteAheadLog.left(ports.storage, ledger);
-    // A killed voter has left entries in Raft's log. They have their indexes already, so a voter
-    // must commit them before the ledger gets others.
+    // A killed voter has left entries in Raft's log. Those entries already have their indexes, so a
+    // Raft voter must commit them before anything else is appended to the ledger.
     if (raft.hasEntries) return null;
     await takeSeat(ports, genesis.header.epoch);
     const term = Math.max(ledger.state.term, raft.term + 1);

@@ -12,8 +12,8 @@ import { readSeat, seatOf } from '../../repo/seat.js';
 import { grantsEverywhere } from './requests/rights.js';
 
 /**
- * This repository's member. Null if it isn't one, or if its directory is a copy and has lost the
- * seat.
+ * This repository's entry in the group's configuration. Null if the repository isn't a member, or
+ * if its folder was copied and so has no seat.
  */
 export async function memberHere(
   { ports, device, genesis }: Replica,
@@ -34,7 +34,7 @@ export function decidesAlone({ device }: Replica, ledger: Ledger): boolean {
   return isAlone && voters[0]?.device === device;
 }
 
-/** This repository's member, if it is the group's only one. Null otherwise. */
+/** This repository's entry in the configuration, if the group has no other member. Else null. */
 export async function loneVoter(replica: Replica, ledger: Ledger): Promise<Member | null> {
   return decidesAlone(replica, ledger) ? memberHere(replica, ledger.state.configuration) : null;
 }
@@ -89,7 +89,7 @@ export function rightlessMembers(
   });
 }
 
-/** True if the other voters are no majority. Then they can't even remove `gone`. */
+/** True if the voters that aren't in `gone` are too few for a majority, even to remove `gone`. */
 export function needsRecovery(
   configuration: Configuration,
   gone: readonly Pick<Member, 'id'>[],

@@ -40,7 +40,10 @@ export interface PendingRequest {
   readonly overrules?: boolean;
 }
 
-/** Settles one request. Throws `unknown_outcome` if it stays stored for later. */
+/**
+ * Stores a request on disk, submits it, and deletes it once its outcome is known. If this throws
+ * `unknown_outcome`, the request stays stored for `wn commit --resume`.
+ */
 export async function settlePending(
   group: ConsensusClient,
   { purpose, signed, message, overrules = false }: PendingRequest,
@@ -112,7 +115,7 @@ async function wasForLostGroup(group: ConsensusClient, signed: SignedRequest): P
   return request?.group !== ledger.state.group.id && ledger.find(id) === null;
 }
 
-/** Answers by a member that the request can't be accepted any more. */
+/** Error codes with which a member says that the group can no longer accept the request. */
 const FINAL_REFUSALS: ReadonlySet<string> = new Set(['denied', 'clock', 'conflict']);
 
 /** Oldest first. */

@@ -11,7 +11,10 @@ const KEEP_OPEN_MS = 30_000;
 
 export class PooledConnection {
   private idle: RpcClient | null = null;
-  /** Servers limit their connections, so this one stays only as long as there are requests. */
+  /**
+   * The monotonic time until which the connection is kept. Servers limit their connections, so it
+   * isn't kept long after the last request.
+   */
   private untilMs = -Infinity;
 
   constructor(private readonly clock: Clock) {}

@@ -175,7 +175,7 @@ export class RemoteDecider implements Decider {
   /** Replaces "try again later" by a better hint, if the ledger shows that waiting won't help. */
   private async explainSilence(error: WnError): Promise<WnError> {
     const { replica } = this.copy.repository;
-    // This device refuses a voter without a right, and may be refused by that voter.
+    // If this device has a right, `denied` may mean that the voter's own right has ended.
     const isRefused = error.code === 'denied' && hasRight(replica);
     if (error.code !== 'no_quorum' && !isRefused) return error;
     const ledger = await this.copy.open();
@@ -183,7 +183,8 @@ export class RemoteDecider implements Decider {
     if (needsRecovery(configuration, rightlessMembers(replica, configuration))) {
       return votersWithoutRight(error);
     }
-    // A lone voter never asks others. So this folder is a copy of it, which has no seat.
+    // The group's only voter never asks remotely. If the ledger names this device as that voter,
+    // this folder must be a copy of the voter's folder, without its seat.
     return !isRefused && decidesAlone(replica, ledger) ? onlyOriginalDecides(error) : error;
   }
 
@@ -194,7 +195,9 @@ export class RemoteDecider implements Decider {
   }
 }
 
-/** The group has decided, but the outcome didn't arrive. The error mustn't say that nothing changed. */
+/**
+ * The group has decided, but the outcome didn't arrive. The error mustn't say that nothing changed.
+ */
 function asUnknownOutcome(error: unknown): never {
   if (!(error instanceof WnError) || error.code === 'damage') throw error;
   throw isRefusedRecords(error) ? missingOutcome(error) : unknownOutcome(error);

@@ -1,7 +1,8 @@
 /**
  * Protects against an old backup that was restored over a lone voter. That voter would give its
  * lost indexes to new entries, and could grant a claim twice. The device's home (`WN_HOME`) isn't
- * part of the backup, so notes there show how far the ledger had come.
+ * part of the backup, so wn records the ledger's last index there. A shorter ledger must have been
+ * restored.
  */
 import {
   DeciderWrapper,
@@ -69,8 +70,9 @@ export class RollbackGuard extends DeciderWrapper {
 
   /**
    * Fetches the lost entries from other devices. If some are still missing, the founder begins a
-   * new group after its last entry, and other devices drop the missing ones when they hear of it.
-   * Any other device gives up its seat, and so does a founder whose group has had other voters since.
+   * new group after its last entry, and other devices drop the missing entries when they learn of
+   * that group. This repository gives up its seat instead if it isn't the founder, or if other
+   * voters have joined since the backup.
    */
   private async recover(): Promise<void> {
     await this.collect();

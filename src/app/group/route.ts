@@ -7,7 +7,7 @@
  *   TemporaryVoter   votes for the length of the call, if this repository is a member
  *   RemoteDecider    asks members and remotes, and fetches the ledger from them
  *
- * The choice is made anew for each call, because another process can change the membership at any
+ * The choice is made again for each call, because another process can change the membership at any
  * time. Whichever decider handles a call, the outcomes end up in this repository's ledger.
  */
 import type { Decider } from '../../consensus/driver/decider.js';
@@ -24,7 +24,7 @@ import { RollbackGuard } from './rollback.js';
 import { TemporaryVoter } from './temporaryVoter.js';
 
 export interface RouteOptions {
-  /** Set if others in this process share the replica. */
+  /** Serialises writes. Set it if other tasks of this process share the replica. */
   readonly write?: RunWrite;
   /** Set to keep the connection to a voter open between calls. */
   readonly pool?: PooledConnection | undefined;
@@ -33,7 +33,7 @@ export interface RouteOptions {
 }
 
 export interface Route {
-  /** The start of the chain. */
+  /** The first decider of the chain, to which callers send their requests. */
   readonly decider: Decider;
   readonly copy: LedgerCopy;
   readonly guard: RollbackGuard;

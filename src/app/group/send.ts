@@ -16,11 +16,11 @@ export interface SendOptions {
   readonly expects?: readonly Expectation[];
   /** The request's 16 random bytes, if the ids of new worknodes were already derived from them. */
   readonly nonce?: Uint8Array;
-  /** The subject of the error if the group refuses. */
+  /** What the request is about, such as a path. The error message of a rejection begins with it. */
   readonly about: string | ((settled: Settled, signed: SignedRequest) => string);
   /**
-   * Stores the request on disk for `wn commit --resume`. Without this, the user repeats the command,
-   * which must be harmless if the group has accepted it already.
+   * Stores the request on disk for `wn commit --resume`. Without this, the user repeats the
+   * command, which must be harmless if the group has accepted it already.
    */
   readonly stored?: Omit<PendingRequest, 'signed'>;
 }

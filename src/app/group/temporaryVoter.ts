@@ -16,7 +16,10 @@ import { memberHere } from './membership.js';
 import type { RemoteDecider } from './remote.js';
 import { Voter } from './voter.js';
 
-/** Leaves `status` to the other members, because a voter that has just started knows nothing. */
+/**
+ * A decider that starts a voter for each call. It passes `status` on to the other members, because
+ * a voter that has just started doesn't know the group's state.
+ */
 export class TemporaryVoter extends DeciderWrapper {
   private voter: Voter | null = null;
 

@@ -1,7 +1,8 @@
 /**
  * This repository's running voter: a Raft member with its connections. An anchor runs one for each
- * workspace, and `temporaryVoter.ts` for the length of a call. It holds the ledger's lock until it
- * stops. A failed write stops it, and so does a group that contradicts its ledger.
+ * workspace, and `temporaryVoter.ts` runs one for the length of a call. The voter holds the
+ * ledger's lock until it stops. It stops by itself if a write fails, or if the group contradicts
+ * its ledger.
  */
 import { assert, WnError } from '../../core/errors.js';
 import type { Signer } from '../../core/model/crypto.js';
@@ -347,7 +348,8 @@ export class Voter implements Decider {
       for (const resolve of this.writeWaiters.splice(0)) resolve();
       this.links.close();
       await this.applier.finish();
-      // Only now: a sync would otherwise wait for the lock, in a turn that the applier needs.
+      // Detaches the voter only after the applier has finished. Otherwise a sync could take the
+      // replica's turn and wait for the ledger's lock, while the applier waits for that turn.
       ledgerStoreOf(this.options.replica).voter = null;
       this.release();
     })();

@@ -15,7 +15,10 @@ import { ConsensusClient } from './client.js';
 import type { CreationStepCache } from './requests/creationChains.js';
 import { newNonce, signedTogether, type Proposal } from './requests/requests.js';
 
-/** Jobs whose steps share a request. Reading one job's record decodes those of the others, too. */
+/**
+ * The most jobs whose steps share one request. It is limited because reading one job's steps
+ * decodes the whole request.
+ */
 const JOB_RECORDS_TOGETHER = 64;
 const RESUBMIT: BackOff = { firstMs: 1_000, maxMs: 1_000 };
 
@@ -46,8 +49,9 @@ export class WorkerClient extends ConsensusClient {
   private readonly creationSteps: CreationStepCache = new Map();
 
   /**
-   * Signs a transaction and has it decided. Once the group may have accepted it, retries until the
-   * outcome is known. With `mustCount`, also retries while the group can't be reached at all.
+   * Signs a transaction and submits it to the group. Once the group may have accepted it, retries
+   * until the outcome is known. With `mustCount`, also retries while the group can't be reached at
+   * all.
    */
   decide(transaction: Transaction, timeoutMs: number, mustCount = false): Promise<Settled> {
     return this.untilKnown({ transaction, isRecord: false, timeoutMs }, mustCount);
@@ -96,7 +100,8 @@ export class WorkerClient extends ConsensusClient {
   }
 
   private async flush(): Promise<void> {
-    // Lets callers join that are about to ask, such as the jobs of one message from the engine.
+    // Waits one tick, so that other transactions of the same moment join the batch, such as the
+    // steps of all jobs in one message from the engine.
     await sleep(this.context.clock, 0);
     const waiters = this.queue.splice(0);
     try {
@@ -151,7 +156,10 @@ export class WorkerClient extends ConsensusClient {
   }
 }
 
-/** Only records share a request. A claim can't, because the index of its entry identifies it. */
+/**
+ * Only records of job steps share a request. A claim needs its own request, because the index of
+ * its entry identifies it.
+ */
 function groupIntoRequests(waiters: readonly Waiter[]): readonly (readonly Waiter[])[] {
   const groups = waiters.filter(({ pending }) => !pending.isRecord).map((waiter) => [waiter]);
   const records = waiters.filter(({ pending }) => pending.isRecord);

@@ -7,7 +7,7 @@ import { beyond, frontierNow, liveAfter, type Frontier } from '../../repo/histor
 import type { Replica } from '../../repo/replica.js';
 import type { FileEventKind, FileEvent } from '../group/events.js';
 
-/** A point in what this copy has received. */
+/** How far a replica has come, both in the commit logs and in the strong log. */
 export interface Position {
   readonly frontier: Frontier;
   /** The index of the last entry of the strong log. */
@@ -35,13 +35,13 @@ export function hasNewRights({ history, fold }: Replica, { frontier }: Position)
   for (const ref of beyond(history, frontierNow(history), frontier)) {
     const commit = history.commit(ref);
     const ops = stampedOps(commit, fold.groups.of(commit));
-    // A mark of seen decisions is a control op, too, and changes no right.
+    // `seen` is a control op too, but it only refers to a strong entry and changes no right.
     if (ops.some(({ op }) => isControl(op) && op.op !== 'seen')) return true;
   }
   return false;
 }
 
-/** What later commits did to files, without decisions of the group. */
+/** The file events of ordinary commits after `before`. Excludes the group's decisions. */
 export function* committedSince({ history, fold }: Replica, before: Frontier): Iterable<FileEvent> {
   for (const commit of liveAfter(history, before)) {
     const changes = new Map<NodeId, FileEventKind>();

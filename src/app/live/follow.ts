@@ -56,7 +56,8 @@ class FollowerSet {
         await this.refresh();
         await sleep(context.clock, REFRESH_MS, ended);
       }
-      // Followers leave mail when they stop. This makes sure that it includes the last commit.
+      // Followers leave mail when they stop. Polling first ensures that the mail includes the last
+      // commit.
       await live.poll();
     } finally {
       for (const follower of this.followers.values()) follower.stop();

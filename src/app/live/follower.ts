@@ -26,13 +26,15 @@ import type { LiveWorkspace } from './liveWorkspace.js';
 import { ProblemFilter } from './problemFilter.js';
 
 const RECONNECT: BackOff = { firstMs: 500, maxMs: 30_000 };
-/** Local commits within this time go together into the mailbox of an unreachable remote. */
+/**
+ * The delay before new commits are mailed to an offline remote, so that a burst makes one deposit.
+ */
 const MAIL_DELAY_MS = 1_000;
 
-/** A report after each change. */
+/** What a follower reports after it has sent or received changes, or when its connection fails. */
 export interface FollowReport {
   readonly remote: string;
-  /** Null if connected and both sides hold the same. */
+  /** The problem with the connection or with writing files. Null if there is none. */
   readonly error: string | null;
   readonly sent: number;
   readonly received: number;
@@ -44,7 +46,7 @@ export interface FollowReport {
    * are none.
    */
   readonly unwritten?: readonly Refused[];
-  /** This copy's deletes and renames that other people's work undid. Reports each one once. */
+  /** This copy's deletes and renames that other people's work undid. Each is reported once. */
   readonly overridden?: readonly OverriddenResult[];
 }
 
@@ -62,7 +64,7 @@ export class Follower {
   private unmailed = new AbortController();
   /** Commits since the last report. */
   private unreported = { sent: 0, received: 0 };
-  /** The last time when both sides held the same. Null once `saveState` has stored it. */
+  /** The last time when both sides had the same commits. Null once `saveState` has stored it. */
   private inSyncMs: number | null = null;
   private peerHolds: () => readonly HaveEntry[] = () => [];
 

@@ -1,6 +1,6 @@
 /**
- * The consensus group of a live workspace. It is apart from `LiveWorkspace`, so that commands that
- * only sync don't load the consensus code.
+ * The consensus group of a live workspace. This file is separate from `LiveWorkspace`, so that
+ * commands that only sync don't load the consensus code.
  */
 import type { BackgroundTask } from '../../core/backgroundTask.js';
 import { WATCH_GROUP_MS } from '../../core/limits.js';
@@ -9,9 +9,14 @@ import { WorkerClient } from '../group/workerClient.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import type { LiveWorkspace } from './liveWorkspace.js';
 
-/** Shortest interval at which decisions are written to files. A busy worker makes hundreds a second. */
+/**
+ * Shortest interval at which decisions are written to files. A busy worker makes hundreds a second.
+ */
 const FILES_INTERVAL_MS = 2_000;
-/** Lets whoever asked for a decision act on it before the update of the files takes the lock. */
+/**
+ * The shortest delay before files are updated after a decision. It lets the requester act on the
+ * decision before the update takes the lock.
+ */
 const FILES_DELAY_MS = 20;
 
 /** Returns a client that all users of `live` can share. The caller closes `pool`. */

@@ -3,8 +3,9 @@
  * and passes them on to its subscribers: `wn watch`, the board, a worker, connected remotes.
  *
  * All users share one replica through `read`, `write` and `commit`, and never wait for another
- * machine within those calls. The other files of this folder add what only some users need: `liveGroup.ts`
- * the consensus group, `remoteSync.ts` and `follow.ts` the remotes, `saves.ts` automatic commits.
+ * machine within those calls. The other files of this folder add what only some users need:
+ * `liveGroup.ts` the consensus group, `remoteSync.ts` and `follow.ts` the remotes, `saves.ts`
+ * automatic commits.
  */
 import { BackgroundTask, type BackgroundWork } from '../../core/backgroundTask.js';
 import { WnError } from '../../core/errors.js';
@@ -24,7 +25,9 @@ import { WakeUp } from './wakeUp.js';
 const POLL_MS = 100;
 /** Shortest time between two checks. One commit causes many notifications. */
 const POLL_GAP_MS = 5;
-/** Shortest time between two changes that `changes` yields, so that a burst is handled in one go. */
+/**
+ * Shortest time between two changes that `changes` yields, so that a burst is handled in one go.
+ */
 const CHANGES_GAP_MS = 100;
 /** Pause before files are updated again after a failure. */
 const FILES_RETRY_MS = 2_000;
@@ -44,7 +47,7 @@ export interface LiveWorkspaceOptions {
 export interface ChangesOptions {
   /** Ends the iteration. */
   readonly signal?: AbortSignal;
-  /** Where the first step begins. By default, at the present. */
+  /** The position that the first call of `select` gets. Default: the current position. */
   readonly since?: Position;
   /** The longest wait for a change, for callers whose result also depends on the time. */
   readonly maxWaitMs?: () => number;
@@ -167,7 +170,10 @@ export class LiveWorkspace {
     }
   }
 
-  /** Starts background work, which `close` stops. Work that waits for long must heed `signal`. */
+  /**
+   * Starts background work, which `close` stops. Work that waits for long must end when `signal`
+   * aborts.
+   */
   start(work: BackgroundWork): BackgroundTask {
     const task = this.addTask(work);
     if (!this.signal.aborted) task.schedule();
@@ -196,7 +202,10 @@ export class LiveWorkspace {
     return task;
   }
 
-  /** Usually another process holds the lock. The changes are safe in the replica meanwhile. */
+  /**
+   * Schedules another try after a failed update of the files. The usual cause is that another
+   * process holds the lock. The changes are safe in the replica meanwhile.
+   */
   private retryFiles(error: unknown): void {
     if (!(error instanceof WnError) || this.options.onError !== undefined) return this.fail(error);
     debug(this.context, 'retry', () => `updating files in ${FILES_RETRY_MS} ms: ${error.message}`);

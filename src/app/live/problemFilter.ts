@@ -1,12 +1,14 @@
 /**
- * Lets each problem through once. Background work is retried every few seconds, and would otherwise
- * repeat the same message for as long as, say, a remote is down.
+ * Suppresses repeated reports of the same problem. Background work is retried every few seconds,
+ * and would otherwise repeat the same message for as long as, say, a remote is down.
  */
 export class ProblemFilter {
   /** The messages since the last success, by source. */
   private readonly reported = new Map<string, Set<string>>();
 
-  /** True if `source` hasn't had this problem since its last success. The caller then reports it. */
+  /**
+   * True if `source` hasn't had this problem since its last success. The caller then reports it.
+   */
   isNew(source: string, message: string): boolean {
     const messages = this.reported.get(source) ?? new Set();
     if (messages.has(message)) return false;

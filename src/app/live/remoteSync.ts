@@ -48,7 +48,9 @@ export class RemoteSync {
     });
   }
 
-  /** Exchanges once with all remotes. Also works after Ctrl-C, and after the workspace has closed. */
+  /**
+   * Exchanges once with all remotes. Also works after Ctrl-C, and after the workspace has closed.
+   */
   async exchangeOnce(mode: 'sync' | 'push'): Promise<void> {
     const context = interruptedBy(this.live.context, new AbortController().signal);
     await this.exchangeWith(context, await this.remotes(), mode);
@@ -81,7 +83,7 @@ export class RemoteSync {
     if (context.interruption.signal.aborted) return;
     await this.report('here', result instanceof WnError ? result.message : null);
     if (result instanceof WnError) return;
-    // A claim arrives without a commit.
+    // Also checks the strong log, because a new claim arrives there and brings no commit.
     const hasChanged = repository.replica.strong.index > decided || result.applied > 0;
     if (hasChanged || result.ends.some(({ received }) => received > 0)) shared.announce();
     for (const { name, error } of result.ends) await this.report(name, error?.message ?? null);

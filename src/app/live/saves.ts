@@ -1,4 +1,6 @@
-/** Commits the files that people save in a live workspace, so that subscribers and remotes get them. */
+/**
+ * Commits the files that people save in a live workspace, so that subscribers and remotes get them.
+ */
 import { WnError } from '../../core/errors.js';
 import type { Replica } from '../../repo/replica.js';
 import type { FileEventKind } from '../group/events.js';
@@ -17,7 +19,10 @@ const SAVE_DELAY_MS = 100;
 const SCAN_WATCHED_MS = 30_000;
 /** The interval if the system can't watch them all. */
 const SCAN_UNWATCHED_MS = 1_000;
-/** In a large workspace, the pause between two such scans is at least so many times their duration. */
+/**
+ * The pause after a periodic scan is at least this many times the scan's duration, so that scanning
+ * a large workspace doesn't keep the machine busy.
+ */
 const SCAN_PAUSE_FACTOR = 10;
 
 /** Runs until the workspace closes. `report` receives each reason for a failed commit once. */

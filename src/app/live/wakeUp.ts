@@ -1,4 +1,6 @@
-/** Lets a loop sleep until something happens. Much cheaper than an `AbortController` for each sleep. */
+/**
+ * Lets a loop sleep until something happens. Much cheaper than an `AbortController` for each sleep.
+ */
 import type { Clock } from '../../core/ports.js';
 
 export class WakeUp {

@@ -24,7 +24,9 @@ import { followGroup, openGroup } from './liveGroup.js';
 import { withLiveWorkspace, type LiveWorkspace } from './liveWorkspace.js';
 import { ProblemFilter } from './problemFilter.js';
 
-/** Interval at which a query is repeated without a change: leases end and dates pass by themselves. */
+/**
+ * Interval at which a query is repeated without a change: leases end and dates pass by themselves.
+ */
 const QUERY_REPEAT_MS = 200;
 /** Interval for fetching from remotes, if the query asks for tasks to claim. */
 const FETCH_MS = 30_000;
@@ -44,7 +46,7 @@ export interface WatchOptions {
   readonly words: readonly string[];
   /** Only files that this device could claim. */
   readonly free: boolean;
-  /** Skips commits in this frontier. */
+  /** Reports the commits after this frontier. Default: only commits that arrive from now on. */
   readonly since?: Frontier | undefined;
   readonly timeoutMs?: number | undefined;
   /** Gets a line when fetching tasks from a remote begins to fail. */
@@ -84,13 +86,15 @@ export async function watch(
     for await (const events of live.changes(select, { signal, since: start, maxWaitMs })) {
       const isOver = clock.monotonicMs() >= endMs;
       if (events.length > 0 && replica.strong.index > decided) {
-        // The user, or the command of `--exec`, reads the file next, so it must have the decision.
+        // The user, or the command of `--exec`, reads the file next, so the group's decision must
+        // be written to the file first.
         decided = replica.strong.index;
         await refreshing.idle();
         await live.files.drain();
       }
       for (const event of events) if (!(await report(event))) return;
-      // Fetches once more before the time-out, so that it can’t hide a task that a remote has.
+      // Fetches once more before the time-out, so that the command doesn't time out while a remote
+      // has a matching task.
       if (clock.monotonicMs() >= fetchMs || (isOver && fetchMs < Infinity)) {
         await fetchTasks(live, problems, warn);
         fetchMs = isOver ? Infinity : clock.monotonicMs() + FETCH_MS;

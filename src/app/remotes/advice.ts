@@ -10,7 +10,8 @@ export function sessionProblem(report: SyncReport): string | null {
 }
 
 /**
- * Signs that a peer was restored from a copy or is dishonest. This copy loses nothing by either.
+ * A warning if a session found a forked log, or a peer with fewer commits than before. Null
+ * otherwise. Both suggest a cloned, restored or dishonest device. This copy loses no data.
  */
 export function peerWarning({ forks, forksProven, wentBack }: SyncReport): string | null {
   if (forks.length + forksProven > 0) {
@@ -24,8 +25,8 @@ export function peerWarning({ forks, forksProven, wentBack }: SyncReport): strin
 }
 
 /**
- * The end of a hint for a remote that refuses this device. An anchor refuses a workspace that it
- * doesn't host in the same words.
+ * The end of a hint for a remote that refuses this device. An anchor that doesn't host the
+ * workspace sends the same refusal, so the hint covers that case too.
  */
 export function newAnchorHint({ url }: { readonly url: string }): string {
   return mayBeAnchor(url) ? `; if it is a new anchor, ${ALLOW_HOSTING_HINT}` : '';

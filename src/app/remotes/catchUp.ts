@@ -1,6 +1,7 @@
 /**
- * Exchanges with all remotes around the work on tasks: fetches before a command reports tasks, and
- * sends before it releases one. If a remote fails or is slow, the command continues without it.
+ * Short, time-limited exchanges for commands on tasks: a pull before a command lists or claims
+ * tasks, and a push before it releases a claim. If a remote fails or is slow, the command continues
+ * without it.
  */
 import { WnError } from '../../core/errors.js';
 import { isWholeLan } from './connect/address.js';
@@ -60,7 +61,8 @@ async function exchangeWithAll(
   const ending = new AbortController();
   const end = (): void => ending.abort();
   const cancel = context.clock.after(withinMs, end);
-  // An earlier interruption doesn't count: a program that was told to end sends the rest first.
+  // Only a new interruption aborts the exchange. A program that was already told to stop must still
+  // push its remaining commits.
   signal.addEventListener('abort', end);
   const unattended = { ...interruptedBy(context, ending.signal), interactive: false };
   const options = { backOffAfterRefusedLogin: true, connectMs: withinMs, ...more };

@@ -25,17 +25,22 @@ import { exchangeOverStream } from './overStream.js';
 export interface Endpoint {
   readonly remote: Remote;
   readonly address: Address;
-  /** Completes "NAME is …" in messages. */
+  /** The kind of remote in words, such as "a folder". Messages put it after "NAME is". */
   readonly description: string;
   /** True if wn can stay connected by `open` and hear of changes. Other remotes must be polled. */
   readonly canFollow: boolean;
   /** True if it can take requests for the consensus group, in its `folder` or else by `open`. */
   readonly canDecide: boolean;
-  /** False if it checks its own credentials, not our capabilities: its refusal means a bad login. */
+  /**
+   * False if it checks its own credentials, not our capabilities: its refusal means a bad login.
+   */
   readonly checksRights: boolean;
   /** True if only a copy with the workspace's history can find it. A new copy can't start there. */
   readonly needsHistory: boolean;
-  /** The device that `open` makes the other side prove. Null if any device may answer. */
+  /**
+   * The device whose key the peer must prove to have when `open` connects. Null if any device may
+   * answer.
+   */
   readonly device: DeviceId | null;
   /** Null unless the address names a workspace. */
   readonly workspace: WorkspaceId | null;
@@ -56,7 +61,7 @@ export interface Endpoint {
   prepare(): void;
 }
 
-/** A kind's record leaves out what `DEFAULTS` says. */
+/** The properties that one kind of remote defines. `DEFAULTS` supplies the rest. */
 type KindRecord = Pick<Endpoint, 'description' | 'canFollow' | 'canDecide' | 'exchange'> &
   Partial<Omit<Endpoint, 'remote' | 'address'>>;
 

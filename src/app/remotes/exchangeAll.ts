@@ -29,7 +29,9 @@ import type { Repository } from '../workspace/repository.js';
 import { futureCommitWarnings, waitingForTime } from '../results/clocks.js';
 import { quarantinedSince, quarantineText } from '../results/quarantined.js';
 
-/** Files are written once, after all exchanges, unless a remote takes this much longer than another. */
+/**
+ * Files are written once, after all exchanges, unless a remote takes this much longer than another.
+ */
 const SLOW_REMOTE_MS = 2_000;
 
 export interface ExchangeResult extends WrittenOut {
@@ -67,7 +69,7 @@ export async function exchange(
   const { voided } = here.replica.history;
   await shared.settle();
   const { pending } = here.replica.view.waiting();
-  // An error of an early update happens again in `flush`, which throws it.
+  // Ignores errors of background updates. The final `flush` meets the same error and throws it.
   const updater = new FileUpdater(
     shared,
     context.clock,
@@ -77,7 +79,7 @@ export async function exchange(
   const exchangeWithEach = (all: readonly Remote[]): Promise<RemoteOutcome[]> =>
     mapConcurrent(REMOTES_AT_ONCE_MAX, all, async (remote) => {
       const end = await exchangeOne(state, remote, mode);
-      // New commits, entries of the strong log, or content.
+      // Schedules a file update if the exchange brought commits, strong entries or file content.
       if (here.replica.dirtyNodes().length > 0) updater.schedule(SLOW_REMOTE_MS);
       return end;
     });
@@ -114,8 +116,8 @@ export async function exchange(
 }
 
 /**
- * Commits this device's introduction. A device that can't commit now still exchanges, and a later
- * exchange introduces it.
+ * Commits this device's name and capability, if it hasn't done so yet. A device that can't commit
+ * now still exchanges, and a later exchange introduces it.
  */
 export async function introduceFirst(
   { lockTimeoutMs }: Context,

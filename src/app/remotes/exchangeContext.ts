@@ -9,7 +9,10 @@ import type { Repository } from '../workspace/repository.js';
 import { LanDiscovery } from './connect/lanMembers.js';
 import { LoginQueue } from './connect/logins.js';
 
-/** A connection that is open before its exchange starts, as after `wn clone` asked for the workspace. */
+/**
+ * A connection that is open before its exchange starts, as after `wn clone` asked for the
+ * workspace.
+ */
 export interface OpenedConnection extends Connection {
   /** The remote's first frame, if it was read already. */
   readonly hello?: Uint8Array;
@@ -19,8 +22,8 @@ export interface ExchangeSettings {
   /** The time for retries after transient errors. Default: no retries. */
   readonly retryMs?: number;
   /**
-   * True for runs without a user. They pause after refused logins, so that the host doesn't block
-   * this machine.
+   * Set for unattended syncs. After a refused login, they wait before they try again, so that the
+   * host doesn't block this machine.
    */
   readonly backOffAfterRefusedLogin?: boolean;
   /** The time limit for connecting to a remote. */
@@ -31,9 +34,11 @@ export interface ExchangeSettings {
   readonly opened?: OpenedConnection | null;
 }
 
-/** Several exchanges may use it at the same time. */
+/** The state that the concurrent exchanges of one command share. */
 export class ExchangeContext {
-  /** Wraps `here.replica`. One session writes to it at a time, while others wait for the network. */
+  /**
+   * Wraps `here.replica`. One session writes to it at a time, while others wait for the network.
+   */
   readonly shared: SharedReplica;
   readonly logins = new LoginQueue();
   readonly lan: LanDiscovery;
@@ -70,7 +75,7 @@ export interface RemoteOutcome {
   readonly received: number;
   readonly bytes: number;
   readonly ms: number;
-  /** Null if each side knows that the other has everything. */
+  /** The error that ended the exchange. Null if it succeeded. */
   readonly error: WnError | null;
   /** What the remote holds after the exchange. Null if unknown. */
   readonly holds: readonly HaveEntry[] | null;
@@ -88,7 +93,7 @@ export const NOTHING_EXCHANGED: Omit<RemoteOutcome, 'name'> = {
   mailbox: false,
 };
 
-/** Adds up the counts of two attempts. The rest is that of the later attempt. */
+/** Adds up the counts of two attempts. All other properties come from the later attempt. */
 export function addOutcomes(before: RemoteOutcome, after: RemoteOutcome): RemoteOutcome {
   return {
     ...after,

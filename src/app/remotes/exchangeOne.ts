@@ -31,7 +31,10 @@ export const EXCHANGE_RETRIES: RetryPolicy = {
   retriesMax: 64,
 };
 
-/** Returns every `WnError` in the outcome, so that one remote can't fail the others. */
+/**
+ * Exchanges with one remote. Returns a `WnError` in the outcome instead of throwing it, so that one
+ * failed remote doesn't abort the exchanges with the others.
+ */
 export async function exchangeOne(
   exchange: ExchangeContext,
   remote: Remote,

@@ -10,10 +10,13 @@ import { askGit, gitFolder, gitTop } from '../../node/workDir/gitCheckout.js';
 import type { Committed, CommitOptions } from '../../tree/commit/workCopy.js';
 import type { Repository } from '../workspace/repository.js';
 
-/** Git's HEAD at the time of the last full commit here. */
+/** The file that stores Git's HEAD as it was at the last `wn` commit of the whole workspace. */
 const NOTED = 'git-head';
 
-/** Runs `commit`. Throws `mass_change` before it commits anything. */
+/**
+ * Runs `commit`. If the commit is unattended and a switch of Git branches has changed files, throws
+ * `mass_change` instead.
+ */
 export async function commitOnBranch(
   repository: Repository,
   { unattended, force, under }: Pick<CommitOptions, 'unattended' | 'force' | 'under'>,

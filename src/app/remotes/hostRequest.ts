@@ -71,7 +71,10 @@ function notOwner(): WnError {
   });
 }
 
-/** Answers such a request with the seat that `host` returns. Refuses if `host` returns null. */
+/**
+ * Answers a request to host a workspace with the seat that `host` returns. Refuses if `host`
+ * returns null.
+ */
 export async function answerHosting(
   { hello, rest }: Greeting,
   clock: Pick<Clock, 'after'>,

@@ -1,12 +1,12 @@
-/** The distance between this copy and its remotes, from stored data. */
+/** Describes how far this copy is ahead of or behind its remotes, without contacting them. */
 import { ago, counted } from '../results/counted.js';
 import { shortTime } from '../results/authorship.js';
 import type { RemoteStatus } from './remotes.js';
 import { newAnchorHint } from './advice.js';
 
 /**
- * A revoked device can't read its own revocation in a storage. So it can't tell that from a key that
- * hasn't arrived yet.
+ * The hint for a device that lacks a key to a storage. It names two causes, because a revoked
+ * device can't read its revocation there: to that device, the key just seems not to have arrived.
  */
 export const MISSING_KEY_HINT =
   'run wn sync on another device, then here; if that doesn’t help, this device may have been revoked; ' +
@@ -18,8 +18,9 @@ export function lagMs({ lastOkAt }: RemoteStatus, nowMs: number): number {
 }
 
 /**
- * The complaint of `status --check` about a remote, or null. With `maxLagMs`, complains if the last
- * successful exchange is longer ago. Without it, complains if either side lacks a commit.
+ * The reason why `status --check` fails for a remote, or null. With `maxLagMs`, the check fails if
+ * the last successful exchange is older than that. Without it, the check fails if either side lacks
+ * a commit.
  */
 export function complaint(
   remote: RemoteStatus,

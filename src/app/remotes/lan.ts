@@ -26,8 +26,8 @@ interface LanOutcomes {
 }
 
 /**
- * Finds all members and exchanges with them by `exchangeWithEach`. If the search fails, returns that error as a
- * result.
+ * Finds all members and exchanges with them by `exchangeWithEach`. If the search fails, returns
+ * that error as a result.
  */
 export async function exchangeWithLan(
   lan: LanDiscovery,
@@ -46,7 +46,8 @@ export async function exchangeWithLan(
     throw error;
   }
   if (devices.length === 0) return failed(noMemberFound());
-  // Longer than any remote's name, so that stored data of the two can't collide.
+  // These names are longer than a configured remote's name may be, so their stored state can't
+  // collide with that of a configured remote.
   const remotes = devices.map((each) => ({ name: `lan-${each}`, url: showLanAddress(each) }));
   return { remotes, ends: await exchangeWithEach(remotes) };
 }

@@ -1,6 +1,7 @@
 /**
- * Mailboxes at a relay. An absent device finds there what it lacks. Every exchange with a remote
- * behind a relay uses them.
+ * Mailboxes at a relay. This copy leaves commits there for a device that is offline, and collects
+ * the commits that others have left. Every exchange with a remote behind a relay uses the
+ * mailboxes.
  */
 import { ACT, hasActs } from '../../caps/acts.js';
 import { WnError } from '../../core/errors.js';
@@ -32,7 +33,7 @@ import { metDevices, recallMet, recallRemote, rememberMet, rememberRemote } from
 import { deviceKey } from '../workspace/repository.js';
 import { recall, remember, remoteFile } from '../../sync/remoteFiles.js';
 
-/** Other devices whose mailboxes for this device are read. */
+/** The most senders whose mail this device checks for. Each sender has its own mailbox. */
 const MAILBOX_SENDERS_MAX = 256;
 
 /** The message after leaving mail for a remote. */
@@ -77,7 +78,7 @@ async function leaveMail(
     nowMs: clock.wallMs(),
     rng,
   };
-  // Without this state, the remote gets more than it needs.
+  // What earlier deposits contained. If this record is lost, some commits are just mailed twice.
   const left = { ...NOTHING_DEPOSITED, ...(await recall<DepositedItems>(storage, stateFile)) };
   const ends = { from: replica.device, to: address.device };
   const deposited = await withMailbox(context, replica.ws, address, ends, (end) =>
@@ -148,7 +149,8 @@ async function withMailbox<T>(
 
 /**
  * Collects mail at the remote's relay before connecting to the remote. Returns the number of new
- * commits. Throws `unreachable` if the relay doesn't respond, so that nobody waits for it twice.
+ * commits. Throws `unreachable` if the relay doesn't respond, so that the caller doesn't wait for
+ * the same relay again.
  */
 export async function mailBefore(
   { context, shared }: MailContext,

@@ -1,6 +1,6 @@
 /**
- * Exchanges commits with another copy on this machine, such as one on a USB drive. This process runs
- * both sides of the session, and updates the files there.
+ * Exchanges commits with another copy on this machine, such as one on a USB drive. This process
+ * runs both sides of the session, and updates the files there.
  */
 import { WnError } from '../../core/errors.js';
 import { quotedIfNeeded } from '../../core/text/shellWord.js';
@@ -73,7 +73,9 @@ export async function receiveIn({ location, replica, work }: Repository): Promis
   if (settingOf(replica.config, 'receive.materialise')) await work.updateFiles();
 }
 
-/** Errors with the same meaning on both sides. */
+/**
+ * Error codes that `asRemoteFault` passes on unchanged, because they don't blame this copy's data.
+ */
 const SAME_ON_BOTH_SIDES: ReadonlySet<string> = new Set([
   'unreachable',
   'denied',

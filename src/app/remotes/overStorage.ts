@@ -1,6 +1,6 @@
 /**
- * Exchanges commits through a storage: a folder that another program carries, or a service that
- * keeps files. `sync/storage` does the work.
+ * Exchanges commits through a storage: a folder that another program syncs, or a service that keeps
+ * files. `sync/storage` does the work.
  */
 import { signerFromSeed } from '../../core/model/crypto.js';
 import { WnError } from '../../core/errors.js';
@@ -60,7 +60,8 @@ export async function exchangeOverStorage(
       warnings.push(`${remote.name}: ${warning}`);
     const { error, sent, added, pending, rejected, chunks, forks, have } = outcome;
     const isLocked = outcome.troubles.locked > 0;
-    // An exchange that failed may not have reached the locked segments.
+    // An exchange that failed may have stopped before the segments whose key is missing. So only a
+    // successful exchange clears the record of a missing key.
     if (isLocked || error === null) await rememberLocked(replica.ports, remote.name, isLocked);
     return {
       ...{ peer: null, error, sent, heldBack: 0, received: added, pending, rejected },

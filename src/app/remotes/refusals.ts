@@ -16,8 +16,9 @@ export function isRefusal(error: WnError | null): boolean {
 export const ITS_RIGHT_IS_OVER = 'its device has no valid right to this workspace';
 
 /**
- * Adds a hint to a `denied` error. If this side refused the remote, the session's error says little,
- * because the remote gets to read it too. Returns other errors as they are.
+ * Adds a hint to a `denied` error. If this copy refused the remote, the session's error is vague on
+ * purpose, because the remote receives it too. This function then gives the user the real reason.
+ * Returns other errors as they are.
  */
 export function explainDenial(
   { replica }: Repository,
@@ -48,7 +49,7 @@ export function rightIsOver(
   return new WnError('denied', ITS_RIGHT_IS_OVER, { hint, details: cause?.details ?? {}, cause });
 }
 
-/** True if the right was revoked, false if it expired. */
+/** True if the device's right was revoked. False if it is valid, has expired or never existed. */
 export function wasRevoked(replica: Replica, device: DeviceId): boolean {
   const { authority } = replica;
   const last = widestCapOf(replica, device);

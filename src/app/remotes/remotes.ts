@@ -53,7 +53,10 @@ export function recallRemote(storage: Storage, name: string): Promise<RemoteMemo
 
 const MET = 'remotes/met/';
 
-/** The state that a device reported through a relay, under any name. Null if it never did. */
+/**
+ * The version vector that a device last reported through a relay, whichever remote name led to it.
+ * Null if the device never reported one.
+ */
 export function recallMet(
   storage: Storage,
   device: DeviceId,
@@ -135,7 +138,10 @@ export async function remoteStatuses(replica: Replica): Promise<readonly RemoteS
   return statuses;
 }
 
-/** True if every remote lacks a commit to this file, as far as is known. False without remotes. */
+/**
+ * True if no remote has all commits that changed this file, as far as is known. False without
+ * remotes.
+ */
 export async function isUnsent(replica: Replica, path: string): Promise<boolean> {
   const { ports, config, history, tables, view } = replica;
   const node = view.entry(path)?.node;

@@ -6,7 +6,7 @@ import type { RenamedCopy, AdoptedFiles } from '../../tree/commit/adoptFiles.js'
 export interface AdoptedFilesResult {
   readonly equal: number;
   readonly merged: readonly string[];
-  /** Files that only this folder has. Excludes those in `differ`. */
+  /** The number of files that only this folder has. Excludes those in `differ`. */
   readonly newHere: number;
   readonly newThere: number;
   readonly differ: readonly RenamedCopy[];

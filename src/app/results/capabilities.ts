@@ -68,7 +68,7 @@ export function widestCapOf(replica: Replica, device: DeviceId): SignedCap | nul
   return last ?? null;
 }
 
-/** Null while its holder may use it. */
+/** The reason why a capability is not valid now. Null if its holder may use it. */
 export function whyNotInForce(replica: Replica, signed: SignedCap): string | null {
   const { authority, author, ports } = replica;
   const fault = whyHolderMayNotUse(signed, signed.cap.aud, ports.clock.wallMs());
@@ -77,12 +77,17 @@ export function whyNotInForce(replica: Replica, signed: SignedCap): string | nul
   return authority.isRevoked(verdict.chain, null) ? DENY.revoked : null;
 }
 
-/** Leaves out the refusal's details, which are internal ids. */
+/**
+ * The text that explains why a capability was refused. Leaves out details, which are internal ids.
+ */
 export function reasonOf(refusal: CapRefusal): string {
   return refusal.held ? HELD[refusal.why] : DENY[refusal.why];
 }
 
-/** Null, which means for ever, also for times beyond the range of `Date`. */
+/**
+ * Formats a capability's start or end time. Returns null, meaning no limit, for null and for times
+ * beyond the range of `Date`.
+ */
 export function showMs(ms: number | null): string | null {
   return ms === null || ms > 8.64e15 ? null : showTime(hlcFromMs(ms));
 }
@@ -97,7 +102,7 @@ export function rightText({ act, path, fields, expires, valid, why }: RightResul
   return `${actsText(act)}${below}${only}${until}${ended}`;
 }
 
-/** A single word if there is one, such as `expired`. */
+/** Says briefly why a capability is invalid: `revoked`, `expired`, or `void:` with the reason. */
 export function endText(why = ''): string {
   if (why === DENY.revoked) return 'revoked';
   return why === DENY.expired ? 'expired' : `void: ${why}`;

@@ -18,13 +18,16 @@ export interface FutureCommitsOfDevice {
   /** Its name, or the end of its key. */
   readonly name: string;
   readonly commits: number;
-  /** When the last of them counts, milliseconds since 1970. */
+  /** The time at which the last of these commits takes effect, in milliseconds since 1970. */
   readonly untilMs: number;
 }
 
 export interface EarlyCommits {
   readonly early: readonly FutureCommitsOfDevice[];
-  /** Waiting commits that their device has since replaced by copies with the right time. */
+  /**
+   * The number of waiting commits that their device has since replaced by copies with the right
+   * time.
+   */
   readonly remade: number;
 }
 
@@ -53,7 +56,9 @@ export function waitingForTime(replica: Replica): EarlyCommits {
   return { early: [...early.values()], remade };
 }
 
-/** Explains the situation of each device, with the command that helps. */
+/**
+ * One warning for each device with commits dated in the future, with the command that fixes them.
+ */
 export function futureCommitWarnings(
   replica: Replica,
   early: readonly FutureCommitsOfDevice[],
@@ -73,8 +78,8 @@ export function futureCommitWarnings(
 const AGAIN = 'wn commit && wn sync';
 
 /**
- * Takes the name from the waiting commit itself if need be: a device publishes its name in its
- * first commit.
+ * The device's name for a warning. A device publishes its name in its first commit, which may
+ * itself be waiting, so this also looks in the waiting commit.
  */
 function nameOf({ authority, history, fold }: Replica, device: DeviceId, first: CommitRef): string {
   const ops = fold.groups.of(history.commit(first)).flatMap((group) => group?.ops ?? []);

@@ -45,7 +45,10 @@ export interface CommittedResult {
 /** Side effects that the result reports together with the commit. */
 type CommitNotices = Pick<CommittedResult, 'clashing' | 'overridden'>;
 
-/** Exit code 3 if paths were left out or can't be written yet. */
+/**
+ * Builds the result of a command that commits. The exit code is 3 if paths were left out or can't
+ * be written yet.
+ */
 export function committedResult(
   committed: Committed,
   { clashing = [], overridden = [] }: CommitNotices = {},
@@ -85,7 +88,7 @@ function strongPartResult({ index, term, receipt }: StrongPart): Partial<Committ
   return { index, term, outcome: 'accepted', ...(receipt !== null && { receipt }) };
 }
 
-/** Null if nothing was left out. */
+/** A message that counts the paths that weren't committed or written. Null if there are none. */
 export function leftOutMessage(
   { length }: readonly Refused[],
   { length: waiting }: readonly Refused[],

@@ -1,4 +1,4 @@
-/** A conflict as `--json` shows it: the value that shows, and each lost one with its author. */
+/** A conflict as `--json` shows it: the winning value, and each losing value with its author. */
 import { utf8 } from '../../core/bytes.js';
 import { stamp, type Stamp } from '../../core/model/hlc.js';
 import { showId } from '../../core/model/ids.js';
@@ -21,8 +21,8 @@ export interface LosingValue extends Authorship {
    */
   readonly value: unknown;
   /**
-   * The commit that wrote it, for `wn show PATH --at COMMIT`. Null if that command would show
-   * another side.
+   * The commit that wrote it, for `wn show PATH --at COMMIT`. Null if that command would show a
+   * different value of the conflict.
    */
   readonly commit: string | null;
 }

@@ -23,7 +23,10 @@ import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import { schemaForReading } from './worknode.js';
 
-/** Sorted by path. Pass `all` if the workspace's files are known already. */
+/**
+ * Returns the files that match `words`, sorted by path. Pass `all` if the workspace's files are
+ * known already.
+ */
 export function findItems(
   repository: Repository,
   words: readonly string[],
@@ -50,7 +53,7 @@ export interface UnreadableTime {
   readonly isRough: boolean;
 }
 
-/** Fields that the words compare with a time, though their values can’t be read as one. */
+/** Finds field values that the query compares with a time, but that aren't valid times. */
 export function unreadableTimes(
   repository: Repository,
   words: readonly string[],
@@ -68,7 +71,10 @@ export function unreadableTimes(
   );
 }
 
-/** Files whose front matter can't be read, if the words ask for fields. The query may miss them. */
+/**
+ * Lists the files whose front matter can't be parsed, because a query on fields may miss them.
+ * Empty if the query tests no field.
+ */
 export async function unreadableFiles(
   repository: Repository,
   words: readonly string[],
@@ -86,13 +92,16 @@ export async function unreadableFiles(
     .flatMap((path) => orNull(() => invalidFields(repository.work.dir, [path], none)) ?? []);
 }
 
-/** One entry, as `findItems` gives it. */
+/** Wraps one entry of the view for queries, as `findItems` does for each file. */
 export function itemAt({ replica, work }: Repository, entry: Entry): ListedItem {
   const schema = schemaForReading(work);
   return new ListedItem(replica, schema, new Readiness(replica, schema), entry);
 }
 
-/** The words that a shell would pass to `wn list`. Only a folder that ends in a slash may have spaces. */
+/**
+ * Splits a query string into the arguments that a shell would pass to `wn list`. Only a folder that
+ * ends in a slash may have spaces.
+ */
 export function wordsOf(query: string): readonly string[] {
   const text = query.trim();
   const [, folder, rest] = /^([^=<>!~"()]*\/)(?: (.*))?$/.exec(text) ?? [];

@@ -29,7 +29,7 @@ export interface OpResult {
   readonly [fact: string]: unknown;
 }
 
-/** The operations that this device can read. Leaves out sealed and absent groups. */
+/** The operations that this device can read. Leaves out op groups that are encrypted or missing. */
 export function opResults(replica: Replica, commit: Commit): readonly OpResult[] {
   const groups = replica.fold.groups.of(commit);
   return stampedOps(commit, groups).map((stamped) => opResult(replica, commit, stamped));

@@ -26,7 +26,10 @@ export interface OverriddenResult {
 }
 
 const TOLD = 'tree/told';
-/** Returns those that no command has reported yet, and records them as reported. */
+/**
+ * Returns the overridden deletes and renames that no command has reported yet, and records them as
+ * reported.
+ */
 export async function takeUnreportedOverrides(
   context: Context,
   repository: Repository,
@@ -41,7 +44,7 @@ export async function takeUnreportedOverrides(
   return fresh.map((each) => overriddenResult(context, repository, each));
 }
 
-/** All unresolved ones. */
+/** All overridden deletes and renames that are unresolved, whether reported or not. */
 export function listOverridden(
   context: Context,
   repository: Repository,

@@ -46,7 +46,10 @@ export async function loadStrongCommits(replica: Replica): Promise<readonly Stro
   return (await import('./strongCommits.js')).strongCommits(replica);
 }
 
-/** The messages of strong commits. An ordinary commit holds each message, and nothing else. */
+/**
+ * The messages of strong commits. The strong log stores none, so the author writes each message in
+ * an otherwise empty ordinary commit.
+ */
 export class StrongMessages {
   private readonly byCommit = new Map<string, CommitRef>();
 

@@ -18,7 +18,10 @@ export type WriteEffect = Extract<
 >;
 
 export interface StrongCommit {
-  /** Its position among all commits. Of two with the same time, the later entry is newer. */
+  /**
+   * A stamp that sorts this commit among all others. Of two strong commits with the same time, the
+   * later entry sorts as newer.
+   */
   readonly at: Stamp;
   readonly index: number;
   readonly request: RequestId;

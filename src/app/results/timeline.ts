@@ -44,8 +44,8 @@ const isStamp = (value: unknown): value is Stamp =>
   typeof value === 'string' && /^[0-9a-f]{48}$/.test(value);
 
 /**
- * Lists the strong commits of `messages` among the others. Throws `not_found` for an unknown author or
- * path, `usage` for a bad cursor.
+ * Returns one page of ordinary and strong commits, newest first. `messages` supplies the strong
+ * commits. Throws `not_found` for an unknown author or path, `usage` for a bad cursor.
  */
 export function timeline(
   replica: Replica,

@@ -83,8 +83,8 @@ function findAll(replica: Replica): Iterable<Found> {
   const found: Found[] = [];
   const carry = (ref: CommitRef, time: Hlc, id: CapId): void => {
     const cap = caps.get(id);
-    // New members repeat the capabilities that theirs depends on. This loop goes back in time, so
-    // the oldest commit wins.
+    // Several commits can carry one capability, since each new member commits its whole chain. The
+    // loop below goes back in time, so the oldest commit is the one that is kept.
     if (cap !== undefined) carried.set(id, { key: [timeDigits(time), id], ref, cap });
   };
   for (const { log, seq, record } of newestFirst(history, frontierNow(history))) {
@@ -114,7 +114,7 @@ function grantEvent(
 ): GrantEvent {
   const right = capResult(replica, holders, cap);
   const event = eventOf(replica, ref);
-  // The workspace's first capability has no giver, so its author counts.
+  // The workspace's first capability has no granting device, so this shows the commit's author.
   const { by, byName } = right.by === null ? event : { ...right, by: right.by };
   return { what: 'given', ...event, by, byName, right };
 }

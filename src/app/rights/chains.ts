@@ -59,8 +59,8 @@ function keyOf({ valid, deviceName, device, cap }: CapResult): SortKey {
 }
 
 /**
- * Known capabilities, including those of this device that no commit carries yet. Excludes kinds of
- * newer versions.
+ * Known capabilities, including those of this device that no commit carries yet. Excludes
+ * capabilities in a format that only a newer wn can read.
  */
 export function allCaps({ authority, author, tables }: Replica): readonly SignedCap[] {
   const table = key.table('cap');
@@ -72,8 +72,8 @@ export function allCaps({ authority, author, tables }: Replica): readonly Signed
 }
 
 /**
- * Finds a capability by the beginning of its id. Null stands for this device's widest one. Throws
- * `not_found` or `invalid`.
+ * Finds a capability by the beginning of its id. If `word` is null, uses this device's widest
+ * capability. Throws `not_found` or `invalid`.
  */
 export function explainCap(replica: Replica, word: string | null): CapWithChain {
   const signed = word === null ? widestCapOf(replica, replica.device) : capByPrefix(replica, word);

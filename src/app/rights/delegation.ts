@@ -14,9 +14,11 @@ import { nodeAt } from '../../tree/commit/workCopy.js';
 export interface RightOptions {
   /** The value of `--act`. */
   readonly act: string;
-  /** Null for the folder of this device's own right. */
+  /**
+   * The folder to which the new capability is limited. Null for the same scope as this device's.
+   */
   readonly path: string | null;
-  /** Null for the end of this device's own right. */
+  /** The new capability's lifetime. If null, it expires together with this device's capability. */
   readonly expiresMs: number | null;
 }
 

@@ -24,7 +24,7 @@ export interface RemainingClaim {
   readonly token: number;
 }
 
-/** The options if a revocation would leave the group without a majority. */
+/** Advice for the user if a revocation would leave the group without a majority. */
 export interface LostMajority {
   /** The steps that keep a majority. */
   readonly steps: string;
@@ -32,7 +32,10 @@ export interface LostMajority {
   readonly forced: string;
 }
 
-/** Null if the group keeps a majority. `before` and `after` are the devices with a right. */
+/**
+ * Returns advice if a revocation would cost the group its majority, else null. `before` and `after`
+ * are the devices with a valid right before and after the revocation.
+ */
 export async function lostMajorityAfter(
   replica: Replica,
   before: ReadonlySet<DeviceId>,
@@ -51,7 +54,7 @@ export async function lostMajorityAfter(
     return isMajority(configuration, (member) => able.some(({ id }) => id === member));
   };
   if (!decide(before) || decide(after)) return null;
-  // The first anchor replaces the founder by itself.
+  // Adding the first anchor removes the founder automatically, so the user needn't remove it.
   const isReplaced = configuration.voters.every(
     ({ device, address }) => device === founder && address === '',
   );
@@ -159,7 +162,10 @@ export async function releaseOwnClaims(context: Context, repository: Repository)
   }
 }
 
-/** Leaves a group of several voters, if those can agree to it now. */
+/**
+ * Removes this device from a group that has other voters. Does nothing if the group can't decide
+ * now.
+ */
 export async function leaveGroup(context: Context, repository: Repository): Promise<void> {
   const { ports, genesis, strong, device } = repository.replica;
   if (genesis === null || strong.index === 0) return;

@@ -1,7 +1,7 @@
 /**
- * Answers a request with a capability for the device that made it. The capability travels as an
- * operation in this device's log. Every member that has it admits the new device, so no ticket is
- * needed.
+ * `wn cap grant`: answers a `wn request` with a capability for the device that asked. The
+ * capability travels as an operation in this device's log. Every member that has it admits the new
+ * device, so no ticket is needed.
  */
 import { delegate } from '../../caps/attenuate.js';
 import { carried } from '../../caps/cap.js';

@@ -1,6 +1,6 @@
 /**
- * Finds out whose key is meant: a device's, the recovery key, or a ticket's, which never commits.
- * Uses local data only.
+ * Identifies the holder of a capability: a device, the recovery key, or a ticket. Uses local data
+ * only.
  */
 import { ACT, hasActs } from '../../caps/acts.js';
 import type { SignedCap } from '../../caps/cap.js';
@@ -57,7 +57,8 @@ export class Holders {
     if (key === authority.genesis()?.recovery) return RECOVERY_KEY;
     const own = key === device ? (author.joining?.deviceName ?? null) : null;
     const name = authority.deviceOf(key).name ?? own;
-    // A device can publish any name, so this one is ignored.
+    // A device can publish any name. Ignores the recovery key's name, so that no device poses as
+    // it.
     return name === RECOVERY_KEY ? null : name;
   }
 
@@ -73,8 +74,7 @@ export class Holders {
     let given = cap;
     for (let depth = 0; given.prf !== null && depth < CAP_DEPTH_MAX; depth++) {
       const parent = this.replica.authority.signedCap(given.prf)?.cap;
-      // The parent's id is only a claim by the issuer, so this checks that the parent really
-      // belongs to it.
+      // An issuer can name any capability as the parent, so this checks that the issuer holds it.
       if (parent?.aud !== given.iss || this.kindOf(given.iss) !== 'ticket') break;
       given = parent;
     }

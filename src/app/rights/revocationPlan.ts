@@ -1,7 +1,8 @@
 /**
- * Builds the operations that revoke capabilities. Devices that the holders invited are spared, even
- * if the holders had revoked them: a thief must not be able to remove others. `revoke.ts` checks
- * that the result is safe, and commits it.
+ * Builds the operations that revoke capabilities. By default, devices that the revoked holders
+ * invited keep their rights. That is so even if such a holder had revoked them, because a thief
+ * with a stolen device must not be able to remove others. `revoke.ts` checks that the result is
+ * safe, and commits it.
  */
 import { leafOf, verifyChain, withCaps, type Chain } from '../../caps/attenuate.js';
 import type { SignedCap } from '../../caps/cap.js';
@@ -44,9 +45,9 @@ export class RevocationPlan {
   }
 
   /**
-   * Adds the operations to a draft, grouped by the capability that allows them. The deepest of this
-   * device's capabilities comes first: a revocation may end it, and it couldn't revoke anything
-   * afterwards.
+   * Adds the operations to a draft, grouped by the capability that allows them. This device's
+   * capability with the longest chain is used first, because a later operation may revoke that
+   * capability itself.
    */
   fill(draft: Pick<Draft, 'add' | 'nextRight'>): void {
     const depthOf = (by: SignedCap): number => this.chainOf(by).length;
@@ -146,8 +147,8 @@ export class RevocationPlan {
   }
 
   /**
-   * Spares a device only if it was known at the cut, the last work that still counts. Nobody can tell
-   * whether a later invitation was intended.
+   * Spares a device only if it was known at the cut, the last work that still counts. A later
+   * invitation may have come from a thief.
    */
   private isSpared(one: SignedCap): boolean {
     if (!this.isTicket(one) && this.isInForceOtherwise(one)) return this.wasHere(one.cap.aud);
@@ -161,8 +162,8 @@ export class RevocationPlan {
   }
 
   /**
-   * True if a capability is in force, or if only the holders of the capabilities that end now had
-   * revoked it.
+   * True if a capability is in force, ignoring revocations that were made under the capabilities
+   * that this plan revokes.
    */
   private isInForceOtherwise(signed: SignedCap): boolean {
     const why = whyNotInForce(this.replica, signed);

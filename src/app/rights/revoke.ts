@@ -1,7 +1,7 @@
 /**
  * Revokes all capabilities of a device, or a single one, such as a ticket. The tickets that the
- * holder made end, too, because the holder could rejoin with one. Devices that it invited keep their
- * rights by default.
+ * holder made end, too, because the holder could rejoin with one. Devices that it invited keep
+ * their rights by default.
  */
 import { ACT, ALL_ACTS, hasActs, showActs, WRITE_ACTS } from '../../caps/acts.js';
 import type { SignedCap } from '../../caps/cap.js';
@@ -68,8 +68,8 @@ export interface RevokeResult {
   /** Devices that the holders invited, directly or indirectly, and that keep a right. */
   readonly kept: readonly Holder[];
   /**
-   * Expired capabilities that this device may not revoke. Their holder can still backdate commits
-   * to their time.
+   * Expired capabilities that this device may not revoke. Their holder can still make commits that
+   * are backdated to before the expiry.
    */
   readonly left?: readonly CapResult[];
   /** Number of all changes in quarantine. Absent if this revocation added none. */
@@ -78,7 +78,7 @@ export interface RevokeResult {
   readonly strong?: readonly RemainingStrongCommit[];
   /** Claims that the devices still hold. */
   readonly claims?: readonly RemainingClaim[];
-  /** Those devices that were voters, and whether they still are. */
+  /** The revoked devices that were voters, and whether they still are. */
   readonly voters?: readonly VoterResult[];
   /** False if there is no remote to tell. */
   readonly hasRemotes: boolean;
@@ -137,7 +137,8 @@ async function plan(
   const undecided = await lostMajorityAfter(replica, withRight(replica), staying);
   checkAdminRemains(replica, ending, undecided);
   if (undecided === null) return ending;
-  // Scripts rely on leaving a workspace that has never had a claim or a strong commit.
+  // Scripts must be able to leave a workspace that has never had a claim or a strong commit, so
+  // they get a warning instead of an error.
   if (replica.strong.index === 0 && !context.interactive) {
     const warning = `no voter is left once this device has gone: ${undecided.forced}\n`;
     if (!context.quiet && !context.inBatch) await context.stderr.write(warning);
@@ -207,7 +208,8 @@ async function applyRevocation(
 
 /**
  * Releases this device's claims, revokes its own rights and ends its vote. Without `force`, throws
- * `invalid` if there are uncommitted changes, because this device could never commit them afterwards.
+ * `invalid` if there are uncommitted changes, because this device could never commit them
+ * afterwards.
  */
 export async function retire(
   context: Context,
@@ -293,15 +295,18 @@ function checkAdminRemains(
   });
 }
 
-/** All rights of the last administrator, as `--act` takes them. Nobody could grant the others later. */
+/**
+ * All rights of the last administrator, as `--act` takes them. The successor needs them all,
+ * because nobody could grant a missing right later.
+ */
 function rightsOfSuccessor(last: SignedCap | undefined): string {
   const act = last?.cap.act ?? ALL_ACTS;
   return hasActs(act, WRITE_ACTS) ? `write,${showActs(act & ~WRITE_ACTS)}` : showActs(act);
 }
 
 /**
- * Every capability that a device was ever granted, even if it was revoked or has expired. The
- * device could backdate commits to the time of an expired one.
+ * Every capability that a device was ever granted, even if it was revoked or has expired. Expired
+ * capabilities must be revoked too, because the device could backdate commits to before the expiry.
  */
 export function rightsOf(replica: Replica, device: DeviceId): readonly SignedCap[] {
   const { authority, author } = replica;

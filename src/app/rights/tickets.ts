@@ -75,7 +75,8 @@ export async function issueTicket(
 ): Promise<IssuedTicket> {
   const ticket = await makeTicket(repository, options);
   const line = encodeTicket(ticket);
-  // Written before the commit, because a committed capability without its ticket would be useless.
+  // Writes the file before it commits the capability, because a committed capability without its
+  // ticket would be useless.
   if (file !== null) await writeSecretFile(file, `${line}\n`, OTHER_FILE);
   try {
     await grantTicket(repository, ticket);
@@ -121,7 +122,9 @@ export function readTicketArgument(context: Context, argument: string): Promise<
 
 const ALONE = { since: null, withInvited: false, withTickets: false, force: true } as const;
 
-/** Notes a committed ticket that the command is about to print. If printing fails, wn revokes it. */
+/**
+ * Notes a committed ticket that the command is about to print. If printing fails, wn revokes it.
+ */
 export function revokeUnlessPrinted(context: Context, location: Location, cap: CapId): void {
   context.shared.unprinted ??= [];
   context.shared.unprinted.push({ revoke: (why) => revokeLost(context, location, cap, why) });

@@ -98,8 +98,8 @@ export function cronLine(plan: Plan): string {
 }
 
 /**
- * Minute, hour and day. Each workspace has an offset of its own, so that they don't all start on
- * the full hour.
+ * The five time fields of the crontab line. Each workspace has an offset of its own, so that they
+ * don't all start on the full hour.
  */
 function fieldsOf({ id, everyMs }: Plan): string {
   const offset = parseInt(id.slice(0, 8), 16);
@@ -141,12 +141,15 @@ function withoutLine(table: string, id: string): string {
 function readTable(env: Env): string {
   const { status, stdout, stderr } = crontab(env, ['-l'], '');
   if (status === 0) return stdout;
-  // A user without a crontab gets an error from each cron: Vixie's, cronie's and BusyBox's.
+  // `crontab -l` fails if the user has no table. These are the messages of Vixie cron, cronie and
+  // BusyBox for that case.
   if (/no crontab for|no such file|can't open/i.test(stderr)) return '';
   throw refused(stderr);
 }
 
-/** Reads the table again afterwards. If cron had dropped the line, no sync would ever run. */
+/**
+ * Writes the crontab and reads it back. If cron had silently dropped the line, no sync would run.
+ */
 function writeTable(env: Env, table: string): void {
   const { status, stderr } = crontab(env, ['-'], table);
   if (status !== 0) throw refused(stderr);

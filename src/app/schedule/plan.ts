@@ -25,7 +25,7 @@ export interface Plan {
   readonly env: Readonly<Record<string, string>>;
 }
 
-/** A program that starts others at set times. */
+/** An adapter for a system scheduler: cron or systemd. */
 export interface SchedulerProgram {
   isHere(env: Context['env']): boolean;
   /** A workspace's schedule. Null if there is none. */
@@ -45,9 +45,11 @@ export interface ScheduleEntry {
   readonly at: string;
   readonly every: string;
   readonly jitter: string;
-  /** True if the program will start it. */
+  /** True if the scheduler will run this entry. */
   readonly active: boolean;
-  /** Includes the words of the command. */
+  /**
+   * The scheduled command line as words, mixed with other words of the entry, such as variables.
+   */
   readonly words: readonly string[];
 }
 
@@ -60,7 +62,10 @@ export interface PlanOptions {
 }
 
 const SYSTEM_PATH = ['/usr/local/bin', '/usr/bin', '/bin'];
-/** Variables that affect a sync. The plan keeps those that are set. The first ones name files. */
+/**
+ * Variables that affect a sync. The plan keeps those that are set. Those in `FILE_VARIABLES` name
+ * files, so their paths are made absolute.
+ */
 const FILE_VARIABLES = ['WN_PASSPHRASE_FILE', 'NODE_EXTRA_CA_CERTS'];
 const PROXIES = ['HTTPS_PROXY', 'HTTP_PROXY', 'ALL_PROXY', 'NO_PROXY'];
 const KEPT = ['WN_SSH_COMMAND', ...PROXIES, ...PROXIES.map((name) => name.toLowerCase())];

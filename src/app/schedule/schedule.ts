@@ -17,7 +17,7 @@ export interface Scheduled extends Omit<ScheduleEntry, 'words'> {
   readonly using: Scheduler;
   /** The folder that it syncs. Null if somebody has edited the command. */
   readonly folder: string | null;
-  /** True if that is this workspace's folder. False if the workspace was moved afterwards. */
+  /** True if `folder` is this workspace's folder. False if the workspace was moved afterwards. */
   readonly here: boolean;
   readonly commit: boolean;
 }

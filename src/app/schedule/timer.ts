@@ -120,15 +120,15 @@ function filesOf(env: Env, id: string) {
   return { folder, service: file('service'), timer: file('timer') };
 }
 
-/** `%` starts a specifier in units. */
+/** Escapes text for a unit file, where `%` starts a specifier. */
 const escaped = (text: string): string => text.replaceAll('%', '%%').replaceAll('\\', '\\\\');
 
-/** In commands, `$` starts a variable, too. */
+/** Quotes one word of `ExecStart`. Also escapes `$`, which starts a variable there. */
 const started = (word: string): string => quoted(word.replaceAll('$', '$$$$'));
 
 const quoted = (word: string): string => `"${escaped(word).replaceAll('"', '\\"')}"`;
 
-/** Parses the output of `started`. */
+/** Extracts the quoted words from a unit file, and undoes the escaping of `started`. */
 const wordsIn = (unit: string): readonly string[] =>
   [...unit.matchAll(/"((?:[^"\\]|\\.)*)"/g)].map(([, word = '']) =>
     word.replace(/%%|\$\$|\\./g, (pair) => pair.slice(1)),

@@ -18,7 +18,7 @@ import { isTolerated } from '../remotes/lag.js';
 import { recallLocked } from '../remotes/remotes.js';
 
 const LOCK_PATH = 'schedule.lock';
-/** The start time of the run that holds the lock. */
+/** The file with the start time of the run that holds the lock. */
 const BEGUN_PATH = 'schedule.begun';
 
 export interface UnattendedOptions {
@@ -72,8 +72,8 @@ export async function runUnattended(
 }
 
 /**
- * Fails the run if this device has long lacked a key for a storage. Otherwise a revoked device would
- * go on syncing in silence.
+ * Fails the run if this device has long lacked a key for a storage. Otherwise a revoked device
+ * would go on syncing in silence.
  */
 async function checkReadable(
   storage: Storage,

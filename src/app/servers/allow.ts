@@ -1,6 +1,7 @@
 /**
  * `wn anchor allow`: lets an anchor host a workspace, by a ticket. Works offline. The first member
- * that syncs sends the data; the ticket's root capability proves its membership.
+ * that syncs sends the data; the anchor checks that member's right against the ticket's root
+ * capability.
  */
 import { closeSync, openSync, statSync, type Stats } from 'node:fs';
 import { resolve } from 'node:path';

@@ -27,7 +27,9 @@ const ANCHOR_DRAIN_MS = 9_000;
 export interface AnchorOptions {
   readonly root: string;
   readonly listen: string;
-  /** Null for the port after the listening one, reachable from this machine only. */
+  /**
+   * `HOST:PORT` for health checks and metrics. If null, uses the port after `listen` on 127.0.0.1.
+   */
   readonly http: string | null;
   /** The command passes this in, because `src/app` doesn't import the board. */
   readonly startBoard?: (context: Context, workspaces: AnchorWorkspaces) => Promise<RunningBoard>;
@@ -105,7 +107,8 @@ export async function runAnchor(
     host.reconfigure(changed);
     log.info('reloaded', { address, refused: changed.refuse.size, ...changed.bounds });
   };
-  // An invalid certificate or configuration leaves the old one in use, and doesn't block the other.
+  // An invalid certificate or configuration leaves the old one in use, and doesn't prevent the
+  // other of the two from reloading.
   const reload = (): void => {
     const keepOld = (error: unknown): void =>
       log.error('not_reloaded', { why: describeError(error) });
@@ -128,7 +131,7 @@ export async function runAnchor(
   process.off('SIGHUP', reload);
   state = 'draining';
   log.info('draining', { connections: callers.size });
-  // Followers would stay for ever. Running exchanges get time to finish.
+  // Disconnects followers now, since they never hang up. Running exchanges get time to finish.
   callers.disconnect(({ isFollowing }) => isFollowing);
   await Promise.all([listener.close(ANCHOR_DRAIN_MS), voters.stop()]);
   await board?.close();

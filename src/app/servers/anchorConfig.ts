@@ -33,7 +33,10 @@ export interface AnchorConfig {
   readonly signatures: Rate;
   /** Devices that are always refused, whatever rights they have. */
   readonly refuse: ReadonlySet<DeviceId>;
-  /** Devices that may bring workspaces. Null for the first device that ever did. */
+  /**
+   * Devices that may ask the anchor to host a new workspace. If null, only the first device that
+   * ever asked may.
+   */
   readonly owners: ReadonlySet<DeviceId> | null;
 }
 
@@ -83,7 +86,10 @@ export function readAnchorConfig(root: string, clock: Clock): AnchorConfig {
 
 let affordable: number | undefined;
 
-/** The default limit. It is lower on a slow machine, which one device could otherwise keep busy. */
+/**
+ * Measures the default limit of signature checks per second and device. It is lower on a slow
+ * machine, which one device could otherwise keep busy.
+ */
 function signatureRate(clock: Clock): number {
   const [signer, message] = [signerFromSeed(new Uint8Array(32)), new Uint8Array(32)];
   const signature = signer.sign(message);
@@ -92,7 +98,7 @@ function signatureRate(clock: Clock): number {
     verify(signer.publicKey, message, signature);
     return clock.monotonicMs() - startMs;
   });
-  // The shortest time is that without disturbance by other processes.
+  // Uses the fastest sample, which other processes have disturbed least.
   const perSecond = (1_000 * ANCHOR_SIGNATURES_SHARE) / Math.min(...times);
   return Math.min(ANCHOR_SIGNATURES_PER_SECOND, Math.ceil(perSecond));
 }

@@ -105,7 +105,9 @@ export class AnchorFolder {
       .filter((workspace) => this.isHosted(workspace));
   }
 
-  /** Creates an empty copy of a workspace. If it is hosted already, only replaces the capability. */
+  /**
+   * Creates an empty copy of a workspace. If it is hosted already, only replaces the capability.
+   */
   async add(
     context: Context,
     key: DeviceKey,

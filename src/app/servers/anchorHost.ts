@@ -1,6 +1,6 @@
 /**
- * What an anchor hosts: many workspaces without files, and a voter in some of them. Adds rate limits
- * to each session, and writes its result to the log and the metrics.
+ * What an anchor hosts: many workspaces without files, and a voter in some of them. Adds rate
+ * limits to each session, and writes its result to the log and the metrics.
  */
 import { refusingDecider, type Decider } from '../../consensus/driver/decider.js';
 import { RequestQuotas } from '../../consensus/driver/quotas.js';
@@ -52,7 +52,7 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
   private readonly signer: Signer;
 
   constructor(
-    /** Its `WN_HOME` has the anchor's own key. */
+    /** A context whose `WN_HOME` is the folder with the anchor's own key. */
     private readonly context: Context,
     private readonly folder: AnchorFolder,
     private readonly key: DeviceKey,
@@ -89,7 +89,7 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
     }
   }
 
-  /** Applies to connected callers too. */
+  /** Switches to a new configuration, also for callers that are already connected. */
   reconfigure(config: AnchorConfig): void {
     this.config = config;
     this.callers.reconfigure(config);
@@ -97,12 +97,12 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
   }
 
   async acquire(workspace: WorkspaceId): Promise<HostedWorkspace | null> {
-    // For an unknown workspace, another one checks the credential and refuses. A quicker refusal
-    // would show a stranger which workspaces are here.
+    // If the workspace isn't hosted here, another open workspace checks the credential and refuses
+    // the caller. A quicker refusal would let a stranger find out by timing which workspaces exist.
     const { workspaces } = this;
     const hosted = (await workspaces.acquire(workspace)) ?? (await workspaces.acquireAny());
     if (workspace !== ANY_WORKSPACE) return hosted;
-    // Any workspace would admit its members under this name, but an anchor can host several.
+    // Refuses `ANY_WORKSPACE`. An anchor can host several workspaces, so callers must name one.
     hosted?.release();
     return null;
   }
@@ -122,7 +122,10 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
   readonly acceptVoter = (workspace: WorkspaceId, channel: SecureChannel): Promise<void> =>
     this.voters.accept(workspace, channel);
 
-  /** Takes a new workspace from an owner. Other members may only ask for the anchor's seat. */
+  /**
+   * Starts hosting a workspace if one of the anchor's owners asks. Other members may only ask for
+   * the anchor's seat.
+   */
   readonly acceptHosting = (greeting: Greeting): Promise<void> =>
     answerHosting(greeting, this.context.clock, async (request) => {
       const device = provenDevice(greeting.channel);
@@ -161,7 +164,9 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
     this.log.error('failed', { why: describeError(error) });
   };
 
-  /** The metrics count every refusal. In the log, `unwritten` counts the lines that were dropped. */
+  /**
+   * The metrics count every refusal. In the log, `unwritten` counts the lines that were dropped.
+   */
   logRefusal(reason: RefusalReason, fields: LogFields): void {
     this.metrics.refused(reason);
     const dropped = this.refusalLines.admit('refused');

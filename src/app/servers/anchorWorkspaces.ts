@@ -10,7 +10,7 @@ import { portsOf } from '../workspace/repository.js';
 import type { AnchorFolder } from './anchorFolder.js';
 import { WorkspacePool, type Acquired, type PooledWorkspace } from './workspacePool.js';
 
-/** Workspaces without users that stay open. */
+/** The most workspaces that stay open while nothing uses them. */
 const IDLE_OPEN_MAX = 32;
 
 export type HostedWorkspace = Acquired<PooledWorkspace>;

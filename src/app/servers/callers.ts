@@ -1,6 +1,6 @@
 /**
- * The callers that are connected to an anchor. All connections of a device share its rate limits,
- * or it could raise them by connecting more often.
+ * Tracks the callers that are connected to an anchor, and limits their rates. All connections of a
+ * device share one limit, so that opening more connections doesn't raise it.
  */
 import type { DeviceId } from '../../core/model/ids.js';
 import type { Clock } from '../../core/ports.js';

@@ -32,7 +32,10 @@ export class CopyHost implements SessionHost<Acquired<OpenCopy>> {
   constructor(
     private readonly context: Context,
     readonly location: Location,
-    /** Receives what no caller is told: files that couldn't be written, and suspicious data. */
+    /**
+     * Receives problems that aren't reported to any caller: files that couldn't be written, and
+     * suspicious data.
+     */
     readonly onError: ReportError = errorReporter(context),
   ) {
     this.pool = new WorkspacePool({ open: () => this.open(), idleMax: 0, onError });
@@ -58,7 +61,8 @@ export class CopyHost implements SessionHost<Acquired<OpenCopy>> {
     const { shared, live, release } = await this.acquire();
     try {
       await collectMail(this.context, shared, relay);
-      // Mail can also bring the missing content of earlier commits, so a count of commits won't do.
+      // Mail can also bring the missing content of earlier commits, so this checks for changed
+      // worknodes instead of counting new commits.
       if (shared.replica.dirtyNodes().length > 0) onReceived(live);
       await live.files.drain();
     } finally {

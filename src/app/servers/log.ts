@@ -1,6 +1,7 @@
 /**
  * What servers write to standard error. Callers control both the number of events and some of their
- * text. So lines are rate-limited, or a flood could fill the disk, and text is shortened and escaped.
+ * text. So lines are rate-limited, or a flood could fill the disk, and text is shortened and
+ * escaped.
  */
 import { WnError } from '../../core/errors.js';
 import type { Clock } from '../../core/ports.js';
@@ -8,7 +9,7 @@ import { escapeTerminal } from '../../core/text/escapeTerminal.js';
 import { TokenBucket, type Rate } from '../../sync/tokenBucket.js';
 import type { Context } from '../workspace/context.js';
 
-/** For each kind of line. */
+/** The rate limit for log lines. Each kind of line has its own budget. */
 const LINE_RATE: Rate = { perSecond: 20, burst: 40 };
 const TEXT_CHARS_MAX = 500;
 const FORGET_EVERY_MS = 1_000;
@@ -68,7 +69,10 @@ export class LineLimiter {
     return null;
   }
 
-  /** A kind can contain a number that the caller chose, so the kinds would pile up. */
+  /**
+   * Drops the buckets of kinds that haven't been logged lately. A kind can contain a number that a
+   * remote caller chose, so the map would otherwise grow without limit.
+   */
   private forgetQuietKinds(): void {
     const nowMs = this.clock.monotonicMs();
     if (nowMs - this.forgottenAtMs < FORGET_EVERY_MS) return;
@@ -77,7 +81,7 @@ export class LineLimiter {
   }
 }
 
-/** Takes an error, or a message. */
+/** A callback that reports an error or a message to the server's operator. */
 export type ReportError = (error: unknown) => void;
 
 /** Reports errors as plain lines, for a server that a person runs in a terminal. */
@@ -89,7 +93,10 @@ export function errorReporter(context: LogContext): ReportError {
   };
 }
 
-/** For the field `why`. An unexpected error is a bug, and its stack helps to find it. */
+/**
+ * The text of an error for the log's field `why`. Includes the stack of an unexpected error, since
+ * that is a bug.
+ */
 export function describeError(error: unknown): string {
   if (error instanceof WnError) return error.message;
   return error instanceof Error ? (error.stack ?? error.message) : String(error);

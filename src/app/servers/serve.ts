@@ -44,7 +44,9 @@ export async function serveListen(
   await listener.close(SERVE_DRAIN_MS);
 }
 
-/** Hosts the copy in `folder`, by default the one around the current folder. Throws `no_repository`. */
+/**
+ * Hosts the copy in `folder`, by default the one around the current folder. Throws `no_repository`.
+ */
 export function hostCopy(context: Context, folder: string | undefined): CopyHost {
   if (folder === undefined) return new CopyHost(context, findRepository(context.cwd, context.env));
   const location = repositoryAt(resolve(context.cwd, folder));

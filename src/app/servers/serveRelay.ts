@@ -29,7 +29,9 @@ import { debug } from '../workspace/debugLog.js';
 import { deviceKey, portsOf } from '../workspace/repository.js';
 import { hostCopy } from './serve.js';
 
-/** Interval of a listener's pings, well below the idle time. */
+/**
+ * Interval of a listener's pings, well below the time after which the relay drops idle listeners.
+ */
 const RELAY_PING_MS = 40_000;
 
 const RELAY_BACK_OFF: BackOff = { firstMs: 500, maxMs: 60_000 };

@@ -41,11 +41,12 @@ export interface Caller {
 /** What differs between `wn serve` and an anchor. */
 export interface SessionHost<Workspace extends ServedWorkspace> {
   /**
-   * Opens the workspace that answers a caller who names `workspace`. If that is another one, the
-   * session refuses the caller. Null refuses it at once.
+   * Opens the workspace that answers a caller who names `workspace`. The host may return a
+   * different workspace, whose session then refuses the caller. If it returns null, the server
+   * refuses the caller at once.
    */
   acquire(workspace: WorkspaceId): Promise<Workspace | null>;
-  /** Returns who answers an admitted caller's requests to the consensus group. */
+  /** Returns the decider that answers an admitted caller's requests to the consensus group. */
   deciderFor(workspace: Workspace, greeting: Greeting, caller: Caller): Promise<Decider>;
   /** Serves the connection of another voter. Only an anchor takes these. */
   readonly acceptVoter?: (workspace: WorkspaceId, channel: SecureChannel) => Promise<void>;
@@ -131,7 +132,8 @@ export class SessionServer<Workspace extends ServedWorkspace> {
     // The caller's right can end while it is connected.
     const mayAsk = (): Promise<boolean> => shared.read(() => store.admit(device, credential).ok);
     return whileAdmitted(shared, greeting, caller, async (channel) => {
-      // Loaded here, because most sessions are exchanges and start faster without the consensus code.
+      // Loaded here, because most sessions are exchanges and start faster without the consensus
+      // code.
       const { serveRpc } = await import('../../consensus/driver/rpcServer.js');
       const decider = await this.host.deciderFor(workspace, greeting, caller);
       await serveRpc(channel, decider, this.context.clock, mayAsk);
@@ -179,10 +181,11 @@ export class SessionServer<Workspace extends ServedWorkspace> {
         { mode: 'answer', signal, live: following },
       ),
     );
-    // The report has totals, of which a follower's progress has counted a part.
+    // The report has totals. Subtracts what `onProgress` has already counted during the session.
     const received = Math.max(0, report.received - counted.received);
     onProgress(received, Math.max(0, report.sent - counted.sent), report.blobsReceived);
-    // Without new data, the files can still be behind the entries of another caller's request.
+    // Even if this session brought nothing, another caller's request may have scheduled a file
+    // update. `drain` finishes that update.
     const hasReceived = report.received + report.blobsReceived > 0;
     await Promise.all([
       checkpoints.save(),

@@ -1,7 +1,7 @@
 /**
  * An anchor's voters: one for each workspace whose group has the anchor as a member. A voter that
- * fails is logged and stays stopped until the anchor restarts. The others continue. A voter that has
- * forgotten entries gives up its seat instead, so that it can join again at once.
+ * fails is logged and stays stopped until the anchor restarts. The others continue. A voter that
+ * has forgotten entries gives up its seat instead, so that it can join again at once.
  */
 import { WnError } from '../../core/errors.js';
 import type { Signer } from '../../core/model/crypto.js';
@@ -27,7 +27,7 @@ import type { ServerLog } from './log.js';
 const LINGER_MS = 10_000;
 
 export interface VotersOptions {
-  /** Its `WN_HOME` has the anchor's own key. */
+  /** A context whose `WN_HOME` is the folder with the anchor's own key. */
   readonly context: Context;
   readonly workspaces: AnchorWorkspaces;
   readonly signer: Signer;
@@ -183,8 +183,9 @@ export class Voters {
     const { replica } = hosted.shared;
     try {
       if (!(error instanceof WnError) || error.details['forgotten'] !== true) throw error;
-      // The only evidence of the loss is a leader's message. If a revoked member could have sent
-      // it, this anchor keeps its seat: a stolen member must not end others' votes for good.
+      // Only a leader's message says that this voter has lost entries. If a revoked member could
+      // have sent it, this anchor keeps its seat: a stolen member must not end others' votes for
+      // good.
       const { configuration } = (await openLedger(replica)).state;
       if (rightlessMembers(replica, configuration).length > 0) throw error;
       await giveUpSeat(replica.ports);
@@ -202,7 +203,8 @@ export class Voters {
   }
 
   private failed(workspace: WorkspaceId, error: unknown): void {
-    // A later call may start the voter after a recovery without this anchor, or after a full disk.
+    // Two failures aren't final: a recovery that left this anchor out, and a blocked write such as
+    // a full disk. After those, a later call may start the voter again.
     const isConflict = error instanceof WnError && error.code === 'conflict';
     if (!isConflict && !isWriteBlocked(error)) this.failedForGood.add(workspace);
     const why = error instanceof WnError ? error.message : String(error);

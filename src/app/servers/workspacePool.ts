@@ -10,7 +10,10 @@ export interface PooledWorkspace {
   close(): Promise<void>;
 }
 
-/** A workspace that stays open at least until `release` is called. Further calls do nothing. */
+/**
+ * A workspace that stays open at least until `release` is called. Calling `release` again does
+ * nothing.
+ */
 export type Acquired<Workspace> = Omit<Workspace, 'close'> & { readonly release: () => void };
 
 export interface PoolOptions<Workspace> {
@@ -28,9 +31,11 @@ interface Slot<Workspace> {
 }
 
 export class WorkspacePool<Workspace extends PooledWorkspace> {
-  /** By data folder, in the order of last use, oldest first. */
+  /** The open workspaces by data folder, least recently used first. */
   private readonly slots = new Map<string, Slot<Workspace>>();
-  /** By data folder. A new user waits for this before the workspace opens again. */
+  /**
+   * The workspaces that are closing, by data folder. `acquire` waits for one before it reopens it.
+   */
   private readonly closing = new Map<string, Promise<void>>();
 
   constructor(private readonly options: PoolOptions<Workspace>) {}
@@ -53,7 +58,7 @@ export class WorkspacePool<Workspace extends PooledWorkspace> {
     this.slots.delete(key);
     this.slots.set(key, slot);
     const workspace = await slot.workspace.catch((error: unknown) => {
-      // The next user tries again.
+      // Forgets the failed attempt, so that the next `acquire` opens the workspace again.
       if (this.slots.get(key) === slot) this.slots.delete(key);
       throw error;
     });

@@ -19,7 +19,7 @@ export interface Level {
   readonly expect?: readonly string[] | undefined;
 }
 
-/** Commits single changes, and changes on disk. */
+/** Commits either the edits that a command makes (`change`) or the changes on disk (`commit`). */
 export interface Committer extends ChangeCommitter<Committed> {
   commit(options: CommitOptions): Promise<Committed>;
 }

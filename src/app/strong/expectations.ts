@@ -1,6 +1,7 @@
 /**
- * Builds a strong commit's expectations: those of `--expect`, and for each written field that
- * nobody has written it since this copy saw it.
+ * Builds a strong commit's expectations: those of `--expect`, plus an automatic one for each field
+ * that the commit writes: that no other strong commit has written the field since this copy last
+ * saw it.
  */
 import { WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';

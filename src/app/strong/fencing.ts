@@ -32,7 +32,8 @@ export class FencedCommitter implements ChangeCommitter<Committed> {
   async change(message: string | null, fill: (draft: Edits) => void): Promise<Committed> {
     const { own: work, replica } = this.group.repository;
     const probe: Draft & Edits = new Draft(replica.device, replica.ports.rng, null);
-    // Edits that can follow the strong commit don't keep the fields out of it.
+    // The probe ignores deferred edits. They go into a later ordinary commit, so they don't prevent
+    // the fields from being written by the strong request.
     probe.afterwards = () => undefined;
     await work.plan(probe, fill);
     const isFields = [...probe.planned()].every(
@@ -95,7 +96,10 @@ export class FencedCommitter implements ChangeCommitter<Committed> {
     return strongPart(group, settled, signed);
   }
 
-  /** Releases for all written fields, except those that `wn.yaml` declares as strong. */
+  /**
+   * Builds a `release` action for each written field, except those that `wn.yaml` declares as
+   * strong.
+   */
   private releasesFor(writes: readonly StrongWrite[]): readonly StrongWrite[] {
     const { replica, work } = this.group.repository;
     const schema = schemaForReading(work);

@@ -9,9 +9,11 @@ import type { Freshness, Proof } from '../../consensus/strong/types.js';
 import type { ConsensusClient } from '../group/client.js';
 
 export interface ReceiptOptions {
-  /** Null if nobody should confirm that the receipt is the latest. */
+  /**
+   * If set, the voters also sign that the entry is the worknode's latest. Null for a plain receipt.
+   */
   readonly fresh: {
-    /** Undefined for a random one. */
+    /** The nonce that the voters sign. If undefined, a random nonce is used. */
     readonly nonce: string | undefined;
     readonly timeoutMs: number;
   } | null;

@@ -118,7 +118,10 @@ function lostName({ view }: Replica, { outcome }: Settled, signed: SignedRequest
   return null;
 }
 
-/** True if a write takes over a field that merged so far, or ignores ordinary writes to it. */
+/**
+ * True if a strong write may override ordinary commits: they have written the field so far, or the
+ * field is owned and has ordinary writes that are being ignored.
+ */
 function mayOverrule({ view }: Replica, write: StrongWrite): boolean {
   if (write.action !== 'set') return false;
   const { fields, document, strong } = view.record(write.node);
@@ -155,8 +158,9 @@ async function commitAfter(
   try {
     await work.change(message, fill);
   } catch (error) {
-    // The strong commit counts already. This commit can fail while the log waits for its time, or
-    // because this device's right has ended.
+    // The group has already accepted the strong commit, so a refusal here must not fail the
+    // command. This commit can fail while the log waits for its time, or because this device's
+    // right has ended.
     if (!isDeviceRefused(error)) throw error;
   }
 }
@@ -175,7 +179,8 @@ export async function strongPart(
     term,
     request: requestId(bytes),
     hlc: hlc ?? 0n,
-    // The commit counts already, so a receipt that is too long must not fail the command.
+    // The group has already accepted the commit, so a receipt that is too long must not fail the
+    // command.
     receipt: orNull(() => encodeReceipt(receipt)),
   };
 }

@@ -30,7 +30,7 @@ export async function refuseNewestStrong(repository: Repository): Promise<void> 
   await refuseStrong(repository, strong, older);
 }
 
-/** Throws `invalid`. */
+/** Always throws `invalid`, with the commands that revert the strong commit as its hint. */
 export async function refuseStrong(
   repository: Repository,
   commit: StrongCommit,

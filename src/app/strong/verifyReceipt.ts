@@ -82,10 +82,11 @@ export async function readReceipt(context: Context, argument: string): Promise<R
 
 export interface ReceiptExpectations {
   /**
-   * If undefined, the workspace around the current folder, else the one that the receipt claims.
+   * The id of the workspace that the receipt must be from. Default: the workspace around the
+   * current folder, or outside a workspace, the one that the receipt names.
    */
   readonly workspace: string | undefined;
-  /** If undefined, any nonce or none. */
+  /** The nonce that the voters must have signed. If undefined, the receipt needs no nonce. */
   readonly nonce: string | undefined;
 }
 

@@ -91,8 +91,8 @@ export interface SynchroniseOptions {
    */
   readonly tolerateMs?: number;
   /**
-   * True for runs without a user. They pause after refused logins, so that the host doesn't block
-   * this machine.
+   * Set for unattended syncs. After a refused login, they wait before they try again, so that the
+   * host doesn't block this machine.
    */
   readonly backOffAfterRefusedLogin?: boolean;
 }
@@ -149,7 +149,7 @@ export async function synchronise(
   return result;
 }
 
-/** Finds the waiting paths where a change is in the way that this device may not commit. */
+/** Finds the waiting paths that are blocked by a local change which this device may not commit. */
 async function blockedAmong(
   { replica, work }: Repository,
   waiting: readonly string[],
@@ -255,8 +255,8 @@ async function pushLateCommit(
 }
 
 /**
- * A commit can't be made while this device's own earlier commits are in the future. The exchange
- * goes on without it. Rethrows other errors.
+ * Turns a `clock` error into a note. This device can't commit while its earlier commits are dated
+ * in the future, but the exchange can still run. Rethrows other errors.
  */
 function waitingFor(error: unknown): string {
   if (!(error instanceof WnError) || error.code !== 'clock') throw error;

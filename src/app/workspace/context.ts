@@ -1,6 +1,6 @@
 /**
- * The surroundings of a command: its folder, environment, clock and network, and the repository that it
- * leaves open for the next one. Independent of the terminal, except for `stderr`.
+ * The surroundings of a command: its folder, environment, clock and network, and the repository
+ * that it leaves open for the next one. Independent of the terminal, except for `stderr`.
  */
 import type { WnError } from '../../core/errors.js';
 import type { EarlyLogin } from '../../node/ssh/sshProcess.js';
@@ -11,11 +11,13 @@ import type { World } from '../../node/world/world.js';
  * its answers until a common `flush` has made them durable.
  */
 export interface Session {
-  /** Advice if one of these arguments is a path from the workspace's top, typed in a subfolder. */
+  /**
+   * A hint for a user in a subfolder who typed a path relative to the workspace's root. Else null.
+   */
   pathAdvice?(argv: readonly string[]): string | null;
   /**
-   * Encodes recorded commits early. Thousands of them as objects would burden the garbage
-   * collector.
+   * Encodes a batch's unwritten commits to bytes before the flush. Keeping thousands of them as
+   * objects would slow down the garbage collector.
    */
   encode(): Promise<void>;
   /**
@@ -56,11 +58,12 @@ export interface Confirmation {
 }
 
 export interface Context extends World {
-  /** Absolute. Includes `-C`. */
+  /** The absolute path of the current folder, after `-C` was applied. */
   readonly cwd: string;
   readonly env: Readonly<Record<string, string | undefined>>;
   /**
-   * Standard output holds a single JSON document, so programs started here must write elsewhere.
+   * True with `--json`. Standard output then holds a single JSON document, so programs started here
+   * must write elsewhere.
    */
   readonly json: boolean;
   /** Suppresses remarks on `stderr`. */
@@ -112,7 +115,7 @@ export interface Sink {
   readonly isClosed?: boolean;
   /** Throws `failed` or `disk_full`. Does nothing once the reader has gone away. */
   write(chunk: string | Uint8Array): Promise<void>;
-  /** Throws as `write` does if the stream is known to take nothing. Prints nothing. */
+  /** Throws as `write` does if it is already known that writes will fail. Prints nothing. */
   check?(): void;
 }
 

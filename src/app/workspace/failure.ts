@@ -27,7 +27,10 @@ export function toFailure(error: unknown): WnError {
   });
 }
 
-/** For code that continues after a failure. Rethrows errors that are bugs. */
+/**
+ * Returns a `WnError`, so that the caller can continue after an expected failure. Rethrows any
+ * other error, since that is a bug.
+ */
 export function rethrowIfBug(error: unknown): WnError {
   if (error instanceof WnError) return error;
   throw error;

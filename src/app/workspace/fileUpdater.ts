@@ -1,6 +1,7 @@
 /**
- * Brings the files on disk up to date with the replica, in the background. Changes that arrive close
- * together share one update, because each update takes the repository's lock and syncs the disk.
+ * Brings the files on disk up to date with the replica, in the background. Changes that arrive
+ * close together share one update, because each update takes the repository's lock and syncs the
+ * disk.
  */
 import { BackgroundTask } from '../../core/backgroundTask.js';
 import type { Clock } from '../../core/ports.js';
@@ -19,13 +20,19 @@ export interface WrittenOut {
    * to get them.
    */
   readonly waiting: readonly string[];
-  /** The part of `waiting` where both sides changed the file. Absent if there are none. */
+  /**
+   * The files in `waiting` that have both uncommitted edits and incoming changes. Absent if there
+   * are none.
+   */
   readonly crossings?: readonly Crossing[];
   /** Paths that can't be written or removed on this machine, each with the reason. */
   readonly unwritten: readonly Refused[];
 }
 
-/** Returns nothing if this copy keeps no files, or its owner has turned their updates off. */
+/**
+ * A function that writes the view to the files on disk. It returns nothing if this copy keeps no
+ * files, or its owner has turned their updates off.
+ */
 export type UpdateFiles = () => Promise<Materialised | void>;
 
 export class FileUpdater {

@@ -64,8 +64,9 @@ export function removeGuest({ data }: Location, id: string): void {
 }
 
 /**
- * Opens the repository as a guest. `host` is the same one, opened as this machine's device. It must
- * stay open for longer, because both share the index. `hostDecider` submits the guest's requests.
+ * Opens the repository as a guest. `host` is the same repository, opened as this machine's device.
+ * `host` must stay open until the guest closes, because both share the index. `hostDecider` submits
+ * the guest's requests.
  */
 export async function openGuest(
   context: Context,
@@ -92,7 +93,9 @@ function keyFolder({ data }: Location, id: string): string {
   return join(data, GUESTS, id, 'device');
 }
 
-/** The repository's storage, with a guest's own files in place of those of this machine's device. */
+/**
+ * The repository's storage, with a guest's own files in place of those of this machine's device.
+ */
 function guestStorage(storage: Storage, id: string): Storage {
   return mappedStorage(storage, (path) => (OWN.has(path) ? `${GUESTS}/${id}/${path}` : path));
 }

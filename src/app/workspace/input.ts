@@ -1,4 +1,6 @@
-/** Reads input: all of standard input, or a ticket or receipt from a file, a pipe or the argument. */
+/**
+ * Reads input: all of standard input, or a ticket or receipt from a file, a pipe or the argument.
+ */
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { extractPastedWord } from '../../core/bytes.js';
@@ -13,7 +15,7 @@ export interface TextArgument {
   readonly literal: boolean;
 }
 
-/** What wn prints for other commands, by the beginning of the line. */
+/** The kinds of text that users paste into commands, by prefix: each with its name and a hint. */
 const KINDS = {
   'wn-ticket-': ['a ticket', 'use it on the device that is to join: wn join TICKET'],
   'wn-request-': ['a request', 'a member who may invite others answers it: wn cap grant LINE'],

@@ -31,7 +31,10 @@ import type { StrongBatch, StrongTaken } from '../../repo/strongLog.js';
 export const STRONG_LOCK = 'strong/lock';
 /** A sync waits this long for the ledger's lock. Then it leaves the records to a later sync. */
 const SYNC_LOCK_TIMEOUT_MS = 500;
-/** A checkpoint of a large ledger costs more, so it waits for this share of the state's items. */
+/**
+ * A checkpoint of a large ledger is expensive. So the store writes one only when the entries since
+ * the last checkpoint exceed this share of the items in the ledger's state.
+ */
 const REPLAYED_SHARE = 0.05;
 
 /** What the store needs of a voter that runs in this process. */
@@ -51,7 +54,7 @@ type TakeResult = Awaited<ReturnType<StrongRecords['take']>>;
 
 const NOTHING_TAKEN: TakeResult = { count: 0, upTo: 0 };
 
-/** The replica's store, which lives as long as the replica. */
+/** Returns the replica's `LedgerStore`, and creates it at the first call. */
 export function ledgerStoreOf(replica: Replica): LedgerStore {
   const { ledgerStore } = replica;
   if (ledgerStore instanceof LedgerStore) return ledgerStore;
@@ -143,7 +146,8 @@ export class LedgerStore {
     if (mayDiverge && bringsRecovery(ledger, { after, records })) {
       return this.takeRecovery(after, records);
     }
-    // This check comes first: `wasRemoved` throws if the voter has decided otherwise since the restore.
+    // Checks for a restored backup first. `wasRemoved` would throw if the restored voter has since
+    // written entries that contradict these records.
     if (voter !== null && hasForgotten(voter, records)) {
       await giveUpSeat(replica.ports);
       await voter.supersede(
@@ -178,7 +182,8 @@ export class LedgerStore {
         const before = replica.strong.index;
         const { index, loses } = successor;
         const put = (): Promise<void> => keepingSeat(ports, successor.put);
-        // A ledger that was moved away has no entries to lose, but the replica has their effects.
+        // Rebuilds the replica if it has effects of entries that the new ledger may lack. That
+        // includes a ledger file that was moved away, for which `loses` is false.
         if (loses || after < before) await replica.renew(put);
         else await replica.takeStrong(() => put().then(() => ports.strong(before, genesis)));
         return { count: Math.max(1, index - before), upTo: index };
@@ -236,8 +241,8 @@ function wasRemoved(
 }
 
 /**
- * True if a valid certificate has this voter's signature for an entry that it lacks. Then its data was
- * restored from a backup.
+ * True if a valid certificate has this voter's signature for an entry that it lacks. Then its data
+ * was restored from a backup.
  */
 function hasForgotten(
   { ledger: { state }, id: self, lastIndex }: AttachedVoter,

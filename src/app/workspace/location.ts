@@ -3,9 +3,9 @@
  * Git work tree, the data is in `<git-dir>/wn`, where `git clean` can't delete it, and its file
  * `root` names the tracked folder.
  *
- * A linked worktree is different: `git worktree remove` deletes its own Git folder, which would lose
- * commits that no other copy has. So the data is in the Git folder that all worktrees share, and a
- * file in the worktree's own Git folder names it.
+ * A linked worktree is different: `git worktree remove` deletes its own Git folder, which would
+ * lose commits that no other copy has. So the data is in the Git folder that all worktrees share,
+ * and a file in the worktree's own Git folder names it.
  *
  *   <shared>/wn-worktrees/NAME      the data
  *   <shared>/worktrees/NAME/wn-data its path, then the tracked folder's path below the worktree's top

@@ -62,7 +62,10 @@ function toJson(value: unknown): unknown {
   return value;
 }
 
-/** `this` holds the original value. `value` is the result of `toJSON`, which a Buffer has. */
+/**
+ * The replacer for `JSON.stringify`. Reads bytes from `this[key]`, because a Buffer's own `toJSON`
+ * has already converted `value`.
+ */
 function replacer(this: unknown, key: string, value: unknown): unknown {
   return toJson(
     (this as Record<string, unknown>)[key] instanceof Uint8Array

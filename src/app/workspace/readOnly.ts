@@ -10,8 +10,8 @@ import { openPrivateKeyValue } from '../../node/disk/keyValue.js';
 import { Replica, type ReplicaPorts } from '../../repo/replica.js';
 
 /**
- * Attempts to write throw `why`. Ignores other writes: without the lock, code only writes caches and
- * repairs, and neither is needed for reading.
+ * Opens a replica on which taking the write lock throws `why`. Writes without the lock are silently
+ * dropped: they are only caches and repairs, which reading doesn't need.
  */
 export async function openForReading(ports: ReplicaPorts, why: WnError): Promise<Replica> {
   // Building the index takes the lock against other processes. This index is private, so the lock

@@ -54,7 +54,10 @@ export class Repository implements Session {
   constructor(
     readonly location: Location,
     readonly replica: Replica,
-    /** Commits without checking claims. Commands should get a committer from `strong/commitLevel.ts`. */
+    /**
+     * Commits without checking claims. Commands should get a committer from
+     * `strong/commitLevel.ts`.
+     */
     readonly own: WorkCopy,
     private readonly context: Context,
     readonly signer: () => Promise<Signer>,
@@ -275,8 +278,8 @@ function diamondTypes(): DiamondTypes {
 }
 
 /**
- * The key of the device that works in a repository. Loads it at first use, because most commands
- * never sign.
+ * Returns a function that gives the signer of a repository's device. It loads the key at first use,
+ * because most commands never sign.
  */
 export function deviceSigner(context: Context, location: Location): () => Promise<Signer> {
   let signer: Promise<Signer> | undefined;
@@ -295,16 +298,16 @@ export function ownDeviceFolder({ data }: Location): string {
 const HOME_FILE = 'home';
 
 /**
- * Stores that folder. Other processes on this machine that can read the key may then act as this
- * device.
+ * Records the path of the device's home in the repository. Other processes on this machine that can
+ * read the key may then act as this device.
  */
 export async function noteHome({ env }: Context, { storage }: ReplicaPorts): Promise<void> {
   await storage.replace(HOME_FILE, utf8(`${homeFolder(env)}\n`));
 }
 
 /**
- * A context for working as the other repository's device, if its key is readable. Otherwise it
- * stays this user's device.
+ * Returns a context that acts as the device of another repository on this machine. If that device's
+ * key isn't readable, the context keeps this user's device.
  */
 export function asThere(context: Context, { data }: Location): Context {
   const home = readText(join(data, HOME_FILE))?.trimEnd();

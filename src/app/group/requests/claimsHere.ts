@@ -7,7 +7,7 @@ import type { FoldedClaim } from '../../../repo/fold/strong.js';
 import { key } from '../../../repo/index/tables.js';
 import type { Replica } from '../../../repo/replica.js';
 
-/** A claim that is in force here. */
+/** A claim that is in force as far as this copy knows, with its worknode. */
 export interface ClaimHere {
   readonly node: NodeId;
   readonly claim: FoldedClaim;

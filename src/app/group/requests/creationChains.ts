@@ -13,7 +13,10 @@ import { opAt } from '../../../repo/fold/ops.js';
 import { commitOf } from '../../../repo/history/frontier.js';
 import type { Replica } from '../../../repo/replica.js';
 
-/** A worker signs many requests about one job, and the inputs of an id never change. */
+/**
+ * Caches the hash inputs of each worknode's id. They never change, and a worker needs them for
+ * every request about a job.
+ */
 export type CreationStepCache = Map<NodeId, CreationStep>;
 const CACHED_MAX = 10_000;
 

@@ -1,4 +1,6 @@
-/** Describes requests and outcomes for the debug log. Leaves out values, which are file contents. */
+/**
+ * Describes requests and outcomes for the debug log. Leaves out values, which are file contents.
+ */
 import type { Settled } from '../../../consensus/ledger/ledgerIndex.js';
 import { openRequest } from '../../../consensus/strong/request.js';
 import type { Action, SignedRequest } from '../../../consensus/strong/types.js';

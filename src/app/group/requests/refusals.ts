@@ -30,15 +30,18 @@ const MISSING_RIGHT: Explanation = {
   text: 'this device lacks the right for that',
   hint: 'nothing was changed; ask for a ticket with it: wn invite --act write,strong',
 };
-/** This device is up to date by now, since a refusal comes with the current ledger. */
+/**
+ * The explanation for a request that was addressed to the group as it was before a recovery. A
+ * retry can succeed, because this device fetches the current ledger after a refusal.
+ */
 export const GROUP_RECOVERED: Explanation = {
   code: 'conflict',
   text: 'the group was recovered since this device last heard of it',
   hint: 'nothing was changed; this device is up to date now, so run the same command again',
 };
 /**
- * The group's clock may have been wrong instead. This device knows its time by now, and uses it for
- * the next request.
+ * The explanation for a request whose stamp is too far from the group's time. Either clock may be
+ * wrong. A retry can succeed, because this device has now fetched the group's time.
  */
 export const CLOCK_SKEW: Explanation = {
   code: 'clock',
@@ -47,8 +50,8 @@ export const CLOCK_SKEW: Explanation = {
 };
 
 /**
- * Two processes of one device may both want the task. So an earlier claim by this device doesn't
- * belong to this process.
+ * The explanation for a task that this device has already claimed. That is a conflict, because
+ * another process of the same device may hold the claim.
  */
 const claimedHere = (token: number): Explanation => ({
   code: 'conflict',

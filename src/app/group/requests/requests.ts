@@ -50,7 +50,10 @@ export function signedRequest(
   return signed;
 }
 
-/** Like `signedRequest`, with one signature for all. Returns the error in place of a request that can't be made. */
+/**
+ * Like `signedRequest`, with one signature for all. Returns the error in place of a request that
+ * can't be made.
+ */
 export function signedTogether(
   replica: Replica,
   ledger: Ledger,
@@ -131,9 +134,9 @@ function encodeProposal(
 }
 
 /**
- * Replaces a fencing token by the index of the entry that made the claim, since the group knows it
- * by that. Uses 0 for a claim that is over, which the group refuses. Only voters write `expire`,
- * with the index.
+ * Replaces a fencing token by the index of the entry that made the claim, because the group
+ * identifies claims by that index. Uses 0 for a claim that is over, which the group refuses. Leaves
+ * `expire` actions alone: voters make them, and they already have the index.
  */
 function tokenToEntry<T extends Action | Expectation>(replica: Replica, part: T): T {
   if (!('token' in part) || ('action' in part && part.action === 'expire')) return part;
@@ -141,7 +144,10 @@ function tokenToEntry<T extends Action | Expectation>(replica: Replica, part: T)
   return { ...part, token: hasToken(held, part.token) ? held.entry : 0 };
 }
 
-/** A worknode that reserves a name belongs to the folder of the new file. */
+/**
+ * The creation steps of a worknode. A placeholder that reserves a new file's name has no commit, so
+ * its steps are those of the file's folder plus one for the name.
+ */
 function stepsTo(
   replica: Replica,
   ledger: Ledger,

@@ -31,13 +31,17 @@ export function hasRight(replica: Replica): boolean {
   return replica.author.held.length > 0;
 }
 
-/** Checks that a capability grants `acts` in the whole workspace, as voters need. */
+/**
+ * Returns a predicate that tests whether a capability grants `acts` in the whole workspace, as
+ * voters need.
+ */
 export function grantsEverywhere({ root }: Replica, acts: number): (cap: Cap) => boolean {
   return ({ act, scope }) => hasActs(act, acts) && isWithin([root], scope);
 }
 
 /**
- * Throws `denied`. Without a capability, others would only answer that there is no such workspace.
+ * Throws `denied` if this device holds no capability. Remotes would refuse it with a less helpful
+ * error: that there is no such workspace.
  */
 export function checkRight(replica: Replica): void {
   if (!hasRight(replica)) throw denied('this device has no valid right here');
@@ -137,8 +141,9 @@ function needsSeveralRights({ view }: Replica, actions: readonly Action[]): WnEr
 }
 
 /**
- * The worknodes that one request may claim, under the capability that allows the earliest of them.
- * If this device may claim none, the group's refusal tells the user why.
+ * Filters `nodes` to those that a single capability covers, since a request cites only one. Prefers
+ * the capability that covers the earliest node in the list. If no capability allows claims, still
+ * returns candidates, so that the group's refusal tells the user why.
  */
 export function claimable(replica: Replica, nodes: readonly NodeId[]): readonly NodeId[] {
   const { held } = replica.author;

@@ -1,8 +1,8 @@
 /**
  * Addresses of remotes: a folder, a host for `ssh`, a `wn serve --listen`, a device behind a relay,
- * members in the local network, or a storage. Rejects everything that `ssh` or the program behind it could
- * take for an option (CVE-2017-1000117). This check covers addresses from users, tickets and
- * configurations alike. `../endpoint.ts` says what each kind of remote can do.
+ * members in the local network, or a storage. Rejects everything that `ssh` or the program behind
+ * it could take for an option (CVE-2017-1000117). This check covers addresses from users, tickets
+ * and configurations alike. `../endpoint.ts` says what each kind of remote can do.
  */
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
@@ -66,7 +66,10 @@ export interface StoredAddress {
 export type Address =
   PathAddress | SshAddress | WnAddress | RelayAddress | LanAddress | StoredAddress;
 
-/** Also matches folders. A folder with such a name can be given as `./…`. */
+/**
+ * Matches an address that `ssh` could take for an option. The user can write a folder whose name
+ * begins with a dash as `./-name`.
+ */
 const OPTION_LIKE = /^([^/\\]*@)?-/;
 const USER = /^[A-Za-z0-9_][A-Za-z0-9_.+$\\-]*$/;
 const HOST = /^[A-Za-z0-9_]([A-Za-z0-9_.-]*[A-Za-z0-9_])?\.?$/;
@@ -78,7 +81,10 @@ const RELAY_DEVICE = /^(?:did:key:)?(z[1-9A-Za-z]+)(?:\/([0-9A-Za-z]+))?$/;
 const LAN = /^mdns:(z[1-9A-Za-z]+)?$/;
 const SCP_LIKE = /^(?:([^@/:]*)@)?(\[[^\]/]*\]|[^:/[\]]*):(.+)$/;
 
-/** Lists the ranges, because `\p{Cc}` makes V8 load Unicode's tables, which takes milliseconds. */
+/**
+ * The pattern spells out the ranges, because `\p{Cc}` makes V8 load Unicode's tables, which takes
+ * milliseconds.
+ */
 export function hasControlCharacters(text: string): boolean {
   // eslint-disable-next-line no-control-regex -- control characters are what it looks for
   return /[\u0000-\u001f\u007f-\u009f]/.test(text);
@@ -135,7 +141,7 @@ function orGit(address: SshAddress): SshAddress | StoredAddress {
 
 /**
  * A folder with a workspace in it is a copy. Any other folder is a storage that another program
- * carries to other machines. A missing one is a copy if it was given as `file://`.
+ * syncs to other machines. A missing folder counts as a copy if it was given as `file://`.
  */
 function fileAddress(text: string, cwd: string): PathAddress | StoredAddress {
   const isUrl = /^file:\/\//i.test(text);
@@ -157,13 +163,13 @@ function partOf<T>(text: string, parse: () => T): T {
   }
 }
 
-/** The shell leaves `~` as it is after `file:`. */
+/** Resolves a path and expands `~`, which the shell doesn't do after `file:`. */
 function inHome(path: string, cwd: string): string {
   if (path === '') throw badAddress('file:');
   return /^~(\/|$)/.test(path) ? resolve(homedir(), `.${path.slice(1)}`) : resolve(cwd, path);
 }
 
-/** With `~` for the home folder, so that a ticket's address fits other machines. */
+/** Formats a `file:` address with `~` for the user's folder, so that it works on other machines. */
 function showFolder(folder: string): string {
   const inside = relative(homedir(), folder);
   const isInside = inside !== '' && !inside.startsWith('..') && !isAbsolute(inside);

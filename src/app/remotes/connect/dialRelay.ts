@@ -51,8 +51,8 @@ export async function dialThroughRelay(
 }
 
 /**
- * Treats a device that doesn't answer as absent, even if the relay believes it is connected. The
- * device then gets its changes by mailbox.
+ * Asks the relay to connect this caller to a device. Treats a device that doesn't answer as
+ * offline, even if the relay believes it is connected. The device then gets its changes by mailbox.
  */
 async function pair(
   greeted: GreetedConnection<RelaySocket>,

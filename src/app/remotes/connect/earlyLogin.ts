@@ -18,7 +18,10 @@ import { isInteractive } from '../../../node/tty.js';
 import { parseAddressOfKind } from './address.js';
 import { sshCall } from './sshCall.js';
 
-/** Flags for other remotes, or for another repository in a form that isn't parsed here. */
+/**
+ * Flags that rule out an early login: they select other remotes, or select another repository in a
+ * form that this file doesn't parse.
+ */
 const ELSEWHERE = /^(--lan$|--directory|-C.)/;
 /** Flags that take a value. The value of any other flag is mistaken for a remote's name. */
 const VALUED = ['-C', '-m', '--message', '--retry', '--tolerate'];

@@ -1,6 +1,7 @@
 /**
- * Paces SSH logins. Those that may prompt the user run one at a time. Runs without a user pause after
- * a refused login, because many hosts block a client for hours after five failures in ten minutes.
+ * Paces SSH logins. Logins that may prompt the user run one at a time. After a refused login,
+ * unattended syncs wait before they try again, because many hosts block a client for hours after
+ * five failures in ten minutes.
  */
 import { WnError } from '../../../core/errors.js';
 import type { Clock, SecureChannel, Storage } from '../../../core/ports.js';
@@ -63,8 +64,8 @@ export class LoginQueue {
   private last: Promise<void> = Promise.resolve();
 
   /**
-   * Runs `work`. If it `mayPrompt`, first waits for the login before it. A login is complete when the
-   * first frame arrives on the channel that `watchLogin` wraps, or when its work ends.
+   * Runs `work`. If it `mayPrompt`, first waits for the login before it. A login is complete when
+   * the first frame arrives on the channel that `watchLogin` wraps, or when its work ends.
    */
   async run<T>(
     mayPrompt: boolean,

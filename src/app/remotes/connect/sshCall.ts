@@ -10,7 +10,10 @@ import type { Context } from '../../workspace/context.js';
 import { splitWords } from '../../../core/text/shellWords.js';
 import type { SshAddress } from './address.js';
 
-/** Options of `ssh` that set the time to wait, or lead through a slower route. */
+/**
+ * Options of `ssh` that set a timeout or a proxy. If the user has set one, wn doesn't add its own
+ * short default timeout.
+ */
 const SLOW_ROUTE_OPTIONS = 'ConnectTimeout|Proxy(Command|Jump)';
 
 /**
@@ -27,7 +30,10 @@ export function sshCall(
   return { command, remote: { words: splitWords(servePath), path } };
 }
 
-/** The user's `ssh`. Throws as `sshCall` does. */
+/**
+ * The `ssh` command and its options, from the user's environment and settings. Throws as `sshCall`
+ * does.
+ */
 export function sshCommand(
   { env, interactive }: Pick<Context, 'env' | 'interactive'>,
   config: Config | null,

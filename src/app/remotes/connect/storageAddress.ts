@@ -20,7 +20,10 @@ export function gitAddress(text: string): StorageAddress {
   });
 }
 
-/** Hosts for Git have one user, `git`, and repositories end in `.git`. `wn` runs at neither. */
+/**
+ * True if an SSH address names a Git repository, not a host that runs `wn`: its user is `git`, or
+ * its path ends in `.git`.
+ */
 export function isGit({ user, path }: SshLocation): boolean {
   return user === 'git' || /\.git\/?$/.test(path);
 }
@@ -50,14 +53,14 @@ export function s3Address(text: string): StorageAddress {
 }
 
 /**
- * Adds the endpoint and the region of this device's AWS configuration to a bucket's address, so that
- * it leads other devices to the same place.
+ * Adds the endpoint and the region of this device's AWS configuration to a bucket's address, so
+ * that it leads other devices to the same place.
  */
 export function withEndpoint(text: string, env: Context['env']): string {
   if (!/^s3:/i.test(text) || text.includes('?')) return text;
   const { endpoint, region } = readAwsConfig(env);
   if (endpoint === null) return text;
-  // The characters of a URL that mean something else in a query.
+  // Escapes only the characters that have a special meaning in a query string.
   const escaped = endpoint.replace(/[%&+#]/g, encodeURIComponent);
   return `${text}?endpoint=${escaped}${region === null ? '' : `&region=${region}`}`;
 }
