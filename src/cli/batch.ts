@@ -78,8 +78,9 @@ export async function runBatch(
 }
 
 /**
- * Writes the answers. Each ticket ends a write, so that a reader who leaves after it keeps it. Returns
- * false if a ticket was revoked, because the reader had left before.
+ * Writes the answers. An answer with a ticket is the last of its write, so the ticket stays valid
+ * if the reader closes the pipe afterwards. Returns false if a ticket was revoked because the pipe
+ * was closed before.
  */
 async function print(
   context: CommandContext,
@@ -128,7 +129,8 @@ function linesOf(answers: readonly Answer[], room: Buffer): Uint8Array {
 }
 
 /**
- * Stored as text, because thousands of result objects would survive a collection of the young heap.
+ * The answer to one line. It is encoded at once, because thousands of result objects would survive
+ * a collection of V8's young heap.
  */
 interface Answer {
   readonly line: number;
@@ -136,11 +138,14 @@ interface Answer {
   readonly text: string;
   /** The tickets that the line has committed, if any. */
   readonly tickets?: UnprintedTicket[];
-  /** Set if it has failed after that. */
+  /** Set if the line failed after it had committed its tickets. */
   readonly failure?: WnError | undefined;
 }
 
-/** Calls `isLast` once the group is durable. If it returns true, also flushes. */
+/**
+ * Runs a group of lines and makes their commits durable. Then, if `isLast` returns true, also
+ * updates the files and releases the lock.
+ */
 async function runGroup(
   context: CommandContext,
   lines: readonly Line[],
@@ -175,7 +180,7 @@ function answerWithTickets(
   return { ...answer, tickets, failure: ending.result === undefined ? ending.failure : undefined };
 }
 
-/** Revokes the tickets of lines whose answers are errors, and so don't have them. */
+/** Revokes the tickets of failed lines, since an error answer doesn't print its ticket. */
 async function revokeFailed(
   context: CommandContext,
   answers: Answer[],

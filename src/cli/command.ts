@@ -115,8 +115,8 @@ export abstract class WnCommand<Class extends Declared, Result> extends Command 
   protected abstract render(result: Result, out: TextOutput): void;
 
   /**
-   * Parses the arguments and executes the command. Never throws, because a failure is also an
-   * ending.
+   * Parses the arguments and executes the command. Never throws: it returns a failure as part of
+   * the `CommandEnding`.
    */
   override async run(): Promise<CommandEnding<Result>> {
     try {

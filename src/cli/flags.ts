@@ -22,8 +22,8 @@ export const Flags = {
 };
 
 /**
- * Arguments are words, or words out of a list. Lines without flags don't need oclif's parser for
- * them (`parse.ts`).
+ * Builders for positional arguments: any string, or one from a list. There are no other types, so
+ * that `parse.ts` can skip oclif's parser for a line without flags.
  */
 export const Args = { string: OclifArgs.string, option: OclifArgs.option };
 

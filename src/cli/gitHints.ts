@@ -1,6 +1,6 @@
 /**
- * Hints for words and flags of Git that wn lacks or uses differently. The most important ones are
- * commands with their own answer (`gitOnlyCommand.ts`).
+ * Hints for Git's commands and flags that wn lacks or uses differently. The most common of those
+ * commands are hidden commands of wn instead (`gitOnlyCommand.ts`).
  */
 
 const WORDS: Readonly<Record<string, string>> = {

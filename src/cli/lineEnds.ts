@@ -18,8 +18,8 @@ export class LineEnds {
   #endsInCr = false;
 
   /**
-   * Joins the beginning of a line and the next chunk. `isCut`: that beginning was dropped, so the chunk
-   * may start in quotes.
+   * Joins the unfinished line `rest` and the next chunk. `isCut` means that the line's beginning
+   * was dropped as too long, so the chunk may start inside quotes.
    */
   join(rest: Uint8Array, chunk: Uint8Array, isCut: boolean): Uint8Array {
     if (chunk.length === 0) return rest;

@@ -26,7 +26,7 @@ interface Described {
   readonly purpose?: CommandPurpose | undefined;
 }
 
-/** The visible commands in their groups. One without a purpose comes under the last. */
+/** Sorts the visible commands into their groups. A command without a purpose goes into "Care". */
 export function byPurpose<Command extends Described>(
   commands: readonly Command[],
 ): readonly { readonly title: string; readonly commands: readonly Command[] }[] {

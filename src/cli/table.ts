@@ -1,6 +1,6 @@
 /**
- * The commands of a program. Its entry (`src/main`) passes them in, because the commands import this
- * folder.
+ * The commands of a program. The entry point (`src/main`) passes them in, because importing them
+ * here would be a cycle: the commands import `src/cli`.
  */
 import type { Config } from '@oclif/core/config';
 import type { CommandClass } from './command.js';

@@ -29,7 +29,10 @@ export function hasUnprinted({ shared }: Context): boolean {
   return (shared.unprinted?.length ?? 0) > 0;
 }
 
-/** Returns `failure`, with another hint if there was a ticket to revoke. */
+/**
+ * Revokes the tickets that were never printed. Returns `failure`, with another hint if there was
+ * such a ticket.
+ */
 export async function revokeUnprinted(context: Context, failure: WnError): Promise<WnError> {
   let reported = failure;
   for (const ticket of context.shared.unprinted?.splice(0) ?? []) {

@@ -32,7 +32,10 @@ export const revokeFlags = {
 /** `needsRecovery` is present if the remaining voters are too few to remove the revoked ones. */
 type RevokeCommandResult = RevokeResult & { readonly needsRecovery?: true };
 
-/** `what` names the capabilities in messages. */
+/**
+ * Revokes `rights` as the flags say; shared by all commands that revoke. `what` names the
+ * capabilities in messages.
+ */
 export async function revokeBy(
   flags: InferredFlags<typeof revokeFlags>,
   context: Context,

@@ -8,7 +8,7 @@ import type { LogId } from '../../core/model/ids.js';
 export interface GraphRow {
   readonly log: LogId;
   /**
-   * The logs of its dependencies. Includes the log of the previous commit if that is another one.
+   * The logs of the commit's dependencies, and that of the previous commit if it is in another log.
    */
   readonly parents: readonly LogId[];
   /** True for the first commit of its log. */

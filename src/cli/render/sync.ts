@@ -45,7 +45,7 @@ export function renderFollowed(what: FollowReport, out: TextOutput): void {
   }
 }
 
-/** Files that have arrived and wait for the user’s commit. */
+/** Lists incoming changes that can't be written until the user commits local changes. */
 function renderWaiting(
   { waiting, crossings = [], blocked = [] }: SyncResult,
   out: TextOutput,

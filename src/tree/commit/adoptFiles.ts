@@ -35,7 +35,10 @@ export interface AdoptedFiles {
   readonly newThere: number;
 }
 
-/** This file exists as long as arriving files must be compared with the folder's. */
+/**
+ * A marker file. While it exists, incoming files must be compared with those that were in the
+ * folder before it joined.
+ */
 const NOTED = 'tree/taken-in';
 const ENTRIES_PER_RECORD = 512;
 const ENDING_CHARS_MAX = 16;
@@ -72,8 +75,8 @@ function readMarker(storage: Storage): AdoptionMarker | null {
 }
 
 /**
- * Compares arrived files with those at their paths. Call it under the writer lock. If it is killed,
- * the next call sees the finished part and goes on.
+ * Compares the workspace's files with the local files at the same paths. Call it under the writer
+ * lock. If the process is killed, the next call continues where this one stopped.
  */
 export async function adoptFiles(input: MaterialiseInput): Promise<void> {
   const { replica, state } = input;
@@ -158,7 +161,10 @@ function respelled({ replica, dir }: MaterialiseInput, path: string): FileStat |
   return spelled === undefined ? null : dir.rename(spelled, path);
 }
 
-/** Writes the united content. By the returned entry, lines that the workspace lacks are an edit. */
+/**
+ * Writes the merged content. The returned entry records the workspace's version, so the lines that
+ * only the local file had count as an uncommitted edit.
+ */
 function put(
   { replica, dir, schema, nowMs }: MaterialiseInput,
   { path, node }: Entry,
@@ -178,8 +184,8 @@ function put(
 }
 
 /**
- * Renames the local file to a free name beside it. Under that name, a commit would take an ignored or
- * secret file. So such a file goes into a folder of that name, which both `wn` and Git ignore.
+ * Renames the local file to a free name in its folder. An ignored or secret file might be committed
+ * under the new name. So it goes into a new folder of that name, which both `wn` and Git ignore.
  */
 function keepApart(
   { replica, dir }: MaterialiseInput,

@@ -22,7 +22,7 @@ interface FutureCommits {
   readonly others: readonly CommitRef[];
 }
 
-/** Null if there are none, or if this clock is behind instead. */
+/** Finds commits from the future. Null if there are none, or if this machine's clock is behind. */
 function findFutureCommits(replica: Replica, isTrusted: boolean): FutureCommits | null {
   const { history, author } = replica;
   const all = firstAhead(replica);
@@ -44,7 +44,8 @@ function confirms(replica: Replica, other: CommitRef, own: CommitRef): boolean {
   if (history.log(other.log)?.dev === device || wasRemade(replica, other)) return false;
   const lastMs = ({ log }: CommitRef): number => hlcMs(history.log(log)?.stored.lastTime ?? 0n);
   const [theirs, ours] = [lastMs(other), lastMs(own)];
-  // The earlier one would stop confirming within minutes, so waiting for that protects nothing.
+  // If the earlier of the two times is only minutes ahead, it will soon be in the past. Then it
+  // counts as evidence only if the two times are close.
   const isNear = Math.min(theirs, ours) <= ports.clock.wallMs() + CLOCK_DRIFT_MAX_MS;
   return !isNear || Math.abs(theirs - ours) <= CLOCK_AHEAD_MAX_MS;
 }
@@ -68,8 +69,8 @@ function counts({ history }: Replica, { log, seq }: CommitRef): boolean {
 }
 
 /**
- * For a copy that receives commits. Once a sender has made its commits again, the old ones must not
- * count beside the new ones.
+ * Stops folding another copy's commits from the future once that copy has made them again with the
+ * right time. Otherwise both versions would apply.
  */
 export async function dropRestampedCommits(work: WorkCopy): Promise<void> {
   const { replica } = work;

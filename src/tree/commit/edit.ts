@@ -74,7 +74,8 @@ export function createWorknode<Done>(
     const kept = [...defaults].filter(([key]) => !unset.has(key));
     const edits = { set: new Map([...kept, ...set]), unset: new Set<string>() };
     const quoted = withQuotedDates(body, assigned, edits);
-    // The group decides the text only if the user gave one.
+    // A strong commit writes the text only if the user gave one. Quotes around dates can follow in
+    // an ordinary commit.
     const isLater = body === '' && quoted !== '' && quoteLater(work, draft, node, assigned, edits);
     const text = isLater ? body : quoted;
     if (text !== '' && draft.whole) {
@@ -187,9 +188,8 @@ function opsForNewExtension(
 }
 
 /**
- * Refuses a move out of a folder without the right to delete in it. The verdict judges that folder
- * by the place where it was created: its present path depends on moves, and those depend on
- * verdicts.
+ * Refuses a move out of a folder in which this device may not delete. The right is checked by the
+ * folder's creation chain, not its current path: paths depend on moves, and moves on rights.
  */
 function refuseMoveOut(replica: Replica, node: NodeId, from: string): void {
   const { authority, device, view, ports } = replica;

@@ -42,7 +42,7 @@ export function editBody<Done>(
   });
 }
 
-/** Reads a version that came from outside. Throws `invalid` if this copy doesn't have it. */
+/** Unpacks a base version that a client sent. Throws `invalid` if this copy doesn't have it. */
 export function knownBase(replica: Replica, node: NodeId, packed: Uint8Array): Base {
   const base = orNull(() => unpackBase(packed));
   const isKnown =

@@ -86,7 +86,7 @@ function whyNotHere(places: RightsInput, item: Found, moved: Moves['moved']): st
     folder === folderOf(places, from.path, new Map());
   // An item that moved along with its folder needs rights only if it was edited, too.
   if (wentAlong) return isEdited ? whyNotChanged(places, from) : null;
-  // Taking it away requires the right to delete in the folder where it was created.
+  // Moving a worknode requires the right to delete in the folder where it was created.
   const madeIn = authority.creationChainOf(from.node)?.at(-2) ?? from.node;
   if (author.may(CHANGING, [folder, madeIn])) return null;
   if (!author.may(['create'], [folder])) return whyNoWriteRight(places.replica) ?? NOT_IN_FOLDER;

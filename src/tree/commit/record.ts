@@ -55,10 +55,15 @@ export interface RecordInput {
   readonly literal: boolean;
 }
 
-/** The entries to record after the draft's commit, which then sets the bases of texts. */
+/**
+ * Changes to the tree state, to store once the draft is committed. The bases of edited texts are
+ * only known then (`rebased`).
+ */
 export interface RecordedEntries extends SnapshotChanges {
   readonly refused: readonly Refused[];
-  /** Files whose editor was opened before changes arrived; the files keep those changes. */
+  /**
+   * Files saved by an editor that hadn't loaded incoming changes. The commit keeps those changes.
+   */
   readonly late: readonly string[];
   /** Worknodes whose document changes with this draft. */
   readonly texts: ReadonlySet<NodeId>;
@@ -172,13 +177,18 @@ async function recordMove(recording: RecordState, item: Found, from: TreeEntry):
   }
 }
 
-/** The new folder may declare another type. */
+/**
+ * Whether a moved file's fields are invalid. The schema may give it another type at its new path.
+ */
 function isInvalidAt({ dir, schema }: RecordState, path: string, from: TreeEntry): boolean {
   if (from.base === null || schema.typeOf(path) === schema.typeOf(from.path)) return from.invalid;
   return invalidFields(dir, [path], schema).length > 0;
 }
 
-/** A new ending may show fields that the old one didn't, or hide them. */
+/**
+ * Whether a moved file needs no content ops. It does need them if its new extension turns fields on
+ * or off.
+ */
 function isUnchanged({ path, hash, stat }: Found, from: TreeEntry): boolean {
   if (hash !== from.hash || stat.executable !== from.stamp?.executable) return false;
   return from.base === null || showsAlike(path, from.path);
@@ -207,8 +217,8 @@ async function recordEdit(recording: RecordState, item: Found): Promise<void> {
 }
 
 /**
- * Refuses a file that lacks changes which count by now: the group would take the file as a
- * deliberate revert of those changes. Throws `conflict`.
+ * Throws `conflict` if the file on disk lacks changes that are in the view by now. A strong commit
+ * replaces the whole file, so it would revert those changes.
  */
 function refuseUnseen(replica: Replica, entry: TreeEntry): void {
   if (isUpToDate(replica, entry)) return;
@@ -232,7 +242,7 @@ function refuseUnseen(replica: Replica, entry: TreeEntry): void {
   );
 }
 
-/** `stays`: others have worked on the file since, so their work brings it back. */
+/** Records a vanished file. `stays` means that others changed it meanwhile, so it is revived. */
 function recordDelete(recording: RecordState, entry: TreeEntry, stays: boolean): void {
   const { replica, draft, refused, removed } = recording;
   const { shown, strong } = replica.view.record(entry.node);
@@ -279,7 +289,8 @@ async function writeContent(
     const isNew = from === null || from.base !== null;
     // A change of the mode alone doesn't choose between conflicting contents.
     if (isNew || item.hash !== from.hash) setBody(recording, node, content.value as Value, from);
-    // Text that arrived unseen stays, and this content is listed beside it.
+    // If text edits arrived that the user hasn't seen, the file stays text, and the user's content
+    // is listed as a conflict.
     if (isNew && !hasUnseenText(recording, node, from)) {
       setAttribute(recording, node, ATTRIBUTE.format, 'whole');
     }
@@ -341,7 +352,7 @@ function writeText(
   const exact = currentBase(replica, node).exact && isTextOf(item, next, read.docText);
   const invalid = whyTextInvalid(item.path, content.text, schema) !== null;
   keep(recording, item, node, packBase({ ...next, exact }), invalid);
-  // If the user took back an edit, the file can get the changes that had waited for it.
+  // If the user reverted an uncommitted edit, the incoming changes that it blocked can be written.
   const isTakenBack = from !== null && !edited && changes.length === 0;
   if (isTakenBack) replica.tables.put(key.dirty(node), PRESENT);
 }
@@ -383,7 +394,10 @@ function refusesOwned(
   return why !== null;
 }
 
-/** The same for fields that `wn.yaml` reserves for strong commits. A new file may set them. */
+/**
+ * Leaves out and reports a file whose edits write a field that `wn.yaml` reserves for strong
+ * commits. A new file may set such fields.
+ */
 function refusesDeclared(
   { draft, schema, refused }: RecordState,
   path: string,
@@ -397,8 +411,8 @@ function refusesDeclared(
 }
 
 /**
- * Replaces the whole content that was on disk; one that arrived unseen stays beside it. `value` is
- * undefined if the file is text now.
+ * Replaces the whole content that was on disk. A content that arrived meanwhile isn't replaced, and
+ * becomes a conflict. `value` is undefined if the file is text now.
  */
 function setBody(
   recording: RecordState,

@@ -13,7 +13,7 @@ import type { TreeState } from '../snapshot/state.js';
 
 /** Files that a restore has written. Text that they lack counts as deleted on purpose. */
 export interface RestoredFiles {
-  /** Committed even if the files look unintended. */
+  /** These paths are committed even if the files are large or look like secrets. */
   readonly paths: ReadonlySet<string>;
   readonly deleted: readonly TreeEntry[];
 }
@@ -30,7 +30,7 @@ export function deletedAmong(replica: Replica, wanted: Iterable<Entry>): readonl
     .map((entry) => staleEntry(replica, entry));
 }
 
-/** No file has this time, so the next scan reads each of these files. */
+/** A stat signature that matches no file, so the next scan reads the file's content. */
 const UNREAD = { size: 0, mtimeMs: -1, ctimeMs: 0, birthtimeMs: 0, ino: 0 };
 
 function staleEntry(replica: Replica, { node, path, type }: Entry): TreeEntry {

@@ -55,9 +55,9 @@ export function setFields<Done>(
 }
 
 /**
- * If the group decides this draft, puts the quotes around dates into the ordinary commit that
- * follows. After a strong write of the text, ordinary edits of it would have no effect. Returns
- * false if the draft can take the quotes.
+ * For a strong draft, postpones the text edit that quotes dates to the ordinary commit that
+ * follows. Otherwise the strong log would own the text, and ordinary edits of it would have no
+ * effect. Returns false if the caller should add the edit to this draft.
  */
 export function quoteLater(
   work: WorkFolder,
@@ -77,7 +77,10 @@ export function quoteLater(
   return true;
 }
 
-/** The group keeps a single value. So it mustn't replace one that the user hasn't seen. */
+/**
+ * Throws `conflict` if a field has changed since the user saw it. A strong commit would replace the
+ * unseen value without listing a conflict.
+ */
 function refuseUnseen(
   { replica }: WorkFolder,
   node: NodeId,
@@ -93,8 +96,8 @@ function refuseUnseen(
 }
 
 /**
- * The assigned fields as the user saw them, including values that only the front matter has. A list
- * there is text until it is first changed here, and this keeps its items.
+ * The previous values of the assigned fields, as the user saw them. Includes lists that exist only
+ * as text in the front matter, so that `+=` keeps their items.
  */
 function assignedFields(
   { replica }: WorkFolder,

@@ -19,7 +19,7 @@ import { register } from '../../crdt/register.js';
 import type { Edits } from '../../repo/draft.js';
 import type { Replica } from '../../repo/replica.js';
 
-/** Half of the greatest possible time, which is later than any real one. */
+/** Half of the greatest HLC value. Later than any real time, so this draft's writes win. */
 const LATER = 1n << 63n;
 
 export class StrongDraft implements Edits {
@@ -90,7 +90,7 @@ export class StrongDraft implements Edits {
     return stamp(LATER + BigInt(this.edits), log);
   }
 
-  /** Creates with their names, then writes, then deletes. */
+  /** The request's actions in order: creates, name reservations, field writes, deletes. */
   get writes(): readonly StrongWrite[] {
     const sets = [...this.written.values()].map(({ node, path }): StrongWrite => {
       const shown = shownAt(this.fields.get(node) ?? emptyFields(), path);

@@ -25,7 +25,7 @@ import { fieldsShown, fileHash, project, type RenderedFile } from '../text/rende
 /** The limit for comparing a text's earlier versions with a file, in characters. */
 const VERSIONS_CHARS_MAX = 16 * 2 ** 20;
 
-/** Bytes that include everything from both copies; null if somebody has a choice to make. */
+/** The merge of the local `bytes` with the workspace's file; null if the user must choose. */
 export function uniteCopies(
   { replica, schema }: Pick<PlanInput, 'replica' | 'schema'>,
   { path, node }: Pick<Entry, 'path' | 'node'>,
@@ -51,7 +51,7 @@ export function uniteCopies(
   return isBroken && whyInvalid(path, theirs, schema) === null ? null : united;
 }
 
-/** Keeps all rules of both. Without its own, a folder would send the files that it ignored. */
+/** Merges two ignore files. The local rules must stay, or ignored files would be committed. */
 function withRulesOf(theirs: string, mine: string): string {
   const first = theirs && withLineEnd(theirs);
   if (withLineEnd(mine).startsWith(first)) return mine;
@@ -76,7 +76,8 @@ function wasBody({ view }: Replica, node: string, bytes: Uint8Array): boolean {
 
 /** The earlier version most similar to a text, as its file would show it; null if none is. */
 function nearestVersion(replica: Replica, node: string, path: string, text: string): string | null {
-  // Tries today's fields, and none, as before any were set.
+  // Tries each version with the current fields and without fields, since the copy may be older than
+  // the fields.
   const fields = [fieldsShown(replica, node), new Map<string, FieldResult>()];
   let nearest: string | null = null;
   let best = 0;

@@ -50,7 +50,9 @@ export interface CommitOptions {
   readonly undeleted?: ReadonlySet<string>;
   /** If this device may change nothing, leaves out all changes instead of throwing `denied`. */
   readonly leavesAll?: boolean;
-  /** Stops if most of the tree has changed, since nobody watches this commit. */
+  /**
+   * True if no user watches this commit. It is then refused if a large part of the tree changed.
+   */
   readonly unattended?: boolean;
   readonly progress?: (files: number) => void;
 }
@@ -73,11 +75,13 @@ export interface Committed {
   readonly strong?: StrongPart;
   readonly ops: number;
   readonly refused: readonly Refused[];
-  /** Files whose editor was opened before changes arrived; the files have those changes again. */
+  /**
+   * Files saved by an editor that hadn't loaded incoming changes. They have those changes again.
+   */
   readonly late?: readonly string[];
   /** Committed files whose fields can't be read or aren't allowed. */
   readonly invalid?: readonly InvalidFile[];
-  /** Number of commits with a time from a clock ahead that were made again first. */
+  /** The number of earlier commits that were made again because the clock had been ahead. */
   readonly remade?: number;
   readonly materialised: Materialised | null;
 }
@@ -90,7 +94,7 @@ const NO_COMMIT = { last: null, ops: 0 } as const;
 export class WorkCopy {
   private state: TreeState | null = null;
   private parsed: { readonly text: string; readonly schema: Schema } | null = null;
-  /** The error that lost changes of a batch's earlier lines; `syncGroup` reports it. */
+  /** The error by which earlier lines of a batch failed to be stored; `syncGroup` throws it. */
   private lost: Error | null = null;
 
   constructor(
@@ -99,7 +103,7 @@ export class WorkCopy {
     readonly signer: () => Promise<Signer>,
     /** Mutable, because each line of a batch may give its own timeout. */
     public lockTimeoutMs: number,
-    /** Changes wait for `flushGroup`, so that many become durable together. */
+    /** True in a batch: changes wait for `flushGroup`, so that many become durable together. */
     private readonly grouped = false,
   ) {}
 
@@ -130,7 +134,7 @@ export class WorkCopy {
     return this.replica.ports.clock.wallMs();
   }
 
-  /** Runs `work` under the lock, after finishing everything that was left unfinished. */
+  /** Takes the lock, completes interrupted or outstanding writes to the files, then runs `work`. */
   async transact<T>(work: (state: TreeState, finished: Materialised) => Promise<T>): Promise<T> {
     await this.flushGroup();
     return this.replica.transact(() => this.settled(work), this.lockTimeoutMs);
@@ -215,7 +219,8 @@ export class WorkCopy {
     const schema = this.schemaOrNone();
     const edited = [...added, ...modified].filter(({ type }) => type === 'file');
     const changed = new Set([...edited, ...vanished].map(({ path }) => path));
-    // The other files were judged by the committed schema, and the record has the result.
+    // The tree state records which unchanged files are invalid. They all need a new check only if
+    // `wn.yaml` has changed.
     const others = changed.has(SCHEMA_PATH)
       ? filesToValidate(state, schema).map(({ path }) => path)
       : state.entries.invalidPaths();
@@ -259,7 +264,8 @@ export class WorkCopy {
       const { refused, late } = recorded;
       const { last, ops } = draft.isEmpty ? NO_COMMIT : replica.author.commit(draft);
       const changes = last === null ? recorded : rebased(replica, recorded);
-      // New stamps are worth recording even if nothing else changed.
+      // Records new stat signatures even without a commit, so that the next scan can skip those
+      // files.
       if (last !== null || changes.put.length + changes.removed.length > 0) {
         const signer = last && (await this.signer());
         const before = revived.length > 0 ? [{ put: revived, removed: [] }] : [];
@@ -303,7 +309,7 @@ export class WorkCopy {
     return record(input, limited, moves);
   }
 
-  /** Adds a change, or the changes on disk, to somebody else's draft; commits nothing. */
+  /** Adds a change, or the changes on disk, to the caller's draft; commits nothing. */
   async plan(
     draft: Edits,
     change: CommitOptions | ((draft: Edits) => void),
@@ -356,7 +362,7 @@ export class WorkCopy {
     }
   }
 
-  /** Makes the group's changes durable, while more of them follow at once. */
+  /** Makes a batch's changes durable, but keeps the lock and doesn't update the files yet. */
   async syncGroup(): Promise<void> {
     const { inGroup } = this.replica;
     if (!inGroup && this.lost === null) return;

@@ -11,9 +11,9 @@ export interface ConflictingWrite {
 }
 
 /**
- * `mine` is what this device wrote, whichever side shows. If it wrote none of them, `mine` is what its
- * file shows. `theirs` is the other side: of several, the one that shows or is newest.
- * `sides`: the one that shows, then the others, newest first.
+ * Picks a side of a conflict. `mine` is the side that this device wrote, or the winner if it wrote
+ * none. `theirs` is the first other side, preferably one by another device. `sides` has the winner
+ * first, then the losers, newest first.
  */
 export function chooseSide<S extends ConflictingWrite>(
   replica: Replica,

@@ -24,18 +24,20 @@ import { contestedNodes } from '../fields/contested.js';
 
 export type Conflict = { readonly node: NodeId; readonly path: string } & (
   | {
-      /** `type`: values of other types than the one that shows are among the losers. */
+      /** The kind is `type` if a loser has another field type than the winner. */
       readonly kind: 'field' | 'type' | 'body';
       readonly field: ShownField;
-      /** Clashes in the text that the field covers. */
+      /** Text clashes within the field's value in the front matter. */
       readonly places?: readonly TextClash[];
     }
   /** A place in a text that two people changed. */
   | { readonly kind: 'text'; readonly place: TextClash }
   | { readonly kind: 'delete'; readonly deletes: readonly CommitRef[] }
-  /** `node` has the name; the others show under it with a suffix, oldest naming first. */
+  /**
+   * `node` keeps the name. `others` show with a suffix, in the order in which they got the name.
+   */
   | { readonly kind: 'name'; readonly others: readonly Entry[] }
-  /** Moves that don't show, newest first: another was later, or they'd have put the folder into itself. */
+  /** Moves without effect, newest first: a later move won, or they would have made a cycle. */
   | { readonly kind: 'move'; readonly moves: readonly Placement[] }
 );
 
@@ -65,7 +67,7 @@ export function isConflicted(replica: Replica, { node, path, united }: Entry): b
   return view.namedIn(parentPath(path), placed.name).some((other) => !united.includes(other));
 }
 
-/** The paths that a conflict can be called by. */
+/** The paths by which a user can select a conflict. */
 export function namesOf(conflict: Conflict): readonly string[] {
   const others = conflict.kind === 'name' ? conflict.others.map((other) => other.path) : [];
   return [conflict.path, ...others];

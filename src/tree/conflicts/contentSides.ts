@@ -13,7 +13,7 @@ import { hiddenText, newestEdit, newestUnseenEdit } from '../../repo/fold/hidden
 import type { Replica } from '../../repo/replica.js';
 import { settleField } from '../fields/fieldOps.js';
 
-/** Whether a worknode is a file whose text merges, unless somebody replaces it whole. */
+/** Whether a worknode is a file that the strong log hasn't touched, so that its text can merge. */
 export function mayBeText({ view }: Replica, node: NodeId): boolean {
   return view.typeOf(node) === 'file' && view.record(node).strong === null;
 }

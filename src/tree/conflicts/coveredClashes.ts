@@ -21,8 +21,8 @@ export interface CoveredClashes {
 }
 
 /**
- * Clashes in a file's text: `open` ones, and `covered` ones by the name of the field that covers
- * them.
+ * Splits a file's text clashes. Those within a field's value are in `covered`, by field name; the
+ * rest are in `open`.
  */
 export function clashesIn(
   replica: Replica,

@@ -71,8 +71,8 @@ function overriddenIn(
 
 function deleteIn(replica: Replica, node: NodeId, path: string, deleted: CommitRef): Overridden {
   const { fold, history } = replica;
-  // This copy had the state before its change on disk. The change itself may know more
-  // (`crossed.ts`).
+  // The user saw the state before this change. The change's own past may include commits that
+  // weren't written to disk yet (`crossed.ts`).
   const [first = deleted] = commitsOfChange(history, deleted);
   const before = { log: first.log, seq: first.seq - 1 };
   const was = fold.deletes.placementBy(node, before);
@@ -90,7 +90,10 @@ function deleteIn(replica: Replica, node: NodeId, path: string, deleted: CommitR
   };
 }
 
-/** The newest work of others that a commit didn't know; null if there is none. */
+/**
+ * The stamp of the newest change to `node` in another log that isn't in the past of `before`; null
+ * if there is none.
+ */
 function lastWorkOn(replica: Replica, node: NodeId, before: CommitRef): Stamp | null {
   const { history, view } = replica;
   const others = [...view.record(node).touches]

@@ -72,7 +72,8 @@ export async function resolveConflicts(
       addAll(draft, replica, ops, strongResolutionHint(conflict, choice));
     }
   });
-  // A renamed folder can be there again, though its last file goes: the same choice settles that.
+  // Resolving can cause a new conflict: a renamed folder may reappear when its last file is
+  // deleted. Applies the same choice again.
   if (rounds > 1 && choice.take !== 'value' && matching().length > 0) {
     return { ...(await resolveConflicts(work, options, by, rounds - 1)), resolved };
   }

@@ -77,8 +77,8 @@ export function stampOf({ history }: Replica, { log, seq, index }: Head): Stamp 
 }
 
 /**
- * Types the chosen versions at some clashes. Even a version that is there already is typed again,
- * since that decides the clash.
+ * Text ops that write the chosen version at each clash. A version that already shows is deleted and
+ * inserted again, since only an edit resolves a clash.
  */
 export function settleClashes(
   replica: Replica,

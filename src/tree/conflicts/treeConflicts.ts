@@ -15,9 +15,9 @@ import { opsOn } from '../../repo/nodeOps.js';
 import type { Replica } from '../../repo/replica.js';
 
 /**
- * Deletes of a worknode that is still there. If a whole folder stays, only its own delete counts,
- * not those of its content. If a folder shows only for its content, its delete counts only if the
- * deleting person hadn't seen some of that content.
+ * The deletes that concurrent work kept from hiding a worknode. If a whole folder stays, lists only
+ * the folder's delete, not those of its content. If a folder shows only because it has children,
+ * lists its delete only if the author hadn't seen one of them.
  */
 export function undoneDeletes(replica: Replica, node: NodeId): readonly CommitRef[] {
   const { view, fold } = replica;
@@ -65,9 +65,9 @@ export function losingMoves(replica: Replica, node: NodeId): readonly Placement[
 }
 
 /**
- * The first op of a losing move. A user can move a file without knowing that others have moved it.
- * The commit then repeats their move before the user's own (`crossed.ts`), but the move is still
- * theirs.
+ * A losing move with the stamp of its original op. If a user moves a file that others have moved
+ * meanwhile, the user's commit first repeats their move (`crossed.ts`). The conflict should name
+ * the original author.
  */
 function firstMoveTo(
   replica: Replica,

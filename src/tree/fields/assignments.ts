@@ -76,7 +76,7 @@ export function applyAssignments(
 /** One assignment, or several `+=` or several `-=` in a row for one key. */
 type Run = [Assignment, ...Assignment[]];
 
-/** A run reads its set only once, however many elements it changes. */
+/** Groups consecutive `+=` or `-=` on one key, so that a large set is read only once. */
 function runsOf(assignments: readonly Assignment[]): readonly Run[] {
   const runs: Run[] = [];
   for (const assignment of assignments) {
@@ -116,8 +116,8 @@ function assigned(run: Run, now: Field | null, kind: FieldKind | null): Field | 
 }
 
 /**
- * A whole number without a declared type becomes a counter, since it is counted now. A number that
- * was there before stays a plain one (`fieldOps.ts`).
+ * Adds `by` to an integer field. Without a declared type, the result is a counter, though
+ * `fieldOps.ts` keeps an existing plain number in its register.
  */
 function counted(key: string, now: Field | null, kind: FieldKind | null, by: number): Field {
   const count = now?.value ?? 0;
@@ -149,7 +149,7 @@ function withElements(
   return { crdt: 'set', value: [...elements.values()] };
 }
 
-/** A text that only equal values share. */
+/** A string key for a value. Two values have the same key only if they are equal. */
 function identityOf(value: FieldValue): string {
   if (isScalar(value)) return typeof value === 'string' ? JSON.stringify(value) : String(value);
   if (isList(value)) return `[${value.map(identityOf).join()}]`;
@@ -171,7 +171,10 @@ function typeMismatchError(key: string, why: string): WnError {
 const QUOTED = /^(?:"[^]*"|'[^]*')$/;
 const BRACKETED = /^(?:\[[^]*\]|\{[^]*\})$/;
 
-/** A link as Obsidian writes it. A list in a list has commas, quotes, braces, or a value that isn't text. */
+/**
+ * Whether a text is a `[[link]]` as in Obsidian, not a nested YAML list. It counts as a list if its
+ * name has commas, quotes or braces, or isn't a string.
+ */
 function isWikiLink(text: string): boolean {
   const name = /^\[\[([^[\]{}"',|][^[\],|]*)(?:\|[^[\]]*)?\]\]$/.exec(text)?.[1];
   return name !== undefined && typeof plainValue(name) === 'string';

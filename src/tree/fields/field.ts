@@ -110,7 +110,7 @@ export function equalFields(a: Field, b: Field): boolean {
   return equalValues(sortedSet(a.value), sortedSet(b.value));
 }
 
-/** The same for fields that may be unset, or were never written. */
+/** Like `equalFields`, but a field may also be unset, or undefined if it was never written. */
 export function equalShown(a: FieldResult | undefined, b: FieldResult | undefined): boolean {
   if (a === undefined || a === 'unset' || b === undefined || b === 'unset') return a === b;
   return equalFields(a, b);

@@ -56,7 +56,7 @@ function setOps(
   ];
 }
 
-/** A 0 doesn't count: a counter can replace it, since it adds nothing to the sum. */
+/** Whether a field is a register with a number other than 0. A counter can safely replace a 0. */
 function isPlainNumber({ crdt, value }: Field): boolean {
   return crdt === 'register' && (numeral(value) ?? 0) !== 0;
 }
@@ -163,7 +163,10 @@ function writeOps(
   return changed.length > 0 ? changed : [showType(replica, node, path, type)];
 }
 
-/** Makes a field show this type, since the newest write decides. Values stay as they are. */
+/**
+ * An op that makes a field show its value of this type, and changes no value. It works because a
+ * field shows the type of its newest write.
+ */
 export function showType(replica: Replica, node: NodeId, path: FieldPath, type: AnyFieldType): Op {
   if (type.number === set.number) return op(replica, node, path, set, add([]));
   if (type.number === counter.number) return op(replica, node, path, counter, increment(0));

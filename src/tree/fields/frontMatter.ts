@@ -76,17 +76,17 @@ const CLOSING = /---[ \t]*(?:\r?\n|$)/y;
 /** Lines that end in CR alone, as on Macs before 2001. */
 const OLD_MAC = /^---[ \t]*\r(?!\n)(?:[^\n]*?\r)?---[ \t]*(?:[\r\n]|$)/;
 
-/** An opening fence that isn't on the first line, as most readers want it. */
+/** An opening fence after blank lines. Most programs accept it only on the first line. */
 const LATE_OPENING = /^(?:[ \t]*\r?\n)+---[ \t]*\r?\n/;
 
-/** Hugo skips blank lines above it. */
+/** TOML front matter. Hugo allows blank lines above it. */
 const TOML = /^\s*\+\+\+[ \t]*\r?\n(?:[^]*?\n)?\+\+\+[ \t]*(?:\r?\n|$)/;
 const JSON_OBJECT = /^\{\s*"[^]*?\}[ \t]*(?:\r?\n|$)/;
 /** Hexo's fences for JSON. */
 const FENCED_JSON = /^;;;[ \t]*\r?\n(?:[^]*?\n)?;;;[ \t]*(?:\r?\n|$)/;
 /** Hugo reads the keywords of Org mode in any file. */
 const ORG = /^#\+\w+(?:\[\])?:/;
-/** The names that Eleventy accepts. */
+/** Front matter whose opening fence names a language, such as `---json`, as Eleventy allows. */
 const NAMED =
   /^---[ \t]*(json5?|toml|ya?ml|js|javascript|coffee)[ \t]*\r?\n(?:[^]*?\n)?---[ \t]*(?:\r?\n|$)/i;
 

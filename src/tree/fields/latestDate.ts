@@ -24,7 +24,7 @@ export function readFieldsOf(folded: Folded, node: NodeId): ReadonlyMap<string, 
   return new Map([...fields].map(([name, field]) => [name, withLatest(folded, node, field)]));
 }
 
-/** The same for one field; undefined if it was never written. */
+/** Like `readFieldsOf`, for one field; undefined if it was never written. */
 export function readFieldOf(folded: Folded, node: NodeId, name: string): ShownField | undefined {
   const field = shownAt(folded.view.record(node).fields, [name]);
   return field === undefined ? undefined : withLatest(folded, node, field);
@@ -73,7 +73,10 @@ function timeOf(value: Value | undefined): number | null {
   return typeof value === 'number' && value >= NUMERIC_TIME_MIN ? value : null;
 }
 
-/** Without its spaces, dashes and underscores: `date modified`, `last_modified_at`, `updatedAt`. */
+/**
+ * Names of fields that hold the time of the last change, such as `last_modified_at` or `updatedAt`.
+ * Matched in lower case, without spaces, dashes and underscores.
+ */
 const LAST_CHANGE =
   /^(?:date)?(?:last)?(?:modified|updated|edited|changed)(?:at|on|date|time)?$|^(?:lastmod|lastupdate|lastedit|modificationdate|moddatetime|mtime)$/;
 

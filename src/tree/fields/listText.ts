@@ -23,8 +23,8 @@ interface Item {
 }
 
 /**
- * The list with the items `after`. Null if none of the old ones stays, or if they can't be told
- * apart.
+ * Rewrites a list's text to hold the items `after`. Null if no old item stays, or if the old items
+ * can't be parsed.
  */
 export function withItems(list: ListText, after: readonly FieldValue[]): string | null {
   const { text, column, newline } = list;

@@ -5,7 +5,7 @@
 import ignore, { type Ignore } from 'ignore';
 import { IGNORE_GLOBSTARS_MAX, IGNORE_PATTERN_CHARS_MAX } from '../../core/limits.js';
 
-/** Cached match results for each folder with ignore files. */
+/** The most paths whose results one matcher caches. */
 const IGNORE_CACHED_PATHS_MAX = 10_000;
 
 export interface Patterns {

@@ -10,7 +10,10 @@ import type { Assignment } from './assignments.js';
 import { parseYaml } from './yaml.js';
 import type { FieldEdits } from './field.js';
 
-/** The keys with such values. Throws for other front matter than YAML: `wn` puts none above it. */
+/**
+ * The keys whose values no field can hold. Throws `invalid` if the front matter isn't YAML or ends
+ * with `...`, since `wn` can't add fields to it.
+ */
 export function unreadKeys(path: string, docText: string): ReadonlySet<string> {
   const matter = parseFrontMatter(docText);
   if (!matter.ok) return new Set();
@@ -31,8 +34,8 @@ export function unreadKeys(path: string, docText: string): ReadonlySet<string> {
 }
 
 /**
- * Refuses to add to a value that can't be read. Refuses strong commits as well, since the group
- * decides fields, not text.
+ * Throws `invalid` for `+=`, `-=`, `++` or `--` on a value that no field can hold. In a strong
+ * commit it refuses `=` too, since removing the old value is a text edit.
  */
 export function refuseUnread(
   docText: string,
@@ -50,7 +53,10 @@ export function refuseUnread(
   }
 }
 
-/** Removes such values from the document: of set keys only the value, of unset keys the line. */
+/**
+ * Removes values that no field can hold from the document: only the value if its key is set, the
+ * whole line if its key is unset.
+ */
 export function withoutUnread(docText: string, { set, unset }: FieldEdits): string {
   let text = docText;
   for (const key of set.keys()) text = without(text, key, 'slot');
@@ -82,7 +88,10 @@ function unreadEntry(text: string, key: string): FrontMatterEntry | undefined {
   return entry !== undefined && isUnread(text, entry) ? entry : undefined;
 }
 
-/** A word with a list item below it is another matter: `wn status` reports it, and both stay. */
+/**
+ * Whether no field can hold an entry's value. Excludes a word with a stray list item below it,
+ * which stays in the text and which `wn status` reports.
+ */
 function isUnread(text: string, entry: FrontMatterEntry): boolean {
   return entry.value === undefined && itemBelow(text, entry) === null;
 }

@@ -20,7 +20,10 @@ export type ParsedYaml =
   /** `at`: the position in the source, in UTF-16 units. */
   | { readonly ok: false; readonly why: string; readonly at: number };
 
-/** A key with the space that keyboards of Macs and copied web pages give; YAML takes it for a letter. */
+/**
+ * A key with a no-break space after its colon, as Mac keyboards and web pages produce. YAML doesn't
+ * treat it as whitespace.
+ */
 const NO_BREAK_SPACE = /^[ -]*[\w-]+:[\u00a0\u2007\u202f]/m;
 
 /** Parses one document. Duplicate keys are let through; the caller sees both. */

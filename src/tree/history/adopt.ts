@@ -40,13 +40,13 @@ export interface Adopted extends Committed {
 export interface AdoptionState {
   readonly replica: Replica;
   /**
-   * Today's view, in which changes adopted earlier count themselves, and the commits that adopted
-   * them don't.
+   * The current view, but folded with the originals of earlier adoptions in place of the commits
+   * that adopted them.
    */
   readonly before: Folded;
   /** `before` with the changes that are adopted now. */
   readonly after: Folded;
-  /** Whether a commit is one of these. */
+  /** Whether a commit belongs to the changes that are adopted now. */
   readonly isOwn: (ref: CommitRef) => boolean;
   readonly notUndone: NotUndone[];
 }
@@ -148,7 +148,7 @@ function whyNotAdoptable(
 
 function fill(draft: Draft, adopting: AdoptionState, adopted: readonly RevokedChange[]): void {
   const changes = touches(adopting.replica, adopted.flatMap(commitsOf));
-  // From the top down: a folder moved before the one that it goes into could end up in itself.
+  // Parents come first. Otherwise a folder could be moved into one that is still inside it.
   const { view } = adopting.after;
   const depthOf = (node: NodeId): number => lastPath(view, node).split('/').length;
   const planned = [...groupBy(changes, ({ node }) => node)]

@@ -58,7 +58,7 @@ function stepOf(adopting: AdoptionState, written: FieldOp, type: AnyFieldType): 
     const [had, has] = [was, is].map((fields) => set.value(fieldState(fields, path, set)));
     return changeOps(replica, node, path, 'set', had, has);
   }
-  // A step of 0 stands beside a plain number that was counted up. Only the number is adopted.
+  // Incrementing a plain number also writes a counter step of 0, which needs no adoption.
   const delta = fieldState(is, path, counter).sum - fieldState(was, path, counter).sum;
   return delta === 0n ? [] : [op(replica, node, path, counter, increment(Number(delta)))];
 }

@@ -50,7 +50,10 @@ const ID = '[0-9a-hjkmnp-tv-z]{10}';
 const RUN = `${ID}(?:\\.\\.${ID})?`;
 const MESSAGE = new RegExp(`^adopt (${RUN}(?: ${RUN})*)(?:: |$)`);
 
-/** Names changes that follow each other in a log by the first and the last. */
+/**
+ * The message of an adopting commit. It lists the adopted changes, consecutive ones as
+ * `FIRST..LAST`.
+ */
 export function adoptionMessage(replica: Replica, changes: readonly RevokedChange[]): string {
   const runs: { readonly first: RevokedChange; last: RevokedChange }[] = [];
   const inOrder = changes.toSorted((a, b) =>

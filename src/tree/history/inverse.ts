@@ -88,7 +88,7 @@ export function inverseOf(
   return { ops, notUndone: taking.notUndone };
 }
 
-/** A delete or move that was decided on can't be opened again. The file is as it was before. */
+/** Reports that undo can't reopen a resolved delete or move conflict, and what to run instead. */
 function reportSettled(taking: InverseState): void {
   const ways: Partial<Record<Op['op'], string>> = {
     revive: 'to delete the file: wn rm',
@@ -183,8 +183,8 @@ function once(taking: InverseState, node: NodeId, what: string, work: () => void
 }
 
 /**
- * Whether the change made a worknode count for the first time. A void commit had created it, so an
- * adoption revives it, though nothing has deleted it.
+ * Whether the change adopted this worknode from a void commit. An adoption uses a revive op, though
+ * nothing deleted the worknode, so its inverse is a delete.
  */
 function isAdopted({ replica, last, isPassedOver }: InverseState, node: NodeId): boolean {
   const { history, view } = replica;
@@ -233,14 +233,20 @@ export function reportNotUndone(
   if (!notUndone.some(same)) notUndone.push({ path, why, ...(field && { field }) });
 }
 
-/** Deletes what the change made or brought back, unless others have worked on it. */
+/**
+ * Marks a worknode that the change created or revived for deletion by `hideEmptied`. If it was
+ * changed since, only reports that.
+ */
 function hide(taking: InverseState, node: NodeId): void {
   if (!taking.replica.view.record(node).shown) return;
   if (isTouchedSince(taking, node)) reportNotUndone(taking, node, 'changed since');
   else taking.hiding.add(node);
 }
 
-/** Runs at the end, when it is known which children leave a folder. Deletes from the inside out. */
+/**
+ * Deletes the worknodes that `hide` marked, children first, but keeps folders that still have other
+ * children. Runs last, when all moves out of a folder are known.
+ */
 function hideEmptied(taking: InverseState): void {
   const { hiding, deleting } = taking;
   let before: number;

@@ -1,6 +1,6 @@
 /**
- * Undoes what a change did to one field. Every field type inverts its own ops, as far as they are
- * current. Then the field shows under its former type again, or not at all.
+ * Undoes what a change did to one field. Each field type inverts those of its ops that later writes
+ * haven't replaced. Then the field gets its former type back, or is unset if it had no value.
  */
 import { orNull } from '../../core/errors.js';
 import { HLC_MAX, stamp, type Stamp } from '../../core/model/hlc.js';
@@ -33,7 +33,7 @@ type FieldChange = ChangeOp<Extract<Op, { op: 'field' }>>;
 
 export interface FieldInverse {
   readonly ops: readonly Op[];
-  /** Whether some of it was written again since, and so stays. */
+  /** True if a part of the change can't be undone, because the field was written again since. */
   readonly missed: boolean;
 }
 
@@ -150,8 +150,8 @@ function inversions(options: UndoneField, type: AnyFieldType): readonly Inversio
 }
 
 /**
- * The state that the author of an op saw. For several dates that settled themselves, that is the
- * latest.
+ * The state that the author of an op saw. Of concurrent dates where the latest wins
+ * (`latestDate.ts`), the author saw only that one.
  */
 function stateBefore(options: UndoneField, first: FieldChange, type: AnyFieldType): unknown {
   const { path } = first.op;
@@ -214,7 +214,10 @@ function fieldBefore(
   return fields;
 }
 
-/** The value in the front matter itself, if no field had claimed its key before: it shows again. */
+/**
+ * The value that the document's own front matter has for the key. It showed before the field's
+ * first write, so the undo restores it.
+ */
 function valueInText({ replica, node, changes, textStays }: UndoneField): FieldValue | undefined {
   const [key, ...nested] = changes[0].op.path;
   if (!textStays || typeof key !== 'string' || nested.length > 0) return undefined;

@@ -35,7 +35,10 @@ export interface Restoration {
   readonly strong: boolean;
 }
 
-/** Keeps files that were made since. Throws `not_found` if there was nothing; `exists`. */
+/**
+ * Restores a path to its state at `moment`. Files created since then stay. Throws `not_found` if
+ * nothing was at the path, and `exists` if something on disk is in the way.
+ */
 export async function restoreAt(
   work: WorkCopy,
   { path, message, strong }: Restoration,
@@ -142,8 +145,8 @@ function entriesAt({ view }: Folded, path: string): readonly Entry[] {
 }
 
 /**
- * Commits uncommitted changes as `wn commit` does, without doubtful new files. Returns the places
- * whose present content is kept nowhere. Throws `exists` before it changes anything.
+ * Commits uncommitted changes as `wn commit` does, so without large or secret new files. Returns
+ * the files whose content would be lost by the restore. Throws `exists` before it changes anything.
  */
 async function keepUncommitted(
   work: WorkCopy,
@@ -151,7 +154,8 @@ async function keepUncommitted(
   under: { readonly under?: readonly string[] },
 ): Promise<readonly UncommittableFile[]> {
   for (const entry of wanted) checkKind(work.dir, entry);
-  // Changes by others wait while their folder is missing, and would then meet the restored file.
+  // Recreates a missing folder first. Incoming changes aren't written while it is missing, and
+  // would later collide with the restored file.
   const folder = parentPath(wanted[0]?.path ?? '');
   if (statOf(work.dir, folder) === null) work.dir.makeFolder(folder);
   const undeleted = new Set(wanted.map(({ path }) => path));
@@ -201,7 +205,7 @@ function checkKind(dir: WorkDir, { path, type }: Entry): void {
   });
 }
 
-/** Whether a file needs no commit, since a copy is kept: this device has no right to change it. */
+/** Whether this device may not commit a file. The restore then saves a copy of it instead. */
 function isSaved({ dir, replica }: WorkCopy, path: string): boolean {
   const there = replica.view.entry(path);
   if (there === null || replica.author.may(['write'], [there.node])) return false;

@@ -38,9 +38,7 @@ export function redo(work: WorkCopy): Promise<UndoCommit> {
   return undoTarget(work, () => targetOf(work.replica, null, 'undo'));
 }
 
-/**
- * The change that an undo without a name takes back: this device's newest change that isn't undone.
- */
+/** The change that `wn undo` takes back by default: this device's newest one that isn't undone. */
 export function newestChange(replica: Replica): StampedCommit | null {
   for (const commit of ownCommits(replica)) if (commit.stands === 'change') return commit;
   return null;
@@ -154,8 +152,9 @@ function* ownCommits(replica: Replica): Iterable<OwnCommit> {
 }
 
 /**
- * Whether a commit only removes duplicates of equal concurrent edits. Early programs made such
- * commits, not users. Their text ops name the commits whose text stands for the removed one.
+ * Whether a commit only removes text that equal concurrent edits had duplicated. Early versions of
+ * wn made such commits automatically, so `wn undo` skips them. All their ops are text ops with
+ * `instead`.
  */
 function isDeduplication({ history, fold }: Replica, ref: CommitRef): boolean {
   const commit = history.commit(ref);
@@ -163,7 +162,7 @@ function isDeduplication({ history, fold }: Replica, ref: CommitRef): boolean {
   return ops.length > 0 && ops.every((op) => op.op === 'text' && (op.instead?.length ?? 0) > 0);
 }
 
-/** An undo of an undo is a change again. */
+/** Whether a commit is an undo. An undo of an undo is a redo, and counts as a change. */
 function isUndo(replica: Replica, ref: CommitRef): boolean {
   let undos = 0;
   for (let at: CommitRef | null = ref; at !== null; undos += 1) {

@@ -45,7 +45,8 @@ export function isOwnName(name: string): boolean {
   if (!MAYBE_OWN_NAME.test(name)) return false;
   let folded = name;
   if (!ASCII.test(name)) {
-    // Not at the top: V8 loads Unicode's tables for it, which costs each start milliseconds.
+    // Not a module constant: V8 loads Unicode tables for this pattern, which would slow every
+    // start.
     const ignorable = /\p{Default_Ignorable_Code_Point}/gu;
     folded = name.replace(ignorable, '').normalize('NFKC').replace(ignorable, '').toUpperCase();
   }
@@ -82,8 +83,8 @@ export interface NameTraits {
 }
 
 /**
- * Two names with one key may be one entry on such a file system. Errs towards sharing
- * a key (`ß` and `SS`): a needless `~` suffix harms less than one file over another.
+ * A key that is equal for names which this file system may treat as the same. In doubt it is equal
+ * (`ß` and `SS`): a needless `~` suffix is better than an overwritten file.
  */
 export function foldName(name: string, traits: NameTraits): string {
   const normal = traits.normalises ? name.normalize('NFC') : name;

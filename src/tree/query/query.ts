@@ -164,7 +164,10 @@ function parseNested(parser: Parser, token: Token): Query | null {
   return query;
 }
 
-/** Compared as text, these would give a wrong answer silently. */
+/**
+ * Values that are meant as times but don't parse as such. Comparing them as text would silently
+ * give a wrong answer, so the parser refuses them.
+ */
 const MEANT_AS_TIME = /^(?:now|today|tomorrow|yesterday|\d{1,2}([-/])\d{1,2}\1(?:\d{2}){1,2})$/i;
 
 function parseLeaf(parser: Parser, token: Token): Query {
@@ -246,7 +249,7 @@ export function matches(query: Query, item: QueryItem, nowMs: number): boolean {
   }
 }
 
-/** The parts of a query that test something themselves. */
+/** The terms of a query, without the `and`, `or` and `not` around them. */
 function leavesOf(query: Query): readonly Query[] {
   if ('parts' in query) return query.parts.flatMap(leavesOf);
   return query.kind === 'not' ? leavesOf(query.part) : [query];

@@ -1,6 +1,6 @@
 /**
- * Holds back changes that nobody may have meant to commit: new files that are large or look like keys
- * or tokens, and a change of most of the tree. They need `--force`.
+ * Keeps likely accidents out of commits: new files that are large or look like keys or tokens, and
+ * changes to a large part of the tree. They need `--force`.
  */
 import { WnError } from '../../core/errors.js';
 import type { WorkDir } from '../../core/ports.js';
@@ -20,8 +20,8 @@ interface GuardInput {
 }
 
 /**
- * Moves doubtful new files of a scan to `refused`, except those in `meant`. Tracked files are never
- * held back.
+ * Moves large or secret-looking new files of a scan to `refused`, except those in `meant`. Tracked
+ * files are never refused.
  */
 export function withoutLargeOrSecret(
   { replica, dir }: GuardInput,
@@ -57,8 +57,8 @@ function whyLargeOrSecret(
 }
 
 /**
- * Stops an unattended commit if most of the tree has changed, since that is more likely an accident
- * than somebody's work. `known`: number of files and folders before. Throws `mass_change`.
+ * Throws `mass_change` if a large part of the tree has changed, which in an unattended commit is
+ * likely an accident. `known` is the number of tracked files and folders.
  */
 export function stopMassChange(
   known: number,

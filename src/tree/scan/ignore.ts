@@ -14,7 +14,7 @@ import { isTemporaryName } from './temporaryNames.js';
 
 /** Prefix of files that are being written; they are renamed when complete. */
 const TEMPORARY_PREFIX = '.wn-tmp-';
-/** Increase this when the same lines ignore something else than before. */
+/** Increase this when the meaning of ignore rules changes, so that scans list all folders again. */
 const RULES_VERSION = 4;
 /** The digest of the built-in rules alone, in this version. */
 const NO_RULES = String(RULES_VERSION).padStart(64, '0');
@@ -110,7 +110,10 @@ export class IgnoreRules {
     return new IgnoreRules(levels, options);
   }
 
-  /** Equal for rules that ignore the same, in this version of the program and on this disk. */
+  /**
+   * A hash of the rules, of `RULES_VERSION` and of case sensitivity. If it changes, a scan must
+   * list the folder again.
+   */
   get digest(): string {
     // Hashing takes four milliseconds to load, and many workspaces have no rules.
     if (this.levels.length === 0) return NO_RULES;

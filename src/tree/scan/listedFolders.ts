@@ -26,8 +26,8 @@ export interface ListedFolder {
 }
 
 /**
- * Entries for the folders whose new names are all tracked once `put` is recorded. Leaves out
- * folders whose recorded entry says so already.
+ * Tree entries that let later scans skip listing a folder, for each folder whose new names are all
+ * in `put`. Leaves out folders that have such an entry already.
  */
 export function listedEntries(
   listed: readonly ListedFolder[],

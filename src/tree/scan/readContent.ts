@@ -18,7 +18,7 @@ import type { Refused } from '../paths/names.js';
 
 /** Larger contents are stored as a blob instead of in the op itself. */
 const WHOLE_INLINE_BYTES_MAX = 16 * 1024;
-/** The same limit for text that doesn't merge, because the strong log sets it or has set it. */
+/** A longer text is stored as a blob if the strong log sets it or has set it. */
 const STRONG_TEXT_BYTES_MAX = 192 * 1024;
 
 interface Reading {

@@ -71,7 +71,7 @@ function begin(dir: WorkDir, state: TreeState, options: ScanOptions) {
     dir,
     state,
     options,
-    /** By number of the entry: 1 if it was met, or wasn't looked for. */
+    /** By entry number: 1 if the entry must not be reported as vanished. */
     seen: new Uint8Array(state.entries.bound),
     // Looking ahead helps only with many files, and the size of a part of the tree is unknown.
     ahead: options.under === undefined ? dir.lookAhead(state.entries.shared()) : null,
@@ -222,9 +222,9 @@ interface FolderScan {
 }
 
 /**
- * `open`: neither tracked nor ignored for good, so the next scan must check it again. The same goes
- * for an `idle` folder, whose content is all ignored: the rest of a moved or deleted folder isn't
- * new.
+ * What a scan found for a name. `open`: neither tracked nor permanently ignored, so the next scan
+ * must check it again. `idle`: a folder with only ignored content, such as the remains of a moved
+ * folder, or an ignored ignore file. It isn't new, but is checked again, too.
  */
 type NameState = 'tracked' | 'ignored' | 'new' | 'open' | 'idle';
 
@@ -265,7 +265,10 @@ function visitName(
   return known < 0 ? 'new' : 'tracked';
 }
 
-/** Keeps entries below a folder that can't be read or isn't ours any more: they aren't deleted. */
+/**
+ * Marks the entries below a folder as seen if it can't be read or has its own repository, so that
+ * the commit doesn't delete them.
+ */
 function keepKnown({ state: { entries }, seen }: Walk, folder: string): void {
   for (const number of entries.numbers()) {
     if (isUnder(entries.pathAt(number), [folder])) seen[number] = 1;
@@ -347,7 +350,10 @@ function visitFile(walk: Walk, path: string, known: number): void {
   else visitTouched(walk, path, known, stat);
 }
 
-/** Threads only vouch for untouched files. Any other file is read right after its `stat`. */
+/**
+ * Whether a look-ahead thread found the file untouched; if so, marks it as seen. Any other file
+ * gets a new `stat` right before it is read.
+ */
 function wasSeenUntouched(walk: Walk, known: number): boolean {
   if (walk.ahead?.isUntouched(known) !== true) return false;
   markSeen(walk, known);

@@ -14,7 +14,7 @@ const NAMES: readonly SecretPattern[] = [
   [/\.(?:pfx|p12|keystore|jks|kdbx)$/i, 'a key store'],
 ];
 
-/** A pattern matches enough of the real thing to leave out a mention in prose. */
+/** Each pattern requires enough of a real secret that a mention in prose doesn't match. */
 const CONTENTS: readonly SecretPattern[] = [
   [
     /-----BEGIN (?:[A-Z0-9]+ ){0,4}PRIVATE KEY(?: BLOCK)?-----\s{1,4}(?:[A-Za-z-]+: [^\n]*\n){0,4}\s{0,4}[A-Za-z0-9+/=]{32}/,

@@ -53,7 +53,10 @@ export function isTemporaryName(name: string, isFolder: boolean): boolean {
 /** Vim tries 4913 first, and adds 123 while the name is taken. */
 const VIM_PROBES: ReadonlySet<string> = new Set(['4913', '5036', '5159', '5282']);
 
-/** Vim tests a folder with an empty file of such a name. A stored mail can have the name, too. */
+/**
+ * Whether this is the empty file with which Vim tests that it can write to a folder. The name alone
+ * isn't enough: a stored e-mail can have it, too.
+ */
 export function isVimProbe(dir: WorkDir, path: string, name: string): boolean {
   if (!VIM_PROBES.has(name)) return false;
   const stat = dir.stat(path);

@@ -52,7 +52,7 @@ export class TreeEntries {
     return this.laterNumber(path) ?? this.kept(this.snapshot.find(path));
   }
 
-  /** The same by folder and name: fast for lookups in tree order. */
+  /** Like `find`, by folder and name. Fast for lookups in tree order. */
   findIn(folder: string, name: string): number {
     const later = this.laterByPath.size > 0 ? this.laterNumber(joinPath(folder, name)) : undefined;
     return later ?? this.kept(this.snapshot.findIn(folder, name));
@@ -137,8 +137,9 @@ export class TreeEntries {
   }
 
   /**
-   * Call this when names were added or removed. The times of their folders then no longer prove
-   * that everything in them is tracked or ignored.
+   * Makes the next scan list the parent folders of these paths again. Call it when entries were
+   * added or removed, since a folder's unchanged time then no longer proves that it has nothing
+   * new.
    */
   unlist(names: readonly string[]): void {
     for (const folder of new Set(names.map(parentPath))) {

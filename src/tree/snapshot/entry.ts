@@ -40,8 +40,8 @@ const RACY_MS = 10;
 const FAT_STEP_MS = 2_000;
 
 /**
- * The stamp to record. If a file changed so recently that another change could leave the same stamp
- * ("racy Git"), its time becomes -1. No file has that time, so the next scan reads the file again.
+ * The stat signature to record. If a file changed so recently that another change could leave the
+ * same signature ("racy Git"), `mtimeMs` becomes -1, so the next scan reads the file again.
  */
 export function statSignatureOf(stat: FileStat, nowMs: number): StatSignature {
   const { size, ctimeMs, birthtimeMs, ino, executable } = stat;
@@ -69,8 +69,8 @@ export interface TreeEntry {
   /** Null if the file must be read again, and for folders that no scan has met. */
   readonly stamp: StatSignature | null;
   /**
-   * Tagged hash of the file's bytes when it last matched its worknode. For a folder: digest of its
-   * ignore rules, if everything in it was tracked or ignored when stamped; else '' (`listed`).
+   * Tagged hash of the file's bytes when it last matched its worknode. For a folder: the digest of
+   * its ignore rules if a scan may skip listing it (`listedFolders.ts`), else ''.
    */
   readonly hash: string;
   /** Packed `Base`, which `unpackBase` reads; null if the file isn't a text document. */

@@ -90,8 +90,8 @@ export class PackedEntries {
   }
 
   /**
-   * Whether the entry after the last one found has this name. False also if comparing takes
-   * decoding.
+   * Whether the entry after the last one found has this path. Always false for paths that aren't
+   * ASCII, which the caller then searches for.
    */
   private isNext(folder: string, name: string): boolean {
     const at = this.offsets[this.lastFound + 1];

@@ -8,7 +8,7 @@
  *                    [0, commit | null, [removed path…], [entry…]]
  *                    [1, [[entry, hash]…], [path…]]                an intent
  *
- * A journal record that goes with a commit counts only if that commit is held. The record becomes
+ * A journal record that goes with a commit counts only if that commit is stored. The record is
  * durable first, so there is never one without the other. An intent announces files that are about
  * to be written or removed, and holds until the next record of kind 0. `recover.ts` uses it after a
  * crash.
@@ -48,7 +48,7 @@ const SNAPSHOT = 'tree/state';
 const JOURNAL = 'tree/journal';
 const MAGIC = 'wntree-1';
 const NOTHING = new Uint8Array();
-/** For the record at its end, which holds the number of entries and of bytes. */
+/** The maximum size of a snapshot's trailer, which holds the number of entries and of bytes. */
 const SNAPSHOT_END_BYTES_MAX = 64;
 
 /** Forgets which files wn wrote, so that they can be compared with the workspace's again. */
@@ -68,14 +68,17 @@ export class TreeState {
   /** The end of the journal's last whole record. */
   private goodBytes = 0;
   private lastRecord: Uint8Array = NOTHING;
-  /** Whether the journal names commits that aren't held, or lacks entries given to `expect`. */
+  /**
+   * True if the journal names commits that the repository lacks, or lacks entries given to
+   * `expect`.
+   */
   private needsCompaction = false;
   /** Whether the snapshot isn't in tree order; then each load sorts it until it is rewritten. */
   private disordered = false;
 
   private constructor(private readonly storage: Storage) {}
 
-  /** Reads the stored record. `holds` checks whether a commit is held. Throws `damage`. */
+  /** Loads the tree state. `holds` checks whether the repository has a commit. Throws `damage`. */
   static async load(storage: Storage, holds: (commit: CommitId) => boolean): Promise<TreeState> {
     const state = new TreeState(storage);
     const snapshot = await storage.read(SNAPSHOT);
@@ -158,7 +161,10 @@ export class TreeState {
     ]);
   }
 
-  /** Returns a record that announces changes of files, until the next record of changes. */
+  /**
+   * Returns a journal record of the files that are about to be written or removed, for recovery
+   * after a crash. The next `record` cancels it.
+   */
   intentRecord(writes: readonly Intent[], removals: readonly string[]): FileAppend {
     this.plan(writes, removals);
     const intents = writes.map(({ entry, hash }) => [packEntry(entry), fromHex(hash)]);
@@ -178,7 +184,10 @@ export class TreeState {
     return { path: JOURNAL, bytes };
   }
 
-  /** Folds the journal into a new snapshot if it is long, or names a commit that isn't held. */
+  /**
+   * Merges the journal into a new snapshot if it is long, or names a commit that the repository
+   * lacks.
+   */
   async compact(force = false): Promise<void> {
     const long = this.journalBytes > Math.max(TREE_JOURNAL_BYTES_MAX, this.snapshot.length);
     const asked = force && this.journalBytes > 0;

@@ -1,7 +1,7 @@
 /**
- * Finds the base of an edited file: the version that was on disk when it was opened. A base can
- * rest on pending commits, which a clock that was ahead has stamped (`clockAhead.ts`). No document
- * has such a version, so the file then counts as an edit of the version shown.
+ * Finds the base of an edited file: the version that was on disk when the editor opened it. A base
+ * can include pending commits, stamped by a clock that was ahead (`clockAhead.ts`). That version
+ * isn't folded, so the file then counts as an edit of the current version.
  */
 import type { NodeId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
@@ -22,8 +22,8 @@ export function dependsOnPending(replica: Replica, entry: TreeEntry | null): boo
 }
 
 /**
- * Whether the base rests on pending commits of this copy. The next commit makes them again, so the
- * file must stay.
+ * Whether an entry's base includes pending commits of this copy. The next commit makes them again
+ * with the right time; until then the file must not be overwritten.
  */
 export function willBeRestamped(replica: Replica, entry: TreeEntry | null): boolean {
   if (entry?.base == null || !dependsOnPending(replica, entry)) return false;
@@ -65,8 +65,9 @@ export function openedBase(
   const body = (text: string): string => bodyText(path, text);
   const openings = earlier.map(({ base, isRecent }): SaveVersions => {
     const text = textOf(base);
-    // A field set back to its old value was most likely meant. But if the text was edited, too, and
-    // the field has only just changed, the editor most likely hasn't seen that.
+    // Normally compares only the bodies, since a field set back to its old value is likely
+    // deliberate. But if the field has only just changed and the user also edited the body, the
+    // editor likely had the old value.
     const isWhole = isRecent && ![body(text), body(now)].includes(body(saved));
     const part = isWhole ? (whole: string): string => whole : body;
     return { opened: part(text), current: part(now), saved: part(saved), isRecent };

@@ -105,7 +105,7 @@ export function whyTextInvalid(path: string, text: string, schema: Schema): stri
   return null;
 }
 
-/** Checks all keys, or only those given. */
+/** Why the front matter can't be read as fields; null if it can. `keys` limits the check. */
 function whyUnread(text: string, matter: FrontMatter, keys?: readonly string[]): string | null {
   const dots = matter.ok && matter.block !== null ? null : closingDots(text);
   if (dots !== null) return `line ${dots}: the front matter ends with \`...\`; write \`---\` there`;

@@ -26,7 +26,10 @@ export interface ParsedFrontMatter {
   readonly repeated: readonly FrontMatterEntry[];
 }
 
-/** A file that was written as `projection` of `docText`, and then saved. */
+/**
+ * The inputs of `documentOf`: a document, the file that wn rendered from it (`projection`,
+ * `written`), and that file as the user saved it.
+ */
 export interface Save {
   readonly docText: string;
   readonly projection: Projection;

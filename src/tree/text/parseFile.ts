@@ -63,7 +63,8 @@ export function readBack(
   const shown = withEdits(known, fields);
   if (before.block === null || after.block === null) {
     const body = after.block === null ? newText : newText.slice(after.block.bodyStart);
-    // As text, a field that two people add to a plain note would be there twice.
+    // Keeps new front matter out of the document if the fields alone render it. Otherwise, if two
+    // people added front matter to the same note, the merged text would have it twice.
     const isAllFields = text !== '' && render(body, shown).text === newText;
     return { docText: isAllFields ? body : newText, fields, shown };
   }

@@ -188,7 +188,10 @@ function hasOwnDigits(value: FieldValue): value is string {
   return typeof value === 'string' && /^-?(?:0|[1-9]\d*)\.\d+$/.test(value);
 }
 
-/** Fields from earlier versions hold `1.10` as the number 1.1. */
+/**
+ * Whether a value in the text equals a field's. Also compares as numbers, since earlier versions of
+ * wn stored `1.10` as 1.1.
+ */
 function means(value: FieldValue, field: Field): boolean {
   return [value, withNumbers(value)].some((read) => equalFields(asField(read, field.crdt), field));
 }

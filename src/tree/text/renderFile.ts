@@ -137,8 +137,8 @@ export function wholeTextAt(
 }
 
 /**
- * Whether a version, or the one that shows, was written as a whole. If so, no document has both
- * versions.
+ * Whether the strong log wrote the version `heads` or the current text. If so, the two aren't
+ * versions of one document.
  */
 export function isWhole(folded: Folded, node: NodeId, heads: readonly Head[]): boolean {
   if (folded.view.record(node).strong === null) return false;

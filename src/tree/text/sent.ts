@@ -31,7 +31,9 @@ import { BODY } from '../../core/model/op.js';
 
 const SENT = 'tree/sent';
 
-/** The entry that holds if the group accepts. */
+/**
+ * A file that was sent in a strong request. `entry` becomes its tree entry if the group accepts.
+ */
 interface SentFile {
   readonly entry: TreeEntry;
   /** The strong log's index here when the file was sent. An accepted request has a later one. */
@@ -83,9 +85,9 @@ function isFrom({ node, base }: TreeEntry, known: TreeEntry): boolean {
 }
 
 /**
- * Whether a file shows a content that was sent from here as a whole. If so, the file on disk is an
- * edit of that content. If somebody else has set the same content again, the file is an edit of the
- * version in between.
+ * Whether the view shows a whole content that this copy sent in a strong request. If so, the file
+ * on disk is an edit of that content and needs no merge. False if another device wrote the same
+ * content later.
  */
 export function wasSentWhole({ view, device }: Replica, sent: Sent, shown: TreeEntry): boolean {
   const body = view.record(shown.node).strong?.fields.get(pathKey(BODY));

@@ -33,8 +33,8 @@ const REPLACED_RECENT_MS = 5 * 60_000;
 const REPLACED = 'tree/replaced';
 const REPLACED_BYTES_MAX = REPLACED_VERSIONS_MAX * TREE_JOURNAL_BYTES_MAX;
 /**
- * In characters. An edit that takes back less than this of the arrived text was most likely meant,
- * unless the text has only just arrived.
+ * A save that reverts fewer characters of an incoming change than this counts as deliberate, unless
+ * the change has only just arrived.
  */
 const TAKEN_BACK_MIN = 16;
 
@@ -98,8 +98,8 @@ export interface SaveVersions {
 }
 
 /**
- * The index of the version that was edited; -1 for the current one. A save that equals an earlier
- * version exactly was meant, so it gives -1, too.
+ * The index of the earlier version that the user edited; -1 for the current version. A save that
+ * equals an earlier version exactly is a deliberate revert, so it gives -1, too.
  */
 export function baseVersionOf(openings: readonly SaveVersions[]): number {
   if (openings.some(({ opened, saved }) => opened === saved)) return -1;

@@ -1,4 +1,4 @@
-/** Turns edits of a text into operations, each small enough for a group. */
+/** Turns edits of a text into operations, each small enough for an op group. */
 import type { NodeId } from '../../core/model/ids.js';
 import type { BaseRef, Op, TextRun } from '../../core/model/op.js';
 import { diffText } from '../../crdt/diff/diff.js';

@@ -1,6 +1,6 @@
 /**
- * Reads front matter under keys that no field claims. A list or mapping there is text until
- * somebody changes it as a field. Readers see a field either way.
+ * Reads a file's fields as users see them. That includes front matter keys that no field op has
+ * written: a list or mapping is stored as text until somebody changes it as a field.
  */
 import type { NodeId } from '../../core/model/ids.js';
 import type { Folded } from '../../repo/past.js';
@@ -9,7 +9,10 @@ import { parseFields, type FrontMatterEntry } from '../fields/frontMatter.js';
 import { readFieldsOf } from '../fields/latestDate.js';
 import { supportsFields } from './renderFields.js';
 
-/** The text's values for `keys`. The caller checks whether they are fields by now. */
+/**
+ * The values that the document's front matter has for `keys`. Ignores field ops, so the caller must
+ * check whether a field overrides a key.
+ */
 export function valuesInText(
   folded: Folded,
   node: NodeId,

@@ -23,7 +23,10 @@ export function whyCaseCollision(
   return `this disk can’t tell its name from ${rival}; to have both, rename one: wn mv ${pathWord(path)} NEW-NAME`;
 }
 
-/** Leaves out vanished folders whose place another name has, since the user didn't delete them. */
+/**
+ * Removes folders from `vanished` that only seem gone because another spelling of their name is on
+ * disk. The user didn't delete them.
+ */
 export function withoutCaseCollisions(places: CollisionInput, found: Scan): Scan {
   const { dir } = places;
   if (!dir.traits.caseInsensitive && !dir.traits.normalises) return found;

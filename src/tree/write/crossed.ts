@@ -19,8 +19,9 @@ import type { PlanInput } from './plan.js';
 type Places = Pick<PlanInput, 'replica' | 'state'>;
 
 /**
- * Adds the first part of such changes to a draft, before anything else that a scan found. Returns
- * the vanished entries that stay; the rest of the draft must revive them.
+ * Starts a draft with a separate commit for the user's deletes and moves that conflict with
+ * incoming changes. Call it before adding the rest of the scan. Returns the vanished entries that
+ * others have changed, which the rest of the draft must revive.
  */
 export function recordCrossed(
   places: Places,
@@ -53,7 +54,7 @@ export function isSeen(places: Places, entry: TreeEntry): boolean {
   return (isRemade || isUpToDate(replica, entry)) && isWhereItWas(places, entry);
 }
 
-/** Worknodes that show as this entry and have no files of their own: they are deleted with it. */
+/** An entry's worknode, and those united with it that have no file of their own. */
 export function worknodesAt({ replica, state }: Places, { node }: TreeEntry): readonly NodeId[] {
   const united = replica.view.entryOf(node)?.united ?? [];
   return [node, ...united.filter((twin) => twin !== node && state.pathOf(twin) === null)];

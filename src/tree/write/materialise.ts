@@ -38,7 +38,7 @@ export interface Materialised {
   readonly removed: number;
   /** Paths where an uncommitted file of the user's stands in the way. */
   readonly waiting: readonly string[];
-  /** The waiting paths that need the user's own move or delete to be committed first. */
+  /** Incoming changes that wait until the user commits an edit, move or delete of the same file. */
   readonly crossings: readonly Crossing[];
   /** Paths that can't be written or removed here, and why; each materialise tries them again. */
   readonly unwritten: readonly Refused[];
@@ -73,7 +73,7 @@ function begin(input: MaterialiseInput, plan: WritePlan) {
     written: 0,
     removed: 0,
     merged: [] as string[],
-    /** Paths that somebody wrote to at that very moment. These are left alone and tried again. */
+    /** Paths that another program changed during this pass. The next pass tries them again. */
     overtaken: [] as string[],
   };
 }
@@ -114,8 +114,8 @@ export async function materialise(input: MaterialiseInput): Promise<Materialised
 }
 
 /**
- * Leaves out paths that couldn't be written `before` either, since later changes aren't to blame
- * for those.
+ * `now` without the `unwritten` paths that `before` has too, so that a command reports only the
+ * failures that it caused.
  */
 export function since(before: Materialised, now: Materialised): Materialised {
   const known = new Set(before.unwritten.map(({ path }) => path));
@@ -170,7 +170,8 @@ async function writeRound(pass: Pass, steps: readonly WriteStep[]): Promise<read
   for (const step of done) {
     const { entry, from, edited } = step;
     if (from !== null && isRespelled(dir, from.path, entry.path)) removed.push(from.path);
-    // An edited file's old path still has the content that was merged, which isn't a new file.
+    // The old path still holds the user's edited file. Recording its hash lets it be removed,
+    // instead of counting as a new file.
     else if (from !== null && from.path !== entry.path && edited !== null)
       put.push({ ...from, hash: edited, stamp: null });
     const then = made.get(step) ?? step.over;
@@ -239,8 +240,8 @@ async function write(
 }
 
 /**
- * Makes folders and links. Files are left to be written together. Null if somebody has just put
- * something there.
+ * Creates a step's folder or link. For a file it returns 'file', and the caller writes all files
+ * together. Null if another program has just changed the path.
  */
 function make(
   dir: WorkDir,

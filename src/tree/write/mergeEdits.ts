@@ -123,9 +123,9 @@ function withSeen(now: Base, seen: Base['fields'], changed: readonly string[]): 
 }
 
 /**
- * After a rename that changes whether a file has fields: the file with this device's commits that
- * the renaming person hadn't seen. Under the new name those would be lost, so they must be
- * committed again. Null if there are none.
+ * For an incoming rename that turns a file's fields on or off: the file's bytes including this
+ * device's concurrent edits, which the rename would hide. Written to disk, they become an edit for
+ * the next commit. Null if there are no such edits.
  */
 export function keepUnseen(
   replica: Replica,
@@ -142,9 +142,9 @@ export function keepUnseen(
 }
 
 /**
- * The fields to render over a file's text. If a rename ended the file's fields, they are text by
- * now, except those that this device committed unseen by the renaming person. If a rename brought
- * the fields back, older values don't replace the text that this device has typed there since.
+ * The fields to render over a file's text. If a rename turned fields off, they are text now, so
+ * only this device's concurrent field writes are rendered. If a rename turned fields on while this
+ * device edited the text, only fields that changed since `base` are rendered.
  */
 function fieldsOver(
   replica: Replica,

@@ -51,13 +51,13 @@ export interface WriteStep {
 }
 
 /**
- * A file that the user has changed without committing, and for which another device's change has
- * arrived.
+ * An incoming change that can't be written, because the user has changed, moved or deleted the same
+ * path without committing. The disk stays as it is until the user commits.
  */
 export interface Crossing {
-  /** The path that the user had. */
+  /** The path that the tree state records. */
   readonly path: string;
-  /** The path that it has elsewhere now. */
+  /** The path after the incoming change. */
   readonly to: string;
   /** `gone`: deleted or moved. */
   readonly here: 'changed' | 'gone';
@@ -84,13 +84,17 @@ function begin(input: PlanInput, dirty: readonly NodeId[], sent: Sent) {
     /** Worknodes without a step that match the disk once the plan is carried out. */
     settled: [] as NodeId[],
     incomplete: [] as string[],
-    /** Entries to forget: their worknode is elsewhere, and the file is the user's by now. */
+    /** Old paths of moved worknodes whose files the user has edited. The files stay, untracked. */
     released: releasedOf(input, faults),
     /** Worknodes whose files stay as they are, and the path to report for each. */
     staying: new Map<NodeId, string>(),
-    /** Folders that the user has taken away or moved, and that others have changed something in. */
+    /**
+     * Folders that the user has deleted or moved on disk, and in which others changed something.
+     */
     gone: new Set<string>(),
-    /** Waiting paths that need the user's own move or delete to be committed first. */
+    /**
+     * Incoming changes that wait until the user commits an edit, move or delete of the same file.
+     */
     crossings: [] as Crossing[],
     /** Files whose uncommitted edits must be committed before arriving changes can merge. */
     unmerged: [] as string[],
@@ -117,7 +121,7 @@ export function makePlan(input: PlanInput, dirty: readonly NodeId[], sent: Sent)
   return { ...planning, ...orderSteps(planning) };
 }
 
-/** Makes a worknode wait if reading its path fails, and nothing else does. */
+/** Runs `run`. If it fails because of this path alone, the worknode waits and planning goes on. */
 function readOrDefer(
   { steps, staying, faults }: PlanState,
   node: NodeId,
@@ -138,7 +142,7 @@ function isHostile(path: string, shown: RenderedNode): boolean {
   return shown.type === 'symlink' && !leadsInside(path, shown.target);
 }
 
-/** Old files of worknodes that are elsewhere now, edited since a killed process left them. */
+/** Old files of moved worknodes that a killed process didn't remove, and the user edited since. */
 function releasedOf({ state, dir }: PlanInput, faults: Map<string, string>): string[] {
   return [...state.leftovers].filter((path) => {
     const known = state.entries.get(path);
@@ -162,8 +166,8 @@ function withRight({ author }: Replica, node: NodeId, crossing: Crossing): Cross
 }
 
 /**
- * An edited file stays, since committing it brings the worknode back. A vanished file needs
- * nothing: if it was moved, committing the move may bring the worknode back as well.
+ * Plans the removal of a file whose worknode no longer shows. An edited file stays, since
+ * committing the edit revives the worknode. A vanished file needs no step.
  */
 function planHidden(
   { replica, dir, hiding, staying, crossings }: PlanState,
@@ -302,7 +306,7 @@ function stepTo(
   if (edited === entry.hash && known.path === entry.path) {
     return { ...step, executable: mode, writes: seen.executable !== mode };
   }
-  // The same goes for a file that was sent as a whole and edited afterwards.
+  // Nor is there anything to merge if this copy sent the content, and the user edited it since.
   if (known.path === entry.path && wasSentWhole(replica, sent, entry)) {
     return { ...step, executable: mode, mine: seen.bytes, edited, writes: false };
   }
@@ -413,7 +417,7 @@ function deferBlocked(planning: PlanState, obstacles: Map<NodeId, string>): bool
   for (const [node, at] of [...obstacles]) {
     const step = planning.steps.get(node);
     if (step === undefined) continue;
-    // The user's edits are safe only once written, so they can't free their place first.
+    // A step with uncommitted edits can't wait for a removal, which might delete their only copy.
     if (step.mine === null && removesFile(planning, at)) continue;
     planning.steps.delete(node);
     obstacles.delete(node);

@@ -74,13 +74,19 @@ function hasOldSpelling({ dir, state }: Recovery, { node, path }: TreeEntry): bo
   });
 }
 
-/** An edited file's old path still has the content that was merged, which isn't a new file. */
+/**
+ * The entry for the old path of a moved file. It gets the hash of the user's edits, which are
+ * merged at the new path, so that the old file can be removed.
+ */
 function leftFrom(dir: MaterialiseInput['dir'], from: TreeEntry): TreeEntry {
   const seen = compareWithDisk(dir, from);
   return seen.is === 'edited' ? { ...from, hash: fileHash(seen.bytes), stamp: null } : from;
 }
 
-/** The file was written, and the user has moved it since. The next scan finds it by its inode. */
+/**
+ * Finds a file that was written before the crash and that the user has moved since. Its entry gets
+ * that file's inode, so the next scan detects the move.
+ */
 function movedAway(recovery: Recovery, intent: Intent): readonly TreeEntry[] {
   const { dir, nowMs } = recovery;
   const { entry } = intent;

@@ -8,7 +8,7 @@ import type { MaterialiseInput } from './materialise.js';
 import type { PlanInput } from './plan.js';
 import type { TreeState } from '../snapshot/state.js';
 
-/** False if it was edited meanwhile. */
+/** Removes an entry's file. Returns false, and keeps the file, if the user has edited it. */
 export function removeFile({ dir, state }: PlanInput, entry: TreeEntry): boolean {
   const seen = compareWithDisk(dir, entry);
   if (seen.is === 'edited') return false;
@@ -30,9 +30,9 @@ function isSpelledElsewhere(
 }
 
 /**
- * False if the folder still holds a worknode's file. Also false if others deleted the folder, but
- * the user has something new and uncommitted in it. A folder that holds only ignored files belongs
- * to the user.
+ * Removes a folder if it is empty, and returns whether its entry can be dropped. Not if it still
+ * holds tracked files, or if others deleted it while the user added files. A folder with only
+ * ignored files stays on disk, untracked.
  */
 export function removeFolder(
   { dir, state, nowMs }: MaterialiseInput,

@@ -62,7 +62,7 @@ export function isIncomplete({ view }: Replica, path: string): boolean {
   return content?.kind === 'blob' && !view.holdsBlob(content.ref);
 }
 
-/** Renders the file, which is slow but certain. */
+/** Whether the view renders to the entry's hash. Exact, but slower than comparing versions. */
 export function showsSame(replica: Replica, { node, path, hash }: TreeEntry): boolean {
   const shown = renderNode(replica, node, path);
   return shown?.type === 'file' && shown.hash === hash;
