@@ -59,7 +59,10 @@ export function displayNames(siblings: readonly Sibling[]): readonly ShownSiblin
   return [...shown.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-/** Only malicious programs create other names. Such a name would look like another folder. */
+/**
+ * Checks that a name isn't empty and has no slash. Only a malicious program creates such a name,
+ * which would look like a path in another folder.
+ */
 function isPathPart(name: string): boolean {
   return name !== '' && !name.includes('/');
 }
@@ -124,7 +127,7 @@ function freeName(unit: Unit, taken: ReadonlyMap<string, unknown>): string {
     const name = suffixedName(stem, id.slice(0, chars));
     if (!taken.has(name)) return name;
   }
-  // Someone has taken all of them on purpose. Numbers never run out.
+  // Every prefix of the id is taken, which only happens on purpose. Appends a number instead.
   let number = 2;
   while (taken.has(suffixedName(stem, `${id}~${number}`))) number++;
   return suffixedName(stem, `${id}~${number}`);

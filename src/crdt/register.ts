@@ -5,9 +5,9 @@
  * that arrive after their replacement, change nothing. Only one stamp per log has to be stored for
  * replaced writes.
  *
- * If a replacement is void, the replaced write is shown again. One case is approximate: a write
- * that only a void write replaced, which in turn a live write of a third log replaced. It is listed
- * as a loser. An extra line in `wn conflicts` is better than a value that vanishes unnoticed.
+ * If a replacement is void, the replaced write is shown again. One case is approximate: a void
+ * write B replaced A, and a live write C of a third log replaced B. Then A is listed as a loser. An
+ * extra line in `wn conflicts` is better than a value that vanishes unnoticed.
  *
  * Format: `[replaces, value]`, or `[replaces]` to unset the field.
  */

@@ -191,9 +191,9 @@ function losersOf(shown: Written, hidden: readonly Written[]): readonly FieldLos
 }
 
 /**
- * Checks for a plain number that was changed by counting, which leaves a counter of 0 beside it.
- * Two users who count from 10 both write 11. These equal values don't agree, so each is listed as a
- * loser.
+ * Checks whether a register's number was changed by an increment, which leaves a counter of 0 at
+ * the same path. Two users who increment 10 concurrently both write 11, and one increment is lost.
+ * So the other write is listed as a loser although its value is equal.
  */
 function wasCounted({ type, state }: Written, hidden: readonly Written[]): boolean {
   if (type.number !== register.number || typeof type.value(state) !== 'number') return false;

@@ -31,8 +31,8 @@ export interface FieldType<State, Arg, Shown extends Value = Value> {
   decode(arg: Canonical, own: LogId): Arg;
   encode(arg: Arg, own: LogId): Canonical;
   /**
-   * Converts an argument for an op that is made again, after ops that it names were made again,
-   * too.
+   * Maps the stamps in an argument through `to`. Needed when commits are recreated with new times,
+   * so that the op names the recreated ops.
    */
   restamp(arg: Arg, to: (at: Stamp) => Stamp): Arg;
   apply(state: State, arg: Arg, at: Stamp): State;

@@ -21,7 +21,7 @@ export function sameValue(a: Value | undefined, b: Value | undefined): boolean {
   return valueKey(a) === valueKey(b);
 }
 
-/** Maximum for one UTF-16 unit. */
+/** The most UTF-8 bytes that one UTF-16 code unit can take. */
 const UTF8_BYTES_MAX = 3;
 
 function isShort(value: Value): boolean {

@@ -5,9 +5,9 @@
  *
  *   file = line…    line = milliseconds, and the newest commit held of each log that moved; in text
  *
- * The file can be deleted safely: commits without a known time count as not here by then. Its size
- * is limited. When it is full, pairs of lines in the older half are merged, so old times become
- * less precise.
+ * The file can be deleted safely: commits without a known time count as having arrived after any
+ * time that is asked about. Its size is limited. When it is full, pairs of lines in the older half
+ * are merged, so old times become less precise.
  */
 import { utf8 } from '../core/bytes.js';
 import type { CommitId, LogId } from '../core/model/ids.js';
@@ -25,8 +25,8 @@ interface Arrival {
 }
 
 /**
- * Call this before storing received commits. It records that all earlier commits arrived before
- * now.
+ * Call this before storing received commits. If the file is missing, it records that all stored
+ * commits had arrived by now. If the file is too large, it merges old lines.
  */
 export async function beginArrivals(replica: ReplicaState): Promise<void> {
   const { history, ports } = replica;
@@ -40,7 +40,10 @@ export async function beginArrivals(replica: ReplicaState): Promise<void> {
   if (size !== null && size > ARRIVALS_BYTES_MAX) await thinOut(replica);
 }
 
-/** Adds a line about these logs, to be written together with their next records. */
+/**
+ * Queues a line with the current time and the heads of these logs. The log store writes the line
+ * together with its next records.
+ */
 export function noteArrivals({ history, ports, store }: ReplicaState, logs: Iterable<LogId>): void {
   const heads = [...logs].flatMap((log) => history.log(log)?.stored.id || []);
   if (heads.length === 0) return;
@@ -60,7 +63,8 @@ export async function arrivedBy({ history, ports }: ReplicaState, ms: number): P
 }
 
 /**
- * Positions of the commits that are held. After a power cut, a line may exist without its commits.
+ * Positions of the line's commits that are stored here. After a power cut, a line may exist without
+ * its commits.
  */
 function heldPositions(
   history: History,

@@ -52,7 +52,9 @@ export class CommitAuthor {
     public joining: Joining | null,
   ) {}
 
-  /** Reads them again, because another process may have received newer ones. */
+  /**
+   * Reads `joining` from disk again, because another process may have received newer capabilities.
+   */
   async reloadJoining(): Promise<void> {
     this.joining = await readJoining(this.replica.ports.storage);
   }
@@ -68,7 +70,9 @@ export class CommitAuthor {
     return authority.deviceOf(device).caps.includes(own.id) ? null : this.joining;
   }
 
-  /** The capabilities of `given`, for checking those that are based on them. */
+  /**
+   * The capabilities of `given`, for verifying other capabilities that were delegated from them.
+   */
   get carried(): readonly CarriedCap[] {
     return this.given?.caps.map((cap) => ({ known: true, ...cap })) ?? [];
   }
@@ -81,8 +85,8 @@ export class CommitAuthor {
   }
 
   /**
-   * All valid capabilities, including those that a wider one covers. Revoking a capability needs
-   * the exact one that it is based on.
+   * All valid capabilities, including those that a wider one covers. To revoke a capability, the
+   * device must cite one from which it was delegated.
    */
   get allHeld(): readonly SignedCap[] {
     const { authority, device, ports } = this.replica;
@@ -107,8 +111,8 @@ export class CommitAuthor {
   }
 
   /**
-   * Like `may` for one act. Also true if the device may do that nowhere: the verdict then reports
-   * it.
+   * Like `may` for one act. Also true if the device lacks that right everywhere, so that the caller
+   * goes on and the verdict reports the missing right.
    */
   reaches(nodes: readonly NodeId[], act: Act): boolean {
     return !this.may([act], []) || this.may([act], nodes);
@@ -154,9 +158,9 @@ export class CommitAuthor {
   }
 
   /**
-   * Makes commits from a draft and folds them. The first one carries `given`, and all may rest on
-   * it. Returns the last commit and the number of ops. Throws `denied` before changing anything if
-   * no capability of this device allows an op.
+   * Makes commits from a draft and folds them. The first commit carries the capabilities in
+   * `given`, and every commit may cite them. Returns the last commit and the number of ops. Throws
+   * `denied` before changing anything if no capability of this device allows an op.
    */
   commit(draft: Draft, given = this.given): { readonly last: Commit; readonly ops: number } {
     const ops = draft.size;
@@ -210,8 +214,8 @@ export class CommitAuthor {
   }
 
   /**
-   * Makes one of this device's commits again in the log that this copy writes now. The new commit
-   * keeps the valid part of its past, and gets the current time.
+   * Recreates one of this device's commits in the log that this copy writes now. The new commit
+   * keeps those deps that are folded, and gets the current time.
    */
   remake({ header }: Commit, groups: readonly EncodedGroup[]): Commit {
     const { history } = this.replica;
@@ -325,14 +329,20 @@ export class CommitAuthor {
     this.beginOwnLog();
   }
 
-  /** True if this copy has written more to its log than is left: a backup was restored over it. */
+  /**
+   * True if the log is shorter than this copy once wrote it, which means that a backup was restored
+   * over the copy.
+   */
   private wasRolledBack({ epoch }: CopyIdentity): boolean {
     const { ports, history } = this.replica;
     const left = history.log(this.writingLog())?.stored.seq ?? -1;
     return (ports.written?.last(epoch) ?? -1) > left;
   }
 
-  /** Call this once this copy's commits are durable. */
+  /**
+   * Records the log's last seq outside of the copy, to detect a later restore. Call it once the
+   * commits are durable.
+   */
   noteWritten(): void {
     const { place, replica, log } = this;
     const last = log === null ? undefined : replica.history.log(log)?.stored.seq;

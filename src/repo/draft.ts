@@ -21,11 +21,17 @@ export interface EncodedGroup {
 
 const SALT_BYTES = 16;
 
-/** Target of a change: an ordinary commit or a strong one (`tree/commit/strongDraft.ts`). */
+/**
+ * Collects the ops of a change, for either an ordinary commit or a strong one
+ * (`tree/commit/strongDraft.ts`).
+ */
 export interface Edits {
   /** True if texts are written as whole values, because the strong log doesn't merge. */
   readonly whole: boolean;
-  /** Of drafts for the strong log: adds to the ordinary commit that follows an accepted request. */
+  /**
+   * Only strong drafts have this method. `fill` adds ops to the ordinary commit that is made once
+   * the group has accepted the request.
+   */
   afterwards?(fill: (draft: Edits) => void): void;
   /** Count of ops so far. */
   readonly size: number;
@@ -38,7 +44,7 @@ export interface Edits {
 export class Draft implements Edits {
   readonly whole = false;
   private readonly full: EncodedGroup[] = [];
-  /** Control ops, for each commit that they need. */
+  /** The control ops, such as grants and revocations, in one list per commit. */
   private readonly control: Op[][] = [[]];
   private salt: Uint8Array;
   private ops: Op[] = [];
@@ -56,7 +62,7 @@ export class Draft implements Edits {
     this.salt = rng.bytes(SALT_BYTES);
   }
 
-  /** Makes a commit even without ops, for the sake of its message. */
+  /** Marks the draft as worth committing even without ops, so that its message is recorded. */
   keep(): void {
     this.kept = true;
   }

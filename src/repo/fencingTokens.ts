@@ -1,34 +1,49 @@
 /**
- * Fencing tokens: a number for each claim, greater than those of all earlier claims. A token is the
- * claim's time with random digits after it, not its position in the strong log. After the restore
- * of an old backup, positions come again, but times don't. The random digits come from the
- * request's id. They keep the tokens of two copies apart that decide at the same time because a
- * whole machine was cloned.
+ * Fencing tokens: a number for each claim, greater than those of all earlier claims. Every copy
+ * computes the same tokens while it folds the strong log:
+ *
+ *   token = max(previous token, time) + 1 + offset
+ *
+ * The time is that of the claim's entry, in 4096ths of a millisecond since 2020, plus 30 days for
+ * each recovery of the group. The offset is the first five hex digits of the request's id, read as
+ * a number, or the first three if the time isn't greater than the previous token.
+ *
+ * The entry's index can't serve as the token, because indexes repeat after an old backup is
+ * restored. The offset makes it unlikely that a machine and its clone give out the same token.
  */
 import type { StrongChange } from '../core/model/strong.js';
 import type { Succession } from '../core/model/successions.js';
 
-/** Tokens count from here, so that they stay exact as JSON numbers until 2089. */
+/** A token's time counts from this date, so that tokens stay exact as JSON numbers until 2089. */
 const EPOCH_MS = Date.UTC(2020, 0, 1);
 const PER_MS = 4_096;
 
 /**
- * Added to all tokens after each recovery of the group. The new voter's clock may be behind that of
- * the lost ones.
+ * Each recovery of the group adds 30 days to the time in later tokens. So tokens keep growing even
+ * if the new voter's clock is behind the clocks of the lost voters.
  */
 const RECOVERY_MS = 30 * 86_400_000;
 
-/** Hex digits of the request's id that a token takes up. */
+/** How many leading hex digits of the request's id form the number that is added to a token. */
 const RANDOM_DIGITS = 5;
-/** Fewer while claims follow each other so fast that tokens would run ahead of the time. */
+/**
+ * Used instead while the previous token is ahead of the clock, so that tokens don't run further
+ * ahead than needed.
+ */
 const RANDOM_DIGITS_IN_HASTE = 3;
 
-/** All tokens given at this time, after this number of recoveries, are greater. */
+/**
+ * Converts a time to the scale of tokens. Every claim made at or after this time, after this number
+ * of recoveries, gets a greater token.
+ */
 export function tokenAt(timeMs: number, recoveries: number): number {
   return Math.max(0, timeMs - EPOCH_MS + recoveries * RECOVERY_MS) * PER_MS;
 }
 
-/** Returns the tokens of new claims by the index of the entry that made them. `last` was the latest. */
+/**
+ * Computes a token for each new claim in `changes`, keyed by the index of the claim's entry.
+ * Renewals get none. `last` is the latest token before these changes.
+ */
 export function fencingTokens(
   changes: readonly StrongChange[],
   successions: readonly Succession[],

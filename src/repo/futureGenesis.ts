@@ -1,6 +1,7 @@
 /**
- * Explains a workspace whose genesis commit is in this clock's future. Every right rests on that
- * commit, and its hash is the workspace's id, so it can't be made again with another time.
+ * The error and the warning for a workspace whose genesis commit is dated in the future by this
+ * machine's clock. Every right derives from that commit, and its hash is the workspace's id, so it
+ * can't be made again with another time.
  */
 import { WnError } from '../core/errors.js';
 import { CLOCK_AHEAD_MAX_MS } from '../core/limits.js';
@@ -9,7 +10,10 @@ import type { ReplicaState } from './replicaState.js';
 
 type Copy = Pick<ReplicaState, 'history' | 'ports' | 'ws'>;
 
-/** Throws `clock` for such a workspace. Pass `until` if later commits make the wait longer. */
+/**
+ * Throws `clock` if the genesis commit is dated in the future. Pass `until` if later commits make
+ * the wait longer.
+ */
 export function refuseFutureGenesis(copy: Copy, until?: string): void {
   const made = madeInFuture(copy);
   if (made === null) return;
@@ -19,7 +23,7 @@ export function refuseFutureGenesis(copy: Copy, until?: string): void {
   });
 }
 
-/** A warning for such a workspace; null for any other. */
+/** A warning if the genesis commit is dated in the future; otherwise null. */
 export function futureGenesisWarning(copy: Copy): string | null {
   const made = madeInFuture(copy);
   return made === null

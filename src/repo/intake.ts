@@ -1,7 +1,7 @@
 /**
- * The one way in for a commit, whether a peer sent it, the disk holds it, or it was made here.
- * `decide` judges a commit, and `take` stores it and folds it. A commit that can't be folded yet is
- * pending: until then, no frontier, view or dependency includes it.
+ * Every commit enters the replica through this class, whether a peer sent it, the disk holds it, or
+ * it was made here. `decide` judges a commit, and `take` stores it and folds it. A commit that
+ * can't be folded yet is pending: no frontier, view or dependency includes it until it is folded.
  */
 import type { Revocation } from '../caps/revocation.js';
 import type { Commit } from '../core/model/commit.js';

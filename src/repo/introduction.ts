@@ -1,7 +1,7 @@
 /**
  * The first commit of a device that has joined. Other devices don't know a device until a commit
- * carries its capability. Until then it is in no list, nobody can revoke it, and nobody can spare
- * it when its ticket is revoked.
+ * carries its capability. Until then it is in no list, nobody can revoke it, and nobody can exempt
+ * it from the revocation of its ticket.
  */
 import type { Signer } from '../core/model/crypto.js';
 import { LOCK_TIMEOUT_MS } from '../core/limits.js';

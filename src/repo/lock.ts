@@ -17,8 +17,8 @@ const [RETRY_MS_MIN, RETRY_MS_MAX] = [1, 20];
  */
 const RETRY_SHARE = 1 / 8;
 /**
- * After this time, the pauses are short again. A busy worker frees the lock only for moments, so a
- * process with long pauses would starve.
+ * After waiting this long, a process polls with the shortest pause again. A busy worker frees the
+ * lock only for moments, so a process with long pauses would starve.
  */
 const PATIENCE_MS = 500;
 

@@ -1,9 +1,9 @@
 /**
  * The view at an earlier frontier, or at a moment, which also includes a part of the strong log
- * (`strongPast.ts`). It is based on today's view: only the worknodes changed since then are folded
- * again, from the ops within the frontier. So the cost depends on the changes since then, not on
- * the length of the history. Text and fields are folded on demand. `presentIf` uses the same method
- * to fold the present with other verdicts.
+ * (`strongPast.ts`). It starts from the current view: only the worknodes changed since then are
+ * folded again, from the ops within the frontier. So the cost depends on the changes since then,
+ * not on the length of the history. Text and fields are folded on demand. `presentIf` uses the same
+ * method to fold the present with other verdicts.
  */
 import { stampedOps, type Commit } from '../core/model/commit.js';
 import { toHex } from '../core/bytes.js';
@@ -111,8 +111,8 @@ export function pastOf(
 }
 
 /**
- * The present with other verdicts on some commits. The cost depends on the worknodes that they
- * changed. All commits made here must be flushed first.
+ * The view as it would be now if the commits in `live` were live and those in `dead` were void. The
+ * cost depends on the worknodes that they changed. All commits made here must be flushed first.
  */
 export function presentIf(
   replica: ReplicaState,
@@ -135,7 +135,7 @@ function mayMove({ op }: Op): boolean {
 
 /**
  * Removes folder moves after the frontier from the overlay. Returns every folder that was ever
- * moved: without a later move, an earlier one may count that would have formed a cycle.
+ * moved: removing one folder's move can change whether another folder's move forms a cycle.
  */
 function forgetMoves(tables: Tables, history: PastHistory): ReadonlySet<NodeId> {
   const folders = new Set<NodeId>();
@@ -197,7 +197,10 @@ class PastFold extends Fold {
     return super.node(id);
   }
 
-  /** Folds worknodes again. This may read their folders, which may need the same. */
+  /**
+   * Folds worknodes again. Doing so may read their stale parent folders, which calls this method
+   * recursively.
+   */
   renew(nodes: Iterable<NodeId>): void {
     for (const node of nodes) {
       this.depth += 1;

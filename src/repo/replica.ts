@@ -30,7 +30,10 @@ import type { StrongBatch, StrongTaken } from './strongLog.js';
 import { changedHere } from './trustedCommands.js';
 import { writeCommits } from './writer.js';
 
-/** Exchanges the records of the strong log, which are opaque to this layer. */
+/**
+ * The port through which a sync reads and stores records of the strong log. This layer doesn't
+ * decode them.
+ */
 export interface StrongRecords {
   isHeld(replica: Replica): boolean;
   /** The next records after an entry; empty at the end. Throws `damage`. */
@@ -261,7 +264,7 @@ export class Replica extends ReplicaState {
     super.refresh();
   }
 
-  /** Frees the memory of what was read. Does nothing while this process writes. */
+  /** Clears the caches to free memory. Does nothing while this process writes. */
   forgetRead(): void {
     if (!this.lock.isHeld && !this.readOthersWrites()) this.refresh();
   }
@@ -281,8 +284,8 @@ export class Replica extends ReplicaState {
   }
 
   /**
-   * Signs, writes and syncs all waiting commits, then writes the index. `extra` reaches the disk
-   * before the commits and has no effect without them.
+   * Signs, writes and syncs all waiting commits, then writes the index. The appends in `extra`
+   * reach the disk first, so they must be harmless if a crash loses the commits.
    */
   async flush(signer: Signer | null, extra: readonly FileAppend[] = []): Promise<void> {
     if (this.unwritten) {

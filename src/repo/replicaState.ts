@@ -35,7 +35,10 @@ export interface StatePorts extends CopyPlace {
   /** Identifies the machine's current boot. The unsynced index is only valid until the next one. */
   readonly bootId: string;
   readonly chunks: (bytes: Uint8Array) => Iterable<readonly [number, number]>;
-  /** Effects of the local strong log after an entry. The genesis commit determines its group. */
+  /**
+   * Effects of the local strong log after an entry. The genesis commit identifies the founder of
+   * the consensus group.
+   */
   readonly strong: (after: number, genesis: Commit) => Promise<StrongTaken>;
 }
 
@@ -51,7 +54,7 @@ export class ReplicaState {
   /** The reason why the index lacks a part of the logs. Null if all were readable. */
   damage: WnError | null = null;
   protected settings: Config;
-  /** Kept, because each decision of the group needs it. */
+  /** The genesis commit, cached because each decision of the consensus group needs it. */
   private first: Commit | null = null;
 
   constructor(

@@ -47,9 +47,10 @@ interface SignedRange {
 }
 
 /**
- * Yields all folded commits that a peer with `theirs` lacks, in causal order. Units are merged by
- * the time of their last commit. This order is causal, because a commit's time exceeds all times in
- * its past. Also, a commit that other logs depend on always ended a unit when it was sent.
+ * Yields all folded commits that a peer with `theirs` lacks, in causal order. The signed ranges of
+ * all logs are sorted by the time of their last commit. This order is causal, because a commit's
+ * time exceeds all times in its past. Also, a commit that other logs depend on always ended a
+ * signed range when it was sent.
  */
 export function* since(replica: ReplicaState, theirs: readonly HaveEntry[]): Iterable<TimedRun> {
   const { history } = replica;
@@ -72,7 +73,7 @@ export function* since(replica: ReplicaState, theirs: readonly HaveEntry[]): Ite
   if (run !== null) yield readRun(replica, run);
 }
 
-/** Yields the held commits that aren't folded because they are pending, log by log. */
+/** Yields the pending commits as runs, log by log. */
 export function* waiting(replica: ReplicaState): Iterable<CommitRun> {
   for (const record of replica.history.allLogs()) {
     const all = { ...record, folded: record.stored.seq };
@@ -83,9 +84,9 @@ export function* waiting(replica: ReplicaState): Iterable<CommitRun> {
 }
 
 /**
- * Splits the commits from `first` to the last folded one into units. Leaves out commits that no
- * signature follows. A pending commit may have the signature. Then the unit includes it, because
- * peers would otherwise get the earlier commits only after its time has come.
+ * Splits the commits from `first` to the last folded one into ranges that each end at a signature.
+ * Leaves out commits that no signature follows. If the next signature is on a pending commit, the
+ * range extends to that commit, so that peers needn't wait for the folded commits before it.
  */
 function* signedRanges(history: History, record: LogRecord, first: number): Generator<SignedRange> {
   const { folded, stored, firstSeq } = record;
@@ -119,8 +120,8 @@ function readRun(
 }
 
 /**
- * Yields the hashes of all held chunks that commits beyond `theirs` and the strong log after an
- * entry refer to, without duplicates.
+ * Yields the hashes of the stored chunks that a peer may lack, each once: the chunks of commits
+ * beyond `theirs`, and of strong log entries after `strongAfter`.
  */
 export async function* blobsSince(
   replica: ReplicaState,
@@ -149,9 +150,8 @@ function* contentsSince(
 }
 
 /**
- * Folds ready commits before an exchange. An exchange that receives nothing doesn't write, so
- * commits that only waited for their time would otherwise not be sent on. Returns true if there
- * were any.
+ * Folds the pending commits that have become ready. Call it before a sync: only folded commits are
+ * sent, and a sync that receives nothing would not fold them. Returns true if there were any.
  */
 export async function settleDue(replica: Replica): Promise<boolean> {
   try {
@@ -197,7 +197,10 @@ interface Counts {
   forks: number;
 }
 
-/** A checked commit with its decoded groups. A run has more groups than the fold caches. */
+/**
+ * A checked commit. It keeps its decoded groups, because a run can have more groups than the fold's
+ * cache holds.
+ */
 interface Checked {
   readonly commit: Commit;
   readonly groups: readonly (OpGroup | null)[];
@@ -231,7 +234,10 @@ function decodeRun(replica: ReplicaState, run: CommitRun, counts: Counts): reado
   return upToSignature(commits);
 }
 
-/** Drops the commits after the last valid signature, and all earlier signatures. */
+/**
+ * Drops the commits after the last valid signature. Strips the signatures of earlier commits,
+ * because they weren't verified.
+ */
 function upToSignature(commits: readonly Checked[]): readonly Checked[] {
   for (let last = commits.length - 1; last >= 0; last--) {
     const checked = commits[last];
@@ -250,7 +256,7 @@ function unsigned(checked: Checked): Checked {
 }
 
 /**
- * Checks whether an overlapping run differs from the held commits. Returns 1 for a fork, else 0.
+ * Checks whether an overlapping run differs from the stored commits. Returns 1 for a fork, else 0.
  */
 function forked(replica: ReplicaState, run: CommitRun, next: number): number {
   const log = logId(run.dev, run.epoch);

@@ -23,7 +23,10 @@ import type { WrittenLogs } from './writtenLogs.js';
 /** 8 bytes, hex. */
 type Seat = string;
 
-/** Null for a file that doesn't exist. */
+/**
+ * Identifies the inodes of the data folder and of the ledger. A mark is null if its file doesn't
+ * exist.
+ */
 export interface SeatMarks {
   readonly folder: string | null;
   readonly ledger: string | null;
@@ -34,7 +37,10 @@ export interface CopyPlace {
   readonly placeMark: string;
   /** Marks of the data folder and its ledger, which copies don't share. */
   readonly seatMarks?: () => SeatMarks;
-  /** Sizes that an anchor's ledger has reached. A backup copied over the folder leaves them. */
+  /**
+   * Sizes that an anchor's ledger has reached. They survive when a backup is copied over the
+   * folder, and so reveal the restore.
+   */
   readonly reached?: WrittenLogs;
   /** True if the repository belongs to another user. Only the superuser can see that case. */
   readonly isOthers?: boolean;
@@ -77,7 +83,10 @@ export async function writeAnchorSeat(ports: Ports, seat: Seat): Promise<boolean
   return ledger !== null;
 }
 
-/** For a directory that has forgotten what it signed. */
+/**
+ * Deletes the seat, so that this directory can't vote. For a directory that may have lost the
+ * record of its earlier votes.
+ */
 export async function giveUpSeat({ storage }: Pick<Ports, 'storage'>): Promise<void> {
   await storage.remove(SEAT);
 }
@@ -95,7 +104,10 @@ export async function giveUpIfRolledBack(ports: Ports): Promise<void> {
   if (bytes < (ports.reached?.last(ledgerSizeKey(ports, seat)) ?? 0)) await giveUpSeat(ports);
 }
 
-/** A ledger's file only grows: a recovery that drops entries makes another file. */
+/**
+ * The key for a ledger's noted size. It includes the file's mark, because a recovery that drops
+ * entries writes a new, shorter file, which must not look like a restore.
+ */
 function ledgerSizeKey({ seatMarks }: Ports, seat: Seat): string {
   return `${seat}-${seatMarks?.().ledger ?? NONE}`;
 }
@@ -128,7 +140,7 @@ export async function takeSeat(ports: Ports, genesis: Epoch): Promise<Seat | nul
   return seat;
 }
 
-/** The place of the directory where the workspace was created, until it takes its seat. */
+/** This copy's identity if it is the founder and hasn't taken its seat yet; otherwise null. */
 async function untakenPlace(
   { storage, placeMark }: Ports,
   genesis: Epoch,

@@ -1,7 +1,7 @@
 /**
- * The strong log at an earlier moment. Commits declare how far their authors had folded it only if
- * they depend on it. In all other cases time decides. Entries count in order: an entry is included
- * once it and all entries before it had been requested.
+ * Computes the strong log's state at an earlier moment. The moment includes the entries before the
+ * first one that was requested after its time. It also includes all entries that the commits of its
+ * frontier declare as seen.
  */
 import type { Hlc } from '../core/model/hlc.js';
 import type { NodeId } from '../core/model/ids.js';
@@ -33,7 +33,10 @@ export async function strongAt(replica: ReplicaState, moment: Moment): Promise<E
   return strongThen(changes, index);
 }
 
-/** The last entry before the first one that was requested later. */
+/**
+ * The index of the last entry such that it and all entries before it were requested by `time`; 0 if
+ * there is none.
+ */
 export function indexBy(changes: readonly StrongChange[], time: Hlc): number {
   const later = changes.findIndex(({ hlc }) => hlc > time);
   return (later === -1 ? changes : changes.slice(0, later)).at(-1)?.index ?? 0;

@@ -9,7 +9,10 @@ import type { CopyPlace } from './seat.js';
 
 const SETTING = 'core.sshCommand';
 
-/** Removes commands that were set in another location. */
+/**
+ * Removes the configured commands, unless they were set in this very folder and the current user
+ * owns it.
+ */
 export function withTrustedCommands(config: Config, place: CopyPlace): Config {
   // Most repositories have no such command, so the mark is only compared if there is one.
   const { commandsMark } = config;

@@ -46,7 +46,7 @@ export type Content =
 
 export class View {
   private readonly listed = new Map<string, readonly ShownSibling[]>();
-  /** Unambiguous names by folder. */
+  /** Cache of lookups by folder and name, for names that only one worknode has. */
   private readonly single = new Map<string, Map<string, ShownSibling>>();
   private shape = -1;
 
@@ -67,7 +67,10 @@ export class View {
     this.single.clear();
   }
 
-  /** Call this after a change of contents, which decide how files of the same name are shown. */
+  /**
+   * Clears the cached folder listings. Call it after file contents change, because files with the
+   * same name show as one only while their contents are equal.
+   */
   forgetFolders(): void {
     this.listed.clear();
   }

@@ -25,7 +25,7 @@ export async function writeCommits(
   // If this process dies now, the next writer checks these logs for unindexed commits.
   const logs = store.waiting.map(({ dev, epoch }) => logId(dev, epoch));
   tables.mark(key.meta('writing'), Buffer.from(logs.join('\n')));
-  // Synced first, because a power cut may keep either file alone.
+  // `extra` is synced first. Otherwise a power cut could keep the commits and lose it.
   if (extra.length > 0) await replica.ports.storage.appendAll(extra);
   await store.write();
 }

@@ -13,15 +13,16 @@ export interface WrittenLogs {
 }
 
 /**
- * Names for the strong log: `alone` for what this copy decided as the only voter, `others` for what
- * it has seen since others vote. All other logs have their epoch. A new workspace can have the
- * place of a deleted one.
+ * The key under which the strong log's last index is recorded: `alone` for entries that this copy
+ * decided as the only voter, `others` for entries that it has seen since others vote. (An ordinary
+ * log's key is its epoch.) The key includes the workspace, because a new workspace can get the
+ * place mark of a deleted one.
  */
 export function strongLogOf(ws: WorkspaceId, by: 'alone' | 'others'): string {
   return `strong ${by} ${ws}`;
 }
 
-/** Name for the latest fencing token that this device knows. */
+/** The key under which the latest fencing token that this device knows is recorded. */
 export function tokensOf(ws: WorkspaceId): string {
   return `tokens ${ws}`;
 }

@@ -193,9 +193,9 @@ function unitCounter(points: Uint32Array, start: number): (upTo: number) => numb
 
 /**
  * Joins two edits if the unchanged text between them is no longer than either. Such text is usually
- * a few letters that two words happen to share, and would mix with a concurrent edit. Whole lines
- * of `a` are never joined in: deleting and inserting a line again on two devices would duplicate
- * it.
+ * a few letters that two words happen to share, and would mix with a concurrent edit. Edits with a
+ * whole unchanged line between them are never joined: deleting and inserting a line again on two
+ * devices would duplicate it.
  */
 function joinNearbyEdits(edits: readonly DiffEdit[], a: Uint32Array): DiffEdit[] {
   const joined: DiffEdit[] = [];

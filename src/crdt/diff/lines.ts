@@ -23,8 +23,8 @@ export interface LineDiff {
 }
 
 /**
- * Edits in ascending order. If more than `DIFF_LINES_MAX` lines remain between the common ends,
- * they are replaced.
+ * Edits in ascending order. If more than `DIFF_LINES_MAX` lines remain between the common prefix
+ * and suffix, one edit replaces them all.
  */
 export function diffByLine(a: string, b: string, effort = newDiffBudget()): LineDiff {
   const aStarts = lineStarts(a);

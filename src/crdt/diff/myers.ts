@@ -24,7 +24,10 @@ export function newDiffBudget(): DiffBudget {
 export interface EditScript {
   /** In ascending order, with equal elements between any two. */
   readonly edits: readonly DiffEdit[];
-  /** False if the search was given up. Then one edit covers everything between the common ends. */
+  /**
+   * False if the search was given up. Then one edit covers everything between the common prefix and
+   * suffix.
+   */
   readonly isShortest: boolean;
 }
 
@@ -98,7 +101,10 @@ function trace(rounds: readonly Int32Array[], aLength: number, bLength: number):
   return edits.reverse();
 }
 
-/** One edit for everything between the common ends. Undefined if the sequences are equal. */
+/**
+ * One edit for everything between the common prefix and suffix. Undefined if the sequences are
+ * equal.
+ */
 function trimEnds(a: Sequence, b: Sequence): DiffEdit | undefined {
   const max = Math.min(a.length, b.length);
   let start = 0;
@@ -114,8 +120,8 @@ export type MaySlide = (one: number, other: number) => boolean;
 
 /**
  * Moves pure insertions and deletions as far towards the end as the result stays the same: of "aa",
- * the last one is deleted. So two authors who make the same change, among others, edit the same
- * position.
+ * the last one is deleted. So two authors who make the same change edit the same position, even if
+ * their other changes differ.
  */
 export function slide(
   edits: readonly DiffEdit[],

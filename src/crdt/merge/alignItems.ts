@@ -12,7 +12,11 @@ import type { MergeSide, ThreeWay } from './merged.js';
 /** One item in its three versions. Undefined in a version that lacks it. */
 export type AlignedItem = ThreeWay<Item | undefined>;
 
-/** The side that has the item if it wins. Undefined if neither has it. */
+/**
+ * Says whether the merged list has an item: `both` if it always does, undefined if it never does.
+ * If one side edited the item and the other deleted it, returns the editing side: the item stays
+ * only if that side wins.
+ */
 export function shownBy({ base, earlier, later }: AlignedItem): MergeSide | 'both' | undefined {
   if (base === undefined || (earlier !== undefined && later !== undefined)) return 'both';
   if (earlier !== undefined && isEdited(base, earlier)) return 'earlier';
@@ -74,7 +78,10 @@ class Order {
   private readonly matches: Readonly<Record<MergeSide, Match>>;
   /** The items of the common version. */
   private readonly units: readonly AlignedItem[];
-  /** The items that nobody moved, by index, with their order. */
+  /**
+   * The kept items that neither side moved. Maps each one's index in the base to its position among
+   * these anchors.
+   */
   private readonly anchors = new Map<number, number>();
   /**
    * New items of both sides, by label. If no version has duplicates, equal new items count as one

@@ -8,7 +8,10 @@ import { indentationOf, reindent, type Indentation } from './indentation.js';
 import type { MergeSide, ThreeWay } from './merged.js';
 
 export class Layout {
-  /** True if both sides changed a requested comment. Then the winner's comment was returned. */
+  /**
+   * Set when `between` meets a comment that both sides changed differently, and returns the
+   * winner's version.
+   */
   isContested = false;
   /** The versions that have items. Empty ones show no formatting. */
   private readonly filled: ThreeWay<Collection | undefined>;

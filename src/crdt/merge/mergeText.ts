@@ -25,8 +25,8 @@ export function mergeText(path: string, base: string, earlier: string, later: st
 }
 
 /**
- * Replaces a line end within an encoded block. A NUL never occurs in text, because it would make
- * the file binary.
+ * Stands in for the line ends within a Base64 block, so that the block merges as one line. A NUL
+ * never occurs in text, because it would make the file binary.
  */
 const JOINT = '\0';
 /**
@@ -96,7 +96,10 @@ class EditCursor {
 
 class TextMerger {
   private readonly prose: boolean;
-  /** Lines are independent of those around them. */
+  /**
+   * True if each line stands alone, as in prose or `.gitignore`. A line that both sides inserted is
+   * then kept once.
+   */
   private readonly isList: boolean;
   private readonly clashes: Clash[] = [];
   private text = '';

@@ -25,7 +25,7 @@ export function mergeUnit(
   const [was, one, other] = [base, earlier, later].map(partsOf) as [Parts, Parts, Parts];
   const text = mergeWording(was.text, one.text, other.text, prose);
   if (text === null) return null;
-  // One side checked the box and the other one rewrote it.
+  // It is a conflict if both sides changed the check box in different ways.
   const [box, boxOfOne, boxOfOther] = [was, one, other].map(({ lead }) => lead[2]!.trim());
   if (boxOfOne !== box && boxOfOther !== box && boxOfOne !== boxOfOther) return null;
   const lead = was.lead.map((part, at) => {

@@ -9,7 +9,7 @@ export interface OutlineBlock {
   readonly parts: readonly OutlineBlock[];
 }
 
-/** Groups units of prose, or lines of another text. */
+/** Nests units into an outline by headings and indentation. Returns the top-level blocks. */
 export function blocksOf(units: readonly string[], prose: boolean): readonly OutlineBlock[] {
   const parts: OutlineBlock[][] = units.map(() => []);
   const top: OutlineBlock[] = [];
@@ -36,12 +36,18 @@ const BODY = 10;
 /** Rank of a sentence that continues a paragraph, and of lines between fences. */
 const WITHIN = 1_000;
 
-/** Checks whether a unit only opens a block, so that two blocks can have the same first unit. */
+/**
+ * Checks for a code fence or a `BEGIN:` line. Unrelated blocks can start with the same such line,
+ * so it doesn't identify a block.
+ */
 export function isOpening(unit: string): boolean {
   return FENCE.test(unit) || BEGIN.test(unit);
 }
 
-/** Checks whether two blocks with this first unit are one, with the contents of both. */
+/**
+ * Checks whether two inserted blocks that both start with this unit may be merged into one block
+ * with the children of both. True in prose, and for INI sections.
+ */
 export function isHeading(unit: string, prose: boolean): boolean {
   return prose || SECTION.test(unit);
 }

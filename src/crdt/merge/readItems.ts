@@ -19,7 +19,9 @@ export const PLAIN = { separator: '', mark: '', open: '', close: '', empty: '' }
 type BareCollection = Pick<Collection, 'head' | 'items' | 'end' | 'isTrailed' | 'gap'>;
 
 /**
- * `start` is the position after the opening bracket, and `end` the one before the closing bracket.
+ * Builds a collection's items from their positions, and attaches the comments and white space
+ * around each. `start` is the position after the opening bracket, and `end` the one before the
+ * closing bracket.
  */
 export function readItems(
   text: string,

@@ -42,7 +42,10 @@ function isSuccessor(before: DataNode, after: DataNode): boolean {
   );
 }
 
-/** Single words are excluded, because two different ones have nothing in common. */
+/**
+ * Checks whether a value has parts to compare. A scalar of one word has none: it shares nothing
+ * with a different word.
+ */
 function isComparable({ kind, text }: DataNode): boolean {
   return kind !== 'scalar' || /\S\s+\S/.test(text);
 }

@@ -1,7 +1,7 @@
 /**
- * Merges with Diamond Types. Its op log is a working copy of ours with explicit parents. Only for
- * documents without void ops. Callers must check positions first, because Diamond Types silently
- * clamps invalid ones.
+ * Merges with Diamond Types. This class copies each of our ops, with its parents, into that
+ * library's op log. Only for documents without void ops. Callers must check positions first,
+ * because Diamond Types silently clamps invalid ones.
  */
 import type { Branch, OpLog } from 'diamond-types-node';
 import { assert } from '../../core/errors.js';

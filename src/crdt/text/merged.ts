@@ -38,7 +38,10 @@ export interface Edited extends FullRuns {
   readonly merged: readonly Head[];
 }
 
-/** Every device recognises the same ops as malformed. They count as ops without runs. */
+/**
+ * The result of adding an op: ok, or why the op is malformed. A malformed op stays in the graph but
+ * changes no text, on every device alike.
+ */
 export type Added = { readonly ok: true } | { readonly ok: false; readonly why: string };
 
 export const MALFORMED = {
@@ -67,7 +70,7 @@ export class MergedText {
   readonly #texts = new Map<string, string>();
 
   /**
-   * With Diamond Types, no op may need the walker (`needsWalker`). The file name determines the
+   * Pass `diamondTypes` only if `needsWalker` is false for every op. The file name determines the
    * merge units.
    */
   constructor(diamondTypes: DiamondTypes | undefined, name: string) {

@@ -10,8 +10,8 @@ export const START = -1;
 export const END = -2;
 
 /**
- * States of an item in the walker's current version. Greater values than VISIBLE count its
- * deletions.
+ * States of an item in the walker's current version. A state of `VISIBLE + n` means that n ops have
+ * deleted the item.
  */
 export const NOT_YET = 0;
 export const VISIBLE = 1;

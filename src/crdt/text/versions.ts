@@ -105,7 +105,10 @@ export class TextVersions {
     return mergeOpenClashes(settled.text, settled.clashes, base, [earlier, later]);
   }
 
-  /** Shows the latest version in each clash, and adds the authors. */
+  /**
+   * For each clash, finds the two ops that wrote its versions and puts the newer op's version into
+   * the text. Drops a clash if one side had already replaced the other's version.
+   */
   private settle(
     { text, clashes }: Merged,
     base: string,

@@ -83,8 +83,8 @@ export class Blobs {
   }
 
   /**
-   * Stores the chunks that match their hash. They are durable once this resolves, and held once
-   * `note` was called.
+   * Stores the chunks that match their hash. They are durable once this resolves, but readers find
+   * those in a pack only after `note` has indexed them.
    */
   async write(chunks: readonly Chunk[]): Promise<StoredChunks> {
     const good = chunks.filter(({ hash, bytes }) => hashHex('wn/blob/1', bytes) === hash);

@@ -1,4 +1,6 @@
-/** Missing chunks that live content refers to. A sync requests them. */
+/**
+ * Tracks the chunks that folded commits refer to but that aren't stored here. A sync requests them.
+ */
 import type { Canonical } from '../../core/encoding/canonical.js';
 import type { OpGroup } from '../../core/model/commit.js';
 import { ATTRIBUTE } from '../../core/model/op.js';
@@ -16,7 +18,7 @@ export class WantedBlobs {
     private readonly blobs: Blobs,
   ) {}
 
-  /** Adds the missing chunks of these contents. */
+  /** Marks the missing chunks of these blobs as wanted. */
   note(contents: Iterable<BlobRef>): void {
     for (const ref of contents) this.want(ref);
   }
@@ -73,7 +75,7 @@ export function* strongBlobsIn(changes: readonly StrongChange[]): Iterable<BlobR
   }
 }
 
-/** Every chunk of these contents, including lists of chunks. */
+/** The hashes of all chunks of these blobs, including the chunks that hold a blob's chunk list. */
 export function* chunksIn(blobs: Blobs, contents: Iterable<BlobRef>): Iterable<string> {
   for (const ref of contents) {
     if ('list' in ref.chunks) yield ref.chunks.list;

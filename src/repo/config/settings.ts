@@ -23,7 +23,10 @@ export interface Config {
   readonly device: DeviceId;
   readonly remotes: readonly Remote[];
   readonly settings: Readonly<Record<string, string | number | boolean>>;
-  /** Identifies the location where the user set commands; see `trustedCommands.ts`. */
+  /**
+   * The place mark of the folder in which the user configured commands to run, such as
+   * `core.sshCommand`; see `trustedCommands.ts`.
+   */
   readonly commandsMark?: string;
 }
 
@@ -116,10 +119,13 @@ export async function writeCopyIdentity(storage: Storage, place: CopyIdentity): 
   await storage.replace('place', utf8(`${JSON.stringify(place)}\n`));
 }
 
-/** Data for the first commit of a device that has joined. */
+/** The name and the capabilities with which a device joined. Its first commit publishes them. */
 export interface Joining {
   readonly deviceName: string;
-  /** The chain below the root. The device's own capability comes last. */
+  /**
+   * The capability chain, without the creator's root capability. The device's own capability comes
+   * last.
+   */
   readonly caps: readonly SignedCap[];
 }
 

@@ -39,8 +39,8 @@ export class Deletes {
   }
 
   /**
-   * Adds a revive. If a change deletes and revives the same folder, its author found new content
-   * there. Then everything in the folder stays.
+   * Adds a revive. If one change both deletes and revives a folder, its author found new content
+   * there. Then none of that change's deletes inside the folder takes effect.
    */
   withRevive(node: NodeRecord, ref: CommitRef): NodeRecord {
     const revived = withEntry(node.revived, ref.log, ref.seq);
@@ -49,7 +49,8 @@ export class Deletes {
   }
 
   /**
-   * The deletes that a folder survives with its whole content, once another op undoes some of them.
+   * The folder's new `kept` list: the deletes that were already undone for its whole content, plus
+   * those that `isUndone` selects.
    */
   private keptBy(
     node: NodeRecord,
@@ -92,7 +93,10 @@ export class Deletes {
     return this.undecided(node).some((deleted) => node.kids > 0 || this.isUnseen(node, deleted));
   }
 
-  /** Undecided deletes that another author undid without knowing of them. */
+  /**
+   * The undecided deletes that have no effect because another author changed the worknode
+   * concurrently.
+   */
   open(node: NodeRecord): readonly CommitRef[] {
     if (!node.shown || node.deletes.length === 0) return [];
     return this.undecided(node).filter((deleted) => this.isUnseen(node, deleted));

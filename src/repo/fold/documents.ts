@@ -65,8 +65,8 @@ export class Documents {
   }
 
   /**
-   * Checks whether the text that replaces the deleted one is still live. Otherwise the op deletes
-   * nothing.
+   * Checks that all commits named in the op's `instead` are live. The op relies on their text, so
+   * it has no effect if one of them is void.
    */
   private isNeeded({ instead = [] }: TextOpOf, own: LogId): boolean {
     return instead.every(({ log, seq }) => {
@@ -128,7 +128,7 @@ export class Documents {
       const document = this.open.get(node);
       if (document === undefined) continue;
       this.tables.put(key.text(node), utf8(document.text()));
-      // Even an empty list matters: it says that the text alone isn't enough to continue from.
+      // Even an empty list matters: it makes the next open replay the ops, not use the text.
       if (document.isByUnits) {
         this.tables.put(key.clashes(node), encodeClashes(document.clashes()));
       } else if (this.needsHistory(node)) this.tables.remove(key.clashes(node));
@@ -169,7 +169,7 @@ export class Documents {
     if (open !== undefined) return open;
     this.known.set(node, known);
     const history = (): Iterable<TextOp> => this.ops(node, this.known.get(node) ?? known);
-    // The first name, because later ones don't change how the text merges.
+    // Uses the name at creation, so that a rename doesn't change how the text merges.
     const name = this.recordOf(node).created?.name ?? '';
     const options = { history, diamondTypes: this.diamondTypes, name };
     const document =
@@ -246,7 +246,10 @@ export class Documents {
   }
 }
 
-/** An op with an empty `instead` list comes from a program that merges by units. */
+/**
+ * The parts of an op that change the text. An empty `instead` list marks an op from a version of
+ * `wn` that merges by units.
+ */
 function changeOf(op: TextOpOf): Pick<TextOp, 'runs' | 'tombstones' | 'byUnits'> {
   return { runs: op.runs, tombstones: op.tombstones, byUnits: op.instead?.length === 0 };
 }

@@ -1,8 +1,8 @@
 /**
  * The fold computes the state of each worknode from the commits. It applies new commits in causal
  * order, each op once. When a commit's verdict changes, the fold recomputes only the worknodes that
- * the commit touched, from their live ops. So the state depends only on the set of held ops and on
- * which of them are live.
+ * the commit touched, from their live ops. So the state depends only on the set of stored ops and
+ * on which of them are live.
  */
 import { stampedOps, type Commit, type StampedOp } from '../../core/model/commit.js';
 import { stamp, stampTime, type Stamp } from '../../core/model/hlc.js';
@@ -54,7 +54,10 @@ export class Fold {
   readonly wholeTexts: WholeTexts;
   readonly unseen: UnseenChanges;
   readonly deletes: Deletes;
-  /** Deletes in folders that other authors have moved. Their effect has to be checked again. */
+  /**
+   * Deletes of folders that a move or a revive may have undone. `recheckDeletes` updates the
+   * worknodes that were deleted with these folders.
+   */
   private readonly deletesToCheck: CommitRef[] = [];
   private readonly folders: FolderPlaces;
   private readonly touches: TouchLog;
@@ -112,7 +115,10 @@ export class Fold {
     this.recheckDeletes();
   }
 
-  /** Handles a `seen` op, which itself changes nothing. */
+  /**
+   * Records a `seen` op. If its author wrote that strong entry, refolds the written worknodes,
+   * because the op shows which changes the author had missed.
+   */
   private applySeen(at: CommitRef, index: number, by: DeviceId): void {
     const written = this.unseen.noteSeen(at, index);
     for (const id of written) if (wroteAt(this.node(id).strong, index, by)) this.refold(id);
@@ -199,7 +205,10 @@ export class Fold {
     this.recheckDeletes();
   }
 
-  /** Applies one op to a worknode. A void op only leaves an anchor for positions. */
+  /**
+   * Applies one op to a worknode. A void op changes nothing visible, but is recorded where later
+   * ops may refer to it.
+   */
   private withOp(
     id: NodeId,
     node: NodeRecord,

@@ -1,7 +1,7 @@
 /**
- * Text that is hidden because its file was saved as a whole content (in another encoding, say)
- * while others typed. Text and whole contents are stored separately, so neither overwrites the
- * other.
+ * Detects text edits that are hidden because another author concurrently saved the file as content
+ * that doesn't merge (in another encoding, say). Text and whole contents are stored separately, so
+ * neither overwrites the other.
  */
 import { stamp, type Stamp } from '../../core/model/hlc.js';
 import { ATTRIBUTE } from '../../core/model/op.js';
@@ -25,7 +25,10 @@ export function hiddenText(
   return body?.value === undefined ? null : newestUnseenEdit(history, document, body.at);
 }
 
-/** Whether a file shows text although somebody's whole content is stored as well. */
+/**
+ * Checks whether a file shows its text document while it also has a version that doesn't merge,
+ * such as binary content, which is then hidden.
+ */
 export function hidesWhole({ created, fields, strong }: NodeRecord): boolean {
   if (created?.type !== 'file' || strong !== null) return false;
   if (shownAt(fields, [ATTRIBUTE.format])?.value === 'whole') return false;

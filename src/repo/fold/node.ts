@@ -37,13 +37,16 @@ export interface NodeRecord {
   /** Null if the create op isn't held, or comes from a newer version. */
   readonly created: (Placement & { readonly type: NodeType }) | null;
   readonly placed: Placement | null;
-  /** Concurrent moves. `placed` shows one of them. */
+  /**
+   * The live moves that no later move has superseded. Several are concurrent, and `placed` shows
+   * the winner.
+   */
   readonly moves: readonly PlaceOp[];
   /** Live deletes. */
   readonly deletes: readonly CommitRef[];
   /**
-   * For folders: deletes that a concurrent move undid together with their effect on the folder's
-   * content (`deletes.ts`).
+   * For folders: the deletes that a concurrent move or a revive undid, both for the folder and for
+   * everything that was deleted with it (`deletes.ts`).
    */
   readonly kept: readonly CommitRef[];
   /** The newest live revive in each log. */
@@ -82,8 +85,8 @@ export const EMPTY_NODE: NodeRecord = {
 };
 
 /**
- * Returns a copy of a worknode with some parts changed. Written out, because repeated object
- * spreads are ten times as slow in V8, and each op needs several copies.
+ * Returns a copy of a worknode with some parts changed. Lists every property, because repeated
+ * object spreads are ten times as slow in V8, and each op needs several copies.
  */
 export function nodeWith(node: NodeRecord, change: Partial<NodeRecord>): NodeRecord {
   return {

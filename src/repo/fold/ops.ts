@@ -10,7 +10,7 @@ const GROUPS_CACHED_MIN = 128;
 type Cached = Map<CommitId, readonly (OpGroup | null)[]>;
 
 export class GroupCache {
-  /** Two generations. Evicting single entries would be slower. */
+  /** When `fresh` is full, it replaces `old`. That is faster than evicting single entries. */
   private fresh: Cached = new Map();
   private old: Cached = new Map();
 

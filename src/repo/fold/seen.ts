@@ -44,8 +44,8 @@ export function* strongNotes(tables: Tables, history: History): Generator<Strong
 }
 
 /**
- * The last entry that the author had declared as seen by then; 0 if none. Includes declarations in
- * the log that this one continues.
+ * The last strong log entry that the author had declared as seen up to the commit `at`; 0 if none.
+ * Includes declarations in the log that this one continues.
  */
 export function seenBy(tables: Tables, history: History, at: CommitRef): number {
   let place: CommitRef | null = at;

@@ -45,9 +45,12 @@ export interface StrongField {
   readonly value: Canonical | undefined;
   /** The entry that released the field. Null while the strong log owns it. */
   readonly released: number | null;
-  /** The entry that took the field over from ordinary writes. */
+  /** The entry with which the strong log began to own the field, and its author. */
   readonly taken: { readonly index: number; readonly author: DeviceId };
-  /** True if an ordinary write was ignored that is newer, or that the strong author hadn't seen. */
+  /**
+   * True if the fold ignored an ordinary write that is newer than the strong write, or that the
+   * strong write's author hadn't seen. This counts as a conflict.
+   */
   readonly ignored: boolean;
 }
 
@@ -226,8 +229,8 @@ export function isOwned(node: StrongNode | null, path: FieldPath): boolean {
 }
 
 /**
- * Marks a field if an ignored write is newer than the strong one, or if the strong author `missed`
- * it.
+ * Sets a field's `ignored` flag if the ordinary write at `at` is newer than the strong write, or if
+ * the strong write's author hadn't seen it (`missed`).
  */
 export function withIgnored(
   node: StrongNode,
@@ -247,7 +250,7 @@ export function hasIgnored(strong: StrongNode | null): boolean {
   return false;
 }
 
-/** The state before any ordinary write was applied. */
+/** Clears the `ignored` flag of every field, so that a refold can compute the flags again. */
 export function withoutIgnored(node: StrongNode): StrongNode {
   const fields = [...node.fields].map(
     ([key, field]) => [key, { ...field, ignored: false }] as const,
@@ -255,7 +258,10 @@ export function withoutIgnored(node: StrongNode): StrongNode {
   return { ...node, fields: new Map(fields) };
 }
 
-/** Strong fields in the form that ordinary writes are applied to. */
+/**
+ * Lays the strong log's values over `under`, as CRDT states to which the fold can apply later
+ * ordinary writes.
+ */
 export function strongFields({ fields }: StrongNode, under: FieldsState): FieldsState {
   if (fields.size === 0) return under;
   const all = new Map(under);
@@ -273,7 +279,7 @@ const SET = 1;
 const BODY_KEY = pathKey([ATTRIBUTE.body]);
 const FORMAT = [ATTRIBUTE.format];
 
-/** Represents a whole value as if it had been the only write. */
+/** Builds the CRDT state that a field would have if the strong write had been its only write. */
 function statesOf(field: StrongField): FieldStates {
   const none = new FieldStates(field.path, []);
   const type = fieldType(field.type);

@@ -1,7 +1,8 @@
 /**
  * Finds changes that the author of a strong commit hadn't seen. Entries of the strong log don't
  * record this. But an author who takes over a merged field also commits a `seen` op in its own log
- * right afterwards. Every change outside of that commit's past was overruled unseen.
+ * right afterwards. If a change isn't in that commit's past, the author overruled it without having
+ * seen it.
  */
 import { stamp, type Stamp } from '../../core/model/hlc.js';
 import type { DeviceId, NodeId } from '../../core/model/ids.js';

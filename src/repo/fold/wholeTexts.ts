@@ -1,8 +1,9 @@
 /**
- * Texts that were written as a whole, by the strong log or after it had released them. No text
- * document has these versions, but a user may have edited a file based on any of them. The user's
- * changes are then computed against that version. A version is named by a head, like a document's:
- * the op that wrote it, or the entry of the strong log.
+ * Versions of a file's text that were written as one value instead of as edits: by a strong commit,
+ * or by an ordinary commit after the strong log released the text. No text document has these
+ * versions, but a user may have edited a file based on any of them. The user's changes are then
+ * computed against that version. A version is named by a head, like a document's: the op that wrote
+ * it, or the entry of the strong log.
  */
 import { utf8 } from '../../core/bytes.js';
 import { decodeCanonical, encodeCanonical, type Canonical } from '../../core/encoding/canonical.js';
@@ -32,8 +33,8 @@ export class WholeTexts {
   }
 
   /**
-   * The long content with this hash. Null if there is none, or if an older program stored the
-   * entry.
+   * The blob with this hash that a strong commit set as the file's content. Null if there is none,
+   * or if an older program stored the entry.
    */
   strongBlob(node: NodeId, hash: string): BlobRef | null {
     const bytes = this.tables.get(key.strongBlob(node, hash));

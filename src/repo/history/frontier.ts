@@ -39,8 +39,8 @@ export function includes(frontier: Frontier, { log, seq }: CommitRef): boolean {
 }
 
 /**
- * The newest folded commit of a log stamped at or before a time. Without one, the seq before the
- * log's first.
+ * The newest folded commit of a log stamped at or before a time. Returns its seq, or `firstSeq - 1`
+ * if there is no such commit.
  */
 export function seqAt(history: History, log: LogId, time: Hlc): number {
   const record = history.log(log);
@@ -51,7 +51,7 @@ export function seqAt(history: History, log: LogId, time: Hlc): number {
   return firstSeq + lowerBound(folded + 1 - firstSeq, isBy) - 1;
 }
 
-/** The commit that an op's stamp belongs to. Null if it isn't held. */
+/** The commit that an op's stamp belongs to. Null if that commit isn't stored here. */
 export function commitOf(history: History, at: Stamp): CommitRef | null {
   const ref = { log: stampLog(at), seq: seqAt(history, stampLog(at), stampTime(at)) };
   return history.record(ref) === null ? null : ref;
@@ -70,7 +70,7 @@ export function* beyond(
   }
 }
 
-/** The commits after a frontier that count now, log by log. */
+/** The live commits that the frontier `before` doesn't include, log by log. */
 export function* liveAfter(history: History, before: Frontier): Generator<Commit> {
   for (const ref of beyond(history, frontierNow(history), before)) {
     if (history.record(ref)?.state === 'live') yield history.commit(ref);

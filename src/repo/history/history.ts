@@ -1,5 +1,5 @@
 /**
- * The commits held here, by id and by position, and the past of each. One lookup tells whether a
+ * The commits stored here, by id and by position, and the past of each. One lookup tells whether a
  * commit is in another's past, because `deps` name every head that moved since the previous commit,
  * not only the minimal ones.
  */
@@ -92,7 +92,7 @@ export class History {
     return [...this.logs.values()];
   }
 
-  /** Number of held commits in all logs. */
+  /** Number of stored commits in all logs. */
   commitCount(): number {
     return this.allLogs().reduce((sum, log) => sum + log.stored.seq - log.firstSeq + 1, 0);
   }
@@ -164,7 +164,9 @@ export class History {
     });
   }
 
-  /** The last time that a held commit uses; 0 if it isn't held. */
+  /**
+   * The HLC time of a commit's last op (each op takes one tick); 0 if the commit isn't stored here.
+   */
   lastTimeOf(ref: CommitRef): bigint {
     const newest = this.log(ref.log)?.stored;
     if (newest?.seq === ref.seq) return newest.lastTime;
@@ -205,7 +207,7 @@ export class History {
     return first?.log === log ? this.unwritten[seq - first.header.seq] : undefined;
   }
 
-  /** Finds a held commit by id. */
+  /** Finds a stored commit by id. */
   find(id: CommitId): CommitRef | null {
     return this.findByPrefix(id, 1)[0] ?? null;
   }
@@ -285,7 +287,7 @@ export class History {
     this.putLog(commit.log, logWith(log, { stored, cap: header.cap, end }));
   }
 
-  /** Adds a held commit to the frontier, and records which commits its author knew. */
+  /** Adds a stored commit to the frontier, and records which commits its author knew. */
   learn(commit: Commit, state: CommitState): void {
     const { header } = commit;
     const log = this.log(commit.log);

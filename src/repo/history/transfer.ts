@@ -16,17 +16,20 @@ export interface CommitRun {
   readonly payloads: readonly Uint8Array[];
 }
 
-/** `until` is the time of the last commit. Runs in this order are in causal order. */
+/** `until` is the time of the last commit. Sorting runs by it puts them in causal order. */
 export interface TimedRun extends CommitRun {
   readonly until: bigint;
 }
 
-/** The newest commit held of one log. A forked log has one entry for each branch. */
+/**
+ * The newest commit that a replica has of one log, as reported to a peer. A forked log has one
+ * entry for each branch.
+ */
 export interface HaveEntry {
   readonly dev: DeviceId;
   readonly epoch: Epoch;
   readonly seq: number;
-  /** Hex. Peers only send the first 8 bytes. */
+  /** The commit's id in hex. Peers only send its first 8 bytes. */
   readonly head: string;
 }
 

@@ -16,7 +16,7 @@ import { key, seqOfKey, type Key, type Tables } from './tables.js';
 const BLOCK_COMMITS = 16;
 const BLOCK_BYTES = BLOCK_COMMITS * COMMIT_RECORD_BYTES;
 
-/** Null if the commit isn't held. */
+/** Null if the commit isn't stored here. */
 export function commitRecord(tables: Tables, log: LogNumber, seq: number): CommitRecord | null {
   const block = tables.get(key.commits(log, firstOfBlock(seq)));
   return block === undefined ? null : recordIn(block, seq);
@@ -32,7 +32,10 @@ export function putCommitRecord(
   encodeCommitRecord(record, writableBlock(tables, at), offsetOf(seq));
 }
 
-/** Returns the block for changing. An unwritten block is changed in place. */
+/**
+ * Returns a block that the caller may modify: the one in the overlay, or else a copy of the stored
+ * block, which it puts there.
+ */
 function writableBlock(tables: Tables, at: Key): Buffer {
   const unwritten = tables.unwritten(at);
   if (unwritten instanceof Buffer) return unwritten;
@@ -43,7 +46,7 @@ function writableBlock(tables: Tables, at: Key): Buffer {
   return block;
 }
 
-/** Held commits of one log from `from` to `to`, inclusive, in ascending order. */
+/** Stored commits of one log from `from` to `to`, inclusive, in ascending order. */
 export function* commitRecords(
   tables: Tables,
   log: LogNumber,

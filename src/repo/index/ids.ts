@@ -99,7 +99,7 @@ export class CommitIds {
       this.tables.put(at, all);
       return;
     }
-    // The empty buffer stays: a missing buffer means that there are none below it.
+    // Keeps an empty buffer, because a search stops descending at a missing one.
     this.tables.put(at, Buffer.alloc(0));
     for (const [digit, part] of byDigit(all, digits.length).entries()) {
       if (part.byteLength > 0) this.put(digits + digit.toString(16), part);

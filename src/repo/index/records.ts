@@ -83,7 +83,9 @@ export function decodeCommitRecord(block: Uint8Array, offset: number): CommitRec
 /** A log's number in this index. It is short and never leaves this machine. */
 export type LogNumber = number;
 
-/** A seq that is one below the log's first if there is no commit yet, and so may be -1. */
+/**
+ * Stores a seq plus one, because a log without commits has the seq `firstSeq - 1`, which may be -1.
+ */
 const SEQ: Codec<number> = {
   encode: (seq) => seq + 1,
   decode: (value) => asUint(value, 'seq') - 1,
@@ -116,7 +118,7 @@ export type LogRecord = Decoded<typeof LOG_RECORD>;
 type LogChange = Partial<Pick<LogRecord, 'stored' | 'folded' | 'held' | 'cap' | 'end'>>;
 
 /**
- * Returns a copy of a log's record with some parts changed. Written out for speed, as in
+ * Returns a copy of a log's record with some parts changed. Lists every property for speed, as in
  * `fold/node.ts`.
  */
 export function logWith(log: LogRecord, change: LogChange): LogRecord {

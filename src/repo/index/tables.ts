@@ -65,11 +65,17 @@ export const key = {
    * sort below.
    */
   commitIds: (digits: string): Key => TABLE.commitIds + digits.replaceAll(/./g, '0$&'),
-  /** The newest commit of `of` that the log knew, from its own commit `seq` on. */
+  /**
+   * Key for the newest seq of the log `of` that is in the past of `log`'s commit `seq`. The value
+   * also applies to later commits of `log`, up to the next such key.
+   */
   knowledge: (log: LogNumber, of: LogNumber, seq: number): Key =>
     TABLE.knowledge + uint(log, 4) + uint(of, 4) + uint(seq, SEQ_BYTES),
   knowledgeOf: (log: LogNumber, of: LogNumber): Key => TABLE.knowledge + uint(log, 4) + uint(of, 4),
-  /** The last entry of the strong log that the log had folded, from its own commit `seq` on. */
+  /**
+   * Key for the strong log index that `log`'s commit `seq` declares as seen. The value also applies
+   * to later commits of `log`, up to the next such key.
+   */
   strongKnowledge: (log: LogNumber, seq: number): Key =>
     TABLE.strongKnowledge + uint(log, 4) + uint(seq, SEQ_BYTES),
   strongKnowledgeOf: (log: LogNumber): Key => TABLE.strongKnowledge + uint(log, 4),
@@ -137,7 +143,7 @@ export function childrenOfNamesakes(namesakes: Key): Key {
   return `${TABLE.child}${namesakes.slice(TABLE_DIGITS)}00`;
 }
 
-/** The log of a run of touches. */
+/** Reads the log's number from a key of the table `touch`. */
 export function parseTouches(at: Key): LogNumber {
   return parseInt(at.slice(50), 16);
 }
@@ -164,8 +170,8 @@ function afterPrefix(prefix: Key): Uint8Array {
 }
 
 /**
- * Digits that keys in one bucket share. They cover what is usually searched together: a table and a
- * worknode, or a pair of logs.
+ * The overlay groups its keys in buckets by this many leading hex digits, to speed up prefix
+ * searches. The digits cover the usual prefix: a table and a worknode, or a pair of logs.
  */
 const BUCKET_DIGITS = 34;
 const SHORT_BUCKET_DIGITS = 18;
@@ -246,7 +252,7 @@ export class Tables {
 
   /** All pairs whose key starts with `prefix`, in order (`reverse`: descending). */
   prefix(prefix: Key, options: { reverse?: boolean } = {}): Iterable<readonly [Key, Uint8Array]> {
-    // No key is so long, and the index can't even look for it.
+    // No key is this long, and the store can't search for such a prefix.
     if (prefix.length > 2 * INDEX_KEY_BYTES_MAX) return [];
     return this.merged(fromHex(prefix), afterPrefix(prefix), prefix, options.reverse ?? false);
   }

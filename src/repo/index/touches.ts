@@ -55,7 +55,7 @@ export class TouchLog {
   add(node: NodeId, { time, log, seq }: Touch): void {
     if (!this.continues(node, log)) {
       [this.node, this.log, this.at] = [node, log, key.touches(node, time, log)];
-      // A run exists already only if a log's times go backwards. Such a log is void.
+      // This key is already in use only if the log's times go backwards, which makes it void.
       this.run = this.tables.get(this.at) ?? NONE;
       this.room = Buffer.from(this.run);
     }

@@ -46,7 +46,7 @@ export class AppendBuffer {
     private room: Buffer | null = null,
   ) {}
 
-  /** Appends a record. `place` is the commit's place in the log. */
+  /** Appends a record. `place` goes into the header if the record starts a new segment. */
   add(payload: Uint8Array, place: FramePosition): RecordPosition {
     const inBounds = payload.byteLength > 0 && payload.byteLength <= FRAME_BYTES_MAX;
     assert(inBounds, () => `a commit of ${payload.byteLength} bytes doesn’t fit a record`);

@@ -44,8 +44,8 @@ export interface CheckOptions {
   /** The end of a log's last acknowledged record. Null if unknown. */
   readonly acknowledged: (log: LogKey) => LogOffset | null;
   /**
-   * Called for every commit whose place in the chain is certain. Returns what is wrong with it, or
-   * null.
+   * Called for every commit that can be decoded, so not for those after damage in the same segment.
+   * Returns what is wrong with it, or null.
    */
   readonly inspect?: (commit: Commit) => string | null;
   /** Called for each segment. */

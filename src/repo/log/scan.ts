@@ -33,7 +33,10 @@ export interface CommitItem {
   readonly position: RecordPosition;
 }
 
-/** The rest of an append that never returned. The holder of the writer lock may cut it. */
+/**
+ * Bytes at the end of a log that an interrupted append left behind. The holder of the writer lock
+ * may truncate them.
+ */
 export interface Torn extends LogOffset {
   readonly kind: 'torn';
   readonly file: Path;
@@ -41,7 +44,10 @@ export interface Torn extends LogOffset {
   readonly bytes: number;
 }
 
-/** Damaged bytes, which are never cut. Peers may still have the lost commits. */
+/**
+ * Damaged bytes. Unlike a torn tail, they are never truncated. Peers may still have the lost
+ * commits.
+ */
 export interface Damage {
   readonly kind: 'damage';
   readonly file: Path;

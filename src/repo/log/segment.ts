@@ -1,6 +1,7 @@
 /**
  * One segment of a log as a byte stream, which is the same in a tail and in a sealed file
- * (`sealed.ts`). A segment names its own place, so that it can be decoded and sent alone.
+ * (`sealed.ts`). A segment's header says where in which log it begins, so that the segment can be
+ * decoded and sent alone.
  *
  *   stream = "wnseg-1\n" record(header) record(payload)*
  *   header = CBOR [ws, dev, epoch, seq, prev | null, cap | null]
@@ -70,9 +71,12 @@ export function isBefore(a: LogOffset, b: LogOffset): boolean {
   return a.segment === b.segment ? a.offset < b.offset : a.segment < b.segment;
 }
 
-/** The place of the commit after `commit`. */
+/**
+ * The header fields that the frame after `commit` leaves out, which are needed to encode or decode
+ * it.
+ */
 export function placeAfter(commit: Commit, { ws, dev, epoch, seq }: FramePosition): FramePosition {
-  // Written out, because a spread takes ten times as long and this runs for each commit read.
+  // No spread: it takes ten times as long, and this runs for each commit read.
   return { ws, dev, epoch, seq: seq + 1, prev: commit.id, cap: commit.header.cap };
 }
 

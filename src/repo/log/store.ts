@@ -36,7 +36,10 @@ import { isTorn } from './torn.js';
 const ROOM_BYTES_KEPT = 4 * 1024 * 1024;
 
 export class LogStore {
-  /** Data to append together with the next records. Nothing depends on it. */
+  /**
+   * Appends to other files, such as `arrivals`, that are written together with the next records.
+   * Losing them in a crash does no harm.
+   */
   readonly beside: FileAppend[] = [];
   private readonly records: RecordReader;
   private readonly source: LogSource;
@@ -100,9 +103,9 @@ export class LogStore {
 
   /**
    * Prepares a log for appending, starting with the commit at `place`. `after` is the end of its
-   * last acknowledged record, or null if it has none. Bytes after that are left over from an append
-   * that never returned, and are cut. Callers must read new commits first (`scan`): an intact
-   * commit after `after` is a bug of theirs.
+   * last acknowledged record, or null if it has none. Bytes after that are left over from an
+   * interrupted append, and are truncated. Callers must read new commits first (`scan`): an intact
+   * commit beyond `after` fails an assertion.
    */
   async begin(place: FramePosition, after: LogOffset | null): Promise<AppendBuffer> {
     const folder = logFolder(place);

@@ -1,6 +1,6 @@
 /**
- * Detects a torn tail: the end of a log after a crash. An append that never returned may leave its
- * beginning, a file of the right length that ends in zeros (delayed allocation), or both.
+ * Detects a torn tail: the end of a log after a crash. An interrupted append may leave only its
+ * first bytes, a file of the right length that ends in zeros (delayed allocation), or both.
  *
  * If the acknowledged end is known, everything after it may be cut, unless it contains an intact
  * commit. If it is unknown, the end counts as torn only if an interrupted write explains it and a

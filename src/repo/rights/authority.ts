@@ -1,7 +1,7 @@
 /**
- * Authority data from the held commits: genesis, capabilities, devices and creation chains. `caps`
- * has the rules and looks things up here. Capabilities from void commits are included, so that no
- * answer depends on a verdict.
+ * The data for checking rights, from the stored commits: genesis, capabilities, devices and
+ * creation chains. `caps` has the rules and looks things up here. Capabilities from void commits
+ * are included, so that no answer depends on a verdict.
  */
 import {
   asArray,
@@ -113,7 +113,7 @@ export class Authority implements AuthorityView {
     return carried;
   }
 
-  /** Cached for good: a worknode's id commits to its whole creation chain. */
+  /** The chain is safe to cache: a worknode's id is a hash that covers its whole creation chain. */
   creationChainOf(node: NodeId): readonly NodeId[] | null {
     const known = this.creationChains.get(node);
     if (known !== undefined) return known;
@@ -177,7 +177,7 @@ export class Authority implements AuthorityView {
         noteSeen(this.tables, this.history, { log: commit.log, seq: commit.header.seq }, op.index);
       }
     }
-    // `revocations` decides whether others void this one, each time that a new one arrives.
+    // Ignores other revocations here. `revocations` checks whether they void this commit.
     const facts = { id: commit.id, header: commit.header, groups };
     const counts = isRevoking && hasPast() && authorizeUnrevoked(facts, this).ok;
     return counts ? this.revocations.take(commit, groups) : [];
@@ -245,8 +245,8 @@ export class Authority implements AuthorityView {
   }
 
   /**
-   * All valid capabilities of a device at a time. Revoking a capability needs the exact one that it
-   * is based on.
+   * All valid capabilities of a device at a time. To revoke a capability, the device must cite one
+   * from which it was delegated.
    */
   capsInForce(device: DeviceId, nowMs: number): readonly SignedCap[] {
     return this.givenTo(device).filter((signed) => this.isInForce(signed, nowMs));
@@ -299,8 +299,9 @@ export class Authority implements AuthorityView {
   }
 
   /**
-   * For commands that check more than the verdict does. Also true where the verdict will deny the
-   * change.
+   * Checks whether a device may delete in a folder, for commands that are stricter than the
+   * verdict. Also true if the folder is unknown or the device has no capability: the commit then
+   * fails anyway.
    */
   mayDeleteIn(folder: NodeId, device: DeviceId, nowMs: number): boolean {
     const creationChain = this.creationChainOf(folder);

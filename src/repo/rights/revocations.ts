@@ -1,6 +1,6 @@
 /**
- * The revocations in the commits held here: which of them count, which commits they void, and which
- * verdicts change when a new one arrives. `caps/revocation.ts` has the rules.
+ * The revocations in the commits stored here: which of them count, which commits they void, and
+ * which verdicts change when a new one arrives. `caps/revocation.ts` has the rules.
  */
 import type { Chain } from '../../caps/attenuate.js';
 import {
@@ -36,7 +36,9 @@ const KEPT = record('revocation', {
 const FUTURE: CutEntry = { log: '', seq: Number.MAX_SAFE_INTEGER };
 
 export class Revocations {
-  /** All revocations, and those that count. Null if they have to be read. */
+  /**
+   * `held` caches all revocations, and `standing` those that are in effect. Null until first used.
+   */
   private held: Map<CapId, Revocation[]> | null = null;
   private standing: Map<CapId, Revocation[]> | null = null;
 
@@ -125,7 +127,10 @@ export class Revocations {
     return [...fallen, ...after];
   }
 
-  /** The folded commits after the cuts of some revocations. Their verdicts may change. */
+  /**
+   * The folded commits whose verdict may change with these revocations: those that depend on a
+   * revoked capability and come after its cut.
+   */
   *concerned(
     changed: readonly Revocation[],
   ): Iterable<{ readonly at: CommitRef; readonly chain: Chain }> {

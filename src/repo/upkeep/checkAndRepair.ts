@@ -223,7 +223,7 @@ async function repairSegment(
     payloads.push(encodePayload(commit, place));
     place = placeAfter(commit, place);
   }
-  // Otherwise the next segment proves it: one that doesn't continue from here counts as damaged.
+  // Unverified commits are accepted only if a segment follows, whose header chains to them.
   if (!isProven && following === undefined) return false;
   const stream = encodeSegment(start, payloads);
   await replica.store.install(
@@ -249,7 +249,7 @@ async function recordsAfterDamage({ ports }: Replica, { file, offset }: Damage):
   const rest = (await ports.storage.read(file, offset, STREAM_BYTES_MAX)) ?? new Uint8Array(0);
   let count = 0;
   for (let at = 1; at < rest.byteLength;) {
-    // Every payload is a CBOR list, which saves most checksums.
+    // Every payload is a CBOR list, so other offsets are skipped without computing a checksum.
     const isList = (rest[at + RECORD_HEAD_BYTES] ?? 0) >> 5 === 4;
     const record = isList ? readRecord(rest, at) : null;
     if (record?.ok === true) count += 1;

@@ -1,6 +1,7 @@
 /**
- * Changes made under a right that was revoked, by authors who didn't know that yet. They count on
- * no device. Some of this is honest work, which another member can adopt (`tree/history/adopt.ts`).
+ * Changes made under a right that was revoked, by authors who didn't know that yet. They are void
+ * on every device. Some of this is honest work, which another member can adopt
+ * (`tree/history/adopt.ts`).
  */
 import { authorize, whyOpDenied } from '../../caps/verdict.js';
 import { changesWorknodes } from '../../core/model/commit.js';

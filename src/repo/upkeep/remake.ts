@@ -1,8 +1,8 @@
 /**
- * Makes this copy's commits again if a clock that was ahead had stamped them. The old commits are
- * pending everywhere until their time; the new ones count immediately. New commits reuse the old
- * salts. So created worknodes keep their ids, and the old commits create nothing new when their
- * time comes. `tree/commit/clockAhead.ts` decides when this is needed.
+ * Recreates this copy's commits with the current time, if they were stamped by a clock that was
+ * ahead. The old commits are pending everywhere until their time; the new ones count immediately.
+ * New commits reuse the old salts. So created worknodes keep their ids, and the old commits create
+ * nothing new when their time comes. `tree/commit/clockAhead.ts` decides when this is needed.
  */
 import { toHex } from '../../core/bytes.js';
 import { encodeGroup, type Commit } from '../../core/model/commit.js';
@@ -116,7 +116,8 @@ function isHere({ replica, first }: RemakeState, { log, seq }: BaseRef): boolean
 }
 
 /**
- * A null base means the author's previous run. If the new log has none yet, it is in the old log.
+ * The base for a recreated text op. A null base means the log's previous op on this document. If
+ * the new log has no such op yet, the result names the op in the old log.
  */
 function baseOf(remaking: RemakeState, { node, base }: OpOf<'text'>): OpOf<'text'>['base'] {
   const { typed, first, replica } = remaking;
