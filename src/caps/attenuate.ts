@@ -100,7 +100,7 @@ export function findCap(id: CapId, view: CapView): CarriedCap | null {
   return { known: true, id: root.id, cap: root.cap, sig: root.sig };
 }
 
-/** Adds the capabilities that a commit or a hello message carries. */
+/** Returns a view that also finds `caps`, such as those in a commit or a hello message. */
 export function withCaps(view: CapView, caps: readonly CarriedCap[]): CapView {
   const brought = new Map(caps.map((cap) => [cap.id, cap]));
   const capOf: CapView['capOf'] = (id) => view.capOf(id) ?? brought.get(id) ?? null;

@@ -144,7 +144,8 @@ export function decodeCap(bytes: Uint8Array, sig: Uint8Array): CarriedCap {
 }
 
 /**
- * The nonce that marks a ticket's capability: the first half of its key, which is just as random.
+ * Returns the nonce for a ticket's capability: the first half of the ticket's public key.
+ * `isTicket` recognizes such a capability by this nonce.
  */
 export function ticketNonce(key: DeviceId): string {
   return key.slice(0, 32);

@@ -29,7 +29,10 @@ export interface Revocation {
 /** Returns the greatest seq of `log` that the commit at `at` knew; -1 if none. */
 export type KnownSeq = (at: CutEntry, log: LogId) => number;
 
-/** Revocations by the capability that they revoke. Those of every link apply to a chain. */
+/**
+ * Revocations, keyed by the id of the revoked capability. A chain is affected by the revocations of
+ * each of its capabilities.
+ */
 export type RevocationsByCap = ReadonlyMap<CapId, readonly Revocation[]>;
 
 /**
@@ -68,8 +71,8 @@ export function whyMayNotRevoke(by: Chain, of: Chain, hasCut: boolean): CapRefus
 }
 
 /**
- * Returns the revocations that count. One doesn't count if another had already ended the capability
- * that it was made under. Only a senior can do that, or the author by giving up its own right.
+ * Returns the revocations that take effect. A revocation has none if its author's capability was
+ * already revoked, by a more senior member or by the author itself.
  */
 export function effectiveRevocations(
   all: readonly Revocation[],
@@ -105,8 +108,9 @@ export function isVoid(one: Revocation, counting: RevocationsByCap, knows: Known
 }
 
 /**
- * Checks for a revocation that can never change anything: its author had already said the same in
- * that log, or had given up its right. Skipping these keeps endless repetitions cheap.
+ * Returns true if a revocation can't change anything: earlier in the same log, its author already
+ * made an equivalent revocation or revoked its own capability. Callers skip these, so that a flood
+ * of repeated revocations costs little.
  */
 export function isRedundant(one: Revocation, known: RevocationsByCap): boolean {
   const own = leafOf(one.by).id;

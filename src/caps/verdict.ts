@@ -50,11 +50,17 @@ export interface CommitFacts {
 
 /** Information needed to admit a peer to a session. */
 export interface AdmissionView extends CapView {
-  /** Checks whether a commit at `at` under a chain is revoked. Null asks about future commits. */
+  /**
+   * Returns true if a revocation voids the commit at `at` that was made under `chain`. With null
+   * for `at`, asks whether new commits would be void.
+   */
   isRevoked(chain: Chain, at: CutEntry | null): boolean;
 }
 
-/** Facts from the set of all commits, including void ones. So no answer depends on a verdict. */
+/**
+ * The lookups that a verdict needs. They draw on all stored commits, including void ones, so that
+ * one verdict never depends on another.
+ */
 export interface AuthorityView extends AdmissionView {
   /**
    * Creation chain of a worknode, from the root down to itself; `[root]` for the root. Null if the
@@ -68,7 +74,8 @@ export type CapVerdict = { readonly ok: true } | CapRefusal;
 const LIVE: CapVerdict = { ok: true };
 
 /**
- * Judges a commit. A denial takes precedence over a hold, since no newer version would change it.
+ * Decides whether a commit's author had the right to make it. If there are reasons both to deny and
+ * to hold the commit, it is denied, since no newer version of `wn` would accept it.
  */
 export function authorize(commit: CommitFacts, authority: AuthorityView): CapVerdict {
   const judged = authorizeUnrevoked(commit, authority);
@@ -243,7 +250,9 @@ export function whyOpDenied(
 
 type CreationChainOf = AuthorityView['creationChainOf'];
 
-/** Extends `creationChainOf` with the worknodes that the commit itself creates. Parents come first. */
+/**
+ * Extends `creationChainOf` with the worknodes that the commit itself creates. Parents come first.
+ */
 function withOwnCreations(
   { header, groups }: CommitFacts,
   authority: Pick<AuthorityView, 'creationChainOf'>,
@@ -279,7 +288,7 @@ interface Judge {
 function judgeOp(op: Op, judge: Judge): CapRefusal | null {
   switch (op.op) {
     case 'grant':
-    case 'revoke': // `revokingRefusal` judges these with their whole chains
+    case 'revoke': // `revocationRefusal` judges these with their whole chains
     case 'device':
     case 'seen':
       return null;
@@ -320,7 +329,8 @@ function judgePlace(node: NodeId, parent: NodeId, judge: Judge): CapRefusal | nu
 }
 
 /**
- * Checks one right over one creation chain. `field` is given if the change concerns a single field.
+ * Returns why `cap` doesn't allow `act` on the worknode with this creation chain, or null if it
+ * does. `field` is given if the change concerns a single field.
  */
 export function requireRight(
   act: Act,

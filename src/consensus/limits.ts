@@ -11,36 +11,39 @@ export const STRONG_REQUEST_BYTES_MAX = 256 * KIB;
 export const STRONG_ACTIONS_MAX = 1_024;
 export const STRONG_EXPECTS_MAX = 1_024;
 export const STRONG_CANDIDATES_MAX = 256;
-/** Requests under one signature. */
+/** Limit on the requests that share one signature. */
 export const STRONG_SIGNED_TOGETHER_MAX = 65_536;
 export const STRONG_LEASE_MS_MIN = 1_000;
 export const STRONG_LEASE_MS_MAX = 24 * 3_600_000;
 /** Used if the caller gives no lease. */
 export const STRONG_LEASE_MS_DEFAULT = 10 * 60_000;
 export const STRONG_TIMEOUT_MS = 5_000;
-/** Time for a command to end by itself after its claim is lost or `wn` is asked to stop. */
+/**
+ * Time that a child process gets to exit before it is killed, after its claim is lost or `wn` is
+ * asked to stop.
+ */
 export const STRONG_STOP_MS = 10_000;
-/** Text of a field's path. */
+/** Total size of the text parts of a field's path. */
 export const STRONG_PATH_BYTES_MAX = 1 * KIB;
 export const STRONG_ADDRESS_BYTES_MAX = 1 * KIB;
-/** For each of the lists of voters, outgoing members and learners. */
+/** Size limit of each list in a configuration: voters, outgoing members and learners. */
 export const STRONG_MEMBERS_MAX = 32;
 /**
  * Largest age of a request's timestamp relative to its entry's; an older request is rejected as
  * `stale`.
  */
 export const STRONG_STAMP_AGE_MAX_MS = 24 * 3_600_000;
-/** Request, signature and the Merkle path to the signed root. */
+/** Size limit of an entry's data: request, signature and the Merkle path to the signed root. */
 export const STRONG_ENTRY_BYTES_MAX = STRONG_REQUEST_BYTES_MAX + 4 * KIB;
 
 // Strong commits: state kept by the evaluation (format)
 /**
- * Requests with a remembered answer. Of an author's older requests, only the latest timestamp is
- * kept.
+ * Limit on the answered requests that the state remembers to detect repeats. Of evicted requests,
+ * it keeps only each author's latest timestamp.
  */
 export const STRONG_ANSWERED_MAX = 262_144;
 export const STRONG_FIELDS_PER_NODE_MAX = 512;
-/** Longer values are kept as a hash. */
+/** The state stores a longer field value as its hash. */
 export const STRONG_VALUE_KEPT_BYTES = 1 * KIB;
 
 // Strong commits: receipts
@@ -49,7 +52,9 @@ export const STRONG_RECEIPT_BYTES_MAX = CBOR_BYTES_MAX;
 // The strong ledger on disk
 /** Most entries to evaluate again on opening; beyond that, a checkpoint is written. */
 export const STRONG_CHECKPOINT_ENTRIES = 4_096;
-/** The same for a ledger that each command opens again. */
+/**
+ * A command writes a checkpoint only if opening the ledger would evaluate more entries than this.
+ */
 export const STRONG_REPLAYED_MAX = 64;
 
 // Raft (src/consensus/raft): defaults, and limits of a member's queues
@@ -70,12 +75,12 @@ export const RAFT_HEARTBEAT_TICKS = 1;
 export const RAFT_RECORD_BYTES_MAX = 2 * MIB;
 export const STRONG_FRAME_BYTES_MAX = 4 * MIB;
 export const STRONG_FORWARDED_TOGETHER_MAX = 256;
-/** Largest lead of a leader's clock over a follower's. */
+/** A follower ignores new entries whose time is further ahead of its own clock than this. */
 export const STRONG_LEADER_AHEAD_MS = 2 * 60_000;
 export const STRONG_RECORDS_BYTES = 1 * MIB;
 /** Open requests at one member. */
 export const STRONG_WAITING_MAX = 4_096;
-/** The share of one device. */
+/** Open requests of one device at one member. */
 export const STRONG_WAITING_PER_DEVICE_MAX = STRONG_WAITING_MAX / 4;
 
 // Calls to a decider on another device (src/consensus/driver/rpcMessages.ts)
@@ -86,15 +91,15 @@ export const STRONG_RPC_TIMEOUT_MS_MAX = 60_000;
 export const STRONG_RPC_IDLE_MS = 60_000;
 
 // Voting anchors (src/app/group/voter.ts)
-/** Length of Raft's tick. Followers miss a leader after 10 to 20 ticks. */
+/** Length of Raft's tick. A follower starts an election after 10 to 20 ticks without a leader. */
 export const STRONG_TICK_MS = 100;
 /** Time that a stopping leader waits for another voter to take over. */
 export const STRONG_HANDOVER_MS = 2_000;
 /** Longest delay before certified entries are written to the ledger. */
 export const STRONG_WRITE_DELAY_MS = 200;
 /**
- * Time that certificates and commit indexes wait for entries to travel with. Without entries, they
- * leave after at most three times this delay.
+ * How long the outbox delays certificates and commit indexes, to send them together with new
+ * entries. If no entries come, it sends them after at most three times this delay.
  */
 export const STRONG_PIGGYBACK_MS = 20;
 /** Time after which unanswered requests are submitted again. */

@@ -1,7 +1,12 @@
-/** Work that runs in the background when it is asked for, or at intervals, and never twice at once. */
+/**
+ * Work that runs in the background when it is asked for, or at intervals, and never twice at once.
+ */
 import type { Clock } from './ports.js';
 
-/** Returns the pause until its next run in milliseconds, or nothing to wait for `schedule`. */
+/**
+ * The function that a task runs. It returns the delay until its next run in milliseconds, or
+ * nothing to run again only after a call of `schedule`.
+ */
 export type BackgroundWork = () => Promise<number | void>;
 
 export class BackgroundTask {

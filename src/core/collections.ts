@@ -12,7 +12,7 @@ export function groupBy<K, V>(items: Iterable<V>, keyOf: (item: V) => K): Map<K,
   return groups;
 }
 
-/** The number of a key. A new key gets the next number. */
+/** Returns the number that `numbers` has for `key`. Adds a new key with the next unused number. */
 export function internKey<K>(key: K, numbers: Map<K, number>): number {
   let number = numbers.get(key);
   if (number === undefined) numbers.set(key, (number = numbers.size));
@@ -31,14 +31,14 @@ export function lowerBound(length: number, isBefore: (at: number) => boolean): n
 }
 
 /**
- * Merges sources that are in order into one sequence in that order. Reads each source only as far as
- * needed.
+ * Merges sources that are in order into one sequence in that order. Reads each source only as far
+ * as needed.
  */
 export function* mergeSorted<T>(
   sources: Iterable<Iterator<T>>,
   isBefore: (a: T, b: T) => boolean,
 ): Generator<T> {
-  /** The next item of each source. The first one is last, where it is cheap to remove. */
+  /** The next item of each source, in reverse order, so that `pop` yields the earliest. */
   const lanes: { readonly item: T; readonly source: Iterator<T> }[] = [];
   const enter = (source: Iterator<T>): void => {
     const next = source.next();

@@ -28,7 +28,10 @@ export const LINK_TARGET_BYTES_MAX = 4_095;
  * commit.
  */
 export const CLOCK_AHEAD_MAX_MS = 120_000;
-/** A commit that is at most this far ahead doesn't confirm a clock that is much further ahead. */
+/**
+ * If another device's commits and ours are both further ahead of the wall clock than this, the wall
+ * clock is taken to be wrong (`tree/commit/clockAhead.ts`).
+ */
 export const CLOCK_DRIFT_MAX_MS = 600_000;
 
 // Segments
@@ -49,7 +52,7 @@ export const SEALED_HEADS_CACHED_MAX = 256;
 export const RESYNC_BYTES_MAX = 64 * MIB;
 export const LOG_PROBLEMS_MAX = 1_000;
 
-// The largest header and group that this program writes in one commit
+// The largest op group that this program writes, well below the format's limits
 export const GROUP_BYTES_TARGET = 512 * KIB;
 export const GROUP_OPS_TARGET = 4_096;
 
@@ -62,7 +65,7 @@ export const SET_ELEMENTS_MAX = 20_000;
 export const FIELD_PATH_PARTS_MAX = 8;
 export const NEW_FILE_BYTES_MAX = 1 * MIB;
 export const SIMILARITY_CANDIDATES_MAX = 1_000;
-/** For files that were replaced while they had uncommitted edits. */
+/** Age and size limits for the backups of files that were overwritten with uncommitted edits. */
 export const SAVED_KEPT_MS = 7 * 24 * 3_600_000;
 export const SAVED_BYTES_MAX = 256 * MIB;
 
@@ -74,8 +77,8 @@ export const SECRET_HEAD_BYTES = 64 * KIB;
 /** Longest text that is parsed as YAML at once (front matter, `wn.yaml`), in UTF-16 units. */
 export const YAML_CHARS_MAX = 256 * KIB;
 /**
- * Limits on nesting, because the YAML library crashes on deeply nested text: the first two count
- * per line, the last per text.
+ * Limits on nesting, because the YAML library crashes on deeply nested text. Indicators (such as
+ * `:` and `-`) and indentation are counted per line, brackets per text.
  */
 export const YAML_INDICATORS_MAX = 64;
 export const YAML_INDENT_MAX = 128;
@@ -97,8 +100,8 @@ export const SYNC_WANTS_PER_PAGE = 4_096;
 export const PENDING_COMMITS_MAX = 10_000;
 export const PENDING_BYTES_MAX = 64 * MIB;
 /**
- * Each copied or restored repository begins a new log. A build machine may do that several times a
- * day.
+ * Limit on the logs of one device. It is high because each copied or restored repository begins a
+ * new log, and a build machine may do that several times a day.
  */
 export const DEVICE_LOGS_MAX = 8_192;
 
@@ -127,7 +130,7 @@ export const CREATION_CHAIN_IDS_MAX = 256;
 // Capabilities: what this program keeps and hands out
 export const CAP_SIGNATURES_CACHED_MAX = 4_096;
 export const TICKET_BYTES_MAX = 16 * KIB;
-/** A request for a right, which holds a key and a name. */
+/** Size limit of the payload that `wn request` prints: a device's key and name. */
 export const REQUEST_BYTES_MAX = 512;
 export const TICKET_ADDRESSES_MAX = 8;
 export const TICKET_ADDRESS_BYTES_MAX = 1 * KIB;
@@ -138,7 +141,7 @@ export const RECOVERY_FILE_CHARS_MAX = 4 * KIB;
 export const OPEN_FILES_MAX = 32;
 /** Largest file read from the working directory; Node can't read more at once. */
 export const WORKDIR_FILE_BYTES_MAX = 2_147_483_647;
-/** A key, a passphrase or a device's settings. */
+/** Size limit of a file with a key, a passphrase or a device's settings. */
 export const HOME_FILE_BYTES_MAX = 64 * KIB;
 /** LMDB's own limit at its page size of 4,096. */
 export const INDEX_KEY_BYTES_MAX = 1_978;
@@ -153,11 +156,12 @@ export const SYNC_RUN_BYTES_MAX = FRAME_BYTES_MAX + 1 * MIB;
 /** Preferred length of a run. */
 export const SYNC_RUN_BYTES_TARGET = 16 * KIB;
 export const SYNC_RUN_COMMITS_MAX = 16_384;
-/** One message after its parts were joined. */
+/** Size limit of a message after it was reassembled from its frames. */
 export const SYNC_MESSAGE_BYTES_MAX = SYNC_RUN_BYTES_MAX + SYNC_FRAME_BYTES_MAX;
 export const SYNC_MESSAGE_ITEMS_MAX = 65_536;
 /**
- * A receiver grants credit in steps of at least this size, which never leaves a sender without any.
+ * A receiver grants new credit once it has stored this many bytes. That is a fraction of the whole
+ * credit, so the sender can't wait forever.
  */
 export const SYNC_CREDIT_STEP_BYTES = SYNC_CREDIT_BYTES / 8;
 export const SYNC_HEADS_MAX = 32_768;
@@ -167,7 +171,7 @@ export const SYNC_BRANCHES_MAX = 16;
 export const SYNC_VERSIONS_MAX = 16;
 export const SYNC_CREDENTIAL_BYTES_MAX = 32 * KIB;
 export const SYNC_ABSENT_BLOBS_MAX = 4_096;
-/** Missing blobs that a following session requests again at a time. */
+/** Limit on the missing blobs that a session in follow mode requests again at once. */
 export const SYNC_ASKED_AGAIN_MAX = 64;
 export const SYNC_REJECTED_MAX = 256;
 /** Frames of unknown types, from newer programs, that one session ignores. */
@@ -235,7 +239,10 @@ export const SETTING_CHARS_MAX = 1_024;
 /** Bytes in flight in one direction. Greater than a session's own credit. */
 export const CHANNEL_CREDIT_BYTES = 2 * MIB;
 export const CHANNEL_CREDIT_STEP_BYTES = CHANNEL_CREDIT_BYTES / 8;
-/** The credit for a peer that accepts more, once it has sent one step. */
+/**
+ * Larger credit for big transfers. A peer that supports it gets it after sending
+ * `CHANNEL_CREDIT_STEP_BYTES`.
+ */
 export const CHANNEL_WIDE_CREDIT_BYTES = 8 * MIB;
 /** Time limit for both sides of our own SSH connections to prove their identity. */
 export const LOGIN_MS = 10_000;
@@ -265,7 +272,7 @@ export const RELAY_CONNECTIONS_MAX = 2_048;
 /** Concurrent pipes of one calling key, and to one listening key. */
 export const RELAY_SESSIONS_PER_KEY_MAX = 8;
 export const RELAY_SESSIONS_PER_LISTENER_MAX = 64;
-/** Lifetime of a one-time key. */
+/** Lifetime of the one-time token with which a client connects to its end of a pipe. */
 export const RELAY_TOKEN_MS = 30_000;
 export const RELAY_IDLE_MS = 120_000;
 /** Time that a client waits for a relay's answer. Longer than a token lives. */
@@ -287,7 +294,7 @@ export const HTTP_REQUEST_MS = 5_000;
 export const [BOARD_PORT_MIN, BOARD_PORTS] = [20_000, 10_000];
 export const BOARD_CONNECTIONS_MAX = 256;
 export const BOARD_BODY_BYTES_MAX = 4 * MIB;
-/** A printed address can sign in a browser for this long. */
+/** How long the URL that `wn board` prints can be used to sign in a browser. */
 export const BOARD_KEY_MS = 10 * 60_000;
 /** An anchor's defaults; its configuration can change them. */
 export const ANCHOR_CONNECTIONS_MAX = 1_024;
@@ -334,7 +341,7 @@ export const MAILBOX_CONNECTIONS_MAX = 128;
 export const MAILBOX_REQUEST_MS = 30_000;
 
 // Schedules (src/app/schedule)
-/** A run that finds an earlier one still working reports it after this time. */
+/** A scheduled run reports a problem if the previous run is still working after this time. */
 export const SCHEDULE_RUN_MS = 3_600_000;
 export const SCHEDULE_EVERY_MS_MIN = 60_000;
 export const SCHEDULE_EVERY_MS_MAX = 7 * 24 * 3_600_000;
@@ -349,11 +356,11 @@ export const RELAY_ANSWER_MESSAGE_BYTES_MAX = MAILBOX_ITEM_BYTES_MAX + KIB;
 // Discovery in the local network (src/sync/lan)
 /** Announcements of this workspace that one search uses. The rest are reported as a number. */
 export const PEERS_MAX = 32;
-/** Further announcements that are told apart, so that they can be counted. */
+/** Beyond `PEERS_MAX`, a search counts at most this many more distinct peers. */
 export const LAN_COUNTED_MAX = 1_024;
 /**
- * Longest search, and the time that it continues after the last new peer. A query is repeated after
- * 1 s.
+ * A search ends after `LAN_LOOK_MS`, or `LAN_QUIET_MS` after the last new peer. The second is over
+ * 1 s, the time after which a query is repeated.
  */
 export const LAN_LOOK_MS = 5_000;
 export const LAN_QUIET_MS = 1_300;
@@ -363,7 +370,7 @@ export const LAN_SIGHTINGS_MAX = 10_000;
 export const MDNS_RECORDS_MAX = 256;
 
 // The strong log in an exchange (src/sync/session/strong.ts)
-/** Entries and certificates accepted in one call. */
+/** Size limit of the ledger records (entries and certificates) accepted from a peer at once. */
 export const STRONG_TAKEN_BYTES_MAX = 64 * MIB;
 
 // Storages that know nothing of `wn` (FileStorage)
@@ -371,14 +378,17 @@ export const STRONG_TAKEN_BYTES_MAX = 64 * MIB;
 export const STORED_FILE_BYTES_MAX = 32 * MIB;
 /** Limit for a segment after decompression. */
 export const STORED_SEGMENT_PLAIN_BYTES_MAX = 96 * MIB;
-/** Each writer merges its segments below this size once there are more than the second number. */
+/**
+ * A segment below this size is small. A device merges its own small segments once it has more than
+ * `STORED_SMALL_SEGMENTS_MAX`.
+ */
 export const STORED_SMALL_SEGMENT_BYTES = 1 * MIB;
 export const STORED_SMALL_SEGMENTS_MAX = 8;
-/** After this time, commits in files that disappeared are stored again. */
+/** If a file has been missing from a storage for this long, its commits are uploaded again. */
 export const STORED_FILE_GONE_MS = 3_600_000;
 /** Missing chunks that one segment lists. */
 export const STORED_ABSENT_CHUNKS_MAX = 4_096;
 
 // Git repositories as storages
-/** Bytes of an answer that stay in memory. */
+/** Bytes of a Git server's response that are buffered in memory. */
 export const SPOOL_MEMORY_BYTES_MAX = 16 * MIB;

@@ -9,7 +9,7 @@ const RECENT_MAX = 32;
 
 /** Returns a map with this entry added or replaced. The order of the others stays. */
 export function withEntry<K, V>(map: ReadonlyMap<K, V>, key: K, value: V): ReadonlyMap<K, V> {
-  // Most fields have only one log's entry. Copying would take four times as long.
+  // Fast path for the usual case of a map with one entry. Copying takes four times as long.
   if (map.size === 0 || (map.size === 1 && map.has(key))) return new Map<K, V>().set(key, value);
   if (map instanceof Layered) return (map as Layered<K, V>).with(key, value);
   if (map.size < SMALL) return new Map(map).set(key, value);

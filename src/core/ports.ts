@@ -130,7 +130,8 @@ export interface FileStat {
 
 /**
  * The recorded state of many files. File `n` is packed in `bytes` from `offsets[n]` on
- * (`model/packedFile.ts`). Both use SharedArrayBuffers, so that threads can read them without copies.
+ * (`model/packedFile.ts`). Both use SharedArrayBuffers, so that threads can read them without
+ * copies.
  */
 export interface PackedFiles {
   readonly bytes: Buffer;
@@ -144,7 +145,7 @@ export interface LookAhead {
    * `lookAhead` began. If false, call `stat` to learn more.
    */
   isUntouched(number: number): boolean;
-  /** Ends the threads; no further questions are allowed. */
+  /** Ends the threads. Don't call `isUntouched` afterwards. */
   stop(): void;
 }
 
@@ -206,7 +207,7 @@ export interface OuterRules {
 export interface WorkDir {
   /** How this file system treats names. Detected once. */
   readonly traits: { readonly caseInsensitive: boolean; readonly normalises: boolean };
-  /** Rules in ascending order of precedence. */
+  /** The ignore files outside the working directory that apply to it, lowest precedence first. */
   outerRules(): readonly OuterRules[];
   /** Whether ignore rules match names in any letter case. */
   rulesIgnoreCase(): boolean;
@@ -323,7 +324,7 @@ export interface LocalNetwork {
 export interface StoredFile {
   readonly name: string;
   readonly size: number;
-  /** Differs once the content differs. */
+  /** A version tag, like an HTTP ETag: it changes whenever the content changes. */
   readonly tag: string;
 }
 

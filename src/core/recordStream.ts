@@ -9,7 +9,7 @@ import { WnError } from './errors.js';
 
 export const HEAD_BYTES = 4;
 
-/** Some kinds have no body, and use the length for a number. */
+/** A record's header. Kinds without a body use `length` to carry a number instead. */
 interface Head {
   readonly kind: number;
   readonly length: number;
@@ -40,7 +40,8 @@ export class StreamReader {
 
   /**
    * `bodyBytes` returns the size of a record's body. It is called before memory is allocated, and
-   * throws to refuse the record. `strange` is the message for a stream that begins otherwise.
+   * throws to refuse the record. `strange` is the error message for a stream that doesn't begin
+   * with `magic`.
    */
   constructor(
     private readonly magic: Uint8Array,

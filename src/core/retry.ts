@@ -113,7 +113,7 @@ export async function retry<T>(
   }
 }
 
-/** What stood in the way of a request. The `is…` functions below are the ways to ask for it. */
+/** The category of a failure. Other modules test for it with the `is…` functions below. */
 type Obstacle = 'no_answer' | 'lock' | 'space' | 'refusal';
 
 const OBSTACLES: Partial<Record<ErrorCode, Obstacle>> = {

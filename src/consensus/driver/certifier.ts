@@ -16,12 +16,12 @@ import type { VoteSigner } from './voteSigner.js';
 import type { Waiters } from './waiters.js';
 import type { Frame } from './wire.js';
 
-/** Certificates received before the entries that they cover. */
+/** Limit on stored certificates that arrived before the entries that they cover. */
 const CERTIFICATES_WAITING_MAX = 256;
 
 /**
- * Ticks to wait before asking for records. A member that is merely busy has the entries already and
- * would process them twice.
+ * Ticks that a certificate may wait for its entries before this member asks another for ledger
+ * records. A member that is merely busy has the entries already and would process them twice.
  */
 const STUCK_TICKS = 3;
 
@@ -40,7 +40,7 @@ export interface CertifierOptions extends Pick<
   readonly leader: () => Member | null;
   /** Receives the effects of accepted entries in log order, as soon as they are certified. */
   readonly observe: (effects: readonly Effect[]) => void;
-  /** Repeats the work while the disk is full. */
+  /** Runs a disk write, and retries it for as long as the disk is full. */
   readonly write: <T>(work: () => Promise<T>) => Promise<T>;
 }
 
@@ -83,7 +83,7 @@ export class Certifier {
     this.give(vote, this.options.leader());
   }
 
-  /** Passes the vote to the leader, which counts; `null` means that this member leads. */
+  /** Sends the vote to the leader, or counts it here if `leader` is null (this member leads). */
   private give(vote: Vote, leader: Member | null): void {
     if (leader === null) this.count(vote);
     else this.options.send(leader, { frame: 'vote', vote });
@@ -125,7 +125,8 @@ export class Certifier {
   }
 
   /**
-   * Settles entries that are certified and applied, in order. Throws `damage` (see `VoteSigner.holds`).
+   * Settles entries that are certified and applied, in order. Throws `damage` (see
+   * `VoteSigner.holds`).
    */
   certify(applied: Index): void {
     if (this.certificates.length === 0) return;
@@ -146,7 +147,8 @@ export class Certifier {
     const evaluated = this.options.overlay.settle(certificate.index);
     this.answerWaiters(evaluated.map(settledOf));
     this.writer.add({ evaluated, certificate });
-    // Members removed by a change may stop at once, so the remaining ones must have it on disk.
+    // Write a configuration change to disk now: the members that it removes may stop at once, and
+    // nobody could then fetch its certificate from them.
     const changes = evaluated.some(({ entry }) => entry.type === 'confChange');
     if (changes || this.options.reads.isWaiting) this.writeSettled();
   }
@@ -173,9 +175,10 @@ export class Certifier {
   }
 
   /**
-   * Leader only: asks for votes, or repeats the last certificate, when nothing was settled since
-   * the last tick. A committed configuration change needs a certificate of its own; otherwise one
-   * at `last`, the end of the log, settles everything.
+   * Leader only: makes up for lost messages if nothing was settled since the last tick. Asks the
+   * voters to vote again or, if all entries are settled, resends the last certificate. A committed
+   * configuration change needs its own certificate; otherwise one for `last`, the end of the log,
+   * settles everything.
    */
   remind(last: Index, committed: Index): void {
     const { overlay, ledger, others, send } = this.options;
@@ -223,7 +226,7 @@ export class Certifier {
     });
   }
 
-  /** Keeps records from another member for `takeOffered`. */
+  /** Stores ledger records from another member until the batch loop calls `takeOffered`. */
   offer(records: Extract<Frame, { frame: 'records' }>): void {
     this.records = records;
   }
@@ -247,7 +250,9 @@ export class Certifier {
   }
 }
 
-/** Ignores records that are invalid. */
+/**
+ * Turns an `invalid` error into "no new entries", so a peer's bad records can't stop this member.
+ */
 function ignoreInvalid(error: unknown): readonly Settled[] {
   if (error instanceof WnError && error.code === 'invalid') return [];
   throw error;

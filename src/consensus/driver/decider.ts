@@ -10,7 +10,7 @@ export type { GroupStatus, MemberStatus };
 
 export interface CallOptions {
   readonly timeoutMs: number;
-  /** How many more devices may pass the call on. This ends a circle of remotes. */
+  /** How many more devices may forward the call. Stops a loop if remotes point at each other. */
   readonly hops: number;
 }
 
@@ -24,8 +24,9 @@ export interface SubmitOptions extends CallOptions {
 
 export interface RefreshOptions extends CallOptions {
   /**
-   * Asks even if this device's right has ended. A folder on this machine may still answer, and its
-   * ledger shows what became of an earlier request. Never sent to another device.
+   * Sends the call even if this device's capability has expired or was revoked. A repository on
+   * this machine may still answer, and its ledger shows the outcome of an earlier request. Never
+   * sent to another device.
    */
   readonly withoutRight?: boolean;
 }
@@ -51,7 +52,10 @@ export interface Decider {
   /** The ledger's next records after an entry, for `Ledger.take`. Empty at the ledger's end. */
   records(after: number, options: CallOptions): Promise<readonly Uint8Array[]>;
   status(options: CallOptions): Promise<GroupStatus>;
-  /** Voters' signatures on a worknode's latest entry. They may be fewer than a majority. */
+  /**
+   * Collects voters' signed statements of which entry last changed a worknode. The result may have
+   * fewer than a majority.
+   */
   attest(inquiry: Inquiry, options: CallOptions): Promise<readonly Attestation[]>;
 }
 

@@ -12,7 +12,10 @@ export class LeaseTimer {
     private readonly overlay: Overlay,
   ) {}
 
-  /** Starts or stops watching. A new leader gives every claim its full lease again. */
+  /**
+   * Starts tracking lease deadlines when this member becomes leader, and stops when it steps down.
+   * A new leader gives every claim its full lease again.
+   */
   lead(leads: boolean): void {
     if (!leads) this.leases = null;
     else this.leases ??= Leases.restarted(this.overlay.last, this.clock.monotonicMs());

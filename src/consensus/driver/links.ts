@@ -96,7 +96,7 @@ class Link {
     this.connection?.send(frame);
   }
 
-  /** Dials the member if there is no connection. A member without an address has to call this one. */
+  /** Dials the member unless it is connected. A member without an address must dial us instead. */
   reach(member = this.member): void {
     this.member = member;
     if (this.closed || this.dialling || this.connection !== null || this.member.address === '')
@@ -124,12 +124,15 @@ class Link {
       await channel.send(encodeCanonical(GREETING.encode({ caller: self, id, seat })));
       void this.take(channel, channel.frames(), true).catch(ignoreUnlessBug);
     } catch (error) {
-      // While closing, the objects that a call uses may be closed already.
+      // During shutdown, `dial` may fail in any way because its resources are closed already.
       if (!this.closed) ignoreUnlessBug(error);
     }
   }
 
-  /** Uses a connection until it ends. Closes it at once if the existing connection takes precedence. */
+  /**
+   * Receives frames on a new connection until it ends. If both members dialled at once, keeps the
+   * connection that the member with the lower id opened and closes the other.
+   */
   async take(
     channel: SecureChannel,
     frames: AsyncIterable<Uint8Array>,

@@ -170,13 +170,13 @@ export class RunningMember {
     const { id } = openRequest(signed);
     const answer = this.waiters.wait(id, this.options.clock, timeoutMs);
     const first = this.overlay.last.answered.get(id)?.index ?? Infinity;
-    // The entry is certain but not in the ledger yet: answer once it is.
+    // The request's entry is certified but not written to the ledger yet: answer after the write.
     if (first <= this.overlay.headIndex) this.waiters.repeat(id, first);
     else this.proposer.add([signed]);
     return answer;
   }
 
-  /** Linearizable read: resolves once the ledger holds everything certain at the time of the call. */
+  /** Linearizable read: resolves once the ledger has every entry committed before the call. */
   read(timeoutMs: number): Promise<void> {
     const confirmed = this.reads.ask(this.options.clock, timeoutMs);
     this.kick();
@@ -320,7 +320,7 @@ export class RunningMember {
     return this.raft.raft.log.committed;
   }
 
-  /** The leader asks again for this member's vote at `index`. */
+  /** Handles the leader's request to send this member's vote for entry `index` again. */
   private voteAt(index: Index, leader: GroupMember): void {
     if (index > this.log.lastIndex()) return;
     if (this.certifier.voteAgain(index, this.committed, leader)) return;
@@ -331,7 +331,8 @@ export class RunningMember {
   /** Passes everything that arrived since the last batch to Raft. */
   private stepRaft(): void {
     const { ticks } = this;
-    // Once a batch is enough: the previous batch's proposals are in the log by now.
+    // Check leases once per batch, not per tick. The previous batch's `expire` requests are in the
+    // log by now, so none is proposed twice.
     if (ticks > 0) this.expireClaims();
     for (; this.ticks > 0; this.ticks--) this.raft.tick();
     for (const message of this.inbox.splice(0)) {
@@ -375,8 +376,9 @@ export class RunningMember {
   }
 
   /**
-   * Writes entries to disk while evaluating them, then returns this member's votes. Removes entries
-   * that can't be evaluated, or the member could never restart; no message has mentioned them yet.
+   * Writes entries to disk while evaluating them, then returns this member's votes. If the
+   * evaluation throws, removes the entries again, since they would crash every restart. That is
+   * safe because no message has acknowledged them yet.
    */
   private async persistAndVote(batch: WalBatch, isDue: boolean): Promise<readonly Vote[]> {
     const written = isDue && this.retryWhileDiskFull(() => this.log.append(batch));

@@ -20,8 +20,8 @@ export class MemberConnection {
     private readonly channel: SecureChannel,
     private readonly clock: Clock,
     /**
-     * True if the member with the lower id dialled. Of two connections opened at once, both sides keep
-     * that one.
+     * True if the member with the lower id opened this connection. If both members dial at once,
+     * both keep the connection for which this is true.
      */
     readonly isDialledByLowerId: boolean,
   ) {
@@ -51,7 +51,10 @@ export class MemberConnection {
     this.sending = false;
   }
 
-  /** Passes frames to `take` until the connection ends for any reason. The caller then opens another. */
+  /**
+   * Passes frames to `take` until the connection ends for any reason. The caller then opens
+   * another.
+   */
   async listen(
     frames: AsyncIterable<Uint8Array>,
     take: (frame: Uint8Array) => void,

@@ -30,6 +30,6 @@ export interface MemberOptions {
    * ledger.
    */
   readonly failed: (error: unknown) => void;
-  /** Changes Raft's limits, or follows its steps. For simulations. */
+  /** Overrides Raft's limits, or traces its steps. For simulations. */
   readonly raft?: Pick<RaftConfig, 'maxSizePerMsg' | 'maxInflightMsgs' | 'onStep'>;
 }

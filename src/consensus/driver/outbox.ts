@@ -1,8 +1,8 @@
 /**
- * Batches frames for other members into messages. Urgent frames leave at once. Certificates and
- * commit indexes may wait a moment, and only the newest of each kind is sent, because each costs
- * the receiver signature checks. Entries also wait for voters that the majority can do without
- * ("thrifty": Moraru et al., SOSP 2013).
+ * Batches frames for other members into messages. Urgent frames are sent at once. Certificates and
+ * commit indexes are delayed briefly, and only the newest of each kind is sent, because each costs
+ * the receiver signature checks. Entries are also delayed if their receiver isn't needed for a
+ * majority ("thrifty": Moraru et al., SOSP 2013).
  */
 import { STRONG_RESUBMIT_MS, STRONG_PIGGYBACK_MS } from '../limits.js';
 import type { Clock } from '../../core/ports.js';
@@ -15,14 +15,15 @@ interface PendingFrames {
   readonly frames: Frame[];
   readonly sinceMs: number;
   isUrgent: boolean;
-  /** The newest frame of each kind that may be replaced. */
+  /** By `replaceableKind`: the newest delayed frame, which a later frame of its kind replaces. */
   readonly replaceable: Map<string, Frame>;
 }
 
 export class Outbox {
   private readonly waiting = new Map<MemberId, PendingFrames>();
   /**
-   * Members that recently asked for something, and until when they probably wait for the answer.
+   * Members that recently forwarded a request or a read. Frames to them aren't delayed until the
+   * given monotonic time.
    */
   private readonly asking = new Map<MemberId, number>();
   private isTimerSet = false;
@@ -61,8 +62,8 @@ export class Outbox {
   }
 
   /**
-   * Returns true for entries to a voter that the majority can do without; it then gets several
-   * batches as one.
+   * Returns true if the frame appends entries at a voter that isn't needed for a majority. Such
+   * frames are delayed, so that the voter stores several batches at once.
    */
   private isForSpareVoter(frame: Frame, to: MemberId): boolean {
     return replaceableKind(frame) === 'committed' && this.voting.isSpare(to);
@@ -80,8 +81,8 @@ export class Outbox {
   }
 
   /**
-   * Sends waiting frames. Replaceable ones go along only after their delay, since sending them each
-   * time would save nothing.
+   * Sends a member's queued frames. Includes the replaceable frames only once their delay is over,
+   * so that newer ones can still replace them.
    */
   private sendAll(one: PendingFrames): void {
     const { to, replaceable } = one;

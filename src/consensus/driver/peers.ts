@@ -5,7 +5,10 @@ import type { Member, MemberId } from '../strong/types.js';
 import type { Overlay } from './overlay.js';
 
 export class Peers {
-  /** Recent callers. A member that lags must be able to answer members that it doesn't know yet. */
+  /**
+   * Members that recently sent us a Raft message. If our log lags, our configuration may not list
+   * them yet, but we must be able to reply.
+   */
   private readonly callers = new Map<MemberId, Member>();
 
   constructor(

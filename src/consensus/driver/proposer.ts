@@ -16,7 +16,10 @@ import type { Overlay } from './overlay.js';
 import { isConfiguring } from './proposals.js';
 import { confChangeOf } from './translate.js';
 
-/** Longest time that requests wait for earlier entries to be certified, so as to share a batch. */
+/**
+ * Longest time that the leader collects new requests into one batch while earlier entries are still
+ * uncertified.
+ */
 const GATHER_MS = 10;
 
 export interface ProposerOptions extends Pick<MemberOptions, 'clock' | 'admits'> {
@@ -41,7 +44,10 @@ export class Proposer {
     this.queue.push(...requests);
   }
 
-  /** Queues requests from another member, filtered again because that member may know less. */
+  /**
+   * Queues requests that another member forwarded. Checks them again with `admits`, because that
+   * member's state may be out of date.
+   */
   take(requests: readonly SignedRequest[]): void {
     const { admits } = this.options;
     this.add(requests.slice(0, STRONG_FORWARDED_TOGETHER_MAX).filter((signed) => admits(signed)));

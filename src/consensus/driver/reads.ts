@@ -1,6 +1,6 @@
 /**
- * Open linearizable reads (ReadIndex), told apart by random contexts (Ongaro's thesis, §6.4). A read
- * is asked again when the leader changes or a message was lost.
+ * Open linearizable reads (ReadIndex), told apart by random contexts (Ongaro's thesis, §6.4). A
+ * read is asked again when the leader changes or a message was lost.
  */
 import { fromHex, toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
@@ -21,7 +21,7 @@ type ContextKey = string;
 
 export class PendingReads {
   private readonly open = new Map<ContextKey, Read>();
-  /** Raft hasn't heard of them yet. */
+  /** New reads that haven't been passed to Raft yet. */
   private fresh: ContextKey[] = [];
   private leader: RaftId = NONE;
   private ticks = 0;
@@ -37,7 +37,10 @@ export class PendingReads {
     });
   }
 
-  /** Contexts to ask Raft about now, `ticks` after the last call. Old ones wait for a leader. */
+  /**
+   * Returns the contexts of the reads to pass to Raft now: the new reads, or all unconfirmed ones
+   * after a change of leader or an election timeout. `ticks` have passed since the last call.
+   */
   due(leader: RaftId, ticks: number): readonly Uint8Array[] {
     const { fresh } = this;
     this.fresh = [];

@@ -14,7 +14,7 @@ import { inPieces } from './pieces.js';
 import { decodeReply, encodeCall, type RpcReply, type RpcCall } from './rpcMessages.js';
 import { unknownOutcome } from './waiters.js';
 
-/** Share of the timeout passed on to the next member, so that its answer arrives in time. */
+/** Fraction of our timeout that the callee gets, so that its reply arrives before we give up. */
 const ANSWER_SHARE = 0.9;
 
 export class RpcClient implements DeciderConnection {

@@ -1,6 +1,7 @@
 /**
- * The calls to a decider on another device, and their replies. A message is a canonical CBOR list that starts with
- * its number. One call is open at a time. `wire.ts` has the messages between members.
+ * The calls to a decider on another device, and their replies. A message is a canonical CBOR list
+ * that starts with its number. One call is open at a time. `wire.ts` has the messages between
+ * members.
  *
  *   0 SUBMIT   timeoutMs, hops, [signed request…]   → 8 REACHED
  *   1 REFRESH  timeoutMs, hops                      → 8 REACHED

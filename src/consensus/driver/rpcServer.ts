@@ -12,8 +12,8 @@ const RECORDS_PER_MESSAGE = 4_096;
 
 /**
  * Answers until the caller hangs up, stays idle too long, or `mayAsk` returns false: a right can
- * end while the connection is open. Always closes the channel. Throws `invalid` for an unknown call,
- * `unreachable` if the connection broke.
+ * end while the connection is open. Always closes the channel. Throws `invalid` for an unknown
+ * call, `unreachable` if the connection broke.
  */
 export async function serveRpc(
   opened: SecureChannel,
@@ -73,7 +73,9 @@ async function replyTo(
   }
 }
 
-/** Splits records into messages: those between two certificates may exceed the size of one. */
+/**
+ * Splits records into several replies, since the records up to one certificate may not fit in one.
+ */
 function recordsIn(records: readonly Uint8Array[]): readonly RpcReply[] {
   const sizeOf = ({ byteLength }: Uint8Array): number => byteLength;
   const [bytesMax, countMax] = [STRONG_RECORDS_BYTES, RECORDS_PER_MESSAGE];

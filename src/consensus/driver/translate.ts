@@ -26,7 +26,10 @@ export function toStrong(entry: RaftEntry): StrongEntry {
   return { ...entry, data: decodeConfChange(entry.data).context };
 }
 
-/** Raft ignores the `update` of no member, so this change alters nothing by itself. */
+/**
+ * Wraps an entry's data as the `context` of a Raft configuration change that changes no member. The
+ * real change is applied later, if the evaluation accepts it (`confChangeIn`).
+ */
 export function confChangeOf(data: Uint8Array): ConfChange {
   return { transition: 'implicit', changes: [{ type: 'update', id: NONE }], context: data };
 }

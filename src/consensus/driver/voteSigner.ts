@@ -17,14 +17,14 @@ import { Tally } from '../ledger/tally.js';
 import type { Certificate, GroupId, MemberId, Vote } from '../strong/types.js';
 import type { EvaluatedEntry, Overlay } from './overlay.js';
 
-/** Configurations whose votes are counted at the same time. */
+/** Limit on the configurations whose votes are counted at the same time. */
 const TALLIES_MAX = 8;
 
 /** Votes sent per batch. The newest are kept, since their certificates cover the older entries. */
 const BALLOTS_PER_BATCH_MAX = 16;
 
 export class VoteSigner {
-  /** Ends of batches that this member hasn't voted for yet. */
+  /** Indexes at which this member still has to vote, usually the last entry of each batch. */
   private ends = new Set<Index>();
   private readonly tallies = new Map<Index, Tally>();
   private last: Vote | null = null;
@@ -37,23 +37,26 @@ export class VoteSigner {
     private readonly overlay: Overlay,
   ) {}
 
-  /** Read again each time: a joining member may pass a recovery, which changes the group's id. */
+  /**
+   * The current group id. Not cached: a member that catches up may evaluate a recovery entry, which
+   * changes the id.
+   */
   private get group(): GroupId {
     return this.overlay.last.group.id;
   }
 
   /**
-   * Returns true if the certificate covers an unsettled configuration change. Such a certificate is
-   * never dropped and travels with the next entries: members that could make it again may leave with
-   * the change.
+   * Returns true if the certificate covers an unsettled configuration change. The outbox never
+   * drops such a certificate for a newer one, because the change may remove the voters that could
+   * sign it again.
    */
   settlesChange({ index }: Certificate): boolean {
     return (this.overlay.firstChange ?? Infinity) <= index;
   }
 
   /**
-   * Returns true if the other voters form a faster majority without this one: the last certificate
-   * of this term needed no vote from it, and the next won't either.
+   * Returns true if `member` is a voter whose vote the last certificate of this term didn't need.
+   * The faster voters will probably form the next majority without it, too.
    */
   isSpare(member: MemberId): boolean {
     const { made } = this;
@@ -62,7 +65,7 @@ export class VoteSigner {
     return !made.signatures.some((signature) => signature.member === member);
   }
 
-  /** Requests a vote at this entry as soon as one is possible, because the leader waits for it. */
+  /** Marks an entry for a vote, which `votes` signs as soon as that is allowed. */
   endAt(index: Index): void {
     this.ends.add(index);
   }
@@ -117,7 +120,7 @@ export class VoteSigner {
     this.last = vote;
   }
 
-  /** Returns the last vote if it was for this entry, since it may have been lost. */
+  /** Returns this member's last vote if it was for entry `index`, so that it can be sent again. */
   repeatedVote(index: Index): Vote | null {
     return this.last?.index === index ? this.last : null;
   }

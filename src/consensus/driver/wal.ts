@@ -3,8 +3,8 @@
  * Certified entries are read from the ledger, which keeps them for good. So the log always reaches
  * back far enough for any follower, and snapshots are never sent.
  *
- * The log is one file of framed records (`core/frame`), with one fsync per batch. A torn record at
- * the end was never acknowledged and is cut off.
+ * The log is one file of framed records (`core/model/frame.ts`), synced once per batch. A torn
+ * record at the end was never acknowledged and is cut off.
  *
  *   "wnraft-1\n" record…
  *   record = [0, term, vote, commit] | [1, index, term, type, data] | [3, group]
@@ -84,8 +84,8 @@ export class WriteAheadLog implements LogStorage {
   }
 
   /**
-   * Returns the last term of Raft here, and whether entries are left that the ledger lacks. Writes
-   * nothing.
+   * Reads the stored log without writing. Returns Raft's last term, and whether the log has entries
+   * that the ledger lacks.
    */
   static async left(
     storage: MemberOptions['storage'],
@@ -121,7 +121,10 @@ export class WriteAheadLog implements LogStorage {
     this.hard = { term: 0, vote: 0, commit: 0 };
   }
 
-  /** Applies a record. Returns its entry, or null for other kinds; the last record of those counts. */
+  /**
+   * Decodes a record. Returns an entry to the caller. Stores a hard state or a group id in this
+   * object, replacing the earlier one, and returns null.
+   */
   private take(payload: Uint8Array): RaftEntry | null {
     const parts = asArray(decodeCanonical(payload, RAFT_RECORD_BYTES_MAX), 'record of Raft');
     if (parts[0] === 0) {
@@ -135,7 +138,10 @@ export class WriteAheadLog implements LogStorage {
     return null;
   }
 
-  /** Keeps the entries that continue the ledger. The ledger may have overtaken them with others. */
+  /**
+   * Keeps the stored entries after the ledger's last one. Drops them all if they don't continue the
+   * ledger, which may have received different entries from another member.
+   */
   private follow(entries: readonly RaftEntry[]): void {
     const [first] = entries;
     if (first === undefined) return;
@@ -171,7 +177,7 @@ export class WriteAheadLog implements LogStorage {
     await this.rewrite();
   }
 
-  /** Continues after the ledger, which has overtaken this log. Durable when resolved. */
+  /** Empties this log after the ledger has grown past its end. Durable when resolved. */
   async restart(hardState: HardState | null): Promise<void> {
     this.hard = hardState ?? this.hard;
     this.base = this.ledger.head().index;
@@ -218,7 +224,9 @@ export class WriteAheadLog implements LogStorage {
     };
   }
 
-  /** Raft never sends a recovery entry: members get it, and everything before it, from the ledger. */
+  /**
+   * Raft never sends a recovery entry: members get it, and everything before it, from the ledger.
+   */
   firstIndex(): Index {
     return (this.ledger.state.successions.at(-1)?.index ?? 0) + 1;
   }
@@ -248,7 +256,9 @@ export class WriteAheadLog implements LogStorage {
   }
 }
 
-/** Inserts an entry and drops any stored at or after its index. Returns false if it leaves a gap. */
+/**
+ * Inserts an entry and drops any stored at or after its index. Returns false if it leaves a gap.
+ */
 function placed(
   entries: RaftEntry[],
   entry: RaftEntry,

@@ -72,12 +72,11 @@ const OTHERS = union(
 
 export type Frame = { readonly frame: 'raft'; readonly message: Message } | Decoded<typeof OTHERS>;
 
-/** Upper bound of the bytes that a message adds to a frame. */
+/** Upper bound of the encoding overhead for each frame in a message. */
 const FRAME_HEAD_BYTES = 16;
 
 /**
- * Packs frames into as few messages as possible, in order, because a message costs more than its
- * frames.
+ * Packs frames, in order, into as few messages as possible, because each message has a fixed cost.
  */
 export function encodeFrames(frames: readonly Frame[]): readonly Uint8Array[] {
   const sizeOf = (frame: Uint8Array): number => frame.byteLength + FRAME_HEAD_BYTES;

@@ -55,11 +55,13 @@ export interface LedgerOptions {
   readonly writer: boolean;
 }
 
-/** A large entry counts as one entry for each so many bytes, since it takes as long to evaluate. */
+/** In `unsaved`, each this many bytes of log count as one entry: large entries evaluate slowly. */
 const USUAL_ENTRY_BYTES = 512;
 
 export class Ledger {
-  /** True if the log is synced and has nothing after its last certificate, as far as it was read. */
+  /**
+   * True if the log is synced and has nothing after its last certificate, as far as it was read.
+   */
   private isClean = false;
   /** The end of the log at the last checkpoint. */
   private checkpointedEnd: number;
@@ -88,9 +90,9 @@ export class Ledger {
   }
 
   /**
-   * Reads the records that other processes have added. Pass `writer` only while holding the writer's
-   * lock. Returns false if the ledger must be opened again: the log was replaced, or another process
-   * has written a checkpoint.
+   * Reads the records that other processes have added. Pass `writer` only while holding the
+   * writer's lock. Returns false if the ledger must be opened again: the log was replaced, or
+   * another process has written a checkpoint.
    */
   async catchUp(writer: boolean): Promise<boolean> {
     const { storage } = this.options;
@@ -121,7 +123,9 @@ export class Ledger {
     return this.certified.logEnd;
   }
 
-  /** Index and certificate of the last settled entry; the certificate is null for an empty ledger. */
+  /**
+   * Index and certificate of the last settled entry; the certificate is null for an empty ledger.
+   */
   head(): { readonly index: number; readonly certificate: Certificate | null } {
     return { index: this.current.index, certificate: this.certified.certificate };
   }
@@ -224,7 +228,9 @@ export class Ledger {
     return path;
   }
 
-  /** Compares a certificate with the stored entries. Throws `damage` if they contradict each other. */
+  /**
+   * Compares a certificate with the stored entries. Throws `damage` if they contradict each other.
+   */
   async checkAgainst(certificate: Certificate): Promise<void> {
     const { index } = certificate;
     if (index > this.current.index) return;
@@ -268,7 +274,10 @@ export class Ledger {
     return this.current.answered.get(request)?.index ?? this.ledgerIndex.find(request);
   }
 
-  /** Returns the result of a request, or null. Only old requests need a search of the whole log. */
+  /**
+   * Returns the request's settled entry, or null if it has none. Searches the whole log only if the
+   * request is too old for the state to remember it.
+   */
   answered(signed: SignedRequest): Settled | null {
     const { id, request } = openRequest(signed);
     const isOld =
@@ -288,13 +297,18 @@ export class Ledger {
     return { group, genesis: this.options.genesis.header, proof, history, fresh: null };
   }
 
-  /** Number of entries that the next process must evaluate on opening. Large ones count as several. */
+  /**
+   * Number of entries that the next process must evaluate on opening. Large ones count as several.
+   */
   get unsaved(): number {
     const bySize = Math.floor((this.certified.logEnd - this.checkpointedEnd) / USUAL_ENTRY_BYTES);
     return Math.max(this.current.index - this.checkpointed, bySize);
   }
 
-  /** Stores the state for a quick start. Also happens automatically now and then. */
+  /**
+   * Stores the state, so that the next process needn't evaluate the whole log. Appending also does
+   * this when enough entries have accumulated.
+   */
   async checkpoint(): Promise<void> {
     assert(this.options.writer, 'a ledger that was opened for reading can’t be written');
     if (this.unsaved === 0) return;

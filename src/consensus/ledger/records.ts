@@ -21,7 +21,7 @@ import { decodeCertificate, encodeCertificate } from '../strong/certificate.js';
 import { asEntryType, typeNumber } from '../strong/entry.js';
 import type { Certificate, StrongEntryType, LedgerRecord } from '../strong/types.js';
 
-/** Read size; a record is shorter. */
+/** Bytes read from the log at a time. Larger than any record. */
 const LEDGER_WINDOW_BYTES = 1024 * 1024;
 
 export const LOG: Path = 'strong/log';
@@ -44,7 +44,7 @@ export function encodeLedgerRecord(record: LedgerRecord): Uint8Array {
   return encodeCanonical([0, term, typeNumber(type), data]);
 }
 
-/** An entry's data with its other fields. Certificates are smaller. */
+/** Size limit of a record's payload: the largest entry data plus the entry's other fields. */
 const PAYLOAD_BYTES_MAX = STRONG_ENTRY_BYTES_MAX + 64;
 
 /** Throws `invalid`. */
@@ -106,8 +106,8 @@ function decoded(payload: Uint8Array, at: number): PlacedRecord {
 }
 
 /**
- * Looks again at a record that wasn't whole. Returns true if it is by now: another process was writing
- * it. Throws `damage` unless the bytes from `at` on look like an interrupted append.
+ * Reads an incomplete record again. Returns true if it is complete now, because another process was
+ * still writing it. Returns false if an interrupted append left it; otherwise throws `damage`.
  */
 async function isAppended(storage: Storage, at: number): Promise<boolean> {
   const rest = await storage.read(LOG, at, at + RESYNC_BYTES_MAX + RECORD_HEAD_BYTES);

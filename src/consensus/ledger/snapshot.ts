@@ -44,7 +44,7 @@ const HEADER = record('state', {
 
 const FLOOR = record('floor', { author: id('author'), hlcMs: uint('floor') });
 
-/** Puts `prefix` before the state. */
+/** Encodes the state for a checkpoint. The result begins with the bytes of `prefix`. */
 export function encodeState(
   { successions, ...state }: StrongState,
   prefix: Uint8Array = new Uint8Array(0),

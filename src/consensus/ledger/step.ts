@@ -186,7 +186,7 @@ function readPayload(payload: Uint8Array): PlacedRecord {
   }
 }
 
-/** The way out for a copy whose ledger has other entries than its voter's. */
+/** Hint for the user when a copy's ledger and its voter's ledger have different entries. */
 export const IF_FORKED =
   'if a voter was restored from a backup, the strong log has forked: follow the hint of wn anchors status; ' +
   'if it has none, move the folder .wn/strong away, then run wn sync, which drops what the voter has forgotten';

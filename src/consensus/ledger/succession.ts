@@ -34,7 +34,10 @@ export interface RecoveryOptions {
   readonly voter: Omit<Member, 'id'>;
   /** The new voter's key. */
   readonly signer: Signer;
-  /** The creator's key with `null`, or the recovery key with the genesis group that names it. */
+  /**
+   * The key that authorizes the recovery. For the creator's key, `control` is null. For the
+   * recovery key, it is the genesis commit's op group that names that key.
+   */
   readonly by: { readonly key: Signer; readonly control: Uint8Array | null };
 }
 
@@ -170,7 +173,10 @@ export async function lostEntries(storage: Storage): Promise<readonly LostEntrie
   return lost;
 }
 
-/** Returns the log up to its last certificate at or before entry `after`, and the records after that. */
+/**
+ * Returns the log up to its last certificate at or before entry `after`, and the records after
+ * that.
+ */
 async function splitLog(storage: Storage, genesis: Genesis, after: number) {
   const ledger = await Ledger.open({ storage, genesis, writer: false });
   if (after > ledger.head().index) throw refused('the records before them are missing');

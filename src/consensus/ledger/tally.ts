@@ -10,7 +10,7 @@ import { isMajority, voterOf } from '../strong/configuration.js';
 import type { Evidence } from './evidence.js';
 import type { Certificate, Configuration, GroupId, MemberId, Vote } from '../strong/types.js';
 
-/** Votes per voter and configuration that wait for others. */
+/** Limit on one voter's stored votes that have no majority yet. */
 const VOTES_KEPT_MAX = 1_024;
 
 export type TallyResult =
@@ -68,7 +68,8 @@ export class Tally {
       .sort((a, b) => a.member - b.member);
     this.certified = { configuration, term, index, root, signatures };
     for (const [member, votes] of this.votes) {
-      // The votes of the certificate stay, because another root for the same entry is still evidence.
+      // The votes of the certificate stay, because another root for the same entry is still
+      // evidence.
       const live = votes.filter((one) => one.index >= index);
       this.votes.set(member, live);
     }

@@ -1,4 +1,6 @@
-/** Encoding of configuration changes in log entries: CBOR `[transition, [[type, id]…], context]`. */
+/**
+ * Encoding of configuration changes in log entries: CBOR `[transition, [[type, id]…], context]`.
+ */
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
 import { bytes, list, record, uint, word, type Codec } from '../../core/encoding/codec.js';
 import { WnError } from '../../core/errors.js';

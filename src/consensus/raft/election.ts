@@ -9,7 +9,9 @@ import type { Message } from './types.js';
 /** `transfer` means that the leader asked for the election, so leader leases don't block it. */
 export type Campaign = 'preElection' | 'election' | 'transfer';
 
-/** Starts an election, unless this member leads, can't win or has an unapplied configuration change. */
+/**
+ * Starts an election, unless this member leads, can't win or has an unapplied configuration change.
+ */
 export function hup(r: Raft, campaignType: Campaign): void {
   if (r.role === 'leader') return;
   if (!isPromotable(r)) {

@@ -1,4 +1,6 @@
-/** A follower's message handling: stores the leader's entries and forwards requests to the leader. */
+/**
+ * A follower's message handling: stores the leader's entries and forwards requests to the leader.
+ */
 import { hup } from './election.js';
 import { restore } from './reconfigure.js';
 import { send } from './send.js';

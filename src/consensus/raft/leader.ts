@@ -98,9 +98,9 @@ function handleAppendResponse(r: Raft, m: Message, progress: Progress): void {
 }
 
 /**
- * The member lacks the entry before those that were sent. If it has term T at the hint, its earlier
- * entries have no later term. Entries of this log with a later term can't match, so the next probe
- * skips them: at most one probe for each term.
+ * Handles a rejected append: the member lacks the entry before those that were sent. Up to its
+ * hint, the member's entries have at most the term `m.logTerm`. The leader's entries with a later
+ * term can't match, so the next probe skips them. That takes at most one probe for each term.
  */
 function handleRejection(r: Raft, m: Message, progress: Progress): void {
   const hint =

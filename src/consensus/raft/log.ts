@@ -7,7 +7,10 @@ import { entriesSize, entrySize, limitSize, type EntryId } from './entries.js';
 import type { RaftEntry, Index, LogStorage, Snapshot, Term } from './types.js';
 import { Unstable } from './unstable.js';
 
-/** An anchor whose data is damaged doesn't vote again, even if it is added again. */
+/**
+ * Hint for errors about a voter's damaged data. It asks for a new data folder, because the damaged
+ * one never votes again, even if the anchor is added again.
+ */
 export const REPLACE_VOTER =
   'replace this voter by an anchor with a new --root: wn anchors remove, then wn anchors add';
 
@@ -63,7 +66,9 @@ export class RaftLog {
     return this.term(index) === term;
   }
 
-  /** Returns true if a log that ends at `last` contains every committed entry of this one (§3.6.1). */
+  /**
+   * Returns true if a log that ends at `last` contains every committed entry of this one (§3.6.1).
+   */
   isUpToDate(last: EntryId): boolean {
     const own = this.lastId();
     return last.term > own.term || (last.term === own.term && last.index >= own.index);

@@ -3,9 +3,9 @@
  * machine has no clock, disk or network. The same calls with the same `random` give the same
  * results.
  *
- * This folder is derived from etcd-io/raft (Copyright 2015 The etcd Authors, Apache-2.0; see NOTICE).
- * It follows that library's design, state machine and names closely, so that the library's scripted
- * test cases run against it (test/conform/raft).
+ * This folder is derived from etcd-io/raft (Copyright 2015 The etcd Authors, Apache-2.0; see
+ * NOTICE). It follows that library's design, state machine and names closely, so that the library's
+ * scripted test cases run against it (test/conform/raft).
  */
 import { assert } from '../../core/errors.js';
 import { createRaft } from './create.js';
@@ -98,7 +98,9 @@ export class RaftNode {
     return step(this.raft, message);
   }
 
-  /** Requests the index that a linearizable read must wait for. The answer arrives in `readStates`. */
+  /**
+   * Requests the index that a linearizable read must wait for. The answer arrives in `readStates`.
+   */
   readIndex(context: Uint8Array): StepResult {
     return step(this.raft, newMessage('MsgReadIndex', { from: this.raft.id, context }));
   }

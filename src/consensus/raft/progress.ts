@@ -53,8 +53,8 @@ export class Progress {
   }
 
   becomeProbe(): void {
-    // Assumes that a sent snapshot has arrived. If it failed, the caller sets `pendingSnapshot` to 0
-    // first.
+    // Assumes that a sent snapshot has arrived. If it failed, the caller sets `pendingSnapshot` to
+    // 0 first.
     const arrived = this.state === 'snapshot' ? this.pendingSnapshot : 0;
     this.#enter('probe');
     this.next = Math.max(this.match, arrived) + 1;

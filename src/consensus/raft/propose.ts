@@ -90,7 +90,9 @@ export function appendEntries(r: Raft, entries: readonly Pick<RaftEntry, 'type' 
   send(r, 'MsgAppResp', r.id, { index: r.log.append(own) });
 }
 
-/** Subtracts applied entries. The sum may be lower than the true uncommitted size, but never higher. */
+/**
+ * Subtracts applied entries. The sum may be lower than the true uncommitted size, but never higher.
+ */
 export function reduceUncommittedSize(r: Raft, entries: readonly RaftEntry[]): void {
   r.uncommittedSize = Math.max(0, r.uncommittedSize - payloadsSize(entries));
 }

@@ -92,7 +92,9 @@ function begin(r: Raft, request: Message): void {
   broadcastHeartbeat(r);
 }
 
-/** Records a heartbeat's answer: the member still follows and confirms reads up to number `reads`. */
+/**
+ * Records a heartbeat's answer: the member still follows and confirms reads up to number `reads`.
+ */
 export function confirmReads(r: Raft, from: RaftId, reads: number): void {
   if (reads === 0) return;
   r.reads.acknowledge(from, reads);

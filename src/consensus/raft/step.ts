@@ -1,4 +1,6 @@
-/** Entry point for messages and ticks: compares the message's term first, then dispatches by type. */
+/**
+ * Entry point for messages and ticks: compares the message's term first, then dispatches by type.
+ */
 import { entriesSize } from './entries.js';
 import { stepCandidate } from './candidate.js';
 import { handleVoteRequest, holdsLease, hup } from './election.js';
@@ -123,7 +125,7 @@ function appliedTo(r: Raft, index: Index, bytes: number): void {
   const applied = Math.max(index, r.log.applied);
   r.log.appliedTo(applied, bytes);
   if (r.role !== 'leader' || !r.tracker.conf.autoLeave || applied < r.pendingConfIndex) return;
-  // This fails only during a leadership transfer. Then the new leader leaves the joint configuration,
-  // or, if the transfer fails, this leader does so at the next applied entry.
+  // This fails only during a leadership transfer. Then the new leader leaves the joint
+  // configuration, or, if the transfer fails, this leader does so at the next applied entry.
   handleProposal(r, [{ term: 0, index: 0, type: 'confChange', data: NO_BYTES }]);
 }

@@ -32,7 +32,9 @@ export interface RaftEntry {
   readonly data: Uint8Array;
 }
 
-/** State that must survive a crash, besides entries and snapshot. The stored commit index may lag. */
+/**
+ * State that must survive a crash, besides entries and snapshot. The stored commit index may lag.
+ */
 export interface HardState {
   readonly term: Term;
   /** The member voted for in `term`; `NONE` without a vote. */
@@ -126,7 +128,9 @@ export interface Message {
   readonly term: Term;
   /** MsgApp: term of the entry before `entries`. Votes: term of the candidate's last entry. */
   readonly logTerm: Term;
-  /** MsgApp: index of the entry before `entries`. MsgAppResp: last stored index, or the refused one. */
+  /**
+   * MsgApp: index of the entry before `entries`. MsgAppResp: last stored index, or the refused one.
+   */
   readonly index: Index;
   readonly entries: readonly RaftEntry[];
   readonly commit: Index;
@@ -141,7 +145,10 @@ export interface Message {
   readonly rejectHint: Index;
   /** MsgVote: the leader asked for this election, so leader leases don't block it. */
   readonly transfer: boolean;
-  /** Heartbeats and their answers: the number of the last read of this term that the answer confirms. */
+  /**
+   * Heartbeats and their answers: the number of the last read of this term that the answer
+   * confirms.
+   */
   readonly reads: number;
   /** Reads: the caller's identifier of the request. */
   readonly context: Uint8Array;
@@ -157,7 +164,9 @@ export interface SoftState {
   readonly role: Role;
 }
 
-/** Answer to a read request: any state that has applied `index` may serve the read (thesis §6.4). */
+/**
+ * Answer to a read request: any state that has applied `index` may serve the read (thesis §6.4).
+ */
 export interface ReadState {
   readonly index: Index;
   readonly context: Uint8Array;
@@ -245,8 +254,8 @@ export interface RaftConfig {
   readonly preVote?: boolean;
   readonly checkQuorum?: boolean;
   /**
-   * A leader that loses its vote in a change becomes a follower. On by default; conformance cases may
-   * turn it off.
+   * A leader that loses its vote in a change becomes a follower. On by default; conformance cases
+   * may turn it off.
    */
   readonly stepDownOnRemoval?: boolean;
   /** Makes followers refuse proposals instead of forwarding them to the leader. */

@@ -16,7 +16,7 @@ import type { StoredRecords } from './storedRecords.js';
 import { Trie } from './trie.js';
 import type { RequestId } from './types.js';
 
-/** A request's timestamp may be this much before its entry's time, or slightly after it. */
+/** How long an answer is remembered. After this time, a repeat is rejected as `stale` anyway. */
 const REMEMBERED_MS = STRONG_STAMP_AGE_MAX_MS + CLOCK_AHEAD_MAX_MS;
 
 export type Memory = Pick<StrongState, 'answered' | 'floors'>;
@@ -46,7 +46,10 @@ interface Cell {
   readonly next: Cell | null;
 }
 
-/** Answers from the oldest to the newest: those of the last checkpoint, and later ones. */
+/**
+ * An immutable collection of answered requests, oldest first: those stored in the last checkpoint,
+ * then those added since.
+ */
 export class Answers {
   static readonly none = new Answers(null, 0, Trie.empty(), { front: null, back: null });
 
@@ -145,7 +148,9 @@ export function isForgotten(
   return hlcMs <= (floors.get(author) ?? -1);
 }
 
-/** Returns true if such a request may have been answered by an entry that is no longer remembered. */
+/**
+ * Returns true if such a request may have been answered by an entry that is no longer remembered.
+ */
 export function isBeyondMemory(
   state: Pick<StrongState, 'timeMs' | 'floors'>,
   author: DeviceId,
@@ -163,7 +168,9 @@ function* inOrder({ front, back }: Queue): Generator<AnsweredRequest> {
   for (let cell = reversed(back); cell !== null; cell = cell.next) yield cell.item;
 }
 
-/** Invariant: `front` is empty only if the whole queue is, so the oldest item is always available. */
+/**
+ * Invariant: `front` is empty only if the whole queue is, so the oldest item is always available.
+ */
 function pushed({ front, back }: Queue, item: AnsweredRequest): Queue {
   if (front === null) return { front: { item, next: null }, back: null };
   return { front, back: { item, next: back } };

@@ -22,10 +22,10 @@ import type {
   Request,
 } from './types.js';
 
-/** Ids computed from creation steps that are remembered. */
+/** Size limit of the cache of worknode ids computed from creation steps. */
 const STEPS_CACHED_MAX = 16_384;
 
-/** Verified capability chains that are remembered. */
+/** Size limit of the cache of verified capability chains. */
 const CHAINS_CACHED_MAX = 1_024;
 
 /** The worknodes from the root down to each worknode, itself included. */
@@ -105,7 +105,9 @@ export function readCaps(caps: readonly CarriedBytes[]): readonly CarriedCap[] |
   return orNull(() => caps.map(({ cap, sig }) => decodeCap(cap, sig)));
 }
 
-/** Returns the locations that a request proves, including those of the worknodes that it creates. */
+/**
+ * Returns the locations that a request proves, including those of the worknodes that it creates.
+ */
 export function provenCreationChains(group: GroupIdentity, request: Unsigned): CreationChains {
   const creationChains = new Map<NodeId, readonly NodeId[]>([[group.root, [group.root]]]);
   for (const proven of request.creationSteps) {

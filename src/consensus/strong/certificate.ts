@@ -16,7 +16,9 @@ import type { Configuration, GroupId, MemberId } from './types.js';
 /** The content of a vote. */
 export type Ballot = Pick<Vote, 'configuration' | 'term' | 'index' | 'root'>;
 
-/** Returns the bytes to sign, which include the hash of the whole configuration, not only its index. */
+/**
+ * Returns the bytes to sign, which include the hash of the whole configuration, not only its index.
+ */
 export function ballotHash(
   group: GroupId,
   configuration: Configuration,
@@ -37,7 +39,7 @@ export function mayVoteFor(last: Ballot | null, next: Ballot): boolean {
   return next.configuration === last.configuration && equalBytes(next.root, last.root);
 }
 
-/** Signs a vote. Keep it until the entries are durable. */
+/** Signs a vote. The caller must not send it until the entries that it covers are durable. */
 export function castVote(
   group: GroupId,
   configuration: Configuration,

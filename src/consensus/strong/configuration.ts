@@ -17,7 +17,10 @@ export const MEMBER = where(
     id: uint('id of a member'),
     device: id('device'),
     seat: id('seat', 8),
-    /** In the form of a remote's; empty for the founder at first. */
+    /**
+     * Where other members dial this one, written like a remote's address. At first, the founder's
+     * is empty.
+     */
     address: text('address'),
   }),
   (member) => member.id > 0 && utf8(member.address).byteLength <= STRONG_ADDRESS_BYTES_MAX,

@@ -26,7 +26,8 @@ const known = new WeakMap<Uint8Array, EntryData>();
 
 export function encodeEntryData(timeMs: number, signed: SignedRequest): Uint8Array {
   const data = encodeCanonical(DATA.encode({ timeMs, signed }));
-  // Longer data isn't cached: other members can't decode it, and this one must agree with them.
+  // Don't cache oversized data: other members fail to decode it, and this member must fail too, or
+  // their outcomes would differ.
   if (data.byteLength <= STRONG_ENTRY_BYTES_MAX) known.set(data, { timeMs, signed });
   return data;
 }
@@ -47,7 +48,9 @@ const ENTRY_TYPE: Codec<StrongEntryType> = word('type of entry', [
 ]);
 export const { encode: typeNumber, decode: asEntryType } = ENTRY_TYPE;
 
-/** An entry of the log. `data` is empty, or `CBOR [time, signed]`, or a recovery (`recovery.ts`). */
+/**
+ * An entry of the log. `data` is empty, or `CBOR [time, signed]`, or a recovery (`recovery.ts`).
+ */
 export const ENTRY = {
   index: uint('index of an entry'),
   term: uint('term of an entry'),

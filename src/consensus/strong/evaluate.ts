@@ -64,7 +64,9 @@ export interface Evaluation {
   readonly asked: EntryRequest | null;
 }
 
-/** The entry's request; null if there is none or its signature is invalid. */
+/**
+ * Identifies an entry's request. An evaluation has none if the entry has no validly signed request.
+ */
 export interface EntryRequest {
   readonly request: RequestId;
   readonly author: DeviceId;
@@ -153,7 +155,10 @@ export function inadmissible(
   return mayVote(state.group, first.changes, timeMs) ? null : 'capability';
 }
 
-/** Evaluates a recovery: the group gets a new id and a single voter; fields, claims and answers stay. */
+/**
+ * Evaluates a recovery: the group gets a new id and a single voter; fields, claims and answers
+ * stay.
+ */
 function recovered(state: StrongState, entry: StrongEntry): Judged {
   const { index, data } = entry;
   const recovery = readOrNull(() => decodeRecovery(data));

@@ -50,8 +50,9 @@ function signedHash(
 }
 
 /**
- * Signs the worknode's last change in `state`. The voter's ledger must hold everything that was
- * certain when the inquiry arrived. Throws `no_quorum` if this member isn't a voter.
+ * Signs the index of the worknode's last change in `state`, with the inquiry's nonce. `state` must
+ * include every entry committed before the inquiry arrived. Throws `no_quorum` if this member isn't
+ * a voter.
  */
 export function attest(
   state: StrongState,
@@ -70,7 +71,9 @@ export function attest(
 
 export type FreshnessFault = 'fresh_signer' | 'fresh_minority' | 'fresh_forged';
 
-/** Returns null if a majority has signed that entry `last` was the latest when the nonce arrived. */
+/**
+ * Returns null if a majority has signed that entry `last` was the latest when the nonce arrived.
+ */
 export function freshnessFault(
   group: GroupId,
   configuration: Configuration,

@@ -2,8 +2,8 @@
  * Deadlines of claims, kept only by the leader on its monotonic clock; wall clocks are never
  * compared. A new leader doesn't know how long a lease has run, so every claim gets its full time
  * again and none ends early (Gray and Cheriton 1989). A group with a single voter stores its
- * deadlines on disk. The clock starts again when the machine restarts, and stored deadlines are then
- * ignored.
+ * deadlines on disk. The clock starts again when the machine restarts, and stored deadlines are
+ * then ignored.
  */
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
 import { list, record, text, uint } from '../../core/encoding/codec.js';
@@ -51,8 +51,8 @@ export class Leases {
   }
 
   /**
-   * Restores deadlines stored by `encode` during the same boot. Claims changed since then start again,
-   * and so does everything after a restart of the machine.
+   * Restores deadlines stored by `encode` during the same boot. Claims changed since then start
+   * again, and so does everything after a restart of the machine.
    */
   static restored(
     bytes: Uint8Array | null,

@@ -79,7 +79,10 @@ function hashAt(first: number, level: number): number {
   return hashCount(first + 2 ** level - 1) + level;
 }
 
-/** Returns the frontier of the tree over leaves [first, first + size), which its parts must fit. */
+/**
+ * Returns the frontier of the tree over leaves [first, first + size), from stored hashes. `first`
+ * must be a multiple of the size of that tree's largest complete subtree.
+ */
 export function frontierOf(size: number, read: ReadHash, first = 0): MerkleFrontier {
   let at = first;
   const peaks = levelsOf(size).map((level) => {

@@ -1,6 +1,6 @@
 /**
- * The worknodes that the strong log has touched: those of the last checkpoint, and the changes since.
- * Immutable, so earlier versions stay valid.
+ * The worknodes that the strong log has touched: those of the last checkpoint, and the changes
+ * since. Immutable, so earlier versions stay valid.
  */
 import {
   asArray,
@@ -34,8 +34,8 @@ import { Trie } from './trie.js';
 import { fieldKey } from './worknodes.js';
 
 /**
- * A field's value. Long ones are kept as a hash; the ledger has the value at the index of its write.
- * An unset one is an empty list.
+ * A field's value as the state stores it. A long value is stored as its hash; the ledger has the
+ * full value in the entry that wrote it. An unset value is encoded as an empty list.
  */
 const KEPT = union('value', 'kept', {
   whole: { value: plain<Canonical>((value) => value ?? null) },
@@ -88,7 +88,7 @@ export class Nodes {
     /** Null for a stored worknode that was dropped. */
     private readonly changed: Trie<NodeState | null>,
     readonly size: number,
-    /** All claims. Null until somebody asks for them. */
+    /** Cache of all claims by worknode. Null until the first call of `claims`. */
     private claimed: Trie<LedgerClaim> | null,
   ) {}
 
@@ -163,7 +163,9 @@ export class Nodes {
     }
   }
 
-  /** Yields unchanged stored worknodes as their places, and changed ones, in the order of their ids. */
+  /**
+   * Yields unchanged stored worknodes as their places, and changed ones, in the order of their ids.
+   */
   private *parts(): Generator<number | readonly [id: NodeId, state: NodeState]> {
     const { stored } = this;
     const count = stored?.count ?? 0;
@@ -191,10 +193,14 @@ function decodeNode(value: Canonical): readonly [NodeId, NodeState] {
   return [id, { ...node, fields: new Map(fields.map((field) => [fieldKey(field.path), field])) }];
 }
 
-/** A record ends with its claim. Tells without decoding it that there is none. */
+/**
+ * Returns false if an encoded worknode surely has no claim, without decoding it. The claim is the
+ * record's last field, so a record without one ends in a CBOR null.
+ */
 function mayHaveClaim(record: Uint8Array): boolean {
   if (record.at(-1) !== CBOR_NULL) return true;
-  // A claim ends with a time, whose last byte can look the same. Its head then comes 1 to 8 bytes before.
+  // A claim ends with a time, whose last byte may equal CBOR null by chance. In that case an
+  // integer's head byte comes 1, 2, 4 or 8 bytes earlier.
   return UINT_HEADS.some(([head, width]) => record.at(-1 - width) === head);
 }
 

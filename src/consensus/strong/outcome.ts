@@ -42,8 +42,8 @@ const REFUSED = record('refused transaction', {
 export type RefusedOutcome = Decoded<typeof REFUSED>;
 
 /**
- * A change made by an accepted entry, effective from that entry's index. `core/model/strong.ts` explains
- * the others.
+ * A change made by an accepted entry, effective from that entry's index: a new configuration, or a
+ * change to a worknode (see `core/model/strong.ts`).
  */
 export type Effect =
   StrongEffect | { readonly effect: 'configured'; readonly configuration: Configuration };

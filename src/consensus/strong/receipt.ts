@@ -6,8 +6,8 @@
  * that was trusted before it, and that configuration agrees on its successor. A recovery is trusted
  * for its signature (`recovery.ts`).
  *
- * `ledger/ledger.ts` makes receipts. Only a signed nonce proves that an outcome was the latest at some
- * time (`fresh.ts`).
+ * `ledger/ledger.ts` makes receipts. Only a signed nonce proves that an outcome was the latest at
+ * some time (`fresh.ts`).
  */
 import { equalBytes, toHex } from '../../core/bytes.js';
 import { orNull } from '../../core/errors.js';
@@ -37,7 +37,7 @@ export type ReceiptFault =
   | FreshnessFault
   | 'wrong_workspace'
   | 'wrong_group'
-  /** A former member signed that no longer votes in the certificate's configuration. */
+  /** A signer was a member earlier, but isn't a voter in the certificate's configuration. */
   | 'removed_signer'
   /** The certificate's term is older than the entry's. */
   | 'old_term'
@@ -54,7 +54,7 @@ export type ReceiptVerdict =
       readonly ok: true;
       /** The configuration that certified the entry. Pin it to verify later receipts. */
       readonly configuration: Configuration;
-      /** Devices of all members of the configurations on the way. */
+      /** The devices of all members in any configuration that the verifier passed through. */
       readonly known: ReadonlyMap<MemberId, DeviceId>;
     }
   | { readonly ok: false; readonly fault: ReceiptFault };
@@ -86,7 +86,7 @@ function historyFault(walk: Walk, history: readonly Proof[]): ReceiptFault | nul
   return null;
 }
 
-/** The configuration trusted so far, and the way to it. */
+/** A verifier's state while it follows a receipt's configuration changes. */
 interface Walk {
   group: GroupId;
   /** The last recovery on the way. Entries up to its index belong to the group before it. */
@@ -144,7 +144,10 @@ function takeStep(walk: Walk, step: Proof, made: Configuration | null): ReceiptF
   return null;
 }
 
-/** Returns true if a valid recovery key signed this step. The walk then continues with the new group. */
+/**
+ * Returns true if a valid recovery key signed this step. The walk then continues with the new
+ * group.
+ */
 function beginsAnew(walk: Walk, { entry, prev, leaf }: Proof, made: Configuration): boolean {
   const recovery = readOrNull(() => decodeRecovery(entry.data));
   if (recovery === null || walk.genesis === null) return false;

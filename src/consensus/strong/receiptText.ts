@@ -1,5 +1,6 @@
 /**
- * Text format of a receipt, for mailing and printing: a line of `core/encoding/mailedLine.ts`, wrapped.
+ * Text format of a receipt, for mailing and printing: a line of `core/encoding/mailedLine.ts`,
+ * wrapped.
  *
  *   payload = CBOR [1, group, genesis header, proof, [proof…]], or [2, …, fresh]
  *   proof   = [index, term, type, data, prev, outcome, [entry hash, outcome hash],

@@ -31,8 +31,8 @@ const RECOVERY = record('recovery', {
   /** The new single voter. */
   member: MEMBER,
   /**
-   * Null if the creator signs. Otherwise the genesis commit's group that names the recovery key.
-   * Its hash is in the genesis header, which every verifier has.
+   * Null if the creator signs. Otherwise the genesis commit's encoded op group that names the
+   * recovery key. Verifiers check it against its hash in the genesis header.
    */
   control: nullable(bytes('control group')),
   sig: bytes('signature', 64),
@@ -87,8 +87,9 @@ export function isRightful(
 }
 
 /**
- * Returns the device that may sign with this control group, according to the genesis header; null
- * if none may.
+ * Returns the key that must have signed a recovery: the creator's if `control` is null, else the
+ * recovery key that this op group names. Returns null if the genesis header doesn't list the op
+ * group, or it names no key.
  */
 export function recovererIn(header: Uint8Array, control: Uint8Array | null): DeviceId | null {
   if (control === null) return founderOf(header).creator;
@@ -114,7 +115,10 @@ export function stepsBetween(
   return configurations.filter((made) => made > from && made >= lastRecovery && made <= to);
 }
 
-/** Returns the group whose members certify under the configuration made at that index. */
+/**
+ * Returns the id that the consensus group had when the configuration with this index was made. Each
+ * recovery changes the id; `first` is the original one.
+ */
 export function groupCertifying(
   successions: readonly Succession[],
   first: GroupId,

@@ -35,7 +35,7 @@ import {
 import { HASH_BYTES, leafHash, treeOf, wayUp, type PathStep } from './merkle.js';
 import type { TransactionSize, CreationStep, Request, RequestId, SignedRequest } from './types.js';
 
-/** Few, since each keeps small buffers, and with them a page of 8 KiB, in memory. */
+/** Kept small: each cached check holds small buffers, which pin a whole 8 KiB pool in memory. */
 const SIGNATURES_CACHED_MAX = 512;
 
 /** Format versions: a request with one transaction, and with several. */
@@ -76,7 +76,7 @@ export function encodeRequest(request: Request): Uint8Array {
       },
     );
   }
-  // A request that is sent must be readable everywhere.
+  // Decoding throws if other devices couldn't read the request, so such a request is never sent.
   encodedHere.set(bytes, decodeRequest(bytes));
   return bytes;
 }
@@ -278,8 +278,8 @@ export function isSignedBy(author: DeviceId, id: Uint8Array, signed: SignedReque
 }
 
 /**
- * Returns the position where the known path contains this subtree and then has the same siblings;
- * else -1.
+ * Returns the index in `known.way` at which a new Merkle path joins the already verified one: the
+ * same subtree, with the same siblings above it. Returns -1 if the paths don't join at `step`.
  */
 function junction(step: PathStep, siblings: readonly Uint8Array[], known: Checked): number {
   const { place, last, hash: subtree, left } = step;

@@ -20,7 +20,10 @@ export interface NodeState {
   readonly claim: LedgerClaim | null;
 }
 
-/** The result of evaluating the log up to `index`. Equal states have equal bytes (`ledger/snapshot.ts`). */
+/**
+ * The result of evaluating the log up to `index`. Equal states have equal bytes
+ * (`ledger/snapshot.ts`).
+ */
 export interface StrongState {
   readonly group: GroupIdentity;
   /** Index of the last evaluated entry; 0 before the first. */

@@ -60,7 +60,7 @@ export class StoredRecords {
     return this.bytes.subarray(from, from + length);
   }
 
-  /** The place of the record with a key, or -1. */
+  /** Returns the position of the record with this key, or -1. */
   find(key: Uint8Array): number {
     const table = (this.table ??= this.index());
     for (let slot = hashOf(key, 0); ; slot++) {
@@ -82,7 +82,7 @@ export class StoredRecords {
   }
 }
 
-/** The first bytes of a key, which is a hash itself. */
+/** Uses a key's first 30 bits as its hash code. Keys are hashes already. */
 function hashOf(bytes: Uint8Array, at: number): number {
   return (
     bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | ((bytes[at + 3]! & 63) << 24)

@@ -1,7 +1,7 @@
 /**
  * Types shared by all parts of strong commits: groups, requests, outcomes, certificates, receipts
- * and ledger records. docs/design/consensus.md describes the formats. `../raft/types.ts` has the types of
- * Raft.
+ * and ledger records. docs/design/consensus.md describes the formats. `../raft/types.ts` has the
+ * types of Raft.
  */
 import type { CarriedBytes, SignedCap } from '../../caps/cap.js';
 import type { Hlc } from '../../core/model/hlc.js';
@@ -13,7 +13,7 @@ import type { Leaf, StrongEntry } from './entry.js';
 import type { Attestation, Inquiry } from './fresh.js';
 import type { Effect, EntryOutcome, RefusedOutcome, Winner } from './outcome.js';
 
-// These types follow from their formats.
+// These types are derived from their codecs, so they are defined next to them.
 export type {
   Action,
   Attestation,
@@ -38,7 +38,9 @@ export type {
 export type GroupId = string;
 /** 32 bytes, hex: `H("wn/request/1", request)`. */
 export type RequestId = string;
-/** 8 bytes, hex: identifies a data directory that may vote. The founder's is the epoch of genesis. */
+/**
+ * 8 bytes, hex: identifies a data directory that may vote. The founder's is the epoch of genesis.
+ */
 export type Seat = string;
 /** A member's number in the group, also used by Raft. Counts from 1 and is never reused. */
 export type MemberId = number;
@@ -95,8 +97,8 @@ export interface Request {
 }
 
 /**
- * The number of actions and expectations in one transaction, counted from the end of the previous
- * one.
+ * How many of a request's actions and expectations belong to one transaction. They follow those of
+ * the previous transaction.
  */
 export interface TransactionSize {
   readonly actions: number;
@@ -116,7 +118,10 @@ export interface SignedRequest {
 /** A `recovery` is only in the ledger, never in Raft's log. */
 export type StrongEntryType = 'normal' | 'confChange' | 'recovery';
 
-/** Reasons for a rejection. The names are hashed (format), so never rename one or change its meaning. */
+/**
+ * Reasons for a rejection. The names are hashed (format), so never rename one or change its
+ * meaning.
+ */
 export const REASONS = [
   /** The entry is malformed for this version, or exceeds a limit. */
   'malformed',
@@ -141,7 +146,11 @@ export const REASONS = [
   'right',
   /** The request doesn't prove the location of a worknode. */
   'home',
-  /** Failed expectations: another write was the last; another value; owned; another claim or none. */
+  /**
+   * The next four are failed expectations. `index`: another entry made the field's last write.
+   * `value`: the field has another value. `owned`: the field was expected to be unowned. `fenced`:
+   * the token isn't that of the current claim.
+   */
   'index',
   'value',
   'owned',
@@ -153,11 +162,16 @@ export const REASONS = [
   'claimed',
   /** The field to release isn't owned. */
   'unowned',
-  /** The author neither made the claim nor, to expire it, is a voter. */
+  /**
+   * The author may not renew or end this claim. Renewing is for its owner, ending also for an
+   * administrator, and expiring for a voter.
+   */
   'owner',
   /** A configuration change is in progress. */
   'joint',
-  /** The configuration change names a member that doesn't exist, exists already, or isn't allowed. */
+  /**
+   * The configuration change names a member that doesn't exist, exists already, or isn't allowed.
+   */
   'member',
   /** The group has reached its size limit. */
   'full',

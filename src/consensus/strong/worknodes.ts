@@ -53,8 +53,8 @@ export function nodeOf(nodes: Nodes, node: NodeId): NodeState {
 }
 
 /**
- * Stores a changed worknode, or drops it if nothing is known of it any more. `most` limits the
- * worknodes of a group.
+ * Stores a worknode's new state, or removes the worknode if that state is empty. Rejects a new
+ * worknode as `full` if the group already has `most`.
  */
 export function changedNode(
   nodes: Nodes,

@@ -192,8 +192,8 @@ class Reader {
 const SHORT_LIST = 16;
 
 /**
- * Up to this length, appending characters is faster than a decoder. V8 would keep a longer text as a
- * chain of its parts, at 32 bytes a character.
+ * Up to this length, appending characters is faster than a decoder. V8 would keep a longer text as
+ * a chain of its parts, at 32 bytes a character.
  */
 const SHORT_TEXT = 12;
 

@@ -28,7 +28,7 @@ class CborWriter {
   private view = new DataView(this.room.buffer);
   private written = 0;
 
-  /** Writes a value after `prefix` and passes both to `consume` without copying them. */
+  /** Writes a value after `prefix` and passes both to `look` without copying them. */
   writeBehind<T>(prefix: Uint8Array, value: Canonical, look: (bytes: Uint8Array) => T): T {
     this.written = 0;
     this.writeRaw(prefix);

@@ -1,6 +1,7 @@
 /**
- * Formats as tables. A record is encoded as a list with one place for each of its fields, in the
- * order of the table, so encoding and decoding can't disagree. `canonical.ts` has the values.
+ * Declarative codecs for CBOR formats. A record is described by a table of its fields, and is
+ * encoded as a list of their values in that order. One table serves for encoding and decoding, so
+ * the two can't disagree. `canonical.ts` defines the CBOR values.
  */
 import { asArray, asBytes, asText, asUint, type Canonical } from './canonical.js';
 import { fromHex, idBytes, idHex, toHex } from '../bytes.js';
@@ -9,7 +10,10 @@ import { WnError } from '../errors.js';
 interface AnyCodec {
   readonly encode: (value: never) => Canonical;
   readonly decode: (value: Canonical | undefined) => unknown;
-  /** Set if a record's last part may be missing: what then becomes of the field. */
+  /**
+   * Set if the field may be missing at the end of an encoded record. The decoded object then has
+   * the property as `undefined`, or lacks it (`left out`).
+   */
   readonly absent?: 'undefined' | 'left out';
 }
 
@@ -35,7 +39,7 @@ export type DecodedFields<Of extends Fields> = Flat<
 >;
 type Flat<T> = { readonly [Name in keyof T]: T[Name] };
 
-/** For values that are canonical already. */
+/** A codec for values that need no conversion to be encoded. `decode` validates them. */
 export function plain<T extends Canonical>(decode: Codec<T>['decode']): Codec<T> {
   return { encode: (value) => value, decode };
 }
@@ -80,7 +84,7 @@ export function nullable<T>({ encode, decode }: Codec<T>): Codec<T | null> {
   };
 }
 
-/** Counts the items before it decodes them. */
+/** A codec for lists of `least` to `most` items. Checks the length before decoding any item. */
 export function list<T>(
   what: string,
   { encode, decode }: Codec<T>,
@@ -102,7 +106,9 @@ export function optional<T>(codec: Codec<T>): Codec<T> & LeftOut {
   return { ...codec, absent: 'left out' };
 }
 
-/** Throws `invalid` with `why` for values that don't fit. */
+/**
+ * Adds a check to a codec: decoding throws `invalid` with the message `why` unless `fits` passes.
+ */
 export function where<T>(codec: Codec<T>, fits: (value: T) => boolean, why: string): Codec<T> {
   const decode = (value: Canonical | undefined): T => {
     const decoded = codec.decode(value);
@@ -158,7 +164,10 @@ export function union<Tag extends string, Of extends Variants>(
   };
 }
 
-/** The places of fields in a list, after the number of their kind if they have a tag. */
+/**
+ * Converts between an object and the list of its fields' values. With a `tag`, the list begins with
+ * the variant's number.
+ */
 function places(what: string, fields: Fields, tag: Readonly<Record<string, string>>) {
   const codecs = Object.entries(fields).map(([name, codec]) => ({ name, ...codec }));
   const head = Object.keys(tag).length;

@@ -3,14 +3,14 @@
  *
  *   "wn-KIND-1." base64url(length crc32c(u32 BE) payload)
  *
- * The checksum distinguishes damage from forgery. Both are big-endian.
+ * Length and checksum are big-endian. The checksum tells accidental damage apart from forgery.
  */
 import { extractPastedWord } from '../bytes.js';
 import { crc32c } from './crc32c.js';
 
 export interface LineFormat {
   readonly kind: 'ticket' | 'request' | 'receipt';
-  /** Width of the length; 0 for a format without one. */
+  /** Size of the length prefix in bytes; 0 for a format without one. */
   readonly lengthBytes: 0 | 2 | 4;
 }
 
@@ -26,7 +26,7 @@ export function encodeLine({ kind, lengthBytes }: LineFormat, payload: Uint8Arra
 /** `other`: it isn't such a line. `newer`: a later version made it. `cut`: its end is missing. */
 export type LineFault = 'other' | 'newer' | 'cut' | 'damaged';
 
-/** Returns the payload, or the reason why it can't. */
+/** Returns the payload, or the reason why the text can't be decoded. */
 export function decodeLine(
   { kind, lengthBytes }: LineFormat,
   text: string,

@@ -164,7 +164,7 @@ export function makeCommit(
   header: Omit<Header, 'groups'>,
   groups: readonly { readonly bytes: Uint8Array; readonly ops: number; readonly form: GroupForm }[],
 ): Commit {
-  // Written out, because a spread costs as much as the hashes.
+  // The fields are copied one by one, because an object spread is as slow as the hashing.
   const whole: Header = {
     ws: header.ws,
     dev: header.dev,
@@ -192,10 +192,10 @@ export function makeCommit(
 }
 
 /**
- * Checks all that needs no other commit (`Intake` checks the rest). That is limits, the order of
- * deps, op counts, and control ops in control groups only. Throws `invalid`. It doesn't check group
- * hashes, because `makeCommit` and `frame.ts` compute them from the bytes themselves. Returns the
- * decoded groups; absent and sealed ones are null.
+ * Validates a commit on its own: limits, the order of deps, op counts, and that control ops occur
+ * only in control groups. `Intake` does the checks that need other commits. Group hashes need no
+ * check, because `makeCommit` and `frame.ts` compute them from the bytes. Returns the decoded
+ * groups; absent and sealed ones are null. Throws `invalid`.
  */
 export function checkCommit(commit: Commit): readonly (OpGroup | null)[] {
   const { header } = commit;
@@ -281,7 +281,7 @@ export function changesWorknodes({ header }: Commit): boolean {
   return header.groups.some((group) => group.form !== 'control' && group.ops > 0);
 }
 
-/** The last time that a commit uses. The next commit's time must be greater. */
+/** The HLC time of the commit's last op. The next commit's time must be greater. */
 export function lastTime(header: Header): Hlc {
   const ops = header.groups.reduce((sum, group) => sum + group.ops, 0);
   return header.hlc + BigInt(Math.max(ops, 1) - 1);

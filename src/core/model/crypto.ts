@@ -83,8 +83,8 @@ export function hashHex(tag: HashTag, ...parts: readonly Uint8Array[]): string {
 }
 
 /**
- * Loading `node:crypto` takes a tenth of `wn status`, which hashes only a few ids. So a process hashes
- * its first bytes in JavaScript.
+ * Loading `node:crypto` takes a tenth of `wn status`, which hashes only a few ids. So a process
+ * hashes its first bytes in JavaScript.
  */
 let bytesLeftInScript = 1024;
 
@@ -213,7 +213,9 @@ const verifyingKey = memoize(KEYS_CACHED_MAX, (hex: string) =>
   badPublicKey(hex) === null ? publicKey('Ed25519', fromHex(hex)) : null,
 );
 
-/** Checks that `signer` (a public key in hex) signed `tagged`. Returns false for an unusable key. */
+/**
+ * Checks that `signer` (a public key in hex) signed `tagged`. Returns false for an unusable key.
+ */
 export function verify(signer: string, tagged: Uint8Array, signature: Uint8Array): boolean {
   if (signature.byteLength !== 64) return false;
   const key = verifyingKey(signer);
@@ -225,7 +227,9 @@ export function verify(signer: string, tagged: Uint8Array, signature: Uint8Array
   }
 }
 
-/** The X25519 secret (32 bytes) that belongs to an Ed25519 seed (RFC 8032, 5.1.5, steps 1 and 2). */
+/**
+ * The X25519 secret (32 bytes) that belongs to an Ed25519 seed (RFC 8032, 5.1.5, steps 1 and 2).
+ */
 export function exchangeSecret(seed: Uint8Array): Uint8Array {
   return crypto.createHash('sha512').update(seed).digest().subarray(0, 32);
 }

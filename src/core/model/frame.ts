@@ -72,7 +72,7 @@ const GROUP_ENTRY: Codec<GroupEntry> = {
   },
 };
 
-/** Counts the items before it decodes them. */
+/** A list codec that rejects more than `most` items before decoding any. */
 function bounded<T>(what: string, item: Codec<T>, most: number): Codec<readonly T[]> {
   const { encode, decode } = list(what, item);
   const counted: typeof decode = (value) => {

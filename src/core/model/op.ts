@@ -86,8 +86,9 @@ interface TextOp {
    */
   readonly tombstones: boolean;
   /**
-   * Commits whose text replaces equal text that this op deletes. This op is void while one of them
-   * is void. Absent for ordinary edits.
+   * Empty for an ordinary edit, and absent if the author's program merges by characters instead of
+   * units. Otherwise this op deletes text because these commits inserted an equal copy. The op is
+   * void while any of them is void, so the text isn't lost.
    */
   readonly instead?: readonly BaseRef[];
 }
@@ -138,7 +139,7 @@ const KIND = {
 const KIND_NAMES = new Map(Object.entries(KIND).map(([name, kind]) => [kind, name as Kind]));
 type Kind = keyof typeof KIND;
 
-/** The first part of an op. */
+/** The codec for an op's first element, the number of its kind. */
 function kind<const Name extends Kind>(name: Name): Codec<Name> {
   return { encode: () => KIND[name], decode: () => name };
 }

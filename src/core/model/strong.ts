@@ -28,7 +28,7 @@ export type StrongEffect =
   | { readonly effect: 'released'; readonly node: NodeId; readonly path: FieldPath }
   /**
    * A new claim, or its `renewal`th renewal. `token` is the index of the entry that made the claim.
-   * Users see another one (`src/repo/fencingTokens.ts`).
+   * Users see a different number as the fencing token (`src/repo/fencingTokens.ts`).
    */
   | {
       readonly effect: 'claimed';
@@ -82,23 +82,26 @@ const SALT_BYTES = 16;
 const NOBODY: DeviceId = '0'.repeat(64);
 
 /**
- * Last part of the id of a name's placeholder in a folder. No device ever creates that worknode.
+ * The inputs, besides the parent folder, from which `namePlaceholderId` derives its id. The device
+ * is all zeros, so no real device can create that worknode.
  */
 export function nameStep(name: string) {
   return { device: NOBODY, salt: hashEncoded('wn/name/1', name).slice(0, SALT_BYTES), index: 0 };
 }
 
 /**
- * Id of a name's placeholder in a folder. A strong create also writes its name there, on the
- * condition that nobody has done so since. So only one of several simultaneous creates with the
- * same name succeeds.
+ * Returns the id of an imaginary worknode that stands for one name in one folder. A strong create
+ * also writes to this placeholder, and expects that no other request has written to it meanwhile.
+ * So of several concurrent creates with the same name, only one succeeds.
  */
 export function namePlaceholderId(parent: NodeId, name: string): NodeId {
   const { device, salt, index } = nameStep(name);
   return nodeId(device, salt, index, parent);
 }
 
-/** Checks for the effect that only reserves a name. It adds nothing to the creation itself. */
+/**
+ * Returns true for a strong create's write to its name's placeholder, which changes no real file.
+ */
 export function isNameReservation(effect: {
   readonly effect: string;
   readonly path?: FieldPath;

@@ -10,7 +10,10 @@ export function quoted(word: string): string {
   return home + (rest === '' && home !== '' ? '' : literal(rest));
 }
 
-/** Quotes all of a word. Programs that aren't a shell may want that, such as `git-shell`. */
+/**
+ * Quotes a whole word, including a leading `~`. For programs that expand nothing, such as
+ * `git-shell`.
+ */
 export function literal(word: string): string {
   return `'${word.replace(/['!]/g, "'\\$&'")}'`;
 }

@@ -45,8 +45,8 @@ export function decodeText(bytes: Uint8Array): DecodedText {
 }
 
 /**
- * Encodes a file's text. In the form `crlf`, a CR LF in the text stays one: a merge can bring it
- * from a file with mixed line ends.
+ * Encodes a file's text. With `crlf`, a CR LF that is already in the text gets no second CR. A
+ * merge with a file of mixed line ends can leave one there.
  */
 export function encodeText(text: string, form: TextForm): Uint8Array {
   const lines = withLineEnds(text, form.eol);
@@ -58,7 +58,10 @@ function withLineEnds(text: string, eol: Eol): string {
   return eol === 'cr' ? text.replace(/\r?\n/g, '\r') : text;
 }
 
-/** The form of a merged text: that of the side which changed it, or else `theirs`. */
+/**
+ * Merges line ends and byte order mark three ways: for each, `mine` wins if it differs from `base`,
+ * else `theirs`.
+ */
 export function mergedForm(base: TextForm, mine: TextForm, theirs: TextForm): TextForm {
   return {
     eol: mine.eol === base.eol ? theirs.eol : mine.eol,
@@ -67,8 +70,8 @@ export function mergedForm(base: TextForm, mine: TextForm, theirs: TextForm): Te
 }
 
 /**
- * Decodes a file that people write for `wn` to read, without its byte order mark. Without that of
- * UTF-16, which PowerShell's `>` writes, the file is UTF-8. Reads CR alone as a line end, too.
+ * Decodes a hand-written file, such as settings, and drops its byte order mark. The file is UTF-16
+ * if it has that mark (PowerShell's `>` writes it), else UTF-8. A lone CR becomes LF.
  */
 export function decodeSettingsFile(bytes: Uint8Array): string {
   return decodedText(bytes).replace(/\r(?!\n)/g, '\n');
