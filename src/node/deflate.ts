@@ -1,4 +1,4 @@
-/** Raw deflate by zlib, in a thread for writing and bounded for reading. */
+/** Raw deflate with zlib. Compresses on the thread pool, and limits the size of inflated data. */
 import { promisify } from 'node:util';
 import * as zlib from 'node:zlib';
 import type { Deflate } from '../core/ports.js';
@@ -29,7 +29,7 @@ export interface Inflated {
   readonly engine: { readonly bytesWritten: number };
 }
 
-/** A plain array: its `slice` copies, while that of a Buffer shares memory. */
+/** Views a Buffer as a plain Uint8Array, whose `slice` copies instead of sharing memory. */
 function plain(buffer: Buffer): Uint8Array {
   return new Uint8Array(buffer.buffer, buffer.byteOffset, buffer.byteLength);
 }

@@ -19,7 +19,7 @@ import { checkMode, refuseOpenDisk } from './disk/trustedRoot.js';
 type Environment = Readonly<Record<string, string | undefined>>;
 
 export interface DeviceKey extends DeviceSecret {
-  /** The device's name at first use: the machine's, until the user says otherwise. */
+  /** The device's name from `device.json`. By default it is the host name. */
   readonly name: string;
 }
 
@@ -41,7 +41,10 @@ export function configFolder(env: Environment): string {
   return xdg !== undefined && isAbsolute(xdg) ? xdg : join(userFolder(env), '.config');
 }
 
-/** `HOME` if it is absolute, else the system's record: `homedir()` accepts any value. */
+/**
+ * Returns the user's home directory: `HOME` if it is absolute, else the one from the user database.
+ * `homedir()` would accept a relative `HOME`.
+ */
 export function userFolder({ HOME: user }: Environment): string {
   return user !== undefined && isAbsolute(user) ? user : userInfo().homedir;
 }

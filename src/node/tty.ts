@@ -1,4 +1,4 @@
-/** Whether somebody is there: at which of the standard descriptors there is a terminal. */
+/** Checks whether the standard streams are terminals, and so whether a user can be prompted. */
 import { fstatSync, statSync } from 'node:fs';
 import { hasFlag } from '../core/text/shellWords.js';
 

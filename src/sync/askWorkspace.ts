@@ -21,9 +21,9 @@ import { cutShort, refusedByPeer } from './session/refusal.js';
 
 export interface DiscoveredWorkspace {
   readonly workspace: WorkspaceId;
-  /** The HELLO message that the peer has received, for a pull. */
+  /** The HELLO message (mode `pull`) that was sent already. The session must not send it again. */
   readonly hello: Uint8Array;
-  /** The channel for the sync session, which receives the answer again. */
+  /** The channel for the sync session. It replays the peer's HELLO, which was read here. */
   readonly channel: SecureChannel;
 }
 

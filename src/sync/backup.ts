@@ -63,7 +63,7 @@ export async function* writeBackup(replica: Replica): AsyncGenerator<Uint8Array,
   yield* writeBundle(everythingOf(replica), []);
 }
 
-/** Also includes commits that wait for others or for their time. */
+/** Adapts a replica for a bundle that also has its pending commits, which a sync leaves out. */
 function everythingOf(replica: Replica): BundleSource {
   const store = new ReplicaStore(replica);
   return {

@@ -176,7 +176,7 @@ function damaged(why: string): WnError {
   return new WnError('damage', `the bundle can’t be read to its end: ${why}`);
 }
 
-/** The reading side: checks the order of the frames, and their digest. */
+/** Reads a bundle into a store, and checks the order of the frames and their digest. */
 class Reader {
   readonly intake: SessionIntake;
   private readonly parts = new PartialMessages();

@@ -48,7 +48,7 @@ function ignoreDiskError(error: unknown): void {
   if (!(error instanceof WnError)) throw error;
 }
 
-/** Returns the file for a device, used by the answering side. */
+/** Returns the path of the checkpoint that the answering side keeps for a calling device. */
 export function peerCheckpointPath(device: DeviceId): Path {
   return `remotes/peers/${device}`;
 }

@@ -26,7 +26,7 @@ export interface SyncOptions {
   readonly mode: SyncMode | 'answer';
   /** The device named in the remote's address, for channels that prove no identity. */
   readonly expected?: DeviceId;
-  /** The device that answered at this remote last time; it may have changed. */
+  /** The device that answered at this remote last time. Another device may answer now. */
   readonly likely?: DeviceId | null;
   /** The HELLO message, if the peer has received it already (see `askWorkspace.ts`). */
   readonly hello?: Uint8Array;
@@ -267,7 +267,7 @@ class Drive {
     });
   }
 
-  /** Gives the session the result of the store's work, or its failure. */
+  /** Runs a store operation, and feeds its result or its error to the session as an event. */
   private async work<T>(
     work: () => Promise<T>,
     done: (result: T) => SyncEvent,

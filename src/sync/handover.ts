@@ -23,7 +23,7 @@ import type { SyncReads } from './session/store.js';
 export interface AdmittedChannel {
   /** The channel after the greetings. Its `peer` is the device proven by the transport. */
   readonly channel: SecureChannel;
-  /** The other device; its own claim if the transport proves nothing. */
+  /** The other device. If the transport proves no identity, this is the id from its HELLO. */
   readonly device: DeviceId;
 }
 

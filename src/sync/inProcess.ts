@@ -99,8 +99,9 @@ export async function syncStores(
 }
 
 /**
- * Reads from a store whose device has lost its right, as if from a bundle. Commits made in time
- * count. The device itself receives nothing.
+ * Pulls commits from a store whose device has lost its right, so that a session would refuse it.
+ * The commits are read as a bundle, and those made before the right ended count. Nothing is sent to
+ * that device.
  */
 export async function takeFrom(
   near: SyncStore,

@@ -9,7 +9,7 @@ import { PartAssembly, commitsIn } from './session/pack.js';
 import type { Chunk, Rejection, CommitRun, SyncStore } from './session/store.js';
 import { RecordAssembly } from './session/strong.js';
 
-/** Unfinished messages of one writer. */
+/** Buffers for messages that are split over several frames. Each source of frames needs its own. */
 export class PartialMessages {
   readonly runs = new PartAssembly();
   readonly records = new RecordAssembly();
@@ -51,7 +51,7 @@ export class SessionIntake {
     return true;
   }
 
-  /** Stores what was gathered if there is enough. */
+  /** Stores the gathered content once it fills a batch, or includes strong log entries. */
   async settle(): Promise<void> {
     if (this.bytes >= SYNC_CREDIT_BYTES || this.entries.length > 0) await this.flush();
   }

@@ -1,6 +1,6 @@
 /**
- * Files with what a copy knows of its remotes. They may be lost at any time, so writing them doesn't
- * wait for the disk.
+ * Cache files in which a copy keeps the state of each remote. Losing them does no harm, so they are
+ * written without fsync.
  */
 import { utf8 } from '../core/bytes.js';
 import type { Path, Storage } from '../core/ports.js';
@@ -9,12 +9,12 @@ export const REMOTE_FILES = [
   /** The remote's state at the last exchange. */
   'json',
   'checkpoint',
-  /** The time since which it refuses this device, and its refused logins. */
+  /** Since when the remote has refused this device, and the logins that it has refused. */
   'refused',
   'logins',
   /** What is in its mailbox at a relay. */
   'mailbox',
-  /** Of a storage: its segments, the adapter's notes, and this copy's newest segments. */
+  /** For a storage: its known segments, the adapter's cache, and this copy's newest segments. */
   'storage',
   'stored',
   'segments',
@@ -26,7 +26,7 @@ export function remoteFile(remote: string, file: (typeof REMOTE_FILES)[number]):
   return `remotes/${remote}.${file}`;
 }
 
-/** Null if the file is missing, or was cut off by a power cut. */
+/** Reads a JSON file. Returns null if it is missing, or was truncated by a power cut. */
 export async function recall<T>(storage: Storage, path: Path): Promise<T | null> {
   const bytes = await storage.read(path);
   try {

@@ -53,13 +53,13 @@ export class ReplicaStore implements SyncStore, BundleSource {
     const { replica } = this;
     const { strongRecords: records } = replica.ports;
     if (records === undefined) return undefined;
-    // If the ledger was moved away, it is fetched again as a whole, whatever the index still
-    // contains.
+    // If the ledger file was moved away, this side reports index 0, so that the peer sends the
+    // whole strong log again, even if the index still has its entries.
     let isHeld = records.isHeld(replica);
     return {
       index: () => {
         if (replica.authority.genesis() === null) return null;
-        // A follower stays connected for days, and may see the workspace's first decision.
+        // Checks again, since the first entry may appear while a session follows for days.
         isHeld ||= replica.strong.index > 0 && records.isHeld(replica);
         return isHeld ? replica.strong.index : 0;
       },
@@ -115,7 +115,10 @@ export class ReplicaStore implements SyncStore, BundleSource {
     return encodeCanonical(this.chain().map(({ cap, sig }) => [encodeCap(cap), sig]));
   }
 
-  /** Returns the newest capability chain, since others may know by now that an older one has ended. */
+  /**
+   * Returns the capability chain to show to peers. Prefers the newest valid chain, since a peer may
+   * already know that an older one was revoked.
+   */
   private chain(): readonly SignedCap[] {
     const { authority, device, author, ports } = this.replica;
     const nowMs = ports.clock.wallMs();
@@ -127,7 +130,8 @@ export class ReplicaStore implements SyncStore, BundleSource {
       return chain === null ? [] : [chain];
     });
     const valid = all.filter((chain) => holds(chain) && !authority.isRevoked(chain, null));
-    // Peers that haven't heard of a chain's end can learn it from this device.
+    // Without a valid chain, shows an ended one: a peer that doesn't know of the end still admits
+    // this device, and learns of the end in that sync.
     return newestOf(valid) ?? author.given?.caps ?? newestOf(all) ?? [];
   }
 
@@ -152,8 +156,9 @@ export class ReplicaStore implements SyncStore, BundleSource {
   }
 
   /**
-   * Rules for judging peers before the genesis commit has arrived. Null admits the peer that was
-   * dialled to fill this copy.
+   * Returns the capabilities by which to check peers while this copy has no genesis commit. With
+   * null, any peer that shows a capability is admitted: a new clone trusts the peer that it
+   * dialled.
    */
   protected viewUnfilled(): CapView | null {
     return null;

@@ -32,9 +32,12 @@ const UNLIMITED: RateLimiter = {
 export class SharedReplica {
   private readonly lock: ReadWriteLock;
   private readonly listeners = new Set<() => void>();
-  /** `due` until the listeners are notified, `sent` for a short time after that. */
+  /** `due`: listeners must still be notified. `sent`: they were, less than `FORWARD_MS` ago. */
   private notification: 'none' | 'due' | 'sent' = 'none';
-  /** The replica's `catchUps` at the last `poll`. Any read or write may be the one that catches up. */
+  /**
+   * The replica's `catchUps` at the last `poll`. Any read or write may load another process's
+   * changes, so `poll` compares this counter to notice them.
+   */
   private polledCatchUps: number;
 
   constructor(
@@ -78,7 +81,7 @@ export class SharedReplica {
     return true;
   }
 
-  /** Applies commits whose time has come since they arrived. Returns true if there were any. */
+  /** Applies pending commits whose time is no longer in the future. True if there were any. */
   async settle(): Promise<boolean> {
     const settled = await this.write(() => settleDue(this.replica));
     if (settled) this.announce();
@@ -100,7 +103,7 @@ export class SharedReplica {
   /** Runs a read that doesn't belong to a session. */
   async read<T>(work: () => T): Promise<T> {
     await this.lock.reading();
-    // Otherwise `work` could find another process's new files beside a history without them.
+    // Catches up first, or `work` could see files that another process wrote without their commits.
     this.replica.catchUp();
     return work();
   }
@@ -110,7 +113,10 @@ export class SharedReplica {
     return new SharedStore(this.replica, checkpoints, this.lock, limiter);
   }
 
-  /** Passes frames on between turns, because the session reads the replica to answer them. */
+  /**
+   * Wraps a channel so that it applies the rate limit, and delivers no frame during a write to the
+   * replica. The session reads the replica to answer a frame.
+   */
   channel(channel: SecureChannel, limiter: RateLimiter = UNLIMITED): SecureChannel {
     const { lock } = this;
     const frames = async function* (): AsyncGenerator<Uint8Array> {

@@ -41,8 +41,8 @@ export class TokenBucket {
   }
 
   /**
-   * Takes `amount` at once and waits until the debt is paid, so that amounts above the burst pass,
-   * too.
+   * Takes `amount` even if the balance goes negative, then waits until it has refilled to zero. So
+   * an amount above the burst size is delayed, not refused.
    */
   async take(amount: number): Promise<void> {
     this.refill();

@@ -1,8 +1,8 @@
 /**
- * Identifies the place of a repository by a mark, and by the id of the running boot. The mark
- * differs for a copied folder, a restored backup and a cloned machine. Two places with one mark
- * would sign the same sequence number twice. Two marks for one place only begin a new epoch, so in
- * doubt it counts as another place.
+ * Detects that a repository was copied (by its place mark), or that the machine has restarted (by
+ * the boot id). The mark differs for a copied folder, a restored backup and a cloned machine. Two
+ * copies with one mark would sign the same seq twice, while a needless change of the mark only
+ * begins a new epoch. So in doubt, the mark changes.
  */
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -48,7 +48,7 @@ export function inodeMark(path: string): string | null {
   return hashMark(`wn/inode/1\0${inode}\0${stat.birthtimeNs}`);
 }
 
-/** FAT and exFAT round birth times to 10 ms. If there are none, only the inode is left. */
+/** FAT and exFAT round birth times to 10 ms, which is how `hasUnstableInode` recognises them. */
 const FAT_TICK_NS = 10_000_000n;
 
 export function hasUnstableInode({ birthtimeNs }: Pick<fs.BigIntStats, 'birthtimeNs'>): boolean {
@@ -68,7 +68,10 @@ export function bootId(folder?: string): string {
   return plugged === null ? id : `${id} ${plugged}`;
 }
 
-/** The number of a folder's disk among those plugged in since the boot; null if it is built in. */
+/**
+ * Returns Linux's `diskseq` of the USB drive or SD card that holds `folder`. The number changes
+ * each time the disk is plugged in. Null for other disks and systems.
+ */
 export function removableDiskSequence(folder: string, devices = '/sys/dev/block'): string | null {
   if (process.platform !== 'linux') return null;
   try {

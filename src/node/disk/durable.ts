@@ -24,7 +24,7 @@ export class SyncFailed extends Error {
   }
 }
 
-// Made once, since each such call costs as much as a small write.
+// Promisified once, since a call of `promisify` costs as much as a small write.
 const fdatasync = promisify(fs.fdatasync);
 const fsync = promisify(fs.fsync);
 const open = promisify(fs.open);
@@ -38,7 +38,7 @@ export function syncData(fd: number): Promise<void> {
   return fdatasync(fd).catch(failSync);
 }
 
-/** Resolves when a folder's names are on disk. Windows has no such call and doesn't need it. */
+/** Fsyncs a folder, so that its entries survive a power cut. Windows can't and needn't do this. */
 export async function syncFolder(folder: string): Promise<void> {
   if (process.platform === 'win32') return;
   try {
@@ -49,7 +49,7 @@ export async function syncFolder(folder: string): Promise<void> {
   }
 }
 
-/** The same, synchronously. Throws the system's own error. */
+/** Fsyncs a folder synchronously. Throws the system's own error, not `SyncFailed`. */
 export function syncFolderSync(folder: string): void {
   if (process.platform === 'win32') return;
   withFile(folder, fs.constants.O_RDONLY | fs.constants.O_DIRECTORY, fs.fsyncSync);
@@ -98,7 +98,7 @@ export function ensureFolder(folder: string, mode = FOLDER_MODE): readonly strin
   return [folder, ...above];
 }
 
-/** Removes folders, innermost first, up to one that holds something. */
+/** Removes the given folders in order, and stops at the first that can't be removed. */
 export function removeEmpty(folders: readonly string[]): void {
   try {
     for (const folder of folders) fs.rmdirSync(folder);
@@ -114,7 +114,7 @@ async function writeTemp(
   lasting: boolean,
 ): Promise<string> {
   const temp = `${dirname(path)}/${TEMP_PREFIX}${randomBytes(8).toString('hex')}`;
-  // Creating a file may wait for another file's sync, and many are made at a time.
+  // Opens asynchronously: creating a file can block while another file is being fsynced.
   const fd = await open(temp, 'wx', FILE_MODE);
   try {
     for (const piece of pieces) writeFully(fd, piece);

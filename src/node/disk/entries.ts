@@ -27,7 +27,7 @@ export function toFileStat(stat: StatPart): FileStat {
   };
 }
 
-/** FAT rounds birth times to this, exFAT all times. A finer clock hardly ever hits a multiple. */
+/** FAT rounds birth times to 10 ms, and exFAT all times. Other disks rarely give such a time. */
 const FAT_TICK_MS = 10;
 
 /**
@@ -66,7 +66,7 @@ function kindOfEntry(entry: fs.Dirent): FileKind {
   return entry.isSymbolicLink() ? 'symlink' : 'other';
 }
 
-/** The slow way, for names with a U+FFFD, which may stand for bytes that aren't UTF-8. */
+/** Lists a folder by raw bytes. Slower, but needed if a name may not be valid UTF-8. */
 function entriesByBytes(folder: string): readonly DirEntry[] {
   const found = new Map<string, FileKind>();
   const foreign: Buffer[] = [];
@@ -83,7 +83,7 @@ function entriesByBytes(folder: string): readonly DirEntry[] {
   return [...found].map(([name, kind]) => ({ name, kind }));
 }
 
-/** Spells out bytes beyond ASCII (`caf\xe9`), and makes the name longer if a file really has it. */
+/** Escapes non-ASCII bytes (`caf\xe9`). Appends backslashes until no other entry has the name. */
 function escapedName(bytes: Buffer, taken: ReadonlyMap<string, FileKind>): string {
   let name = bytes
     .toString('latin1')

@@ -1,6 +1,6 @@
 /**
- * The folders of a storage. This makes paths absolute without crossing a symlink, makes missing
- * folders, puts their names on disk, and lists their files.
+ * Manages the folders below a storage's root: resolves paths and refuses symlinks on the way,
+ * creates missing folders, fsyncs their entries, and lists their files.
  */
 import * as fs from 'node:fs';
 import { WnError } from '../../core/errors.js';
@@ -11,9 +11,11 @@ import { checkPath, foldersAbove, parentOf } from './paths.js';
 
 export class Folders {
   readonly #root: string;
-  /** Folders known to be no symlinks. The root is ours alone, so they can't be swapped. */
+  /**
+   * Folders checked not to be symlinks. No other user can write the root, so one check is enough.
+   */
   readonly #known = new Set<Path>();
-  /** Folders whose own names are on disk, or on their way there. */
+  /** For each folder, the fsync of its parent that makes it durable, running or finished. */
   readonly #named = new Map<Path, Promise<void>>();
 
   constructor(root: string) {
@@ -51,8 +53,9 @@ export class Folders {
   }
 
   /**
-   * Puts the names of the folders above `path` on disk, each once in this storage's life. An
-   * existing folder may come from a process that was killed before it could sync the name.
+   * Makes the folders above `path` durable by fsyncing their parents, once for each folder.
+   * Existing folders need it too: the process that created one may have been killed before its
+   * fsync.
    */
   async syncNames(path: Path): Promise<void> {
     const names = [...foldersAbove(path)].map((folder) => {

@@ -122,8 +122,8 @@ const META_MAGIC_AT = 24;
 const META_PAGE_SIZE_AT = 48;
 
 /**
- * False if one of the two pages that lead to all others isn't there. LMDB would follow whatever it
- * finds instead, and the process would die at every start.
+ * Checks that the file has LMDB's two meta pages, or is empty. LMDB would follow garbage in their
+ * place, and crash the process at every start.
  */
 function isMap(file: string): boolean {
   return withFile(file, 'r', (fd) => {
@@ -177,7 +177,7 @@ class LmdbKeyValue implements KeyValue {
     }
   }
 
-  /** At most `limit` pairs of `[low, high)`, or of `(low, high)` once `low` was given out. */
+  /** Reads up to `limit` pairs of `[low, high)`. Going forwards, `open` also excludes `low`. */
   #batch(
     low: Uint8Array,
     high: Uint8Array,
@@ -205,7 +205,8 @@ class LmdbKeyValue implements KeyValue {
       });
     }
     const all = [...changes];
-    // Skips empty commits: after one, LMDB takes another process's next commit for its own.
+    // Skips a transaction that changes nothing. After an empty commit, LMDB would mistake another
+    // process's next commit for its own.
     if (all.every(([key, value]) => value === null && this.get(key) === undefined)) return;
     try {
       fileLock.withLock(() => {
@@ -226,7 +227,10 @@ class LmdbKeyValue implements KeyValue {
     }
   }
 
-  /** LMDB keeps its snapshot until the event loop turns, though others may have written since. */
+  /**
+   * Drops the read snapshot, so that reads see what other processes have written. LMDB would keep
+   * it until the next turn of the event loop.
+   */
   renew(): void {
     this.#database.resetReadTxn();
   }
@@ -262,7 +266,7 @@ function checkKey(key: Uint8Array): void {
   assert(bytes > 0 && bytes <= INDEX_KEY_BYTES_MAX, `an index key of ${bytes} bytes`);
 }
 
-/** A plain array: its `slice` copies, while that of a Buffer shares memory. */
+/** Views the bytes as a plain Uint8Array, whose `slice` copies, unlike a Buffer's. */
 function plain(bytes: Uint8Array): Uint8Array {
   return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }

@@ -92,7 +92,7 @@ const READ_HERE =
   'reading works from here; write in a copy on a disk of this machine (wn clone), and take changes ' +
   'along as files: wn bundle, wn unbundle';
 
-/** Throws `busy` if locks there don't exclude other machines. */
+/** Throws `busy` if `path` is on a network drive, where locks may not exclude other machines. */
 export function refuseNetwork(path: string): void {
   const kind = networkFileSystem(fs.realpathSync.native(path), fs.statfsSync(path).type);
   if (kind === null) return;
@@ -114,14 +114,14 @@ function noLocksError(path: string, error: unknown): WnError {
   });
 }
 
-/** Whether a repository can only be read, because nothing excludes other writers. */
+/** Whether `error` says that the file system has no reliable locks, so `wn` may only read. */
 export function isLockless(error: unknown): boolean {
   const reason = error instanceof WnError ? error.details['reason'] : undefined;
   return reason === 'network_file_system' || reason === 'no_locks';
 }
 
 /**
- * The bytes that a turn locks. macOS has only flock(2), and refuses any range but the whole file
+ * The byte range that `LockedFile` locks. macOS has only flock(2), which locks the whole file
  * (length 0). On Windows nobody else can read a locked byte, so there the range lies beyond any
  * content of the file.
  */
@@ -130,8 +130,9 @@ const TURN_RANGE: readonly [offset: number, length: number] =
 const TURN_RETRY_MS = 5;
 
 /**
- * A file whose users take turns, each for the time of one call. Waiting blocks the thread, so a
- * turn must be short. Throws `busy` if the file system has no locks.
+ * An exclusive lock on a file, shared between processes and held for one call of `withLock`.
+ * Waiting blocks the thread, so the work must be short. Throws `busy` if the file system has no
+ * locks.
  */
 export class LockedFile {
   private constructor(
@@ -147,8 +148,8 @@ export class LockedFile {
   }
 
   /**
-   * Resolves when nobody has the turn. A process that was stopped during its turn (Ctrl-Z) keeps it
-   * until it goes on. Blocking would be wrong here, since a blocked thread can't handle signals.
+   * Resolves when no process holds the lock. A holder that was suspended (Ctrl-Z) can keep it for
+   * long, so this polls instead of blocking: a blocked thread couldn't handle signals.
    */
   async waitUntilFree(): Promise<void> {
     while (!this.isFree()) await sleep(TURN_RETRY_MS);

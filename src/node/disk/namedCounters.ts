@@ -8,7 +8,7 @@ import type { WrittenLogs } from '../../repo/writtenLogs.js';
 import { FILE_MODE } from './durable.js';
 import { isMissing, worldFault } from './faults.js';
 
-/** Doesn't sync: after a power cut, a counter may be too low, but never too high. */
+/** Opens the counters in `folder`. Without fsync, a power cut may lower one but never raise it. */
 export function namedCountersIn(folder: string): WrittenLogs {
   const last = (name: string): number => {
     try {

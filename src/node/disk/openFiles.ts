@@ -11,7 +11,7 @@ export interface OpenFile {
   readonly fd: number;
   readonly dev: number;
   readonly ino: number;
-  /** Resolves when the file's name is on disk; null before anybody asked. */
+  /** The fsync of the file's folder, which makes its name durable. Null until the first append. */
   named: Promise<void> | null;
   /** Number of appends that wait for a sync; the file stays open for them. */
   pins: number;
@@ -21,7 +21,7 @@ export class OpenFiles {
   /** Least recently used first. */
   readonly #files = new Map<Path, OpenFile>();
 
-  /** The open file of that path, pinned, if the name still leads to it. */
+  /** Returns the cached file and pins it. Null if it isn't cached, or was replaced on disk. */
   take(path: Path, absolute: string): OpenFile | null {
     const file = this.#files.get(path);
     if (file === undefined) return null;
@@ -36,7 +36,7 @@ export class OpenFiles {
     return file;
   }
 
-  /** Keeps a descriptor that was just opened; pinned. */
+  /** Adds a newly opened file, pinned, and closes the oldest unpinned files over the limit. */
   add(path: Path, fd: number, stat: fs.Stats): OpenFile {
     const file = { path, fd, dev: stat.dev, ino: stat.ino, named: null, pins: 1 };
     this.#files.set(path, file);

@@ -1,12 +1,12 @@
 /**
- * Checks the relative paths that ports take: the last line against a name that would lead out of
- * the root. `tree` checks which names may show.
+ * Checks the relative paths that ports take, as the last defence against path traversal. The rules
+ * for which names may appear in a workspace are in `tree`.
  */
 import { WnError } from '../../core/errors.js';
 
 /** An empty part (so also an absolute path and a trailing `/`), `.` or `..`; NUL. */
 const NOT_INSIDE = /(?:^|\/)\.{0,2}(?:\/|$)|\0/;
-/** Another separator, a drive or an alternate stream where the system knows them. */
+/** On Windows, a backslash separates folders, and a colon names a drive or an alternate stream. */
 const NOT_ON_WINDOWS = /[\\:]/;
 /** Matches most names, and is quick. */
 const PLAIN_NAME = /^[\w.~ -]+$/;
@@ -20,7 +20,7 @@ export function checkPath(path: string): void {
   if (bad) throw new WnError('invalid', `not a path inside the folder: ${JSON.stringify(path)}`);
 }
 
-/** The same for the last part of `path`, if its `parent` has passed already. */
+/** A faster `checkPath` for a path whose `parent` was checked already. */
 export function checkName(path: string, parent: string): void {
   const name = parent === '' ? path : path.slice(parent.length + 1);
   if (name.startsWith('.') || !PLAIN_NAME.test(name)) checkPath(path);

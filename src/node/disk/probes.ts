@@ -68,7 +68,10 @@ function exists(path: string): boolean {
   return fs.lstatSync(path, { throwIfNoEntry: false }) !== undefined;
 }
 
-/** The time by the disk's clock, since a network drive has its own. Null if nothing can be written. */
+/**
+ * Returns the current time by the disk's clock, since a network drive has its own. Reads it from
+ * the mtime of a temporary file. Null if nothing can be written.
+ */
 export function diskTimeMs(folder: string): number | null {
   const file = join(folder, `clock-${process.pid}`);
   try {

@@ -1,4 +1,4 @@
-/** Reads files: whole texts, or a range into memory of its own. */
+/** Helpers that read a file as text, or a byte range of it into a new buffer. */
 import * as fs from 'node:fs';
 
 /** Opens a file, and closes it after `use`. */

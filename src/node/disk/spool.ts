@@ -1,4 +1,4 @@
-/** Bytes of a long answer. Many of them wait in a temporary file, not in memory. */
+/** A buffer for a long response. Beyond a size limit, it moves its bytes to a temporary file. */
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,7 +7,7 @@ import { atPath } from './faults.js';
 
 export class Spool {
   #size = 0;
-  /** All bytes if there is no file, else those after its end. */
+  /** The bytes that haven't been written to the temporary file. */
   #pieces: Buffer[] = [];
   #waiting = 0;
   #file: ReturnType<typeof newFile> | null = null;

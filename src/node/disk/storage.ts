@@ -35,7 +35,7 @@ export function openStorage(root: string): NodeStorage {
   return new DiskStorage(root);
 }
 
-/** An append in the page cache, and the length of the file before it. */
+/** An append that isn't fsynced yet, with the file's earlier length, so that it can be undone. */
 interface Written {
   readonly file: OpenFile;
   readonly length: number;
@@ -60,7 +60,7 @@ class DiskStorage implements NodeStorage {
 
   readSync(path: Path, from = 0, to = Infinity): Uint8Array | null {
     const file = this.#folders.locate(path);
-    // Many files that are asked for aren't there, and an error costs as much as ten checks.
+    // For an empty range, checks first whether the file exists: an exception costs ten stats.
     if (to <= from && this.#folders.stat(path) === undefined) return null;
     try {
       const flags = O_RDONLY | O_NOFOLLOW | O_NONBLOCK;
@@ -96,7 +96,8 @@ class DiskStorage implements NodeStorage {
     );
     for (const { file } of written) this.#files.unpin(file);
     for (const each of synced) if (each.status === 'rejected') this.#poisonedBy(each.reason);
-    // Only one of those who wait for a failed sync gets its error.
+    // The system reports a failed fsync to only one caller, so checks whether another append got
+    // it.
     this.#refusePoisoned();
   }
 
@@ -240,7 +241,7 @@ class DiskStorage implements NodeStorage {
     return this.#poison;
   }
 
-  /** Puts the names of a file and of its folders on disk. */
+  /** Fsyncs the folders above a file, so that its path survives a power cut. */
   #syncNames(file: OpenFile): Promise<unknown> {
     file.named ??= durable.syncFolder(this.#folders.absolute(parentOf(file.path)));
     return Promise.all([file.named, this.#folders.syncNames(file.path)]);

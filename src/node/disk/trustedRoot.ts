@@ -14,10 +14,10 @@ import { literal } from '../../core/text/shellWord.js';
 const OTHERS_BITS = 0o077;
 
 /**
- * Throws `no_repository` if there is no folder, `unsafe_mode` if it is a symlink, is open to
+ * Throws `no_repository` if there is no folder, and `unsafe_mode` if it is a symlink, is open to
  * others, or belongs to another user. The superuser may read anyone's, since nothing in a
- * repository runs a command. A disk that keeps no rights passes: anybody who holds it may do all of
- * that.
+ * repository runs a command. On a disk without permissions, such as FAT, mode and owner mean
+ * nothing and aren't checked.
  */
 export function checkRoot(root: string): void {
   const stat = statRoot(root);
@@ -30,7 +30,10 @@ export function checkRoot(root: string): void {
   });
 }
 
-/** Throws `unsafe_mode` unless the folder is our own: its owner couldn't write root's files. */
+/**
+ * Throws `unsafe_mode` unless this user owns the folder. This also stops the superuser, who would
+ * leave files there that the owner can't write.
+ */
 export function checkOwner(root: string): void {
   const stat = statRoot(root);
   if (isOwner(stat) || (allowsOthers(stat.mode) && !keepsPermissions(root))) return;
@@ -67,7 +70,7 @@ export function checkMode(path: string, mode: number, kind: 'd' | 'f'): void {
   });
 }
 
-/** Throws `unsafe_mode` if anybody who has the disk could read a secret in `file`. */
+/** Throws `unsafe_mode` if the secret `file` is on a disk without permissions, such as FAT. */
 export function refuseOpenDisk(file: string): void {
   if (process.platform === 'win32' || keepsPermissions(dirname(file))) return;
   throw new WnError('unsafe_mode', `'${file}' can’t be kept from others: its disk has no rights`, {

@@ -15,7 +15,7 @@ function overwrite(file: string, text: string): void {
   withFile(file, constants.O_WRONLY | constants.O_CREAT, (fd) => writeSync(fd, text, 0));
 }
 
-/** `file` names the file, once it is needed. */
+/** Opens the record of each log's last written seq. `file` returns its path when first needed. */
 export function writtenLogsIn(file: () => string): WrittenLogs {
   const read = (): string => {
     try {
@@ -41,7 +41,7 @@ export function writtenLogsIn(file: () => string): WrittenLogs {
       const text = JSON.stringify({ ...parse(before), [log]: last });
       try {
         if (before === '') mkdirSync(dirname(file()), { recursive: true, mode: 0o700 });
-        // Blanks cover the rest of a longer text.
+        // Pads with spaces, since the file isn't truncated and the old text may be longer.
         overwrite(file(), `${text.padEnd(before.length - 1)}\n`);
       } catch {
         // A home that can't be written only loses this protection.

@@ -2,7 +2,7 @@
 import { newRegistry, type MetricsText } from './metrics.js';
 
 export interface EngineMetrics {
-  /** A script has computed up to its next steps. */
+  /** Records how long a script computed between a step's outcome and its next steps. */
   readonly turnEnded: (ms: number) => void;
   readonly text: MetricsText;
 }

@@ -69,7 +69,7 @@ export class FramedChannel implements SecureChannel {
   /** Bytes that the peer may still send. `owed`: bytes read here since the last grant. */
   private window = CHANNEL_CREDIT_BYTES;
   private owed = 0;
-  /** Credit that the peer would accept beyond that. */
+  /** Extra credit to add to the next grant, once the peer has said that it accepts wide credit. */
   private more = 0;
   private wide = false;
   private state: 'open' | 'ended' | 'closed' | 'broken' = 'open';

@@ -3,7 +3,7 @@ import type { AddressInfo, Server } from 'node:net';
 import { WnError } from '../../core/errors.js';
 import type { HostPort } from './tcp.js';
 
-/** Every address of this machine. */
+/** The wildcard host, with which a server listens on all addresses of this machine. */
 export const EVERYWHERE = '::';
 
 export { isIPv6 as isIpv6 } from 'node:net';

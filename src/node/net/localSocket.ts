@@ -7,7 +7,7 @@ import { errnoOf } from '../disk/faults.js';
 import { FramedChannel } from './framing.js';
 import { reasonOf } from './tcp.js';
 
-/** Throws `unreachable`. */
+/** Connects to the local socket at `path`. Throws `unreachable`. */
 export async function dialLocal(path: string): Promise<SecureChannel> {
   try {
     return channelOver(await open(path));
@@ -21,7 +21,8 @@ export async function listenLocal(
   path: string,
   serve: (channel: SecureChannel) => void,
 ): Promise<() => void> {
-  // A process that was killed leaves its socket behind. A file refuses connections as well.
+  // Removes a stale socket that a killed process left. A regular file also refuses connections, so
+  // the type is checked first.
   const fault = await open(path).then((socket) => socket.destroy() && null, errnoOf);
   if (fault === 'ECONNREFUSED' && lstatSync(path).isSocket()) rmSync(path);
   const server = createServer((socket) => serve(channelOver(socket)));

@@ -24,7 +24,7 @@ const MDNS_ANSWER_MS = 1_000;
 const TYPE = 'wn';
 const SERVICE = '_wn._tcp.local';
 const TAG_KEY = 'm';
-/** Since the first question (RFC 6762, 5.2): a repetition after a second, then after twice that. */
+/** Delays after the first query at which it is repeated. The gap doubles (RFC 6762, 5.2). */
 const ASK_AGAIN_MS = [1_000, 3_000];
 
 /** The used part of `multicast-dns`, on which `bonjour-service` runs. */
@@ -115,7 +115,7 @@ async function announceOn(
       port: what.port,
       host: `${what.instance}.local`,
       txt: { [TAG_KEY]: what.tag },
-      // The name is random and new: nobody else has it.
+      // Skips the probe for name conflicts, since the name is random.
       probe: false,
     });
   }
@@ -195,7 +195,7 @@ function recordsOf(response: unknown): readonly DnsRecord[] {
   return [...answers, ...additionals];
 }
 
-/** The announcements in a packet of any form. The cost grows only with the packet's length. */
+/** Extracts `wn`'s announcements from an untrusted mDNS packet, in linear time. */
 export function sightingsIn(packet: Packet, host: string): readonly Sighting[] {
   const ports = new Map<string, number>();
   const tags = new Map<string, string>();
@@ -218,7 +218,7 @@ function instanceOf(name: string): string | null {
   return lower.endsWith(`.${SERVICE}`) ? lower.slice(0, -SERVICE.length - 1) : null;
 }
 
-/** Empty if there is none. */
+/** Returns the announcement's tag from the strings of a TXT record, or '' if there is none. */
 function tagIn(strings: unknown): string {
   if (!Array.isArray(strings)) return '';
   const head = `${TAG_KEY}=`;
@@ -229,7 +229,7 @@ function tagIn(strings: unknown): string {
   return '';
 }
 
-/** An IPv4 address for each network, without the machine's own (loopback). */
+/** Returns one IPv4 address of each network interface, except loopback. */
 function ownAddresses(): readonly string[] {
   return Object.values(networkInterfaces())
     .flatMap((infos = []) =>

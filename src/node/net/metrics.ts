@@ -31,7 +31,7 @@ export interface AnchorMetrics {
   readonly refused: (reason: string) => void;
   readonly moved: (way: 'in' | 'out', commits: number) => void;
   readonly bytes: (count: number) => void;
-  /** A request was decided, `ms` after it came. */
+  /** Records that the group decided a request `ms` after its arrival. */
   readonly decided: (workspace: string, ms: number) => void;
   /** A batch of a group was made durable within `ms`. */
   readonly synced: (workspace: string, ms: number) => void;
@@ -41,7 +41,7 @@ export interface AnchorMetrics {
 
 export type MetricsText = () => Promise<{ readonly type: string; readonly body: string }>;
 
-/** A registry with the process's own figures. */
+/** Creates a Prometheus registry with the default process metrics, and helpers to add more. */
 export async function newRegistry() {
   const prometheus = (await import('prom-client')).default;
   const registry = new prometheus.Registry();
@@ -57,7 +57,7 @@ export async function newRegistry() {
       },
     });
   };
-  /** Returns a function that notes a time. */
+  /** Creates a histogram in seconds, and returns a function that records a duration in ms. */
   const timer = (name: string, help: string, buckets: number[], ...labelNames: string[]) => {
     const histogram = new prometheus.Histogram({ name, help, registers, buckets, labelNames });
     return (ms: number, labels: Readonly<Record<string, string>> = {}): void =>

@@ -61,7 +61,7 @@ async function firstOf(direct: Promise<Socket>, proxied: Promise<Socket>): Promi
   }
 }
 
-/** `named`: the proxy as the environment names it. Throws `unreachable`. */
+/** Opens a tunnel to `place` through the proxy at the URL `named`. Throws `unreachable`. */
 async function connectThrough(
   named: string,
   place: HostPort,
@@ -95,7 +95,7 @@ function proxyAt(named: string, place: HostPort): URL {
   );
 }
 
-/** Rejects with whatever went wrong. */
+/** Sends CONNECT to the proxy and returns the tunnel. Rejects with plain errors, not `WnError`. */
 async function askProxy(proxy: URL, target: string, dialOptions: DialOptions): Promise<Socket> {
   const { connectMs = CONNECT_MS } = dialOptions;
   const isTls = proxy.protocol === 'https:';
@@ -134,7 +134,9 @@ async function askProxy(proxy: URL, target: string, dialOptions: DialOptions): P
     .finally(() => clearTimeout(timer));
 }
 
-/** The proxy's address holds name and password, percent-encoded. */
+/**
+ * Returns the `Proxy-Authorization` header for the name and password in the proxy's URL, if any.
+ */
 function loginOf({ username, password }: URL): Readonly<Record<string, string>> {
   if (username === '' && password === '') return {};
   const plain = [username, password].map(unescaped).join(':');

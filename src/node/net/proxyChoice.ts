@@ -22,7 +22,7 @@ function variable(env: Env, name: string): string | null {
   return env[name] || env[name.toUpperCase()] || null;
 }
 
-/** `list`: as in NO_PROXY. */
+/** Whether `list`, the value of NO_PROXY, has an entry that matches this host and port. */
 export function isExempt({ host, port }: HostPort, list: string): boolean {
   const name = host.toLowerCase().replace(/%.*|\.$/, '');
   return list

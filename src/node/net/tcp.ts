@@ -1,6 +1,6 @@
 /**
- * Dials and accepts sockets for secure channels. Left to `ssh2`, Nagle's algorithm would stay on
- * (330 ms to connect instead of 8), and any number of callers would be taken.
+ * Dials and accepts TCP sockets for secure channels. If `ssh2` made the sockets, it would leave
+ * Nagle's algorithm on (330 ms to connect instead of 8), and accept any number of connections.
  */
 import { createServer, type Socket } from 'node:net';
 import { WnError } from '../../core/errors.js';
@@ -30,7 +30,7 @@ export interface DialOptions {
   readonly signal?: AbortSignal;
 }
 
-/** Throws `unreachable`. */
+/** Like `connectTcp`, but turns every failure into an `unreachable` error for the user. */
 export async function dialTcp(
   place: HostPort,
   dialOptions: DialOptions = {},
@@ -54,7 +54,7 @@ export function noConnection(
   });
 }
 
-/** Rejects with the system's error, or the reason for giving up: see `reasonOf`. */
+/** Connects, or rejects with the system's error, a timeout or an abort (see `reasonOf`). */
 export async function connectTcp(
   place: HostPort,
   { connectMs = CONNECT_MS, signal }: DialOptions,
@@ -93,15 +93,15 @@ export interface Bounds {
 
 export interface ListenOptions {
   readonly place: HostPort;
-  /** Proves the caller; rejects for a stranger. */
+  /** Authenticates the caller's device and returns the channel. Rejects if that fails. */
   readonly secure: (socket: Socket) => Promise<SecureChannel>;
   /** Resolves when the caller has disconnected. */
   readonly serve: (channel: SecureChannel, from: string) => Promise<void>;
-  /** Called if a caller couldn't be served through no fault of its own. */
+  /** Called if `serve` throws. */
   readonly failed: (error: unknown) => void;
   /** Called for each caller that was turned away before it had proven its device. */
   readonly refused?: (from: string, why: string) => void;
-  /** Called for each caller, since the limits may change. */
+  /** Returns the connection limits. Called for each new connection, since they may change. */
   readonly bounds?: () => Bounds;
 }
 
@@ -152,7 +152,8 @@ export async function listenTcp(options: ListenOptions): Promise<Listener> {
   };
 
   /**
-   * Drops the oldest unproven callers for new ones: a few silent ones could keep all others out.
+   * Closes the oldest unauthenticated connections until a new one fits, since a few silent callers
+   * could otherwise block all others. Returns the limit that is still reached, or null.
    */
   const makeRoom = (from: string): string | null => {
     for (;;) {

@@ -30,7 +30,10 @@ export function readCertificate(
   return { cert: readFileSync(certFile), key: readFileSync(keyFile) };
 }
 
-/** Throws `unreachable`, even for an invalid certificate. Closes a socket that failed. */
+/**
+ * Starts TLS as a client on `socket`. On any failure, including an invalid certificate, closes the
+ * socket and throws `unreachable`.
+ */
 export function overTls(socket: Socket, host: string, answerMs = LOGIN_MS): Promise<TLSSocket> {
   const servername = isIP(host) === 0 ? { servername: host } : {};
   const secured = connect({ socket, host, ...servername, minVersion: 'TLSv1.2' });

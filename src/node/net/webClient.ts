@@ -57,7 +57,10 @@ export class WebClient {
     for (const agent of Object.values(this.agents)) agent.destroy();
   }
 
-  /** Returns every answer, and never asks a second time after one. */
+  /**
+   * Sends a request and returns the response, whatever its status. Retries only if a reused
+   * connection was closed before any response.
+   */
   async sendOnce(request: WebRequest): Promise<WebResponse> {
     for (;;) {
       const outgoing = this.start(request);
@@ -107,7 +110,7 @@ interface Target {
 }
 type Connected = (error: Error | null, socket?: Socket) => void;
 
-/** An agent that connects as the rest of the program does. */
+/** Creates a keep-alive HTTP agent that connects through `reachServer`, and so uses proxies. */
 function keepAlive<T extends HttpAgent>(Kind: new (options: object) => T): T {
   const isTls = (Kind as unknown) === HttpsAgent;
   const agent = new Kind({ keepAlive: true });

@@ -65,7 +65,7 @@ export class Pipes {
     return to.writableLength < this.bounds.perDirection && this.buffered < this.bounds.all;
   }
 
-  /** Counts the bytes that wait for a reader, and lets sources go on if there is room. */
+  /** Updates the count of bytes buffered for `to`, and resumes paused sources that have room. */
   private settle(to: Duplex): void {
     const waiting = to.destroyed ? 0 : to.writableLength;
     this.buffered += waiting - (this.held.get(to) ?? 0);

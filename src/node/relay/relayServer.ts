@@ -21,7 +21,7 @@ import type { RelayHub } from '../../sync/relay/hub.js';
 export interface RelayOptions {
   readonly place: HostPort;
   readonly hub: Pick<RelayHub, 'handle'>;
-  /** Asks the mailboxes. */
+  /** Carries out a request on the mailbox with the id `box`. */
   readonly mail: (box: string, request: MailRequest) => Promise<MailAnswer>;
   readonly log: (entry: LogEntry) => void;
   /** Called for each connection, since certificates are renewed. Without it, plain TCP. */
@@ -32,7 +32,10 @@ const TICK_MS = 1_000;
 /** Room for two answers. The largest answer is an item of a mailbox. */
 const UNREAD_BYTES_MAX = 2 * MAILBOX_ITEM_BYTES_MAX;
 
-/** Closing gives pipes the time to finish. Throws `usage` if it can't listen there. */
+/**
+ * Starts the relay's server. Its `close` lets open pipes finish for a while. Throws `usage` if it
+ * can't listen at that address.
+ */
 export async function startRelay({ place, hub, mail, log, tls }: RelayOptions): Promise<Listener> {
   const open = new Map<ConnectionId, Duplex>();
   const pipes = new Pipes();
@@ -138,7 +141,7 @@ function firstByte(stream: Duplex): Promise<number> {
 /** HTTP methods are upper case; neither TLS nor the relay's protocol begins with such a letter. */
 const isHttp = (first: number): boolean => first >= 0x41 && first <= 0x5a;
 
-/** Cuts off a client that asks for data without reading it, since that would pile up. */
+/** Writes to a client, and disconnects it if it leaves too much unread, to bound the memory. */
 function answer(stream: Duplex | undefined, bytes: Uint8Array): void {
   stream?.write(bytes);
   if (stream !== undefined && stream.writableLength > UNREAD_BYTES_MAX) stream.destroy();

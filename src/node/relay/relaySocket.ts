@@ -82,7 +82,7 @@ export class RelaySocket implements RelayConnection {
   }
 }
 
-/** Throws `unreachable`. */
+/** Connects to a relay, with TLS and a WebSocket if `place` says so. Throws `unreachable`. */
 export async function dialRelay(
   place: RelayLocation,
   dialOptions: DialOptions = {},

@@ -13,8 +13,8 @@ const IDENTITY = 'wn';
 const TERMS = { minVersion: 'TLSv1.3', ciphers: 'TLS_AES_128_GCM_SHA256' } as const;
 
 /**
- * Give the same `key` of 32 bytes at both ends, and `calling` at one. Throws `unreachable`, and
- * closes the stream if it failed.
+ * Runs the TLS handshake on `stream`. Both ends pass the same 32-byte `key`, and the client sets
+ * `calling`. On failure, closes the stream and throws `unreachable`.
  */
 export async function wrapTlsPsk(
   stream: Duplex,

@@ -104,7 +104,7 @@ function hashedMatch(names: string, name: string): boolean {
   return actual.byteLength === expected.byteLength && timingSafeEqual(actual, expected);
 }
 
-/** Knows `*` and `?` only. Takes time of pattern by name, since only the last star is retried. */
+/** Matches `*` and `?` only. Backtracks only to the last star, so it takes O(pattern × name). */
 function globMatch(pattern: string, name: string): boolean {
   let [at, star, mark] = [0, -1, 0];
   for (let index = 0; index < name.length;) {
@@ -130,7 +130,7 @@ export function fingerprint(key: Buffer): string {
   return `SHA256:${createHash('sha256').update(key).digest('base64').replace(/=+$/, '')}`;
 }
 
-/** The type that a key names itself (RFC 4253 §6.6); empty if it is none. */
+/** Returns the type at the start of an encoded key (RFC 4253 §6.6), or '' if it is too short. */
 export function typeOfKey(key: Buffer): string {
   if (key.byteLength < 4) return '';
   return key.subarray(4, 4 + key.readUInt32BE()).toString('latin1');

@@ -1,6 +1,6 @@
 /**
- * Builds the command for a shell on the other side of SSH, and explains a missing answer. The
- * system's `ssh` and `ssh2` use the same.
+ * Builds the command line for the remote shell, and the errors for when `wn` doesn't answer there.
+ * The transports over the system's `ssh` and over `ssh2` share this code.
  */
 import { WnError } from '../../core/errors.js';
 import { quoted, quotedIfNeeded } from '../../core/text/shellWord.js';
@@ -36,12 +36,12 @@ export class StderrTail {
 
 const LINES_SHOWN = 3;
 
-/** `: ` and the last lines; nothing if there are none. */
+/** Formats the last lines of `stderr` as a suffix for an error message: `: …`, or '' if empty. */
 export function stderrSuffix(stderr: string): string {
   return stderr === '' ? '' : `: ${stderr.split(/\r?\n/).slice(-LINES_SHOWN).join(' · ')}`;
 }
 
-/** A shell's start-up file, or a program in the shell's place, prints where `wn` should answer. */
+/** Creates the error for a host that prints other text, as from `.bashrc`, before `wn` answers. */
 export function unexpectedOutput(host: string, text: string): WnError {
   const [line = ''] = text.trim().split(/\r?\n/);
   return new WnError('unreachable', `${host} prints text before wn answers: ${line}`, {
@@ -50,7 +50,7 @@ export function unexpectedOutput(host: string, text: string): WnError {
   });
 }
 
-/** The host was reached, but its program isn't `wn`, or has nothing to serve. */
+/** Creates the error for a host that was reached, but on which `wn serve` didn't answer. */
 export function noAnswer(host: string, { words }: RemoteCommand, stderr: string): WnError {
   const [program = 'wn'] = words;
   return new WnError('unreachable', `${host} doesn’t answer as ${program}${stderrSuffix(stderr)}`, {

@@ -50,7 +50,8 @@ export const ALGORITHMS = {
 } satisfies Algorithms;
 
 /**
- * Throws `unreachable`, even if another device than `expected` answers, and closes the transport.
+ * Runs the client side of SSH on `transport`, and returns the channel. On failure, or if the host
+ * key isn't the device `expected`, closes the transport and throws `unreachable`.
  */
 export async function dialSecure(
   transport: Duplex,
@@ -101,7 +102,7 @@ export async function secureConnection(
   return { channel, fault: () => Promise.resolve(null), gone: () => closed };
 }
 
-/** Why the other side hasn't shown itself to be `wn`; null if it has. */
+/** Returns an error if the peer's first bytes weren't the SSH banner of `wn`, else null. */
 function noGreeting({ first, isLate }: Guard): WnError | null {
   const [greeting = ''] = (first?.toString('latin1') ?? '').split(/\r?\n/);
   if (greeting === `SSH-2.0-${IDENT}`) return null;
@@ -132,7 +133,10 @@ function hungUp(): WnError {
   );
 }
 
-/** The channel of any device that proves itself. Throws `unreachable`, and closes the transport. */
+/**
+ * Runs the server side of SSH on `transport`, and accepts any device that proves its key. On
+ * failure, closes the transport and throws `unreachable`.
+ */
 export async function acceptSecure(
   transport: Duplex,
   options: SecureOptions,
@@ -232,8 +236,8 @@ function channelOver(stream: Duplex, transport: Duplex, guard: Guard, peer: stri
 }
 
 /**
- * Holds a peer to limits below `ssh2`. A login has a time limit, and raw bytes may not exceed what
- * the peer's frames and answers account for.
+ * Enforces limits on the raw socket, below `ssh2`. It disconnects a peer that logs in too slowly,
+ * or that sends far more bytes than the channel's traffic explains.
  */
 class Guard {
   /** The first bytes from the other side. */
@@ -281,7 +285,9 @@ class Guard {
     if (this.raw > CHANNEL_SLACK_BYTES + 4 * this.received + sent / 16) this.cut();
   }
 
-  /** Hangs up when the other side has, or after a while. */
+  /**
+   * Closes the transport: at once if `broken`, else when the peer has closed or after a timeout.
+   */
   release(broken: boolean): void {
     if (broken) {
       this.cut();

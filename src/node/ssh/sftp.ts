@@ -213,7 +213,7 @@ export class Sftp {
     }
   }
 
-  /** Several requests are under way at once, so that a distant server takes no longer. */
+  /** Runs `work` on the pieces of a file concurrently, to hide the latency to the server. */
   private async inChunks(
     size: number,
     work: (start: number, end: number) => Promise<void>,

@@ -79,7 +79,7 @@ export async function openSsh2(
   const client = new ssh2.Client();
   const username = target.user ?? userInfo().username;
   const methods = authMethods(username, home, options, ssh2.utils.parseKey);
-  // If nobody can be asked, the host must identify itself soon. The login itself may take long.
+  // Without prompts, the handshake has a short timeout. Authentication may still take longer.
   const { connectMs = LOGIN_MS } = options.dialOptions ?? {};
   const silent = (): unknown => socket.destroy(new Error('no answer in time'));
   const timer = options.prompts === null ? setTimeout(silent, connectMs) : undefined;

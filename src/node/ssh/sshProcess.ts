@@ -3,7 +3,7 @@ import { spawn, type ChildProcess, type ChildProcessWithoutNullStreams } from 'n
 
 export interface SshProcess {
   readonly child: ChildProcessWithoutNullStreams;
-  /** Null if it runs, else the error that prevented it. */
+  /** Resolves to null once the process has started, or to the error that prevented the start. */
   readonly started: Promise<NodeJS.ErrnoException | null>;
   end(): void;
 }
@@ -15,7 +15,10 @@ export interface SshStart {
   /** The working directory; absent: this process's. */
   readonly cwd?: string;
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** Whether a program may ask the user something, and would go on asking after `ssh` has ended. */
+  /**
+   * True if `ssh` may start an askpass program. `ssh` then gets its own process group, so that
+   * `end` also closes an open prompt.
+   */
   readonly mayAsk?: boolean;
 }
 
@@ -36,12 +39,12 @@ export function startSsh({ words, cwd, env, mayAsk = false }: SshStart): SshProc
   return { child, started, end };
 }
 
-/** A login that has begun before it is certain that it is needed. */
+/** An `ssh` process that is started in advance, so that its login overlaps other work. */
 export class EarlyLogin {
   private process: SshProcess | null;
   private readonly sinceMs = performance.now();
 
-  /** `forMs`: how long the other side waits for a caller that says nothing. */
+  /** `forMs`: how long the process stays usable, since the remote side drops a silent caller. */
   constructor(
     private readonly start: SshStart,
     private readonly forMs: number,

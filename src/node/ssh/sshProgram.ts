@@ -21,7 +21,7 @@ export class SshProgram {
   private readonly stderr = new StderrTail();
   private readonly exited: Promise<void>;
   private readonly output: AsyncIterator<Buffer>;
-  /** Output that was read too early. */
+  /** Output that has arrived, but that `read` hasn't returned yet. */
   private rest: Buffer = Buffer.alloc(0);
 
   private constructor(
@@ -75,8 +75,8 @@ export class SshProgram {
   }
 
   /**
-   * Reads until `lengthOf` knows how much of the output so far belongs together. Throws
-   * `unreachable` if the program ends before.
+   * Returns the next message of the output. `lengthOf` gives its length, or null while it is
+   * incomplete. Throws `unreachable` if the program ends first.
    */
   async read(lengthOf: (output: Buffer) => number | null): Promise<Buffer> {
     for (;;) {

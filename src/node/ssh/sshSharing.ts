@@ -46,7 +46,8 @@ export function sharingOptions(
     ['ControlPersist', seconds],
     ['ServerAliveInterval', ALIVE_SECONDS],
     ['ServerAliveCountMax', 3],
-    // The user's own `ssh` to that host may want the same ports a moment later.
+    // Turns port forwarding off, or the lingering login would block ports that the user's `ssh`
+    // needs.
     ['ClearAllForwardings', 'yes'],
   ].flatMap(([option, value]) => ['-o', `${option}=${value}`]);
 }
@@ -59,9 +60,10 @@ function isSettled(words: readonly string[], env: Env): boolean {
   return isConfigured('Control(Path|Master|Persist)', env);
 }
 
-/** Whether the user's or the system's configuration may set one of `options`, a pattern. */
+/** Whether the user's or the system's ssh_config may set an option matching the regex `options`. */
 export function isConfigured(options: string, { HOME }: Env): boolean {
-  // Files that the user's one includes may set it, too. The system's always includes a folder.
+  // An `Include` in the user's file counts as a match, since included files aren't read. The
+  // system's file usually includes `ssh_config.d`, so that folder is searched instead.
   const own = (HOME && readText(join(HOME, '.ssh/config'))) || '';
   if (new RegExp(`^\\s*(${options}|Include)\\b`, 'im').test(own)) return true;
   return [`${SYSTEM}/ssh_config`, ...included()].some((file) =>

@@ -35,7 +35,7 @@ export interface SshTarget {
   readonly port: number | null;
 }
 
-/** A folder or a repository there. */
+/** An SSH host with the path of a folder or repository on it. */
 export interface SshLocation extends SshTarget {
   /** Relative to the user's home there unless it begins with `/`. */
   readonly path: string;
@@ -44,13 +44,13 @@ export interface SshLocation extends SshTarget {
 export interface SshCommand {
   /** The program and the user's own options. */
   readonly words: readonly string[];
-  /** Whether nobody can be asked for a passphrase or about a host. */
+  /** True if no user is present, so `ssh` must not prompt at the terminal. */
   readonly unattended: boolean;
   /** Time limit for connecting, unless the user's options set one; absent: that of `ssh`. */
   readonly connectMs?: number | undefined;
   /** Time limit for an askpass program to answer if nobody is at a terminal. */
   readonly askpassMs?: number;
-  /** Time in seconds that a login stays open for the next same command; 0: it doesn't. */
+  /** Seconds for which a login stays open for reuse (ControlPersist). 0 turns sharing off. */
   readonly keepSeconds: number;
   readonly env: Readonly<Record<string, string | undefined>>;
 }
@@ -60,7 +60,10 @@ export function isOpenSsh(program = 'ssh'): boolean {
   return /(^|[/\\])ssh(\.exe)?$/.test(program);
 }
 
-/** `remoteLine`: the command for the shell over there, or the subsystem if `more` has `-s`. */
+/**
+ * Builds the arguments for starting `ssh`. `remoteLine` is the command for the remote shell, or the
+ * name of a subsystem if `more` has `-s`.
+ */
 export function sshStart(
   { words, unattended, connectMs, keepSeconds, env }: SshCommand,
   target: SshTarget,
@@ -81,13 +84,16 @@ export function sshStart(
   if (target.port !== null) options.push('-p', String(target.port));
   const host = target.user === null ? target.host : `${target.user}@${target.host}`;
   const start = { words: [program, ...options, host, remoteLine], env, mayAsk };
-  // A shared login stays, and would keep the disk of its working directory in use. With options of
-  // the user's own it starts here, since they may name files from here.
+  // A shared login outlives this process, and would keep its working directory's disk from being
+  // unmounted. So it starts in `/`, unless the user's command may contain relative paths.
   const mayLeave = sharing.length > 0 && given.length === 0 && !program.includes('/');
   return mayLeave ? { ...start, cwd: '/' } : start;
 }
 
-/** Null if there is no such program. `early`: a login that may have begun already. */
+/**
+ * Runs `wn serve` on a host through the system's `ssh`. Returns null if `ssh` isn't installed.
+ * Reuses the process of `early` if that was started with the same command.
+ */
 export async function openSystemSsh(
   command: SshCommand,
   target: SshTarget,
@@ -120,7 +126,7 @@ class SshProcessConnection implements Connection {
 
   constructor(
     private readonly process: SshProcess,
-    /** Null if it asks nobody. */
+    /** Time limit for the askpass program; null if `ssh` won't run one unattended. */
     private readonly askpassMs: number | null,
     private readonly target: SshTarget,
     private readonly remote: RemoteCommand,
@@ -151,7 +157,7 @@ class SshProcessConnection implements Connection {
     return Promise.resolve();
   }
 
-  /** The other side closes its stream last, and `ssh` takes a while to hang up after that. */
+  /** Resolves once the remote side has ended its stream, without waiting for `ssh` to exit. */
   gone(): Promise<void> {
     return this.until(Promise.race([this.channel.over(), this.exited]));
   }
@@ -159,7 +165,7 @@ class SshProcessConnection implements Connection {
   /** Waits for the other side, which may be writing files, but not for ever. */
   private async until(done: Promise<void>): Promise<void> {
     this.hold(true);
-    // A question that is still open now won't be answered any more.
+    // If the channel never opened, `ssh` may be stuck in a prompt, so it is ended soon.
     const isAsking = this.askpassMs !== null && !this.channel.opened;
     const timer = setTimeout(() => this.process.end(), isAsking ? FINAL_OUTPUT_MS : REMOTE_EXIT_MS);
     await done;
@@ -202,7 +208,7 @@ const REASONS: readonly (readonly [words: RegExp, reason: string])[] = [
   ],
 ];
 
-/** `stderr`: what `ssh` wrote to standard error. */
+/** Creates the error for a failure of `ssh` itself, with a reason and hint from its `stderr`. */
 export function sshFailed(target: SshTarget, stderr: string): WnError {
   const { host } = target;
   const [, reason] = REASONS.find(([words]) => words.test(stderr)) ?? [];
@@ -224,7 +230,7 @@ export function unanswered(target: SshTarget): WnError {
   });
 }
 
-/** For a host that was never seen, `ssh` says neither, and there is no old key to remove. */
+/** Returns the hint for a rejected host key: remove a changed key, or verify a new host by hand. */
 function hostKeyHint(target: SshTarget, stderr: string): string {
   return /changed|revoked/i.test(stderr)
     ? 'nothing was exchanged; if the host’s key was changed by its owner, remove the old one: ssh-keygen -R HOST'

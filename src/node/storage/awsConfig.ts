@@ -31,7 +31,7 @@ export interface AwsConfig {
   credentials(): Promise<AwsCredentials>;
 }
 
-/** Settings of profiles whose credentials the AWS command line program can get. */
+/** Profile settings (SSO, roles, logins) for which `wn` asks the AWS CLI for credentials. */
 const OF_AWS_CLI = ['sso_session', 'sso_start_url', 'role_arn', 'login_session'];
 
 export function readAwsConfig(env: Env): AwsConfig {

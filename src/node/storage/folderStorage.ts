@@ -1,6 +1,6 @@
 /**
- * A plain folder as a storage. Dropbox, Syncthing, a stick or a network drive carries it to other
- * machines. Files may arrive there late, in any order and in parts.
+ * A plain folder as a storage. Dropbox, Syncthing, a USB drive or a network drive carries it to
+ * other machines. Files may arrive there late, in any order and in parts.
  */
 import * as fs from 'node:fs/promises';
 import { dirname } from 'node:path';
@@ -17,7 +17,7 @@ const FOLDER_MODE = 0o777;
 export class FolderStorage implements FileStorage {
   readonly #root: string;
 
-  /** Takes an absolute path. The folder may be missing, such as that of a stick. */
+  /** Takes an absolute path. The folder may be missing, as on an unplugged USB drive. */
   constructor(root: string) {
     this.#root = root;
   }
@@ -63,7 +63,10 @@ export class FolderStorage implements FileStorage {
     return `${this.#root}/${name}`;
   }
 
-  /** A folder that isn't there, such as that of an unplugged stick, is never made anew. */
+  /**
+   * Runs `work` if the root exists, else throws `unreachable`. A missing root isn't created, since
+   * its drive may only be unplugged.
+   */
   async #inFolder<T>(work: () => Promise<T>): Promise<T> {
     try {
       await fs.access(this.#root);

@@ -48,7 +48,7 @@ export class GitCredentials {
     return username === undefined || password === undefined ? null : { username, password };
   }
 
-  /** Has the helpers remember a login that worked, or forget one that was refused. */
+  /** Tells Git's credential helpers to store a login that worked, or to erase a refused one. */
   async judge(login: Login, isGood: boolean): Promise<void> {
     await this.run(isGood ? 'approve' : 'reject', login, {});
   }

@@ -35,7 +35,7 @@ export class GitHttps implements GitTransport {
   }
 
   async advertisement(isKnown: boolean): Promise<Buffer> {
-    // Otherwise the server would have to ask for it each time.
+    // Sends stored credentials with the first request, which saves the round trip of a 401.
     if (isKnown) this.login ??= await this.options.credentials.find('nobody');
     let answer = await this.send('GET', REFS, {});
     // Hosts redirect from a repository's former name.
@@ -106,7 +106,7 @@ export class GitHttps implements GitTransport {
     return again;
   }
 
-  /** Throws if the server doesn't do what was asked. */
+  /** Returns the body of a 200 response. Throws a matching error for any other status. */
   private accepted({ status, body }: WebResponse): Buffer {
     if (status === 200) return body;
     const { host } = new URL(this.base);

@@ -11,7 +11,7 @@ import type { Inflated } from '../deflate.js';
 
 const KINDS = { commit: 1, tree: 2, blob: 3 } as const;
 type Kind = keyof typeof KINDS;
-/** An object that is told by its difference from another one. */
+/** The type of an object that is stored as a delta against a base, which it names by id. */
 const REF_DELTA = 7;
 const ID_BYTES = 20;
 const HEAD_BYTES = 12;
@@ -100,7 +100,7 @@ export function writePack(objects: readonly NamedObject[]): Buffer {
   return Buffer.concat([content, createHash('sha1').update(content).digest()]);
 }
 
-/** Four bits of the size beside the kind, then seven in each byte. */
+/** Encodes a pack entry's header: the kind and 4 bits of the size, then 7 bits in each byte. */
 function objectHead(kind: number, size: number): Buffer {
   const head = [(kind << 4) | (size & 15)];
   for (let rest = Math.floor(size / 16); rest > 0; rest = Math.floor(rest / 128)) {
@@ -145,10 +145,10 @@ export function readPack(pack: Spool, bytesMax: number): ReadonlyMap<ObjectId, P
     else if (name === 'blob') {
       add(gitObject(name, bytes), () => inflate(pack, from, size).bytes);
     } else if (name !== undefined) add(gitObject(name as Kind, bytes));
-    // A tag, which no branch points to.
+    // Kind 4 is a tag, which is skipped.
     else if (kind !== 4) throw damaged();
   }
-  // A base may itself be told by its difference, and may come later.
+  // Resolves deltas in rounds, since a base may itself be a delta, or come later in the pack.
   while (deltas.length > 0) {
     const waiting = deltas.filter(({ base, delta }) => {
       const known = objects.get(base);
@@ -200,7 +200,7 @@ function inflate(
     const { buffer, engine } = inflateSync(from, options) as unknown as Inflated;
     if (buffer.byteLength === size) return { bytes: buffer, taken: engine.bytesWritten };
   } catch {
-    // Neither does a damaged stream tell its length.
+    // A damaged stream gets the same error as a wrong length.
   }
   throw damaged();
 }

@@ -21,7 +21,7 @@ export interface Advertisement {
 
 const LENGTH_CHARS = 4;
 const FLUSH = Buffer.from('0000');
-/** Ends a conversation about fetching. */
+/** A flush packet, which tells the server after its advertisement that the client wants nothing. */
 export const NOTHING_WANTED = FLUSH;
 
 function packet(text: string): Buffer {

@@ -6,7 +6,7 @@ import { advertisementEnd, NOTHING_WANTED, parseAdvertisement } from './gitProto
 import type { GitTransport } from './gitStorage.js';
 
 export class GitSsh implements GitTransport {
-  /** Has told its branches, and waits for a request to fetch. */
+  /** A `git-upload-pack` process that has listed its branches and waits for a fetch request. */
   private listing: SshProgram | null = null;
 
   constructor(
@@ -31,7 +31,7 @@ export class GitSsh implements GitTransport {
   async push(request: Buffer): Promise<Buffer> {
     const [[program, branches]] = await Promise.all([this.start('git-receive-pack'), this.leave()]);
     try {
-      // Older servers tell the format of an empty repository only here.
+      // Throws for a SHA-256 repository. If it is empty, older servers report its format only here.
       parseAdvertisement(branches);
     } catch (error) {
       program.write(NOTHING_WANTED);
@@ -52,7 +52,7 @@ export class GitSsh implements GitTransport {
     return [program, await program.read(advertisementEnd)];
   }
 
-  /** Tells a waiting program that nothing is wanted. */
+  /** Ends the waiting `git-upload-pack` process, if any, without fetching. */
   private async leave(): Promise<void> {
     const program = this.listing;
     this.listing = null;

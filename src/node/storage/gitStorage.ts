@@ -41,7 +41,10 @@ const GIT_PUSH_BYTES_MAX = 64 * 1024 * 1024;
 
 /** Carries Git's protocol to a repository. */
 export interface GitTransport {
-  /** `isKnown`: whether the repository was used before, and so may want a login at once. */
+  /**
+   * Returns the server's list of refs. `isKnown` is true if branches of this repository are cached
+   * from earlier use. HTTPS then sends stored credentials without waiting for a 401.
+   */
   advertisement(isKnown: boolean): Promise<Buffer>;
   /** Gives the answer to `take` piece by piece. */
   fetch(request: Buffer, take: (piece: Buffer) => void): Promise<void>;
@@ -131,14 +134,14 @@ export class GitStorage implements FileStorage {
     }
   }
 
-  /** Waits for the next push. */
+  /** Only marks the files as deleted. The next push to their branch removes them on the server. */
   async delete(names: readonly string[]): Promise<void> {
     names.forEach(checkStoredName);
     for (const name of names) this.#deleted.add(name);
   }
 
   async close(): Promise<void> {
-    // Not before: files that a crash kept from being read are fetched again.
+    // Saves the cache only now, so that after a crash, fetched but unread files are fetched again.
     if (this.#tips !== null) await this.cache?.save(encoded(this.#branches));
     for (const pack of this.#packs) pack.close();
     await this.transport.close();
@@ -172,7 +175,7 @@ export class GitStorage implements FileStorage {
     return this.#branches.get(folder);
   }
 
-  /** Calls at the same time share one request. */
+  /** Fetches all files of a folder's branch. Concurrent calls share one request. */
   #fetchAll(folder: string): Promise<void> {
     const fetching =
       this.#fetching.get(folder) ??
@@ -218,7 +221,8 @@ export class GitStorage implements FileStorage {
     const tip = old?.tip ?? null;
     const all = stepsOf(old);
     const firstGone = all.findIndex(({ names }) => names.some((name) => !files.has(name)));
-    // Some hosts let nobody replace commits, such as GitLab on a protected branch.
+    // First tries to drop the commits with deleted files. If the host forbids force pushes, as
+    // GitLab does on a protected branch, adds a commit on top instead.
     const bases = firstGone === -1 ? [all] : [all.slice(0, firstGone), all];
     let refusal: string | null = null;
     for (const before of bases) {
@@ -235,7 +239,7 @@ export class GitStorage implements FileStorage {
       return;
     }
     await this.#refresh(folder);
-    // An earlier push had arrived, though its answer was lost.
+    // Retries if the branch has moved, as when an earlier push arrived but its response was lost.
     if ((this.#branches.get(folder)?.tip ?? null) !== tip) return this.#push(folder, added);
     throw pushRefused(refusal ?? '');
   }
@@ -253,14 +257,14 @@ export class GitStorage implements FileStorage {
     try {
       return pushRefusal(await this.transport.push(request));
     } catch (error) {
-      // It may have arrived all the same.
+      // The push may have arrived despite the error, so the tips must be listed again.
       this.#tips = null;
       throw error;
     }
   }
 }
 
-/** Commits that another program run pushed count as one. */
+/** Returns a branch's commits with their new files. A fetched branch counts as a single commit. */
 function stepsOf(branch: Branch | undefined): readonly Step[] {
   if (branch === undefined || branch.steps.length > 0) return branch?.steps ?? [];
   return [{ commit: branch.tip, names: [...branch.files.keys()] }];

@@ -31,7 +31,7 @@ export class S3Storage implements FileStorage {
   private readonly web = new WebClient();
   private readonly root: string;
   private region: string;
-  /** Whether the service has told another region. */
+  /** True once a response has corrected the region. This is followed only once, to avoid a loop. */
   private isMoved = false;
   private credentials: AwsCredentials | null = null;
 
@@ -139,7 +139,10 @@ export class S3Storage implements FileStorage {
     return this.send(method, name, more);
   }
 
-  /** Amazon wants the bucket in the host's name, which a certificate covers if it has no dot. */
+  /**
+   * Returns the URL parts for an object. Amazon prefers the bucket in the host name, but its
+   * certificate doesn't cover bucket names with a dot, so those go in the path.
+   */
   private locate(key: string): Pick<URL, 'host' | 'protocol'> & { readonly path: string } {
     const { bucket } = this.place;
     const { endpoint, isVirtualHosted } = this.config;

@@ -55,7 +55,10 @@ export class SftpStorage implements FileStorage {
     return `${this.root}/${name}`;
   }
 
-  /** Never makes the folder itself: the disk may just not be mounted there. */
+  /**
+   * Connects once, and checks that the root exists. A missing root isn't created, since its disk
+   * may only be unmounted.
+   */
   private connect(): Promise<Sftp> {
     this.connecting ??= (async () => {
       const sftp = await Sftp.connect(this.command, this.place);
@@ -66,7 +69,7 @@ export class SftpStorage implements FileStorage {
         hint: `nothing was exchanged; mount its disk there, or make the folder: sftp ${host}, then mkdir`,
       });
     })();
-    // Another call may find the network again.
+    // Forgets a failed connection, so that the next call tries again.
     this.connecting.catch(() => (this.connecting = null));
     return this.connecting;
   }
@@ -94,7 +97,8 @@ export class SftpStorage implements FileStorage {
     const temporary = `${this.root}/${[...folders, `${TEMP_PREFIX}part`].join('/')}`;
     await sftp.write(temporary, bytes);
     const [old, written] = await Promise.all([sftp.attributes(path), sftp.attributes(temporary)]);
-    // Times are in seconds here, and must tell the new content from the old one.
+    // Readers detect changes by size and mtime, which SFTP gives in whole seconds. So the new file
+    // must have a later mtime than the old one.
     if (old !== null && written !== null && written.modified <= old.modified) {
       await sftp.setModified(temporary, old.modified + 1);
     }

@@ -21,7 +21,7 @@ export function encodePath(path: string): string {
   return path.split('/').map(encode).join('/');
 }
 
-/** In the order in which it is signed. */
+/** Encodes a query string with its parameters sorted, as the signature requires. */
 export function encodeQuery(query: AwsRequest['query']): string {
   const pairs = Object.entries(query).map(([name, value]) => `${encode(name)}=${encode(value)}`);
   return pairs.sort().join('&');

@@ -40,7 +40,7 @@ export function askGit(
 ): string | null {
   const plain = Object.entries(env).filter(([name]) => !OF_ONE_REPOSITORY.test(name));
   try {
-    // A checkout may come from anywhere, and its own configuration may name a program for this.
+    // Turns off `core.fsmonitor`, by which an untrusted checkout could make Git run any program.
     const options = ['-C', folder, '-c', 'core.fsmonitor=false', '--no-optional-locks'];
     return execFileSync('git', [...options, ...args], {
       // Windows also looks for programs in the current folder, so that must not be a checkout.

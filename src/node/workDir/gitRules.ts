@@ -31,7 +31,7 @@ export function gitRulesAbove(root: string, env: Environment): readonly OuterRul
 export function gitIgnoresCase(root: string, env: Environment, onDisk: boolean): boolean {
   const top = gitTop(realpathSync(root));
   const git = top === null ? null : gitFolder(top);
-  // `git init` writes the disk's value, which needs no question.
+  // `git init` writes the value that matches the disk. Only another value is worth running `git`.
   const other = new RegExp(`ignorecase(?! = ${onDisk}$)`, 'im');
   if (top === null || git === null || !maySet(other, git, env)) return onDisk;
   const answer = askGit(top, ['config', '--type=bool', '--get', 'core.ignoreCase'], env);

@@ -18,10 +18,10 @@ const THREAD = join(
   import.meta.dirname,
   import.meta.url.endsWith('.ts') ? '../../../dist/lookthread.cjs' : 'lookthread.cjs',
 );
-/** A thread's objects live no longer than a call, so more room would only take memory. */
+/** Size of a thread's young heap generation. Its objects are short-lived, so 2 MiB is enough. */
 const THREAD_YOUNG_MIB = 2;
 
-/** The number of threads that are worth their start, which takes about 40 ms for each. */
+/** Returns how many threads to start. None for few files, since a start takes about 40 ms. */
 export function threadsFor(files: number, processors?: number): number {
   if (files < LOOK_AHEAD_FILES_MIN) return 0;
   return Math.min((processors ?? availableParallelism()) - 1, LOOK_AHEAD_THREADS_MAX);

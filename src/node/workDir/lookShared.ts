@@ -1,13 +1,13 @@
 /**
- * Memory and code that look-ahead threads share with their caller. The check is one loop over
- * packed files, without anything that 100,000 of them don't need.
+ * The memory and code that the threads of `lookAhead.ts` share with their caller. The check reads
+ * the packed records in place, since it runs for up to 100,000 files.
  */
 import { lstatSync } from 'node:fs';
 import { isPackedUntouched, packedPath, packedType } from '../../core/model/packedFile.js';
 import type { PackedFiles } from '../../core/ports.js';
 import { toFileStat } from '../disk/entries.js';
 
-/** The state of a file. `taken`: the caller checks it. */
+/** How far the check of a file is. `open`: not begun. `taken`: the calling thread does it. */
 export const STATE = { open: 0, taken: 1, untouched: 2, touched: 3 } as const;
 
 /** Everything here is on SharedArrayBuffers. */
@@ -16,7 +16,7 @@ export interface SharedScanBuffers {
   readonly files: PackedFiles;
   /** By number of the file. */
   readonly states: Uint8Array;
-  /** A single number: threads have taken the files from here on. */
+  /** One counter: the number of files at the start of the list that no thread has taken yet. */
   readonly rest: Int32Array;
 }
 
@@ -29,7 +29,7 @@ export class UntouchedChecker {
     private readonly root: string,
     private readonly files: PackedFiles,
   ) {
-    // A Buffer arrives in another thread as the plain array that it is.
+    // A Buffer arrives in a worker thread as a plain Uint8Array, so it is wrapped again.
     const { buffer, byteOffset, byteLength } = files.bytes;
     this.bytes = Buffer.from(buffer, byteOffset, byteLength);
     this.view = new DataView(buffer, byteOffset, byteLength);

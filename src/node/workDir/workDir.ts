@@ -47,7 +47,7 @@ export interface WorkDirOptions {
   readonly outerRules?: () => readonly OuterRules[];
   /** Whether ignore rules match any letter case, given whether the disk does. Default: as the disk. */
   readonly rulesIgnoreCase?: (onDisk: boolean) => boolean;
-  /** Whether a file was executable by its record, for a disk that keeps no rights. */
+  /** Returns a file's recorded executable bit. Used on disks without permissions, such as FAT. */
   readonly wasExecutable?: (path: Path) => boolean;
 }
 
@@ -79,7 +79,10 @@ class DiskWorkDir implements WorkDir {
     return (this.#traits ??= probeTraits(this.#probed()));
   }
 
-  /** The storage if that is on the same file system, since nobody watches it; else the root. */
+  /**
+   * Returns the folder in which to create probe files: the repository if it is on the same file
+   * system, since no file watcher looks there, else the working directory.
+   */
   #probed(): string {
     const saved = this.#savedRoot === null ? undefined : workfile.statOf(this.#savedRoot);
     const here = workfile.statOf(this.#root);
@@ -241,7 +244,7 @@ class DiskWorkDir implements WorkDir {
     return path === '' ? this.#root : `${this.#root}/${path}`;
   }
 
-  /** Puts new content beside the file that it replaces; null if that file isn't there any more. */
+  /** Writes the new content to a temporary file. Null if the target no longer matches `over`. */
   #begin({ path, content, over, executable, saveAs }: FileWrite, slot: number): StagedWrite | null {
     return this.#change(path, (target) => {
       const there = workfile.statOf(target);
@@ -256,7 +259,7 @@ class DiskWorkDir implements WorkDir {
     });
   }
 
-  /** Gives content that is on disk its name; null if somebody wrote there meanwhile. */
+  /** Renames the fsynced temporary file over the target. Null if the target changed meanwhile. */
   #finish(
     { path, over, old, folder, temp, saveAs }: StagedWrite,
     failure: Error | null,
@@ -333,8 +336,8 @@ class DiskWorkDir implements WorkDir {
   }
 
   /**
-   * Remembers a checked folder, so that it isn't checked again for each of its files. The memory
-   * lasts while nothing else can run in this process: until the turn ends, or we change something.
+   * Caches that a folder is no symlink, so that it isn't checked again for each of its files. The
+   * cache is cleared once the current synchronous code ends, and at each write.
    */
   #remember(folder: Path): void {
     if (this.#checked.size === 0) void Promise.resolve().then(() => this.#checked.clear());
@@ -362,7 +365,7 @@ class DiskWorkDir implements WorkDir {
     });
   }
 
-  /** Keeps a file that is about to go, and returns its new path. */
+  /** Backs up a file as `saveAs` before it is replaced or removed. Returns the backup's path. */
   #save(target: string, saveAs: Path | undefined): string | null {
     if (saveAs === undefined) return null;
     assert(this.#savedRoot !== null, 'saveAs without a storage');
@@ -377,8 +380,9 @@ class DiskWorkDir implements WorkDir {
   }
 
   /**
-   * Whether two existing paths are spellings of one name. Inodes can't tell, since FUSE gives each
-   * spelling its own. A folder that lists both spellings does tell them apart.
+   * Whether two existing paths name the same file, and differ only in case or Unicode form. Inodes
+   * can't decide this, since FUSE gives each spelling its own. So this checks that the folder
+   * doesn't list both spellings.
    */
   #isOneName(from: Path, to: Path): boolean {
     if (this.#fold(from) !== this.#fold(to)) return false;
@@ -406,8 +410,8 @@ class DiskWorkDir implements WorkDir {
 }
 
 /**
- * Runs a call that makes the name `path`. FUSE drivers refuse an invalid name with ENOENT. That is
- * the cause if the call's `inputs` all exist.
+ * Runs a system call that creates `path`. FUSE drivers refuse an invalid name with ENOENT, so if
+ * all `inputs` of the call exist, ENOENT is reported as a bad name.
  */
 function giveName(path: Path, inputs: readonly string[], call: () => void): void {
   try {

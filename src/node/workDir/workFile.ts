@@ -113,7 +113,7 @@ export function syncTempSync({ fd }: Temp): Error | null {
   return closed(fd);
 }
 
-/** The same on another thread. */
+/** Like `syncTempSync`, but runs the fsync on the thread pool. */
 export function syncTemp(temp: Temp | undefined): Promise<Error | null> {
   if (temp === undefined) return Promise.resolve(null);
   return new Promise((resolve) => {
@@ -121,7 +121,9 @@ export function syncTemp(temp: Temp | undefined): Promise<Error | null> {
   });
 }
 
-/** Some file systems report a failed write only at this point. */
+/**
+ * Closes a file and returns the error, if any. Some file systems report failed writes only here.
+ */
 function closed(fd: number): Error | null {
   try {
     fs.closeSync(fd);
@@ -135,8 +137,8 @@ function closed(fd: number): Error | null {
 const SYNC_AHEAD_BYTES = 16 * 1024 * 1024;
 
 /**
- * Makes another thread begin the work of the final sync. The sync has a descriptor of its own: the
- * system reports a failure once to each, and the final sync must see it.
+ * Starts an fsync in the background, so that the final fsync has less to do. It uses its own
+ * descriptor: the system reports a failure once per descriptor, and the final fsync must see it.
  */
 function syncAhead(path: string): void {
   try {
@@ -179,7 +181,7 @@ export function setExecutable(path: string, executable: boolean): boolean {
   }
 }
 
-/** Lets everybody run a file who may read it, or nobody. */
+/** Returns `mode` with an execute bit for each read bit if `executable`, else with none. */
 function withRunBits(mode: number, executable: boolean): number {
   const plain = mode & PERMISSION_BITS & ~RUN_BITS;
   return executable ? plain | ((mode & READ_BITS) >> 2) : plain;
@@ -207,9 +209,9 @@ function copy(file: string, to: string): void {
 }
 
 /**
- * Changes a name to one that the file system takes for the same. This takes two steps, as rename(2)
- * of a file onto itself may do nothing. The name between is a visible one, so that after a crash
- * the file is found, not lost.
+ * Renames a file to a name that differs only in case or Unicode form. This takes two steps, as
+ * rename(2) of a file onto itself may do nothing. The intermediate name isn't a temporary one, so
+ * that the cleanup after a crash doesn't delete the file.
  */
 export function renameSpelling(from: string, to: string): void {
   const between = `${to}.renamed`;

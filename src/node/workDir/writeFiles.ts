@@ -1,6 +1,6 @@
 /**
- * Writes many files in the time of few. New content goes to disk side by side, and only then does
- * each file take its name. `workDir.ts` writes a single file.
+ * Writes files in batches, so that their fsyncs run in parallel. Each file is written under a
+ * temporary name, and renamed after the fsyncs. `workDir.ts` has the steps for a single file.
  */
 import type { Stats } from 'node:fs';
 import { faultOfPath } from '../../core/errors.js';
@@ -9,7 +9,7 @@ import { syncTemp, type Temp } from './workFile.js';
 
 /** Maximum number of files that are open, and wait for the disk, at once. */
 const FILES_AT_A_TIME = 64;
-/** New content needs room beside the old. */
+/** Most bytes in one batch, since the old and the new content both take disk space meanwhile. */
 const BYTES_AT_A_TIME = 32 * 1024 * 1024;
 
 /** A write whose new content is beside the file that it will replace. */
@@ -22,11 +22,14 @@ export interface StagedWrite extends Pick<FileWrite, 'path' | 'over'> {
 
 /** The steps of writing one file. Between them, the disk is synced. */
 interface Steps {
-  /** Puts new content beside the file that it replaces; null if that file isn't there any more. */
+  /** Writes the new content to a temporary file. Null if the target no longer matches `over`. */
   begin(file: FileWrite, slot: number): StagedWrite | null;
-  /** Gives the content its name; null if somebody wrote there meanwhile. `failure`: of the sync. */
+  /**
+   * Renames the temporary file over the target; null if the target changed meanwhile. `failure` is
+   * the error of the fsync, if any, which this throws.
+   */
   finish(begun: StagedWrite, failure: Error | null): FileStat | null;
-  /** Puts the names of these files on disk. */
+  /** Fsyncs the folders of these files, so that the renames survive a power cut. */
   syncNames(paths: readonly Path[]): void;
 }
 
@@ -35,7 +38,7 @@ export async function writeTogether(steps: Steps, files: readonly FileWrite[]): 
   const failures: Error[] = [];
   while (made.length < files.length && failures.length === 0) {
     const begun = beginSome(steps, files.slice(made.length), failures);
-    // Syncs only now, since no file can be made while the file system commits another's sync.
+    // Fsyncs only after the whole batch is written, since creating a file blocks during an fsync.
     const synced = await Promise.all(
       begun.map((each) => syncTemp(typeof each === 'string' ? undefined : each?.temp)),
     );
@@ -66,8 +69,8 @@ function resultOrReason<T>(step: () => T): T | string {
 }
 
 /**
- * Begins as many files as go to disk together. If one fails beside others, it is tried again once
- * those have their names: the files that they replace have made room by then.
+ * Writes the temporary files of one batch. A failure after the first file only ends the batch. That
+ * file is tried again in the next batch, when the replaced files have freed their space.
  */
 function beginSome(
   steps: Steps,

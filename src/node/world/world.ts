@@ -1,6 +1,6 @@
 /**
- * What differs from run to run: time, chance, the network, and notifications about changed files.
- * With simulated ones, the same commands give the same results. The disk isn't part of this.
+ * The sources of nondeterminism: clock, random bytes, network and file notifications. Tests
+ * simulate them, so that the same commands give the same results. The disk isn't part of this.
  */
 import type { Clock, Rng } from '../../core/ports.js';
 import { nodeClock } from '../clock.js';

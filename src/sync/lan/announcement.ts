@@ -67,7 +67,10 @@ export function recognise(
   return device === undefined ? { who: 'unknown' } : { who: 'member', device };
 }
 
-/** Distinguishes members from outsiders with a single hash, however many devices there are. */
+/**
+ * Returns the half of a tag that depends on the workspace but not on the device. So one HMAC tells
+ * members from outsiders, however many devices there are.
+ */
 function workspaceHalf(key: Uint8Array, instance: string, port: number): string {
   return toHex(
     mac('wn/lan-workspace/1', key, instanceAndPort(instance, port)).subarray(0, HALF_BYTES),

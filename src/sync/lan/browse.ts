@@ -22,8 +22,8 @@ export interface LanQuery {
   /** The only device to look for; null for every member. */
   readonly wanted: DeviceId | null;
   /**
-   * If false, the search ends once everyone was seen. If true, it continues, because earlier
-   * results led nowhere and may be forged.
+   * If false, the search ends once all wanted devices were seen. If true, it keeps listening,
+   * because the addresses from an earlier search didn't work and may have been forged.
    */
   readonly waitsFullTime: boolean;
 }
@@ -44,7 +44,7 @@ export interface LanSearchResult {
   readonly neighbours: readonly Neighbour[];
   /** Number of announcements used, at most `PEERS_MAX`. */
   readonly used: number;
-  /** Number of further announcements by members, counted up to `LAN_COUNTED_MAX`. */
+  /** Number of members' announcements dropped over that limit, up to `LAN_COUNTED_MAX`. */
   readonly left: number;
   /** Number of peers in this workspace that aren't known as members. */
   readonly unknown: number;

@@ -140,7 +140,7 @@ export class MailboxStore {
   }
 }
 
-/** The names sort by time. */
+/** Returns an item's path. The time is zero-padded, so that file names sort by arrival. */
 function pathOf(box: string, { id, atMs }: ItemInfo): string {
   return `${box}/${String(atMs).padStart(15, '0')}-${id}`;
 }

@@ -19,18 +19,18 @@ export interface RelayConnection {
   read(bytes: number): Promise<Uint8Array>;
 }
 
-/** Returns true if the relay knows no device under that key. */
+/** Whether `error` says that the called device is offline at the relay, or takes no calls. */
 export function isUnavailable(error: unknown): boolean {
   return error instanceof WnError && error.details['reason'] === 'unavailable';
 }
 
-/** A connection to a verified relay, with the data that proofs are bound to. */
+/** A connection on which a relay has sent its challenge. Proofs must sign `channel`. */
 export interface GreetedConnection<Line extends RelayConnection = RelayConnection> {
   readonly connection: Line;
   readonly channel: ChannelBinding;
 }
 
-/** Returns true if something else answers, or if something in between blocks the protocol. */
+/** Whether `error` says that no relay answered: another program did, or nothing did. */
 export function isNoRelay(error: unknown): boolean {
   return error instanceof WnError && NO_RELAY.has(error.details['reason']);
 }

@@ -17,7 +17,7 @@ interface PartialDeposit {
   readonly parts: DepositPart[];
 }
 
-/** Returns the number of new commits. */
+/** Stores the mailbox's complete deposits, and returns the number of new commits. */
 export async function collect(
   target: BundleTarget & Pick<SyncReads, 'have'>,
   end: MailboxEnd,

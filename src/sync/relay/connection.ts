@@ -107,7 +107,7 @@ export class RelayRefusal extends Error {
   }
 }
 
-/** Returns the size of a record's body, which is its length. Throws `invalid`. */
+/** Returns `length` if a record of this kind may have it now. Otherwise throws `invalid`. */
 export function bodyBytes({ state }: HubConnection, kind: number, length: number): number {
   if (LENGTHS.get(kind) === length) return length;
   const item = kind === KIND.put && length > 0 && length <= MAILBOX_ITEM_BYTES_MAX;
@@ -136,8 +136,9 @@ export class KeyedCounter {
 }
 
 /**
- * Returns an IPv4 address, or the /64 network of an IPv6 address, which a single host can have.
- * Expects addresses in Node's format. IPv4 within IPv6 counts as IPv4.
+ * Returns the key by which limits count a client: its IPv4 address, or the /64 network of its IPv6
+ * address, since one host can own a whole /64. Expects Node's format. An IPv4-mapped address counts
+ * as IPv4.
  */
 export function networkOfAddress(address: string): string {
   const mapped = /^::ffff:(\d+\.\d+\.\d+\.\d+)$/i.exec(address)?.[1];

@@ -176,14 +176,14 @@ async function put(
   const items: string[] = [];
   for (const part of parts) {
     items.push(await end.open.put(part));
-    // After an interruption, the next run knows what to remove.
+    // Saves the ids after each part, so that the next run can remove an interrupted deposit.
     await keep({ ...basis, spent: [...old, ...items] });
   }
   await keep({ ...basis, have, items: [...basis.items, ...items], spent: old });
   await remove(end, replaced);
 }
 
-/** Items that are gone already are ignored. */
+/** Deletes items from the mailbox. An item that is gone already is no error. */
 async function remove({ open }: MailboxEnd, items: readonly ListedItem[]): Promise<void> {
   for (const { id } of items) await open.acknowledge(id);
 }

@@ -36,7 +36,7 @@ export interface MailboxEnd {
   readonly useless: Map<string, string>;
 }
 
-/** Lists the items, oldest first, and removes those that are gone from `useless`. */
+/** Lists the mailbox's items, oldest first. Also drops ids from `useless` that aren't listed. */
 export async function listItems({ open, useless }: MailboxEnd): ReturnType<OpenMailbox['list']> {
   const lying = await open.list();
   const ids = new Set(lying.map(({ id }) => id));
@@ -44,7 +44,7 @@ export async function listItems({ open, useless }: MailboxEnd): ReturnType<OpenM
   return lying;
 }
 
-/** Throws `unreachable`. */
+/** Proves the mailbox's key to the relay, and returns a client for it. Throws `unreachable`. */
 export async function openMailbox(
   { connection, channel }: GreetedConnection,
   key: Signer,

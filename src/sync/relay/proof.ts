@@ -70,7 +70,7 @@ export function isProven(
   return verify(toHex(key), transcript(key, kind, channel, fields), signature);
 }
 
-/** The parts of one kind have fixed lengths, so the hashed bytes are unambiguous. */
+/** Returns the hash that a proof signs. Fields have fixed lengths, so they need no separators. */
 function transcript(
   key: Uint8Array,
   kind: number,

@@ -61,7 +61,10 @@ export interface Mailbox {
   readonly agreed: Uint8Array;
 }
 
-/** `seed` is that of this device, which is `from` or `to`. Returns null for an invalid device key. */
+/**
+ * Derives the keys of the mailbox from one device to another. `seed` is the secret of this device,
+ * which is one of the two. Returns null if the other device's key is invalid.
+ */
 export function mailboxOf(
   seed: Uint8Array,
   from: DeviceId,

@@ -6,7 +6,7 @@ import { encodeCanonical } from '../../core/encoding/canonical.js';
 import { hash, type HashTag } from '../../core/model/crypto.js';
 import { fromHex, utf8 } from '../../core/bytes.js';
 
-/** The tag for file content. The domain prevents collisions with files. */
+/** Reuses the hash tag of file content. `DOMAIN` keeps these digests apart from file hashes. */
 const TAG: HashTag = 'wn/file/1';
 const DOMAIN = utf8('wn/sync/1\0');
 

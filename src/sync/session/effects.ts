@@ -83,8 +83,8 @@ export interface SyncOutcome {
   readonly error: WnError | null;
   readonly sent: number;
   /**
-   * Sent commits that the peer can't use yet, because earlier ones or their time are missing, or
-   * that it refused.
+   * Number of sent commits that the peer refused, or keeps pending because their past is missing or
+   * their time is in the future.
    */
   readonly heldBack: number;
   readonly received: number;

@@ -89,9 +89,9 @@ export function creditMax(version: number): number {
 
 export const NONCE_BYTES = 16;
 const HASH_BYTES = 32;
-/** Used instead of a workspace id by a member that doesn't know it. */
+/** The workspace id in the HELLO of a member that doesn't know the real id yet. */
 export const ANY_WORKSPACE: WorkspaceId = '0'.repeat(64);
-/** Unknown types from this number on are ignored. */
+/** A receiver ignores unknown message types from this number on, and refuses lower ones. */
 export const ADVISORY_FROM = 128;
 
 /**

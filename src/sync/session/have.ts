@@ -30,7 +30,7 @@ export interface LogHeads {
   readonly heads: readonly LogTip[];
 }
 
-/** Ascending by key. */
+/** A version vector: the heads of each log, sorted by `logKey`. */
 export type Vector = ReadonlyMap<string, LogHeads>;
 
 export const EMPTY_VECTOR: Vector = new Map();
@@ -39,7 +39,7 @@ export function logKey(log: Pick<LogHeads, 'dev' | 'epoch'>): string {
   return log.dev + log.epoch;
 }
 
-/** Sorts descending, so that the newest heads survive the limit on branches. */
+/** Orders heads by descending seq, so that cutting to `SYNC_BRANCHES_MAX` keeps the newest. */
 export function compareHeads(a: LogTip, b: LogTip): number {
   return b.seq - a.seq || (a.head < b.head ? -1 : a.head > b.head ? 1 : 0);
 }
@@ -106,7 +106,7 @@ export function applyDifference(basis: Vector, delta: Vector): Vector {
   return inOrder([...logs.values()].filter((log) => log.heads.length > 0));
 }
 
-/** Counts the heads, and logs without any. Limits on pages and vectors use this number. */
+/** Counts heads for the size limits of pages and vectors. A log without heads counts as one. */
 export function countHeads(logs: Iterable<LogHeads>): number {
   let sum = 0;
   for (const { heads } of logs) sum += Math.max(1, heads.length);
@@ -117,7 +117,7 @@ export function without(vector: Vector, keys: ReadonlySet<string>): Vector {
   return new Map([...vector].filter(([key]) => !keys.has(key)));
 }
 
-/** Checks one log. If it is forked, only identical heads count. */
+/** Whether heads `a` of a log include all commits of `b`. Forked logs must have equal heads. */
 function coversHeads(a: readonly LogTip[], b: readonly LogTip[]): boolean {
   const isSingle = a.length === 1 && b.length === 1;
   return b.length === 0 || sameHeads(a, b) || (isSingle && a[0]!.seq > b[0]!.seq);

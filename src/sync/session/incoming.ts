@@ -158,7 +158,7 @@ export class IncomingStream {
     if (this.live) this.askAgain();
   }
 
-  /** Records that the store has finished or given up the current batch. */
+  /** Marks the current batch as done, stored or not, so that the peer gets its credit back. */
   stored(): void {
     this.owed += this.storing;
     this.storing = 0;
@@ -192,7 +192,7 @@ export class IncomingStream {
     return effects;
   }
 
-  /** True if everything received is stored and no chunk is requested. */
+  /** True if everything received is stored, and no requested chunk is outstanding. */
   get quiet(): boolean {
     return !this.busy && this.idle && this.asked.size === 0;
   }

@@ -53,8 +53,8 @@ export class FollowPhase {
   private reportedCommits: number;
   private reportedBlobs: number;
   /**
-   * The number of requested chunks that were missing here at the last STORED that invited the peer
-   * to ask again.
+   * The value of `out.absent` when this side last sent STORED to make the peer request missing
+   * chunks again.
    */
   private reportedAbsent = 0;
   private acknowledged: number;
@@ -161,8 +161,8 @@ export class FollowPhase {
     const { store, peer, out } = this.config;
     if (!this.hasNews) return false;
     const { device, credential } = peer.hello;
-    // The peer was admitted before, so the error reveals nothing new. Content that it hasn't received
-    // yet stays here.
+    // Checks the peer's right before each send, so that a revoked peer gets no new commits. The
+    // error may name the reason, since the peer was admitted before.
     if (!store.admit(device, credential).ok) throw refusal('denied', RIGHT_ENDED);
     if (!out.drained) return false;
     this.hasNews = false;

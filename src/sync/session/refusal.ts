@@ -33,7 +33,7 @@ export function refusalOf(error: WnError): RefusalCode {
   return kind === undefined ? 'protocol' : (kind as RefusalCode);
 }
 
-/** Faults that the peer's user can help with. Other details of this machine aren't sent. */
+/** Messages for the store errors whose cause the peer may learn. Others get a generic text. */
 const STORE_FAULTS: Partial<Record<ErrorCode, string>> = {
   disk_full: 'its disk is full',
   read_only: 'its disk is read-only',
@@ -63,7 +63,7 @@ const HINTS: Partial<Record<RefusalCode, string>> = {
   version: UPDATE_HINT,
 };
 
-/** The protocol has no kind for this refusal, so it is recognised by its text. */
+/** The start of the peer's text when it refuses strong log records, which has no own code. */
 const OF_STRONG_LOG = 'wn refused records of the strong log';
 
 const FORKED =

@@ -34,7 +34,7 @@ export type Admission = { readonly ok: true } | { readonly ok: false; readonly w
 export interface StrongExchange {
   /** Index of the last entry held here; null if entries can't be stored yet. */
   index(): number | null;
-  /** The recoveries of its group. */
+  /** Returns the recoveries that the consensus group has gone through. */
   successions(): readonly Succession[];
   /** Returns some of the records after an entry, in the format of `take`; none at the end. */
   read(after: number): Promise<StrongBatch>;
@@ -94,7 +94,7 @@ export interface SyncStore extends SyncReads {
    * don't.
    */
   writeBlobs(chunks: readonly Chunk[]): Promise<number>;
-  /** Needn't be durable: a lost or outdated checkpoint costs one more round trip. */
+  /** Saves a peer's checkpoint. It needn't be durable: losing it costs one more round trip. */
   remember(peer: DeviceId, checkpoint: Checkpoint): void;
 }
 

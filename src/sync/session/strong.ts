@@ -52,7 +52,7 @@ export class StrongLogTransfer {
     if (!isReadable) this.store = undefined;
   }
 
-  /** True while the store works for this part. */
+  /** True while the store is reading or writing strong log records for this session. */
   get busy(): boolean {
     return this.isStoring || this.reading;
   }
@@ -86,8 +86,8 @@ export class StrongLogTransfer {
   }
 
   /**
-   * Returns the last index that counts. If the peer's group was recovered and this one wasn't,
-   * entries after that point don't count.
+   * Returns the last index of this side's strong log. If only the peer knows of a recovery of the
+   * group, local entries after the recovery point are left out.
    */
   private held(): number | null {
     const index = this.store?.index() ?? null;
@@ -107,7 +107,7 @@ export class StrongLogTransfer {
     return compareSuccessions(this.store?.successions() ?? [], this.successions);
   }
 
-  /** Throws `invalid`. */
+  /** Handles the peer's index or a batch of its records. Throws `invalid`. */
   take(message: StrongLogMessage): readonly SyncEffect[] {
     if (this.store === undefined) return [];
     if (message.type !== 'records') {
@@ -129,7 +129,10 @@ export class StrongLogTransfer {
     return this.isStoring ? [{ do: 'takeStrong', after: message.after, records }] : [];
   }
 
-  /** Throws errors caused by the peer, and contradictions with the log held here. */
+  /**
+   * Handles the result of a store operation. Throws if the peer's records were invalid, or
+   * contradict the log held here.
+   */
   settle(event: StrongEvent): readonly SyncEffect[] {
     switch (event.on) {
       case 'strongRead':

@@ -95,7 +95,7 @@ class Exchange {
     this.sent = await publish(session, keyring, own);
   }
 
-  /** Reads new segments. Without `isTaking`, only finds out which commits they hold. */
+  /** Fetches new segments. If `isTaking`, stores their commits; else only notes what they hold. */
   private async readNew(listed: readonly ListedPart[], isTaking: boolean): Promise<void> {
     const { session, troubles } = this;
     const { store, clock } = session.given;
@@ -180,7 +180,7 @@ function holds(store: StorageStore, { spans: commits, strong }: SegmentHeader): 
   );
 }
 
-/** Identifies everything that the store holds. */
+/** Returns a short fingerprint of the store's commits and strong log, to detect new content. */
 function heldBy(store: StorageStore): string {
   const strong = store.strong?.index() ?? 0;
   return `${toHex(vectorHash(vectorOf(store.have())).subarray(0, 8))}/${strong}`;

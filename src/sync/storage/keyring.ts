@@ -38,7 +38,10 @@ export class Keyring {
     await session.keep({});
   }
 
-  /** The key for new segments. Makes one if a reader of each known key has lost the right. */
+  /**
+   * Returns the key for new segments. Creates one if every known key is also held by a device that
+   * may no longer read.
+   */
   async current(): Promise<StorageKey> {
     const readers = new Set(this.session.given.readers());
     const known = currentKey(this.session.memory.keys, (device) => readers.has(device));
@@ -49,7 +52,10 @@ export class Keyring {
     return key;
   }
 
-  /** The file that gives a key to all members and tickets. Null if they have it, as far as is known. */
+  /**
+   * Returns a `keys` file that shares `key` with all current readers. Returns null if they are all
+   * known to have the key already.
+   */
   async fileFor(key: StorageKey): Promise<readonly [name: string, bytes: Uint8Array] | null> {
     const { session } = this;
     const { store, name, readers, signer, rng } = session.given;
@@ -65,7 +71,7 @@ export class Keyring {
     return [keysName(session.folder, session.self), sealKeys(given, await signer(), rng)];
   }
 
-  /** Call this once the file is in the storage. */
+  /** Records that all current readers have this key. Call it after uploading the `keys` file. */
   async noteGiven({ key, writers }: StorageKey): Promise<void> {
     const { store, readers } = this.session.given;
     const given = { key, readers: readers(), writers: [...new Set([store.device, ...writers])] };

@@ -38,7 +38,7 @@ const HINT_BYTES = 8;
 const BOX_BYTES = HINT_BYTES + KEY_BYTES + AEAD_TAG_BYTES;
 const BOXES_AT = MAGIC.byteLength + KEY_BYTES + 2;
 
-/** A key with the devices known to have it, and those that vouch for it. */
+/** An encryption key for segments. `readers` have it; `writers` signed a `keys` file with it. */
 export interface StorageKey {
   /** Hex. */
   readonly key: string;

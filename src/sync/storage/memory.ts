@@ -16,16 +16,16 @@ export interface KnownSegment extends SegmentRange {
   readonly spans: readonly CommitSpan[];
   readonly strong: StrongSpan | null;
   /**
-   * Set if some of its commits couldn't be stored here: identifies what this copy held then. The
-   * segment is read again once this copy holds more.
+   * Set if some of its commits couldn't be stored here: a fingerprint of this copy's content at
+   * that time. The segment is read again once the fingerprint differs.
    */
   readonly tried?: string;
-  /** The time at which it had disappeared from the storage. */
+  /** The time at which this copy first noticed that the segment was missing from the storage. */
   readonly goneMs?: number;
 }
 
 export interface StorageMemory {
-  /** The lowest number that this copy never gave to a segment. */
+  /** The number for this copy's next segment. Numbers are never reused. */
   readonly next: number;
   readonly segments: readonly KnownSegment[];
   /** Files that couldn't be opened, by name: their tag, and how often that was tried. */

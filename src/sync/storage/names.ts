@@ -27,7 +27,7 @@ export function folderOf(ws: WorkspaceId): string {
   return toHex(hash('wn/storage-folder/1', fromHex(ws)).subarray(0, 16));
 }
 
-/** `mark` differs between the copies of a device. */
+/** Returns the name of a copy's folder in a storage. `mark` tells a device's copies apart. */
 export function writerOf(ws: WorkspaceId, device: DeviceId, mark: string): string {
   const parts = [fromHex(ws), fromHex(device), utf8(mark)];
   return toHex(hash('wn/storage-writer/1', ...parts).subarray(0, 16));
@@ -42,7 +42,7 @@ export function keysName(folder: string, writer: string): string {
   return `${folder}/${writer}/keys`;
 }
 
-/** Ignores other files, such as conflicted copies that a service like Dropbox made. */
+/** Picks the segments from a listing, and ignores other files, like Dropbox's conflict copies. */
 export function partsIn(files: readonly StoredFile[]): readonly ListedPart[] {
   return files.flatMap(({ name, size, tag }) => {
     const [, , writer, first, last] = SEGMENT.exec(name) ?? [];
@@ -65,7 +65,7 @@ export function keyFilesIn(files: readonly StoredFile[]): readonly ListedKeys[] 
   });
 }
 
-/** True if `a` has all numbers of `b`. */
+/** True if range `a` contains range `b`, and both are of the same writer. */
 export function spans(a: SegmentRange, b: SegmentRange): boolean {
   return a.writer === b.writer && a.first <= b.first && a.last >= b.last;
 }

@@ -1,6 +1,6 @@
 /**
- * This copy's newest segments, as they were sealed. Merging them then needs no request. If they are
- * lost, they are fetched.
+ * A local cache of the encrypted segments that this copy uploaded last, so that merging them needs
+ * no download. A segment that is missing here is fetched from the storage.
  */
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
 import { orNull } from '../../core/errors.js';
@@ -22,7 +22,7 @@ export class OwnSegments {
     return (await this.all()).get(name) ?? null;
   }
 
-  /** Segments that aren't small are never merged again, and left out. */
+  /** Removes `spent` from the cache and adds `added`, except large segments, which never merge. */
   async replace(
     spent: readonly string[],
     added: readonly (readonly [name: string, bytes: Uint8Array])[],

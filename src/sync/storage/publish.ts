@@ -15,7 +15,10 @@ import { mergeSegments, partsToMerge, segmentsBeyond, type StorageStore } from '
 /** Bytes of segments, before compression, that are written together. */
 const STORED_BATCH_BYTES = 32 * 1024 * 1024;
 
-/** Returns the number of commits that were stored. `listed` are this copy's files. */
+/**
+ * Uploads what the storage lacks, and returns the number of commits uploaded. `listed` has this
+ * copy's own segments in the storage.
+ */
 export async function publish(
   session: StorageSession,
   keyring: Keyring,
@@ -105,7 +108,7 @@ class Publisher {
     return { file: [name, bytes], known };
   }
 
-  /** Gives the key to members and tickets that lack it, if there was nothing to write. */
+  /** Uploads a `keys` file if a member or ticket still lacks the current key. */
   async shareKey(): Promise<void> {
     const { session, keyring } = this;
     if (session.memory.keys.length === 0) return;
@@ -116,7 +119,10 @@ class Publisher {
     await keyring.noteGiven(key);
   }
 
-  /** Merges small segments. Their parts stay until the merged one was seen in the storage. */
+  /**
+   * Uploads one segment that combines small ones. A later sync deletes the small ones, once it has
+   * seen the merged segment in the listing.
+   */
   async merge(): Promise<void> {
     const { session } = this;
     const own = session.memory.segments
@@ -140,7 +146,10 @@ class Publisher {
     await session.keep({ segments: [...others, known] });
   }
 
-  /** Null if a segment can't be read any more. Its commits are then stored again the next time. */
+  /**
+   * Loads this copy's segments for a merge. If one is unreadable, returns null and forgets that
+   * segment, so that the next sync uploads its commits again.
+   */
   private async reread(parts: readonly SegmentRange[]): Promise<readonly Segment[] | null> {
     const { session } = this;
     const opened = await Promise.all(parts.map((part) => session.fetchOwn(part)));
@@ -153,7 +162,10 @@ class Publisher {
     return opened.filter((each) => typeof each !== 'string');
   }
 
-  /** Call this before a write, so that a Git repository needs one push for both. */
+  /**
+   * Deletes segments that a merged segment has replaced. Call this before an upload, so that a Git
+   * storage needs one push for both.
+   */
   private async removeMerged(): Promise<void> {
     const { memory } = this.session;
     const seen = memory.segments.filter(({ tag }) => tag !== null);
@@ -164,7 +176,10 @@ class Publisher {
   }
 }
 
-/** Empty unless the consensus group was recovered, which may change its entries. */
+/**
+ * Returns a hash of the consensus group's recoveries, or '' without any. A recovery may replace
+ * entries of the strong log, so segments record which history their entries belong to.
+ */
 function branchOf({ strong }: StorageStore): string {
   const successions = strong?.successions() ?? [];
   if (successions.length === 0) return '';

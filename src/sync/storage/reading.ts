@@ -10,7 +10,10 @@ import { openSegment, type Segment, type SegmentHeader, type TimedFrame } from '
 import { type SessionIntake, PartialMessages } from '../intake.js';
 import { groupBy } from '../../core/collections.js';
 
-/** `missing` if the storage lists the file but doesn't have it yet. */
+/**
+ * A decrypted segment, or why there is none. `missing`: listed, but the file isn't there. `locked`:
+ * this device lacks its key. `damaged`: it fails to decrypt or parse.
+ */
 export type OpenedSegment = Segment | 'missing' | 'locked' | 'damaged';
 
 export async function fetchSegment(

@@ -42,7 +42,7 @@ const SPAN = record('span', {
 });
 export type CommitSpan = Decoded<typeof SPAN>;
 
-/** Entries of the strong log. `branch` differs once its group was recovered. */
+/** A range of strong log entries. `branch` changes with each recovery of the consensus group. */
 const STRONG_SPAN = record('strong log', {
   branch: text('branch'),
   after: uint('entry'),
@@ -58,7 +58,7 @@ const HEADER = record('header', {
 });
 export type SegmentHeader = Decoded<typeof HEADER>;
 
-/** `time` is that of the last commit in the frame. Frames in this order are in causal order. */
+/** A frame with the time of its last commit. Sorting by `time` gives a causal order. */
 export interface TimedFrame {
   readonly time: bigint;
   readonly frame: Uint8Array;

@@ -21,7 +21,7 @@ export interface StorageExchange {
   readonly clock: Pick<Clock, 'wallMs'>;
   readonly rng: Rng;
   readonly deflate: Deflate;
-  /** Differs between the copies of a device. */
+  /** A value that tells this copy from the device's other copies, which write other folders. */
   readonly mark: string;
   /** The workspace's name, for devices that clone it. */
   readonly name: () => string;
@@ -54,7 +54,10 @@ export class StorageSession {
     this.own = new OwnSegments(given.own);
   }
 
-  /** Makes a request, a few at a time. Its errors are the storage's (`isFault`). */
+  /**
+   * Runs a storage request with limited concurrency. Records its error, so that `isFault` can tell
+   * errors of the storage from local ones.
+   */
   request<T>(work: (storage: FileStorage) => Promise<T>): Promise<T> {
     const { storage, signal } = this.given;
     return this.inTurn(async () => {

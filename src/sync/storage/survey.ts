@@ -33,7 +33,10 @@ export function wholeParts(listed: readonly ListedPart[]): readonly ListedPart[]
   return whole;
 }
 
-/** `held` says what this copy holds, to decide which segments are worth another try. */
+/**
+ * Compares the storage's listing with the known segments. `held` is a fingerprint of this copy's
+ * content: a segment that couldn't be stored is read again once it has changed.
+ */
 export function survey(
   known: readonly KnownSegment[],
   listed: readonly ListedPart[],

@@ -34,7 +34,8 @@ export async function* segmentsBeyond(
   branch: string,
 ): AsyncGenerator<Segment, void, undefined> {
   const draft = new Draft();
-  // Chunks go first: once the storage has the commits, nobody looks for their chunks.
+  // Chunks go first. A later sync finds chunks to upload only through commits that the storage
+  // lacks, so it would miss them after an interruption.
   for await (const hash of chunksBeyond(covered, store)) {
     for (const { frame } of packBlobs(store, [hash])) draft.add({ time: 0n, frame });
     if (draft.isFull) yield draft.finish([]);
@@ -125,8 +126,8 @@ class Draft {
 }
 
 /**
- * Chooses own segments to merge into one, or none. Older ones are larger, so that each commit is
- * written again only a few times.
+ * Chooses this copy's newest small segments for a merge; none while there are few. Much larger,
+ * older segments are left out, so that each commit is uploaded again only a few times.
  */
 export function partsToMerge<T extends { readonly size: number }>(own: readonly T[]): readonly T[] {
   const firstSmall = own.findLastIndex(({ size }) => size >= STORED_SMALL_SEGMENT_BYTES) + 1;
