@@ -25,7 +25,7 @@ export interface AnchorBoardOptions {
   readonly readTls: () => Tls | null;
 }
 
-/** `warn` receives problems for the log. */
+/** Serves a board for each workspace of the anchor. Calls `warn` with errors to log. */
 export async function serveAnchorBoard(
   context: Context,
   workspaces: AnchorWorkspaces,

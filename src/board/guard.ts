@@ -1,7 +1,7 @@
 /** Refuses requests that don't come from the board's own page, before anything else is read. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 
-/** Lets the page load only its own files, and nobody embed it. */
+/** Headers that let the page load only its own files, and forbid other sites to embed it. */
 const HEADERS = {
   'content-security-policy': [
     "default-src 'none'",
@@ -21,10 +21,9 @@ export function protect(response: ServerResponse): void {
 }
 
 /**
- * False for a wrong `Host`: a name that somebody else has pointed at this machine (DNS rebinding).
- * Also false for requests that another site's page makes. `origins` are the page's, as
- * `http://127.0.0.1:9688`. Null lets the request name its host, which is safe where every browser
- * needs a cookie: none has one for a name that somebody else made up.
+ * Rejects requests from other sites, and those with an unknown `Host` (DNS rebinding). `origins`
+ * lists the board's own, such as `http://127.0.0.1:9688`. Null accepts any `Host`. That is safe if
+ * each request needs the session cookie, which browsers don't send to an attacker's host name.
  */
 export function isFromPage(
   { method, headers }: IncomingMessage,

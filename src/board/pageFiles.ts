@@ -21,7 +21,7 @@ export interface PageFile {
 
 const files = new Map<string, PageFile | null>();
 
-/** `''` is the page itself. Null for a file that the page doesn't have. */
+/** Loads and caches a static file of the page; `''` means `index.html`. Null if there is none. */
 export function pageFile(name: string): PageFile | null {
   const known = files.get(name);
   if (known !== undefined) return known;

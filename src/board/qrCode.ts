@@ -1,4 +1,4 @@
-/** Draws an address that a phone's camera reads. */
+/** Draws a QR code in the terminal, so that a phone can open the board's address. */
 import { renderUnicodeCompact } from 'uqr';
 
 /** White on black whatever the terminal's colours are, because cameras expect a light border. */

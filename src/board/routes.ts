@@ -1,4 +1,4 @@
-/** Answers the page's requests with the functions that commands use, too. `api.ts` has the types. */
+/** The board's JSON API. It calls the same functions as the commands. `api.ts` has the types. */
 import { WnError } from '../core/errors.js';
 import { loadStrongCommits } from '../app/results/strongCommit.js';
 import { wordsOf } from '../app/results/findFiles.js';
@@ -15,7 +15,7 @@ import type { BoardSession } from './cards/session.js';
 import type * as api from './api.js';
 
 export interface RouteRequest {
-  /** The parts of the path that the route leaves open. */
+  /** The segments of the path that matched a `*` in the route. */
   readonly parts: readonly string[];
   readonly query: URLSearchParams;
   readonly body: unknown;
@@ -52,7 +52,7 @@ const ROUTES: Readonly<Record<string, Route>> = {
   },
 };
 
-/** A route whose change the consensus group decides. The answer is what `show` gives then. */
+/** Builds a route that runs `change` through the consensus group, then responds with `show`. */
 function groupRoute(
   change: (group: BoardSession['group'], name: string) => Promise<unknown>,
   show: (session: BoardSession, name: string) => Promise<unknown>,
@@ -191,7 +191,7 @@ async function resolve(
   return card(session, id);
 }
 
-// Reading what a page sent
+// Validation of request bodies
 
 function expectObject(body: unknown): Readonly<Record<string, unknown>> {
   if (typeof body === 'object' && body !== null) return body as Record<string, unknown>;

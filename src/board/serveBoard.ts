@@ -1,4 +1,7 @@
-/** `wn board`: shows a workspace in browsers of this machine, and on phones, until it is interrupted. */
+/**
+ * `wn board`: shows a workspace in browsers of this machine, and on phones, until it is
+ * interrupted.
+ */
 import { createHmac } from 'node:crypto';
 import { Guests } from './cards/guests.js';
 import { BoardSession, EventFeed } from './cards/session.js';
@@ -35,12 +38,14 @@ export interface ServeBoardOptions {
 }
 
 export interface PhoneOptions extends RightOptions {
-  /** Where the phone finds this machine. Null for its address in the local network. */
+  /**
+   * The host at which the phone reaches this machine. Null for its address in the local network.
+   */
   readonly host: string | null;
   readonly tls: Tls | null;
 }
 
-/** Addresses to open. Each signs in one browser. */
+/** The URLs that the command prints. Each has a one-time key that signs in one browser. */
 export interface BoardReady {
   readonly address: string;
   readonly phone?: string;
@@ -95,7 +100,7 @@ export async function serveBoard(
   }
 }
 
-/** Commits saved files, syncs, and sends news to the open pages, until Ctrl-C. */
+/** Commits saved files, syncs, and sends change events to the open pages, until Ctrl-C. */
 async function keepCurrent(
   { context, repository, live, group, news }: BoardSession,
   warn: (text: string) => Promise<void>,
@@ -106,7 +111,7 @@ async function keepCurrent(
   });
   new RemoteSync(live, warn).start();
   followGroup(live, async () => {
-    // Claims matter only while a page shows them, and only in a workspace that uses them.
+    // Polls the consensus group for claims only if a page is open and the workspace uses the group.
     if (news.hasListeners && repository.replica.strong.index > 0)
       await group.refresh(WATCH_GROUP_MS);
   });
@@ -118,7 +123,10 @@ async function keepCurrent(
   await sendRest(context, repository, live.shared, LAST_PUSH_MS);
 }
 
-/** An address at which an anchor signs in one browser, with these rights. Throws `usage`. */
+/**
+ * Creates a ticket with these rights, and returns a URL with it that signs in one browser at the
+ * anchor's board `at`. Throws `usage`.
+ */
 export async function addressAt(
   context: Context,
   repository: Repository,
@@ -149,8 +157,9 @@ async function ticketFor(
 }
 
 /**
- * The same port and path at each start, because browsers keep what people typed by address. Only
- * this device can compute the path, so no other program on this machine is sent the cookie.
+ * Derives the board's port and path from the device's key. They are the same at each start, because
+ * browsers store drafts by address. The path is secret, so that the browser doesn't send the
+ * session cookie to other programs on this machine.
  */
 async function stableAddress(
   context: Context,

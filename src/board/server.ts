@@ -40,7 +40,7 @@ const HEARTBEAT_MS = 15_000;
 
 /** The board of one workspace. */
 export interface Site {
-  /** Where its page is, as `/b7k…/`. */
+  /** The URL path of the board, such as `/b7k…/`. */
   readonly path: string;
   readonly signIn: SignIn<BoardSession>;
 }
@@ -49,14 +49,14 @@ export interface BoardOptions {
   readonly clock: Clock;
   /** The site that a path is in. Null if there is none. */
   readonly siteAt: (path: string) => Promise<Site | null>;
-  /** True if this server has names that it can't know, as behind a proxy. */
+  /** True to accept any `Host` header, as a server behind a proxy must. */
   readonly hasOtherNames?: boolean;
 }
 
 export interface ListenAddress {
   readonly host: string;
   readonly ports: readonly number[];
-  /** What to do if this machine can't listen there. */
+  /** The hint for the error if listening fails. */
   readonly advice: string;
 }
 
@@ -83,8 +83,8 @@ export class BoardServer {
   constructor(private readonly options: BoardOptions) {}
 
   /**
-   * Listens at one more address, on the first free one of `ports`. Returns its origin, as
-   * `http://127.0.0.1:9688`. Throws `usage` with `advice` on how to name another address.
+   * Adds a listener on the first free one of `ports`, and returns its origin, such as
+   * `http://127.0.0.1:9688`. Throws `usage`, with `advice` as the hint, if it can't listen.
    */
   async listen({ host, ports, advice }: ListenAddress, tls: Tls | null = null): Promise<string> {
     const handle = (request: IncomingMessage, response: ServerResponse): void => {
@@ -101,7 +101,7 @@ export class BoardServer {
     return origin;
   }
 
-  /** New connections get this certificate. Open ones stay. */
+  /** Replaces the TLS certificate for new connections, without closing open ones. */
   renew(tls: Tls): void {
     for (const server of this.servers)
       if (server instanceof TlsServer) server.setSecureContext(tls);
@@ -201,8 +201,8 @@ export class BoardServer {
 }
 
 /**
- * Signs a browser in. It loads the page by itself afterwards: after a redirect from another site's
- * link, it wouldn't send the new cookie.
+ * Exchanges a sign-in key for a session cookie. Uses a `Refresh` header, not a redirect: if the
+ * user came by another site's link, the browser wouldn't send the new cookie after a redirect.
  */
 async function signInBrowser(
   response: ServerResponse,
@@ -298,7 +298,10 @@ function sendJson({ headers }: IncomingMessage, response: ServerResponse, value:
   send(response, 200, 'application/json', body, encoding);
 }
 
-/** Forms of other sites can't send this content type. Throws `invalid` or `too_large`. */
+/**
+ * Reads a JSON body. Requires the JSON content type, which a form on another site can't send
+ * (CSRF). Throws `invalid` or `too_large`.
+ */
 async function readJson(request: IncomingMessage): Promise<unknown> {
   if (!/^application\/json\b/.test(request.headers['content-type'] ?? '')) {
     throw new WnError('invalid', 'the request isn’t JSON', { hint: 'nothing was changed' });

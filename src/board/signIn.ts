@@ -1,7 +1,7 @@
 /**
- * Signs browsers in. An address with a one-time key gives a browser a session, which a cookie holds.
- * The cookie is bound to a path, because browsers send a cookie to every port of a machine, and
- * another user may listen on one of them.
+ * Signs browsers in: exchanges the one-time key in a URL for a session cookie. The cookie is
+ * limited to the board's path, because browsers send cookies to every port of a host, and another
+ * user of this machine may listen on one.
  */
 import { createHash, randomBytes } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
@@ -11,16 +11,18 @@ import type { Clock } from '../core/ports.js';
 const COOKIE = 'wn-board';
 const SECRET_BYTES = 32;
 
-/** Creates a browser's session. `sessionId` is the hash of its cookie, which `admit` takes later. */
+/**
+ * Creates a browser's session. `sessionId` is the hash of its cookie, which `admit` takes later.
+ */
 type Enter<Session> = (sessionId: string) => Promise<Session | null>;
 
 export class SignIn<Session> {
-  /** By the hash of the key. */
+  /** The unused sign-in keys, by their hashes. */
   private readonly keys = new Map<
     string,
     { readonly enter: Enter<Session>; readonly endMs: number }
   >();
-  /** By the hash of the cookie's value. */
+  /** The sessions, by the hashes of their cookies. */
   private readonly sessions = new Map<string, Session>();
 
   constructor(
@@ -32,7 +34,7 @@ export class SignIn<Session> {
       Promise.resolve(null),
   ) {}
 
-  /** A key that signs in one browser, once. `enter` then creates its session. */
+  /** Creates a one-time sign-in key. When a browser redeems it, `enter` creates the session. */
   makeKey(enter: Enter<Session>): string {
     const key = newSecret();
     this.keys.set(hashOf(key), { enter, endMs: this.clock.monotonicMs() + BOARD_KEY_MS });

@@ -1,4 +1,4 @@
-/** Lists grants, revocations, and commits without effect. */
+/** Lists grants, revocations, and commits that are void because their author lacked the right. */
 import { WnCommand, type TextOutput } from '../cli/command.js';
 import type { Styled } from '../cli/output.js';
 import { audit, type AuditItem } from '../app/rights/audit.js';

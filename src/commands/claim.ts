@@ -68,7 +68,7 @@ export default class Claim extends WnCommand<typeof Claim, ClaimResult> {
         : await claimNext(this.context, group, [next, ...words], terms, (text) =>
             this.notice(text),
           );
-    // The claim also brought what others had decided about the task.
+    // Claiming fetched the group's latest decisions, which may show that the task is already done.
     if (next === undefined && isTaskDone(repository, claimed.path)) {
       await this.notice(
         `${claimed.path} is done already; to give it up: wn release ${pathWord(claimed.path)}`,

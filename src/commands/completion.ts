@@ -1,4 +1,4 @@
-/** Prints a completion script. The manual comes from the same descriptions. */
+/** Prints a script for the shell's tab completion, built from the commands' descriptions. */
 import { Args, WnCommand, type TextOutput } from '../cli/command.js';
 import { completionScript, SHELLS, type Shell } from '../cli/help/completion.js';
 import { readDescriptions } from '../cli/help/manifest.js';

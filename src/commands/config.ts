@@ -100,7 +100,7 @@ function settingResult({ replica }: Repository, name: SettingName): SettingResul
   };
 }
 
-/** Null restores the default. */
+/** Stores a setting of this copy. A null `value` restores its default. */
 async function change(
   { replica }: Repository,
   name: SettingName,

@@ -1,4 +1,4 @@
-/** Packs the repository. */
+/** Compacts the repository's files to save disk space. */
 import { WnCommand, type TextOutput } from '../cli/command.js';
 import { packRepository } from '../app/copies/maintenance.js';
 import { counted } from '../app/results/counted.js';

@@ -36,7 +36,8 @@ export default class Help extends WnCommand<typeof Help, HelpResult> {
     const all = await readDescriptions(this.context.table);
     const words = this.args.command ?? [];
     if (words.length === 0) {
-      // Programs that read the JSON expect every command in its text.
+      // With --json, the overview lists all commands, because programs that read it expect them
+      // all.
       const list = this.flags.all || this.context.json ? overview : shortOverview;
       return { version, commands: [], text: list(all, version) };
     }

@@ -60,7 +60,7 @@ export default class Init extends WnCommand<typeof Init, InitResult> {
     } = this.flags;
     const options = { folder, name, recoveryKey, noRecoveryKey, here };
     const made = await makeWorkspace(this.context, options);
-    // Opens exactly the new repository, not one from a batch or WN_DIR.
+    // Opens the new repository by its location, since a batch or WN_DIR may point to another one.
     return workingIn(this.context, made.location, (repository) => this.resultOf(repository, made));
   }
 

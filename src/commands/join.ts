@@ -77,7 +77,9 @@ export default class Join extends WnCommand<typeof Join, Joined | Renewed> {
   }
 }
 
-/** A folder limits writing, not reading. */
+/**
+ * Describes a right for the user. A right's folder limits only writing; members read everything.
+ */
 function rightText({ act, below, expires }: Right): string {
   const until = expires === null ? '' : ` until ${expires}`;
   if (!below) return `${act}${until}`;

@@ -71,7 +71,7 @@ export default class List extends WnCommand<typeof List, ListResult> {
     return { ...page, items: page.items.map(({ item }) => listItem(item, names)) };
   }
 
-  /** Names the files that the query can't judge. */
+  /** Warns about files that the query may miss, because their fields or times can't be parsed. */
   private async noteUnread(repository: Repository, words: readonly string[]): Promise<void> {
     if (this.context.quiet || this.context.inBatch) return;
     const unread = unreadableTimes(repository, words);
@@ -108,7 +108,7 @@ export default class List extends WnCommand<typeof List, ListResult> {
   }
 }
 
-/** `missing` puts items without the field last in either order. */
+/** The sort key of a row. `missing` puts rows without the field last, even in reverse order. */
 type Key = readonly [missing: boolean, value: FieldValue, path: string];
 
 function keyOf(item: ListedItem, sort: string): Key {

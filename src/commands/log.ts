@@ -124,7 +124,7 @@ function strongText({ index, wrote, ops }: StrongLine, message: string): string 
   return `${message === '' ? what : message} (strong ${index})`;
 }
 
-/** The strong log has its own column. */
+/** A commit's row in `--graph`. Each log has a column, and so has the strong log. */
 function graphRow(
   replica: Replica,
   ref: TimelineCommit,

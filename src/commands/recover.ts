@@ -28,7 +28,7 @@ export default class Recover extends WnCommand<typeof Recover, RecoveryResult> {
   static override readonly result = '{workspace, device, name, regained}';
 
   protected async execute(): Promise<RecoveryResult> {
-    // An open batch could hold the lock.
+    // Closes the repository that `wn batch` may have open, since it could hold the lock.
     await closeSession(this.context);
     return regainRights(this.context, this.flags.key);
   }

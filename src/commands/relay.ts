@@ -3,7 +3,9 @@ import { Flags, ServerCommand } from '../cli/command.js';
 import { runRelay } from '../app/servers/relay.js';
 import { RELAY_DRAIN_MS } from '../core/limits.js';
 
-/** The time for the sockets to close after running transfers had their time, in milliseconds. */
+/**
+ * Extra time at shutdown for the sockets to close, after the grace period for running transfers.
+ */
 const SETTLING_MS = 1_000;
 
 export default class Relay extends ServerCommand<typeof Relay> {

@@ -1,4 +1,4 @@
-/** Prints a request for a right. */
+/** Prints a request for a right, which a member can grant with `wn cap grant`. */
 import { WnCommand, type TextOutput } from '../cli/command.js';
 import { deviceKey } from '../app/workspace/repository.js';
 import { encodeRequest } from '../caps/request.js';

@@ -9,7 +9,9 @@ import {
 } from '../app/schedule/schedule.js';
 
 const SCHEDULE_EVERY_MS = 15 * 60_000;
-/** A run reports a remote only after it has been unreachable for this long. */
+/**
+ * By default, a scheduled sync reports a remote only after it has been unreachable for this long.
+ */
 const SCHEDULE_TOLERATE_MS = 24 * 3_600_000;
 
 const ONLY = ['every', 'jitter', 'tolerate', 'using', 'commit'];

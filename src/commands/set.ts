@@ -93,7 +93,10 @@ export default class Set extends CommitCommand<typeof Set> {
     }
   }
 
-  /** Jekyll reads `tags: ruby web` as two tags. For others, it is one, like `Ann Lee`. */
+  /**
+   * Warns that a text of several words became one item of a set, and shows how to split it. Both
+   * can be meant: Jekyll reads `tags: ruby web` as two tags, but `Ann Lee` is one name.
+   */
   private async warnOfSingleItem(path: string, key: string, text: string): Promise<void> {
     const parts = text.split(text.includes(',') ? ',' : /\s+/).map((part) => part.trim());
     const changes = [
@@ -118,7 +121,7 @@ export default class Set extends CommitCommand<typeof Set> {
   }
 }
 
-/** The texts of several words in a file that the assignments treat as sets, by key. */
+/** Finds the fields that hold a text of several words, but that the assignments change as sets. */
 function textsOfWords(
   { work }: Repository,
   path: string,

@@ -23,7 +23,7 @@ interface StatusResult extends Omit<TreeStatus, 'files' | 'bytes'> {
   readonly clean: boolean;
   /** False if no right of this device lets it change anything. */
   readonly mayCommit: boolean;
-  /** The end of the last right that lets it commit. Null for no end, or without such a right. */
+  /** When this device's right to commit expires. Null if it never does, or the device has none. */
   readonly mayCommitUntil: string | null;
   /** False without any right. Other members then refuse this device. */
   readonly mayRead: boolean;
@@ -33,9 +33,11 @@ interface StatusResult extends Omit<TreeStatus, 'files' | 'bytes'> {
   readonly waiting: readonly string[];
   /** The part of `waiting` whose content hasn't arrived completely. */
   readonly incomplete: readonly string[];
-  /** Commits that wait for their time, or for other commits. */
+  /**
+   * The number of commits that don't apply yet: dated in the future, or missing earlier commits.
+   */
   readonly pending: number;
-  /** The part of `pending` that comes from clocks ahead of this one. One sentence per device. */
+  /** One warning for each device whose commits are pending because its clock is ahead of ours. */
   readonly early?: readonly string[];
   /** Commits that need a newer wn. */
   readonly held: number;
@@ -51,7 +53,7 @@ interface StatusResult extends Omit<TreeStatus, 'files' | 'bytes'> {
   readonly remotes: readonly RemoteStatus[];
 }
 
-/** Limits the list, because an interrupted pull can leave a whole tree. */
+/** The most unwritten paths to show. An interrupted pull can leave a whole tree unwritten. */
 const WAITING_SHOWN = 10;
 const DENIED_SHOWN = 5;
 /** Warns this long before this device's right ends, in milliseconds. */
@@ -177,7 +179,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
       out.line`${style.yellow('!')} ${folder}/: ignore patterns not applied, too slow or too many: ${which}`;
     }
     const all = new Set(result.waiting);
-    // For changes that can't be committed, the lines above say what to do.
+    // Skips paths that this device may not commit, because the output has already explained them.
     const denied = new Set(result.denied.map(({ path }) => path));
     const waiting = result.waiting.filter((path) => !isWithin(path, all) && !denied.has(path));
     const incomplete = new Set(result.incomplete);
@@ -218,7 +220,7 @@ function waitingIn(replica: Replica): Pick<StatusResult, 'pending' | 'held' | 'e
   return { pending: pending - remade, held, ...warnings };
 }
 
-/** The latest end of some capabilities. Null for no end, or for an empty list. */
+/** The latest expiry of these capabilities. Null if one never expires, or the list is empty. */
 function lastEnd(rights: readonly SignedCap[]): string | null {
   const ends = rights.map(({ cap }) => cap.exp ?? Infinity);
   return ends.length === 0 ? null : showMs(Math.max(...ends));

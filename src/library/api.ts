@@ -1,7 +1,7 @@
 /**
- * The library that programs import: `import { openWorkspace } from '@wn-sync/wn'`. These are its types;
- * the build publishes this file as they are. Results are those of the command of the same name with
- * `--json`. A failure is thrown as an `Error` with a `code` and, mostly, a `hint`.
+ * The types of the library that programs import: `import { openWorkspace } from '@wn-sync/wn'`. The
+ * build publishes this file as its type declarations. A method returns what the command of the same
+ * name prints with `--json`. It throws an `Error` with a `code` and usually a `hint`.
  */
 
 export interface Workspace {
@@ -100,7 +100,7 @@ export interface WatchRequest {
 export interface SeenChange {
   readonly path: string;
   readonly change: string;
-  /** The device that did it; null if the query found the file as it was. */
+  /** The name of the device that made the change. Null for a file that matched from the start. */
   readonly byName: string | null;
   readonly time: string | null;
 }
@@ -112,7 +112,7 @@ export interface JobAnswer {
 }
 
 export interface OpenOptions {
-  /** Instead of those of the process: `WN_HOME`, proxies, and others that `wn` knows. */
+  /** Environment variables to use instead of `process.env`, such as `WN_HOME` and proxies. */
   readonly env?: Readonly<Record<string, string | undefined>>;
 }
 

@@ -46,13 +46,13 @@ interface PendingJob {
 type Work = Pick<Submission, 'run' | 'program'>;
 type Pack = (path: string) => Promise<PackedProgram>;
 
-/** So that a commit with programs of the largest size stays small enough. */
+/** Limits the jobs in one commit, so that it isn't too large even with the largest scripts. */
 const JOBS_PER_COMMIT = 100;
 
 class OpenedWorkspace implements api.Workspace {
   readonly root: string;
   readonly #context: Context;
-  /** The end of the last call: a repository does one thing at a time. */
+  /** Settles when the latest call has ended. Calls run one at a time, as a repository requires. */
   #last: Promise<unknown> = Promise.resolve();
   readonly #pending: PendingJob[] = [];
 
@@ -123,7 +123,7 @@ class OpenedWorkspace implements api.Workspace {
     return held(claimed);
   }
 
-  /** Has a repository of its own, so that other calls needn't wait for it. */
+  /** Opens the repository a second time, so that watching doesn't block other calls. */
   async *watch({ query = '', signal }: api.WatchRequest = {}): AsyncGenerator<api.SeenChange> {
     const ended = new AbortController();
     const stop = (): void => ended.abort();
@@ -243,7 +243,9 @@ class OpenedWorkspace implements api.Workspace {
   }
 }
 
-/** Drops the exit code of a partial failure, because the result itself lists the parts that failed. */
+/**
+ * Drops the exit code of a partial failure, because the result itself lists the parts that failed.
+ */
 function resultOf<Result>(answer: Result | Outcome<Result>): Result {
   return answer instanceof Outcome ? answer.result : answer;
 }

@@ -19,8 +19,8 @@ import {
 import { summariseCard } from './cardSummary.js';
 
 /**
- * A file is a card if it has the field `by`, or if `wn.yaml` declares that field for it. `words` are
- * a query, as in `wn list`.
+ * Loads the cards that match the query `words` (as in `wn list`), in one column for each value of
+ * the field `by`. A file is a card if it has that field, or `wn.yaml` declares it for the file.
  */
 export function loadBoard(
   repository: Repository,
@@ -67,7 +67,7 @@ export class CardCache {
   refresh(): void {
     const { replica, position: before } = this;
     this.position = positionNow(replica);
-    // A revocation can void old commits. The strong log changes claims and fields.
+    // A revocation or a new entry of the strong log can change any card, so both clear the cache.
     if (this.position.strong !== before.strong || hasNewRights(replica, before)) this.forget();
     else {
       for (const { node, change } of committedSince(replica, before.frontier)) {

@@ -1,4 +1,4 @@
-/** An open card: its form, text, history and conflicts. */
+/** Loads the details of one card: its form, text, history and conflicts. */
 import { isDeepStrictEqual } from 'node:util';
 import { WnError } from '../../core/errors.js';
 import { stampedOps } from '../../core/model/commit.js';
@@ -27,7 +27,9 @@ import type { Card, HistoryEntry, CardConflict, Json, CardConflictSide } from '.
 
 const CHANGES_MAX = 50;
 
-/** Throws `not_found` for an id without a file, which may be deleted. */
+/**
+ * Finds a card's file by its id. Throws `not_found` if the id is unknown or the file is deleted.
+ */
 export function cardEntry({ replica }: Repository, id: string): Entry {
   const entry = /^[0-9a-hjkmnp-tv-z]{26}$/.test(id) ? replica.view.entryOf(parseId(id)) : null;
   if (entry !== null && entry.type === 'file') return entry;
@@ -36,7 +38,7 @@ export function cardEntry({ replica }: Repository, id: string): Entry {
   });
 }
 
-/** `strong` are the workspace's strong commits (`strongIn`), for the history. */
+/** Loads a card in full. `strong` lists the workspace's strong commits, for the card's history. */
 export function loadCard(
   repository: Repository,
   id: string,
@@ -103,7 +105,7 @@ function fileOf({ id, type }: OpResult): readonly unknown[] {
   return id === undefined || type === 'folder' ? [] : [id];
 }
 
-/** Names a conflict for as long as it is open, whatever else changes in the file. */
+/** An id for a conflict that stays the same until it is resolved, even if the file changes. */
 export function conflictKey(conflict: Conflict): string {
   switch (conflict.kind) {
     case 'text': {

@@ -1,4 +1,4 @@
-/** A file as a card in a column, and the claims on cards. */
+/** Builds the short form of a card that a column shows, and lists the claims on cards. */
 import type { Replica } from '../../repo/replica.js';
 import type { Entry } from '../../repo/view.js';
 import type { FieldValue } from '../../tree/fields/field.js';
@@ -18,7 +18,9 @@ import type { Repository } from '../../app/workspace/repository.js';
 const TITLE = 'title';
 const HEADING = /^#{1,6}[ \t]+(.*?)[ \t#]*$/m;
 
-/** Without `conflict` and `blocked`, which depend on other files, too. */
+/**
+ * Leaves out `conflict` and `blocked`: they also depend on other files, so they can't be cached.
+ */
 export function summariseCard(replica: Replica, item: ListedItem): CardSummary {
   const { fields } = item;
   const claim = claimOn(replica, item.entry.node);
@@ -72,7 +74,7 @@ export function cardClaims(repository: Repository): readonly CardClaim[] {
   return [...tables.prefix(table)]
     .flatMap(([at]) => {
       const entry = view.entryOf(at.slice(table.length));
-      // A worker claims each job that it runs.
+      // Workers claim the files of jobs, too, but those aren't cards.
       const isCard = entry !== null && !isUnder(entry.path, [JOBS_FOLDER]);
       return isCard ? (cardClaim(repository, entry) ?? []) : [];
     })

@@ -29,13 +29,13 @@ import type { Edit, Json, NewCard, Resolution } from './types.js';
 export async function editCard(session: BoardSession, id: string, edit: Edit): Promise<void> {
   const { repository, group, live } = session;
   if (await live.read(() => needsGroup(repository, id, edit))) {
-    // Others can use this copy while the group decides.
+    // Runs outside `live.commit`, so that other requests needn't wait for the consensus group.
     const options = { expect: [], token: undefined, timeoutMs: STRONG_TIMEOUT_MS };
     await change(repository, id, edit, new StrongCommitter(group, options));
   } else await live.commit(() => change(repository, id, edit, repository.own));
 }
 
-/** True if only the group may change one of the fields. */
+/** True if the edit sets a field that only the consensus group may change. */
 function needsGroup(repository: Repository, id: string, edit: Edit): boolean {
   if ('body' in edit) return false;
   const { node, path } = cardEntry(repository, id);
@@ -63,7 +63,7 @@ async function change(
   await setFields(work, options, by);
 }
 
-/** Each value as `wn set` takes it. */
+/** Converts the JSON values of an edit to assignments like those of `wn set`. */
 function toAssignments(set: Readonly<Record<string, Json>>): readonly Assignment[] {
   return Object.entries(set).map(([key, value]) => {
     if (!isFieldKey(key) || key.trim() !== key) {
@@ -75,7 +75,7 @@ function toAssignments(set: Readonly<Record<string, Json>>): readonly Assignment
   });
 }
 
-/** JSON is YAML, so quotes keep `"7"` a text. Text without another meaning needs none. */
+/** Writes a value as YAML. Quotes a string only if YAML would misread it, such as `"7"`. */
 function toFieldText(value: Json): string {
   if (value === null) return '';
   const isPlain = typeof value === 'string' && value !== '' && parseValue(value) === value;
@@ -113,7 +113,7 @@ function usualFolder(repository: Repository, nowMs: number, cardCache: CardCache
   return most?.[0] ?? 'tasks';
 }
 
-/** `tasks/rotate-the-keys.md`, with a number if that is taken. */
+/** An unused path for a title, such as `tasks/rotate-the-keys.md`. Adds a number if needed. */
 function freePath({ replica, work }: Repository, folder: string, title: string): string {
   const words = title.toLowerCase().match(/[\p{L}\p{M}\p{N}]+/gu) ?? ['card'];
   const name = [...words.join('-')].slice(0, NAME_CHARS_MAX).join('').replace(/-$/, '');

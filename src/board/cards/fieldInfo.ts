@@ -1,4 +1,4 @@
-/** The fields that `wn.yaml` declares, as forms and columns need them. */
+/** Describes the fields that `wn.yaml` declares, for the board's forms and columns. */
 import { isMap, isScalar, toJson, type FieldValue } from '../../tree/fields/field.js';
 import type { FieldSpec } from '../../tree/fields/fieldSpec.js';
 import type { Schema } from '../../tree/fields/schema.js';
@@ -8,7 +8,7 @@ export const STATUS = 'status';
 /** The columns of a workspace whose `wn.yaml` declares no `status`. */
 const STATUSES = ['todo', 'doing', 'done'];
 
-/** The fields of all types. Of two declarations with the same name, the first counts. */
+/** The fields of all file types in `wn.yaml`. If two have the same name, the first one wins. */
 export function declaredFields({ types }: Schema): readonly FieldInfo[] {
   const fields = new Map<string, FieldInfo>();
   for (const type of types) {

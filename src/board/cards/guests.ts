@@ -13,7 +13,7 @@ import { whyNotInForce } from '../../app/results/capabilities.js';
 import { addGuest, guestsOf, openGuest, removeGuest } from '../../app/workspace/guest.js';
 import { BoardSession, type EventFeed } from './session.js';
 
-/** For the guests of an anchor, which has no route of its own to the group. */
+/** Refuses each request to the consensus group, which an anchor's board has no way to reach. */
 export const NO_GROUP = refusingDecider(
   () =>
     new WnError('no_quorum', 'the board of an anchor can’t ask the consensus group', {
@@ -32,7 +32,8 @@ export class Guests {
   ) {}
 
   /**
-   * The guests that still have rights, by the `session` that `add` has stored. Forgets the others.
+   * Opens the stored guests that still have rights, and deletes the others. Returns them by the
+   * session id that `add` has stored.
    */
   async enterAll(): Promise<ReadonlyMap<string, BoardSession>> {
     const { location, replica } = this.live.repository;
@@ -48,8 +49,8 @@ export class Guests {
   }
 
   /**
-   * Makes a guest with the rights of a ticket. It is called `name`, with a number if another device
-   * has that name. Remembers `session` for it. Null if the ticket gives no right here.
+   * Creates a guest with the rights of a ticket, and stores the browser's session id with it. Adds
+   * a number to `name` if another device has that name. Null if the ticket gives no right here.
    */
   async add(ticket: Ticket, name: string, session: string): Promise<BoardSession | null> {
     const { context, repository } = this.live;
@@ -87,7 +88,7 @@ export class Guests {
     return guest;
   }
 
-  /** True if a device has joined with this ticket. Others may not use it for a browser then. */
+  /** True if a device has already joined with this ticket. It then signs in no further browser. */
   isUsed(ticket: Ticket): boolean {
     const own = ticket.caps.at(-1)?.id;
     return allCaps(this.live.repository.replica).some(({ cap }) => cap.prf === own);

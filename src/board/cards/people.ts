@@ -1,4 +1,4 @@
-/** The devices of a workspace and its open invitations, as a page shows them. */
+/** Lists and revokes the devices and open invitations of a workspace, for the board. */
 import type { SignedCap } from '../../caps/cap.js';
 import { parseDevice, showId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';

@@ -1,4 +1,6 @@
-/** What the board keeps for each device that works on it, and the events that it sends to browsers. */
+/**
+ * What the board keeps for each device that works on it, and the events that it sends to browsers.
+ */
 import { showId } from '../../core/model/ids.js';
 import { JOBS_FOLDER } from '../../jobs/model/job.js';
 import { lastPath } from '../../tree/paths/lastPath.js';
@@ -19,14 +21,14 @@ export class BoardSession {
   readonly context: Context;
   readonly repository: Repository;
   readonly group: ReturnType<typeof openGroup>;
-  /** The ids of the cards made here, by the idempotency key `once`. A browser may repeat a request. */
+  /** The ids of new cards by idempotency key (`once`), so that a retry creates no second card. */
   readonly createdCards = new Map<string, Promise<string>>();
   readonly cardCache: CardCache;
 
   constructor(
     readonly live: LiveWorkspace,
     readonly news: EventFeed,
-    /** False once the device's rights have ended. People can always read their own files. */
+    /** False once a guest's rights have ended. Always true for this machine's own device. */
     readonly isAdmitted: () => boolean = () => true,
   ) {
     this.context = live.context;

@@ -1,7 +1,7 @@
 /**
- * Cards, jobs and people as a page shows them: plain JSON, without our ids and classes. `id` names a
- * file for good, so a rename doesn't break an open card. Times are in ISO 8601. Every text is plain
- * text: show it as such.
+ * The JSON types in which the board's server sends cards, jobs and people to the page. A file's
+ * `id` never changes, so a rename doesn't break an open card. Times are in ISO 8601. All strings
+ * are plain text, and the page must not treat them as HTML.
  */
 
 export type Json =
@@ -23,7 +23,7 @@ export interface WorkspaceInfo {
   readonly rights: Rights;
   /** Fields of `wn.yaml`, in its order, each name once. */
   readonly fields: readonly FieldInfo[];
-  /** The fields that can make columns. `status` comes first. */
+  /** The fields by which the board can group cards into columns. `status` comes first. */
   readonly columns: readonly string[];
 }
 
@@ -44,13 +44,13 @@ export type FormFieldKind =
 export interface FieldInfo {
   readonly name: string;
   readonly kind: FormFieldKind;
-  /** The only values that it takes, in the order of `wn.yaml`. Null if it takes any. */
+  /** The allowed values, in the order of `wn.yaml`. Null if any value is allowed. */
   readonly values: readonly Json[] | null;
 }
 
 // Cards
 
-/** `query` is as in `wn list`. Without `by`, `status` makes the columns. */
+/** The cards that match a query, in one column for each value of the field `by`. */
 export interface Board {
   readonly by: string;
   /** In the order of `wn.yaml`, then other values in use. */
@@ -68,7 +68,7 @@ export interface CardSummary {
   readonly path: string;
   /** The field `title`, else the first heading, else the file's name. */
   readonly title: string;
-  /** All fields; in a list of cards without `title`. */
+  /** The front matter. In a column's cards, `title` is left out. */
   readonly fields: Readonly<Record<string, Json>>;
   /** The owner of the claim. Absent if nobody has claimed it. */
   readonly claimedBy?: Author;
@@ -79,7 +79,7 @@ export interface CardSummary {
 }
 
 export interface Card extends CardSummary {
-  /** Send it back with an edit. The server merges the edit with everything that came since. */
+  /** The page sends this with an edit, so that the server can merge it with later changes. */
   readonly version: string;
   /** The text below the front matter. Null for a file that isn't text. */
   readonly body: string | null;
@@ -104,7 +104,7 @@ export interface NewCard {
   readonly title: string;
   /** Default: the folder in which most cards are. */
   readonly folder?: string;
-  /** Any text. A repeated request with the same text answers with the card that the first made. */
+  /** An idempotency key: a retry with the same key returns the card of the first request. */
   readonly once?: string;
   readonly set?: Readonly<Record<string, Json>>;
 }
@@ -114,7 +114,7 @@ export interface HistoryEntry {
   readonly by: Author;
   readonly time: string;
   readonly message: string | null;
-  /** Such as `status = "doing"` or `text +12 -3`. */
+  /** A summary of each op, such as `status = "doing"` or `text +12 -3`. */
   readonly what: readonly string[];
   /** The number of files that it changed. */
   readonly files: number;
@@ -123,14 +123,14 @@ export interface HistoryEntry {
 }
 
 export interface Undo {
-  /** `commit` of a change in the history. An undo can be undone, too. */
+  /** The commit to undo, from the card's history. It may itself be an undo. */
   readonly commit: string;
 }
 
 export interface UndoResult {
   /** Null if the file is gone, because the undone commit had made it. */
   readonly card: Card | null;
-  /** Parts that stay, because somebody has changed them since. */
+  /** The parts that weren't undone, because somebody has changed them since. */
   readonly notUndone: readonly string[];
 }
 
@@ -140,12 +140,12 @@ export interface CardConflict {
   readonly kind: 'field' | 'type' | 'body' | 'text' | 'delete' | 'name' | 'move';
   /** Such as `status`, `line 12` or `name`. */
   readonly about: string;
-  /** Two sides. The first one shows now. */
+  /** The two conflicting versions. The card currently shows the first. */
   readonly sides: readonly CardConflictSide[];
 }
 
 export interface CardConflictSide {
-  /** Send it back to keep this side. */
+  /** The value that the page sends to resolve the conflict in favour of this side. */
   readonly keep: 'mine' | 'theirs';
   /** A field's value, a piece of text, a path, or `deleted`. Null for none. */
   readonly value: Json;
@@ -171,14 +171,14 @@ export interface CardClaim {
   readonly path: string;
   readonly title: string;
   readonly by: Author;
-  /** True if this browser's device has it, and can release it. */
+  /** True if this browser's device holds the claim, and so can release it. */
   readonly yours: boolean;
   /** When it ends, unless the owner renews it. */
   readonly until: string;
 }
 
 export interface JobSummary {
-  /** Its name in routes and commands. */
+  /** Identifies the job in URLs and commands. */
   readonly name: string;
   readonly state:
     | 'queued'
@@ -189,11 +189,11 @@ export interface JobSummary {
     | 'failed'
     | 'cancelled'
     | 'quarantined';
-  /** The reason to wait, or why no worker will run it. */
+  /** What the job waits for, or why no worker will run it. */
   readonly waits: string | null;
   readonly command: readonly string[];
   readonly attempt: number;
-  /** Answer with `yes`, `no` or any text. Null if it asks nothing. */
+  /** The question that the job waits on, or null. The answer may be `yes`, `no` or any text. */
   readonly question: string | null;
 }
 
@@ -201,7 +201,7 @@ export interface JobLog {
   readonly attempt: number;
   /** The output from character `from` on. */
   readonly text: string;
-  /** `from` of the next request. It begins at 0 again with each attempt. */
+  /** The offset to send as `from` in the next request. Each attempt starts at 0. */
   readonly next: number;
 }
 
@@ -219,7 +219,7 @@ export interface People {
 }
 
 export interface Invitation {
-  /** Revoke it like a device: POST /api/people/ID/revoke. */
+  /** The ID for POST /api/people/ID/revoke, which revokes invitations as well as devices. */
   readonly id: string;
   /** Such as `write below tasks`. */
   readonly right: string;
@@ -243,7 +243,7 @@ export interface Device extends Author {
 
 // Events
 
-/** Says what to fetch again. */
+/** A server-sent event that tells the page which data to load again. */
 export type BoardEvent =
   /** Files that were changed, added or deleted. */
   | { readonly cards: readonly string[] }

@@ -1,4 +1,4 @@
-/** Claims and jobs as a page shows them, and claims that people make there. */
+/** Lists claims and jobs for the board, and claims or releases cards for its users. */
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { claimPath, release, renew } from '../../app/claims/claims.js';
 import { claimOn } from '../../app/group/requests/claimsHere.js';
@@ -25,7 +25,7 @@ export function loadWork(repository: Repository, nowMs: number): WorkOverview {
   return { claims: cardClaims(repository), jobs };
 }
 
-/** The output of a job's last attempt, from a character on. */
+/** The output of a job's last attempt, starting at the character offset `from`. */
 export function jobLog({ replica }: Repository, name: string, from: number): JobLog {
   const { job } = jobNamed(replica, name);
   const output = readOutput(replica, job.name, job.attempt);

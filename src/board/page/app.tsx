@@ -1,4 +1,4 @@
-/** The frame of all views: their names, the connection's state, an open card, and messages. */
+/** The root component: navigation tabs, offline status, the current view, open card and notices. */
 import { useEffect } from 'preact/hooks';
 
 import type { WorkspaceInfo } from '../api.js';

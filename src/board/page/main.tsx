@@ -10,11 +10,11 @@ import './style/page.css';
 
 render(<App />, document.getElementById('page')!);
 connect();
-// Late enough not to delay the first picture on a slow phone, but before the page may be offline.
+// Preloads the Markdown parser: after the first paint, but before the page may go offline.
 setTimeout(loadMarkdown, 2000);
 for (const input of ['pointerover', 'keydown'])
   addEventListener(input, loadMarkdown, { once: true });
-// Edits from before the page was closed.
+// Sends the edits that were still unsaved when the page was last closed.
 void send();
 listen((event) => {
   if (event !== 'everything' && 'notice' in event) notifyError(event.notice);

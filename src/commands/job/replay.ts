@@ -1,4 +1,4 @@
-/** Computes a script again on its recorded results. */
+/** Replays a job's script with the recorded results of its steps, without carrying out any step. */
 import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
 import { embeddedEngine } from '../../jobs/engineServer/chooseEngine.js';
 import { ConsensusClient } from '../../app/group/client.js';

@@ -1,4 +1,4 @@
-/** Lists remotes with their missing commits. */
+/** Lists the remotes, each with the number of commits that it hasn't received yet. */
 import { WnCommand, type TextOutput } from '../../cli/command.js';
 import { remoteStatuses, type RemoteStatus } from '../../app/remotes/remotes.js';
 

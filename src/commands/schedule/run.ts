@@ -1,4 +1,4 @@
-/** The command that a schedule runs. */
+/** Runs one scheduled sync. Cron or the systemd timer calls this command. */
 import { Flags, WnCommand, type Outcome, type TextOutput } from '../../cli/command.js';
 import { isUneventful, runUnattended, type Skipped } from '../../app/schedule/unattended.js';
 import { type SyncResult } from '../../app/sync/synchronise.js';

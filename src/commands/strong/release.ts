@@ -1,4 +1,4 @@
-/** Lets ordinary commits write a field that the strong log owns. */
+/** Releases a field that only strong commits may change, so that ordinary commits can again. */
 import { Args, type Outcome } from '../../cli/command.js';
 import { committedResult, type CommittedResult } from '../../app/results/committed.js';
 import { releaseField } from '../../app/strong/strongCommit.js';

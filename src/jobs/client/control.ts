@@ -164,7 +164,7 @@ export async function answerJob(
     });
   }
   const committer = await ownCommits(context, repository, { token: undefined });
-  // A new write counts as a new answer, even if it is equal to the last one.
+  // Writes even an unchanged value, because an answer counts only if it is newer than the question.
   await committer.change(null, (draft) => {
     const seen = shownAt(replica.view.record(node).fields, ['answer'])?.value;
     draft.add(writeRegister(replica, node, ['answer'], answer, seen));

@@ -1,7 +1,7 @@
 /**
- * Reads jobs from the workspace's files. A job runs only if its writer had the `execute` right; the
- * author of each change tells that, not the file's content. The whole submission is one value of
- * one field, `run`. So nobody can change a part of it and leave the rest in the submitter's name.
+ * Reads jobs from the workspace's files. A job runs only if the device that committed it has the
+ * `execute` right. The whole submission is the value of a single field, `run`, so that nobody can
+ * change one part and have the job run with the submitter's right.
  */
 import { basename } from 'node:path';
 import { permits } from '../../caps/verdict.js';
@@ -51,10 +51,11 @@ export interface FoundJob {
   readonly path: string;
   readonly job: Job;
   /**
-   * The strong log's entry that wrote its state last. Null if ordinary commits may write the state.
+   * The index of the last entry of the strong log that wrote the job's `state`. Null if the
+   * consensus group doesn't own that field.
    */
   readonly decidedAt: number | null;
-  /** The wall clock when this was read. */
+  /** The time at which the job was read, by the wall clock. */
   readonly readMs: number;
   /** The reason why no worker runs this job. Null if workers may run it. */
   readonly refusal: string | null;
@@ -84,7 +85,9 @@ export function findJob(replica: Replica, name: string): FoundJob | null {
   return entry === null ? null : jobAt(replica, entry);
 }
 
-/** True if the worknode has the state of a job that has ended. Much quicker than reading the job. */
+/**
+ * True if the worknode has the state of a job that has ended. Much quicker than reading the job.
+ */
 export function hasEnded(replica: Replica, node: NodeId): boolean {
   return isFinished({ state: parseState(readJobField(replica, node, 'state')) });
 }
@@ -109,7 +112,8 @@ function jobAt(replica: Replica, { node, name, path, type }: Entry): FoundJob | 
   const spec = parseSpec((key) => run.get(key) ?? null);
   const course = parseProgress(readField);
   const wake = course.state === 'waiting' ? parseWakeCondition(readField) : null;
-  // Built in one literal to save memory: V8 gives each extended copy its own hidden class of 0.6 KB.
+  // Built in one literal to save memory: V8 gives each extended copy its own hidden class of 0.6
+  // KB.
   const job = {
     id: showId(node),
     name: name.slice(0, -EXTENSION.length),
@@ -170,7 +174,10 @@ function parseWakeCondition(value: FieldReader): WakeCondition {
   };
 }
 
-/** Ignores the queries for files, which are costly. Only a worker runs those. */
+/**
+ * True if a waiting script can resume. Skips waits for files: their queries are costly, so only a
+ * worker runs them.
+ */
 function isWoken(
   replica: Replica,
   node: NodeId,
@@ -215,8 +222,8 @@ const NO_SPEC: JobSpec = {
 type FieldReader = (key: string) => FieldValue;
 
 /**
- * Null if `wn job submit` wouldn't write such a value. Guessing its meaning could run something
- * else.
+ * Parses the field `run`. Returns null for anything that `wn job submit` wouldn't write, since a
+ * guess could run the wrong command.
  */
 function parseSpec(value: FieldReader): JobSpec | null {
   const script = parseScript(value);
@@ -275,8 +282,8 @@ function isCount(value: FieldValue): value is number {
 
 /**
  * Returns the reason why no worker may run the job, or null. The submitter must have the `execute`
- * right today. Workers needed it only when they wrote the job's progress, so theirs may have
- * expired since. Nothing counts that a revoked device wrote.
+ * right now. A worker that wrote the job's progress needed it only at that time, so its right may
+ * have expired since, but must not have been revoked.
  */
 function whyNotRunnable(replica: Replica, node: NodeId): string | null {
   const chain = replica.authority.creationChainOf(node);
@@ -284,12 +291,13 @@ function whyNotRunnable(replica: Replica, node: NodeId): string | null {
     return 'it was made elsewhere and moved here';
   }
   const { fields, created, placed } = replica.view.record(node);
-  // Another job may depend on a job of that original name.
+  // Refuses a renamed job, because other jobs may depend on it by its original name.
   if (created?.name !== placed?.name) return `it was made as ${created?.name}`;
   const check = (key: string, nowMs?: number): string | null => {
     const shown = shownAt(fields, [key]);
     const decided = decidedField(replica, node, key);
-    // Releasing a field to ordinary commits could make a decided value disappear without a trace.
+    // Refuses a released field, since an ordinary commit could have replaced what the group
+    // decided.
     if (decided !== undefined && decided.released !== null) return `its ${key} was released`;
     if (shown === undefined) return null;
     const writer = writerOf(replica, node, shown);
@@ -306,8 +314,8 @@ function whyNotRunnable(replica: Replica, node: NodeId): string | null {
 }
 
 /**
- * Checks that `run` is from the commit that made the job. A device that undoes, adopts or resolves
- * a change becomes the author of the value, and its user may not have seen the command.
+ * Checks that `run` is from the commit that created the job. Otherwise an undo, an adoption or a
+ * resolved conflict could run a command with the right of a user who has never seen it.
  */
 function isRunFieldOriginal({ view, history }: Replica, node: NodeId): boolean {
   const { created, fields } = view.record(node);
@@ -321,8 +329,8 @@ function isRunFieldOriginal({ view, history }: Replica, node: NodeId): boolean {
 }
 
 /**
- * Recognises the folder by its creation, which nobody can change. Its name isn't enough, because
- * rights belong to folders, not to names.
+ * True if the folder was created as the top-level `jobs`. Its current name proves nothing: a member
+ * could rename any folder in which they may execute.
  */
 function isJobsFolder({ view, root }: Replica, node: NodeId | undefined): boolean {
   const created = node === undefined ? null : view.record(node).created;
@@ -330,8 +338,8 @@ function isJobsFolder({ view, root }: Replica, node: NodeId | undefined): boolea
 }
 
 /**
- * The author of the log. For a strong write, the author of its entry, since two entries can have
- * the same stamp.
+ * The device that wrote a field's value. For a strong write, the stamp can't tell that, since two
+ * entries can have the same stamp, so this uses the author stored with the field.
  */
 function writerOf({ view, history }: Replica, node: NodeId, shown: ShownField): DeviceId | null {
   const log = stampLog(shown.at);

@@ -1,6 +1,6 @@
 /**
- * A script with everything that it imports, as it was when it was submitted. It travels in the job
- * itself, so a later edit never changes a job that is under way.
+ * A compressed copy of a script and its imports from the time of submission. It is stored in the
+ * job, so that later edits of those files don't change the job.
  */
 import { lstatSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
@@ -30,13 +30,13 @@ import type { Replica } from '../../repo/replica.js';
 export interface PackedProgram {
   readonly bytes: Uint8Array;
   readonly hash: string;
-  /** A compiled module, which is stored beside the job. */
+  /** The WebAssembly module, which is stored in a file beside the job. Null for a script. */
   readonly module: Uint8Array | null;
 }
 
 const SCRIPT = /\.(?:js|mjs)$/i;
 
-/** True for a file whose steps are recorded: a script or a compiled module. */
+/** True if the path names a JavaScript or WebAssembly file, which an engine runs. */
 export function isProgram(path: string): boolean {
   return SCRIPT.test(path) || isModule(path);
 }
@@ -106,7 +106,7 @@ async function pack(
 
 type Parse = typeof import('es-module-lexer').parse;
 
-/** The files that a script imports. An import with a computed name can't be found. */
+/** The files that a script imports. Misses dynamic imports whose name is computed. */
 function importsOf(parse: Parse, path: string, text: string): readonly string[] {
   let imports: ReturnType<Parse>[0];
   try {
@@ -159,8 +159,8 @@ export function modulePath(job: string): string {
 }
 
 /**
- * Throws `invalid` if the program isn't the submitted one, and `unreachable` if its module hasn't
- * arrived here yet.
+ * Loads the program that is stored with a job. Throws `invalid` if it differs from the submitted
+ * one, and `unreachable` if its WebAssembly module hasn't been synced to this copy yet.
  */
 export function loadProgram(
   { view }: Replica,
@@ -181,7 +181,7 @@ export function loadProgram(
   });
 }
 
-/** `moduleWith` returns the module with a hash. Throws `invalid`. */
+/** Decompresses a packed program. `moduleWith` loads a module by its hash. Throws `invalid`. */
 export function unpackProgram(
   bytes: Uint8Array,
   input: unknown,

@@ -1,4 +1,6 @@
-/** Reads and extends the record of a job's steps in the strong log, under the worker's claim. */
+/**
+ * Reads a script's step history from the strong log, and appends to it under the worker's claim.
+ */
 import type { Canonical } from '../../core/encoding/canonical.js';
 import { WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
@@ -20,7 +22,7 @@ import { recordUnderClaim, writeUnderClaim } from './transitions.js';
 import type { WorkerClient } from '../../app/group/workerClient.js';
 import { mayRecord, type FoundJob } from './load.js';
 
-/** A request to the group holds at most 256 KiB, which is enough for so many links. */
+/** The number of links (chunks of the step history) that fit into one request of 256 KiB. */
 const LINKS_PER_REQUEST = 4;
 const PATH = [ATTRIBUTE.record];
 
@@ -31,11 +33,11 @@ interface JoinedLinks {
 }
 
 export interface StoredRecord extends StepRecord {
-  /** The entry of the last whole link. */
+  /** The index of the strong log's entry that completed the latest append. */
   readonly last: number;
 }
 
-/** The first link of an attempt, written with the claim. */
+/** The write that starts an attempt's step history. The worker sends it together with its claim. */
 export function firstLink(node: NodeId, beginMs: number): StrongWrite {
   return linkWrite(
     node,
@@ -47,12 +49,15 @@ function linkWrite(node: NodeId, value: Canonical): StrongWrite {
   return { action: 'set', node, path: PATH, type: register.number, value };
 }
 
-/** A record that has only its first link, which is in the entry `last`. */
+/** The step history of an attempt that has just begun in the strong log's entry `last`. */
 export function emptyRecord(beginMs: number, last: number): StoredRecord {
   return { beginMs, ended: [], begun: new Map(), last };
 }
 
-/** Returns the record with the entry of its last whole link. Throws `invalid` for a forged one. */
+/**
+ * Reads a job's step history by following its links backwards through the strong log. Throws
+ * `invalid` if the chain is broken, or a device without the `execute` right wrote a link.
+ */
 export async function loadRecord(
   group: ConsensusClient,
   { node }: Pick<FoundJob, 'node'>,
@@ -66,7 +71,7 @@ export async function loadRecord(
     const settled = ledger.settled(at);
     const link = linkIn(settled, node);
     if (link === null || !mayRecord(replica, node, settled)) throw forged();
-    // Skips the beginning of a link whose worker died before its end.
+    // Skips the links of an unfinished append, whose worker died before it wrote the last one.
     if (link.whole) last ??= at;
     if (last !== null) parts.push(link.text);
     if (link.previous !== null && link.previous >= at) throw forged();
@@ -93,7 +98,7 @@ function forged(): WnError {
   return new WnError('invalid', 'the record of its steps was written by somebody else');
 }
 
-/** Appends lines to a record. `last` is the entry of the strong log that holds its last link. */
+/** Appends to a script's step history. `last` is the index of the entry with the latest link. */
 export class Recorder {
   constructor(
     private readonly group: WorkerClient,
@@ -107,14 +112,15 @@ export class Recorder {
   async append(lines: readonly RecordLine[], otherWrites: readonly StrongWrite[]): Promise<void> {
     const links = await this.appendExceptLast(lines);
     if (links.length === 0) return;
-    // Every later sync and backup must know that a step has begun, so that it isn't repeated.
+    // `record` only appends to the ledger. The start of a step needs the full `write`, so that
+    // every later sync and backup includes it, and no worker repeats the step.
     const canWait = otherWrites.length === 0 && !lines.some((line) => 'begun' in line);
     this.last = await (canWait ? this.record(links) : this.write([...links, ...otherWrites]));
   }
 
   /**
-   * Writes all but the last links. Returns those for the caller's own request, so that the end of a
-   * job needs only one.
+   * Appends the lines, but returns the writes of the final request instead of sending them. The
+   * caller sends them with the job's result, which saves a request.
    */
   async appendExceptLast(lines: readonly RecordLine[]): Promise<readonly StrongWrite[]> {
     const parts = splitIntoParts(lines);
@@ -129,13 +135,13 @@ export class Recorder {
     }
   }
 
-  /** Returns the entry. */
+  /** Appends links to the step history, and returns the index of their entry in the strong log. */
   private async record(links: readonly StrongWrite[]): Promise<number> {
     const { found, token, timeoutMs } = this;
     return (await recordUnderClaim(this.group, found, token, links, timeoutMs)).index;
   }
 
-  /** Writes fields of the job's file. Returns the entry. */
+  /** Writes fields of the job's file, and returns the index of their entry in the strong log. */
   async write(writes: readonly StrongWrite[]): Promise<number> {
     const { found, token, timeoutMs } = this;
     return (await writeUnderClaim(this.group, found, token, writes, timeoutMs)).index;

@@ -1,6 +1,6 @@
 /**
- * Shows what a script has done, from its record. A replay computes the script again on the recorded
- * results, without any effect.
+ * Lists a script's recorded steps, and replays the script: runs its code again with the recorded
+ * results, without carrying out any step.
  */
 import { WnError } from '../../core/errors.js';
 import type { Engine, Turn } from '../engine/engine.js';
@@ -19,7 +19,9 @@ export interface JobStepResult extends Pick<StepRequest, 'step' | 'call' | 'args
   readonly error?: EndedStep['error'];
 }
 
-/** The steps of the last attempt, by number. Empty for a command, or if nothing was recorded yet. */
+/**
+ * The steps of the last attempt, by number. Empty for a command, or if nothing was recorded yet.
+ */
 export async function recordedSteps(
   group: ConsensusClient,
   found: FoundJob,

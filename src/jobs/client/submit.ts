@@ -1,6 +1,6 @@
 /**
- * Submits jobs. Without a key, a job is an ordinary commit, which works offline. With a key, it is
- * a strong commit, so that only one of several submitters makes the job.
+ * Submits jobs. Usually a job is an ordinary commit, which works offline. A job with an idempotency
+ * key is a strong commit, so that only one of several submitters creates it.
  */
 import { basename } from 'node:path';
 import { ACT, hasActs } from '../../caps/acts.js';
@@ -33,7 +33,7 @@ export type RunValue = ReadonlyMap<string, Value>;
 
 export interface Submission {
   readonly name: string;
-  /** True if the name is a key, which is used at most once. */
+  /** True if the name is an idempotency key: submitting it again creates no second job. */
   readonly isKey: boolean;
   readonly run: RunValue;
   /** The script that `run` names. Null for a command. */
@@ -44,7 +44,7 @@ export interface Submission {
 const NAME_CHARS_MAX = 40;
 const RANDOM_BYTES = 5;
 
-/** The program's name with a random ending. */
+/** A name for a new job: the name of its program with a random suffix. */
 export function randomJobName({ ports }: Replica, [program = '']: readonly string[]): string {
   const word = basename(program)
     .replace(/\.m?js$/, '')
@@ -72,7 +72,7 @@ export interface RunFlags {
   readonly retries?: number | undefined;
 }
 
-/** The value for a script. `path` is shown to people; the worker runs `program`. */
+/** Builds a script job's field `run`. `path` is only for display; the worker runs `program`. */
 export function scriptValue(
   replica: Replica,
   path: string,
@@ -90,7 +90,7 @@ export function scriptValue(
   ]);
 }
 
-/** The value for a command. Throws `usage` or `not_found`. */
+/** Builds a command job's field `run`. Throws `usage` or `not_found`. */
 export function runValue(replica: Replica, command: readonly string[], flags: RunFlags): RunValue {
   return new Map<string, Value>([['command', command], ...givenSettings(replica, flags)]);
 }
@@ -128,8 +128,8 @@ export function parseVariable(text: string): readonly [string, string] {
 }
 
 /**
- * Returns false if a job with this key exists. Throws `exists` or `denied`; with a key, also
- * `no_quorum`.
+ * Creates a job. Returns false if a job with the same idempotency key exists. Throws `exists` or
+ * `denied`; with a key, also `no_quorum`.
  */
 export async function submit(
   context: Context,
@@ -141,7 +141,7 @@ export async function submit(
     return true;
   }
   const stored = await storeModule(context, repository, submission);
-  // Workers check rights by commits, so they need this device's capabilities.
+  // Publishes this device's capabilities in a commit, where workers look for its `execute` right.
   await introduce(repository.replica, repository.signer, context.lockTimeoutMs);
   return submitByGroup(context, repository, stored);
 }
@@ -156,7 +156,7 @@ export async function submitByCommit(
   const stored: StoredSubmission[] = [];
   for (const submission of submissions)
     stored.push(await storeModule(context, repository, submission));
-  // A job may submit other jobs, but not after another worker has claimed it.
+  // If a job is submitting these, its fencing token makes the commit fail once it lost its claim.
   const work = await ownCommits(context, repository, { token: undefined });
   await work.change(null, (draft) => {
     let folder = replica.view.entry(JOBS_FOLDER)?.node;
@@ -164,7 +164,7 @@ export async function submitByCommit(
   });
 }
 
-/** A submission whose module is stored. */
+/** A submission whose WebAssembly module, if it has one, is already in the blob store. */
 interface StoredSubmission extends Submission {
   readonly blob: BlobRef | null;
 }
@@ -222,8 +222,8 @@ async function submitByGroup(
 }
 
 /**
- * Adds the job's file to the draft, and returns its folder. Throws `exists`. Checks this inside the
- * change, so that both see the same state.
+ * Adds the job's file to the draft, and returns its folder. Throws `exists` if the name is taken.
+ * The check is part of the change, so that no other process can take the name in between.
  */
 function addJobFile(
   replica: Replica,

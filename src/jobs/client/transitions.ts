@@ -1,7 +1,7 @@
 /**
- * The steps of a job that the consensus group decides, as atomic requests. The first request claims
- * the job and marks it as running. The last one writes the result and releases the claim. The group
- * refuses it from a worker whose claim has ended.
+ * Changes a job's state by atomic requests to the consensus group. A worker's first request claims
+ * the job and marks it as running. Its last one writes the result and releases the claim. The group
+ * refuses that request if the worker's claim has ended.
  */
 import type { NodeId } from '../../core/model/ids.js';
 import type { StrongWrite } from '../../core/model/strong.js';
@@ -52,8 +52,8 @@ export async function releaseJob(
 }
 
 /**
- * Writes under the claim, retrying like `releaseJob`. Returns the entry. Throws `fenced` if the claim has
- * ended.
+ * Sends actions that apply only while the claim holds, and returns their entry of the strong log.
+ * Retries while the group is unreachable. Throws `fenced` if the claim has ended.
  */
 export async function writeUnderClaim(
   group: WorkerClient,
@@ -109,9 +109,8 @@ export function toStrongWrites(node: NodeId, changes: JobChanges): readonly Stro
 }
 
 /**
- * Expects that the job hasn't changed since it was read. Every step writes `state`, so the entry
- * that wrote it last identifies the job's version. This copy may know a newer entry by now; the one
- * that was read counts.
+ * The condition that the job hasn't changed since `found` was read, as in a compare-and-swap. Each
+ * transition writes `state`, so the index of the last such write serves as the job's version.
  */
 function expectUnchanged({ node, decidedAt }: FoundJob): Expectation {
   const path = ['state'];

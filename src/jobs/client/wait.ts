@@ -17,7 +17,7 @@ import { RemoteSync } from '../../app/live/remoteSync.js';
 
 /** Time to wait for the output of a finished job. Its worker may never come back. */
 const OUTPUT_WAIT_MS = 10_000;
-/** Without a worker for this long, the user gets a hint. */
+/** If no worker has taken the job after this time, the user gets a hint to start one. */
 const NO_WORKER_HINT_MS = 10_000;
 /** Interval for checking a job that hasn't changed, because callers have time limits. */
 const RECHECK_MS = 500;
@@ -78,8 +78,8 @@ export interface WaitResult {
 }
 
 /**
- * Returns the command's exit code, or 1 if there is none. Ignores results by devices without the
- * `execute` right, or whose right hasn't arrived here yet.
+ * Waits until the job ends. Returns its exit code, or 1 if it failed without one. Ignores a result
+ * unless this copy knows that its author has the `execute` right.
  */
 export async function waitForJob(
   context: Context,
@@ -119,7 +119,7 @@ export async function waitForJob(
   return { exit: isExit(exit) ? exit : EXIT.failed, message };
 }
 
-/** A shell only sees the lowest eight bits of other codes, and those may be 0. */
+/** True from 1 to 255. A shell sees only the lowest eight bits, so 256 would look like success. */
 function isExit(value: unknown): value is ExitCode {
   return Number.isInteger(value) && Number(value) > 0 && Number(value) < 256;
 }

@@ -1,7 +1,7 @@
-/** Tells whether a script asks for the same steps as its record has. */
+/** Detects that a replayed script asks for other steps than those that were recorded. */
 import type { Step, Turn } from './engine.js';
 
-/** The part of a step that is shown when a script diverged. */
+/** The number of characters of a step's arguments that the message about a divergence shows. */
 const SCRIPT_STEP_CHARS_SHOWN = 200;
 
 /** True if both are the same JSON, whatever the order of keys. */

@@ -1,6 +1,7 @@
 /**
- * The engine of durable jobs. It runs a script on recorded results and answers with the steps that the
- * script asks for next. It has no effects of its own: a worker carries out the steps and records them.
+ * The engine of durable jobs. It runs a script on recorded results and answers with the steps that
+ * the script asks for next. It has no effects of its own: a worker carries out the steps and
+ * records them.
  *
  * All values are JSON. `undefined` becomes `null`, and bytes travel as `{ base64: '…' }`.
  */
@@ -17,8 +18,8 @@ export interface Program {
 }
 
 /**
- * A request from the script to its worker, such as `run`, `http` or `sleep`. Steps are numbered from 1
- * in the order in which the script asks.
+ * A request from the script to its worker, such as `run`, `http` or `sleep`. Steps are numbered
+ * from 1 in the order in which the script asks.
  */
 export interface Step {
   readonly step: number;
@@ -27,8 +28,8 @@ export interface Step {
 }
 
 /**
- * A step with its outcome. The engine delivers outcomes to the script in the order of their list. All
- * promises that follow from one outcome run before the next.
+ * A step with its result or error. The engine delivers these to the script in the recorded order,
+ * and runs all promise callbacks of one before it delivers the next.
  */
 export interface RecordedStep extends Step {
   readonly timeMs: number;
@@ -42,15 +43,20 @@ export interface RecordedStep extends Step {
 
 export interface ExecutionStart {
   readonly program: Program;
-  /** For `Math.random()`. Each job has its own, which never changes. */
+  /**
+   * Seeds `Math.random()`. It is fixed for each attempt of a job, so a replay gets the same
+   * numbers.
+   */
   readonly seed: string;
   readonly startMs: number;
   readonly records: readonly RecordedStep[];
-  /** A saved execution. `records` has only what it hasn't seen. */
+  /** A snapshot to resume from. `records` then has only the steps that ended after the snapshot. */
   readonly snapshot?: Uint8Array;
 }
 
-/** The state of a script that can't go on without an outcome, or that ended. */
+/**
+ * Where a script stopped after a turn (a stretch of computing): it waits for steps, or has ended.
+ */
 export type Turn =
   /** The steps asked for since the last turn. */
   | { readonly state: 'waits'; readonly steps: readonly Step[] }
@@ -59,7 +65,9 @@ export type Turn =
       readonly state: 'failed';
       readonly error: { readonly name: string; readonly message: string; readonly stack?: string };
     }
-  /** The script asked for another step than the record has. `recorded` and `asked` are text for people. */
+  /**
+   * On replay, the script asked for a different step than was recorded. Both texts are for people.
+   */
   | {
       readonly state: 'diverged';
       readonly step: number;
@@ -68,17 +76,17 @@ export type Turn =
     };
 
 export interface Execution {
-  /** After a replay: the steps that have no record yet. */
+  /** The script's state after the replay of `records`, with the steps that have no outcome yet. */
   readonly first: Turn;
   next(records: readonly RecordedStep[]): Promise<Turn>;
-  /** Saves the script in between two turns. Null if that isn't possible. */
+  /** Takes a snapshot of the script's memory while it waits. Null if that isn't possible. */
   snapshot?(): Promise<Uint8Array | null>;
   /** Frees the script's memory. A later `start` continues it from its records. */
   close(): Promise<void>;
 }
 
 export interface Engine {
-  /** Resolves with the first turn. `signal` ends a compiled module that computes for long. */
+  /** Starts a script and replays its records. `signal` aborts a long-running WebAssembly module. */
   start(start: ExecutionStart, signal?: AbortSignal): Promise<Execution>;
   close(): Promise<void>;
 }
@@ -96,7 +104,7 @@ export function isModule(path: string): boolean {
   return MODULE.test(path);
 }
 
-/** An engine that passes each program on to the engine for its kind. */
+/** An engine that passes WebAssembly programs to `modules`, and all others to `scripts`. */
 export function programEngine(scripts: Engine, modules: Engine): Engine {
   return {
     start: (start, signal) =>

@@ -5,22 +5,27 @@ const [KIB, MIB] = [1024, 1024 * 1024];
 // One script
 /** Memory of one script, which also bounds its steps and results. */
 export const SCRIPT_BYTES_MAX = 64 * MIB;
-/** Half of what the QuickJS build has. */
+/** A script's stack limit: half of the stack that the QuickJS build has. */
 export const SCRIPT_STACK_BYTES_MAX = 512 * KIB;
-/** CPU time between two outcomes. */
+/** The CPU time that a script may use after each outcome of a step before it must wait again. */
 export const SCRIPT_TURN_MS_MAX = 3_000;
-/** Steps without an outcome. */
+/** The number of steps that a script may have pending at once. */
 export const SCRIPT_OPEN_STEPS_MAX = 10_000;
 
 // One engine process
-/** Scripts kept in memory while they wait. Others start again from their records. */
+/**
+ * The number of waiting scripts that an engine keeps in memory. It replays the others when needed.
+ */
 export const ENGINE_SCRIPTS_MAX = 1_000;
 export const ENGINE_BYTES_MAX = 512 * MIB;
 
 // Between a worker and its engine
 /** While an engine works, it reports this often that it is alive. */
 export const ENGINE_ALIVE_MS = 2_000;
-/** A worker gives up an engine that owes a response and is silent for so long. Busy machines are slow. */
+/**
+ * A worker disconnects from an engine that has a pending request and sends nothing for this long.
+ * The limit is generous, because a busy machine is slow.
+ */
 export const ENGINE_SILENT_MS_MAX = 60_000;
 /** Size of one message, which may hold a program, or the records of a long job. */
 export const ENGINE_MESSAGE_BYTES_MAX = 256 * MIB;
@@ -32,5 +37,5 @@ export const MODULE_PAGES_MAX = 8_192;
 export const MODULE_TURN_MS_MAX = 3_600_000;
 /** Modules kept in memory while they wait. */
 export const MODULES_MAX = 8;
-/** Standard output that is part of the result. */
+/** The number of characters from the end of a module's standard output that its result includes. */
 export const MODULE_OUTPUT_CHARS_KEPT = 8 * KIB;

@@ -26,7 +26,7 @@ function dialOf(context: Context, address: string): EngineDialer {
     };
   }
   const endpoint = endpointOf(address, context.cwd);
-  // Scripts go only to a device that proves its key, and relays carry no calls to engines.
+  // The address must name a device, whose key the engine proves. Engines aren't reachable by relay.
   if (endpoint.device === null || endpoint.mailbox !== null) {
     throw new WnError('usage', `not the address of an engine: ${address}`, {
       hint: 'start one and take the address that it prints: wn engine --listen :5002',
@@ -38,7 +38,9 @@ function dialOf(context: Context, address: string): EngineDialer {
   };
 }
 
-/** The engine of a worker without `--engine`: a process of its own, started with the first script. */
+/**
+ * The engine of a worker without `--engine`: a process of its own, started with the first script.
+ */
 export function embeddedEngine(world: { readonly clock: Clock; readonly rng: Rng }): Engine {
   return new RemoteEngine([() => Promise.resolve(startEngineProcess())], world);
 }

@@ -1,4 +1,6 @@
-/** `wn engine --listen`: runs the scripts of other machines' workers, or of many on this machine. */
+/**
+ * `wn engine --listen`: runs the scripts of other machines' workers, or of many on this machine.
+ */
 import { availableParallelism } from 'node:os';
 import { resolve } from 'node:path';
 import { toHex } from '../../core/bytes.js';
@@ -32,8 +34,8 @@ export interface EngineOptions {
 }
 
 /**
- * Runs until it is interrupted. `ready` receives the address for `wn worker --engine`, and that of the
- * status pages.
+ * Runs until it is interrupted. `ready` receives the address for `wn worker --engine`, and that of
+ * the status pages.
  */
 export async function serveWorkers(
   context: Context,
@@ -83,7 +85,9 @@ async function serveLocal(context: Context, engine: MeasuredEngine, path: string
   stop();
 }
 
-/** Only members with the right `execute` may use the engine, as they could run anything anyway. */
+/**
+ * Serves workers over the network. They need the `execute` right, which lets them run code anyway.
+ */
 async function serveMembers(
   context: Context,
   engine: MeasuredEngine,

@@ -1,4 +1,4 @@
-/** The two programs that a worker starts: an engine process, and in it a thread for each module. */
+/** The entry points of a worker's engine process, and of its threads for WebAssembly modules. */
 import { readFile } from 'node:fs/promises';
 import * as nodeModule from 'node:module';
 import { utf8 } from '../../core/bytes.js';
@@ -18,7 +18,7 @@ import type { Context } from '../../app/workspace/context.js';
 import { runModule } from '../engine/module/wasiHost.js';
 import { WnError } from '../../core/errors.js';
 
-/** Node's types have only the types of this namespace. */
+/** Node's type definitions lack the functions of `WebAssembly`. */
 declare const WebAssembly: { compile(bytes: Uint8Array): Promise<WebAssembly.Module> };
 
 /** Serves standard input and output until the worker hangs up. */
@@ -28,7 +28,7 @@ export async function serveScripts({ clock }: Context): Promise<void> {
   try {
     await serveEngine(new FramedChannel(duplex, { peer: null }), engine, clock);
   } catch (error) {
-    // The worker was killed.
+    // A broken connection only means that the worker was killed.
     if (rethrowIfBug(error).code !== 'unreachable') throw error;
   } finally {
     await engine.close();

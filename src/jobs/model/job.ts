@@ -16,7 +16,9 @@ export const JOB_STATES = [
   'running',
   /** Cancelled while running; its worker hasn't ended it yet. */
   'cancelling',
-  /** A script that waits for a time, an answer, a file or another job. No worker is busy with it. */
+  /**
+   * A script that waits for a time, an answer, a file or another job. No worker is busy with it.
+   */
   'waiting',
   'succeeded',
   'failed',
@@ -26,7 +28,7 @@ export const JOB_STATES = [
 
 export type JobState = (typeof JOB_STATES)[number];
 
-/** A program whose steps are recorded. */
+/** The script that a job runs, with its input. */
 export interface Script {
   /** Its path when it was submitted. */
   readonly name: string;
@@ -35,7 +37,7 @@ export interface Script {
   readonly input: unknown;
 }
 
-/** The values that the submitter chose. */
+/** What a job runs and with which settings, as given at its submission. */
 export interface JobSpec {
   /** The words of the command. No shell parses them. For a script, its name alone. */
   readonly command: readonly string[];
@@ -54,7 +56,7 @@ export interface JobSpec {
   readonly retries: number;
 }
 
-/** The job's progress. */
+/** The part of a job that changes as workers run it: its state and its counts of attempts. */
 export interface JobProgress {
   readonly state: JobState;
   /** Number of attempts that have begun. */
@@ -90,7 +92,9 @@ export interface Job extends JobSpec, JobProgress {
 /** Fields to write. Null removes a field. */
 export type JobChanges = Readonly<Record<string, Value>>;
 
-/** The reason why an attempt was stopped from outside. */
+/**
+ * Why a worker stopped an attempt. `drained`: the worker shuts down. `lost`: its claim is ending.
+ */
 export type StopReason = 'timeout' | 'cancelled' | 'drained' | 'lost';
 
 export interface CommandEnd {
@@ -170,7 +174,7 @@ function stateAfterCommand(job: Job, { exit, stop }: CommandEnd, nowMs: number):
 /** How a script stopped. */
 export type ScriptEnd =
   | { readonly end: 'done'; readonly result: Value }
-  /** `final` if it would fail again in the same way. */
+  /** `final` rules out retries, because the script would fail again in the same way. */
   | { readonly end: 'failed'; readonly reason: string; readonly final: boolean }
   | { readonly end: 'waits'; readonly dueMs: number | null; readonly wake: WakeCondition };
 
@@ -186,7 +190,7 @@ export function changesForScriptEnd(
     ...(printed > 0 && { printed }),
   };
   if (stop === 'cancelled') return { ...common, ...cancelledChanges(nowMs) };
-  // Another worker continues it at once.
+  // The state `waiting` without a wake condition lets another worker resume the script at once.
   if (stop === 'drained') return { ...common, state: 'waiting', reason: 'its worker was stopped' };
   if (end.end === 'waits' && stop === null) {
     return { ...common, state: 'waiting', ...(end.dueMs !== null && { due: timeText(end.dueMs) }) };
@@ -205,7 +209,8 @@ export function changesForScriptEnd(
 }
 
 /**
- * Writes only what differs, because an answer counts only if it is newer than its question.
+ * The changed fields of a wake condition. Rewriting an unchanged question would discard its answer,
+ * because an answer counts only if it is newer than its question.
  */
 function wakeChanges(before: WakeCondition | null, after: WakeCondition | null): JobChanges {
   const question = after?.question ?? null;

@@ -1,8 +1,8 @@
 /**
- * The record of a script's steps. Its worker appends lines to the strong log before the script sees
- * a result, so another worker can continue the script after the last recorded step.
+ * The step history, or record, of a script. Its worker appends each result to the strong log before
+ * the script sees it, so another worker can continue the script after the last recorded step.
  *
- * The record is a chain of links, each written by one entry of the strong log:
+ * The record is a chain of links (chunks), each written by one entry of the strong log:
  *
  *   link  = [previous, part, whole]
  *   lines = the parts of all links in order, one JSON value a line
@@ -29,9 +29,9 @@ export interface StepRequest {
   readonly fromMs: number;
 }
 
-/** A step that began. The record has these only for steps that must not begin twice. */
+/** A step that has started. It is recorded only for waits and for steps that must not run twice. */
 export interface BegunStep extends StepRequest {
-  /** The end of a sleep. */
+  /** For a sleep, the time at which it ends. */
   readonly dueMs?: number;
   /** True once the question was shown. */
   readonly shown?: true;
@@ -49,10 +49,10 @@ export type RecordLine =
   /** The first line: the time at which the attempt began. */
   { readonly beginMs: number } | { readonly begun: BegunStep } | { readonly ended: EndedStep };
 
-/** The lines of one attempt, parsed. */
+/** The recorded steps of one attempt of a script. */
 export interface StepRecord {
   readonly beginMs: number;
-  /** In the order in which the script saw them. */
+  /** The steps that have ended, in the order in which the script got their outcomes. */
   readonly ended: readonly EndedStep[];
   /** Steps without an outcome, by number. */
   readonly begun: ReadonlyMap<number, BegunStep>;
@@ -78,7 +78,7 @@ export function decodeLink(value: Canonical | undefined): RecordLink {
   };
 }
 
-/** Cuts lines into parts of links. */
+/** Encodes the events as JSON lines, and cuts the text into pieces that each fit into one link. */
 export function splitIntoParts(lines: readonly RecordLine[]): readonly string[] {
   const text = lines.map((line) => `${JSON.stringify(line)}\n`).join('');
   const parts: string[] = [];
@@ -96,7 +96,7 @@ function isLowSurrogate(code: number): boolean {
   return code >= 0xdc00 && code <= 0xdfff;
 }
 
-/** Throws `invalid` for a record that no worker writes. */
+/** Parses a step history from JSON lines. Throws `invalid` if it is malformed. */
 export function readRecord(text: string): StepRecord {
   const lines = text.split('\n').slice(0, -1).map(parseLine);
   const [first] = lines;

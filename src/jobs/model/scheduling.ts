@@ -31,7 +31,7 @@ export function waitReason(
   return null;
 }
 
-/** A script resumes at the first of the events that it waits for. */
+/** What a waiting script still waits for. Null once any one of its events has happened. */
 function scriptWaitReason({ woken, wake, dueMs }: Job, isEarly: boolean): WaitReason | null {
   if (woken || (dueMs !== null && !isEarly)) return null;
   if (wake?.question != null) return { for: 'answer', question: wake.question };
@@ -60,8 +60,8 @@ export function dueJobs(
 }
 
 /**
- * Shuffles the first `count` jobs within each priority, so that racing workers don't all pick the same job.
- * `below(n)` is a random number from 0 to n − 1.
+ * Shuffles the first `count` jobs within each priority, so that racing workers don't all pick the
+ * same job. `below(n)` is a random number from 0 to n − 1.
  */
 export function shuffleWithinPriority<T extends { readonly job: Pick<Job, 'priority'> }>(
   due: readonly T[],

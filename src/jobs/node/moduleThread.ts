@@ -9,14 +9,14 @@ const PROGRAM = join(
   import.meta.dirname,
   import.meta.url.endsWith('.ts') ? '../../../bin/wn.js' : '../bin/wn.js',
 );
-/** For the host's own objects. The module's memory is outside of this heap. */
+/** The limit of the thread's JavaScript heap. The module's own memory doesn't count towards it. */
 const HEAP_MIB_MAX = 128;
 
 type ModuleStart = Omit<ExecutionStart, 'records'>;
 
 interface ThreadData {
   readonly start: ModuleStart;
-  /** 1 once an outcome was sent. */
+  /** A shared flag that the parent sets to 1 after sending an outcome, to wake the thread. */
   readonly signal: Int32Array;
 }
 
@@ -49,7 +49,7 @@ export function startModuleThread(
   };
 }
 
-/** Inside the thread. Null in any other. */
+/** Gives a module's thread its input and its channel to the parent. Null on the main thread. */
 export function insideModuleThread(): {
   readonly start: ModuleStart;
   readonly send: (message: FromModule) => void;

@@ -1,6 +1,7 @@
 /**
  * Runs one attempt of a job: does its work while the worker's claim holds, stores its output as it
- * comes, and writes the result. The worker can write the result only while it still holds the claim.
+ * comes, and writes the result. The worker can write the result only while it still holds the
+ * claim.
  */
 import { WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
@@ -27,7 +28,7 @@ export interface ClaimedJob {
   /** The job as it is after the claim. */
   readonly found: FoundJob;
   readonly claim: ClaimHere;
-  /** False if another worker has begun the attempt. */
+  /** True for a new attempt, false if the worker resumes a script's earlier attempt. */
   readonly isFresh: boolean;
   /**
    * Times from just before the claim was requested, by the monotonic clock and the wall clock. The
@@ -42,13 +43,13 @@ export interface JobRun {
   run(): Promise<void>;
   /** Makes `run` end within this time. */
   stop(withinMs: number): void;
-  /** What to write at the end. `printed` is the length of the output. */
+  /** The fields to write when the run has ended. `printed` is the length of its output. */
   changes(stop: StopReason | null, printed: number): Promise<FinalWrites>;
 }
 
 interface FinalWrites {
   readonly changes: JobChanges;
-  /** More writes for the same request. */
+  /** Further writes to send in the same request as the result, such as a script's last steps. */
   readonly more: readonly StrongWrite[];
 }
 
@@ -111,7 +112,7 @@ export class Attempt {
     return written;
   }
 
-  /** Ends the work. The first call's reason is the one that counts. */
+  /** Stops the command or script. If it is called again, the first reason is kept. */
   stop(stopReason: StopReason, withinMs = STRONG_STOP_MS): void {
     this.stopReason ??= stopReason;
     this.jobRun.stop(withinMs);
@@ -140,8 +141,8 @@ export class Attempt {
   }
 
   /**
-   * Stores output regularly. Once the output exceeds its limit, each commit rewrites the whole tail,
-   * so the pauses double.
+   * Stores output regularly. Once the output exceeds its limit, each commit rewrites the whole
+   * tail, so the pauses double.
    */
   private scheduleStore(delayMs: number): void {
     if (this.hasEnded) return;
@@ -152,7 +153,9 @@ export class Attempt {
     });
   }
 
-  /** Stores new output. A failure doesn't end the job, since the next call stores that output, too. */
+  /**
+   * Stores new output. A failure doesn't end the job, since the next call stores that output, too.
+   */
   private async storeNewOutput(): Promise<void> {
     const text = this.output.text();
     if (text === this.storedText) return;

@@ -19,7 +19,7 @@ interface Request {
   readonly secret: Readonly<Record<string, unknown>>;
 }
 
-/** `key` stays the same when the step is repeated. Throws `StepFailure`. */
+/** Sends a script's HTTP request. `key` is its idempotency key. Throws `StepFailure`. */
 export async function sendRequest(
   [method, url, given]: readonly unknown[],
   key: string,

@@ -1,6 +1,6 @@
 /**
- * The jobs that haven't ended, and those that they come after, as a worker sees them. Reading all
- * jobs takes longer the more there are, so an update reads only those that have changed.
+ * A worker's cache of the unfinished jobs and the jobs that they depend on. An update reads only
+ * the jobs that have changed, because reading all of them is slow in a long queue.
  */
 import type { NodeId } from '../../core/model/ids.js';
 import { isFinished, type Job } from '../model/job.js';
@@ -41,7 +41,7 @@ export class JobList {
     return names.flatMap((name) => this.known.get(name) ?? []);
   }
 
-  /** When the next job becomes due by itself. */
+  /** The earliest future time at which a retry or a sleeping script is due. Infinity if none is. */
   nextDueMs(nowMs: number): number {
     let next = Infinity;
     for (const { job } of this.known.values()) {
@@ -61,7 +61,9 @@ export class JobList {
     return found?.refusal === null ? found.job : null;
   };
 
-  /** Caches ended jobs, too: a job that comes after a failed one looks it up at each search. */
+  /**
+   * Finds a job. Caches ended jobs too, since each search checks the dependencies of queued jobs.
+   */
   find(name: string): FoundJob | null {
     const known = this.known.get(name);
     if (known !== undefined) return known;

@@ -1,4 +1,7 @@
-/** The jobs of a worker's queue: follows the changes in the repository, and tells which jobs are due. */
+/**
+ * The jobs of a worker's queue: follows the changes in the repository, and tells which jobs are
+ * due.
+ */
 import type { NodeId } from '../../core/model/ids.js';
 import { randomBelow } from '../../core/retry.js';
 import type { Replica } from '../../repo/replica.js';
@@ -20,7 +23,7 @@ import { listFiles } from './steps.js';
 const RIGHTS_CACHE_MS = 1_000;
 /** After losing a job to another worker, a worker picks jobs at random for this long. */
 const SHUFFLE_AFTER_RACE_MS = 2_000;
-/** While it shuffles, a worker picks among so many of the first jobs for each of its slots. */
+/** When a worker picks at random, it chooses among this many of the most urgent jobs per slot. */
 const CANDIDATES_PER_SLOT = 16;
 /** The share of its time that a worker spends at most on sorting a long queue. */
 const SORT_TIME_SHARE = 0.02;
@@ -30,13 +33,13 @@ export type ChangedNodes = ReadonlySet<NodeId> | 'all';
 
 export class JobQueue {
   private readonly jobs: JobList;
-  /** The position up to which `jobs` has the changes. */
+  /** The position in the history at which the cache `jobs` was last updated. */
   private position: Position | null = null;
-  /** True if something may have changed since then. */
+  /** True if the repository may have changed since the last update. */
   private isStale = true;
   /** Jobs that this worker runs. It doesn't read them meanwhile. */
   private readonly running = new Set<string>();
-  /** Jobs that it has finished since the last update. */
+  /** Jobs that this worker has finished since the last update. */
   private readonly finished: FoundJob[] = [];
   /** No job is due before this time. Each change of a job sets it back to 0. */
   private quietUntilMs = 0;
@@ -76,7 +79,7 @@ export class JobQueue {
     const { replica } = this.worker.repository;
     const before = this.position;
     this.position = positionNow(replica);
-    // After a recovery, the group may have decided less than before.
+    // A recovery of the group can shorten the strong log, so any job may have changed.
     if (before === null || this.position.strong < before.strong) return 'all';
     if (hasNewRights(replica, before)) return 'all';
     return new Set([...finished.map(({ node }) => node), ...(await changedSince(replica, before))]);
@@ -90,7 +93,7 @@ export class JobQueue {
       const isGone = nameOfJob(this.worker.repository.replica, node) !== job.name;
       if (isGone && !this.running.has(job.name)) this.jobs.read(job.name);
     }
-    // Some scripts wait for files.
+    // Wakes the scripts that wait for a file which now exists.
     for (const found of this.jobs.waiting.values()) {
       const { wake, woken, claimed } = found.job;
       if (wake === null || woken || claimed) continue;
@@ -100,7 +103,9 @@ export class JobQueue {
     if (this.jobs.hasChanges) this.quietUntilMs = 0;
   }
 
-  /** The jobs that this worker could take now, the most urgent first. Null if none can be due yet. */
+  /**
+   * The jobs that this worker could take now, the most urgent first. Null if none can be due yet.
+   */
   async due(): Promise<readonly FoundJob[] | null> {
     const nowMs = this.worker.context.clock.wallMs();
     if (nowMs < this.quietUntilMs) return null;
@@ -108,8 +113,8 @@ export class JobQueue {
   }
 
   /**
-   * Yields due jobs in the order in which to claim them, `size` at a time. The order is random while
-   * other workers want the same jobs.
+   * Yields due jobs in the order in which to claim them, `size` at a time. The order is random
+   * while other workers want the same jobs.
    */
   *batches(due: readonly FoundJob[], size: number): Generator<readonly FoundJob[]> {
     const { rng } = this.worker.repository.replica.ports;
@@ -128,7 +133,10 @@ export class JobQueue {
     return CANDIDATES_PER_SLOT * this.slots;
   }
 
-  /** The due jobs. For a long queue this uses the last search, and checks only its first `count` jobs. */
+  /**
+   * The due jobs, most urgent first. Sorting a long queue is slow, so this may reuse the previous
+   * result and check only its first `count` jobs again.
+   */
   private sortedDueJobs(count: number, nowMs: number): readonly FoundJob[] {
     const { clock } = this.worker.context;
     const startedMs = clock.monotonicMs();
@@ -139,7 +147,7 @@ export class JobQueue {
     this.lastDue = this.findDueJobs(nowMs).flatMap(({ name }) =>
       this.running.has(name) ? [] : (this.jobs.find(name) ?? []),
     );
-    // Set in the same step as the search, so that no later change is missed.
+    // Set synchronously with the search, so that this can't overwrite the reset by a later change.
     this.quietUntilMs = this.lastDue.length > 0 ? 0 : this.jobs.nextDueMs(nowMs);
     this.nextSortMs = startedMs + (clock.monotonicMs() - startedMs) / SORT_TIME_SHARE;
     return this.lastDue;
@@ -168,8 +176,8 @@ export class JobQueue {
   }
 
   /**
-   * Checks the rights again before a job starts, since it may have waited for long. Its submitter needs
-   * the right, and so do the authors of the results that it waited for.
+   * Checks the rights again before a job starts, since it may have waited for long. Its submitter
+   * needs the right, and so do the authors of the results that it waited for.
    */
   async mayStart(found: FoundJob): Promise<boolean> {
     const { live, repository } = this.worker;
@@ -186,7 +194,9 @@ export class JobQueue {
     return true;
   }
 
-  /** A job as it was read within the last second, because rights can end by themselves. */
+  /**
+   * Reads the job again if it was read over a second ago, because a right may have expired since.
+   */
   private async readIfStale(found: FoundJob): Promise<FoundJob | null> {
     const isFresh = this.worker.context.clock.wallMs() - found.readMs < RIGHTS_CACHE_MS;
     return isFresh ? found : this.readAgain(found);
@@ -230,14 +240,14 @@ export class JobQueue {
     }
   }
 
-  /** If only this device's right is missing, another worker may run the job. */
+  /** Why this worker can't run the job: either no worker may, or this device may not claim it. */
   private whyNotRunnableHere({ node, refusal }: FoundJob): string | null {
     const { author } = this.worker.repository.replica;
     return refusal ?? (author.reaches([node], 'strong') ? null : 'this device has no right to it');
   }
 }
 
-/** The worknodes that have changed since then. */
+/** The worknodes that commits or entries of the strong log have changed since `before`. */
 async function changedSince(replica: Replica, before: Position): Promise<Set<NodeId>> {
   const nodes = new Set(Array.from(committedSince(replica, before.frontier), ({ node }) => node));
   if (replica.strong.index <= before.strong) return nodes;

@@ -1,7 +1,7 @@
 /**
- * Confines the commands of jobs with bubblewrap (`bwrap`, Linux). A command can write only the
- * workspace's files, sees neither the user's home folder nor this repository's data as writable, and
- * has no network unless the worker allows it.
+ * Confines the commands of jobs with bubblewrap (`bwrap`, Linux). A command can change only the
+ * workspace's files, not the repository's data. It can't see the user's home folder or the device's
+ * key, and has no network unless the worker allows it.
  */
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
@@ -24,7 +24,7 @@ export async function sandboxFor(
   { root, data }: Location,
   { network }: SandboxOptions,
 ): Promise<Confine> {
-  // An empty folder hides each of these. The device's key is below the home folder, as a rule.
+  // The sandbox mounts an empty folder over each of these, to hide the user's files and the key.
   const hidden = [userFolder(env), homeFolder(env)].filter((folder) => existsSync(folder));
   const words = [
     'bwrap',

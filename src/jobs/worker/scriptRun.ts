@@ -1,6 +1,6 @@
 /**
- * Runs a script from its last recorded step. The engine runs the code. This class carries out the steps
- * that the script asks for, and records each outcome before the script sees it.
+ * Runs a script from its last recorded step. The engine runs the code. This class carries out the
+ * steps that the script asks for, and records each outcome before the script sees it.
  */
 import { WnError } from '../../core/errors.js';
 import type { StrongWrite } from '../../core/model/strong.js';
@@ -25,9 +25,11 @@ import { toStepError, mayRepeat, findStepAction, type StepContext } from './step
 import { WakeUp } from '../../app/live/wakeUp.js';
 import { clearAnswer, checkWait, beginWait, type WaitingStep } from './waits.js';
 
-/** A script whose steps all wait for longer than this gives its slot to another job. */
+/** If a script only waits, and for longer than this, the worker suspends it to free its slot. */
 const PARK_AFTER_MS = 1_000;
-/** Interval for checking waits without a change. A query's result can depend on the time. */
+/**
+ * Interval for checking waits even if no file has changed, since a query can depend on the time.
+ */
 const RECHECK_WAITS_MS = 1_000;
 
 export interface ScriptOptions {
@@ -45,7 +47,9 @@ export class ScriptRun implements JobRun {
   private readonly waiting = new Map<number, WaitingStep>();
   /** Outcomes that the script hasn't seen. */
   private ended: EndedStep[] = [];
-  /** Lines of the record that can wait for the next request to the group: their steps may repeat. */
+  /**
+   * Events to record with the next request to the group. Losing them only repeats harmless steps.
+   */
   private unwritten: RecordLine[] = [];
   private recorder: Recorder | null = null;
   /** The question that the job's file shows. */
@@ -73,7 +77,7 @@ export class ScriptRun implements JobRun {
     return this.worker.context.clock.wallMs();
   }
 
-  /** Ends commands and requests. The next worker repeats their steps. */
+  /** Aborts the running commands and HTTP requests, without recording outcomes for them. */
   stop(): void {
     this.stopping.abort('stopped');
     this.wakeUp.ring();
@@ -84,7 +88,7 @@ export class ScriptRun implements JobRun {
       this.end = await this.runToEnd();
     } catch (error) {
       const { code, message } = rethrowIfBug(error);
-      // Another worker may reach an engine.
+      // If no engine is reachable, gives the job back, because another worker may reach one.
       if (code === 'unreachable') this.end = HANDED_OVER;
       else if (code === 'invalid') this.end = failed(message, true);
       else throw error;
@@ -213,7 +217,7 @@ export class ScriptRun implements JobRun {
         (error: unknown) => this.settle(asked, { error: toStepError(error) }),
       );
       this.running.set(step, done);
-      // A print is over at once.
+      // A `log` step ends immediately, so its outcome is ready for the caller.
       if (call === 'log') await done;
       return;
     }
@@ -247,7 +251,7 @@ export class ScriptRun implements JobRun {
   ): void {
     this.running.delete(asked.step);
     this.waiting.delete(asked.step);
-    // A step that was cut short has no outcome.
+    // Records no outcome for an aborted step, so that the next worker sees it as unfinished.
     if (this.stopping.signal.aborted) return;
     const ended: EndedStep = { ...asked, timeMs: this.nowMs(), ...outcome };
     const isTooLarge = JSON.stringify(ended).length > JOB_STEP_CHARS_MAX;
@@ -258,7 +262,10 @@ export class ScriptRun implements JobRun {
 
   // Waiting
 
-  /** Null once there is an outcome. Otherwise the end of this attempt. */
+  /**
+   * Waits for any step to end, and returns null. If the script must be suspended or has failed
+   * instead, returns how this run ends.
+   */
   private async outcome(record: StepRecord): Promise<ScriptEnd | null> {
     const { timeoutMs } = this.job;
     const untilMs = timeoutMs === null ? Infinity : record.beginMs + timeoutMs;
@@ -289,7 +296,7 @@ export class ScriptRun implements JobRun {
   }
 
   private async checkWaits(): Promise<void> {
-    // An answer is for the first question alone, even if the next has the same words.
+    // Only the first open question gets the answer, even if the next one has the same text.
     const first = this.firstAsk();
     for (const waiting of [...this.waiting.values()]) {
       const question = waiting === first ? this.question : null;
@@ -316,7 +323,9 @@ export class ScriptRun implements JobRun {
     return wait?.kind === 'answer' ? wait.question : null;
   }
 
-  /** Shows a question while other steps run. */
+  /**
+   * Writes the script's open question to the job's file, so users can answer while other steps run.
+   */
   private async ask(): Promise<void> {
     const question = this.nextQuestion();
     if (question === this.question) return;

@@ -25,7 +25,10 @@ type Environment = Readonly<Record<string, string | undefined>>;
 
 const FILE = 'secrets.yaml';
 
-/** Throws `denied` for a secret that this address may not get, or that isn't there. */
+/**
+ * Looks up the secret for each header in `wanted`. Throws `denied` if a secret is missing or isn't
+ * allowed for this URL.
+ */
 export function secretsFor(
   wanted: Readonly<Record<string, unknown>>,
   url: URL,
@@ -56,7 +59,9 @@ function parseSecret(secret: Table): readonly [value: string | null, prefixes: r
   return [value === null || typeof value === 'object' ? null : String(value), texts];
 }
 
-/** Compares parsed addresses, since `https://a.example` also begins `https://a.example.evil`. */
+/**
+ * Compares parsed URLs, because as text `https://a.example.evil` starts with `https://a.example`.
+ */
 function isBelow(url: URL, prefix: string): boolean {
   if (!URL.canParse(prefix)) return false;
   const { origin, pathname } = new URL(prefix);

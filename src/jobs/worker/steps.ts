@@ -1,6 +1,6 @@
 /**
- * Carries out the steps of a script that have an effect or read something. `waits.ts` has those that
- * only wait. A step's result is JSON; a step that fails throws `StepFailure`.
+ * Carries out the steps of a script that have an effect or read something. `waits.ts` has those
+ * that only wait. A step's result is JSON; a step that fails throws `StepFailure`.
  */
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -31,7 +31,7 @@ export interface StepContext {
   readonly worker: WorkerContext;
   /** Environment variables of the job, for its commands. */
   readonly env: Readonly<Record<string, string>>;
-  /** The same for each try of a step. */
+  /** Returns a step's idempotency key, which stays the same if the step is repeated. */
   readonly stepKey: (step: number) => string;
   readonly print: (bytes: Uint8Array) => void;
   /** Aborted when the job has to stop at once. */
@@ -55,12 +55,17 @@ const STEPS: Readonly<Record<string, StepAction>> = {
   },
 };
 
-/** Null for a step that waits. */
+/**
+ * The function that carries out this kind of step. Null for a step that only waits, or is unknown.
+ */
 export function findStepAction(call: string): StepAction | null {
   return Object.hasOwn(STEPS, call) ? (STEPS[call] ?? null) : null;
 }
 
-/** False for a step that may have an effect outside, unless the script allows to repeat it. */
+/**
+ * Whether a step may run again after its worker was lost. By default only HTTP requests other than
+ * GET and HEAD may not. A script overrides that for commands and requests with `repeat`.
+ */
 export function mayRepeat({ call, args }: Pick<StepRequest, 'call' | 'args'>): boolean {
   if (call === 'run') return readOption(args[1], 'repeat') !== false;
   if (call !== 'http') return true;
@@ -80,7 +85,7 @@ export function toStepError(error: unknown): StepError {
   return { name: 'StepError', message, code, ...(hint !== undefined && { hint }) };
 }
 
-/** `make dist` is split into words as a shell would, without any other work of a shell. */
+/** Accepts a list of words, or a string that it splits like a shell, but without any expansion. */
 function expectCommand(command: unknown): readonly string[] {
   const words = typeof command === 'string' ? splitWords(command) : command;
   const isCommand = Array.isArray(words) && words.every((word) => typeof word === 'string');
@@ -158,8 +163,8 @@ function readSaved({ repository }: WorkerContext, path: string): unknown {
 }
 
 /**
- * Committed files. A path in the query counts from the workspace's folder. If nothing is there, there
- * are no files yet.
+ * The committed files that match a query. A path in the query is relative to the workspace's root.
+ * A path that doesn't exist yet gives an empty list, not an error.
  */
 export function listFiles(
   { context, repository }: WorkerContext,
@@ -194,7 +199,7 @@ async function setFile(scope: StepContext, [path, argument]: readonly unknown[])
   return null;
 }
 
-/** Spells a value so that it is read as exactly that: JSON is YAML, and text keeps its type. */
+/** Encodes a value as JSON, which is valid YAML, so that a string such as `"7"` keeps its type. */
 function valueText(value: unknown): string {
   return value === null || value === undefined ? '' : JSON.stringify(value);
 }

@@ -18,7 +18,7 @@ import { isProgram, packProgram } from '../client/program.js';
 import { badArgument, StepFailure, expectObject, expectText } from './stepArguments.js';
 import { listFiles } from './steps.js';
 
-/** The end of a wait. */
+/** The result that a wait returns to the script when it is over. */
 export interface WaitOutcome {
   readonly result: unknown;
 }
@@ -32,7 +32,10 @@ export interface WaitingStep {
     | { readonly kind: 'job'; readonly name: string; readonly id: string };
 }
 
-/** `begun` is what an earlier worker recorded about the step. Null if the step doesn't wait. */
+/**
+ * Starts a step that waits, or resumes it if an earlier worker recorded it as `begun`. Returns null
+ * for any other kind of step.
+ */
 export async function beginWait(
   worker: WorkerContext,
   found: FoundJob,
@@ -148,7 +151,9 @@ async function submitChildJob(
   return { name, id };
 }
 
-/** Empties the field with the answer, so that the next question can get an equal one. */
+/**
+ * Clears the job's field `answer`, so that the same answer to the next question counts as a change.
+ */
 export async function clearAnswer(worker: WorkerContext, node: NodeId): Promise<void> {
   const { own, replica } = worker.repository;
   const answer = shownAt(replica.view.record(node).fields, ['answer'])?.value;

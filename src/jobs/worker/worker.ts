@@ -62,8 +62,8 @@ export interface WorkerEvent {
 const JOBS_PER_CLEANUP = 500;
 
 /**
- * Interval at which a worker asks the group while all jobs have ended. Each question takes a new
- * connection then. New jobs don't wait for it, since they come by sync.
+ * Interval at which a worker without open jobs polls the consensus group. It is long, since each
+ * poll opens a connection. New jobs aren't delayed, because they arrive by sync.
  */
 const IDLE_REFRESH_MS = 5_000;
 /** Pause after due jobs couldn't be taken, such as after losing them to other workers. */
@@ -114,8 +114,8 @@ export class Worker {
   }
 
   /**
-   * Serves /healthz, /readyz and /metrics over HTTP, until the worker ends. The worker is ready while
-   * it can reach the group.
+   * Serves /healthz, /readyz and /metrics over HTTP, until the worker ends. The worker is ready
+   * while it can reach the group.
    */
   async serveStatus(place: HostPort): Promise<HostPort> {
     const metrics = await workerMetrics({
@@ -184,8 +184,8 @@ export class Worker {
   }
 
   /**
-   * Releases the claims of workers that died on this copy, so that their jobs continue at once. Reports
-   * the results that they had stored and not reported.
+   * Releases the claims of workers that died on this copy, so that their jobs continue at once.
+   * Reports the results that they had stored and not reported.
    */
   private async releaseOrphanedClaims(): Promise<void> {
     const { group, live, repository } = this.forJobs;
@@ -198,7 +198,7 @@ export class Worker {
       const stored = await live.read(() => resultOfClaim(repository.replica, entry));
       if (stored !== null) await this.reportJob(stored.found, stored.result);
     };
-    // Together, since each may take the whole time-out.
+    // Releases them in parallel, since each release may take the whole time-out.
     await Promise.all(((await this.claims?.orphaned()) ?? []).map(takeOne));
   }
 
@@ -210,7 +210,7 @@ export class Worker {
     if (!tookOne) await this.sleep(takesMore);
   }
 
-  /** Pauses after errors that can pass, such as an unreachable group. Other errors end the worker. */
+  /** Pauses after a temporary error, such as an unreachable group. Other errors end the worker. */
   private async pauseOrFail(error: unknown): Promise<void> {
     if (this.options.once || !(error instanceof WnError) || !isRetryable(error)) {
       this.fatalError ??= error as Error;
@@ -324,8 +324,8 @@ export class Worker {
     try {
       const [changes] = await Promise.all([attempt.run(), this.claims?.add(claim)]);
       state = changes['state'];
-      // If this worker dies before the removal, another one reports the result. So the report has
-      // to follow at once.
+      // Until the claim is removed here, another worker would report the result if this one died.
+      // The report follows at once, so that a crash in between is unlikely to lose it.
       await this.claims?.remove(claim);
       await this.reportJob(found, changes);
     } catch (error) {
@@ -372,7 +372,9 @@ export class Worker {
     await this.wakeUp.sleep(Math.min(dueMs, SLEEP_MS_MAX));
   }
 
-  /** The replica's caches take several times the memory of the job list, and idleness may last. */
+  /**
+   * Drops the replica's caches while the worker is idle. They are much larger than the job list.
+   */
   private async freeMemory(): Promise<void> {
     await this.live.read(() => this.live.repository.replica.forgetRead());
     this.shouldFreeMemory = false;

@@ -16,7 +16,9 @@ import { readJobField, findJob, nameOfJob, type FoundJob } from '../client/load.
 import { rethrowIfBug } from '../../app/workspace/failure.js';
 import { openLedger } from '../../app/workspace/ledger.js';
 
-/** Locks that tell which workers are alive. */
+/**
+ * The folder with one lock file for each worker process. A free lock means that its worker ended.
+ */
 const FOLDER = 'workers';
 const WORKERS_MAX = 1_000;
 
@@ -34,7 +36,10 @@ export class WorkerClaims {
     private inherited: readonly WorkerClaim[],
   ) {}
 
-  /** Takes the first free worker number, by its lock. The system frees the lock when this process ends. */
+  /**
+   * Takes the first free worker number, by its lock. The system frees the lock when this process
+   * ends.
+   */
   static async open(replica: Replica): Promise<WorkerClaims> {
     for (let number = 1; number <= WORKERS_MAX; number++) {
       const release = await replica.ports.storage.lock(lockOf(number));
@@ -87,7 +92,9 @@ export class WorkerClaims {
     this.release();
   }
 
-  /** Jobs that begin or end together share one write. A failed write must not stop a job. */
+  /**
+   * Saves the claims, with one write for simultaneous changes. Ignores a failure, so jobs go on.
+   */
   private save(): Promise<void> {
     this.saving ??= sleep(this.replica.ports.clock, 0)
       .then(() => {
@@ -118,7 +125,10 @@ export async function resultOfClaim(
   return { found, result: { state: found.job.state, exit, reason } };
 }
 
-/** Without `entries`, as in older indexes, the results count as reported. */
+/**
+ * A worker's claims in the index. Older versions stored no `entries`; their results count as
+ * reported.
+ */
 type Stored = readonly [copy: string, tokens: readonly number[], entries?: readonly number[]];
 
 function lockOf(number: number): string {
@@ -135,7 +145,10 @@ function write({ ports, tables }: Replica, number: number, claims: readonly Work
   tables.mark(keyOf(number), utf8(JSON.stringify(stored)));
 }
 
-/** None if the index came with a copy of the folder, since the original's worker may be alive. */
+/**
+ * The stored claims of worker `number`. Empty if this folder is a copy of another, because the
+ * original's worker may still hold them.
+ */
 function claimsAt({ ports, tables }: Replica, number: number): readonly WorkerClaim[] {
   const bytes = tables.get(keyOf(number));
   if (bytes === undefined) return [];

@@ -1,4 +1,4 @@
-/** The board's columns with edits that the server doesn't have yet, and what a move writes. */
+/** Arranges the cards in columns: applies edits that aren't saved yet, and sorts the cards. */
 import type { Board, CardSummary, Column, FieldInfo, Json } from '../../api.js';
 import { isSame, type PendingEdit, withEdits } from '../data/edits.js';
 import { showValue } from '../data/format.js';
@@ -29,7 +29,7 @@ export function withPending(board: Board, edits: readonly PendingEdit[]): Board 
   return { ...board, columns };
 }
 
-/** Adds cards in the order of their paths, like the server. */
+/** Inserts moved cards into a column in the order of their paths, as the server would. */
 function insert(
   arrivals: readonly CardSummary[] = [],
   cards: readonly CardSummary[],
@@ -51,7 +51,10 @@ export function sortFields(fields: readonly FieldInfo[]): readonly FieldInfo[] {
 
 const NUMBERS: readonly FieldInfo['kind'][] = ['date', 'number', 'counter'];
 
-/** Orders each column by a field: first values, early dates and high counts first. */
+/**
+ * Sorts each column's cards by a field: in the declared order of its values, else ascending.
+ * Counters sort descending.
+ */
 export function sorted(board: Board, field: FieldInfo): Board {
   const columns = board.columns.map(({ value, cards }) => {
     const ranked = cards.map((card) => ({ card, rank: rankOf(card.fields[field.name], field) }));

@@ -27,7 +27,7 @@ export function BoardView({
   info: WorkspaceInfo | undefined;
 }) {
   const loaded = useQuery<Board>(pathOf(pageState), (event) => 'cards' in event || 'work' in event);
-  // Until the answer to a new filter is here, the last one stays.
+  // Keeps showing the previous board until the response for a new filter arrives.
   const last = useRef<Board | undefined>(undefined);
   last.current = loaded.data ?? last.current;
   const edits = useStore(pendingEdits);

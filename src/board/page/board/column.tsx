@@ -1,4 +1,4 @@
-/** A column of the board, with a line at its top to add a card. */
+/** A column of the board, with a form at its top to add a card. */
 import type { ComponentChildren } from 'preact';
 
 import type { Board, CardSummary, Column as Cards } from '../../api.js';
@@ -14,7 +14,7 @@ interface Props {
   readonly index: number;
   readonly isTarget: boolean;
   readonly pinned: string | null;
-  /** Whether the line for a new card is open. */
+  /** Whether the form for a new card is open. */
   readonly isAdding: boolean;
   /** Undefined if this device may not add cards. */
   readonly setAdding: ((isAdding: boolean) => void) | undefined;

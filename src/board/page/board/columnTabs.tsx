@@ -1,4 +1,4 @@
-/** The columns' names on a phone, which shows one column. A card can be dropped on a name, too. */
+/** Tabs to switch columns on a phone, which shows one at a time. Cards can be dropped on a tab. */
 import type { Board } from '../../api.js';
 import { IconButton } from '../parts/icons.js';
 import { ColumnName } from './column.js';

@@ -110,14 +110,14 @@ function move(board: Board, card: CardSummary, column: Cards): void {
     set: { [board.by]: target.value },
     seen: { [board.by]: source.value },
   });
-  // Undo moves the card back. The newest commit in its history may be another change than this move.
+  // Undo makes the reverse move, because the card's newest commit may be another change by then.
   const run = (): void => save({ card: id, title, edit: edit(column, from) });
   const text = `“${title}” moved to ${nameOf(board, column)}.`;
   const onSaved = (): void => notify({ text, action: { label: 'Undo', run } });
   save({ card: id, title, edit: edit(from, column), onSaved });
 }
 
-/** The arrow keys lead from card to card. */
+/** Moves the keyboard focus to a neighbouring card when the user presses an arrow key. */
 function moveFocus(event: KeyboardEvent): void {
   const item = (event.target as Element).closest('li');
   if (item === null) return;

@@ -1,19 +1,20 @@
 /**
- * Drags a card by mouse, pen or finger. A finger rests on the card for a moment first; without that, it
- * scrolls. Elements with `data-column` take the card: columns, and their names at the top of a phone.
+ * Drags a card by mouse, pen or touch. A touch starts a drag only after a long press, and otherwise
+ * scrolls. The drop targets are the elements with `data-column`: columns, and their tabs on a
+ * phone.
  */
 
 const HOLD_MS = 300;
-/** Below this, a press is a click. */
+/** A press that moves fewer pixels than this is a click, not a drag. */
 const MOVED_MIN = 6;
-/** Near the board's edge, it scrolls. */
+/** The board scrolls while a card is dragged within this many pixels of its edge. */
 const EDGE = 56;
 
 export interface DragEvents {
   readonly onStart: () => void;
   /** The index of the column below the pointer, or null. */
   readonly onOver: (column: number | null) => void;
-  /** Null: the card goes back. */
+  /** Called with the column on which the card was dropped, or null if the drag was cancelled. */
   readonly onEnd: (column: number | null) => void;
 }
 
@@ -46,7 +47,7 @@ export function startDrag(down: PointerEvent, tile: HTMLElement, events: DragEve
   const follow = (): void => {
     if (ghost === null) return;
     const [x, y] = [last.clientX - down.clientX, last.clientY - down.clientY];
-    // A finger would hide the card, and the card the names of the columns.
+    // On touch, shifts the card out from under the finger, and shrinks it so the tabs stay visible.
     const pose = isTouch ? 'translateY(36px) scale(0.6)' : 'rotate(1.5deg)';
     ghost.style.transform = `translate(${x}px, ${y}px) ${pose}`;
     const next = columnAt(last.clientX, last.clientY);
@@ -88,7 +89,7 @@ export function startDrag(down: PointerEvent, tile: HTMLElement, events: DragEve
   addEventListener('contextmenu', (event) => isTouch && event.preventDefault(), { signal });
 }
 
-/** A copy that follows the pointer. */
+/** Creates the copy of the card that follows the pointer during a drag. */
 function liftOff(tile: HTMLElement, { clientX, clientY }: PointerEvent): HTMLElement {
   const { left, top, width } = tile.getBoundingClientRect();
   const ghost = tile.cloneNode(true) as HTMLElement;
@@ -112,7 +113,7 @@ function scrollNear(board: Element | null, x: number): void {
   if (x > box.right - EDGE) board!.scrollLeft += 12;
 }
 
-/** The end of a drag isn't a click on the card. */
+/** Suppresses the click that the browser fires after a drag, which would open the card. */
 function swallowClick(): void {
   const swallow = (event: MouseEvent): void => {
     event.preventDefault();

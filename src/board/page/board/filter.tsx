@@ -1,4 +1,6 @@
-/** The filter above the board, in the language of `wn list`. Plain words search names and contents. */
+/**
+ * The filter above the board, in the language of `wn list`. Plain words search names and contents.
+ */
 import { useEffect, useState } from 'preact/hooks';
 
 import type { Board, WorkspaceInfo } from '../../api.js';
@@ -12,7 +14,7 @@ const TYPING_MS = 200;
 const OPERATORS = /[=<>~"()]|\b(and|or|not|ready|blocked|conflicted)\b/;
 const SUGGESTIONS_MAX = 40;
 
-/** What the server gets for what was typed. */
+/** Converts the typed filter to a query. Text without operators is quoted, as a text search. */
 export function queryOf(filter: string): string {
   const typed = filter.trim();
   return typed === '' || OPERATORS.test(typed) ? typed : JSON.stringify(typed);
@@ -27,7 +29,7 @@ interface Props {
 
 export function Filter({ pageState: { filter, sort }, board, info, refusal }: Props) {
   const [typed, setTyped] = useState(filter);
-  // Back, or a link, changes the filter too.
+  // Updates the input when the Back button or a link changes the filter.
   useEffect(() => setTyped(filter), [filter]);
   useEffect(() => {
     const timer = setTimeout(() => {
@@ -86,7 +88,9 @@ export function Filter({ pageState: { filter, sort }, board, info, refusal }: Pr
   );
 }
 
-/** Whole filters that begin with what was typed, and end with a field's value or a state. */
+/**
+ * Completions for the filter: its finished terms, followed by `field=value` or a word like `ready`.
+ */
 function suggestions(
   typed: string,
   board: Board | undefined,

@@ -1,4 +1,4 @@
-/** The line at the top of a column in which the title of a new card is typed. */
+/** The form at the top of a column in which the user types the title of a new card. */
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 
 import type { Board, Column as Cards } from '../../api.js';
@@ -9,11 +9,11 @@ import { refresh } from '../data/query.js';
 
 interface Draft {
   readonly title: string;
-  /** Lets the server see that it has the card, if its answer was lost. */
+  /** An idempotency key, so that a retry after a lost response creates no second card. */
   readonly once: string;
 }
 
-/** The name under which the title of a new card is kept while it is typed. */
+/** The key in `localStorage` for the unfinished title of a column's new card. */
 function draftKey({ by }: Board, { value }: Cards): string {
   return `new card ${by} ${JSON.stringify(value)}`;
 }
@@ -24,12 +24,12 @@ interface NewCardProps {
   readonly onClose: () => void;
 }
 
-/** A title was typed here, but its card wasn't added yet. */
+/** True if the user has typed a title in this column, but hasn't added the card yet. */
 export function hasDraft(board: Board, column: Cards): boolean {
   return readStored(draftKey(board, column)) !== null;
 }
 
-/** Stays open after a card, for the next one. */
+/** The form stays open after adding a card, so that the user can type the next title. */
 export function NewCard({ board, column, onClose }: NewCardProps) {
   const draft = draftKey(board, column);
   const [{ title, once }, setDraft] = useState(() => readStored<Draft>(draft) ?? newDraft());
@@ -57,7 +57,7 @@ export function NewCard({ board, column, onClose }: NewCardProps) {
   const add = (): void => {
     if (title.trim() === '') return onClose();
     void post({ title, once });
-    // The next title can be typed at once.
+    // Clears the input without waiting for the server, so that the user can type the next title.
     change('');
   };
   return (

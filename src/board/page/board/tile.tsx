@@ -15,10 +15,10 @@ const LABELS_MAX = 3;
 
 interface Props {
   readonly card: CardSummary;
-  /** The field that makes the columns, which needs no repetition. */
+  /** The field that groups the columns. The tile omits it, since its column shows the value. */
   readonly by: string;
   readonly isOpen: boolean;
-  /** It is being dragged; a copy follows the pointer. */
+  /** True while the user drags this card. */
   readonly isLifted: boolean;
   readonly onDrag: ((event: PointerEvent) => void) | undefined;
   readonly onMenu: ((opener: HTMLElement) => void) | undefined;

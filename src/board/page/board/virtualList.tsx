@@ -4,7 +4,7 @@ import { useEffect, useLayoutEffect, useReducer, useRef, useState } from 'preact
 
 const GAP = 8;
 const HEIGHT_GUESS = 74;
-/** Rendered above and below the view, so that scrolling shows no gaps. */
+/** Pixels that are rendered above and below the viewport, so that scrolling shows no gaps. */
 const MARGIN = 400;
 /** Scrolling renders again after this many pixels. */
 const STEP = 200;
@@ -12,7 +12,9 @@ const STEP = 200;
 interface Props<T> {
   readonly label: string;
   readonly items: readonly T[];
-  /** Stays rendered while it is dragged, because touches end with their element. */
+  /**
+   * The id of the dragged item. It stays rendered, since removing its element would end a touch.
+   */
   readonly pinned: string | null;
   readonly children: (item: T) => ComponentChildren;
 }
@@ -21,7 +23,7 @@ export function VirtualList<T extends { readonly id: string }>(props: Props<T>) 
   const { items, pinned, label } = props;
   const scroller = useRef<HTMLDivElement>(null);
   const heights = useRef(new Map<string, number>()).current;
-  /** Null until the first scroll. The first picture has only one item below the view. */
+  /** Null until the user scrolls. Until then, only one item below the viewport is rendered. */
   const [scrolled, setTop] = useState<number | null>(null);
   const [viewHeight, setViewHeight] = useState(innerHeight);
   const [, renderAgain] = useReducer<number, void>((times) => times + 1, 0);
@@ -38,7 +40,7 @@ export function VirtualList<T extends { readonly id: string }>(props: Props<T>) 
     end += (heights.get(item.id) ?? HEIGHT_GUESS) + GAP;
   });
 
-  // Scrolling and measuring change no item. Preact skips an element that it gets a second time.
+  // Reuses the items' elements while the props are the same, so that Preact skips rendering them.
   const last = useRef({ props, elements: new Map<T, ComponentChildren>() });
   const known = last.current.props === props ? last.current.elements : null;
   const elements = new Map(
@@ -57,7 +59,7 @@ export function VirtualList<T extends { readonly id: string }>(props: Props<T>) 
     if (!isMeasured) renderAgain();
   });
 
-  // Cards that come, go or grow above the view must not move what is in it.
+  // Adjusts the scroll position when cards above the viewport change, so visible cards don't jump.
   const anchor = useRef({ id: '', top: 0 });
   useLayoutEffect(() => {
     const element = scroller.current!;

@@ -1,4 +1,4 @@
-/** Changes that exclude each other, with a button for each side. */
+/** Shows a card's conflicts, each with a button for either side to keep. */
 import type { Card, CardConflict, Json, CardConflictSide } from '../../api.js';
 import { runAction } from '../data/actions.js';
 import { ago, useNow } from '../parts/time.js';
@@ -52,7 +52,7 @@ function Choice({ card, conflict, isLocked }: ChoiceProps) {
   );
 }
 
-/** Short values name their button. */
+/** The quoted value for the label of its Keep button. Null if the value is too long for that. */
 function buttonLabel(value: string): string | null {
   return value.length < 24 && !value.includes('\n') ? `“${value}”` : null;
 }

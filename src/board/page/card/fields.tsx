@@ -1,4 +1,4 @@
-/** A card's fields as form controls. Each change is saved at once, a typed one when it is complete. */
+/** Shows a card's fields as form controls. Saves typed text on Enter or blur, all else at once. */
 import { useId } from 'preact/hooks';
 
 import type { Card, FieldInfo, Json } from '../../api.js';
@@ -124,7 +124,7 @@ function Structure({ id, value }: ControlProps) {
   );
 }
 
-/** Plain words are text. What was a number before, or is declared as one, stays a number. */
+/** Parses typed input: as a number if the field is declared as one or held one, else as text. */
 function parseInput(text: string, { kind }: FieldInfo, before: Json): Json {
   const typed = text.trim();
   if (typed === '') return null;

@@ -1,4 +1,4 @@
-/** The items of a list: each with a button to remove it, then a line to add one. */
+/** The form control for a list field: its items with remove buttons, and an input to add one. */
 import type { Card, FieldInfo, Json } from '../../api.js';
 import { addressOf, followLink } from '../data/address.js';
 import { knownCards, suggestCards, titleAt } from '../data/knownCards.js';
@@ -81,7 +81,7 @@ export function Items({ id, card, field, value, isLocked, change }: ControlProps
   );
 }
 
-/** Opens the card, if the board shows it. */
+/** Shows a referenced file: as a link if it is a card on the board, otherwise by its name. */
 function Reference({ path }: { path: string }) {
   const card = useStore(knownCards).get(path)?.id;
   if (card === undefined) return <>{nameOfPath(path)}</>;

@@ -1,4 +1,4 @@
-/** A card's text: shown as Markdown, edited as it is in the file. */
+/** A card's body: rendered as Markdown, with an editor for its source. */
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 
 import type { Card } from '../../api.js';
@@ -16,7 +16,7 @@ export function CardText({ card, isLocked }: { card: Card; isLocked: boolean }) 
   const [showsOthers, setShowsOthers] = useState(false);
 
   if (card.body === null) return <p class="empty">This file isn’t text.</p>;
-  // A draft from an earlier visit opens at once, and so does a text that the server refused.
+  // Shows the editor whenever there is a draft, as from an earlier visit or a refused save.
   if (!isOpen && typed.draft === null) {
     return (
       <section class="text" aria-label="Text">
@@ -101,7 +101,7 @@ function Area({ text, type, submit }: AreaProps) {
   const element = useRef<HTMLTextAreaElement>(null);
   useLayoutEffect(() => element.current!.focus(), []);
   useLayoutEffect(() => {
-    // As high as its text.
+    // Grows the text area to fit its text.
     const { style, scrollHeight } = element.current!;
     if (element.current!.clientHeight < scrollHeight) style.height = `${scrollHeight + 2}px`;
   }, [text]);
@@ -114,7 +114,7 @@ function Area({ text, type, submit }: AreaProps) {
       onInput={({ currentTarget }) => type(currentTarget.value)}
       onKeyDown={(event) => {
         if (event.key === 'Enter' && (event.ctrlKey || event.metaKey)) submit();
-        // Escape would close the card.
+        // Keeps Escape from reaching the panel, which would close the card.
         if (event.key === 'Escape') event.stopPropagation();
       }}
     />

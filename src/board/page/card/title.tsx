@@ -10,7 +10,7 @@ export function Title({ card, isLocked }: { card: Card; isLocked: boolean }) {
   const typed = useTextDraft(card, 'title', card.title);
   const element = useRef<HTMLTextAreaElement>(null);
   useLayoutEffect(() => {
-    // As high as its text.
+    // Resizes the text area to fit its text.
     const area = element.current;
     if (area === null) return;
     area.style.height = 'auto';

@@ -1,6 +1,6 @@
 /**
- * A text field in which changes of others never replace what somebody types. Saving sends the version
- * that the typing began on, so that the server can merge both.
+ * Keeps what the user types as a draft, so that other people's changes never replace it. The draft
+ * records the card's version from when the typing began, so that the server can merge both.
  */
 import type { Card } from '../../api.js';
 import { type TextDraft, storeDraft, useDraft } from '../data/drafts.js';
@@ -26,10 +26,7 @@ export function useTextDraft(card: Card, part: string, current: string): TextDra
   };
 }
 
-/**
- * Properties of a field with one line. Enter, or leaving it, passes the draft to `finish`. Escape drops
- * it.
- */
+/** Props for a one-line input. Enter or blur passes the draft to `finish`; Escape discards it. */
 export function lineProps(typed: TextDraftControl, finish: (draft: TextDraft) => void) {
   return {
     dir: 'auto' as const,

@@ -1,10 +1,16 @@
-/** Runs the action of a button: posts a request, then shows its effect, or why the server refused it. */
+/**
+ * Runs the action of a button: posts a request, then shows its effect, or why the server refused
+ * it.
+ */
 import type { BoardEvent, UndoResult } from '../../api.js';
 import { request } from './connection.js';
 import { notify, notifyError } from './notices.js';
 import { refresh } from './query.js';
 
-/** Null if it failed. */
+/**
+ * Posts `body`, then reloads the data that `changes` names. On failure, shows the error and returns
+ * null.
+ */
 export async function runAction<T>(
   path: string,
   body: object,

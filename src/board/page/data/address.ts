@@ -11,7 +11,7 @@ export interface PageState {
   readonly view: ViewName;
   /** The filter, as typed. */
   readonly filter: string;
-  /** The field that makes the columns. Empty for the server's choice. */
+  /** The field that groups the cards into columns. Empty for the default, `status`. */
   readonly by: string;
   /** The field that orders the cards of a column. Empty for their paths. */
   readonly sort: string;
@@ -49,7 +49,7 @@ export function addressOf(change: Partial<PageState>): string {
   return query === '' ? location.pathname : `?${query}`;
 }
 
-/** `replace` keeps Back from going through every letter of a filter. */
+/** Changes the page's state and URL. `replace` adds no history entry, as while typing a filter. */
 export function goTo(change: Partial<PageState>, { replace = false } = {}): void {
   const address = addressOf(change);
   if (replace) history.replaceState(null, '', address);
@@ -57,7 +57,9 @@ export function goTo(change: Partial<PageState>, { replace = false } = {}): void
   pageState.set({ ...pageState.get(), ...change });
 }
 
-/** For `onClick` of links: a plain click stays on the page, any other is the browser's. */
+/**
+ * Handles a plain click on a link without a reload. Leaves Ctrl-click and the like to the browser.
+ */
 export function followLink(event: MouseEvent, change: Partial<PageState>): void {
   if (event.button !== 0 || event.metaKey || event.ctrlKey || event.shiftKey || event.altKey)
     return;

@@ -3,7 +3,9 @@ import type { BoardEvent, Problem } from '../../api.js';
 import { Store } from './store.js';
 
 const RETRY_MS = 2000;
-/** The page has just loaded its data when the events first connect, so the reload can wait. */
+/**
+ * Delay of the reload after the event stream first connects, when the page's data is still fresh.
+ */
 const SETTLE_MS = 1000;
 
 /** The server responded with an error. */
@@ -18,14 +20,17 @@ export class Refusal extends Error {
   }
 }
 
-/** Nobody answered. Whether the request arrived is unknown. */
+/** The server didn't respond. It may or may not have received the request. */
 export class Unreachable extends Error {}
 
 export type ConnectionState = 'connected' | 'offline' | 'signed out';
 
 export const connection = new Store<ConnectionState>('connected');
 
-/** Posts `body` if there is one. Throws `Refusal` or `Unreachable`. */
+/**
+ * Calls the board's API: by POST if there is a `body`, else by GET. Throws `Refusal` or
+ * `Unreachable`.
+ */
 export async function request<T>(path: string, body?: object): Promise<T> {
   const options = body && {
     method: 'POST',
@@ -47,7 +52,9 @@ export async function request<T>(path: string, body?: object): Promise<T> {
   throw new Refusal(response.status, code, message, hint);
 }
 
-/** `everything`: events may have been missed. */
+/**
+ * Gets `everything` after each connect: events may have been missed, so all data must be reloaded.
+ */
 type Listener = (event: BoardEvent | 'everything') => void;
 
 const listeners = new Set<Listener>();
@@ -76,7 +83,8 @@ export function connect(): void {
   source.onmessage = ({ data }) => emit(JSON.parse(data as string) as BoardEvent);
   source.onerror = () => {
     disconnect();
-    // An EventSource doesn't tell whether the server refused. A request does.
+    // An EventSource hides the HTTP status, so this request checks whether the browser is signed
+    // out.
     request('workspace').catch(() => undefined);
   };
 }

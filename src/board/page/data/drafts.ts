@@ -1,4 +1,4 @@
-/** Text that somebody is typing: kept from the first letter on until it is saved or dropped. */
+/** Keeps unsaved text in the browser's storage until the user saves or discards it. */
 import { writeStored, readStored } from './storage.js';
 import { Store, useStore } from './store.js';
 
@@ -6,11 +6,11 @@ export interface TextDraft {
   readonly text: string;
   /** The version of the card that was shown when the typing began. */
   readonly version: string;
-  /** The text that it showed. */
+  /** The original text, before the user began to type. */
   readonly from: string;
 }
 
-/** By name, as in the browser's storage. */
+/** An in-memory copy of the drafts, by their keys in the browser's storage. */
 const drafts = new Map<string, TextDraft | null>();
 const changes = new Store(0);
 
@@ -18,7 +18,7 @@ function storageKey(card: string, part: string): string {
   return `draft ${card} ${part}`;
 }
 
-/** Null deletes it. */
+/** Stores the draft for one part of a card, such as its body. Null deletes the draft. */
 export function storeDraft(card: string, part: string, draft: TextDraft | null): void {
   drafts.set(storageKey(card, part), draft);
   writeStored(storageKey(card, part), draft);

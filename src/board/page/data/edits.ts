@@ -1,7 +1,7 @@
 /**
- * Edits of cards that the server hasn't confirmed yet. The page shows them at once, keeps them while
- * it is offline, and sends them in their order. Each edit names the version that its author saw, so
- * the server can merge it with the changes of others.
+ * Edits of cards that the server hasn't confirmed yet. The page shows them at once, keeps them
+ * while it is offline, and sends them in their order. Each edit names the version that its author
+ * saw, so the server can merge it with the changes of others.
  */
 import type { Card, CardSummary, Edit, Json } from '../../api.js';
 import { connection, Refusal, request } from './connection.js';
@@ -12,21 +12,24 @@ import { refresh } from './query.js';
 import { Store } from './store.js';
 import { showValue } from './format.js';
 
-/** A drag to another column. Summaries have no version, so `seen` has the values that the user saw. */
+/**
+ * A move to another column. A card in a column has no `version`, so `seen` holds the old field
+ * values, by which the page detects a concurrent move.
+ */
 interface Move {
   readonly set: Readonly<Record<string, Json>>;
   readonly seen: Readonly<Record<string, Json>>;
 }
 
 export interface PendingEdit {
-  /** Its name in the browser's storage. Sorts by time. */
+  /** The edit's key in the browser's storage. Keys sort by the time of the edit. */
   readonly key: string;
   readonly card: string;
   readonly title: string;
   readonly edit: Edit | Move;
   /** For an edit of the body: the text before it. */
   readonly from?: string;
-  /** Called with the answer, unless the page was reloaded meanwhile. */
+  /** Called with the saved card, unless the page was reloaded meanwhile. */
   readonly onSaved?: (card: Card) => void;
 }
 
@@ -36,7 +39,7 @@ export const pendingEdits = new Store<readonly PendingEdit[]>(
   storedNames(STORAGE_PREFIX).flatMap((name) => readStored<PendingEdit>(name) ?? []),
 );
 
-/** The server has these, but the page still shows what it had before. */
+/** Edits that the server has saved. They stay in the list until the page has reloaded the card. */
 const confirmed = new WeakSet<PendingEdit>();
 let isSending = false;
 
@@ -57,7 +60,7 @@ export async function send(): Promise<void> {
       await sendOne(next);
     }
   } catch {
-    // Unreachable. The next connection sends the rest.
+    // Offline or signed out. The remaining edits are sent once the page is connected again.
   } finally {
     isSending = false;
   }
@@ -80,7 +83,7 @@ async function sendOne(sent: PendingEdit): Promise<void> {
   }
 }
 
-/** Null if somebody else moved the card first. Their move stays. */
+/** Bases a move on the card's current version. Null if somebody else has moved the card first. */
 async function moveToEdit({ card, title }: PendingEdit, { set, seen }: Move): Promise<Edit | null> {
   const { version, fields } = await request<Card>(`cards/${card}`);
   const changed = Object.keys(seen).find((name) => !isSame(fields[name] ?? null, seen[name]!));
@@ -104,8 +107,8 @@ function restoreDraft({ card, edit, from = '' }: PendingEdit, error: Refusal): v
 }
 
 /**
- * The author of a second edit has seen the first one. So the second is based on the answer to the
- * first, unless others changed the same place meanwhile.
+ * Bases the card's queued edits on the version that saving `sent` produced, so that a user's edits
+ * don't conflict with each other. Skips an edit if others changed the same place meanwhile.
  */
 function rebase(sent: PendingEdit, answer: Card): void {
   const next = pendingEdits.get().map((later) => {

@@ -22,12 +22,12 @@ export function nameOfPath(path: string): string {
   return path.replace(/^.*\//, '').replace(/\.md$/, '');
 }
 
-/** Such as `1,000`. */
+/** Formats a number with thousands separators: `1,000`. */
 export function showNumber(number: number): string {
   return String(number).replace(/\B(?=(\d{3})+$)/g, ',');
 }
 
-/** Such as `2 changes`. */
+/** A number with its noun in the singular or plural: `2 changes`. */
 export function count(number: number, noun: string): string {
   return `${showNumber(number)} ${noun}${number === 1 ? '' : 's'}`;
 }

@@ -1,4 +1,6 @@
-/** Responses of the server that stay current: a query loads again after each event that concerns it. */
+/**
+ * Responses of the server that stay current: a query loads again after each event that concerns it.
+ */
 import { useLayoutEffect, useMemo } from 'preact/hooks';
 
 import type { BoardEvent } from '../../api.js';
@@ -6,7 +8,7 @@ import { listen, Refusal, request } from './connection.js';
 import { Store, useStore } from './store.js';
 
 export interface Loaded<T> {
-  /** The last good answer. Undefined until the first. */
+  /** The last successful response. Undefined until the first arrives. */
   readonly data?: T;
   /** Why the last request was refused. */
   readonly refusal?: Refusal;
@@ -22,7 +24,7 @@ class Query<T> {
     readonly concerns: (event: BoardEvent) => boolean,
   ) {}
 
-  /** Resolves when an answer is here that was requested after this call. */
+  /** Reloads the data. Resolves only after a request that started after this call has ended. */
   async load(): Promise<void> {
     this.wanted++;
     this.running ??= this.run().finally(() => (this.running = undefined));
@@ -46,7 +48,7 @@ const activeQueries = new Set<Query<unknown>>();
 
 listen((event) => void refresh(event));
 
-/** Loads the active queries again that an event concerns. */
+/** Reloads each active query whose data the event may have changed. */
 export async function refresh(event: BoardEvent | 'everything'): Promise<void> {
   const stale = [...activeQueries].filter(
     (query) => event === 'everything' || query.concerns(event),
@@ -54,7 +56,10 @@ export async function refresh(event: BoardEvent | 'everything'): Promise<void> {
   await Promise.all(stale.map((query) => query.load()));
 }
 
-/** `concerns` must not depend on anything but `path`. */
+/**
+ * Fetches `path`, and again after each event for which `concerns` is true. A new `concerns` takes
+ * effect only when `path` changes.
+ */
 export function useQuery<T>(path: string, concerns: (event: BoardEvent) => boolean): Loaded<T> {
   const query = useMemo(() => new Query<T>(path, concerns), [path]);
   useLayoutEffect(() => {

@@ -1,6 +1,6 @@
-/** JSON in the browser's storage, which outlives a closed page. Works without storage, too. */
+/** Keeps JSON in `localStorage`. If that is unavailable, reads give null and writes do nothing. */
 
-/** Boards of other workspaces can have the same host. */
+/** Keys include the page's path, because boards of several workspaces can share one host. */
 const PREFIX = `wn ${location.pathname} `;
 
 export function readStored<T>(name: string): T | null {
@@ -11,7 +11,7 @@ export function readStored<T>(name: string): T | null {
   }
 }
 
-/** Null deletes it. */
+/** Stores a value as JSON. Null deletes the entry. */
 export function writeStored(name: string, value: unknown): void {
   try {
     if (value === null) localStorage.removeItem(PREFIX + name);

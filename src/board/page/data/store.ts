@@ -1,4 +1,4 @@
-/** A value that components show and that code outside of them changes. */
+/** An observable value. Any code can set it, and the components that use it render again. */
 import { useLayoutEffect, useReducer } from 'preact/hooks';
 
 export class Store<T> {

@@ -1,4 +1,4 @@
-/** Line icons on a grid of 16. They are decoration: the element around each has the words. */
+/** Icons on a 16 by 16 grid. Screen readers skip them, so the parent element needs a label. */
 const PATHS = {
   board: 'M2.5 3.5h3v9h-3zM6.5 3.5h3v6h-3zM10.5 3.5h3v4h-3z',
   work: 'M8 2.5a5.5 5.5 0 1 0 0 11a5.5 5.5 0 0 0 0-11zM8 5v3l2 1.5',
@@ -40,7 +40,7 @@ export function IconButton({ icon, label, title, onClick }: IconButtonProps) {
   );
 }
 
-/** A ring that fills from the first value to the last: how far a status has got. */
+/** A ring that shows how far along a status is: empty if `part` is 0, and a tick if it is 1. */
 export function Progress({ part }: { part: number }) {
   if (part >= 1) {
     return (

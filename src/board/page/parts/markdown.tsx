@@ -1,16 +1,18 @@
-/** Shows Markdown. The parser is half of the page's code, and is loaded after the board is shown. */
+/**
+ * Shows Markdown. The parser is half of the page's code, and is loaded after the board is shown.
+ */
 import { useLayoutEffect, useMemo } from 'preact/hooks';
 
 import { Store, useStore } from '../data/store.js';
 
-/** Longer texts are shown as they are, since parsing would hold up the page. */
+/** Longer texts are shown as plain text, since parsing them would freeze the page. */
 const PARSED_MAX = 200_000;
 
 type Render = typeof import('./renderMarkdown.js').renderMarkdown;
 
 const renderer = new Store<{ readonly render: Render } | null>(null);
 
-/** Texts show as they are until the parser is here, and if it can't be fetched. */
+/** Starts loading the parser. Until it arrives, or if it fails to, Markdown shows as plain text. */
 export function loadMarkdown(): void {
   if (renderer.get() !== null) return;
   import('./renderMarkdown.js').then(
@@ -19,7 +21,7 @@ export function loadMarkdown(): void {
   );
 }
 
-/** Leaves out a first heading that says the same as `title`, which is above the text. */
+/** Renders Markdown. Omits a first heading equal to `title`, which the page already shows. */
 export function Markdown({ text, title }: { text: string; title?: string }) {
   const loaded = useStore(renderer);
   useLayoutEffect(loadMarkdown, []);

@@ -17,7 +17,7 @@ interface OpenMenu {
 
 const openMenu = new Store<OpenMenu | null>(null);
 
-/** Opens below `opener`, which gets the focus back. */
+/** Opens the menu below the element `opener`, which gets the focus back when the menu closes. */
 export function showMenu(opener: HTMLElement, title: string, items: readonly MenuItem[]): void {
   openMenu.set({ opener, title, items });
 }

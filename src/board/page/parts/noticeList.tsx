@@ -20,7 +20,7 @@ export function NoticeList() {
 function NoticeLine({ notice }: { notice: Notice }) {
   const { text, isError, action } = notice;
   useEffect(() => {
-    // An error stays until somebody has read it.
+    // An error stays until the user closes it.
     if (isError) return;
     const timer = setTimeout(() => dismiss(notice), SHOWN_MS);
     return () => clearTimeout(timer);

@@ -1,4 +1,4 @@
-/** A person's initials on a colour of their own. */
+/** An avatar: a person's initials on a colour that is derived from the name. */
 function hueOf(name: string): number {
   let hash = 0;
   for (const letter of name.toLowerCase()) hash = (hash * 31 + letter.charCodeAt(0)) % 9973;
@@ -13,7 +13,9 @@ function initials(name: string): string {
   return [...letters, ...[...(second ?? '')].slice(0, 1)].join('').toUpperCase();
 }
 
-/** Says the name unless the text beside it does. */
+/**
+ * Set `isNamed` if the name is written beside the avatar, so that screen readers say it only once.
+ */
 export function Person({ name, isNamed = false }: { name: string; isNamed?: boolean }) {
   return (
     <span

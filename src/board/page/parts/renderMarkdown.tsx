@@ -1,6 +1,6 @@
 /**
- * Markdown as elements. It never becomes HTML text: tags in it stay text, and only links to web and
- * mail addresses are links. Pictures are links too, so that the page loads nothing from elsewhere.
+ * Renders Markdown to Preact elements, never to an HTML string, so a card can't inject HTML. Only
+ * web and mail addresses become links. Images become links, so the page loads nothing from others.
  */
 import { Lexer, type Token, type Tokens } from 'marked';
 import type { ComponentChildren } from 'preact';
@@ -21,7 +21,7 @@ function showAll(tokens: readonly Token[] | undefined): ComponentChildren {
 function show(token: Token): ComponentChildren {
   switch (token.type) {
     case 'heading': {
-      // The card's title is the page's second level.
+      // The card's title is an `h2`, so the headings of its text start at `h3`.
       const Heading = `h${Math.min((token as Tokens.Heading).depth + 2, 6)}` as 'h3';
       return <Heading dir="auto">{showAll(token.tokens)}</Heading>;
     }
@@ -124,7 +124,7 @@ function showLink(href: string, content: ComponentChildren): ComponentChildren {
 
 const ENTITY = /&(#\d{1,7}|#x[\da-f]{1,6}|[a-z][a-z\d]{1,31});/gi;
 
-/** `&amp;` and the like are Markdown, too. A text area never makes elements of them. */
+/** Decodes entities such as `&amp;`. A `textarea` does that safely, since it never parses tags. */
 function decode(text: string): string {
   return text.replace(ENTITY, (entity) => {
     const area = document.createElement('textarea');

@@ -1,9 +1,9 @@
-/** Times as people say them. */
+/** Formats times for people, such as `3 minutes ago`. */
 import { useEffect, useState } from 'preact/hooks';
 
 import { count } from '../data/format.js';
 
-/** In minutes. */
+/** Each unit with its length in minutes. */
 const UNITS = [
   ['year', 365 * 24 * 60],
   ['month', 30 * 24 * 60],
@@ -11,7 +11,7 @@ const UNITS = [
   ['hour', 60],
   ['minute', 1],
 ] as const;
-// `Intl` has them, too, but takes longer to load than the board takes to show.
+// Avoids `Intl` for the names of months, since loading it would delay the board's first paint.
 const MONTHS = 'Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec'.split(' ');
 
 /** Such as `3 minutes ago`. */
@@ -47,7 +47,7 @@ export function timeLeft(until: string, nowMs: number): string {
   return hours > 0 ? `${hours} h${rest} left` : `${minutes} min left`;
 }
 
-/** The time now, which moves on while the component is shown. */
+/** Returns the current time, and renders the component again every `everyMs`. */
 export function useNow(everyMs = 30_000): number {
   const [nowMs, setNow] = useState(Date.now);
   useEffect(() => {

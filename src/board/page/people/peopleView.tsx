@@ -1,4 +1,4 @@
-/** Who may do what, with a way to end it. */
+/** Lists the devices and open invitations with their rights, and buttons to revoke them. */
 import type { ComponentChildren } from 'preact';
 import { useRef } from 'preact/hooks';
 
@@ -112,7 +112,7 @@ function InvitationLine({ invitation }: { invitation: Invitation }) {
 interface RevokeProps {
   readonly id: string;
   readonly name: string;
-  /** What follows. */
+  /** The consequences of revoking, which the confirmation dialog shows. */
   readonly children: ComponentChildren;
 }
 

@@ -1,4 +1,4 @@
-/** A job, with its output below it when it is open. */
+/** A row in the list of jobs. It expands to show the job's output. */
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 
 import type { JobSummary, JobLog, WorkspaceInfo } from '../../api.js';
@@ -60,7 +60,7 @@ export function JobLine({ job, info }: { job: JobSummary; info: WorkspaceInfo | 
   );
 }
 
-/** `for an answer` needs a verb; other reasons are whole sentences. */
+/** Puts "Waits" before a reason such as `for an answer`. Other reasons are whole sentences. */
 function showWait(waits: string): string {
   return /^(for|until) /.test(waits) ? `Waits ${waits}` : waits;
 }
@@ -81,7 +81,7 @@ function Output({ path, name, isLive }: { path: string; name: string; isLive: bo
         log.current = { ...more, text: (isNewAttempt ? '' : log.current.text) + more.text };
         setText(log.current.text);
       } catch {
-        // The next reading may succeed. If the page is offline, it says so.
+        // The next poll may succeed, and the page's header already shows whether it is offline.
       }
       if (isLive && !isEnded) timer = setTimeout(() => void read(), POLL_MS);
     };
@@ -93,7 +93,7 @@ function Output({ path, name, isLive }: { path: string; name: string; isLive: bo
   }, [path, isLive]);
 
   useLayoutEffect(() => {
-    // Unless somebody scrolled up to read.
+    // Scrolls to the newest output, unless the user has scrolled up.
     if (follows.current) element.current!.scrollTop = element.current!.scrollHeight;
   }, [text]);
 

@@ -94,7 +94,7 @@ function ClaimLine({ claim }: { claim: CardClaim }) {
   );
 }
 
-/** Most questions want a yes or a no. A script can also ask for a text. */
+/** A form to answer a job's question with yes, no or any text. */
 function Question({ job, mayAnswer }: { job: JobSummary; mayAnswer: boolean }) {
   const [text, setText] = useState('');
   const answer = (given: string): void => {

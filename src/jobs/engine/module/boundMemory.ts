@@ -1,15 +1,18 @@
 /**
- * Bounds the memory of a WebAssembly module by writing a maximum into it. V8's own flag would do the
- * same, but it makes V8 refuse our code cache, which doubles the time to start a module.
+ * Bounds the memory of a WebAssembly module by writing a maximum into it. V8's own flag would do
+ * the same, but it makes V8 refuse our code cache, which doubles the time to start a module.
  */
 
-/** The section that declares a module's memory. */
+/** The id of the WebAssembly section that declares a module's memory. */
 const MEMORY = 5;
 const HEAD_BYTES = 8;
-/** The form of the limits: a maximum follows the minimum. */
+/** The flag in a memory's limits which says that a maximum follows the minimum. */
 const HAS_MAXIMUM = 1;
 
-/** Leaves anything unknown as it is, for WebAssembly to refuse. Throws if the module's minimum is too large. */
+/**
+ * Returns the module with its memory limited to `pagesMax`. Leaves a memory section that it doesn't
+ * understand unchanged. Throws if the module's initial memory exceeds the limit.
+ */
 export function boundMemory(module: Uint8Array, pagesMax: number): Uint8Array {
   for (let at = HEAD_BYTES; at < module.byteLength;) {
     const [length, from] = readLeb128(module, at + 1);

@@ -12,7 +12,7 @@ import { MODULES_MAX } from '../limits.js';
 import { ModuleRun, type StartThread } from './moduleRun.js';
 
 export class ModuleEngine implements Engine {
-  /** Modules that wait for an outcome, the longest unused first. */
+  /** Modules that wait for the outcome of a step, least recently used first. */
   private readonly waiting = new Set<ModuleRun>();
   private readonly all = new Set<ModuleRun>();
 

@@ -1,6 +1,6 @@
 /**
- * Runs one compiled module on a thread of its own, because a module waits for a step by blocking. It
- * gets recorded outcomes until it asks for a step without one.
+ * Runs one WebAssembly module. It needs a thread of its own, because it blocks while it waits for a
+ * step. A replay feeds it recorded outcomes until it asks for a step that has none.
  */
 import type { Clock } from '../../../core/ports.js';
 import { findDivergence } from '../divergence.js';
@@ -8,7 +8,7 @@ import { MODULE_TURN_MS_MAX, SCRIPT_OPEN_STEPS_MAX } from '../limits.js';
 import type { RecordedStep, ExecutionStart, Step, Turn } from '../engine.js';
 import type { ModuleEnd, StepOutcome } from './wasiHost.js';
 
-/** What a module's thread reports. It blocks after a step that isn't a print. */
+/** A message from a module's thread. After asking for any step but `log`, the thread blocks. */
 export type FromModule =
   | { readonly call: string; readonly args: readonly unknown[] }
   | { readonly end: ModuleEnd }
@@ -30,7 +30,7 @@ export class ModuleRun {
   private readonly open = new Map<number, Step>();
   private count = 0;
   private lastReportedStep = 0;
-  /** The step that blocks the thread. */
+  /** The number of the step that the thread is blocked on, or 0. */
   private blocked = 0;
   private end: Turn | null = null;
   private wake: () => void = () => undefined;

@@ -6,9 +6,9 @@
  *
  *     call(request, request_length, answer, answer_size) -> answer_length
  *
- * `request` is JSON such as `["run", ["make"]]`, and the answer `{"result": …}` or `{"error": …}`. If
- * the answer is longer than `answer_size`, it is cut off. A call with a request of length 0 gets the
- * last answer again.
+ * `request` is JSON such as `["run", ["make"]]`, and the answer `{"result": …}` or `{"error": …}`.
+ * If the answer is longer than `answer_size`, it is cut off. A call with a request of length 0 gets
+ * the last answer again.
  */
 import {
   Directory,
@@ -29,7 +29,7 @@ import { boundMemory } from './boundMemory.js';
 /** Output is printed in pieces of at least this size. */
 const MODULE_PRINT_BYTES = 16 * 1024;
 
-/** Node's types have only the types of this namespace. */
+/** Node's type definitions lack the functions of `WebAssembly`. */
 declare const WebAssembly: {
   compile(bytes: Uint8Array): Promise<WebAssembly.Module>;
   instantiate(module: WebAssembly.Module, imports: object): Promise<Instance>;
@@ -48,7 +48,7 @@ export type StepOutcome = Pick<RecordedStep, 'timeMs' | 'result' | 'error'>;
 export interface StepHandler {
   /** Asks for a step, and blocks until its outcome is here. */
   readonly ask: (call: string, args: readonly unknown[]) => StepOutcome;
-  /** Asks for a step without an outcome. */
+  /** Prints text by a `log` step, without blocking. */
   readonly print: (text: string) => void;
 }
 
@@ -128,7 +128,7 @@ class Host {
     return {
       wn: { call: this.call },
       wasi: {
-        // The package counts characters, not bytes.
+        // Replaces the WASI shim's version, which counts characters instead of bytes.
         args_sizes_get: (count: number, size: number): number => {
           const bytes = args.map((arg) => utf8(arg).byteLength + 1);
           this.view.setUint32(count, args.length, true);
@@ -189,7 +189,7 @@ class Host {
     return outcome;
   }
 
-  /** Waits for the earliest time of all subscriptions. Files are always ready. */
+  /** WASI's `poll_oneoff`: sleeps until the earliest subscribed time. Files are always ready. */
   private readonly poll = (from: number, to: number, count: number, events: number): number => {
     if (count === 0) return wasi.ERRNO_INVAL;
     const { view } = this;
@@ -233,7 +233,9 @@ function parseRequest(text: string): readonly [call: string, args: readonly unkn
   throw new TypeError(`wn.call needs a request such as ["run", ["make"]], not ${text}`);
 }
 
-/** Prints whole lines, many at a time, because each print is a step. */
+/**
+ * Buffers a module's output and prints it in large pieces, because each print is a recorded step.
+ */
 class Printer extends Fd {
   /** The end of everything that was printed. */
   last = '';

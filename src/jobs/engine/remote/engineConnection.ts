@@ -8,9 +8,12 @@ export interface EngineConnectionOptions {
   readonly silentMsMax?: number;
 }
 
-/** The engine ended or was given up before it answered. */
+/** The engine exited, or the worker disconnected from it, before it responded. */
 export class EngineEndedError extends Error {
-  /** `isBlamed`: the engine was working on this request. `refused`: why it refused this worker. */
+  /**
+   * `isBlamed`: this request was running, so it may have crashed the engine. `refused`: the
+   * engine's reason, if it refused this worker.
+   */
   constructor(
     readonly isBlamed: boolean,
     readonly refused: string | null = null,
@@ -22,7 +25,9 @@ export class EngineEndedError extends Error {
 export type EngineResponse = Extract<FromEngine, { readonly id: number }>;
 
 interface PendingRequest {
-  /** A compiled module has a thread of its own, so it seldom crashes the engine. */
+  /**
+   * True for a WebAssembly module. It runs on its own thread, so scripts get the blame for a crash.
+   */
   readonly isModule: boolean;
   readonly resolve: (answer: EngineResponse) => void;
   readonly reject: (error: EngineEndedError) => void;
@@ -40,7 +45,7 @@ export class EngineConnection {
   private resolveReady: () => void = () => undefined;
   private rejectReady: (error: Error) => void = () => undefined;
 
-  /** `giveUp` ends the engine or the connection to it, whatever it is doing. */
+  /** `giveUp` kills the engine's process or closes the connection to it, even if it is busy. */
   constructor(
     private readonly channel: SecureChannel,
     private readonly giveUp: () => void,
@@ -50,7 +55,10 @@ export class EngineConnection {
     void this.listen();
   }
 
-  /** Call this at once. Rejects if the engine ends or is silent for long before its first message. */
+  /**
+   * Waits for the engine's first message; call it right after the constructor. Rejects if the
+   * engine exits or times out first.
+   */
   ready(): Promise<void> {
     this.startTimeout();
     return new Promise(

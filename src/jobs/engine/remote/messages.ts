@@ -1,6 +1,6 @@
 /**
- * The messages between a worker and an engine in another process. Each is JSON in one or more frames
- * of a channel. The first byte of a frame is 1 for the last frame of a message, otherwise 0.
+ * The messages between a worker and an engine in another process. Each is JSON in one or more
+ * frames of a channel. The first byte of a frame is 1 for the last frame of a message, otherwise 0.
  */
 import { utf8 } from '../../../core/bytes.js';
 import { WnError } from '../../../core/errors.js';
@@ -9,13 +9,13 @@ import type { SecureChannel } from '../../../core/ports.js';
 import { ENGINE_MESSAGE_BYTES_MAX } from '../limits.js';
 import type { Program, RecordedStep, ExecutionStart, Turn } from '../engine.js';
 
-/** Bytes are Base64 here. */
+/** The input of an execution as JSON, with its files and snapshot in Base64. */
 export interface EncodedStart extends Omit<ExecutionStart, 'program' | 'snapshot'> {
   readonly snapshot?: string;
   readonly program: Omit<Program, 'files'> & { readonly files: Readonly<Record<string, string>> };
 }
 
-/** `id` is chosen by the worker, one for each execution. */
+/** A message from a worker to its engine. `id` identifies the execution; the worker chooses it. */
 export type ToEngine =
   | { readonly id: number; readonly start: EncodedStart }
   | { readonly id: number; readonly next: readonly RecordedStep[] }

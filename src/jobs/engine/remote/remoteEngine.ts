@@ -1,6 +1,6 @@
 /**
- * Uses engines in other processes, on this machine or elsewhere. If an engine ends, its scripts start
- * again from their records on the next one, and the worker doesn't notice.
+ * Uses engines in other processes, on this machine or elsewhere. If an engine ends, its scripts
+ * start again from their records on the next one, and the worker doesn't notice.
  */
 import { WnError } from '../../../core/errors.js';
 import type { Rng, SecureChannel } from '../../../core/ports.js';
@@ -21,18 +21,18 @@ import {
 import { encodeStart, fromBase64 } from './messages.js';
 import { SnapshotCache } from './snapshotCache.js';
 
-/** A script fails if its engine has died so often during one turn: it is probably the cause. */
+/** A script fails after this many engine crashes in a row, since it probably causes them. */
 const ENGINE_ENDS_MAX = 2;
 /** Pauses between attempts to reach an engine. */
 const ENGINE_DIAL_BACK_OFF = { firstMs: 100, maxMs: 30_000 };
 /** A worker tries for this long to reach an engine. */
 const ENGINE_DIAL_MS_MAX = 60_000;
-/** An engine without scripts is ended after so long. */
+/** The worker disconnects from an engine that has had no scripts for this long. */
 const ENGINE_IDLE_MS = 30_000;
-/** Replaying fewer records takes less time than a snapshot. */
+/** Only scripts with at least this many records get a snapshot. Others are quicker to replay. */
 const SNAPSHOT_RECORDS_MIN = 1_000;
 
-/** Connects to an engine. `end` gives it up, whatever it is doing. */
+/** Connects to an engine. `end` kills the engine or closes the connection, even if it is busy. */
 export type EngineDialer = () => Promise<{
   readonly channel: SecureChannel;
   readonly end: () => void;
@@ -139,9 +139,11 @@ class RemoteExecution {
   private readonly isModule: boolean;
   private connection: EngineConnection | null = null;
   private isClosed = false;
-  /** True between two turns. */
+  /** True while the script waits for outcomes of steps, false while it computes. */
   private isWaiting = false;
-  /** The last step that the worker has got. After a restart, the engine asks for open steps again. */
+  /**
+   * The last step passed to the worker. Filters out steps that a restarted script asks for again.
+   */
   private lastReportedStep = 0;
   /** How often an engine ended while it worked on this turn. */
   private engineCrashes = 0;
@@ -175,7 +177,7 @@ class RemoteExecution {
     for (;;) {
       if (this.isClosed) return CLOSED;
       const connection = await this.engine.pick();
-      // A cancellation while the engine was starting had no connection to tell.
+      // The script may have been cancelled while the engine was starting.
       if (this.isClosed) {
         this.engine.startIdleTimer();
         return CLOSED;
@@ -187,7 +189,7 @@ class RemoteExecution {
         const message = { id: this.id, start: encodeStart(start) };
         const answer = await this.connection.request(message, this.isModule);
         if ('turn' in answer) return this.acceptTurn(answer.turn);
-        // The engine may be another version than that of the snapshot.
+        // The engine couldn't restore the snapshot, perhaps of another version. Retries without it.
         this.engine.snapshots.forget(start.seed);
         this.releaseEngine();
       } catch (error) {
@@ -205,7 +207,7 @@ class RemoteExecution {
     this.stop();
   }
 
-  /** Ends the script if it is in the middle of a turn. Between two turns, the worker calls `close`. */
+  /** Aborts the script if it is computing. If it is waiting, the worker calls `close` instead. */
   interrupt(): void {
     if (!this.isWaiting) this.stop();
   }
@@ -245,7 +247,10 @@ class RemoteExecution {
     return { state: 'waits', steps };
   }
 
-  /** Returns the end of a script that seems to crash its engines, or null to start it again. */
+  /**
+   * Handles the loss of the engine. Returns a failure if this script seems to crash its engines, or
+   * null if the caller should restart the script.
+   */
   private handleLostEngine(error: unknown): Turn | null {
     if (!(error instanceof EngineEndedError)) throw error;
     this.releaseEngine();

@@ -12,7 +12,7 @@ import { EvictedError, type Engine, type Execution, type Turn } from '../engine.
 
 interface OpenExecution {
   readonly execution: Promise<Execution>;
-  /** Ends the execution even before its first turn. */
+  /** Aborts the execution, even while it is still starting. */
   readonly aborting: AbortController;
 }
 
@@ -44,7 +44,7 @@ export async function serveEngine(
     );
     pendingTurns -= 1;
     if (!('turn' in found) || found.turn.state !== 'waits') executions.delete(id);
-    // The loop below learns of a broken connection.
+    // Ignores a failed send, because the receiving loop below notices a broken connection.
     await messages.send({ id, ...found }).catch(() => undefined);
   };
   const save = async (id: number, execution: Promise<Execution> | undefined): Promise<void> => {
@@ -95,7 +95,7 @@ async function end(open: OpenExecution | undefined): Promise<void> {
   await open?.execution.then((one) => one.close()).catch(() => undefined);
 }
 
-/** An engine reports faults of a script as turns. Anything else is a fault of the engine. */
+/** Turns an exception of the engine itself into a failure. Errors of scripts are never thrown. */
 function failed(error: unknown): Turn {
   const { name, message } =
     error instanceof Error ? error : { name: 'Error', message: String(error) };

@@ -6,7 +6,7 @@ import { hashHex } from '../../../core/model/crypto.js';
 import { utf8 } from '../../../core/bytes.js';
 import type { RecordedStep, ExecutionStart } from '../engine.js';
 
-/** All snapshots that a worker keeps. Each has about 150 KiB. */
+/** The limit for the total size of a worker's snapshots. Each has about 150 KiB. */
 const SNAPSHOTS_BYTES_MAX = 32 * 2 ** 20;
 
 interface CachedSnapshot {
@@ -31,7 +31,9 @@ export class SnapshotCache {
     }
   }
 
-  /** Returns a start that resumes from the snapshot, if there is one of the same records. */
+  /**
+   * Adds the cached snapshot to `start` if it matches the first records, and drops those records.
+   */
   withSnapshot(start: ExecutionStart): ExecutionStart {
     const { seed, records } = start;
     const snapshots = this.snapshots.get(seed);

@@ -1,24 +1,26 @@
 /**
- * QuickJS VMs. Creating one takes five times as long as resetting the memory of a used one, so a pool
- * keeps the machines of ended scripts.
+ * Creates and pools QuickJS VMs. The pool reuses the VMs of ended scripts, because creating a VM
+ * takes five times as long as resetting its memory.
  */
 import { QuickJS, type JSValueHandle, type QuickJSOptions, type Snapshot } from 'quickjs-wasi';
 import { SCRIPT_BYTES_MAX, SCRIPT_STACK_BYTES_MAX } from '../limits.js';
 import type { Program } from '../engine.js';
 import { PRELUDE } from './prelude.js';
 
-/** Machines of ended scripts that wait for new ones. Each has 1.4 MB, and takes long to make. */
+/** The number of idle VMs that the pool keeps for reuse. Each takes 1.4 MB. */
 const MACHINES_IDLE_MAX = 64;
 
-/** What a machine needs from the script that runs in it. */
+/** The data and callbacks that a VM needs for the script that it runs. */
 export interface ScriptHooks {
   readonly program: Program;
-  /** The only time that the script knows. */
+  /**
+   * The time that the script's clock shows. It comes from the records, so a replay sees the same.
+   */
   readonly timeMs: number;
-  /** True if it has computed for too long. */
+  /** True if the script has exceeded its CPU time, so that the VM must interrupt it. */
   readonly isLate: () => boolean;
   readonly onMessage: (message: string) => void;
-  /** Called for a promise that was rejected with nobody to handle it, and again if somebody does. */
+  /** Called for an unhandled promise rejection, and again if the script handles it later. */
   readonly onRejection: (promise: JSValueHandle, reason: JSValueHandle, isHandled: boolean) => void;
 }
 
@@ -33,7 +35,7 @@ const NO_SCRIPT: ScriptHooks = {
 export class Machine {
   vm!: QuickJS;
   script = NO_SCRIPT;
-  /** Starts a script. Null if the machine was restored with one. */
+  /** The prelude's function that starts a script. Null if the VM was restored from a snapshot. */
   begin: JSValueHandle | null = null;
   isReusable = false;
   private memory: { readonly buffer: ArrayBuffer } = { buffer: new ArrayBuffer(0) };

@@ -16,12 +16,12 @@ const ENGINE_YIELD_MS = 200;
 export interface EngineTools extends VmTools {
   /** Lets the process do other work. */
   readonly pause: () => Promise<void>;
-  /** Scripts that it keeps in memory. */
+  /** The greatest number of waiting scripts to keep in memory. */
   readonly scriptsMax?: number;
 }
 
 export class ScriptEngine implements Engine {
-  /** Scripts that wait with their sizes in bytes, the longest unused first. */
+  /** The waiting scripts and their sizes in bytes, least recently used first. */
   private readonly vms = new Map<ScriptVm, number>();
   private bytes = 0;
   private last: Promise<unknown> = Promise.resolve();

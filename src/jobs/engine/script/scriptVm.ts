@@ -18,7 +18,9 @@ import { findDivergence } from '../divergence.js';
 import { SCRIPT_BYTES_MAX, SCRIPT_OPEN_STEPS_MAX, SCRIPT_TURN_MS_MAX } from '../limits.js';
 import { Machine, type ScriptHooks, type MachinePool } from './machine.js';
 
-/** Rejections that a script may leave unhandled for a while. Later ones aren't watched. */
+/**
+ * The greatest number of unhandled promise rejections that are tracked. Further ones are ignored.
+ */
 const SCRIPT_REJECTIONS_WATCHED = 1_000;
 
 type Failure = (Turn & { readonly state: 'failed' })['error'];
@@ -27,7 +29,9 @@ type Message =
   | { readonly result: unknown }
   | { readonly error: Failure };
 
-/** Steps that only wait. The end of the script abandons them, and awaits all others. */
+/**
+ * Steps that only wait. When a script ends, the engine drops these, but waits for all other steps.
+ */
 const WAITS = new Set(['sleep', 'until', 'ask', 'waitFor']);
 
 export interface VmTools {
@@ -44,7 +48,7 @@ export interface VmTools {
 /** The part of a snapshot that isn't in the memory of QuickJS. */
 interface SnapshotHeader {
   readonly engine: string;
-  /** Where `settle` is in that memory. */
+  /** The address of the prelude's function `settle` in the memory of QuickJS. */
   readonly settle: number;
   readonly timeMs: number;
   readonly count: number;
@@ -124,7 +128,7 @@ export class ScriptVm implements ScriptHooks {
     for (const step of open) this.open.set(step.step, step);
   }
 
-  /** Null if a rejection waits for somebody to handle it. */
+  /** Saves the script's state. Null while the script has an unhandled promise rejection. */
   async snapshot(): Promise<Uint8Array | null> {
     if (this.rejections.size > 0) return null;
     const { timeMs, count, end } = this;
@@ -154,7 +158,7 @@ export class ScriptVm implements ScriptHooks {
     return this.tools.cpuMs() > this.deadlineMs;
   }
 
-  /** Delivers one outcome. Returns a turn if the script ended or diverged there. */
+  /** Passes a step's outcome to the script. Returns null unless the script crashed or diverged. */
   deliver(recorded: RecordedStep): Turn | null {
     const { step, call, timeMs, result, error } = recorded;
     const diverged = findDivergence(recorded, this.open.get(step));
@@ -191,7 +195,9 @@ export class ScriptVm implements ScriptHooks {
       : { state: 'done', result: end.result };
   }
 
-  /** Runs code of the script and all jobs of its promises. */
+  /**
+   * Calls into the script, then runs all pending promise callbacks, under the limit of CPU time.
+   */
   private compute(begin: (vm: QuickJS) => void): void {
     const { vm } = this.machine;
     this.deadlineMs = this.tools.cpuMs() + SCRIPT_TURN_MS_MAX;
@@ -224,7 +230,7 @@ export class ScriptVm implements ScriptHooks {
       for (const handle of this.rejections.get(key) ?? []) handle.dispose();
       this.rejections.delete(key);
     } else if (this.rejections.size < SCRIPT_REJECTIONS_WATCHED) {
-      // The duplicate keeps QuickJS from using the identity again.
+      // Holds a reference, so that QuickJS can't free the promise and reuse its identity.
       this.rejections.set(key, [promise.dup(), reason.dup()]);
     }
   }
