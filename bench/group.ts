@@ -1,17 +1,17 @@
 /** A consensus group of real anchors, and a client that asks it over their own lines. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { openAt, type Repository } from '../src/app/workspace/repository.js';
+import { openRepositoryAt, type Repository } from '../src/app/workspace/repository.js';
 import type { Context } from '../src/app/workspace/context.js';
-import { repositoryAt } from '../src/app/workspace/location.js';
-import { contactsOf } from '../src/app/group/contacts.js';
+import { repositoryLocationAt } from '../src/app/workspace/location.js';
+import { dialersForGroup } from '../src/app/group/contacts.js';
 import { ConsensusClient } from '../src/app/group/client.js';
-import { newNonce, signedRequest } from '../src/app/group/requests/requests.js';
+import { newNonce, signProposal } from '../src/app/group/requests/requests.js';
 import type { DeciderConnection } from '../src/consensus/driver/decider.js';
 import type { Ledger } from '../src/consensus/ledger/ledger.js';
 import { decodeRequest, encodeRequest, signRequests } from '../src/consensus/strong/request.js';
 import type { Expectation, Request, SignedRequest } from '../src/consensus/strong/types.js';
-import { ownedField } from '../src/consensus/strong/worknodes.js';
+import { lastStrongWrite } from '../src/consensus/strong/worknodes.js';
 import type { Signer } from '../src/core/model/crypto.js';
 import { assert, WnError } from '../src/core/errors.js';
 import { hlcFromMs } from '../src/core/model/hlc.js';
@@ -67,9 +67,9 @@ export class StrongGroup {
       ...{ cwd: desk.root, env, clock: nodeClock, lockTimeoutMs: TIMEOUT_MS },
       ...{ inBatch: false, json: true, interactive: false, shared: { session: undefined } },
     } as unknown as Context;
-    const location = repositoryAt(desk.root);
+    const location = repositoryLocationAt(desk.root);
     assert(location !== null, 'a workspace that was just made');
-    const here = await openAt(context, location);
+    const here = await openRepositoryAt(context, location);
     const group = new ConsensusClient(context, here);
     await group.refresh(TIMEOUT_MS);
     const ledger = await group.ledger();
@@ -77,7 +77,7 @@ export class StrongGroup {
     const node = here.replica.view.entry('a.md')?.node ?? '';
     const write = { action: 'set', node, path: ['x'], type: REGISTER, value: 0 } as const;
     const wish = { actions: [write], expects: [], nonce: newNonce(here.replica) };
-    const { bytes } = signedRequest(here.replica, ledger, signer, wish);
+    const { bytes } = signProposal(here.replica, ledger, signer, wish);
     const made = new StrongGroup(context, here, anchors, ledger, decodeRequest(bytes), signer);
     await made.connect();
     return made;
@@ -98,7 +98,7 @@ export class StrongGroup {
       timeoutMs: TIMEOUT_MS,
     };
     const { voters } = ledger.state.configuration;
-    const reach = contactsOf(asking, ledger).flat()[
+    const reach = dialersForGroup(asking, ledger).flat()[
       voters.findIndex(({ device }) => device === leader)
     ];
     assert(reach !== undefined, 'a leader that nobody can reach');
@@ -145,7 +145,7 @@ export class StrongGroup {
     const [write] = this.template.actions;
     assert(write?.action === 'set', 'another template');
     for (const { name, value } of this.cells.values()) {
-      const held = ownedField(nodes, write.node, [name])?.value;
+      const held = lastStrongWrite(nodes, write.node, [name])?.value;
       assert(held?.kept === 'whole' && held.value === value, `a compare-and-set of ${name} failed`);
     }
   }

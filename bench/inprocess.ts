@@ -25,13 +25,13 @@ import { loadOrCreateDeviceKey } from '../src/node/home.js';
 import { openKeyValue, wipeKeyValue } from '../src/node/disk/keyValue.js';
 import { bootId, placeMark } from '../src/node/disk/copyIdentity.js';
 import { nodeRng } from '../src/node/rng.js';
-import { createRoot } from '../src/node/disk/trustedRoot.js';
-import { openStorage } from '../src/node/disk/storage.js';
+import { createPrivateFolder } from '../src/node/disk/trustedRoot.js';
+import { openDiskStorage } from '../src/node/disk/storage.js';
 import { createWorkspace } from '../src/repo/create.js';
 import type { Replica } from '../src/repo/replica.js';
-import { NO_STRONG_LOG } from '../src/repo/strongLog.js';
+import { EMPTY_STRONG_LOG_UPDATE } from '../src/repo/strongLog.js';
 import { chunkBoundaries } from '../src/tree/text/chunker.js';
-import { writeRegister } from '../src/tree/fields/fieldOps.js';
+import { registerWriteOp } from '../src/tree/fields/fieldOps.js';
 import { textOps } from '../src/tree/text/textOps.js';
 import { median, row, type Row, type Sample } from './measure.js';
 
@@ -40,10 +40,10 @@ const birth = { name: 'bench', deviceName: 'bench', recovery: null };
 async function replicaIn(folder: string, signer: Signer): Promise<Replica> {
   mkdirSync(folder, { recursive: true });
   const data = join(folder, '.wn');
-  await createRoot(data);
+  await createPrivateFolder(data);
   const index = join(data, 'index');
   const ports = {
-    storage: openStorage(data),
+    storage: openDiskStorage(data),
     clock: nodeClock,
     rng: nodeRng,
     deflate: nodeDeflate,
@@ -55,7 +55,7 @@ async function replicaIn(folder: string, signer: Signer): Promise<Replica> {
     bootId: bootId(),
     placeMark: placeMark(data),
     chunks: chunkBoundaries,
-    strong: () => Promise.resolve(NO_STRONG_LOG),
+    strong: () => Promise.resolve(EMPTY_STRONG_LOG_UPDATE),
   };
   return createWorkspace(ports, signer, birth);
 }
@@ -78,7 +78,7 @@ export async function durableRow(folder: string): Promise<Row[]> {
     let started = performance.now();
     await replica.transact(async () => {
       const draft = await replica.author.draft(null);
-      draft.add(writeRegister(replica, node, ['n'], at, at === 0 ? undefined : at - 1));
+      draft.add(registerWriteOp(replica, node, ['n'], at, at === 0 ? undefined : at - 1));
       replica.author.commit(draft);
       await replica.flush(signer);
     });
@@ -253,7 +253,7 @@ async function grow(replica: Replica, signer: Signer, ops: number): Promise<void
     for (let done = 0, n = 0; done < ops; n++) {
       const change = await replica.author.draft(null);
       for (const node of nodes)
-        change.add(writeRegister(replica, node, ['n'], n, n === 0 ? undefined : n - 1));
+        change.add(registerWriteOp(replica, node, ['n'], n, n === 0 ? undefined : n - 1));
       replica.author.commit(change);
       done += nodes.length;
       if (n % 200 === 0) await replica.flush(signer);

@@ -2,16 +2,16 @@
 import type { CommandDescription } from '../src/cli/help/describe.js';
 import {
   argLabel,
-  argText,
-  fill,
+  argHelpText,
+  wrapWords,
   flagLabel,
-  flagText,
-  isGlobal,
-  isList,
+  flagHelpText,
+  isGlobalFlag,
+  isListParagraph,
   paragraphsOf,
   usageLine,
 } from '../src/cli/help/help.js';
-import { byPurpose } from '../src/cli/purposes.js';
+import { groupByPurpose } from '../src/cli/purposes.js';
 import {
   ENVIRONMENT,
   EXIT_CODES,
@@ -38,7 +38,7 @@ function escapeRoff(text: string): string {
 
 /** A paragraph with lines that stay below 80 bytes, including escapes. */
 function prose(text: string): string {
-  return escapeRoff(fill(text.split(/\s+/), 64));
+  return escapeRoff(wrapWords(text.split(/\s+/), 64));
 }
 
 function header(name: string, version: string): string {
@@ -60,7 +60,7 @@ function example(lines: readonly string[]): string {
 
 function paragraphs(text: string): string[] {
   return paragraphsOf(text).map((paragraph) =>
-    isList(paragraph) ? example(paragraph.split('\n')) : prose(paragraph),
+    isListParagraph(paragraph) ? example(paragraph.split('\n')) : prose(paragraph),
   );
 }
 
@@ -70,16 +70,16 @@ export function pageName(command: CommandDescription): string {
 }
 
 export function commandPage(command: CommandDescription, version: string): string {
-  const own = command.flags.filter((flag) => !isGlobal(flag));
-  const global = command.flags.filter(isGlobal);
+  const own = command.flags.filter((flag) => !isGlobalFlag(flag));
+  const global = command.flags.filter(isGlobalFlag);
   const flagTerms = (flags: typeof own): string =>
-    terms(flags.map((flag) => [flagLabel(flag), flagText(flag)]));
+    terms(flags.map((flag) => [flagLabel(flag), flagHelpText(flag)]));
   return [
     header(pageName(command), version),
     ...section('NAME', `${escapeRoff(pageName(command))} \\- ${escapeRoff(command.summary)}`),
     ...section('SYNOPSIS', `\\fB${escapeRoff(usageLine(command))}\\fR`),
     ...section('DESCRIPTION', ...paragraphs(command.description ?? command.summary)),
-    ...section('ARGUMENTS', terms(command.args.map((arg) => [argLabel(arg), argText(arg)]))),
+    ...section('ARGUMENTS', terms(command.args.map((arg) => [argLabel(arg), argHelpText(arg)]))),
     ...section('FLAGS', flagTerms(own)),
     ...section('GLOBAL FLAGS', flagTerms(global)),
     ...section('RESULT', command.result === undefined ? '' : prose(command.result)),
@@ -100,7 +100,7 @@ export function mainPage(commands: readonly CommandDescription[], version: strin
     ...section('DESCRIPTION', ...INTRODUCTION.map(prose), prose(REVISIONS)),
     ...section(
       'COMMANDS',
-      byPurpose(commands)
+      groupByPurpose(commands)
         .map((group) => {
           const rows = group.commands.map(({ id, summary }) => [id, summary] as const);
           return `.SS ${group.title}\n${terms(rows)}`;

@@ -5,24 +5,24 @@
 import { setMaxListeners } from 'node:events';
 import { LiveWorkspace } from '../app/live/liveWorkspace.js';
 import { EventFeed, type BoardSession } from './cards/session.js';
-import { Guests, NO_GROUP } from './cards/guests.js';
+import { GuestSessions, GROUP_UNAVAILABLE_DECIDER } from './cards/guests.js';
 import { readBrowserTicket } from '../app/rights/tickets.js';
 import type { RunningBoard } from '../app/servers/anchor.js';
 import type { AnchorWorkspaces, HostedWorkspace } from '../app/servers/anchorWorkspaces.js';
 import type { Context } from '../app/workspace/context.js';
-import { toFailure } from '../app/workspace/failure.js';
-import { repositoryOf } from '../app/workspace/repository.js';
+import { toWnError } from '../app/workspace/failure.js';
+import { repositoryFromReplica } from '../app/workspace/repository.js';
 import { parseId, showId, type WorkspaceId } from '../core/model/ids.js';
-import { ADVICE } from '../node/net/listen.js';
-import { BoardServer, type Site, type Tls } from './server.js';
-import { SignIn } from './signIn.js';
+import { LISTEN_FAILED_HINT } from '../node/net/listen.js';
+import { BoardServer, type WorkspaceSite, type TlsCertAndKey } from './server.js';
+import { BrowserSessions } from './signIn.js';
 
 export interface AnchorBoardOptions {
   readonly host: string;
   readonly port: number;
-  readonly tls: Tls | null;
+  readonly tls: TlsCertAndKey | null;
   /** Reads the certificate's files again. */
-  readonly readTls: () => Tls | null;
+  readonly readTls: () => TlsCertAndKey | null;
 }
 
 /** Serves a board for each workspace of the anchor. Calls `warn` with errors to log. */
@@ -33,9 +33,9 @@ export async function serveAnchorBoard(
   warn: (text: string) => Promise<void>,
 ): Promise<RunningBoard> {
   const sites = new Sites(context, workspaces, warn);
-  const siteAt = (path: string): Promise<Site | null> => sites.at(path);
+  const siteAt = (path: string): Promise<WorkspaceSite | null> => sites.at(path);
   const board = new BoardServer({ clock: context.clock, siteAt, hasOtherNames: true });
-  const advice = `${ADVICE}: --board HOST:PORT`;
+  const advice = `${LISTEN_FAILED_HINT}: --board HOST:PORT`;
   const address = await board.listen({ host, ports: [port], advice }, tls);
   const close = async (): Promise<void> => {
     await board.close();
@@ -48,7 +48,7 @@ export async function serveAnchorBoard(
   return { address, reload, close };
 }
 
-interface OpenSite extends Site {
+interface OpenSite extends WorkspaceSite {
   readonly close: () => Promise<void>;
 }
 
@@ -66,7 +66,7 @@ class Sites {
   }
 
   /** Null for a workspace that the anchor doesn't host. */
-  async at(path: string): Promise<Site | null> {
+  async at(path: string): Promise<WorkspaceSite | null> {
     const workspace = workspaceIn(path);
     if (workspace === null) return null;
     const known = this.open.get(workspace);
@@ -91,19 +91,19 @@ class Sites {
     { shared, release }: HostedWorkspace,
   ): Promise<OpenSite> {
     const { context } = this;
-    const onError = (error: unknown): void => void this.warn(toFailure(error).message);
+    const onError = (error: unknown): void => void this.warn(toWnError(error).message);
     const location = this.workspaces.folder.locate(workspace);
-    const repository = repositoryOf(context, location, shared.replica);
+    const repository = repositoryFromReplica(context, location, shared.replica);
     const live = new LiveWorkspace(context, repository, {
       shared,
       updateFiles: () => Promise.resolve(),
       onError,
     });
     const news = new EventFeed(live);
-    const guests = new Guests(live, news, NO_GROUP);
+    const guests = new GuestSessions(live, news, GROUP_UNAVAILABLE_DECIDER);
     const path = `/${showId(workspace)}/`;
     const used = new Set<string>();
-    const signIn = new SignIn<BoardSession>(context.clock, path, async (key, session) => {
+    const signIn = new BrowserSessions<BoardSession>(context.clock, path, async (key, session) => {
       const ticket = readBrowserTicket(key, context.clock.wallMs());
       if (ticket === null || used.has(key) || guests.isUsed(ticket)) return null;
       used.add(key);

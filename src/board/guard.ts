@@ -16,7 +16,7 @@ const HEADERS = {
   'x-content-type-options': 'nosniff',
 };
 
-export function protect(response: ServerResponse): void {
+export function setSecurityHeaders(response: ServerResponse): void {
   for (const [name, value] of Object.entries(HEADERS)) response.setHeader(name, value);
 }
 
@@ -25,7 +25,7 @@ export function protect(response: ServerResponse): void {
  * lists the board's own, such as `http://127.0.0.1:9688`. Null accepts any `Host`. That is safe if
  * each request needs the session cookie, which browsers don't send to an attacker's host name.
  */
-export function isFromPage(
+export function isSameOriginRequest(
   { method, headers }: IncomingMessage,
   origins: readonly string[] | null,
 ): boolean {

@@ -11,7 +11,7 @@ const TYPES: Readonly<Record<string, string>> = {
   '.svg': 'image/svg+xml',
 };
 
-export interface PageFile {
+export interface StaticAsset {
   readonly type: string;
   readonly bytes: Buffer;
   readonly gzipped: Buffer;
@@ -19,10 +19,10 @@ export interface PageFile {
   readonly etag: string;
 }
 
-const files = new Map<string, PageFile | null>();
+const files = new Map<string, StaticAsset | null>();
 
 /** Loads and caches a static file of the page; `''` means `index.html`. Null if there is none. */
-export function pageFile(name: string): PageFile | null {
+export function loadStaticAsset(name: string): StaticAsset | null {
   const known = files.get(name);
   if (known !== undefined) return known;
   if (name !== '' && !/^[\w-][\w.-]*$/.test(name)) return null;
@@ -31,7 +31,7 @@ export function pageFile(name: string): PageFile | null {
   return file;
 }
 
-function read(name: string): PageFile | null {
+function read(name: string): StaticAsset | null {
   const type = TYPES[extname(name)];
   if (type === undefined) return null;
   try {

@@ -1,15 +1,15 @@
 /** The board's JSON API. It calls the same functions as the commands. `api.ts` has the types. */
 import { WnError } from '../core/errors.js';
 import { loadStrongCommits } from '../app/results/strongCommit.js';
-import { wordsOf } from '../app/results/findFiles.js';
-import { schemaForReading } from '../app/results/worknode.js';
+import { splitQueryWords } from '../app/results/findFiles.js';
+import { schemaOrEmpty } from '../app/results/worknode.js';
 import { loadBoard } from './cards/board.js';
-import { author } from './cards/cardSummary.js';
+import { toBoardAuthor } from './cards/cardSummary.js';
 import { loadCard } from './cards/card.js';
-import { createCard, editCard, resolveConflict, undoChange } from './cards/editCard.js';
-import { columnFields, declaredFields } from './cards/fieldInfo.js';
-import { loadPeople, revokeRight } from './cards/people.js';
-import { claimCard, jobLog, releaseCard, loadWork } from './cards/work.js';
+import { createCard, editCard, resolveConflict, undoCardChange } from './cards/editCard.js';
+import { groupableFieldNames, declaredFields } from './cards/fieldInfo.js';
+import { loadPeople, revokeDeviceOrInvitation } from './cards/people.js';
+import { claimCard, readJobOutputFrom, releaseCard, loadClaimsAndJobs } from './cards/work.js';
 import { answerJob, cancelJob, retryJob } from '../jobs/client/control.js';
 import type { BoardSession } from './cards/session.js';
 import type * as api from './api.js';
@@ -35,7 +35,7 @@ const ROUTES: Readonly<Record<string, Route>> = {
   'POST cards/*/release': groupRoute(releaseCard, card),
   'GET work': work,
   'GET jobs/*/log': ({ live, repository }, { parts: [name = ''], query }) =>
-    live.read(() => jobLog(repository, name, Number(query.get('from') ?? 0))),
+    live.read(() => readJobOutputFrom(repository, name, Number(query.get('from') ?? 0))),
   'POST jobs/*/answer': async (session, { parts: [name = ''], body }) => {
     const text = expectText(expectObject(body)['answer'], 'answer');
     const { live, repository, context } = session;
@@ -47,7 +47,7 @@ const ROUTES: Readonly<Record<string, Route>> = {
   'GET people': people,
   'POST people/*/revoke': async (session, { parts: [id = ''] }) => {
     const { live, repository, context } = session;
-    await live.commit(() => revokeRight(context, repository, id));
+    await live.commit(() => revokeDeviceOrInvitation(context, repository, id));
     return people(session);
   },
 };
@@ -64,7 +64,7 @@ function groupRoute(
 }
 
 /** `path` is the part after `api/`. Throws `not_found` for an unknown route. */
-export function handleRequest(
+export function handleApiRequest(
   session: BoardSession,
   method: string,
   path: string,
@@ -86,11 +86,11 @@ export function handleRequest(
 async function workspace({ live, repository }: BoardSession): Promise<api.WorkspaceInfo> {
   const { replica, work } = repository;
   return live.read(() => {
-    const fields = declaredFields(schemaForReading(work));
+    const fields = declaredFields(schemaOrEmpty(work));
     const { author: own } = replica;
     return {
       name: replica.config.name,
-      you: author(replica, replica.device),
+      you: toBoardAuthor(replica, replica.device),
       rights: {
         write: own.mayChange,
         strong: own.may(['strong'], []),
@@ -98,7 +98,7 @@ async function workspace({ live, repository }: BoardSession): Promise<api.Worksp
         admin: own.may(['admin'], []) || own.may(['delegate'], []),
       },
       fields,
-      columns: columnFields(fields),
+      columns: groupableFieldNames(fields),
     };
   });
 }
@@ -107,7 +107,7 @@ async function board(
   { live, repository, context, cardCache }: BoardSession,
   { query }: RouteRequest,
 ): Promise<api.Board> {
-  const words = wordsOf(query.get('query') ?? '');
+  const words = splitQueryWords(query.get('query') ?? '');
   const by = query.get('by') ?? 'status';
   return live.read(() => loadBoard(repository, by, words, context.clock.wallMs(), cardCache));
 }
@@ -117,11 +117,11 @@ async function card({ live, repository }: BoardSession, id: string): Promise<api
   return live.read(() => loadCard(repository, id, strong));
 }
 
-function work({ live, repository, context }: BoardSession): Promise<api.WorkOverview> {
-  return live.read(() => loadWork(repository, context.clock.wallMs()));
+function work({ live, repository, context }: BoardSession): Promise<api.ClaimsAndJobs> {
+  return live.read(() => loadClaimsAndJobs(repository, context.clock.wallMs()));
 }
 
-function people({ live, repository }: BoardSession): Promise<api.People> {
+function people({ live, repository }: BoardSession): Promise<api.DevicesAndInvitations> {
   return live.read(() => loadPeople(repository.replica));
 }
 
@@ -155,7 +155,7 @@ async function edit(
 ): Promise<api.Card> {
   const { version, set, body: text } = expectObject(body);
   const base = { version: expectText(version, 'version') };
-  const options: api.Edit =
+  const options: api.CardEdit =
     set === undefined
       ? { ...base, body: expectText(text, 'body') }
       : { ...base, set: expectValues(set) };
@@ -170,7 +170,7 @@ async function undo(
   const commit = expectText(expectObject(body)['commit'], 'commit');
   const { live, repository, context } = session;
   const nowMs = context.clock.wallMs();
-  const notUndone = await live.commit(() => undoChange(repository, id, commit, nowMs));
+  const notUndone = await live.commit(() => undoCardChange(repository, id, commit, nowMs));
   // Undoing the commit that made the file deletes it.
   const shown = await card(session, id).catch((error: unknown) => {
     if (error instanceof WnError && error.code === 'not_found') return null;

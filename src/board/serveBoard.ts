@@ -3,28 +3,28 @@
  * interrupted.
  */
 import { createHmac } from 'node:crypto';
-import { Guests } from './cards/guests.js';
+import { GuestSessions } from './cards/guests.js';
 import { BoardSession, EventFeed } from './cards/session.js';
-import { followGroup } from '../app/live/liveGroup.js';
+import { pollGroupDecisions } from '../app/live/liveGroup.js';
 import { LiveWorkspace } from '../app/live/liveWorkspace.js';
-import { RemoteSync } from '../app/live/remoteSync.js';
-import { commitSaves } from '../app/live/saves.js';
-import { sendRest } from '../app/remotes/catchUp.js';
-import { planDelegation, type RightOptions } from '../app/rights/delegation.js';
+import { BackgroundRemoteSync } from '../app/live/remoteSync.js';
+import { autoCommitSavedFiles } from '../app/live/saves.js';
+import { pushUnsentCommits } from '../app/remotes/catchUp.js';
+import { planDelegation, type DelegationOptions } from '../app/rights/delegation.js';
 import {
-  capOf,
+  ticketCapId,
   encodeTicket,
-  grantTicket,
+  commitTicketCap,
   makeTicket,
   revokeUnlessPrinted,
 } from '../app/rights/tickets.js';
 import type { Context } from '../app/workspace/context.js';
-import { deviceKey, openRepository, type Repository } from '../app/workspace/repository.js';
+import { deviceKey, openCurrentRepository, type Repository } from '../app/workspace/repository.js';
 import { WnError } from '../core/errors.js';
 import { showId } from '../core/model/ids.js';
-import { BOARD_PORT_MIN, BOARD_PORTS, WATCH_GROUP_MS } from '../core/limits.js';
-import { BoardServer, type Site, type Tls } from './server.js';
-import { SignIn } from './signIn.js';
+import { BOARD_PORT_MIN, BOARD_PORTS, GROUP_POLL_INTERVAL_MS } from '../core/limits.js';
+import { BoardServer, type WorkspaceSite, type TlsCertAndKey } from './server.js';
+import { BrowserSessions } from './signIn.js';
 import { networkInterfaces } from 'node:os';
 
 const LOOPBACK = '127.0.0.1';
@@ -34,19 +34,19 @@ const LAST_PUSH_MS = 1_000;
 export interface ServeBoardOptions {
   /** Null for the usual port, or a free one if that is taken. */
   readonly port: number | null;
-  readonly phone: PhoneOptions | null;
+  readonly phone: PhoneAccessOptions | null;
 }
 
-export interface PhoneOptions extends RightOptions {
+export interface PhoneAccessOptions extends DelegationOptions {
   /**
    * The host at which the phone reaches this machine. Null for its address in the local network.
    */
   readonly host: string | null;
-  readonly tls: Tls | null;
+  readonly tls: TlsCertAndKey | null;
 }
 
 /** The URLs that the command prints. Each has a one-time key that signs in one browser. */
-export interface BoardReady {
+export interface BoardSignInUrls {
   readonly address: string;
   readonly phone?: string;
 }
@@ -54,16 +54,16 @@ export interface BoardReady {
 export async function serveBoard(
   context: Context,
   { port, phone }: ServeBoardOptions,
-  ready: (addresses: BoardReady) => Promise<void>,
+  ready: (addresses: BoardSignInUrls) => Promise<void>,
   warn: (text: string) => Promise<void>,
 ): Promise<void> {
-  const repository = await openRepository(context);
+  const repository = await openCurrentRepository(context);
   const live = new LiveWorkspace(context, repository);
   const own = new BoardSession(live, new EventFeed(live));
-  const guests = new Guests(live, own.news, own.group.decider);
+  const guests = new GuestSessions(live, own.news, own.group.decider);
   const { path, port: usual } = await stableAddress(context, repository);
-  const signIn = new SignIn<BoardSession>(context.clock, path);
-  const siteAt = (asked: string): Promise<Site | null> =>
+  const signIn = new BrowserSessions<BoardSession>(context.clock, path);
+  const siteAt = (asked: string): Promise<WorkspaceSite | null> =>
     Promise.resolve(asked.startsWith(path) ? { path, signIn } : null);
   const board = new BoardServer({ clock: context.clock, siteAt });
   try {
@@ -105,33 +105,33 @@ async function keepCurrent(
   { context, repository, live, group, news }: BoardSession,
   warn: (text: string) => Promise<void>,
 ): Promise<void> {
-  commitSaves(live, async ({ message, hint }) => {
+  autoCommitSavedFiles(live, async ({ message, hint }) => {
     news.publish({ notice: { message, ...(hint !== undefined && { hint }) } });
     await warn(hint === undefined ? message : `${message}; ${hint}`);
   });
-  new RemoteSync(live, warn).start();
-  followGroup(live, async () => {
+  new BackgroundRemoteSync(live, warn).start();
+  pollGroupDecisions(live, async () => {
     // Polls the consensus group for claims only if a page is open and the workspace uses the group.
     if (news.hasListeners && repository.replica.strong.index > 0)
-      await group.refresh(WATCH_GROUP_MS);
+      await group.refresh(GROUP_POLL_INTERVAL_MS);
   });
   try {
     await news.run(context.interruption.signal);
   } finally {
     await live.close();
   }
-  await sendRest(context, repository, live.shared, LAST_PUSH_MS);
+  await pushUnsentCommits(context, repository, live.shared, LAST_PUSH_MS);
 }
 
 /**
  * Creates a ticket with these rights, and returns a URL with it that signs in one browser at the
  * anchor's board `at`. Throws `usage`.
  */
-export async function addressAt(
+export async function createAnchorSignInUrl(
   context: Context,
   repository: Repository,
   at: string,
-  options: RightOptions,
+  options: DelegationOptions,
 ): Promise<string> {
   const url = URL.canParse(at) ? new URL(at) : null;
   if (url === null || !/^https?:$/.test(url.protocol)) {
@@ -141,7 +141,7 @@ export async function addressAt(
   }
   const path = options.path === null ? null : repository.path(options.path);
   const ticket = await ticketFor(repository, { ...options, path });
-  revokeUnlessPrinted(context, repository.location, capOf(ticket));
+  revokeUnlessPrinted(context, repository.location, ticketCapId(ticket));
   url.pathname = `/${showId(repository.replica.ws)}/`;
   url.search = `?key=${encodeURIComponent(encodeTicket(ticket))}`;
   return url.href;
@@ -149,10 +149,10 @@ export async function addressAt(
 
 async function ticketFor(
   repository: Repository,
-  options: RightOptions,
+  options: DelegationOptions,
 ): ReturnType<typeof makeTicket> {
   const ticket = await makeTicket(repository, { ...options, via: [], name: null });
-  await grantTicket(repository, ticket);
+  await commitTicketCap(repository, ticket);
   return ticket;
 }
 

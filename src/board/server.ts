@@ -16,8 +16,8 @@ import { isIPv6 } from 'node:net';
 import { resolve } from 'node:path';
 import { TLSSocket } from 'node:tls';
 import { gzipSync } from 'node:zlib';
-import { documentOf, encodeJson } from '../app/workspace/outcome.js';
-import { toFailure } from '../app/workspace/failure.js';
+import { jsonDocumentOf, encodeJson } from '../app/workspace/outcome.js';
+import { toWnError } from '../app/workspace/failure.js';
 import type { BoardSession } from './cards/session.js';
 import { WnError, type ErrorCode } from '../core/errors.js';
 import {
@@ -29,31 +29,31 @@ import {
 import type { Clock } from '../core/ports.js';
 import { every } from '../core/retry.js';
 import { listenAt } from '../node/net/listen.js';
-import { readCertificate } from '../node/net/tls.js';
-import { isFromPage, protect } from './guard.js';
-import { pageFile } from './pageFiles.js';
-import { handleRequest } from './routes.js';
-import type { SignIn } from './signIn.js';
+import { readCertificateFiles } from '../node/net/tls.js';
+import { isSameOriginRequest, setSecurityHeaders } from './guard.js';
+import { loadStaticAsset } from './pageFiles.js';
+import { handleApiRequest } from './routes.js';
+import type { BrowserSessions } from './signIn.js';
 
 /** Interval of heartbeats in an event stream. */
 const HEARTBEAT_MS = 15_000;
 
 /** The board of one workspace. */
-export interface Site {
+export interface WorkspaceSite {
   /** The URL path of the board, such as `/b7k…/`. */
   readonly path: string;
-  readonly signIn: SignIn<BoardSession>;
+  readonly signIn: BrowserSessions<BoardSession>;
 }
 
-export interface BoardOptions {
+export interface BoardServerOptions {
   readonly clock: Clock;
   /** The site that a path is in. Null if there is none. */
-  readonly siteAt: (path: string) => Promise<Site | null>;
+  readonly siteAt: (path: string) => Promise<WorkspaceSite | null>;
   /** True to accept any `Host` header, as a server behind a proxy must. */
   readonly hasOtherNames?: boolean;
 }
 
-export interface ListenAddress {
+export interface BoardListenOptions {
   readonly host: string;
   readonly ports: readonly number[];
   /** The hint for the error if listening fails. */
@@ -61,12 +61,12 @@ export interface ListenAddress {
 }
 
 /** Certificate and key, in PEM. */
-export type Tls = Pick<ServerOptions, 'cert' | 'key'>;
+export type TlsCertAndKey = Pick<ServerOptions, 'cert' | 'key'>;
 
 /** Reads the files that `--tls-cert` and `--tls-key` name. Null without them. */
-export function readTls(cwd: string, cert?: string, key?: string): Tls | null {
+export function readTlsFiles(cwd: string, cert?: string, key?: string): TlsCertAndKey | null {
   if (cert === undefined || key === undefined) return null;
-  return readCertificate(resolve(cwd, cert), resolve(cwd, key));
+  return readCertificateFiles(resolve(cwd, cert), resolve(cwd, key));
 }
 
 const LIMITS = {
@@ -80,13 +80,16 @@ export class BoardServer {
   /** Where browsers may find the page, as `http://127.0.0.1:9688`. */
   private readonly origins: string[] = [];
 
-  constructor(private readonly options: BoardOptions) {}
+  constructor(private readonly options: BoardServerOptions) {}
 
   /**
    * Adds a listener on the first free one of `ports`, and returns its origin, such as
    * `http://127.0.0.1:9688`. Throws `usage`, with `advice` as the hint, if it can't listen.
    */
-  async listen({ host, ports, advice }: ListenAddress, tls: Tls | null = null): Promise<string> {
+  async listen(
+    { host, ports, advice }: BoardListenOptions,
+    tls: TlsCertAndKey | null = null,
+  ): Promise<string> {
     const handle = (request: IncomingMessage, response: ServerResponse): void => {
       this.handle(request, response).catch((error: unknown) => fail(response, error));
     };
@@ -102,7 +105,7 @@ export class BoardServer {
   }
 
   /** Replaces the TLS certificate for new connections, without closing open ones. */
-  renew(tls: Tls): void {
+  renew(tls: TlsCertAndKey): void {
     for (const server of this.servers)
       if (server instanceof TlsServer) server.setSecureContext(tls);
   }
@@ -119,10 +122,10 @@ export class BoardServer {
   }
 
   private async handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    protect(response);
+    setSecurityHeaders(response);
     const { siteAt, hasOtherNames = false } = this.options;
     const url = new URL(request.url ?? '/', 'http://board');
-    const isOwn = isFromPage(request, hasOtherNames ? null : this.origins);
+    const isOwn = isSameOriginRequest(request, hasOtherNames ? null : this.origins);
     if (!isOwn) return sendText(response, 403, 'This address doesn’t belong to a board.');
     const site = await siteAt(url.pathname);
     // The same response as without a session, so that strangers can't learn what an anchor hosts.
@@ -141,7 +144,7 @@ export class BoardServer {
     if (name === 'api/events') return this.streamEvents(session, request, response);
     const method = request.method ?? '';
     const body = method === 'POST' ? await readJson(request) : null;
-    const result = await handleRequest(session, method, name.slice('api/'.length), {
+    const result = await handleApiRequest(session, method, name.slice('api/'.length), {
       query: url.searchParams,
       body,
     });
@@ -157,7 +160,7 @@ export class BoardServer {
     if (method !== 'GET' && method !== 'HEAD')
       return sendText(response, 405, 'Only GET works here.');
     if (!isSignedIn) return sendText(response, 401, SIGNED_OUT);
-    const file = pageFile(name);
+    const file = loadStaticAsset(name);
     if (file === null) return sendText(response, 404, 'The board has no such file.');
     response.setHeader('etag', file.etag);
     response.setHeader('cache-control', 'no-cache');
@@ -206,7 +209,7 @@ export class BoardServer {
  */
 async function signInBrowser(
   response: ServerResponse,
-  { path, signIn }: Site,
+  { path, signIn }: WorkspaceSite,
   key: string,
   query: URLSearchParams,
 ): Promise<void> {
@@ -229,7 +232,7 @@ async function isStillAdmitted(session: BoardSession): Promise<boolean> {
 
 async function listenAtFirst(
   server: Server,
-  { host, ports: [port = 0, ...others], advice }: ListenAddress,
+  { host, ports: [port = 0, ...others], advice }: BoardListenOptions,
 ): Promise<number> {
   const listening = listenAt(server, { host, port }, advice);
   const taken = await (others.length === 0 ? listening : listening.catch(() => null));
@@ -274,12 +277,12 @@ function fail(response: ServerResponse, error: unknown): void {
     response.destroy();
     return;
   }
-  const failure = toFailure(error);
+  const failure = toWnError(error);
   sendFailure(response, STATUS[failure.code] ?? 500, failure);
 }
 
 function sendFailure(response: ServerResponse, status: number, failure: WnError): void {
-  const { error } = documentOf({ failure, exit: failure.exit });
+  const { error } = jsonDocumentOf({ failure, exit: failure.exit });
   send(response, status, 'application/json', encodeJson({ error }));
 }
 

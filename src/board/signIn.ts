@@ -5,7 +5,7 @@
  */
 import { createHash, randomBytes } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
-import { BOARD_KEY_MS } from '../core/limits.js';
+import { BOARD_SIGN_IN_LINK_MS } from '../core/limits.js';
 import type { Clock } from '../core/ports.js';
 
 const COOKIE = 'wn-board';
@@ -16,7 +16,7 @@ const SECRET_BYTES = 32;
  */
 type Enter<Session> = (sessionId: string) => Promise<Session | null>;
 
-export class SignIn<Session> {
+export class BrowserSessions<Session> {
   /** The unused sign-in keys, by their hashes. */
   private readonly keys = new Map<
     string,
@@ -37,7 +37,7 @@ export class SignIn<Session> {
   /** Creates a one-time sign-in key. When a browser redeems it, `enter` creates the session. */
   makeKey(enter: Enter<Session>): string {
     const key = newSecret();
-    this.keys.set(hashOf(key), { enter, endMs: this.clock.monotonicMs() + BOARD_KEY_MS });
+    this.keys.set(hashOf(key), { enter, endMs: this.clock.monotonicMs() + BOARD_SIGN_IN_LINK_MS });
     return key;
   }
 

@@ -4,7 +4,7 @@
  */
 import { WnError } from '../core/errors.js';
 
-export const ACT = {
+export const RIGHT_BITS = {
   read: 1,
   create: 2,
   write: 4,
@@ -17,30 +17,31 @@ export const ACT = {
   purge: 512,
 } as const;
 
-export type Act = keyof typeof ACT;
+export type RightName = keyof typeof RIGHT_BITS;
 
-const NAMES = Object.keys(ACT) as readonly Act[];
+const NAMES = Object.keys(RIGHT_BITS) as readonly RightName[];
 
 /** All rights that this version knows. A greater number includes an unknown right. */
-export const ALL_ACTS: number = NAMES.reduce((bits, name) => bits | ACT[name], 0);
+export const ALL_RIGHTS: number = NAMES.reduce((bits, name) => bits | RIGHT_BITS[name], 0);
 
 /**
  * The rights that `--act write` grants. Writing is of no use without reading, creating and
  * deleting.
  */
-export const WRITE_ACTS: number = ACT.read | ACT.create | ACT.write | ACT.delete;
+export const WRITE_RIGHTS: number =
+  RIGHT_BITS.read | RIGHT_BITS.create | RIGHT_BITS.write | RIGHT_BITS.delete;
 
-/** Checks that `acts` includes every right of `needed`. Both must be at most `ALL_ACTS`. */
-export function hasActs(acts: number, needed: number): boolean {
+/** Checks that `acts` includes every right of `needed`. Both must be at most `ALL_RIGHTS`. */
+export function hasRights(acts: number, needed: number): boolean {
   return (acts & needed) === needed;
 }
 
-export function countActs(acts: number): number {
-  return NAMES.filter((name) => hasActs(acts, ACT[name])).length;
+export function countRights(acts: number): number {
+  return NAMES.filter((name) => hasRights(acts, RIGHT_BITS[name])).length;
 }
 
 /** Parses a comma-separated list of rights. Throws `usage` for an empty list or an unknown name. */
-export function parseActs(text: string): number {
+export function parseRights(text: string): number {
   return text.split(',').reduce((bits, part) => {
     const name = NAMES.find((known) => known === part.trim());
     if (name === undefined) {
@@ -48,11 +49,11 @@ export function parseActs(text: string): number {
         hint: `rights: ${NAMES.join(', ')}; write means read, create, write and delete`,
       });
     }
-    return bits | (name === 'write' ? WRITE_ACTS : ACT[name]);
+    return bits | (name === 'write' ? WRITE_RIGHTS : RIGHT_BITS[name]);
   }, 0);
 }
 
 /** Names of all rights in `acts`, in the order of the bits. */
-export function showActs(acts: number): string {
-  return NAMES.filter((name) => hasActs(acts, ACT[name])).join(',');
+export function formatRights(acts: number): string {
+  return NAMES.filter((name) => hasRights(acts, RIGHT_BITS[name])).join(',');
 }

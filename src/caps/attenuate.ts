@@ -9,12 +9,25 @@ import { assert, WnError } from '../core/errors.js';
 import type { CapId, NodeId, WorkspaceId } from '../core/model/ids.js';
 import { CAP_DEPTH_MAX, CAP_SIGNATURES_CACHED_MAX } from '../core/limits.js';
 import type { Rng } from '../core/ports.js';
-import { ACT, hasActs, showActs } from './acts.js';
-import { decodeCap, encodeCap, signCap, type Cap, type CarriedCap, type SignedCap } from './cap.js';
-import { DENY, deny, hold, type DenyReason, type CapRefusal } from './reasons.js';
+import { RIGHT_BITS, hasRights, formatRights } from './acts.js';
+import {
+  decodeCap,
+  encodeCap,
+  signCap,
+  type Cap,
+  type ReceivedCap,
+  type SignedCap,
+} from './cap.js';
+import {
+  DENY_MESSAGES,
+  deniedVerdict,
+  heldVerdict,
+  type DenyReason,
+  type CapRefusal,
+} from './reasons.js';
 
 /** The capabilities that a chain is looked up in. */
-export interface CapView {
+export interface CapLookup {
   readonly ws: WorkspaceId;
   /** The creator's root capability, and the recovery key's if genesis names one. */
   readonly roots: readonly SignedCap[];
@@ -23,26 +36,26 @@ export interface CapView {
    * Returns only capabilities with a valid signature (`isSigned`), because anybody can carry a copy
    * with a bad one.
    */
-  capOf(id: CapId): CarriedCap | null;
+  capOf(id: CapId): ReceivedCap | null;
 }
 
 /** Capabilities from the root down to the capability itself. */
-export type Chain = readonly SignedCap[];
+export type CapChain = readonly SignedCap[];
 
 /** The last capability of a chain. */
-export function leafOf(chain: Chain): SignedCap {
+export function leafOf(chain: CapChain): SignedCap {
   const leaf = chain[chain.length - 1];
   assert(leaf !== undefined, 'a chain must have at least one capability');
   return leaf;
 }
 
-export type ChainResult = { readonly ok: true; readonly chain: Chain } | CapRefusal;
+export type CapChainResult = { readonly ok: true; readonly chain: CapChain } | CapRefusal;
 
 /**
  * Checks that a worknode with this creation chain lies at or below `limit`. Compares whole ids, so
  * `/ab` isn't within `/a`. An empty limit contains nothing.
  */
-export function isWithin(creationChain: readonly NodeId[], limit: readonly NodeId[]): boolean {
+export function isWithinScope(creationChain: readonly NodeId[], limit: readonly NodeId[]): boolean {
   return limit.length > 0 && limit.every((id, depth) => creationChain[depth] === id);
 }
 
@@ -50,17 +63,17 @@ export function isWithin(creationChain: readonly NodeId[], limit: readonly NodeI
 export function whyWiderThanParent(child: Cap, parent: Cap): DenyReason | null {
   if (child.ws !== parent.ws) return 'wrong_workspace';
   if (child.iss !== parent.aud) return 'wrong_issuer';
-  if (!hasActs(parent.act, ACT.delegate)) return 'no_delegate';
-  if (!isWithin(child.scope, parent.scope)) return 'wider_home';
-  if (!hasActs(parent.act, child.act)) return 'wider_acts';
+  if (!hasRights(parent.act, RIGHT_BITS.delegate)) return 'no_delegate';
+  if (!isWithinScope(child.scope, parent.scope)) return 'wider_home';
+  if (!hasRights(parent.act, child.act)) return 'wider_acts';
   if ((child.nbf ?? 0) < (parent.nbf ?? 0)) return 'wider_time';
   if ((child.exp ?? Infinity) > (parent.exp ?? Infinity)) return 'wider_time';
   return fieldsWithin(child.fields, parent.fields) ? null : 'wider_fields';
 }
 
 /** Checks that `wide` permits everything that `narrow` permits. Ignores their times. */
-export function covers(wide: Cap, narrow: Cap): boolean {
-  const reaches = isWithin(narrow.scope, wide.scope) && hasActs(wide.act, narrow.act);
+export function capCovers(wide: Cap, narrow: Cap): boolean {
+  const reaches = isWithinScope(narrow.scope, wide.scope) && hasRights(wide.act, narrow.act);
   return reaches && fieldsWithin(narrow.fields, wide.fields);
 }
 
@@ -74,43 +87,43 @@ function fieldsWithin(child: Cap['fields'], parent: Cap['fields']): boolean {
  * delegations. Checks signatures last and from the root down, so that forged capabilities cost at
  * most one check.
  */
-export function verifyChain(leaf: SignedCap, view: CapView): ChainResult {
+export function verifyChain(leaf: SignedCap, view: CapLookup): CapChainResult {
   const chain: SignedCap[] = [leaf];
   let child = leaf;
   while (!view.roots.some((root) => root.id === child.id)) {
-    if (child.cap.ws !== view.ws) return deny('wrong_workspace');
-    if (child.cap.prf === null) return deny('not_rooted');
-    if (chain.length > CAP_DEPTH_MAX) return deny('too_deep', `at most ${CAP_DEPTH_MAX}`);
+    if (child.cap.ws !== view.ws) return deniedVerdict('wrong_workspace');
+    if (child.cap.prf === null) return deniedVerdict('not_rooted');
+    if (chain.length > CAP_DEPTH_MAX) return deniedVerdict('too_deep', `at most ${CAP_DEPTH_MAX}`);
     const parent = findCap(child.cap.prf, view);
-    if (parent === null) return deny('cap_missing', child.cap.prf);
-    if (!parent.known) return hold('unknown_cap', parent.id);
+    if (parent === null) return deniedVerdict('cap_missing', child.cap.prf);
+    if (!parent.known) return heldVerdict('unknown_cap', parent.id);
     const fault = whyWiderThanParent(child.cap, parent.cap);
-    if (fault !== null) return deny(fault, child.id);
+    if (fault !== null) return deniedVerdict(fault, child.id);
     chain.unshift(parent);
     child = parent;
   }
-  const unsigned = chain.slice(1).find((link) => !isSigned(link));
-  return unsigned === undefined ? { ok: true, chain } : deny('bad_signature', unsigned.id);
+  const unsigned = chain.slice(1).find((link) => !isSignedByIssuer(link));
+  return unsigned === undefined ? { ok: true, chain } : deniedVerdict('bad_signature', unsigned.id);
 }
 
 /** Finds a capability by id, including the roots. Returns null if it isn't stored here. */
-export function findCap(id: CapId, view: CapView): CarriedCap | null {
+export function findCap(id: CapId, view: CapLookup): ReceivedCap | null {
   const root = view.roots.find((one) => one.id === id);
   if (root === undefined) return view.capOf(id);
   return { known: true, id: root.id, cap: root.cap, sig: root.sig };
 }
 
 /** Returns a view that also finds `caps`, such as those in a commit or a hello message. */
-export function withCaps(view: CapView, caps: readonly CarriedCap[]): CapView {
+export function withExtraCaps(view: CapLookup, caps: readonly ReceivedCap[]): CapLookup {
   const brought = new Map(caps.map((cap) => [cap.id, cap]));
-  const capOf: CapView['capOf'] = (id) => view.capOf(id) ?? brought.get(id) ?? null;
+  const capOf: CapLookup['capOf'] = (id) => view.capOf(id) ?? brought.get(id) ?? null;
   return { ws: view.ws, roots: view.roots, capOf };
 }
 
 const checked = new Map<string, boolean>();
 
 /** Checks the issuer's signature. Caches the result by id and signature. */
-export function isSigned({ id, cap, sig }: SignedCap): boolean {
+export function isSignedByIssuer({ id, cap, sig }: SignedCap): boolean {
   if (sig === null) return false;
   const key = id + toHex(sig);
   const known = checked.get(key);
@@ -128,7 +141,7 @@ export type CapTerms = Pick<Cap, 'aud' | 'scope' | 'act' | 'nbf' | 'exp' | 'fiel
  * Issues a capability under `parent`. Throws `denied` if `parent` doesn't allow it, and `invalid`
  * for terms that no capability can hold.
  */
-export function delegate(
+export function delegateCap(
   parent: SignedCap,
   terms: CapTerms,
   signer: Signer,
@@ -146,9 +159,9 @@ export function delegate(
   if (fault !== null) {
     const next =
       fault === 'no_delegate'
-        ? `run it on a device that may invite others, or ask its owner for a ticket (wn invite --act ${showActs(terms.act | ACT.delegate)}) and use it here: wn join TICKET`
+        ? `run it on a device that may invite others, or ask its owner for a ticket (wn invite --act ${formatRights(terms.act | RIGHT_BITS.delegate)}) and use it here: wn join TICKET`
         : 'ask for less, or run it on the device that made the workspace';
-    throw new WnError('denied', `no capability was issued: ${DENY[fault]}`, {
+    throw new WnError('denied', `no capability was issued: ${DENY_MESSAGES[fault]}`, {
       hint: `nothing was changed; ${next}`,
     });
   }

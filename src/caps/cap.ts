@@ -25,12 +25,12 @@ import {
   record,
   text,
   uint,
-  where,
+  validated,
 } from '../core/encoding/codec.js';
 import type { Codec, Decoded, DecodedFields } from '../core/encoding/codec.js';
 import { fromHex, utf8 } from '../core/bytes.js';
-import { ALGORITHMS } from '../core/model/commit.js';
-import { badPublicKey, hashHex, type Signer } from '../core/model/crypto.js';
+import { ALGORITHM_SUITE_ID } from '../core/model/commit.js';
+import { whyBadPublicKey, hashHex, type Signer } from '../core/model/crypto.js';
 import { assert, WnError } from '../core/errors.js';
 import { rootNode, type CapId, type DeviceId, type WorkspaceId } from '../core/model/ids.js';
 import {
@@ -39,7 +39,7 @@ import {
   CREATION_CHAIN_IDS_MAX,
   NAME_BYTES_MAX,
 } from '../core/limits.js';
-import { ALL_ACTS } from './acts.js';
+import { ALL_RIGHTS } from './acts.js';
 
 export const CAP_VERSION = 1;
 
@@ -54,16 +54,20 @@ export interface SignedCap {
  * A received capability. `known` is false if its version, a right or a part is newer than this
  * program.
  */
-export type CarriedCap =
+export type ReceivedCap =
   ({ readonly known: true } & SignedCap) | { readonly known: false; readonly id: CapId };
 
-/** Refuses weak keys, for which anybody can forge signatures (`badPublicKey`). */
+/** Refuses weak keys, for which anybody can forge signatures (`whyBadPublicKey`). */
 function key(what: string): Codec<DeviceId> {
-  return where(id(what), (one) => badPublicKey(one) === null, `the key of the ${what} is no key`);
+  return validated(
+    id(what),
+    (one) => whyBadPublicKey(one) === null,
+    `the key of the ${what} is no key`,
+  );
 }
 
 /** In strictly ascending order, so that each set of names has one encoding. */
-const FIELDS = where(
+const FIELDS = validated(
   list('field names', text('field name'), CAP_FIELDS_MAX, 1),
   (names) =>
     names.every((name, at) => {
@@ -105,17 +109,17 @@ export function encodeCap(cap: Cap): Uint8Array {
     cap.scope.length > 0 && cap.act > 0,
     () => `a capability needs a scope and a right, got ${cap.scope.length} ids and act ${cap.act}`,
   );
-  return encodeCanonical(CAP.encode({ ...cap, version: CAP_VERSION, alg: ALGORITHMS }));
+  return encodeCanonical(CAP.encode({ ...cap, version: CAP_VERSION, alg: ALGORITHM_SUITE_ID }));
 }
 
 /** An encoded capability with its issuer's signature, as sent and stored. */
-export const CARRIED = record('signed capability', {
+export const ENCODED_CAP_CODEC = record('signed capability', {
   cap: bytes('capability'),
   sig: bytes('signature', 64),
 });
-export type CarriedBytes = Decoded<typeof CARRIED>;
+export type EncodedSignedCap = Decoded<typeof ENCODED_CAP_CODEC>;
 
-export function carried({ cap, sig }: SignedCap): CarriedBytes {
+export function encodeSignedCap({ cap, sig }: SignedCap): EncodedSignedCap {
   assert(sig !== null, 'a root capability has no signature, so it can’t be sent on its own');
   return { cap: encodeCap(cap), sig };
 }
@@ -128,16 +132,16 @@ export function capId(bytes: Uint8Array): CapId {
  * Decodes a capability without checking its validity. Throws `invalid` for bytes that no version
  * could have written, and for a malformed capability of this version.
  */
-export function decodeCap(bytes: Uint8Array, sig: Uint8Array): CarriedCap {
+export function decodeCap(bytes: Uint8Array, sig: Uint8Array): ReceivedCap {
   const parts = asArray(decodeCanonical(bytes, CAP_BYTES_MAX), 'capability');
   const id = capId(bytes);
   const version = asUint(parts[0], 'version of a capability');
   // Checked first: another version may use other positions.
-  if (version !== CAP_VERSION || parts[1] !== ALGORITHMS || parts.length > PARTS_COUNT) {
+  if (version !== CAP_VERSION || parts[1] !== ALGORITHM_SUITE_ID || parts.length > PARTS_COUNT) {
     return { known: false, id };
   }
   const act = asUint64(asArray(parts, 'capability', PARTS_COUNT)[ACT_PART], 'rights');
-  if (act > BigInt(ALL_ACTS)) return { known: false, id };
+  if (act > BigInt(ALL_RIGHTS)) return { known: false, id };
   if (act === 0n) throw new WnError('invalid', 'a capability without a right');
   const { version: _version, alg: _alg, ...cap } = CAP.decode(parts);
   return { known: true, id, cap, sig };
@@ -152,7 +156,7 @@ export function ticketNonce(key: DeviceId): string {
 }
 
 /** Checks whether a capability belongs to a ticket, whose key many people may have. */
-export function isTicket({ aud, n }: Cap): boolean {
+export function isTicketCap({ aud, n }: Cap): boolean {
   return n === ticketNonce(aud);
 }
 
@@ -182,7 +186,7 @@ function impliedCap(ws: WorkspaceId, creator: DeviceId, holder: DeviceId): Signe
     iss: creator,
     aud: holder,
     scope: [rootNode(ws)],
-    act: ALL_ACTS,
+    act: ALL_RIGHTS,
     nbf: null,
     exp: null,
     prf: null,

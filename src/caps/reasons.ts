@@ -4,7 +4,7 @@
  */
 
 /** One sentence for each reason of a denial. */
-export const DENY = {
+export const DENY_MESSAGES = {
   // A capability and its chain
   malformed_cap: 'A capability that it carries is malformed.',
   wrong_workspace: 'It was made for another workspace.',
@@ -38,15 +38,15 @@ export const DENY = {
   genesis_misplaced: 'A genesis can only be the workspace’s first commit, and alone.',
 } as const;
 
-export type DenyReason = keyof typeof DENY;
+export type DenyReason = keyof typeof DENY_MESSAGES;
 
-export const HELD = {
+export const HELD_MESSAGES = {
   unknown_cap: 'It rests on a capability of a kind that needs a newer wn.',
   unknown_op: 'It holds an operation of a kind that needs a newer wn.',
   unknown_home: 'It changes a worknode whose creation is not here.',
 } as const;
 
-export type HeldReason = keyof typeof HELD;
+export type HeldReason = keyof typeof HELD_MESSAGES;
 
 interface RefusedAs<Held extends boolean, Why> {
   readonly ok: false;
@@ -57,12 +57,12 @@ interface RefusedAs<Held extends boolean, Why> {
 }
 export type CapRefusal = RefusedAs<false, DenyReason> | RefusedAs<true, HeldReason>;
 
-export function deny(why: DenyReason, particulars = ''): CapRefusal {
-  return { ok: false, held: false, why, detail: describeReason(DENY[why], particulars) };
+export function deniedVerdict(why: DenyReason, particulars = ''): CapRefusal {
+  return { ok: false, held: false, why, detail: describeReason(DENY_MESSAGES[why], particulars) };
 }
 
-export function hold(why: HeldReason, particulars = ''): CapRefusal {
-  return { ok: false, held: true, why, detail: describeReason(HELD[why], particulars) };
+export function heldVerdict(why: HeldReason, particulars = ''): CapRefusal {
+  return { ok: false, held: true, why, detail: describeReason(HELD_MESSAGES[why], particulars) };
 }
 
 function describeReason(text: string, particulars: string): string {

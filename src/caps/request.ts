@@ -5,28 +5,28 @@
  *   payload = CBOR [key, name]
  */
 import { decodeCanonical, encodeCanonical } from '../core/encoding/canonical.js';
-import { id, plain, record, where, type Decoded } from '../core/encoding/codec.js';
-import { badPublicKey } from '../core/model/crypto.js';
+import { id, identityCodec, record, validated, type Decoded } from '../core/encoding/codec.js';
+import { whyBadPublicKey } from '../core/model/crypto.js';
 import { WnError } from '../core/errors.js';
-import { REQUEST_BYTES_MAX } from '../core/limits.js';
-import { decodeLine, encodeLine, type LineFormat } from '../core/encoding/mailedLine.js';
+import { CAP_REQUEST_BYTES_MAX } from '../core/limits.js';
+import { decodeLine, encodeLine, type MailedLineFormat } from '../core/encoding/mailedLine.js';
 import { asName } from '../core/model/op.js';
 
-const LINE: LineFormat = { kind: 'request', lengthBytes: 0 };
+const LINE: MailedLineFormat = { kind: 'request', lengthBytes: 0 };
 
 const REQUEST = record('request', {
-  device: where(id('key'), (key) => badPublicKey(key) === null, 'no key'),
+  device: validated(id('key'), (key) => whyBadPublicKey(key) === null, 'no key'),
   /** Untrusted text: escape it before printing. */
-  name: plain(asName),
+  name: identityCodec(asName),
 });
 export type CapRequest = Decoded<typeof REQUEST>;
 
-export function encodeRequest(request: CapRequest): string {
+export function encodeCapRequest(request: CapRequest): string {
   return encodeLine(LINE, encodeCanonical(REQUEST.encode(request)));
 }
 
 /** Parses a request and ignores changes by mail programs. Throws `invalid` and `unknown_format`. */
-export function decodeRequest(text: string): CapRequest {
+export function decodeCapRequest(text: string): CapRequest {
   const payload = decodeLine(LINE, text);
   if (payload === 'other') throw invalid('is no request');
   if (payload === 'newer') {
@@ -36,7 +36,7 @@ export function decodeRequest(text: string): CapRequest {
   }
   if (typeof payload === 'string') throw invalid('is damaged or cut short');
   try {
-    return REQUEST.decode(decodeCanonical(payload, REQUEST_BYTES_MAX));
+    return REQUEST.decode(decodeCanonical(payload, CAP_REQUEST_BYTES_MAX));
   } catch (error) {
     if (!(error instanceof WnError)) throw error;
     throw invalid('was not made by wn');

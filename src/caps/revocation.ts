@@ -10,24 +10,24 @@
  */
 import type { CapId, LogId } from '../core/model/ids.js';
 import { CAP_DEPTH_MAX } from '../core/limits.js';
-import type { CutEntry } from '../core/model/op.js';
-import { ACT, hasActs } from './acts.js';
-import { isWithin, leafOf, type Chain } from './attenuate.js';
-import { isTicket } from './cap.js';
-import { deny, type CapRefusal } from './reasons.js';
+import type { LogPosition } from '../core/model/op.js';
+import { RIGHT_BITS, hasRights } from './acts.js';
+import { isWithinScope, leafOf, type CapChain } from './attenuate.js';
+import { isTicketCap } from './cap.js';
+import { deniedVerdict, type CapRefusal } from './reasons.js';
 
 /** A revocation from a commit, with the chain of the capability that the commit cites. */
 export interface Revocation {
   /** Position of that commit. */
-  readonly at: CutEntry;
-  readonly by: Chain;
+  readonly at: LogPosition;
+  readonly by: CapChain;
   readonly cap: CapId;
-  readonly cut: readonly CutEntry[] | null;
+  readonly cut: readonly LogPosition[] | null;
   readonly spared: readonly CapId[];
 }
 
 /** Returns the greatest seq of `log` that the commit at `at` knew; -1 if none. */
-export type KnownSeq = (at: CutEntry, log: LogId) => number;
+export type LastKnownSeqLookup = (at: LogPosition, log: LogId) => number;
 
 /**
  * Revocations, keyed by the id of the revoked capability. A chain is affected by the revocations of
@@ -40,11 +40,11 @@ export type RevocationsByCap = ReadonlyMap<CapId, readonly Revocation[]>;
  * under it come first, then administrators, then all others. Within each group, fewer delegations
  * are more senior. Members of equal rank can't revoke each other's rights.
  */
-export function rankOf(chain: Chain): number {
+export function seniorityRank(chain: CapChain): number {
   const [root] = chain;
   const leaf = leafOf(chain);
   const isRecovered = root !== undefined && root.cap.aud !== root.cap.iss;
-  const isAdmin = hasActs(leaf.cap.act, ACT.admin);
+  const isAdmin = hasRights(leaf.cap.act, RIGHT_BITS.admin);
   const levels = CAP_DEPTH_MAX + 1;
   return (isRecovered ? 0 : 2 * levels) + (isAdmin ? 0 : levels) + chain.length - 1;
 }
@@ -58,16 +58,16 @@ export function rankOf(chain: Chain): number {
  * - The holder of a ticket's key may revoke nothing: everybody who joined with the ticket has that
  *   key.
  */
-export function whyMayNotRevoke(by: Chain, of: Chain, hasCut: boolean): CapRefusal | null {
+export function whyMayNotRevoke(by: CapChain, of: CapChain, hasCut: boolean): CapRefusal | null {
   const [revoker, ended] = [leafOf(by), leafOf(of)];
-  if (isTicket(revoker.cap)) return deny('may_not_revoke');
+  if (isTicketCap(revoker.cap)) return deniedVerdict('may_not_revoke');
   const isAdmin =
-    hasActs(revoker.cap.act, ACT.admin) &&
+    hasRights(revoker.cap.act, RIGHT_BITS.admin) &&
     revoker.cap.fields === null &&
-    isWithin(ended.cap.scope, revoker.cap.scope);
-  if (isAdmin && rankOf(by) < rankOf(of)) return null;
-  if (hasCut) return deny('may_not_reach_back');
-  return of.some(({ id }) => id === revoker.id) ? null : deny('may_not_revoke');
+    isWithinScope(ended.cap.scope, revoker.cap.scope);
+  if (isAdmin && seniorityRank(by) < seniorityRank(of)) return null;
+  if (hasCut) return deniedVerdict('may_not_reach_back');
+  return of.some(({ id }) => id === revoker.id) ? null : deniedVerdict('may_not_revoke');
 }
 
 /**
@@ -76,19 +76,20 @@ export function whyMayNotRevoke(by: Chain, of: Chain, hasCut: boolean): CapRefus
  */
 export function effectiveRevocations(
   all: readonly Revocation[],
-  knows: KnownSeq,
+  knows: LastKnownSeqLookup,
 ): Map<CapId, Revocation[]> {
   const ranked = all.map((one) => ({
     one,
-    rank: rankOf(one.by) + (isSelfRevocation(one) ? 0 : 0.5),
+    rank: seniorityRank(one.by) + (isSelfRevocation(one) ? 0 : 0.5),
   }));
   ranked.sort((a, b) => a.rank - b.rank || a.one.at.seq - b.one.at.seq);
   const counting = new Map<CapId, Revocation[]>();
-  for (const { one } of ranked) if (!isVoid(one, counting, knows)) addTo(counting, one);
+  for (const { one } of ranked)
+    if (!isRevocationVoid(one, counting, knows)) addRevocation(counting, one);
   return counting;
 }
 
-export function addTo(byCap: Map<CapId, Revocation[]>, one: Revocation): void {
+export function addRevocation(byCap: Map<CapId, Revocation[]>, one: Revocation): void {
   const others = byCap.get(one.cap);
   if (others === undefined) byCap.set(one.cap, [one]);
   else others.push(one);
@@ -98,13 +99,19 @@ export function addTo(byCap: Map<CapId, Revocation[]>, one: Revocation): void {
  * Checks whether other revocations void this one. A device may give up the same right in several
  * copies; these revocations don't void each other.
  */
-export function isVoid(one: Revocation, counting: RevocationsByCap, knows: KnownSeq): boolean {
+export function isRevocationVoid(
+  one: Revocation,
+  counting: RevocationsByCap,
+  knows: LastKnownSeqLookup,
+): boolean {
   const isAgain = (other: Revocation): boolean =>
     isSelfRevocation(one) &&
     isSelfRevocation(other) &&
     one.cap === other.cap &&
     one.at.log !== other.at.log;
-  return endedBy(counting, one.by, one.at, knows, (other) => !isAgain(other)) !== null;
+  return (
+    findVoidingRevocation(counting, one.by, one.at, knows, (other) => !isAgain(other)) !== null
+  );
 }
 
 /**
@@ -112,7 +119,7 @@ export function isVoid(one: Revocation, counting: RevocationsByCap, knows: Known
  * made an equivalent revocation or revoked its own capability. Callers skip these, so that a flood
  * of repeated revocations costs little.
  */
-export function isRedundant(one: Revocation, known: RevocationsByCap): boolean {
+export function isRevocationRedundant(one: Revocation, known: RevocationsByCap): boolean {
   const own = leafOf(one.by).id;
   const isBefore = ({ at, by }: Revocation): boolean =>
     at.log === one.at.log && leafOf(by).id === own;
@@ -131,30 +138,40 @@ function isSelfRevocation({ by, cap }: Revocation): boolean {
 }
 
 /** The first revocation that voids a commit under a chain; null if the commit counts. */
-export function endedBy(
+export function findVoidingRevocation(
   revocations: RevocationsByCap,
-  chain: Chain,
-  at: CutEntry,
-  knows: KnownSeq,
+  chain: CapChain,
+  at: LogPosition,
+  knows: LastKnownSeqLookup,
   concerns: (one: Revocation) => boolean = () => true,
 ): Revocation | null {
   for (const { id } of chain) {
     const voiding = revocations
       .get(id)
-      ?.find((one) => concerns(one) && ends(one, chain) && cutIn(one, at.log, knows) < at.seq);
+      ?.find(
+        (one) =>
+          concerns(one) && revokesChain(one, chain) && lastValidSeq(one, at.log, knows) < at.seq,
+      );
     if (voiding !== undefined) return voiding;
   }
   return null;
 }
 
 /** Checks whether a revocation ends the last capability of a chain, from its cut on. */
-export function ends({ cap, spared }: Pick<Revocation, 'cap' | 'spared'>, chain: Chain): boolean {
+export function revokesChain(
+  { cap, spared }: Pick<Revocation, 'cap' | 'spared'>,
+  chain: CapChain,
+): boolean {
   const index = chain.findIndex(({ id }) => id === cap);
   return index !== -1 && !spared.includes(chain[index + 1]?.id ?? '');
 }
 
 /** The last seq of a log that a revocation leaves valid; -1 if none. */
-export function cutIn({ at, cut }: Revocation, log: LogId, knows: KnownSeq): number {
+export function lastValidSeq(
+  { at, cut }: Revocation,
+  log: LogId,
+  knows: LastKnownSeqLookup,
+): number {
   if (cut === null) return knows(at, log);
   return cut.find((entry) => entry.log === log)?.seq ?? -1;
 }

@@ -10,7 +10,7 @@
  * without it the ticket's key couldn't grant anything.
  */
 import { decodeCanonical, encodeCanonical } from '../core/encoding/canonical.js';
-import { bytes, list, record, text, uint, where, type Codec } from '../core/encoding/codec.js';
+import { bytes, list, record, text, uint, validated, type Codec } from '../core/encoding/codec.js';
 import { utf8 } from '../core/bytes.js';
 import { signerFromSeed, type Signer } from '../core/model/crypto.js';
 import { assert, orNull, WnError } from '../core/errors.js';
@@ -22,19 +22,26 @@ import {
   TICKET_ADDRESSES_MAX,
   TICKET_BYTES_MAX,
 } from '../core/limits.js';
-import { decodeLine, encodeLine, type LineFormat } from '../core/encoding/mailedLine.js';
+import { decodeLine, encodeLine, type MailedLineFormat } from '../core/encoding/mailedLine.js';
 import type { Rng } from '../core/ports.js';
-import { ACT, hasActs } from './acts.js';
+import { RIGHT_BITS, hasRights } from './acts.js';
 import {
   whyWiderThanParent,
-  delegate,
-  isSigned,
+  delegateCap,
+  isSignedByIssuer,
   leafOf,
-  type CapView,
-  type Chain,
+  type CapLookup,
+  type CapChain,
   type CapTerms,
 } from './attenuate.js';
-import { CARRIED, carried, decodeCap, rootCap, ticketNonce, type SignedCap } from './cap.js';
+import {
+  ENCODED_CAP_CODEC,
+  encodeSignedCap,
+  decodeCap,
+  rootCap,
+  ticketNonce,
+  type SignedCap,
+} from './cap.js';
 
 export interface Ticket {
   readonly ws: WorkspaceId;
@@ -55,14 +62,19 @@ export interface TicketTerms extends Omit<CapTerms, 'aud'> {
   readonly addresses: readonly string[];
 }
 
-const LINE: LineFormat = { kind: 'ticket', lengthBytes: 2 };
+const LINE: MailedLineFormat = { kind: 'ticket', lengthBytes: 2 };
 const ASK_AGAIN = 'ask for a new one: wn invite';
 
 /**
  * Creates a ticket under the last capability of `chain`, whose holder signs. When the ticket
  * expires, so do the capabilities of all who joined with it. Throws `denied`.
  */
-export function invite(chain: Chain, terms: TicketTerms, signer: Signer, rng: Rng): Ticket {
+export function createTicket(
+  chain: CapChain,
+  terms: TicketTerms,
+  signer: Signer,
+  rng: Rng,
+): Ticket {
   const { name, addresses, ...rights } = terms;
   const parent = leafOf(chain);
   // The root is no delegation. The ticket's capability and the joining device's are two more.
@@ -77,8 +89,8 @@ export function invite(chain: Chain, terms: TicketTerms, signer: Signer, rng: Rn
   }
   const seed = rng.bytes(32);
   const aud = signerFromSeed(seed).publicKey;
-  const own = { ...rights, aud, act: rights.act | ACT.delegate };
-  const cap = delegate(parent, own, signer, rng, ticketNonce(aud));
+  const own = { ...rights, aud, act: rights.act | RIGHT_BITS.delegate };
+  const cap = delegateCap(parent, own, signer, rng, ticketNonce(aud));
   const caps = [...chain.slice(1), cap];
   return { ws: cap.cap.ws, name, addresses, seed, act: rights.act, caps };
 }
@@ -87,19 +99,19 @@ export function invite(chain: Chain, terms: TicketTerms, signer: Signer, rng: Rn
  * Returns the capabilities that a joining device carries in its first commit, its own last. Signs
  * with the ticket's key and needs no network. Throws `expired` and `invalid_ticket`.
  */
-export function redeem(ticket: Ticket, device: DeviceId, nowMs: number, rng: Rng): Chain {
+export function redeemTicket(ticket: Ticket, device: DeviceId, nowMs: number, rng: Rng): CapChain {
   const own = leafOf(ticket.caps);
   checkTime(own, nowMs);
   const { scope, nbf, exp, fields } = own.cap;
   const terms = { aud: device, scope, act: ticket.act, nbf, exp, fields };
-  return [...ticket.caps, delegate(own, terms, signerFromSeed(ticket.seed), rng)];
+  return [...ticket.caps, delegateCap(own, terms, signerFromSeed(ticket.seed), rng)];
 }
 
 /**
  * A view of capabilities for a joining device that doesn't have the genesis commit yet. It trusts
  * the root that the device's own chain is based on.
  */
-export function viewUnderRootOf([first, ...rest]: Chain): CapView {
+export function capLookupFromChain([first, ...rest]: CapChain): CapLookup {
   assert(
     first !== undefined && first.cap.prf !== null,
     'the first capability of a joining device must name the root as its parent',
@@ -111,7 +123,7 @@ export function viewUnderRootOf([first, ...rest]: Chain): CapView {
 }
 
 function boundedText(what: string, bytesMax: number): Codec<string> {
-  return where(
+  return validated(
     text(what),
     (given) => utf8(given).byteLength <= bytesMax,
     `the ${what} is too long`,
@@ -127,12 +139,12 @@ const TICKET = record('ticket', {
   ),
   seed: bytes('key', 32),
   act: uint('rights'),
-  caps: list('capabilities', CARRIED),
+  caps: list('capabilities', ENCODED_CAP_CODEC),
 });
 
 /** Throws `too_large` if the data exceeds a ticket's limits. */
 export function encodeTicket(ticket: Ticket): string {
-  const parts = TICKET.encode({ ...ticket, caps: ticket.caps.map(carried) });
+  const parts = TICKET.encode({ ...ticket, caps: ticket.caps.map(encodeSignedCap) });
   const payload = encodeCanonical(parts);
   if (payload.byteLength > TICKET_BYTES_MAX || orNull(() => TICKET.decode(parts)) === null) {
     throw new WnError('too_large', 'name, addresses and rights are too long for a ticket', {
@@ -191,7 +203,7 @@ function decodePayload(payload: Uint8Array): Ticket {
   if (own.aud !== signerFromSeed(ticket.seed).publicKey) {
     throw invalid('a key that doesn’t belong to its capability');
   }
-  if (ticket.act === 0 || !hasActs(own.act, ticket.act | ACT.delegate)) {
+  if (ticket.act === 0 || !hasRights(own.act, ticket.act | RIGHT_BITS.delegate)) {
     throw invalid('rights that it does not have');
   }
   return { ...ticket, ws: own.ws, caps };
@@ -208,7 +220,7 @@ function checkLinks(chain: readonly SignedCap[]): SignedCap {
     const fits =
       last === null ||
       (link.cap.prf === last.id && whyWiderThanParent(link.cap, last.cap) === null);
-    if (!fits || !isSigned(link)) throw invalid('a broken chain of capabilities');
+    if (!fits || !isSignedByIssuer(link)) throw invalid('a broken chain of capabilities');
     last = link;
   }
   if (last === null) throw invalid('no capability');

@@ -25,43 +25,43 @@ import {
   CAP_REVOCATIONS_PER_COMMIT_MAX,
   CREATION_CHAIN_IDS_MAX,
 } from '../core/limits.js';
-import type { CutEntry, Op } from '../core/model/op.js';
-import { ACT, hasActs, type Act } from './acts.js';
+import type { LogPosition, Op } from '../core/model/op.js';
+import { RIGHT_BITS, hasRights, type RightName } from './acts.js';
 import {
   findCap,
-  isWithin,
+  isWithinScope,
   leafOf,
   verifyChain,
-  withCaps,
-  type CapView,
-  type Chain,
-  type ChainResult,
+  withExtraCaps,
+  type CapLookup,
+  type CapChain,
+  type CapChainResult,
 } from './attenuate.js';
-import { decodeCap, type Cap, type CarriedCap, type SignedCap } from './cap.js';
-import { deny, hold, type CapRefusal } from './reasons.js';
+import { decodeCap, type Cap, type ReceivedCap, type SignedCap } from './cap.js';
+import { deniedVerdict, heldVerdict, type CapRefusal } from './reasons.js';
 import { whyMayNotRevoke } from './revocation.js';
 
 /** A commit that passed `checkCommit`, with its groups. Detached and sealed groups are null. */
-export interface CommitFacts {
+export interface DecodedCommit {
   readonly id: CommitId;
   readonly header: Header;
   readonly groups: readonly (OpGroup | null)[];
 }
 
 /** Information needed to admit a peer to a session. */
-export interface AdmissionView extends CapView {
+export interface RevocationLookup extends CapLookup {
   /**
    * Returns true if a revocation voids the commit at `at` that was made under `chain`. With null
    * for `at`, asks whether new commits would be void.
    */
-  isRevoked(chain: Chain, at: CutEntry | null): boolean;
+  isRevoked(chain: CapChain, at: LogPosition | null): boolean;
 }
 
 /**
  * The lookups that a verdict needs. They draw on all stored commits, including void ones, so that
  * one verdict never depends on another.
  */
-export interface AuthorityView extends AdmissionView {
+export interface AuthorizationLookup extends RevocationLookup {
   /**
    * Creation chain of a worknode, from the root down to itself; `[root]` for the root. Null if the
    * create op of one of them is missing, or beyond `CREATION_CHAIN_IDS_MAX`.
@@ -77,30 +77,30 @@ const LIVE: CapVerdict = { ok: true };
  * Decides whether a commit's author had the right to make it. If there are reasons both to deny and
  * to hold the commit, it is denied, since no newer version of `wn` would accept it.
  */
-export function authorize(commit: CommitFacts, authority: AuthorityView): CapVerdict {
-  const judged = authorizeUnrevoked(commit, authority);
+export function authorizeCommit(commit: DecodedCommit, authority: AuthorizationLookup): CapVerdict {
+  const judged = authorizeIgnoringRevocations(commit, authority);
   if (!judged.ok || judged.chain === null) return judged;
   const { dev, epoch, seq } = commit.header;
   const isRevoked = authority.isRevoked(judged.chain, { log: logId(dev, epoch), seq });
-  return isRevoked ? deny('revoked') : LIVE;
+  return isRevoked ? deniedVerdict('revoked') : LIVE;
 }
 
 /**
  * Judges a commit without revocations. Returns the chain that it is based on, or null for genesis.
  */
-export function authorizeUnrevoked(
-  commit: CommitFacts,
-  authority: Omit<AuthorityView, 'isRevoked'>,
-): { readonly ok: true; readonly chain: Chain | null } | CapRefusal {
+export function authorizeIgnoringRevocations(
+  commit: DecodedCommit,
+  authority: Omit<AuthorizationLookup, 'isRevoked'>,
+): { readonly ok: true; readonly chain: CapChain | null } | CapRefusal {
   const { header, groups } = commit;
   if (header.kind === 'genesis') {
     const judged = authorizeGenesis(commit, authority.ws);
     return judged.ok ? { ok: true, chain: null } : judged;
   }
-  if (header.ws !== authority.ws) return deny('wrong_workspace');
+  if (header.ws !== authority.ws) return deniedVerdict('wrong_workspace');
   const carried = carriedCaps(groups);
   if ('ok' in carried) return carried;
-  const view = carried.length === 0 ? authority : withCaps(authority, carried);
+  const view = carried.length === 0 ? authority : withExtraCaps(authority, carried);
   const holder = checkHolder(header.dev, header.cap, view, hlcMs(header.hlc));
   if (!holder.ok) return holder;
   for (const cap of carried) {
@@ -122,13 +122,17 @@ function mostSevere(refusals: readonly (CapRefusal | null)[]): CapRefusal | null
 }
 
 /** The reason why the holder of `by` may not make the commit's revocations. */
-function revocationRefusal({ groups }: CommitFacts, by: Chain, view: CapView): CapRefusal | null {
+function revocationRefusal(
+  { groups }: DecodedCommit,
+  by: CapChain,
+  view: CapLookup,
+): CapRefusal | null {
   const ops = groups.flatMap((group) => group?.ops ?? []).filter((op) => op.op === 'revoke');
-  if (ops.length > CAP_REVOCATIONS_PER_COMMIT_MAX) return deny('too_many_revocations');
+  if (ops.length > CAP_REVOCATIONS_PER_COMMIT_MAX) return deniedVerdict('too_many_revocations');
   const refusals = ops.map(({ cap, cut }) => {
     const ended = findCap(cap, view);
-    if (ended === null) return deny('cap_missing', cap);
-    if (!ended.known) return hold('unknown_cap', ended.id);
+    if (ended === null) return deniedVerdict('cap_missing', cap);
+    if (!ended.known) return heldVerdict('unknown_cap', ended.id);
     const of = verifyChain(ended, view);
     return of.ok ? whyMayNotRevoke(by, of.chain, cut !== null) : of;
   });
@@ -137,18 +141,20 @@ function revocationRefusal({ groups }: CommitFacts, by: Chain, view: CapView): C
 
 /**
  * Checks whether `device` may take part in a session at local time `nowMs`: its capability must be
- * valid and include `read`. `view` must include the peer's capabilities (`withCaps`).
+ * valid and include `read`. `view` must include the peer's capabilities (`withExtraCaps`).
  */
-export function admit(
+export function authorizeSession(
   device: DeviceId,
   cap: CapId,
-  view: AdmissionView,
+  view: RevocationLookup,
   nowMs: number,
-): ChainResult {
+): CapChainResult {
   const holder = checkHolder(device, cap, view, nowMs);
   if (!holder.ok) return holder;
-  if (view.isRevoked(holder.chain, null)) return deny('revoked');
-  return hasActs(leafOf(holder.chain).cap.act, ACT.read) ? holder : deny('right_missing', 'read');
+  if (view.isRevoked(holder.chain, null)) return deniedVerdict('revoked');
+  return hasRights(leafOf(holder.chain).cap.act, RIGHT_BITS.read)
+    ? holder
+    : deniedVerdict('right_missing', 'read');
 }
 
 /**
@@ -156,17 +162,22 @@ export function admit(
  * groups, and for commands that check more than the verdict does (`delete` in a worknode's current
  * folder).
  */
-export function permits(cap: Cap, act: Act, creationChain: readonly NodeId[]): boolean {
-  return hasActs(cap.act, ACT[act]) && isWithin(creationChain, cap.scope);
+export function capPermits(cap: Cap, act: RightName, creationChain: readonly NodeId[]): boolean {
+  return hasRights(cap.act, RIGHT_BITS[act]) && isWithinScope(creationChain, cap.scope);
 }
 
 /**
  * Checks holder, time and chain. The leaf's time is enough, as it lies within its parents' times.
  */
-function checkHolder(device: DeviceId, id: CapId | null, view: CapView, atMs: number): ChainResult {
+function checkHolder(
+  device: DeviceId,
+  id: CapId | null,
+  view: CapLookup,
+  atMs: number,
+): CapChainResult {
   const leaf = id === null ? null : findCap(id, view);
-  if (leaf === null) return deny('cap_missing', id ?? 'none named');
-  if (!leaf.known) return hold('unknown_cap', leaf.id);
+  if (leaf === null) return deniedVerdict('cap_missing', id ?? 'none named');
+  if (!leaf.known) return heldVerdict('unknown_cap', leaf.id);
   return whyHolderMayNotUse(leaf, device, atMs) ?? verifyChain(leaf, view);
 }
 
@@ -176,39 +187,39 @@ export function whyHolderMayNotUse(
   device: DeviceId,
   atMs: number,
 ): CapRefusal | null {
-  if (cap.aud !== device) return deny('not_holder', id);
-  if (atMs < (cap.nbf ?? 0)) return deny('not_yet_valid', id);
-  return atMs >= (cap.exp ?? Infinity) ? deny('expired', id) : null;
+  if (cap.aud !== device) return deniedVerdict('not_holder', id);
+  if (atMs < (cap.nbf ?? 0)) return deniedVerdict('not_yet_valid', id);
+  return atMs >= (cap.exp ?? Infinity) ? deniedVerdict('expired', id) : null;
 }
 
-function authorizeGenesis({ id, header, groups }: CommitFacts, ws: WorkspaceId): CapVerdict {
+function authorizeGenesis({ id, header, groups }: DecodedCommit, ws: WorkspaceId): CapVerdict {
   if (id !== ws || header.ws !== NO_WORKSPACE || header.prev !== null || header.deps.length > 0) {
-    return deny('genesis_misplaced');
+    return deniedVerdict('genesis_misplaced');
   }
   const ops = groups.flatMap((group) => group?.ops ?? []);
   const foreign = ops.some((op) => !['genesis', 'device', 'unknown'].includes(op.op));
   if (foreign || ops.filter((op) => op.op === 'genesis').length !== 1) {
-    return deny('genesis_misplaced');
+    return deniedVerdict('genesis_misplaced');
   }
   const unknown = ops.find((op) => op.op === 'unknown');
-  return unknown === undefined ? LIVE : hold('unknown_op', `kind ${unknown.kind}`);
+  return unknown === undefined ? LIVE : heldVerdict('unknown_op', `kind ${unknown.kind}`);
 }
 
 /**
  * Decodes the capabilities that a commit carries. Any member may carry any capability: only its own
  * chain matters.
  */
-function carriedCaps(groups: CommitFacts['groups']): readonly CarriedCap[] | CapRefusal {
-  const caps: CarriedCap[] = [];
+function carriedCaps(groups: DecodedCommit['groups']): readonly ReceivedCap[] | CapRefusal {
+  const caps: ReceivedCap[] = [];
   for (const group of groups) {
     for (const op of group?.ops ?? []) {
       if (op.op !== 'grant') continue;
-      if (caps.length === CAP_GRANTS_PER_COMMIT_MAX) return deny('too_many_grants');
+      if (caps.length === CAP_GRANTS_PER_COMMIT_MAX) return deniedVerdict('too_many_grants');
       try {
         caps.push(decodeCap(op.cap, op.sig));
       } catch (error) {
         if (!(error instanceof WnError)) throw error;
-        return deny('malformed_cap', error.message);
+        return deniedVerdict('malformed_cap', error.message);
       }
     }
   }
@@ -216,16 +227,17 @@ function carriedCaps(groups: CommitFacts['groups']): readonly CarriedCap[] | Cap
 }
 
 function authorizeOps(
-  commit: CommitFacts,
+  commit: DecodedCommit,
   cap: Cap,
-  authority: Pick<AuthorityView, 'ws' | 'creationChainOf'>,
+  authority: Pick<AuthorizationLookup, 'ws' | 'creationChainOf'>,
 ): CapRefusal | null {
   const creationChainOf = withOwnCreations(commit, authority);
   let held: CapRefusal | null = null;
   for (const group of commit.groups) {
     if (group === null) continue;
     const { scope, ops } = group;
-    if (scope !== null && !isWithin(scope, cap.scope)) return deny('outside_home', 'its scope');
+    if (scope !== null && !isWithinScope(scope, cap.scope))
+      return deniedVerdict('outside_home', 'its scope');
     const judge = { cap, scope: scope ?? cap.scope, creationChainOf, root: rootNode(authority.ws) };
     for (const op of ops) {
       const refusal = judgeOp(op, judge);
@@ -242,20 +254,20 @@ function authorizeOps(
 export function whyOpDenied(
   cap: Cap,
   op: Op,
-  { ws, creationChainOf }: Pick<AuthorityView, 'ws' | 'creationChainOf'>,
+  { ws, creationChainOf }: Pick<AuthorizationLookup, 'ws' | 'creationChainOf'>,
 ): string | null {
   const refusal = judgeOp(op, { cap, scope: cap.scope, creationChainOf, root: rootNode(ws) });
   return refusal === null || refusal.held ? null : refusal.detail;
 }
 
-type CreationChainOf = AuthorityView['creationChainOf'];
+type CreationChainOf = AuthorizationLookup['creationChainOf'];
 
 /**
  * Extends `creationChainOf` with the worknodes that the commit itself creates. Parents come first.
  */
 function withOwnCreations(
-  { header, groups }: CommitFacts,
-  authority: Pick<AuthorityView, 'creationChainOf'>,
+  { header, groups }: DecodedCommit,
+  authority: Pick<AuthorizationLookup, 'creationChainOf'>,
 ): CreationChainOf {
   if (!groups.some((group) => group?.ops.some(isCreate) ?? false)) {
     return (node) => authority.creationChainOf(node);
@@ -293,38 +305,38 @@ function judgeOp(op: Op, judge: Judge): CapRefusal | null {
     case 'seen':
       return null;
     case 'genesis':
-      return deny('genesis_misplaced');
+      return deniedVerdict('genesis_misplaced');
     case 'unknown':
-      return hold('unknown_op', `kind ${op.kind}`);
+      return heldVerdict('unknown_op', `kind ${op.kind}`);
     case 'create':
       return judgeCreate(op.parent, judge);
     case 'place':
       return judgePlace(op.node, op.parent, judge);
     case 'delete':
-      if (op.node === judge.root) return deny('root_fixed');
-      return requireRight('delete', judge.creationChainOf(op.node), judge);
+      if (op.node === judge.root) return deniedVerdict('root_fixed');
+      return whyRightMissing('delete', judge.creationChainOf(op.node), judge);
     case 'field':
-      return requireRight('write', judge.creationChainOf(op.node), judge, op.path[0]);
+      return whyRightMissing('write', judge.creationChainOf(op.node), judge, op.path[0]);
     case 'revive':
     case 'text':
-      return requireRight('write', judge.creationChainOf(op.node), judge);
+      return whyRightMissing('write', judge.creationChainOf(op.node), judge);
   }
 }
 
 function judgeCreate(parent: NodeId, judge: Judge): CapRefusal | null {
   const creationChain = judge.creationChainOf(parent);
   if (creationChain !== null && creationChain.length >= CREATION_CHAIN_IDS_MAX)
-    return deny('home_too_deep');
-  return requireRight('create', creationChain, judge);
+    return deniedVerdict('home_too_deep');
+  return whyRightMissing('create', creationChain, judge);
 }
 
 function judgePlace(node: NodeId, parent: NodeId, judge: Judge): CapRefusal | null {
-  if (node === judge.root) return deny('root_fixed');
+  if (node === judge.root) return deniedVerdict('root_fixed');
   const creationChain = judge.creationChainOf(node);
   return mostSevere([
-    requireRight('write', creationChain, judge),
-    requireRight('delete', creationChain === null ? null : creationChain.slice(0, -1), judge),
-    requireRight('create', judge.creationChainOf(parent), judge),
+    whyRightMissing('write', creationChain, judge),
+    whyRightMissing('delete', creationChain === null ? null : creationChain.slice(0, -1), judge),
+    whyRightMissing('create', judge.creationChainOf(parent), judge),
   ]);
 }
 
@@ -332,17 +344,17 @@ function judgePlace(node: NodeId, parent: NodeId, judge: Judge): CapRefusal | nu
  * Returns why `cap` doesn't allow `act` on the worknode with this creation chain, or null if it
  * does. `field` is given if the change concerns a single field.
  */
-export function requireRight(
-  act: Act,
+export function whyRightMissing(
+  act: RightName,
   creationChain: readonly NodeId[] | null,
   { cap, scope }: Pick<Judge, 'cap' | 'scope'>,
   field?: string | number,
 ): CapRefusal | null {
-  if (!hasActs(cap.act, ACT[act])) return deny('right_missing', act);
+  if (!hasRights(cap.act, RIGHT_BITS[act])) return deniedVerdict('right_missing', act);
   if (cap.fields !== null && !cap.fields.some((name) => name === field)) {
-    return deny('outside_fields', cap.fields.join(', '));
+    return deniedVerdict('outside_fields', cap.fields.join(', '));
   }
-  if (creationChain === null) return hold('unknown_home');
-  if (!isWithin(creationChain, cap.scope)) return deny('outside_home', act);
-  return isWithin(creationChain, scope) ? null : deny('outside_scope');
+  if (creationChain === null) return heldVerdict('unknown_home');
+  if (!isWithinScope(creationChain, cap.scope)) return deniedVerdict('outside_home', act);
+  return isWithinScope(creationChain, scope) ? null : deniedVerdict('outside_scope');
 }

@@ -3,7 +3,7 @@
  * keyboard by typographic ones. And `wn` prints paths from the workspace's top, but reads them from
  * the current folder.
  */
-import type { Session } from '../app/workspace/context.js';
+import type { RepositorySession } from '../app/workspace/context.js';
 import { WnError } from '../core/errors.js';
 
 const TYPOGRAPHIC = /^[‒–—―−]+\w|[“”„‟]/;
@@ -11,7 +11,7 @@ const TYPOGRAPHIC = /^[‒–—―−]+\w|[“”„‟]/;
 export function withArgumentHint(
   error: WnError,
   argv: readonly string[],
-  session?: Session,
+  session?: RepositorySession,
 ): WnError {
   const { code, message, hint, details, result, ofPath, cause } = error;
   if (code !== 'usage' && code !== 'not_found') return error;

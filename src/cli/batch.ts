@@ -2,28 +2,36 @@
  * `wn batch`: runs many commands in one process, with group commit. Lines that have arrived form a
  * group. Each line runs against the open session, one sync makes the whole group durable, and then
  * all lines get their answers. Files on disk are updated, and other writers admitted, when no more
- * lines have arrived or after `BATCH_HELD_MS`. So a caller that waits for each answer gets it at
+ * lines have arrived or after `BATCH_LOCK_HELD_MS_MAX`. So a caller that waits for each answer gets it at
  * once. A caller that doesn't wait pays for one sync per thousands of lines.
  */
 import { isUtf8 } from 'node:buffer';
 
 import { EXIT, WnError, type ExitCode } from '../core/errors.js';
-import { BATCH_GROUP_LINES_MAX, BATCH_HELD_MS, BATCH_LINE_BYTES_MAX } from '../core/limits.js';
-import type { CommandClass } from './command.js';
-import { closeSession, type UnprintedTicket } from '../app/workspace/context.js';
-import type { CommandContext } from './context.js';
-import { toFailure } from '../app/workspace/failure.js';
 import {
-  documentOf,
+  BATCH_GROUP_LINES_MAX,
+  BATCH_LOCK_HELD_MS_MAX,
+  BATCH_LINE_BYTES_MAX,
+} from '../core/limits.js';
+import type { CommandClass } from './command.js';
+import { closeRepositorySession, type UnprintedTicket } from '../app/workspace/context.js';
+import type { CommandContext } from './context.js';
+import { toWnError } from '../app/workspace/failure.js';
+import {
+  jsonDocumentOf,
   encodeJson,
   endingOfError,
   type CommandEnding,
 } from '../app/workspace/outcome.js';
-import { LineEnds } from './lineEnds.js';
+import { LineEndNormaliser } from './lineEnds.js';
 import { printFailure } from './present.js';
-import { prepare } from './run.js';
+import { prepareCommand } from './run.js';
 import { NULL_SINK } from './sink.js';
-import { hasUnprinted, printTickets, revokeUnprinted } from './unprinted.js';
+import {
+  hasUnprintedTickets,
+  printOrRevokeTickets,
+  revokeUnprintedTickets,
+} from './unprintedTickets.js';
 import { splitWords } from '../core/text/shellWords.js';
 
 const NEWLINE = 0x0a;
@@ -66,7 +74,7 @@ export async function runBatch(
   for await (const { lines, isFollowed } of groups(input)) {
     const answers = await runGroup(lineContext, lines, () => {
       const nowMs = context.clock.monotonicMs();
-      if (isFollowed() && nowMs - flushedMs < BATCH_HELD_MS) return false;
+      if (isFollowed() && nowMs - flushedMs < BATCH_LOCK_HELD_MS_MAX) return false;
       flushedMs = nowMs;
       return true;
     });
@@ -95,14 +103,14 @@ async function print(
     from = at + 1;
     context.shared.unprinted = tickets ?? [];
     try {
-      await printTickets(context, () => context.stdout.write(lines));
+      await printOrRevokeTickets(context, () => context.stdout.write(lines));
     } catch (error) {
       if (context.stdout.isClosed !== true) {
         context.shared.unprinted = answers.slice(from).flatMap((later) => later.tickets ?? []);
-        throw await revokeUnprinted(context, toFailure(error));
+        throw await revokeUnprintedTickets(context, toWnError(error));
       }
       isWhole = false;
-      await printFailure(context, toFailure(error));
+      await printFailure(context, toWnError(error));
     }
   }
   return isWhole;
@@ -164,7 +172,7 @@ async function runGroup(
     await context.shared.session?.sync();
     if (isLast()) await context.shared.session?.flush();
   } catch (error) {
-    return revokeFailed(context, await withdraw(answers, toFailure(error), context));
+    return revokeFailed(context, await withdraw(answers, toWnError(error), context));
   }
   return revokeFailed(context, answers);
 }
@@ -175,7 +183,7 @@ function answerWithTickets(
   ending: CommandEnding,
 ): Answer {
   const answer = answerOf(number, ending);
-  if (!hasUnprinted(context)) return answer;
+  if (!hasUnprintedTickets(context)) return answer;
   const tickets = context.shared.unprinted?.splice(0) ?? [];
   return { ...answer, tickets, failure: ending.result === undefined ? ending.failure : undefined };
 }
@@ -188,7 +196,7 @@ async function revokeFailed(
   for (const [at, { line, tickets, failure }] of answers.entries()) {
     if (tickets === undefined || failure === undefined) continue;
     context.shared.unprinted = tickets;
-    answers[at] = answerOf(line, endingOfError(await revokeUnprinted(context, failure)));
+    answers[at] = answerOf(line, endingOfError(await revokeUnprintedTickets(context, failure)));
   }
   return answers;
 }
@@ -203,7 +211,7 @@ async function withdraw(
   context: CommandContext,
 ): Promise<Answer[]> {
   // The next group opens the repository again and reads what is on disk.
-  await closeSession(context).catch(() => undefined);
+  await closeRepositorySession(context).catch(() => undefined);
   return answers.map((answer) =>
     answer.exit === EXIT.done
       ? { ...answer, ...answerOf(answer.line, endingOfError(failure)), failure }
@@ -213,14 +221,14 @@ async function withdraw(
 
 /** `{"ok":…,"line":7,"result"|"error":…,"exit":0}`. */
 function answerOf(line: number, ending: CommandEnding): Answer {
-  const { ok, error, result } = documentOf(ending);
+  const { ok, error, result } = jsonDocumentOf(ending);
   const { exit } = ending;
   return { line, exit, text: encodeJson({ ok, line, error, result, exit }) };
 }
 
 async function runLine(context: CommandContext, argv: readonly string[]): Promise<CommandEnding> {
   try {
-    const preparing = prepare(argv, context);
+    const preparing = prepareCommand(argv, context);
     // Avoids needless awaits: each takes as long as a hash, and a line computes only a few.
     const prepared = preparing instanceof Promise ? await preparing : preparing;
     const { id, command, class: commandClass } = prepared;
@@ -231,7 +239,7 @@ async function runLine(context: CommandContext, argv: readonly string[]): Promis
     }
     return await command.run();
   } catch (error) {
-    return endingOfError(toFailure(error));
+    return endingOfError(toWnError(error));
   }
 }
 
@@ -250,7 +258,7 @@ function parseLine({ text }: Line): readonly string[] | WnError {
   try {
     return trimmed.startsWith('[') ? parseArray(trimmed) : splitWords(trimmed);
   } catch (error) {
-    return toFailure(error);
+    return toWnError(error);
   }
 }
 
@@ -276,7 +284,7 @@ async function* groups(input: AsyncIterable<Uint8Array>): AsyncGenerator<LineGro
   let rest: Uint8Array = new Uint8Array(0);
   let number = 0;
   let skipping = false;
-  const lineEnds = new LineEnds();
+  const lineEnds = new LineEndNormaliser();
   for await (const { chunk, isFollowed } of readAhead(input)) {
     const bytes = lineEnds.join(rest, chunk, skipping);
     const lines: Line[] = [];

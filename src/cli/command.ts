@@ -37,9 +37,9 @@ import type { Config } from '@oclif/core/config';
 import type { Interfaces } from '@oclif/core';
 
 import { EXIT } from '../core/errors.js';
-import { openRepository, type Repository } from '../app/workspace/repository.js';
+import { openCurrentRepository, type Repository } from '../app/workspace/repository.js';
 import { withGlobalFlags, type CommandContext } from './context.js';
-import { toFailure } from '../app/workspace/failure.js';
+import { toWnError } from '../app/workspace/failure.js';
 import { globalFlags, type GlobalFlags } from './flags.js';
 import type { CommandPurpose } from './purposes.js';
 import {
@@ -47,30 +47,30 @@ import {
   endingOf,
   endingOfError,
   type CommandEnding,
-  type Outcome,
+  type ResultWithExitCode,
 } from '../app/workspace/outcome.js';
 import { TextOutput } from './output.js';
-import { parseLine, type Parsable, type ParsedLine } from './parse.js';
+import { parseCommandLine, type ParsableCommand, type ParsedCommandLine } from './parse.js';
 import { withArgumentHint } from './argumentHints.js';
-import { present } from './present.js';
+import { printEnding } from './present.js';
 import { withProgress, type ProgressUpdate } from './progress.js';
 import { escapeTerminal } from '../core/text/escapeTerminal.js';
 
 export { Args, Flags } from './flags.js';
-export { Outcome } from '../app/workspace/outcome.js';
+export { ResultWithExitCode } from '../app/workspace/outcome.js';
 export { EXIT, WnError } from '../core/errors.js';
 export type { TextOutput } from './output.js';
 
 /** The class that a command file exports as default. */
 export interface CommandClass
-  extends Parsable, Omit<typeof WnCommand, 'prototype' | keyof Parsable> {
+  extends ParsableCommand, Omit<typeof WnCommand, 'prototype' | keyof ParsableCommand> {
   new (argv: string[], config: Config, context: CommandContext): WnCommand<CommandClass, unknown>;
 }
 
 /** The arguments and flags that a command declares. */
-export type Declared = Pick<typeof Command, 'args' | 'flags'>;
+export type DeclaredArgsAndFlags = Pick<typeof Command, 'args' | 'flags'>;
 
-export abstract class WnCommand<Class extends Declared, Result> extends Command {
+export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> extends Command {
   static override readonly baseFlags = globalFlags;
   static override readonly examples: Command.Example[] = [];
   /** The group in `wn help`. Hidden commands have none. */
@@ -109,7 +109,7 @@ export abstract class WnCommand<Class extends Declared, Result> extends Command 
   }
 
   /** Does the work. Throws `WnError`. Returns nothing if it has already printed everything. */
-  protected abstract execute(): Promise<Result | Outcome<Result> | void>;
+  protected abstract execute(): Promise<Result | ResultWithExitCode<Result> | void>;
 
   /** Shows a result of `execute` or `print` to people. */
   protected abstract render(result: Result, out: TextOutput): void;
@@ -125,14 +125,14 @@ export abstract class WnCommand<Class extends Declared, Result> extends Command 
       const returned = await this.execute();
       return returned === undefined ? { exit: 0 } : endingOf<Result>(returned);
     } catch (error) {
-      const failure = withArgumentHint(toFailure(error), this.argv, this.context.shared.session);
+      const failure = withArgumentHint(toWnError(error), this.argv, this.context.shared.session);
       return endingOfError(failure) as CommandEnding<Result>;
     }
   }
 
   /** The workspace around the current folder. Open until the command or its batch ends. */
   protected repository(): Repository | Promise<Repository> {
-    return openRepository(this.context);
+    return openCurrentRepository(this.context);
   }
 
   /** The text for people. Empty if there is no result. */
@@ -147,7 +147,7 @@ export abstract class WnCommand<Class extends Declared, Result> extends Command 
   /** Prints one item of a stream at once, as a line of JSON or as text. */
   protected async print(item: Result): Promise<void> {
     const ending: CommandEnding<Result> = { result: item, exit: 0 };
-    await present(this.context, ending, () => this.text(ending));
+    await printEnding(this.context, ending, () => this.text(ending));
   }
 
   /** Prints that a server is ready: `document` with `--json`, otherwise `text`. */
@@ -170,14 +170,14 @@ export abstract class WnCommand<Class extends Declared, Result> extends Command 
     await this.context.stderr.write(`${escapeTerminal(text)}\n`);
   }
 
-  #parse(): ParsedLine | Promise<ParsedLine> {
+  #parse(): ParsedCommandLine | Promise<ParsedCommandLine> {
     const ctor = this.constructor as unknown as CommandClass;
     const end = ctor.trailing === undefined ? -1 : this.argv.indexOf('--');
     if (end !== -1) this.trailing = this.argv.slice(end + 1);
-    return parseLine(ctor, end === -1 ? this.argv : this.argv.slice(0, end));
+    return parseCommandLine(ctor, end === -1 ? this.argv : this.argv.slice(0, end));
   }
 
-  #take({ args, flags }: ParsedLine): void {
+  #take({ args, flags }: ParsedCommandLine): void {
     this.parsed = true;
     this.args = args as typeof this.args;
     this.flags = flags as typeof this.flags;
@@ -186,7 +186,10 @@ export abstract class WnCommand<Class extends Declared, Result> extends Command 
 }
 
 /** A command that runs until it is stopped, and prints everything by itself. */
-export abstract class ServerCommand<Class extends Declared> extends WnCommand<Class, undefined> {
+export abstract class ServerCommand<Class extends DeclaredArgsAndFlags> extends WnCommand<
+  Class,
+  undefined
+> {
   static override readonly endless = true;
 
   protected override render(): void {}

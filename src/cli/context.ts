@@ -1,7 +1,7 @@
 /** The context of a command, with its output streams and colours. */
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
-import type { Context, Sink } from '../app/workspace/context.js';
+import type { Context, OutputSink } from '../app/workspace/context.js';
 import { WnError } from '../core/errors.js';
 import type { GlobalFlags } from './flags.js';
 import type { CommandTable } from './table.js';
@@ -9,7 +9,7 @@ import type { Style } from './output.js';
 
 export interface CommandContext extends Context {
   readonly table: CommandTable;
-  readonly stdout: Sink;
+  readonly stdout: OutputSink;
   /** Colours for stdout. Returns text unchanged if colours are off. */
   readonly style: Style;
 }

@@ -27,36 +27,36 @@ export const Flags = {
  */
 export const Args = { string: OclifArgs.string, option: OclifArgs.option };
 
-export const GLOBAL_GROUP = 'GLOBAL';
+export const GLOBAL_FLAGS_HELP_GROUP = 'GLOBAL';
 
 export const globalFlags = {
   directory: Flags.string({
     char: 'C',
-    helpGroup: GLOBAL_GROUP,
+    helpGroup: GLOBAL_FLAGS_HELP_GROUP,
     helpValue: 'DIR',
     description: 'Run as if started in DIR.',
   }),
   json: Flags.boolean({
-    helpGroup: GLOBAL_GROUP,
+    helpGroup: GLOBAL_FLAGS_HELP_GROUP,
     description: 'Print one JSON document instead of text.',
   }),
   quiet: Flags.boolean({
     char: 'q',
-    helpGroup: GLOBAL_GROUP,
+    helpGroup: GLOBAL_FLAGS_HELP_GROUP,
     description: 'Print only errors and the data that you asked for.',
   }),
   'no-color': Flags.boolean({
-    helpGroup: GLOBAL_GROUP,
+    helpGroup: GLOBAL_FLAGS_HELP_GROUP,
     description: 'Print no colours. NO_COLOR in the environment does the same.',
   }),
   // No default here: on each line of a batch, it would override the batch's own value.
   'lock-timeout': Flags.duration({
-    helpGroup: GLOBAL_GROUP,
+    helpGroup: GLOBAL_FLAGS_HELP_GROUP,
     description: 'Wait this long if another process holds the lock (5s).',
   }),
   help: Flags.boolean({
     char: 'h',
-    helpGroup: GLOBAL_GROUP,
+    helpGroup: GLOBAL_FLAGS_HELP_GROUP,
     description: 'Show help for the command.',
   }),
 };

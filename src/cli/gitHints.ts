@@ -44,12 +44,12 @@ const FLAGS: Readonly<Record<string, string>> = {
   'status -s': 'wn status prints one line for a file already',
 };
 
-export function hintForWord(word: string): string | undefined {
+export function hintForGitCommand(word: string): string | undefined {
   return Object.hasOwn(WORDS, word) ? WORDS[word] : undefined;
 }
 
 /** `flag` is the flag as it was typed. `-am` is looked up as `-a`. */
-export function hintForFlag(command: string, flag: string): string | undefined {
+export function hintForGitFlag(command: string, flag: string): string | undefined {
   const name = flag.startsWith('--') ? flag : flag.slice(0, 2);
   const habit = `${command} ${name}`;
   return Object.hasOwn(FLAGS, habit) ? FLAGS[habit] : undefined;

@@ -12,7 +12,7 @@ const BACKSLASH = 0x5c;
  * Replaces each CR that ends a line by LF. A CR in quotes belongs to its word, unless a CR alone has
  * ended an earlier line.
  */
-export class LineEnds {
+export class LineEndNormaliser {
   /** True if the last chunk ended with a CR that ended a line. The LF of a CR LF may follow. */
   #isAfterCr = false;
   #endsInCr = false;

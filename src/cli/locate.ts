@@ -4,11 +4,11 @@
  */
 import { WnError } from '../core/errors.js';
 import type { CommandTable } from './table.js';
-import { hintForWord } from './gitHints.js';
-import { guessHint } from './suggest.js';
+import { hintForGitCommand } from './gitHints.js';
+import { didYouMeanHint } from './suggest.js';
 import { hasFlag } from '../core/text/shellWords.js';
 
-export interface Located {
+export interface LocatedCommand {
   /** A key of the table. Undefined if the line names no command. */
   readonly id: string | undefined;
   /** Leading flags and all words after the name, for the command's own parser. */
@@ -19,7 +19,7 @@ const LEADING_WITH_VALUE = new Set(['-C', '--directory', '--lock-timeout']);
 const LEADING = new Set(['--json', '-q', '--quiet', '--no-color', '-h', '--help', '--version']);
 
 /** Throws `usage` for an unknown command or leading flag. */
-export function locate(argv: readonly string[], table: CommandTable): Located {
+export function locateCommand(argv: readonly string[], table: CommandTable): LocatedCommand {
   const start = argv[0]?.startsWith('-') === true ? countLeading(argv) : 0;
   const first = argv[start];
   if (first === undefined) return { id: undefined, argv };
@@ -75,11 +75,12 @@ function unknownCommand(table: CommandTable, first: string, second: string | und
       second === undefined || second.startsWith('-')
         ? `wn ${first} needs one of: ${below.join(', ')}`
         : `no command: ${first} ${second}`;
-    const hint = guessHint(second ?? '', below, `wn ${first} `, `see wn help ${first}`);
+    const hint = didYouMeanHint(second ?? '', below, `wn ${first} `, `see wn help ${first}`);
     return new WnError('usage', message, { hint });
   }
   const names = [...table.ids, ...table.topics];
   const hint =
-    hintForWord(first) ?? guessHint(first, names, 'wn ', 'wn help --all lists the commands');
+    hintForGitCommand(first) ??
+    didYouMeanHint(first, names, 'wn ', 'wn help --all lists the commands');
   return new WnError('usage', `no command: ${first}`, { hint });
 }

@@ -4,19 +4,23 @@
  * keeps the process alive.
  */
 import { EXIT } from '../core/errors.js';
-import { beginLogin } from '../app/remotes/connect/earlyLogin.js';
-import { closeSession, type InterruptReason } from '../app/workspace/context.js';
+import { startEarlySshLogin } from '../app/remotes/connect/earlyLogin.js';
+import { closeRepositorySession, type InterruptReason } from '../app/workspace/context.js';
 import type { CommandContext } from './context.js';
-import { interrupted, toFailure } from '../app/workspace/failure.js';
+import { interruptedError, toWnError } from '../app/workspace/failure.js';
 import type { ProcessInterruption } from './interrupt.js';
 import { endingOfError, type CommandEnding } from '../app/workspace/outcome.js';
 import type { CommandTable } from './table.js';
 import { TextOutput } from './output.js';
-import { page } from './pager.js';
-import { present, printFailure } from './present.js';
+import { showInPager } from './pager.js';
+import { printEnding, printFailure } from './present.js';
 import { processContext, type ProcessContext } from './processContext.js';
-import { prepare, rerouteHelp, type PreparedCommand } from './run.js';
-import { hasUnprinted, printTickets, revokeUnprinted } from './unprinted.js';
+import { prepareCommand, rerouteHelp, type PreparedCommand } from './run.js';
+import {
+  hasUnprintedTickets,
+  printOrRevokeTickets,
+  revokeUnprintedTickets,
+} from './unprintedTickets.js';
 
 /**
  * The time for the remaining clean-up after an interrupted command's own time is over, in
@@ -34,9 +38,9 @@ type Find = (
 export async function main(
   table: CommandTable,
   argv: readonly string[],
-  find: Find = prepare,
+  find: Find = prepareCommand,
 ): Promise<void> {
-  const earlyLogin = isExchange(argv, table) ? beginLogin(argv) : null;
+  const earlyLogin = isExchange(argv, table) ? startEarlySshLogin(argv) : null;
   const context = await processContext(table, argv, earlyLogin);
   let prepared: PreparedCommand | undefined;
   const graceMs = (): number =>
@@ -47,21 +51,23 @@ export async function main(
     prepared = await find(argv, context);
     ending = await untilInterrupted(prepared.command.run(), context.interruption, graceMs);
   } catch (error) {
-    ending = endingOfError(toFailure(error));
+    ending = endingOfError(toWnError(error));
   }
   earlyLogin?.letGo();
   ending = await settle(ending, context);
-  if (ending.result === undefined && hasUnprinted(context)) {
-    ending = endingOfError(await revokeUnprinted(context, ending.failure ?? interrupted()));
+  if (ending.result === undefined && hasUnprintedTickets(context)) {
+    ending = endingOfError(
+      await revokeUnprintedTickets(context, ending.failure ?? interruptedError()),
+    );
   }
   process.exitCode = ending.exit;
   try {
     // If no command was found, there is no result to render.
     const text = (): TextOutput => prepared?.command.text(ending) ?? new TextOutput();
-    const show = prepared?.class.paged === true ? page : undefined;
-    await printTickets(context, () => present(context, ending, text, show));
+    const show = prepared?.class.paged === true ? showInPager : undefined;
+    await printOrRevokeTickets(context, () => printEnding(context, ending, text, show));
   } catch (error) {
-    const failure = toFailure(error);
+    const failure = toWnError(error);
     process.exitCode = failure.exit;
     await printFailure(context, failure).catch(() => undefined);
   }
@@ -82,12 +88,12 @@ async function settle(ending: CommandEnding, context: ProcessContext): Promise<C
   const { interruption } = context;
   if (interruption.reason !== undefined) await interruption.cleanUp();
   try {
-    await closeSession(context);
+    await closeRepositorySession(context);
   } catch (error) {
-    if (ending.failure === undefined) return endingOfError(toFailure(error));
+    if (ending.failure === undefined) return endingOfError(toWnError(error));
   }
   if (interruption.reason === 'SIGINT') {
-    return { ...ending, failure: interrupted(), exit: EXIT.interrupted };
+    return { ...ending, failure: interruptedError(), exit: EXIT.interrupted };
   }
   if (interruption.reason !== 'EPIPE') return ending;
   return { exit: ending.failure?.code === 'interrupted' ? EXIT.done : ending.exit };
@@ -105,7 +111,7 @@ async function untilInterrupted(
   const expired = interruption.happened.then(
     () =>
       new Promise<CommandEnding>((resolve) => {
-        setTimeout(() => resolve(endingOfError(interrupted())), graceMs()).unref();
+        setTimeout(() => resolve(endingOfError(interruptedError())), graceMs()).unref();
       }),
   );
   return Promise.race([running, expired]);

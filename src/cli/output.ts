@@ -3,35 +3,35 @@
  * except literals in our code. So no command can forget to escape. The caller decides where the
  * text goes.
  */
-import { escapeBlock, escapeTerminal } from '../core/text/escapeTerminal.js';
+import { escapeTerminalMultiline, escapeTerminal } from '../core/text/escapeTerminal.js';
 
 /** Text that is already escaped and coloured. */
-export class Styled {
+export class StyledText {
   constructor(
     readonly text: string,
     readonly width: number,
   ) {}
 }
 
-export type Cell = string | number | Styled;
+export type OutputCell = string | number | StyledText;
 
 const STYLES = ['bold', 'dim', 'red', 'green', 'yellow', 'cyan'] as const;
 type StyleName = (typeof STYLES)[number];
 
-export type Style = Readonly<Record<StyleName, (text: Cell) => Styled>>;
+export type Style = Readonly<Record<StyleName, (text: OutputCell) => StyledText>>;
 
 type Paint = (text: string) => string;
 
-function styled(cell: unknown, paint?: Paint): Styled {
-  if (cell instanceof Styled) {
-    return paint === undefined ? cell : new Styled(paint(cell.text), cell.width);
+function styled(cell: unknown, paint?: Paint): StyledText {
+  if (cell instanceof StyledText) {
+    return paint === undefined ? cell : new StyledText(paint(cell.text), cell.width);
   }
   const text = escapeTerminal(String(cell));
-  return new Styled(paint === undefined ? text : paint(text), [...text].length);
+  return new StyledText(paint === undefined ? text : paint(text), [...text].length);
 }
 
 function styleOf(paints: Readonly<Partial<Record<StyleName, Paint>>>): Style {
-  const entries = STYLES.map((name) => [name, (text: Cell) => styled(text, paints[name])]);
+  const entries = STYLES.map((name) => [name, (text: OutputCell) => styled(text, paints[name])]);
   return Object.fromEntries(entries) as Style;
 }
 
@@ -52,12 +52,12 @@ export class TextOutput {
    * Adds a line. As a tag (out.line`${style.green(name)}: ${count}`), it escapes interpolated
    * values and keeps their styles. With a plain string, it escapes all of it.
    */
-  line(text: TemplateStringsArray | Cell = '', ...values: readonly unknown[]): void {
+  line(text: TemplateStringsArray | OutputCell = '', ...values: readonly unknown[]): void {
     this.#chunks.push(Array.isArray(text) ? join(text, values) : styled(text).text, '\n');
   }
 
   /** Adds rows with aligned columns, separated by two spaces. The last column isn't padded. */
-  table(rows: readonly (readonly Cell[])[]): void {
+  table(rows: readonly (readonly OutputCell[])[]): void {
     const cells = rows.map((row) => row.map((cell) => styled(cell)));
     const widths: number[] = [];
     for (const row of cells) {
@@ -79,7 +79,10 @@ export class TextOutput {
    * Adds text of several lines from outside, such as a file or a diff. Keeps its newlines and tabs.
    */
   block(text: string): void {
-    this.#chunks.push(escapeBlock(text), text === '' || text.endsWith('\n') ? '' : '\n');
+    this.#chunks.push(
+      escapeTerminalMultiline(text),
+      text === '' || text.endsWith('\n') ? '' : '\n',
+    );
   }
 
   /** Adds content without escaping: generated scripts, and bytes that the user asked for. */

@@ -6,7 +6,10 @@ import { splitWords } from '../core/text/shellWords.js';
 const PAGER_DEFAULTS = { LESS: 'FRX', LV: '-c' };
 
 /** Writes to stdout directly if there is no terminal or the pager can't start. */
-export async function page(context: CommandContext, content: string | Uint8Array): Promise<void> {
+export async function showInPager(
+  context: CommandContext,
+  content: string | Uint8Array,
+): Promise<void> {
   const [program, ...args] = splitWords(
     context.env['WN_PAGER'] ?? context.env['PAGER'] ?? 'less -FRX',
   );

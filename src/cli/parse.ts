@@ -11,14 +11,14 @@ import { parse as oclifParse } from '@oclif/core/parser';
 import type { ArgInput, FlagInput } from '@oclif/core/interfaces';
 import { toUsageError } from './usageError.js';
 
-export interface Parsable {
+export interface ParsableCommand {
   id: string;
   readonly args: ArgInput;
   readonly flags: FlagInput;
   readonly baseFlags: FlagInput;
 }
 
-export interface ParsedLine {
+export interface ParsedCommandLine {
   readonly args: Record<string, unknown>;
   readonly flags: Readonly<Record<string, unknown>>;
 }
@@ -43,15 +43,15 @@ interface WordSpec {
   readonly multiple: boolean;
 }
 
-const specs = new WeakMap<Parsable, Spec>();
+const specs = new WeakMap<ParsableCommand, Spec>();
 
-function specOf(command: Parsable): Spec {
+function specOf(command: ParsableCommand): Spec {
   let spec = specs.get(command);
   if (spec === undefined) specs.set(command, (spec = buildSpec(command)));
   return spec;
 }
 
-function buildSpec(command: Parsable): Spec {
+function buildSpec(command: ParsableCommand): Spec {
   const args: ArgInput = {};
   for (const [name, arg] of Object.entries(command.args)) {
     args[name] = { ...arg, ignoreStdin: true };
@@ -153,20 +153,20 @@ function rejectPrototypeNames(argv: readonly string[]): void {
 }
 
 /** Synchronous for a line without flags. Throws `usage`, or the error of a flag's own `parse`. */
-export function parseLine(
-  command: Parsable,
+export function parseCommandLine(
+  command: ParsableCommand,
   argv: readonly string[],
-): ParsedLine | Promise<ParsedLine> {
+): ParsedCommandLine | Promise<ParsedCommandLine> {
   const spec = specOf(command);
   const plain = plainArgs(spec, argv);
   return plain === null ? parseFlags(command, spec, argv) : { args: plain, flags: spec.unset };
 }
 
 async function parseFlags(
-  command: Parsable,
+  command: ParsableCommand,
   spec: Spec,
   argv: readonly string[],
-): Promise<ParsedLine> {
+): Promise<ParsedCommandLine> {
   let parsed;
   try {
     rejectPrototypeNames(argv);

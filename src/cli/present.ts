@@ -5,7 +5,7 @@
 import { EXIT, type WnError } from '../core/errors.js';
 import type { CommandContext } from './context.js';
 import { isDebugging } from '../app/workspace/debugLog.js';
-import { documentOf, encodeJson, type CommandEnding } from '../app/workspace/outcome.js';
+import { jsonDocumentOf, encodeJson, type CommandEnding } from '../app/workspace/outcome.js';
 import type { TextOutput } from './output.js';
 import { escapeTerminal } from '../core/text/escapeTerminal.js';
 
@@ -18,7 +18,7 @@ const onStdout: Show = ({ stdout }, content) => stdout.write(content);
  * Prints nothing if there is neither a result nor a failure, because a stream has printed its own
  * lines. `text` renders the result, if there is one and text is wanted.
  */
-export async function present(
+export async function printEnding(
   context: CommandContext,
   ending: CommandEnding,
   text: () => TextOutput,
@@ -27,7 +27,7 @@ export async function present(
   const { failure, result } = ending;
   if (failure === undefined && result === undefined) return;
   if (context.json) {
-    await context.stdout.write(`${encodeJson(documentOf(ending))}\n`);
+    await context.stdout.write(`${encodeJson(jsonDocumentOf(ending))}\n`);
     return;
   }
   if (result !== undefined) await show(context, text().content());

@@ -2,7 +2,7 @@
 import { resolve } from 'node:path';
 import { LOCK_TIMEOUT_MS } from '../core/limits.js';
 import { realWorld } from '../node/world/world.js';
-import type { EarlyLogin } from '../node/ssh/sshProcess.js';
+import type { PrestartedSsh } from '../node/ssh/sshProcess.js';
 
 import type { CommandContext } from './context.js';
 import { ProcessInterruption } from './interrupt.js';
@@ -20,7 +20,7 @@ export interface ProcessContext extends CommandContext {
 export async function processContext(
   table: CommandTable,
   argv: readonly string[],
-  earlyLogin: EarlyLogin | null,
+  earlyLogin: PrestartedSsh | null,
 ): Promise<ProcessContext> {
   const { env } = process;
   const interruption = new ProcessInterruption();

@@ -2,17 +2,17 @@
 import { createInterface, type Interface, type ReadLineOptions } from 'node:readline/promises';
 import { Writable } from 'node:stream';
 import { WnError } from '../core/errors.js';
-import type { Context, Confirmation } from '../app/workspace/context.js';
+import type { Context, ConfirmationQuestion } from '../app/workspace/context.js';
 import { escapeTerminal } from '../core/text/escapeTerminal.js';
 
 /** Throws `usage` without a terminal. An empty answer means no. */
-export async function confirm(context: Context, question: Confirmation): Promise<boolean> {
+export async function confirm(context: Context, question: ConfirmationQuestion): Promise<boolean> {
   const answer = await ask(context, { ...question, text: `${question.text}? [y/N]` });
   return /^y(es)?$/i.test(answer.trim());
 }
 
 /** Reads one line. Throws `usage` without a terminal. */
-export async function ask(context: Context, question: Confirmation): Promise<string> {
+export async function ask(context: Context, question: ConfirmationQuestion): Promise<string> {
   if (!context.interactive) {
     throw new WnError('usage', `an answer is needed: ${question.text}`, {
       hint: `nobody can be asked here; give ${question.flag}`,

@@ -27,7 +27,7 @@ interface Described {
 }
 
 /** Sorts the visible commands into their groups. A command without a purpose goes into "Care". */
-export function byPurpose<Command extends Described>(
+export function groupByPurpose<Command extends Described>(
   commands: readonly Command[],
 ): readonly { readonly title: string; readonly commands: readonly Command[] }[] {
   return Object.entries<Group>(GROUPS).map(([purpose, { title, usual }]) => {

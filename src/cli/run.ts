@@ -2,7 +2,7 @@
 import type { CommandClass, WnCommand } from './command.js';
 import type { CommandContext } from './context.js';
 import type { CommandTable } from './table.js';
-import { locate } from './locate.js';
+import { locateCommand } from './locate.js';
 import { hasFlag } from '../core/text/shellWords.js';
 
 export type AnyCommand = WnCommand<CommandClass, unknown>;
@@ -14,7 +14,7 @@ export interface PreparedCommand {
 }
 
 /** Synchronous if the command's class is loaded. Throws `usage` if the line names no command. */
-export function prepare(
+export function prepareCommand(
   argv: readonly string[],
   context: CommandContext,
 ): PreparedCommand | Promise<PreparedCommand> {
@@ -39,7 +39,7 @@ export function rerouteHelp(
   argv: readonly string[],
   table: CommandTable,
 ): { id: string; argv: readonly string[] } {
-  const { id, argv: rest } = locate(argv, table);
+  const { id, argv: rest } = locateCommand(argv, table);
   if (id !== undefined && (id === 'help' || !hasFlag(rest, '--help', '-h'))) {
     return { id, argv: rest };
   }

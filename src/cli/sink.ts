@@ -6,7 +6,7 @@
 import { writeSync } from 'node:fs';
 
 import { WnError } from '../core/errors.js';
-import type { Sink } from '../app/workspace/context.js';
+import type { OutputSink } from '../app/workspace/context.js';
 
 const COLUMNS_DEFAULT = 80;
 
@@ -19,7 +19,7 @@ export function descriptorSink(
   fd: 1 | 2,
   isTty: boolean,
   onClosed: () => void = () => undefined,
-): Sink {
+): OutputSink {
   let closed = false;
 
   function fail(error: unknown): void {
@@ -77,7 +77,7 @@ async function writeStream(fd: 1 | 2, bytes: Uint8Array): Promise<void> {
 }
 
 /** For lines of a batch, whose text nobody reads. */
-export const NULL_SINK: Sink = {
+export const NULL_SINK: OutputSink = {
   isTty: false,
   columns: COLUMNS_DEFAULT,
   write: () => Promise.resolve(),

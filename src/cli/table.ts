@@ -5,7 +5,7 @@
 import type { Config } from '@oclif/core/config';
 import type { CommandClass } from './command.js';
 
-export type Loaders = Readonly<Record<string, () => Promise<{ readonly default: unknown }>>>;
+export type CommandLoaders = Readonly<Record<string, () => Promise<{ readonly default: unknown }>>>;
 
 export class CommandTable {
   /** Names of one or two words: `commit`, `remote add`. */
@@ -17,13 +17,13 @@ export class CommandTable {
    * to load than most commands run.
    */
   readonly oclif: Config;
-  readonly #loaders: Loaders;
+  readonly #loaders: CommandLoaders;
   /** A batch runs the same few commands thousands of times. */
   readonly #loaded = new Map<string, CommandClass>();
 
   constructor(
     readonly version: string,
-    loaders: Loaders,
+    loaders: CommandLoaders,
   ) {
     this.#loaders = loaders;
     this.ids = new Set(Object.keys(loaders));

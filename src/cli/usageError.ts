@@ -1,7 +1,7 @@
 /** Converts errors of oclif's parser to usage errors with a hint. */
 import { WnError } from '../core/errors.js';
-import { hintForFlag } from './gitHints.js';
-import { nearest } from './suggest.js';
+import { hintForGitFlag } from './gitHints.js';
+import { nearestWord } from './suggest.js';
 
 /** The properties that distinguish oclif's parse errors. oclif doesn't export their classes. */
 interface ParseError extends Error {
@@ -20,10 +20,10 @@ export function toUsageError(error: unknown, command: string, flags: readonly st
   const { args, flags: unknownFlags } = error as ParseError;
   if (unknownFlags !== undefined) {
     const [unknown = ''] = unknownFlags;
-    const habit = hintForFlag(command, unknown);
+    const habit = hintForGitFlag(command, unknown);
     if (habit !== undefined)
       return new WnError('usage', `unknown flag: ${unknown}`, { hint: habit });
-    const guess = nearest(unknown, flags);
+    const guess = nearestWord(unknown, flags);
     return new WnError('usage', `unknown flag: ${unknownFlags.join(', ')}`, {
       hint: guess === undefined ? hint : `did you mean ${guess}? ${hint}`,
     });

@@ -3,7 +3,7 @@ import { Flags, ServerCommand } from '../cli/command.js';
 import { runAnchor, type AnchorOptions } from '../app/servers/anchor.js';
 import { parseListenAddress } from '../app/servers/listen.js';
 import { serveAnchorBoard } from '../board/anchorBoard.js';
-import { readTls, type Tls } from '../board/server.js';
+import { readTlsFiles, type TlsCertAndKey } from '../board/server.js';
 import { isWildcardAddress, ANCHOR_ADDRESS_HINT } from '../app/remotes/connect/address.js';
 
 export default class Anchor extends ServerCommand<typeof Anchor> {
@@ -81,7 +81,7 @@ export default class Anchor extends ServerCommand<typeof Anchor> {
 
   private boardAt(place: string): NonNullable<AnchorOptions['startBoard']> {
     const { 'tls-cert': cert, 'tls-key': key } = this.flags;
-    const read = (): Tls | null => readTls(this.context.cwd, cert, key);
+    const read = (): TlsCertAndKey | null => readTlsFiles(this.context.cwd, cert, key);
     const options = { ...parseListenAddress(place), tls: read(), readTls: read };
     return (context, workspaces) =>
       serveAnchorBoard(context, workspaces, options, (text) => this.notice(text));

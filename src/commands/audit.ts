@@ -1,13 +1,13 @@
 /** Lists grants, revocations, and commits that are void because their author lacked the right. */
 import { WnCommand, type TextOutput } from '../cli/command.js';
-import type { Styled } from '../cli/output.js';
-import { audit, type AuditItem } from '../app/rights/audit.js';
+import type { StyledText } from '../cli/output.js';
+import { listAuditEvents, type AuditItem } from '../app/rights/audit.js';
 import { rightText } from '../app/results/capabilities.js';
 import { holderText } from '../app/rights/holders.js';
-import { authorName, shortTime } from '../app/results/authorship.js';
-import { counted } from '../app/results/counted.js';
+import { deviceNameOrShortKey, shortTime } from '../app/results/authorship.js';
+import { countWithNoun } from '../app/results/counted.js';
 import { type Page } from '../app/results/paging.js';
-import { pageFlags, renderMore } from '../cli/render/pages.js';
+import { pageFlags, renderNextPageHint } from '../cli/render/pages.js';
 
 export default class Audit extends WnCommand<typeof Audit, Page<AuditItem>> {
   static override readonly summary = 'Show granted rights and voided work';
@@ -25,7 +25,7 @@ export default class Audit extends WnCommand<typeof Audit, Page<AuditItem>> {
 
   protected async execute(): Promise<Page<AuditItem>> {
     const { replica } = await this.repository();
-    return audit(replica, this.flags);
+    return listAuditEvents(replica, this.flags);
   }
 
   protected render(page: Page<AuditItem>, out: TextOutput): void {
@@ -34,19 +34,19 @@ export default class Audit extends WnCommand<typeof Audit, Page<AuditItem>> {
       page.items.map((item) => [
         style.yellow(item.commit.slice(0, 10)),
         style.dim(shortTime(item.time)),
-        style.cyan(authorName(item.by, item.byName)),
+        style.cyan(deviceNameOrShortKey(item.by, item.byName)),
         whatText(item, style.red),
       ]),
     );
-    renderMore(page, out);
+    renderNextPageHint(page, out);
   }
 }
 
-function whatText(item: AuditItem, red: (text: string) => Styled): string | Styled {
+function whatText(item: AuditItem, red: (text: string) => StyledText): string | StyledText {
   const message = item.msg?.split('\n', 1)[0];
   if (item.what === 'ended') return `ended ${holderText(item.right)}: ${rightText(item.right)}`;
   if (item.what !== 'given') {
-    return red(`${item.what}: ${message ?? counted(item.ops, 'operation')}: ${item.why}`);
+    return red(`${item.what}: ${message ?? countWithNoun(item.ops, 'operation')}: ${item.why}`);
   }
   const { right } = item;
   if (right.by === null && right.device === item.by) return 'made the workspace';

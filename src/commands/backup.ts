@@ -1,7 +1,7 @@
 /** Writes everything in this copy to one file. */
 import { backUp, type BackupResult } from '../app/copies/backups.js';
 import { Args, WnCommand, type TextOutput } from '../cli/command.js';
-import { counted } from '../app/results/counted.js';
+import { countWithNoun } from '../app/results/counted.js';
 
 export default class Backup extends WnCommand<typeof Backup, BackupResult> {
   static override readonly summary = 'Back up the workspace to one file';
@@ -27,8 +27,8 @@ export default class Backup extends WnCommand<typeof Backup, BackupResult> {
   }
 
   protected render({ file, bytes, commits, missing }: BackupResult, out: TextOutput): void {
-    out.line`${file}: ${counted(commits, 'commit')}, ${counted(bytes, 'byte')}`;
+    out.line`${file}: ${countWithNoun(commits, 'commit')}, ${countWithNoun(bytes, 'byte')}`;
     if (missing === 0) return;
-    out.line`${out.style.yellow('!')} ${counted(missing, 'chunk')} of files are missing here and in the backup: run wn pull, then back up again`;
+    out.line`${out.style.yellow('!')} ${countWithNoun(missing, 'chunk')} of files are missing here and in the backup: run wn pull, then back up again`;
   }
 }

@@ -1,5 +1,5 @@
 /** Runs the commands on standard input. */
-import { Outcome, ServerCommand } from '../cli/command.js';
+import { ResultWithExitCode, ServerCommand } from '../cli/command.js';
 import { runBatch } from '../cli/batch.js';
 import { stdinChunks } from '../app/workspace/input.js';
 
@@ -21,7 +21,10 @@ export default class Batch extends ServerCommand<typeof Batch> {
   ];
   static override readonly result = 'a line for each command: {ok, line, result | error, exit}';
 
-  protected async execute(): Promise<Outcome<undefined>> {
-    return new Outcome(undefined, await runBatch(this.context, stdinChunks(this.context)));
+  protected async execute(): Promise<ResultWithExitCode<undefined>> {
+    return new ResultWithExitCode(
+      undefined,
+      await runBatch(this.context, stdinChunks(this.context)),
+    );
   }
 }

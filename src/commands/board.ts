@@ -1,11 +1,16 @@
 /** Shows the workspace in the browser. */
 import { Flags, ServerCommand } from '../cli/command.js';
-import { printTickets } from '../cli/unprinted.js';
-import { qrCode } from '../board/qrCode.js';
-import { addressAt, serveBoard, type BoardReady, type PhoneOptions } from '../board/serveBoard.js';
+import { printOrRevokeTickets } from '../cli/unprintedTickets.js';
+import { terminalQrCode } from '../board/qrCode.js';
+import {
+  createAnchorSignInUrl,
+  serveBoard,
+  type BoardSignInUrls,
+  type PhoneAccessOptions,
+} from '../board/serveBoard.js';
 import { phoneRightFlags } from '../cli/options/rightFlags.js';
-import type { RightOptions } from '../app/rights/delegation.js';
-import { readTls } from '../board/server.js';
+import type { DelegationOptions } from '../app/rights/delegation.js';
+import { readTlsFiles } from '../board/server.js';
 import { openBrowser } from '../node/openBrowser.js';
 
 const PHONE_RIGHTS_MS = 30 * 86_400_000;
@@ -73,7 +78,12 @@ export default class Board extends ServerCommand<typeof Board> {
     const { port = null, phone, at } = this.flags;
     if (at !== undefined) {
       this.context.stdout.check?.();
-      const address = await addressAt(this.context, await this.repository(), at, this.rights());
+      const address = await createAnchorSignInUrl(
+        this.context,
+        await this.repository(),
+        at,
+        this.rights(),
+      );
       await this.printAddress(phone ? { address, phone: address } : { address });
       return undefined;
     }
@@ -82,25 +92,25 @@ export default class Board extends ServerCommand<typeof Board> {
     await serveBoard(this.context, wish, (said) => this.printAddress(said), note);
   }
 
-  private rights(): RightOptions {
+  private rights(): DelegationOptions {
     const { act, path = null, for: forMs } = this.flags;
     return { act, path, expiresMs: forMs === 0 ? null : forMs };
   }
 
-  private phone(): PhoneOptions {
+  private phone(): PhoneAccessOptions {
     const { host = null, 'tls-cert': cert, 'tls-key': key } = this.flags;
-    return { ...this.rights(), host, tls: readTls(this.context.cwd, cert, key) };
+    return { ...this.rights(), host, tls: readTlsFiles(this.context.cwd, cert, key) };
   }
 
-  private async printAddress({ address, phone }: BoardReady): Promise<void> {
+  private async printAddress({ address, phone }: BoardSignInUrls): Promise<void> {
     const { json, stdout, interactive } = this.context;
     if (phone !== undefined && !json) {
-      const code = `${qrCode(phone)}on the phone: ${phone}\n`;
-      await printTickets(this.context, () => stdout.write(code));
+      const code = `${terminalQrCode(phone)}on the phone: ${phone}\n`;
+      await printOrRevokeTickets(this.context, () => stdout.write(code));
     }
     const said = { ready: true, address, ...(phone !== undefined && { phone }) };
     const text = phone === undefined ? address : `on this machine: ${address}`;
-    await printTickets(this.context, () => this.announce(said, text));
+    await printOrRevokeTickets(this.context, () => this.announce(said, text));
     if (phone?.startsWith('http:') === true) {
       await this.notice(
         'others in this network can read what the phone sends; to encrypt it: --tls-cert, --tls-key',

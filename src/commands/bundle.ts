@@ -1,9 +1,9 @@
 /** Writes a bundle: one file with commits for another copy. */
 import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
-import { bundleTo, type Bundled } from '../app/copies/bundles.js';
-import { counted } from '../app/results/counted.js';
+import { writeBundleFile, type BundleFileResult } from '../app/copies/bundles.js';
+import { countWithNoun } from '../app/results/counted.js';
 
-export default class Bundle extends WnCommand<typeof Bundle, Bundled> {
+export default class Bundle extends WnCommand<typeof Bundle, BundleFileResult> {
   static override readonly summary = 'Write commits to one file';
   static override readonly purpose = 'sync';
   static override readonly description =
@@ -23,11 +23,11 @@ export default class Bundle extends WnCommand<typeof Bundle, Bundled> {
   static override readonly reports = true;
   static override readonly result = '{file, bytes}';
 
-  protected async execute(): Promise<Bundled> {
-    return bundleTo(this.context, this.args.file, this.flags.for ?? null);
+  protected async execute(): Promise<BundleFileResult> {
+    return writeBundleFile(this.context, this.args.file, this.flags.for ?? null);
   }
 
-  protected render({ file, bytes }: Bundled, out: TextOutput): void {
-    out.line`${file}: ${counted(bytes, 'byte')}`;
+  protected render({ file, bytes }: BundleFileResult, out: TextOutput): void {
+    out.line`${file}: ${countWithNoun(bytes, 'byte')}`;
   }
 }

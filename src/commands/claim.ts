@@ -1,11 +1,18 @@
 /** Claims a task for one owner at a time. */
-import { Args, Flags, WnCommand, WnError, type Outcome, type TextOutput } from '../cli/command.js';
+import {
+  Args,
+  Flags,
+  WnCommand,
+  WnError,
+  type ResultWithExitCode,
+  type TextOutput,
+} from '../cli/command.js';
 import { isTaskDone } from '../app/results/findFiles.js';
 import { claimNext, claimPath, type ClaimResult } from '../app/claims/claims.js';
 import { leaseFlag, timeoutFlag } from '../cli/options/groupFlags.js';
 import { ConsensusClient } from '../app/group/client.js';
 import { runUnderClaim } from '../app/claims/keeper.js';
-import { pathWord } from '../core/text/shellWord.js';
+import { pathAsShellArgument } from '../core/text/shellQuote.js';
 
 export default class Claim extends WnCommand<typeof Claim, ClaimResult> {
   static override readonly summary = 'Claim a task, so that nobody else takes it';
@@ -50,7 +57,7 @@ export default class Claim extends WnCommand<typeof Claim, ClaimResult> {
   ];
   static override readonly result = '{path, owner, ownerName, token, until}';
 
-  protected async execute(): Promise<ClaimResult | Outcome<ClaimResult>> {
+  protected async execute(): Promise<ClaimResult | ResultWithExitCode<ClaimResult>> {
     const { next, for: leaseMs, timeout: timeoutMs } = this.flags;
     const words = this.args.path ?? [];
     if (next === undefined ? words.length !== 1 : next === '') {
@@ -71,7 +78,7 @@ export default class Claim extends WnCommand<typeof Claim, ClaimResult> {
     // Claiming fetched the group's latest decisions, which may show that the task is already done.
     if (next === undefined && isTaskDone(repository, claimed.path)) {
       await this.notice(
-        `${claimed.path} is done already; to give it up: wn release ${pathWord(claimed.path)}`,
+        `${claimed.path} is done already; to give it up: wn release ${pathAsShellArgument(claimed.path)}`,
       );
     }
     if (this.trailing.length === 0) return claimed;

@@ -1,14 +1,14 @@
 /** Makes another copy of a workspace for one of its devices. */
 import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
-import { closeSession } from '../app/workspace/context.js';
-import { counted } from '../app/results/counted.js';
+import { closeRepositorySession } from '../app/workspace/context.js';
+import { countWithNoun } from '../app/results/counted.js';
 import { cloneWorkspace } from '../app/copies/adopt.js';
-import type { Joined } from '../app/copies/renewal.js';
-import { cloneAs } from '../app/copies/agent.js';
-import { renderUnwritten } from '../cli/render/committed.js';
+import type { JoinResult } from '../app/copies/renewal.js';
+import { cloneForAgent } from '../app/copies/agent.js';
+import { renderUnwrittenPaths } from '../cli/render/committed.js';
 import { renderAdoptedFiles } from '../cli/render/adoptedFiles.js';
 
-export default class Clone extends WnCommand<typeof Clone, Joined> {
+export default class Clone extends WnCommand<typeof Clone, JoinResult> {
   static override readonly summary = 'Make another copy of a workspace';
   static override readonly purpose = 'sync';
   static override readonly description =
@@ -59,13 +59,13 @@ export default class Clone extends WnCommand<typeof Clone, Joined> {
   static override readonly result =
     '{workspace, path, commits, folder?: {equal, merged, newHere, newThere, differ: [{path, kept}], former?: [{path, now}]}, unwritten?: [{path, why}]}';
 
-  protected async execute(): Promise<Joined> {
+  protected async execute(): Promise<JoinResult> {
     // An open batch could hold the lock of the workspace to copy.
-    await closeSession(this.context);
+    await closeRepositorySession(this.context);
     const { as, act, path, for: forMs, 'serve-command': serveCommand } = this.flags;
     const { address, dir } = this.args;
     if (as !== undefined) {
-      const joined = await cloneAs(this.context, address, { as, act, path, forMs, dir });
+      const joined = await cloneForAgent(this.context, address, { as, act, path, forMs, dir });
       await this.notice(
         `these limits don’t hold for programs that can read your own keys: ${as} has its own in ${joined.path}`,
       );
@@ -75,12 +75,12 @@ export default class Clone extends WnCommand<typeof Clone, Joined> {
   }
 
   protected render(
-    { path, commits, name, folder, unwritten, note }: Joined,
+    { path, commits, name, folder, unwritten, note }: JoinResult,
     out: TextOutput,
   ): void {
-    out.line`cloned ${out.style.bold(name)}: ${counted(commits, 'commit')}, in ${path}`;
+    out.line`cloned ${out.style.bold(name)}: ${countWithNoun(commits, 'commit')}, in ${path}`;
     if (folder !== undefined) renderAdoptedFiles(folder, out);
-    renderUnwritten(unwritten, out);
+    renderUnwrittenPaths(unwritten, out);
     if (note !== undefined) out.line(note);
   }
 }

@@ -1,19 +1,25 @@
 /** Commits changes in the working directory. */
-import { Args, Flags, WnCommand, type Outcome, type TextOutput } from '../cli/command.js';
-import { committedResult, type CommittedResult } from '../app/results/committed.js';
+import {
+  Args,
+  Flags,
+  WnCommand,
+  type ResultWithExitCode,
+  type TextOutput,
+} from '../cli/command.js';
+import { commitCommandResult, type CommitCommandResult } from '../app/results/committed.js';
 import { takeUnreportedOverrides } from '../app/results/overridden.js';
-import { commitOnBranch } from '../app/remotes/gitBranch.js';
+import { commitUnlessBranchSwitched } from '../app/remotes/gitBranch.js';
 import type { ClaimResult } from '../app/claims/claims.js';
 import { committerOf } from '../app/strong/commitLevel.js';
 import { ConsensusClient } from '../app/group/client.js';
-import { resume, type ResumeResult } from '../app/strong/resume.js';
+import { resumePendingRequests, type ResumeResult } from '../app/strong/resume.js';
 import { restampFutureCommits } from '../tree/commit/clockAhead.js';
-import { clashingIn } from '../tree/conflicts/textClashes.js';
+import { pathsClashingInCommit } from '../tree/conflicts/textClashes.js';
 import { commitFlags } from '../cli/options/commitCommand.js';
 import { expectFlag } from '../cli/options/groupFlags.js';
 import { renderCommitted } from '../cli/render/committed.js';
 
-type CommitResult = CommittedResult | ClaimResult | ResumeResult;
+type CommitResult = CommitCommandResult | ClaimResult | ResumeResult;
 
 export default class Commit extends WnCommand<typeof Commit, CommitResult> {
   static override readonly summary = 'Record your changes';
@@ -59,10 +65,13 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
     '{commit, hlc, ops, level, refused, unwritten?: [{path, why}], clashing?, ' +
     'invalid?: [{path, code, why}], overridden?: [{path, kind, wanted, by, byName, hint}]}';
 
-  protected async execute(): Promise<CommitResult | Outcome<CommittedResult>> {
+  protected async execute(): Promise<CommitResult | ResultWithExitCode<CommitCommandResult>> {
     const repository = await this.repository();
     if (this.flags.resume) {
-      return resume(new ConsensusClient(this.context, repository), this.flags.timeout);
+      return resumePendingRequests(
+        new ConsensusClient(this.context, repository),
+        this.flags.timeout,
+      );
     }
     const under = repository.existing(this.args.path ?? []);
     const remade = this.flags['trust-clock'] ? await restampFutureCommits(repository.own, true) : 0;
@@ -75,15 +84,17 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
       unattended: !this.context.interactive,
     };
     const committed = await this.progress('looking', (progress) =>
-      commitOnBranch(repository, options, () => committer.commit({ ...options, progress })),
+      commitUnlessBranchSwitched(repository, options, () =>
+        committer.commit({ ...options, progress }),
+      ),
     );
     const { commit } = committed;
     const clashing =
       commit === null
         ? []
-        : clashingIn(repository.replica, { log: commit.log, seq: commit.header.seq });
+        : pathsClashingInCommit(repository.replica, { log: commit.log, seq: commit.header.seq });
     const overridden = await takeUnreportedOverrides(this.context, repository);
-    return committedResult(
+    return commitCommandResult(
       { ...committed, ...(remade > 0 && { remade }) },
       { clashing, overridden },
     );

@@ -1,7 +1,7 @@
 /** Prints a script for the shell's tab completion, built from the commands' descriptions. */
 import { Args, WnCommand, type TextOutput } from '../cli/command.js';
 import { completionScript, SHELLS, type Shell } from '../cli/help/completion.js';
-import { readDescriptions } from '../cli/help/manifest.js';
+import { readCommandDescriptions } from '../cli/help/manifest.js';
 
 interface CompletionResult {
   readonly shell: Shell;
@@ -26,7 +26,10 @@ export default class Completion extends WnCommand<typeof Completion, CompletionR
 
   protected async execute(): Promise<CompletionResult> {
     const { shell } = this.args;
-    return { shell, script: completionScript(shell, await readDescriptions(this.context.table)) };
+    return {
+      shell,
+      script: completionScript(shell, await readCommandDescriptions(this.context.table)),
+    };
   }
 
   protected render({ script }: CompletionResult, out: TextOutput): void {

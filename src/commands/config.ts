@@ -9,7 +9,7 @@ import {
   type SettingName,
   type SettingValue,
 } from '../repo/config/setting.js';
-import type { Config as RepositoryConfig } from '../repo/config/settings.js';
+import type { Config as RepositoryConfig } from '../repo/config/configFiles.js';
 
 interface SettingResult {
   readonly key: string;

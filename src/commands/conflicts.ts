@@ -1,27 +1,39 @@
 /** Shows conflicts with both sides, and resolves them. */
 import { isDeepStrictEqual } from 'node:util';
-import { Args, EXIT, Flags, Outcome, WnCommand, WnError, type TextOutput } from '../cli/command.js';
-import { authorName, shortTime } from '../app/results/authorship.js';
-import { committedResult, type CommittedResult } from '../app/results/committed.js';
+import {
+  Args,
+  EXIT,
+  Flags,
+  ResultWithExitCode,
+  WnCommand,
+  WnError,
+  type TextOutput,
+} from '../cli/command.js';
+import { deviceNameOrShortKey, shortTime } from '../app/results/authorship.js';
+import { commitCommandResult, type CommitCommandResult } from '../app/results/committed.js';
 import {
   conflictFieldName,
   conflictResult,
   type ConflictResult,
   type LosingValue,
-  type PlaceResult,
+  type TextConflictLocation,
 } from '../app/results/conflict.js';
-import { counted } from '../app/results/counted.js';
+import { countWithNoun } from '../app/results/counted.js';
 import { compareKeys, isSortKey, pageOf, type Page, type SortKey } from '../app/results/paging.js';
 import type { Repository } from '../app/workspace/repository.js';
 import { committerOf } from '../app/strong/commitLevel.js';
 import { listConflicts, type Conflict } from '../tree/conflicts/conflicts.js';
-import { resolveConflicts, type Choice, type ResolveRequest } from '../tree/conflicts/resolve.js';
-import { levelFlags } from '../cli/options/groupFlags.js';
+import {
+  resolveConflicts,
+  type ConflictChoice,
+  type ResolveRequest,
+} from '../tree/conflicts/resolve.js';
+import { strongCommitFlags } from '../cli/options/groupFlags.js';
 import { renderCommitted } from '../cli/render/committed.js';
-import { pageFlags, renderMore } from '../cli/render/pages.js';
-import { pathWord } from '../core/text/shellWord.js';
+import { pageFlags, renderNextPageHint } from '../cli/render/pages.js';
+import { pathAsShellArgument } from '../core/text/shellQuote.js';
 
-interface ResolvedResult extends CommittedResult {
+interface ResolvedResult extends CommitCommandResult {
   readonly resolved: number;
   readonly remaining: number;
 }
@@ -54,7 +66,7 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
       helpValue: 'N',
       description: 'Only the conflict at this line of a text.',
     }),
-    ...levelFlags,
+    ...strongCommitFlags,
     ...pageFlags,
   };
   static override readonly examples = [
@@ -66,7 +78,7 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     '{items: [{id, path, field, kind, kept, mine, theirs, lost: [{value, by, byName, hlc, time, commit}]}], total, next}; with --resolve {commit, hlc, ops, level, resolved, remaining}';
   static override readonly paged = true;
 
-  protected async execute(): Promise<ConflictsResult | Outcome<ConflictsResult>> {
+  protected async execute(): Promise<ConflictsResult | ResultWithExitCode<ConflictsResult>> {
     const repository = await this.repository();
     if (this.flags.resolve !== undefined) return this.resolve(repository, this.flags.resolve);
     const { replica } = repository;
@@ -86,13 +98,13 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
   private async resolve(
     repository: Repository,
     answer: string,
-  ): Promise<ResolvedResult | Outcome<ResolvedResult>> {
+  ): Promise<ResolvedResult | ResultWithExitCode<ResolvedResult>> {
     if (this.args.path === undefined) {
       throw new WnError('usage', '--resolve needs a path', {
         hint: 'nothing was changed; for everything here, write .',
       });
     }
-    const choice: Choice =
+    const choice: ConflictChoice =
       answer === 'mine' || answer === 'theirs' ? { take: answer } : { take: 'value', text: answer };
     const request: ResolveRequest = {
       path: repository.path(this.args.path),
@@ -101,10 +113,10 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     };
     const committer = await committerOf(this.context, repository, this.flags);
     const resolved = await resolveConflicts(repository.work, request, committer);
-    const answered = committedResult(resolved);
+    const answered = commitCommandResult(resolved);
     const counts = { resolved: resolved.resolved, remaining: resolved.remaining };
-    return answered instanceof Outcome
-      ? new Outcome({ ...answered.result, ...counts }, EXIT.partly)
+    return answered instanceof ResultWithExitCode
+      ? new ResultWithExitCode({ ...answered.result, ...counts }, EXIT.partly)
       : { ...answered, ...counts };
   }
 
@@ -123,7 +135,7 @@ function renderResolved(result: ResolvedResult, out: TextOutput): void {
   out.line`${result.resolved} resolved, ${result.remaining} left`;
 }
 
-type InText = ConflictResult & { readonly place: PlaceResult };
+type InText = ConflictResult & { readonly place: TextConflictLocation };
 
 function isInText(conflict: ConflictResult): conflict is InText {
   return conflict.place !== undefined;
@@ -141,15 +153,15 @@ function renderList({ items, total, next }: Page<ConflictResult>, out: TextOutpu
     out.line`  kept ${valueText(kept)}`;
     for (const { value, by, byName, time, commit } of lost) {
       const isMine = isDeepStrictEqual(value, mine) ? '  mine' : '';
-      const author = `${authorName(by, byName)} ${shortTime(time)}${isMine}`;
+      const author = `${deviceNameOrShortKey(by, byName)} ${shortTime(time)}${isMine}`;
       out.line`  lost ${valueText(value)}  ${style.dim(author)}`;
       if (kind === 'body' && commit !== null && typeof value !== 'string') {
-        out.line`  ${style.dim(`read it: wn show ${pathWord(path)} --at ${commit.slice(0, 10)} --raw`)}`;
+        out.line`  ${style.dim(`read it: wn show ${pathAsShellArgument(path)} --at ${commit.slice(0, 10)} --raw`)}`;
       }
     }
   }
   if (items.length === 0) out.line('no conflicts');
-  else renderMore({ items, total, next }, out);
+  else renderNextPageHint({ items, total, next }, out);
 }
 
 /** Shows both versions with the lines around them. */
@@ -164,7 +176,7 @@ function renderPlace(
     { by, byName, time }: Omit<LosingValue, 'value'>,
   ): void => {
     const isMine = text === mine && label === 'lost' ? '  mine' : '';
-    const author = style.dim(`${authorName(by, byName)} ${shortTime(time)}${isMine}`);
+    const author = style.dim(`${deviceNameOrShortKey(by, byName)} ${shortTime(time)}${isMine}`);
     const lines = text === '' ? ['nothing'] : String(text).trimEnd().split('\n');
     for (const [at, each] of lines.entries()) {
       const lead = at === 0 ? label : '    ';
@@ -184,6 +196,6 @@ function renderPlace(
 
 function valueText(value: unknown): string {
   if (typeof value === 'object' && value !== null && 'size' in value)
-    return counted(Number(value.size), 'byte');
+    return countWithNoun(Number(value.size), 'byte');
   return value === null ? 'nothing' : typeof value === 'string' ? value : JSON.stringify(value);
 }

@@ -3,10 +3,10 @@ import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
 import { fileDiffResult, type FileDiffResult } from '../app/results/fileDiff.js';
 import type { Repository } from '../app/workspace/repository.js';
 import { resolveRevision } from '../app/results/revision.js';
-import { schemaForReading } from '../app/results/worknode.js';
-import { differingNodes, pastAt, present, type Past } from '../repo/past.js';
+import { schemaOrEmpty } from '../app/results/worknode.js';
+import { differingNodes, stateAtMoment, currentStateOf, type StateAtMoment } from '../repo/past.js';
 import type { Replica } from '../repo/replica.js';
-import { compareViews, compareWorking } from '../tree/history/changes.js';
+import { compareViews, compareViewWithDisk } from '../tree/history/changes.js';
 import type { FileDiff } from '../tree/history/compare.js';
 import { renderFileDiff } from '../cli/render/fileDiff.js';
 
@@ -63,12 +63,12 @@ export default class Diff extends WnCommand<typeof Diff, DiffResult> {
     const [before, after] = [await this.viewAt(replica, from), await this.viewAt(replica, to)];
     const touched = differingNodes(replica, before, after);
     if (to !== undefined) return compareViews(before, after, touched, under);
-    return compareWorking(work, schemaForReading(work), before, touched, under);
+    return compareViewWithDisk(work, schemaOrEmpty(work), before, touched, under);
   }
 
-  private async viewAt(replica: Replica, rev: string | undefined): Promise<Past> {
-    if (rev === undefined) return present(replica);
-    return pastAt(replica, await resolveRevision(replica, rev, this.context.clock.wallMs()));
+  private async viewAt(replica: Replica, rev: string | undefined): Promise<StateAtMoment> {
+    if (rev === undefined) return currentStateOf(replica);
+    return stateAtMoment(replica, await resolveRevision(replica, rev, this.context.clock.wallMs()));
   }
 
   protected render({ files }: DiffResult, out: TextOutput): void {

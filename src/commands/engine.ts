@@ -1,6 +1,6 @@
 /** Runs the scripts of jobs for workers. */
 import { Flags, ServerCommand, WnError } from '../cli/command.js';
-import { runModuleThread, serveScripts } from '../jobs/engineServer/serveScripts.js';
+import { runModuleThread, serveEngineOnStdio } from '../jobs/engineServer/serveScripts.js';
 import { showHostPort } from '../app/remotes/connect/address.js';
 
 export default class Engine extends ServerCommand<typeof Engine> {
@@ -40,10 +40,10 @@ export default class Engine extends ServerCommand<typeof Engine> {
     if (module) {
       await runModuleThread();
     } else if (stdio) {
-      await serveScripts(this.context);
+      await serveEngineOnStdio(this.context);
     } else if (listen !== undefined) {
-      const { serveWorkers } = await import('../jobs/engineServer/listen.js');
-      await serveWorkers(this.context, { listen, http }, async (address, status) => {
+      const { runEngineServer } = await import('../jobs/engineServer/listen.js');
+      await runEngineServer(this.context, { listen, http }, async (address, status) => {
         const at = status === null ? {} : { http: showHostPort(status) };
         if (status !== null) await this.notice(`status at http://${showHostPort(status)}/metrics`);
         await this.announce({ ready: true, address, ...at }, `listening: ${address}`);

@@ -1,10 +1,10 @@
 /** Checks the repository, and repairs it from a remote. */
-import { EXIT, Flags, Outcome, WnCommand, type TextOutput } from '../cli/command.js';
-import { checkRepository, type Checked } from '../app/copies/maintenance.js';
-import { counted } from '../app/results/counted.js';
+import { EXIT, Flags, ResultWithExitCode, WnCommand, type TextOutput } from '../cli/command.js';
+import { checkRepository, type RepositoryCheckResult } from '../app/copies/maintenance.js';
+import { countWithNoun } from '../app/results/counted.js';
 import { renderAdoptedFiles } from '../cli/render/adoptedFiles.js';
 
-export default class Fsck extends WnCommand<typeof Fsck, Checked> {
+export default class Fsck extends WnCommand<typeof Fsck, RepositoryCheckResult> {
   static override readonly summary = 'Check the repository for damage';
   static override readonly purpose = 'care';
   static override readonly description =
@@ -22,14 +22,16 @@ export default class Fsck extends WnCommand<typeof Fsck, Checked> {
   static override readonly result =
     '{ok, logs, commits, viewHash, frontier, problems: [{file, offset, what, remedy}], mended, failed: [{name, message}], folder?: {equal, merged, newHere, newThere, differ: [{path, kept}], former?: [{path, now}]}}';
 
-  protected async execute(): Promise<Checked | Outcome<Checked>> {
+  protected async execute(): Promise<
+    RepositoryCheckResult | ResultWithExitCode<RepositoryCheckResult>
+  > {
     const checked = await this.progress('checking', (update) =>
       checkRepository(this.context, this.flags, update),
     );
-    return checked.ok ? checked : new Outcome(checked, EXIT.damage);
+    return checked.ok ? checked : new ResultWithExitCode(checked, EXIT.damage);
   }
 
-  protected render(result: Checked, out: TextOutput): void {
+  protected render(result: RepositoryCheckResult, out: TextOutput): void {
     const { style } = out;
     for (const { file, offset, what, remedy } of result.problems) {
       out.line`${style.red('damage')} ${file}, offset ${offset}: ${what}; ${remedy}`;
@@ -40,7 +42,7 @@ export default class Fsck extends WnCommand<typeof Fsck, Checked> {
     }
     if (result.folder !== undefined) renderAdoptedFiles(result.folder, out);
     if (result.ok)
-      out.line`whole: ${counted(result.commits, 'commit')} in ${counted(result.logs, 'log')}`;
+      out.line`whole: ${countWithNoun(result.commits, 'commit')} in ${countWithNoun(result.logs, 'log')}`;
     out.line`view ${result.viewHash}`;
   }
 }

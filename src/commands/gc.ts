@@ -1,7 +1,7 @@
 /** Compacts the repository's files to save disk space. */
 import { WnCommand, type TextOutput } from '../cli/command.js';
 import { packRepository } from '../app/copies/maintenance.js';
-import { counted } from '../app/results/counted.js';
+import { countWithNoun } from '../app/results/counted.js';
 import type { CompactionResult } from '../repo/upkeep/checkAndRepair.js';
 
 export default class Gc extends WnCommand<typeof Gc, CompactionResult> {
@@ -19,6 +19,6 @@ export default class Gc extends WnCommand<typeof Gc, CompactionResult> {
   }
 
   protected render({ sealed, bytesBefore, bytesAfter }: CompactionResult, out: TextOutput): void {
-    out.line`${counted(sealed, 'segment')} sealed: ${bytesBefore} bytes are ${bytesAfter} now`;
+    out.line`${countWithNoun(sealed, 'segment')} sealed: ${bytesBefore} bytes are ${bytesAfter} now`;
   }
 }

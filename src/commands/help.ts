@@ -2,8 +2,8 @@
 import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command.js';
 import type { CommandDescription } from '../cli/help/describe.js';
 import { commandHelp, overview, shortOverview, topicHelp } from '../cli/help/help.js';
-import { readDescriptions } from '../cli/help/manifest.js';
-import { guessHint } from '../cli/suggest.js';
+import { readCommandDescriptions } from '../cli/help/manifest.js';
+import { didYouMeanHint } from '../cli/suggest.js';
 
 interface HelpResult {
   readonly version: string;
@@ -33,7 +33,7 @@ export default class Help extends WnCommand<typeof Help, HelpResult> {
   protected async execute(): Promise<HelpResult> {
     const { version } = this.context.table;
     if (this.flags.version) return { version, commands: [], text: `wn ${version}\n` };
-    const all = await readDescriptions(this.context.table);
+    const all = await readCommandDescriptions(this.context.table);
     const words = this.args.command ?? [];
     if (words.length === 0) {
       // With --json, the overview lists all commands, because programs that read it expect them
@@ -46,7 +46,7 @@ export default class Help extends WnCommand<typeof Help, HelpResult> {
     const below = all.filter((candidate) => candidate.id.startsWith(`${id} `));
     if (command === undefined && below.length === 0) {
       const names = all.map((candidate) => candidate.id);
-      const hint = guessHint(id, names, 'wn help ', 'wn help --all lists the commands');
+      const hint = didYouMeanHint(id, names, 'wn help ', 'wn help --all lists the commands');
       throw new WnError('usage', `no command: ${id}`, { hint });
     }
     const texts = command === undefined ? [] : [commandHelp(command)];

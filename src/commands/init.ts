@@ -1,10 +1,10 @@
 /** Turns a folder of ordinary files into a workspace. */
 import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
-import { makeWorkspace, type Made } from '../app/copies/create.js';
-import { counted } from '../app/results/counted.js';
-import { workingIn, type Repository } from '../app/workspace/repository.js';
+import { makeWorkspace, type CreatedWorkspace } from '../app/copies/create.js';
+import { countWithNoun } from '../app/results/counted.js';
+import { withRepositoryAt, type Repository } from '../app/workspace/repository.js';
 import { showDevice, showId } from '../core/model/ids.js';
-import type { Refused } from '../tree/paths/names.js';
+import type { SkippedPath } from '../tree/paths/names.js';
 
 interface InitResult {
   readonly workspace: string;
@@ -13,7 +13,7 @@ interface InitResult {
   readonly path: string;
   /** Files that the first commit would include. */
   readonly tracked: { readonly files: number; readonly bytes: number };
-  readonly refused: readonly Refused[];
+  readonly refused: readonly SkippedPath[];
   /** The path of the recovery key. Null if there is none. */
   readonly recoveryKey: string | null;
 }
@@ -61,10 +61,15 @@ export default class Init extends WnCommand<typeof Init, InitResult> {
     const options = { folder, name, recoveryKey, noRecoveryKey, here };
     const made = await makeWorkspace(this.context, options);
     // Opens the new repository by its location, since a batch or WN_DIR may point to another one.
-    return workingIn(this.context, made.location, (repository) => this.resultOf(repository, made));
+    return withRepositoryAt(this.context, made.location, (repository) =>
+      this.resultOf(repository, made),
+    );
   }
 
-  private async resultOf({ work, replica }: Repository, made: Made): Promise<InitResult> {
+  private async resultOf(
+    { work, replica }: Repository,
+    made: CreatedWorkspace,
+  ): Promise<InitResult> {
     const status = await this.progress('looking', (update) => work.status(undefined, update));
     return {
       workspace: showId(replica.ws),
@@ -79,7 +84,7 @@ export default class Init extends WnCommand<typeof Init, InitResult> {
 
   protected render(result: InitResult, out: TextOutput): void {
     const { tracked, refused, recoveryKey, name } = result;
-    const parts = [`${counted(tracked.files, 'file')}, ${sizeText(tracked.bytes)}`];
+    const parts = [`${countWithNoun(tracked.files, 'file')}, ${sizeText(tracked.bytes)}`];
     if (refused.length > 0) parts.push(`refused: ${refused.map(({ path }) => path).join(', ')}`);
     out.line`${out.style.bold(name)}: ${parts.join('; ')}`;
     if (recoveryKey !== null) out.line`recovery key: ${recoveryKey} (keep it somewhere else)`;

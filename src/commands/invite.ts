@@ -1,10 +1,14 @@
 /** Makes a ticket: one line that lets another device join. */
 import { resolve } from 'node:path';
 import { Flags, WnCommand, type TextOutput } from '../cli/command.js';
-import { showFetchAddresses } from '../app/remotes/connect/address.js';
-import { storagesOf } from '../app/remotes/endpoint.js';
-import { shareKeys } from '../app/remotes/exchangeAll.js';
-import { issueTicket, revokeUnlessPrinted, TICKET_EXPIRES_MS } from '../app/rights/tickets.js';
+import { normaliseFetchAddresses } from '../app/remotes/connect/address.js';
+import { storageRemotesOf } from '../app/remotes/endpoint.js';
+import { pushStorageKeysForTicket } from '../app/remotes/exchangeAll.js';
+import {
+  issueTicket,
+  revokeUnlessPrinted,
+  DEFAULT_TICKET_LIFETIME_MS,
+} from '../app/rights/tickets.js';
 import { rightFlags } from '../cli/options/rightFlags.js';
 import { showId } from '../core/model/ids.js';
 
@@ -31,7 +35,7 @@ export default class Invite extends WnCommand<typeof Invite, InviteResult> {
   static override readonly flags = {
     ...rightFlags,
     expires: Flags.duration({
-      default: TICKET_EXPIRES_MS,
+      default: DEFAULT_TICKET_LIFETIME_MS,
       description: 'How long the ticket and its rights are valid (7d); 0 means for ever.',
     }),
     via: Flags.string({
@@ -59,18 +63,18 @@ export default class Invite extends WnCommand<typeof Invite, InviteResult> {
     const repository = await this.repository();
     const { act, path, expires, via, out, name } = this.flags;
     const file = out === undefined ? null : resolve(this.context.cwd, out);
-    const stored = storagesOf(repository).map(({ url }) => url);
+    const stored = storageRemotesOf(repository).map(({ url }) => url);
     const options = {
       act,
       path: path === undefined ? null : repository.path(path),
       expiresMs: expires === 0 ? null : expires,
-      via: showFetchAddresses(via ?? stored, repository.replica.ws, this.context.cwd),
+      via: normaliseFetchAddresses(via ?? stored, repository.replica.ws, this.context.cwd),
       name: name ?? null,
     };
     if (file === null) this.context.stdout.check?.();
     const issued = await issueTicket(repository, options, file);
     if (file === null) revokeUnlessPrinted(this.context, repository.location, issued.cap);
-    const unreached = await shareKeys(this.context, repository, issued.addresses);
+    const unreached = await pushStorageKeysForTicket(this.context, repository, issued.addresses);
     const warnings = [...issued.warnings, ...unreached];
     for (const warning of warnings) await this.notice(warning);
     return {

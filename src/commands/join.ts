@@ -1,14 +1,14 @@
 /** Joins a workspace with a ticket. */
 import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
-import { closeSession } from '../app/workspace/context.js';
-import { counted } from '../app/results/counted.js';
+import { closeRepositorySession } from '../app/workspace/context.js';
+import { countWithNoun } from '../app/results/counted.js';
 import { joinWorkspace } from '../app/copies/adopt.js';
 import { readTicketArgument } from '../app/rights/tickets.js';
-import type { Joined, Renewed, Right } from '../app/copies/renewal.js';
-import { renderUnwritten } from '../cli/render/committed.js';
+import type { JoinResult, MembershipRenewalResult, RightSummary } from '../app/copies/renewal.js';
+import { renderUnwrittenPaths } from '../cli/render/committed.js';
 import { renderAdoptedFiles } from '../cli/render/adoptedFiles.js';
 
-export default class Join extends WnCommand<typeof Join, Joined | Renewed> {
+export default class Join extends WnCommand<typeof Join, JoinResult | MembershipRenewalResult> {
   static override readonly summary = 'Join a workspace with a ticket';
   static override readonly purpose = 'people';
   static override readonly description =
@@ -51,9 +51,9 @@ export default class Join extends WnCommand<typeof Join, Joined | Renewed> {
   static override readonly result =
     '{workspace, path, commits, folder?: {equal, merged, newHere, newThere, differ: [{path, kept}], former?: [{path, now}]}, unwritten?: [{path, why}]}';
 
-  protected async execute(): Promise<Joined | Renewed> {
+  protected async execute(): Promise<JoinResult | MembershipRenewalResult> {
     // An open batch could hold the workspace's lock.
-    await closeSession(this.context);
+    await closeRepositorySession(this.context);
     const { text, literal } = await readTicketArgument(this.context, this.args.ticket);
     if (literal)
       await this.notice(
@@ -63,16 +63,17 @@ export default class Join extends WnCommand<typeof Join, Joined | Renewed> {
     return joinWorkspace(this.context, text, { dir: this.args.dir, serveCommand, via });
   }
 
-  protected render(result: Joined | Renewed, out: TextOutput): void {
+  protected render(result: JoinResult | MembershipRenewalResult, out: TextOutput): void {
     const { path, commits, name, folder, unwritten, note } = result;
     if ('renewed' in result) {
       const what = result.renewed ? 'renewed' : 'the earlier right stays valid for';
       const unless = result.renewed ? '' : ' (unless somebody has ended it: that comes with it)';
       out.line`${what} ${out.style.bold(name)}: it may ${rightText(result)}; go on with: wn sync${unless}`;
       for (const right of result.besides) out.line`as before it may ${rightText(right)}`;
-    } else out.line`joined ${out.style.bold(name)}: ${counted(commits, 'commit')}, in ${path}`;
+    } else
+      out.line`joined ${out.style.bold(name)}: ${countWithNoun(commits, 'commit')}, in ${path}`;
     if (folder !== undefined) renderAdoptedFiles(folder, out);
-    renderUnwritten(unwritten, out);
+    renderUnwrittenPaths(unwritten, out);
     if (note !== undefined) out.line(note);
   }
 }
@@ -80,7 +81,7 @@ export default class Join extends WnCommand<typeof Join, Joined | Renewed> {
 /**
  * Describes a right for the user. A right's folder limits only writing; members read everything.
  */
-function rightText({ act, below, expires }: Right): string {
+function rightText({ act, below, expires }: RightSummary): string {
   const until = expires === null ? '' : ` until ${expires}`;
   if (!below) return `${act}${until}`;
   if (act === 'read') return `read everything${until}`;

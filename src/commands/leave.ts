@@ -1,7 +1,7 @@
 /** Leaves a workspace: revokes this device's rights, and tells the others. */
-import { Flags, WnCommand, type Outcome, type TextOutput } from '../cli/command.js';
+import { Flags, WnCommand, type ResultWithExitCode, type TextOutput } from '../cli/command.js';
 import { type SyncResult } from '../app/sync/synchronise.js';
-import { leave } from '../app/rights/leaving.js';
+import { leaveWorkspace } from '../app/rights/leaving.js';
 import { renderSync } from '../cli/render/sync.js';
 
 export default class Leave extends WnCommand<typeof Leave, SyncResult> {
@@ -22,8 +22,8 @@ export default class Leave extends WnCommand<typeof Leave, SyncResult> {
   static override readonly reports = true;
   static override readonly result = '{remotes: [{name, ok, sent, error?}], …} as of wn push';
 
-  protected async execute(): Promise<SyncResult | Outcome<SyncResult>> {
-    return leave(this.context, this.flags.force);
+  protected async execute(): Promise<SyncResult | ResultWithExitCode<SyncResult>> {
+    return leaveWorkspace(this.context, this.flags.force);
   }
 
   protected render(result: SyncResult, out: TextOutput): void {

@@ -1,14 +1,14 @@
 /** Lists all files, or those that match a query. */
 import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
-import { unreadableFiles, unreadableTimes } from '../app/results/findFiles.js';
-import { findCurrentItems } from '../app/claims/findCurrent.js';
-import { type ListedItem, type ListItem, listItem } from '../app/results/listing.js';
+import { filesWithBadFrontMatter, findUnparsableTimes } from '../app/results/findFiles.js';
+import { findUpToDateItems } from '../app/claims/findCurrent.js';
+import { type QueryableFile, type ListItemResult, listItemResult } from '../app/results/listing.js';
 import { pageOf, type Page } from '../app/results/paging.js';
 import type { Repository } from '../app/workspace/repository.js';
 import { compareValues, isList, type FieldValue } from '../tree/fields/field.js';
-import { pageFlags, renderMore } from '../cli/render/pages.js';
+import { pageFlags, renderNextPageHint } from '../cli/render/pages.js';
 
-type ListResult = Page<ListItem>;
+type ListResult = Page<ListItemResult>;
 
 export default class List extends WnCommand<typeof List, ListResult> {
   static override readonly summary = 'List files, or search them';
@@ -59,7 +59,7 @@ export default class List extends WnCommand<typeof List, ListResult> {
     const repository = await this.repository();
     const { sort, reverse, limit, after, fields } = this.flags;
     const words = this.args.query ?? [];
-    const found = await findCurrentItems(this.context, repository, words, (text) =>
+    const found = await findUpToDateItems(this.context, repository, words, (text) =>
       this.notice(text),
     );
     await this.noteUnread(repository, words);
@@ -68,13 +68,13 @@ export default class List extends WnCommand<typeof List, ListResult> {
     keyed.sort((a, b) => compare(a.key, b.key));
     const page = pageOf(keyed, ({ key }) => key, compare, isKey, { limit, after });
     const names = fields?.split(',').map((name) => name.trim());
-    return { ...page, items: page.items.map(({ item }) => listItem(item, names)) };
+    return { ...page, items: page.items.map(({ item }) => listItemResult(item, names)) };
   }
 
   /** Warns about files that the query may miss, because their fields or times can't be parsed. */
   private async noteUnread(repository: Repository, words: readonly string[]): Promise<void> {
     if (this.context.quiet || this.context.inBatch) return;
-    const unread = unreadableTimes(repository, words);
+    const unread = findUnparsableTimes(repository, words);
     const rough = unread.find(({ isRough }) => isRough);
     if (rough !== undefined) {
       await this.notice(
@@ -88,7 +88,7 @@ export default class List extends WnCommand<typeof List, ListResult> {
         `${time.path}: left out, since ${time.field} is ${time.value}, not a date like 2026-12-31${others}`,
       );
     }
-    const [file, ...files] = await unreadableFiles(repository, words);
+    const [file, ...files] = await filesWithBadFrontMatter(repository, words);
     if (file !== undefined) {
       const others = files.length === 0 ? '' : `; wn status names ${files.length} more`;
       await this.notice(`the query may have missed ${file.path}: ${file.why}${others}`);
@@ -104,14 +104,14 @@ export default class List extends WnCommand<typeof List, ListResult> {
       out.block(body);
     }
     if (items.length === 0) out.line('nothing found');
-    else renderMore({ items, total, next }, out);
+    else renderNextPageHint({ items, total, next }, out);
   }
 }
 
 /** The sort key of a row. `missing` puts rows without the field last, even in reverse order. */
 type Key = readonly [missing: boolean, value: FieldValue, path: string];
 
-function keyOf(item: ListedItem, sort: string): Key {
+function keyOf(item: QueryableFile, sort: string): Key {
   const value = item.sortValue(sort);
   return [value === null, value, item.path];
 }

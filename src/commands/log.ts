@@ -1,31 +1,31 @@
 /** Lists commits, newest first. */
 import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
-import { authorName, shortTime } from '../app/results/authorship.js';
-import { commitLine, depsOf, type CommitLine } from '../app/results/commit.js';
-import { counted } from '../app/results/counted.js';
+import { deviceNameOrShortKey, shortTime } from '../app/results/authorship.js';
+import { commitSummary, depsOf, type CommitSummary } from '../app/results/commit.js';
+import { countWithNoun } from '../app/results/counted.js';
 import { graphColumns, type GraphRow } from '../cli/render/graph.js';
-import type { Cell } from '../cli/output.js';
+import type { OutputCell } from '../cli/output.js';
 import { opText } from '../app/results/operations.js';
 import { type Page } from '../app/results/paging.js';
 import { resolveRevision } from '../app/results/revision.js';
 import {
   loadStrongCommits,
-  strongLine,
-  StrongMessages,
-  type StrongLine,
+  strongCommitSummary,
+  StrongCommitMessages,
+  type StrongCommitSummary,
 } from '../app/results/strongCommit.js';
 import { timeline, type TimelineCommit } from '../app/results/timeline.js';
 import type { StrongCommit } from '../app/results/strongCommits.js';
 import { showId } from '../core/model/ids.js';
-import { STRONG_LOG } from '../repo/fold/strong.js';
+import { STRONG_LOG_ID } from '../repo/fold/strong.js';
 import type { Replica } from '../repo/replica.js';
-import { pageFlags, renderMore } from '../cli/render/pages.js';
+import { pageFlags, renderNextPageHint } from '../cli/render/pages.js';
 
 /**
  * With `--graph`, `deps` are heads of other logs that the author had received since the previous
  * commit.
  */
-type LogItem = (CommitLine | StrongLine) & { readonly deps?: readonly string[] };
+type LogItem = (CommitSummary | StrongCommitSummary) & { readonly deps?: readonly string[] };
 
 interface LogResult extends Page<LogItem> {
   readonly graph?: readonly string[];
@@ -72,7 +72,7 @@ export default class Log extends WnCommand<typeof Log, LogResult> {
     if (path !== undefined) await repository.flush();
     const nowMs = this.context.clock.wallMs();
     const strong = await loadStrongCommits(replica);
-    const messages = new StrongMessages(replica, strong);
+    const messages = new StrongCommitMessages(replica, strong);
     const page = timeline(replica, messages, {
       path: path === undefined ? undefined : repository.path(path),
       since: since === undefined ? undefined : await resolveRevision(replica, since, nowMs),
@@ -81,8 +81,8 @@ export default class Log extends WnCommand<typeof Log, LogResult> {
       after,
     });
     const items = page.items.map((listed): LogItem => {
-      if ('at' in listed) return strongLine(replica, listed, messages);
-      const line = commitLine(replica, listed);
+      if ('at' in listed) return strongCommitSummary(replica, listed, messages);
+      const line = commitSummary(replica, listed);
       return graph ? { ...line, deps: depsOf(replica, listed).map(showId) } : line;
     });
     const columns = graph
@@ -94,16 +94,16 @@ export default class Log extends WnCommand<typeof Log, LogResult> {
   protected render({ items, total, next, graph }: LogResult, out: TextOutput): void {
     const { style } = out;
     out.table(
-      items.map((item, index): Cell[] => [
+      items.map((item, index): OutputCell[] => [
         ...(graph === undefined ? [] : [graph[index] ?? '']),
         style.yellow(item.commit.slice(0, 10)),
         style.dim(shortTime(item.time)),
-        style.cyan(authorName(item.device, item.deviceName)),
+        style.cyan(deviceNameOrShortKey(item.device, item.deviceName)),
         item.valid ? messageLine(item) : style.red(`${messageLine(item)} (void)`),
       ]),
     );
     if (items.length === 0) out.line('no commits');
-    else renderMore({ items, total, next }, out);
+    else renderNextPageHint({ items, total, next }, out);
   }
 }
 
@@ -113,11 +113,11 @@ function messageLine(item: LogItem): string {
   if (item.level === 'strong') return strongText(item, first);
   if (first !== '') return first;
   const { part } = item;
-  const count = counted(ops, 'operation');
+  const count = countWithNoun(ops, 'operation');
   return part === true ? `(${count}, a part of the next)` : `(${count})`;
 }
 
-function strongText({ index, wrote, ops }: StrongLine, message: string): string {
+function strongText({ index, wrote, ops }: StrongCommitSummary, message: string): string {
   const [write] = wrote;
   const more = ops > 1 ? `, and ${ops - 1} more` : '';
   const what = write === undefined ? '' : `${write.path ?? ''} ${opText(write)}${more}`;
@@ -130,7 +130,7 @@ function graphRow(
   ref: TimelineCommit,
   oldest: StrongCommit | undefined,
 ): GraphRow {
-  if ('at' in ref) return { log: STRONG_LOG, parents: [], first: ref === oldest };
+  if ('at' in ref) return { log: STRONG_LOG_ID, parents: [], first: ref === oldest };
   const { history } = replica;
   const record = history.log(ref.log);
   const first = record?.firstSeq === ref.seq;

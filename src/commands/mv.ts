@@ -1,6 +1,6 @@
 /** Moves or renames a file or folder. */
-import { Args, Flags, type Outcome } from '../cli/command.js';
-import { committedResult, type CommittedResult } from '../app/results/committed.js';
+import { Args, Flags, type ResultWithExitCode } from '../cli/command.js';
+import { commitCommandResult, type CommitCommandResult } from '../app/results/committed.js';
 import { committerOf } from '../app/strong/commitLevel.js';
 import { moveWorknode } from '../tree/commit/edit.js';
 import { CommitCommand, commitFlags } from '../cli/options/commitCommand.js';
@@ -22,10 +22,12 @@ export default class Mv extends CommitCommand<typeof Mv> {
   };
   static override readonly examples = ['wn mv notes.md archive/'];
 
-  protected async execute(): Promise<CommittedResult | Outcome<CommittedResult>> {
+  protected async execute(): Promise<
+    CommitCommandResult | ResultWithExitCode<CommitCommandResult>
+  > {
     const repository = await this.repository();
     const { from, to } = this.args;
-    return committedResult(
+    return commitCommandResult(
       await moveWorknode(
         repository.work,
         {

@@ -1,6 +1,6 @@
 /** Creates a file with fields and a body. */
-import { Args, Flags, type Outcome } from '../cli/command.js';
-import { committedResult, type CommittedResult } from '../app/results/committed.js';
+import { Args, Flags, type ResultWithExitCode } from '../cli/command.js';
+import { commitCommandResult, type CommitCommandResult } from '../app/results/committed.js';
 import { committerOf } from '../app/strong/commitLevel.js';
 import { readStdin } from '../app/workspace/input.js';
 import { createWorknode } from '../tree/commit/edit.js';
@@ -37,7 +37,9 @@ export default class New extends CommitCommand<typeof New> {
     'wn new tasks/7.md --set status=todo --set due=2026-12-01 --body "Rotate the keys"',
   ];
 
-  protected async execute(): Promise<CommittedResult | Outcome<CommittedResult>> {
+  protected async execute(): Promise<
+    CommitCommandResult | ResultWithExitCode<CommitCommandResult>
+  > {
     const repository = await this.repository();
     const { path } = this.args;
     const { type, set, message } = this.flags;
@@ -54,7 +56,7 @@ export default class New extends CommitCommand<typeof New> {
       },
       await committerOf(this.context, repository, this.flags),
     );
-    return committedResult(committed);
+    return commitCommandResult(committed);
   }
 
   private async standardInput(): Promise<string> {

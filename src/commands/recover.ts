@@ -1,9 +1,9 @@
 /** Restores this device's rights with the recovery key. */
 import { Flags, WnCommand, type TextOutput } from '../cli/command.js';
-import { closeSession } from '../app/workspace/context.js';
-import { regainRights, type RecoveryResult } from '../app/copies/recovery.js';
+import { closeRepositorySession } from '../app/workspace/context.js';
+import { regainRights, type RegainRightsResult } from '../app/copies/recovery.js';
 
-export default class Recover extends WnCommand<typeof Recover, RecoveryResult> {
+export default class Recover extends WnCommand<typeof Recover, RegainRightsResult> {
   static override readonly summary = 'Take a workspace back with its recovery key';
   static override readonly purpose = 'care';
   static override readonly description =
@@ -27,13 +27,13 @@ export default class Recover extends WnCommand<typeof Recover, RecoveryResult> {
   static override readonly reports = true;
   static override readonly result = '{workspace, device, name, regained}';
 
-  protected async execute(): Promise<RecoveryResult> {
+  protected async execute(): Promise<RegainRightsResult> {
     // Closes the repository that `wn batch` may have open, since it could hold the lock.
-    await closeSession(this.context);
+    await closeRepositorySession(this.context);
     return regainRights(this.context, this.flags.key);
   }
 
-  protected render({ name, regained }: RecoveryResult, out: TextOutput): void {
+  protected render({ name, regained }: RegainRightsResult, out: TextOutput): void {
     if (!regained) {
       out.line`${name} may do everything here already; nothing was changed`;
       return;

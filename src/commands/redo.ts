@@ -1,12 +1,12 @@
 /** Reverts an undo. */
-import { WnCommand, type Outcome, type TextOutput } from '../cli/command.js';
-import { undoneResult, type UndoneResult } from '../app/results/committed.js';
+import { WnCommand, type ResultWithExitCode, type TextOutput } from '../cli/command.js';
+import { undoCommandResult, type UndoCommandResult } from '../app/results/committed.js';
 import { tokenFlag } from '../cli/options/groupFlags.js';
-import { ownCommits } from '../app/strong/commitLevel.js';
+import { workCopyAfterClaimCheck } from '../app/strong/commitLevel.js';
 import { redo } from '../tree/history/undo.js';
-import { renderUndone } from '../cli/render/committed.js';
+import { renderUndoResult } from '../cli/render/committed.js';
 
-export default class Redo extends WnCommand<typeof Redo, UndoneResult> {
+export default class Redo extends WnCommand<typeof Redo, UndoCommandResult> {
   static override readonly summary = 'Take back an undo';
   static override readonly purpose = 'files';
   static override readonly description =
@@ -18,13 +18,13 @@ export default class Redo extends WnCommand<typeof Redo, UndoneResult> {
   static override readonly result =
     '{commit, hlc, ops, level, undone, notUndone: [{path, field?, why}]}';
 
-  protected async execute(): Promise<UndoneResult | Outcome<UndoneResult>> {
+  protected async execute(): Promise<UndoCommandResult | ResultWithExitCode<UndoCommandResult>> {
     const repository = await this.repository();
-    const work = await ownCommits(this.context, repository, this.flags);
-    return undoneResult(await redo(work));
+    const work = await workCopyAfterClaimCheck(this.context, repository, this.flags);
+    return undoCommandResult(await redo(work));
   }
 
-  protected render(result: UndoneResult, out: TextOutput): void {
-    renderUndone(result, out, 'taken back');
+  protected render(result: UndoCommandResult, out: TextOutput): void {
+    renderUndoResult(result, out, 'taken back');
   }
 }

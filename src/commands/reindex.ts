@@ -1,7 +1,7 @@
 /** Rebuilds the index. */
 import { WnCommand, type TextOutput } from '../cli/command.js';
 import { rebuildIndex, type ReindexResult } from '../app/copies/maintenance.js';
-import { counted } from '../app/results/counted.js';
+import { countWithNoun } from '../app/results/counted.js';
 
 export default class Reindex extends WnCommand<typeof Reindex, ReindexResult> {
   static override readonly summary = 'Rebuild the index from the logs';
@@ -18,6 +18,6 @@ export default class Reindex extends WnCommand<typeof Reindex, ReindexResult> {
   }
 
   protected render({ commits, viewHash }: ReindexResult, out: TextOutput): void {
-    out.line`${counted(commits, 'commit')} folded; view ${viewHash}`;
+    out.line`${countWithNoun(commits, 'commit')} folded; view ${viewHash}`;
   }
 }

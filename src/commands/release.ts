@@ -1,6 +1,6 @@
 /** Releases a claim. */
 import { Args, WnCommand, type TextOutput } from '../cli/command.js';
-import { handOver, tokenNamed } from '../app/claims/claims.js';
+import { pushAndReleaseClaim, tokenFromArguments } from '../app/claims/claims.js';
 import { timeoutFlag, tokenFlag } from '../cli/options/groupFlags.js';
 import { ConsensusClient } from '../app/group/client.js';
 
@@ -28,9 +28,14 @@ export default class Release extends WnCommand<typeof Release, ReleaseResult> {
 
   protected async execute(): Promise<ReleaseResult> {
     const repository = await this.repository();
-    const token = tokenNamed(this.context, repository, this.args.path, this.flags.token);
+    const token = tokenFromArguments(this.context, repository, this.args.path, this.flags.token);
     const group = new ConsensusClient(this.context, repository);
-    const { path, isSent } = await handOver(this.context, group, token, this.flags.timeout);
+    const { path, isSent } = await pushAndReleaseClaim(
+      this.context,
+      group,
+      token,
+      this.flags.timeout,
+    );
     if (!isSent) {
       await this.notice(
         `others don’t have your last changes to ${path} yet, and may do the task again; to send them: wn sync`,

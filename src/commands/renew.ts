@@ -1,6 +1,6 @@
 /** Renews a claim. */
 import { Args, WnCommand, type TextOutput } from '../cli/command.js';
-import { renew, tokenNamed, type ClaimResult } from '../app/claims/claims.js';
+import { renewClaim, tokenFromArguments, type ClaimResult } from '../app/claims/claims.js';
 import { leaseFlag, timeoutFlag, tokenFlag } from '../cli/options/groupFlags.js';
 import { ConsensusClient } from '../app/group/client.js';
 
@@ -26,8 +26,8 @@ export default class Renew extends WnCommand<typeof Renew, ClaimResult> {
   protected async execute(): Promise<ClaimResult> {
     const repository = await this.repository();
     const { timeout: timeoutMs, for: leaseMs } = this.flags;
-    const token = tokenNamed(this.context, repository, this.args.path, this.flags.token);
-    return renew(new ConsensusClient(this.context, repository), token, { leaseMs, timeoutMs });
+    const token = tokenFromArguments(this.context, repository, this.args.path, this.flags.token);
+    return renewClaim(new ConsensusClient(this.context, repository), token, { leaseMs, timeoutMs });
   }
 
   protected render({ path, token, until }: ClaimResult, out: TextOutput): void {

@@ -1,7 +1,7 @@
 /** Prints a request for a right, which a member can grant with `wn cap grant`. */
 import { WnCommand, type TextOutput } from '../cli/command.js';
 import { deviceKey } from '../app/workspace/repository.js';
-import { encodeRequest } from '../caps/request.js';
+import { encodeCapRequest } from '../caps/request.js';
 import { toHex } from '../core/bytes.js';
 import { showDevice } from '../core/model/ids.js';
 
@@ -30,7 +30,7 @@ export default class RequestCommand extends WnCommand<typeof RequestCommand, Req
     await this.notice(
       'send this line to a member who may invite others; that member runs: wn cap grant LINE',
     );
-    return { request: encodeRequest({ device, name }), device: showDevice(device), name };
+    return { request: encodeCapRequest({ device, name }), device: showDevice(device), name };
   }
 
   protected render({ request }: RequestResult, out: TextOutput): void {

@@ -1,10 +1,10 @@
 /** Restores a workspace from a backup. */
-import { restoreBackup, type Restored } from '../app/copies/backups.js';
+import { restoreBackup, type RestoreBackupResult } from '../app/copies/backups.js';
 import { Args, WnCommand, type TextOutput } from '../cli/command.js';
-import { renderUnwritten } from '../cli/render/committed.js';
-import { counted } from '../app/results/counted.js';
+import { renderUnwrittenPaths } from '../cli/render/committed.js';
+import { countWithNoun } from '../app/results/counted.js';
 
-export default class RestoreBackup extends WnCommand<typeof RestoreBackup, Restored> {
+export default class RestoreBackup extends WnCommand<typeof RestoreBackup, RestoreBackupResult> {
   static override readonly summary = 'Restore a workspace from a backup';
   static override readonly purpose = 'care';
   static override readonly description =
@@ -23,13 +23,16 @@ export default class RestoreBackup extends WnCommand<typeof RestoreBackup, Resto
   static override readonly result =
     '{workspace, name, path, commits, device, sameDevice, unwritten?: [{path, why}]}';
 
-  protected async execute(): Promise<Restored> {
+  protected async execute(): Promise<RestoreBackupResult> {
     return restoreBackup(this.context, this.args.file, this.args.dir ?? null);
   }
 
-  protected render({ path, commits, sameDevice, unwritten }: Restored, out: TextOutput): void {
-    out.line`${path}: ${counted(commits, 'commit')} restored`;
-    renderUnwritten(unwritten, out);
+  protected render(
+    { path, commits, sameDevice, unwritten }: RestoreBackupResult,
+    out: TextOutput,
+  ): void {
+    out.line`${path}: ${countWithNoun(commits, 'commit')} restored`;
+    renderUnwrittenPaths(unwritten, out);
     out.line(
       'rights that were revoked since the backup are valid here until the next wn sync: check wn device list',
     );

@@ -1,9 +1,9 @@
 /** Restores an earlier version of a path. */
-import { Args, Flags, WnError, type Outcome } from '../cli/command.js';
-import { committedResult, type CommittedResult } from '../app/results/committed.js';
+import { Args, Flags, WnError, type ResultWithExitCode } from '../cli/command.js';
+import { commitCommandResult, type CommitCommandResult } from '../app/results/committed.js';
 import { resolveRevision } from '../app/results/revision.js';
-import { committerOf, ownCommits } from '../app/strong/commitLevel.js';
-import { restoreAt, restoreSaved } from '../tree/history/restore.js';
+import { committerOf, workCopyAfterClaimCheck } from '../app/strong/commitLevel.js';
+import { restoreAt, restoreReplacedVersion } from '../tree/history/restore.js';
 import { CommitCommand, commitFlags } from '../cli/options/commitCommand.js';
 
 export default class Restore extends CommitCommand<typeof Restore> {
@@ -38,7 +38,9 @@ export default class Restore extends CommitCommand<typeof Restore> {
   ];
   static override readonly result = '{commit, hlc, ops, level, refused}';
 
-  protected async execute(): Promise<CommittedResult | Outcome<CommittedResult>> {
+  protected async execute(): Promise<
+    CommitCommandResult | ResultWithExitCode<CommitCommandResult>
+  > {
     const { at, saved, message = null } = this.flags;
     if (at === undefined && !saved) {
       throw new WnError('usage', 'the revision to restore is missing', {
@@ -49,11 +51,12 @@ export default class Restore extends CommitCommand<typeof Restore> {
     const { replica } = repository;
     const { strong } = this.flags;
     const restoration = { path: repository.path(this.args.path), message, strong };
-    const work = await ownCommits(this.context, repository, this.flags);
+    const work = await workCopyAfterClaimCheck(this.context, repository, this.flags);
     const by = await committerOf(this.context, repository, this.flags);
-    if (at === undefined) return committedResult(await restoreSaved(work, restoration, by));
+    if (at === undefined)
+      return commitCommandResult(await restoreReplacedVersion(work, restoration, by));
     await repository.flush();
     const moment = await resolveRevision(replica, at, this.context.clock.wallMs());
-    return committedResult(await restoreAt(work, restoration, moment, by));
+    return commitCommandResult(await restoreAt(work, restoration, moment, by));
   }
 }

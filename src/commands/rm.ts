@@ -1,7 +1,7 @@
 /** Deletes a file or folder. Its history stays. */
-import { Args, Flags, type Outcome } from '../cli/command.js';
-import { committedResult, type CommittedResult } from '../app/results/committed.js';
-import { committerOf, ownCommits } from '../app/strong/commitLevel.js';
+import { Args, Flags, type ResultWithExitCode } from '../cli/command.js';
+import { commitCommandResult, type CommitCommandResult } from '../app/results/committed.js';
+import { committerOf, workCopyAfterClaimCheck } from '../app/strong/commitLevel.js';
 import { removeWorknode } from '../tree/commit/edit.js';
 import { CommitCommand, commitFlags } from '../cli/options/commitCommand.js';
 
@@ -21,13 +21,15 @@ export default class Rm extends CommitCommand<typeof Rm> {
   };
   static override readonly examples = ['wn rm old.md', 'wn rm drafts/'];
 
-  protected async execute(): Promise<CommittedResult | Outcome<CommittedResult>> {
+  protected async execute(): Promise<
+    CommitCommandResult | ResultWithExitCode<CommitCommandResult>
+  > {
     const repository = await this.repository();
     const path = repository.path(this.args.path);
     const { force, message } = this.flags;
-    return committedResult(
+    return commitCommandResult(
       await removeWorknode(
-        await ownCommits(this.context, repository, this.flags),
+        await workCopyAfterClaimCheck(this.context, repository, this.flags),
         { path, force, message: message ?? null },
         await committerOf(this.context, repository, this.flags),
       ),

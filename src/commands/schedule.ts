@@ -4,8 +4,8 @@ import {
   listSchedules,
   removeSchedules,
   scheduleSync,
-  type Scheduler,
-  type Schedules,
+  type SchedulerName,
+  type ScheduleListResult,
 } from '../app/schedule/schedule.js';
 
 const SCHEDULE_EVERY_MS = 15 * 60_000;
@@ -16,7 +16,7 @@ const SCHEDULE_TOLERATE_MS = 24 * 3_600_000;
 
 const ONLY = ['every', 'jitter', 'tolerate', 'using', 'commit'];
 
-export default class Schedule extends WnCommand<typeof Schedule, Schedules> {
+export default class Schedule extends WnCommand<typeof Schedule, ScheduleListResult> {
   static override readonly summary = 'Sync every few minutes';
   static override readonly purpose = 'sync';
   static override readonly description =
@@ -57,7 +57,7 @@ export default class Schedule extends WnCommand<typeof Schedule, Schedules> {
   static override readonly result =
     '{items: [{using, every, jitter, at, active, folder, here, commit}], total, next, removed}';
 
-  protected async execute(): Promise<Schedules> {
+  protected async execute(): Promise<ScheduleListResult> {
     const {
       every: everyMs,
       jitter,
@@ -69,7 +69,7 @@ export default class Schedule extends WnCommand<typeof Schedule, Schedules> {
     } = this.flags;
     if (list) return listSchedules(this.context);
     if (remove) return removeSchedules(this.context);
-    const scheduler: Scheduler | null = using ?? null;
+    const scheduler: SchedulerName | null = using ?? null;
     return scheduleSync(this.context, scheduler, {
       everyMs,
       jitterMs: jitter ?? null,
@@ -78,7 +78,7 @@ export default class Schedule extends WnCommand<typeof Schedule, Schedules> {
     });
   }
 
-  protected render({ items, removed }: Schedules, out: TextOutput): void {
+  protected render({ items, removed }: ScheduleListResult, out: TextOutput): void {
     const { style } = out;
     for (const { using, every, jitter, at, active, folder, here, commit } of items) {
       const where = folder ?? '?';

@@ -1,6 +1,6 @@
 /** `wn serve`: answers devices that sync with this copy. */
 import { Args, Flags, ServerCommand, WnError } from '../cli/command.js';
-import { serveListen, serveStdio } from '../app/servers/serve.js';
+import { serveOnPort, serveStdio } from '../app/servers/serve.js';
 
 export default class Serve extends ServerCommand<typeof Serve> {
   static override readonly summary = 'Let other members sync with this copy';
@@ -58,7 +58,7 @@ export default class Serve extends ServerCommand<typeof Serve> {
       const { serveLan } = await import('../app/servers/serveLan.js');
       await serveLan(this.context, path, listen ?? ':0', ready('reachable in the local network'));
     } else if (listen !== undefined) {
-      await serveListen(this.context, path, listen, ready('listening'));
+      await serveOnPort(this.context, path, listen, ready('listening'));
     } else if (relay !== undefined) {
       const { serveRelayed } = await import('../app/servers/serveRelay.js');
       await serveRelayed(this.context, path, relay, ready('reachable'));

@@ -1,18 +1,18 @@
 /** Changes fields of a file. */
-import { Args, type Outcome } from '../cli/command.js';
-import { committedResult, type CommittedResult } from '../app/results/committed.js';
+import { Args, type ResultWithExitCode } from '../cli/command.js';
+import { commitCommandResult, type CommitCommandResult } from '../app/results/committed.js';
 import type { Repository } from '../app/workspace/repository.js';
-import { pathWord, quotedIfNeeded } from '../core/text/shellWord.js';
-import { readFields } from '../tree/text/unclaimed.js';
+import { pathAsShellArgument, shellQuoteIfNeeded } from '../core/text/shellQuote.js';
+import { readFields } from '../tree/text/readFields.js';
 import { committerOf } from '../app/strong/commitLevel.js';
-import { schemaForReading } from '../app/results/worknode.js';
+import { schemaOrEmpty } from '../app/results/worknode.js';
 import { setFields } from '../tree/commit/setFields.js';
-import { formOf } from '../tree/text/renderFile.js';
+import { textFormOf } from '../tree/text/renderFile.js';
 import { whyFieldsCannotShow } from '../tree/text/invalid.js';
 import { decodeText } from '../core/text/textForm.js';
-import { parseFields } from '../tree/fields/frontMatter.js';
+import { parseFrontMatterFields } from '../tree/fields/frontMatter.js';
 import { supportsFields } from '../tree/text/renderFields.js';
-import { declaredStrong } from '../tree/fields/owned.js';
+import { firstStrongOnlyField } from '../tree/fields/owned.js';
 import { parseAssignment, type Assignment } from '../tree/fields/assignments.js';
 import { expectFlag } from '../cli/options/groupFlags.js';
 import { CommitCommand, commitFlags } from '../cli/options/commitCommand.js';
@@ -51,13 +51,15 @@ export default class Set extends CommitCommand<typeof Set> {
     'wn set tasks/7.md labels+=ci votes++',
   ];
 
-  protected async execute(): Promise<CommittedResult | Outcome<CommittedResult>> {
+  protected async execute(): Promise<
+    CommitCommandResult | ResultWithExitCode<CommitCommandResult>
+  > {
     const repository = await this.repository();
     const path = repository.path(this.args.path);
     const assignments = this.args.assignment.map(parseAssignment);
     const keys = assignments.map(({ key }) => key);
     // Fields that wn.yaml declares as strong need a strong commit even without the flag.
-    const isStrong = declaredStrong(schemaForReading(repository.work), path, keys) !== null;
+    const isStrong = firstStrongOnlyField(schemaOrEmpty(repository.work), path, keys) !== null;
     const { strong, token, timeout, expect } = this.flags;
     const level = { strong: strong || isStrong, token, timeout, expect };
     const words = this.context.inBatch ? [] : textsOfWords(repository, path, assignments);
@@ -69,7 +71,7 @@ export default class Set extends CommitCommand<typeof Set> {
     if (!this.context.inBatch) await this.warnIfFieldsHidden(repository, path, keys);
     await this.warnIfMistyped(repository, path, assignments);
     for (const [key, text] of words) await this.warnOfSingleItem(path, key, text);
-    return committedResult(committed);
+    return commitCommandResult(committed);
   }
 
   private async warnIfMistyped(
@@ -84,7 +86,7 @@ export default class Set extends CommitCommand<typeof Set> {
         (other) => other !== key && other.toLowerCase() === key.toLowerCase(),
       );
       if (twin !== undefined && known.includes(key)) {
-        const removing = `wn set ${pathWord(path)} ${quotedIfNeeded(`${twin}=`)}`;
+        const removing = `wn set ${pathAsShellArgument(path)} ${shellQuoteIfNeeded(`${twin}=`)}`;
         await this.notice(`${path} has both ${twin} and ${key} now; to remove one: ${removing}`);
       }
       if (/^[“„][^“”]*”$/.test(text)) {
@@ -103,7 +105,7 @@ export default class Set extends CommitCommand<typeof Set> {
       `${key}-=${JSON.stringify(text)}`,
       ...parts.filter((part) => part !== '').map((part) => `${key}+=${part}`),
     ];
-    const splitting = `wn set ${pathWord(path)} ${changes.map(quotedIfNeeded).join(' ')}`;
+    const splitting = `wn set ${pathAsShellArgument(path)} ${changes.map(shellQuoteIfNeeded).join(' ')}`;
     await this.notice(`${key} has “${text}” as one item; to make it several: ${splitting}`);
   }
 
@@ -115,7 +117,7 @@ export default class Set extends CommitCommand<typeof Set> {
     const bytes = work.dir.read(path);
     const node = replica.view.entry(path)?.node;
     if (bytes === null || node === undefined) return;
-    const why = whyFieldsCannotShow(bytes, keys, formOf(replica, node).eol);
+    const why = whyFieldsCannotShow(bytes, keys, textFormOf(replica, node).eol);
     if (why === null) return;
     await this.notice(`${path}: recorded, but the file can’t show it: ${why}`);
   }
@@ -130,7 +132,7 @@ function textsOfWords(
   const changes = assignments.filter(({ operator }) => operator === '+=' || operator === '-=');
   const bytes = changes.length > 0 && supportsFields(path) ? work.dir.read(path) : null;
   const decoded = bytes === null ? null : decodeText(bytes);
-  const matter = decoded?.ok === true ? parseFields(decoded.text) : null;
+  const matter = decoded?.ok === true ? parseFrontMatterFields(decoded.text) : null;
   if (matter?.ok !== true) return [];
   return matter.entries.flatMap(({ key, value }) => {
     if (typeof value !== 'string' || !/^[^[].*[\s,]\S/.test(value)) return [];

@@ -1,28 +1,32 @@
 /** Shows a file, a folder or a commit. */
 import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command.js';
-import { authorName, shortTime } from '../app/results/authorship.js';
-import { commitResult, type CommitJson } from '../app/results/commit.js';
-import { counted } from '../app/results/counted.js';
+import { deviceNameOrShortKey, shortTime } from '../app/results/authorship.js';
+import { commitDetails, type CommitDetails } from '../app/results/commit.js';
+import { countWithNoun } from '../app/results/counted.js';
 import { opText } from '../app/results/operations.js';
 import type { Repository } from '../app/workspace/repository.js';
 import { quarantinedDiff, type QuarantinedDiff } from '../app/rights/quarantine.js';
-import { resolveRevision, strongNamed } from '../app/results/revision.js';
-import { StrongMessages, strongResult, type StrongResult } from '../app/results/strongCommit.js';
-import { schemaForReading, worknodeResult, type WorknodeResult } from '../app/results/worknode.js';
+import { resolveRevision, findStrongCommitById } from '../app/results/revision.js';
+import {
+  StrongCommitMessages,
+  strongCommitDetails,
+  type StrongCommitDetails,
+} from '../app/results/strongCommit.js';
+import { schemaOrEmpty, worknodeResult, type WorknodeResult } from '../app/results/worknode.js';
 import { timeoutFlag } from '../cli/options/groupFlags.js';
 import { ConsensusClient } from '../app/group/client.js';
 import { receiptOf } from '../app/strong/makeReceipt.js';
 import type { NodeId } from '../core/model/ids.js';
 import type { CommitRef } from '../repo/history/history.js';
-import { pastAt, type Folded } from '../repo/past.js';
-import { commitByPrefix, isIdPrefix, nodeByPrefix } from '../repo/prefix.js';
+import { stateAtMoment, type FoldedState } from '../repo/past.js';
+import { commitByPrefix, isIdPrefix, nodeByPrefix } from '../repo/idPrefix.js';
 import { renderNode } from '../tree/text/renderFile.js';
 import type { Schema } from '../tree/fields/schema.js';
 import { renderFileDiff } from '../cli/render/fileDiff.js';
 
 /** A commit in quarantine also shows what it changed in files. */
-type QuarantinedCommitResult = CommitJson & Partial<QuarantinedDiff>;
-type ShowResult = WorknodeResult | QuarantinedCommitResult | StrongResult;
+type QuarantinedCommitResult = CommitDetails & Partial<QuarantinedDiff>;
+type ShowResult = WorknodeResult | QuarantinedCommitResult | StrongCommitDetails;
 
 export default class Show extends WnCommand<typeof Show, ShowResult> {
   static override readonly summary = 'Show a file, a folder or a commit';
@@ -76,7 +80,7 @@ export default class Show extends WnCommand<typeof Show, ShowResult> {
       await new ConsensusClient(this.context, repository).refresh(this.flags.timeout);
     }
     const folded = await this.foldedAt(repository);
-    const schema = schemaForReading(work);
+    const schema = schemaOrEmpty(work);
     const { what } = this.args;
     const node = what === undefined ? replica.root : nodeAtPath(repository, folded, what);
     if (this.flags.raw) return this.writeFile(folded, node);
@@ -84,9 +88,9 @@ export default class Show extends WnCommand<typeof Show, ShowResult> {
     if (node !== null) return worknodeResult(replica, folded, node, schema);
     const commit = what === undefined ? null : await this.commitNamed(repository, what);
     if (commit !== null) return this.showCommit(repository, commit);
-    const strong = what === undefined ? null : await strongNamed(replica, what);
+    const strong = what === undefined ? null : await findStrongCommitById(replica, what);
     if (strong !== null)
-      return strongResult(replica, strong, new StrongMessages(replica, [strong]));
+      return strongCommitDetails(replica, strong, new StrongCommitMessages(replica, [strong]));
     const hidden = what === undefined ? null : await hiddenNode(repository, what);
     if (hidden !== null) return worknodeResult(replica, folded, hidden, schema);
     throw new WnError('not_found', `nothing at ${what ?? ''}, and no id here begins with it`, {
@@ -99,14 +103,14 @@ export default class Show extends WnCommand<typeof Show, ShowResult> {
     commit: CommitRef,
   ): Promise<QuarantinedCommitResult> {
     const { replica } = repository;
-    const shown = commitResult(replica, commit);
+    const shown = commitDetails(replica, commit);
     if (shown.valid) return shown;
     await repository.flush();
     return { ...shown, ...quarantinedDiff(replica, commit) };
   }
 
   /** Writes in chunks, because the file can be of any size. */
-  private async writeFile(folded: Folded, node: NodeId | null): Promise<undefined> {
+  private async writeFile(folded: FoldedState, node: NodeId | null): Promise<undefined> {
     const { json, stdout } = this.context;
     if (json || stdout.isTty) {
       const why = json ? 'bytes are no JSON' : 'bytes as they are could steer the terminal';
@@ -139,12 +143,12 @@ export default class Show extends WnCommand<typeof Show, ShowResult> {
     return { ...worknodeResult(replica, replica, node, schema), receipt };
   }
 
-  private async foldedAt(repository: Repository): Promise<Folded> {
+  private async foldedAt(repository: Repository): Promise<FoldedState> {
     const { at } = this.flags;
     if (at === undefined) return repository.replica;
     await repository.flush();
     const nowMs = this.context.clock.wallMs();
-    return pastAt(repository.replica, await resolveRevision(repository.replica, at, nowMs));
+    return stateAtMoment(repository.replica, await resolveRevision(repository.replica, at, nowMs));
   }
 
   private async commitNamed({ replica }: Repository, word: string): Promise<CommitRef | null> {
@@ -159,7 +163,7 @@ export default class Show extends WnCommand<typeof Show, ShowResult> {
   }
 }
 
-function nodeAtPath(repository: Repository, { view }: Folded, what: string): NodeId | null {
+function nodeAtPath(repository: Repository, { view }: FoldedState, what: string): NodeId | null {
   const path = repository.path(what);
   return path === '' ? view.root : (view.entry(path)?.node ?? null);
 }
@@ -183,7 +187,7 @@ function renderWorknode(shown: WorknodeResult, out: TextOutput): void {
   const place = shown.path === '' ? '(the workspace)' : shown.path;
   const notes = [
     ...kind,
-    ...(shown.children === undefined ? [] : [counted(shown.children, 'entry', 'entries')]),
+    ...(shown.children === undefined ? [] : [countWithNoun(shown.children, 'entry', 'entries')]),
     ...(shown.deleted === true ? ['deleted'] : []),
     ...(shown.conflict === true ? ['has conflicts: wn conflicts'] : []),
   ];
@@ -193,7 +197,7 @@ function renderWorknode(shown: WorknodeResult, out: TextOutput): void {
   }
   if (shown.claim !== undefined) {
     const { owner, ownerName, token, until } = shown.claim;
-    out.line`claimed by ${authorName(owner, ownerName)}, token ${token}, until ${shortTime(until)}`;
+    out.line`claimed by ${deviceNameOrShortKey(owner, ownerName)}, token ${token}, until ${shortTime(until)}`;
   }
   if (shown.owned !== undefined) {
     out.line`${style.dim(`strong: ${Object.keys(shown.owned).join(', ')}`)}`;
@@ -203,21 +207,21 @@ function renderWorknode(shown: WorknodeResult, out: TextOutput): void {
     const made =
       created === null
         ? ''
-        : `, made ${shortTime(created.time)} by ${authorName(created.by, created.byName)}`;
-    out.line`${style.dim(`changed ${shortTime(time)} by ${authorName(by, byName)}${made}`)}`;
+        : `, made ${shortTime(created.time)} by ${deviceNameOrShortKey(created.by, created.byName)}`;
+    out.line`${style.dim(`changed ${shortTime(time)} by ${deviceNameOrShortKey(by, byName)}${made}`)}`;
   }
   if (shown.body !== null) {
     out.line();
     out.block(shown.body);
   } else if (shown.size !== undefined) {
-    out.line`${counted(shown.size, 'byte')}${shown.missing === true ? ', not all of them here: wn sync' : ''}, ${shown.hash ?? ''}`;
+    out.line`${countWithNoun(shown.size, 'byte')}${shown.missing === true ? ', not all of them here: wn sync' : ''}, ${shown.hash ?? ''}`;
   }
 }
 
-function renderCommit(shown: QuarantinedCommitResult | StrongResult, out: TextOutput): void {
+function renderCommit(shown: QuarantinedCommitResult | StrongCommitDetails, out: TextOutput): void {
   const { style } = out;
   out.line`${style.yellow(shown.commit)}${shown.valid ? '' : style.red('  void')}`;
-  out.line`${authorName(shown.device, shown.deviceName)}, ${shown.time}`;
+  out.line`${deviceNameOrShortKey(shown.device, shown.deviceName)}, ${shown.time}`;
   if (shown.level === 'strong') out.line`strong, entry ${shown.index}`;
   if (shown.msg !== null) {
     out.line();

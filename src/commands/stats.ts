@@ -1,6 +1,6 @@
 /** Shows statistics of this copy. */
 import { Flags, WnCommand, type TextOutput } from '../cli/command.js';
-import { counted } from '../app/results/counted.js';
+import { countWithNoun } from '../app/results/counted.js';
 import { collectStats, type Stats as StatsResult } from '../app/results/statistics.js';
 
 export default class Stats extends WnCommand<typeof Stats, StatsResult> {
@@ -43,7 +43,7 @@ function renderTable(stats: StatsResult, out: TextOutput): void {
   out.table([
     [
       'commits',
-      `${stats.commits} in ${counted(stats.logs, 'log')} of ${counted(stats.devices, 'device')}`,
+      `${stats.commits} in ${countWithNoun(stats.logs, 'log')} of ${countWithNoun(stats.devices, 'device')}`,
     ],
     ['waiting', `pending ${stats.pending}, held ${stats.held}`],
     ['operations', parts({ ...ops })],

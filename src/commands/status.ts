@@ -1,23 +1,40 @@
 /** Shows changes since the last commit, and the state of this copy. */
-import { Args, EXIT, Flags, Outcome, WnCommand, type TextOutput } from '../cli/command.js';
-import { counted } from '../app/results/counted.js';
-import { complaint, showRemote } from '../app/remotes/lag.js';
+import {
+  Args,
+  EXIT,
+  Flags,
+  ResultWithExitCode,
+  WnCommand,
+  type TextOutput,
+} from '../cli/command.js';
+import { countWithNoun } from '../app/results/counted.js';
+import { remoteCheckFailure, remoteStatusText } from '../app/remotes/lag.js';
 import { remoteStatuses, type RemoteStatus } from '../app/remotes/remotes.js';
-import { listOverridden, type OverriddenResult } from '../app/results/overridden.js';
-import { showMs } from '../app/results/capabilities.js';
+import { listOverriddenChanges, type OverriddenChangeResult } from '../app/results/overridden.js';
+import { showTimeOrNull } from '../app/results/capabilities.js';
 import { shortTime } from '../app/results/authorship.js';
-import { futureCommitWarnings, waitingForTime } from '../app/results/clocks.js';
-import { countUnsettled, groupBrief, type GroupBrief } from '../app/group/summary.js';
+import { futureCommitWarnings, commitsWaitingForTime } from '../app/results/clocks.js';
+import {
+  countPendingRequests,
+  localGroupSummary,
+  type GroupSummary,
+} from '../app/group/summary.js';
 import type { SignedCap } from '../caps/cap.js';
 import { showId } from '../core/model/ids.js';
-import { allowsChanges } from '../repo/author.js';
+import { capAllowsFileChanges } from '../repo/author.js';
 import type { Replica } from '../repo/replica.js';
 import { countConflicts } from '../tree/conflicts/conflicts.js';
-import { baseName, isWithin, joinPath, parentPath, isUnder } from '../tree/paths/names.js';
-import { isIncomplete, unwrittenPaths } from '../tree/write/upToDate.js';
+import {
+  baseName,
+  isBelowAnyFolder,
+  joinPath,
+  parentPath,
+  matchesPathFilter,
+} from '../tree/paths/names.js';
+import { lacksChunks, unwrittenPaths } from '../tree/write/upToDate.js';
 import { discardHint } from '../tree/commit/forbidden.js';
 import type { UncommittedChange, TreeStatus } from '../tree/scan/uncommitted.js';
-import { renderInvalid, renderOverridden } from '../cli/render/committed.js';
+import { renderInvalidFiles, renderOverriddenChanges } from '../cli/render/committed.js';
 
 interface StatusResult extends Omit<TreeStatus, 'files' | 'bytes'> {
   readonly clean: boolean;
@@ -45,9 +62,9 @@ interface StatusResult extends Omit<TreeStatus, 'files' | 'bytes'> {
   /**
    * This copy's deletes and renames that other people's work undid, until the user resolves them.
    */
-  readonly overridden: readonly OverriddenResult[];
+  readonly overridden: readonly OverriddenChangeResult[];
   /** The consensus group, according to local data. Null until any history has arrived. */
-  readonly group: GroupBrief | null;
+  readonly group: GroupSummary | null;
   /** The number of strong requests without an answer. They may still be accepted. */
   readonly unsettled: number;
   readonly remotes: readonly RemoteStatus[];
@@ -89,7 +106,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
   static override readonly result =
     '{clean, changes: [{path, change, from?}], mayCommit, mayCommitUntil, mayRead, mayReadUntil, refused, denied, ambiguous, invalid, skippedPatterns, waiting, incomplete, frontier, pending, early?: [text], held, conflicts, overridden: [{path, kind, wanted, by, byName, hint}], group: {commit, voters, spare, rightless?: [device]}, unsettled, remotes}';
 
-  protected async execute(): Promise<StatusResult | Outcome<StatusResult>> {
+  protected async execute(): Promise<StatusResult | ResultWithExitCode<StatusResult>> {
     const repository = await this.repository();
     const { replica, work } = repository;
     const under = repository.existing(this.args.path === undefined ? [] : [this.args.path]);
@@ -99,41 +116,41 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
       ...tree
     } = await this.progress('looking', (update) => work.status(under, update));
     const unwritten = unwrittenPaths(replica, await work.treeState(), work.dir);
-    const waiting = unwritten.filter((path) => isUnder(path, under));
+    const waiting = unwritten.filter((path) => matchesPathFilter(path, under));
     const conflicts = countConflicts(replica);
     const result = {
       clean: tree.changes.length === 0,
       ...tree,
       mayCommit: replica.author.mayChange,
-      mayCommitUntil: lastEnd(replica.author.held.filter(allowsChanges)),
+      mayCommitUntil: lastEnd(replica.author.held.filter(capAllowsFileChanges)),
       mayRead: replica.author.held.length > 0,
       mayReadUntil: lastEnd(replica.author.held),
       frontier: replica.view.frontier().map(showId),
       waiting,
-      incomplete: waiting.filter((path) => isIncomplete(replica, path)),
+      incomplete: waiting.filter((path) => lacksChunks(replica, path)),
       ...waitingIn(replica),
       conflicts,
-      overridden: conflicts === 0 ? [] : listOverridden(this.context, repository),
-      group: await groupBrief(replica),
-      unsettled: await countUnsettled(replica),
+      overridden: conflicts === 0 ? [] : listOverriddenChanges(this.context, repository),
+      group: await localGroupSummary(replica),
+      unsettled: await countPendingRequests(replica),
       remotes: await remoteStatuses(replica),
     };
     return this.flags.check ? this.checked(result) : result;
   }
 
-  private checked(result: StatusResult): StatusResult | Outcome<StatusResult> {
+  private checked(result: StatusResult): StatusResult | ResultWithExitCode<StatusResult> {
     const { changes, incomplete, conflicts, remotes } = result;
     const nowMs = this.context.clock.wallMs();
     const against = [
-      changes.length > 0 ? `${counted(changes.length, 'change')} not committed` : null,
+      changes.length > 0 ? `${countWithNoun(changes.length, 'change')} not committed` : null,
       incomplete.length > 0
-        ? `content of ${counted(incomplete.length, 'file')} not here yet`
+        ? `content of ${countWithNoun(incomplete.length, 'file')} not here yet`
         : null,
-      conflicts > 0 ? `${counted(conflicts, 'conflict')} open` : null,
-      ...remotes.map((remote) => complaint(remote, nowMs, this.flags['max-lag'])),
+      conflicts > 0 ? `${countWithNoun(conflicts, 'conflict')} open` : null,
+      ...remotes.map((remote) => remoteCheckFailure(remote, nowMs, this.flags['max-lag'])),
     ].filter((each) => each !== null);
     if (against.length === 0) return result;
-    return new Outcome(result, EXIT.conditionNotMet, against.join('; '));
+    return new ResultWithExitCode(result, EXIT.conditionNotMet, against.join('; '));
   }
 
   /**
@@ -155,7 +172,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
       out.line`${mark} ${path} can’t be committed: ${why}`;
     }
     if (denied.length > DENIED_SHOWN) {
-      out.line`… and ${counted(denied.length - DENIED_SHOWN, 'more change')} that can’t be committed`;
+      out.line`… and ${countWithNoun(denied.length - DENIED_SHOWN, 'more change')} that can’t be committed`;
     }
   }
 
@@ -173,7 +190,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     for (const path of result.ambiguous) {
       out.line`${style.yellow('?')} ${path}: could be any of several moved files, so wn takes it as new; wn mv moves a file for certain`;
     }
-    renderInvalid(result.invalid, out);
+    renderInvalidFiles(result.invalid, out);
     for (const { folder, first, count } of result.skippedPatterns) {
       const which = count === 1 ? first : `${first} and ${count - 1} more`;
       out.line`${style.yellow('!')} ${folder}/: ignore patterns not applied, too slow or too many: ${which}`;
@@ -181,7 +198,9 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     const all = new Set(result.waiting);
     // Skips paths that this device may not commit, because the output has already explained them.
     const denied = new Set(result.denied.map(({ path }) => path));
-    const waiting = result.waiting.filter((path) => !isWithin(path, all) && !denied.has(path));
+    const waiting = result.waiting.filter(
+      (path) => !isBelowAnyFolder(path, all) && !denied.has(path),
+    );
     const incomplete = new Set(result.incomplete);
     for (const path of waiting.slice(0, WAITING_SHOWN)) {
       const why = incomplete.has(path)
@@ -190,32 +209,32 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
       out.line`${style.yellow('!')} ${path}: ${why}`;
     }
     if (waiting.length > WAITING_SHOWN) {
-      out.line`… and ${counted(waiting.length - WAITING_SHOWN, 'more path')}`;
+      out.line`… and ${countWithNoun(waiting.length - WAITING_SHOWN, 'more path')}`;
     }
-    renderOverridden(result.overridden, out);
+    renderOverriddenChanges(result.overridden, out);
     if (result.conflicts > 0) {
-      out.line`${counted(result.conflicts, 'conflict')} open; see both versions: wn conflicts`;
+      out.line`${countWithNoun(result.conflicts, 'conflict')} open; see both versions: wn conflicts`;
     }
     for (const device of result.group?.rightless ?? []) {
       out.line`${style.yellow('!')} ${device} is still a voter on strong commits, though its right has ended: wn anchors remove ${device}`;
     }
     for (const line of result.early ?? []) out.line`${style.yellow('!')} ${line}`;
     if (result.pending > 0 && result.early === undefined) {
-      out.line`${counted(result.pending, 'commit')} waiting for earlier commits, or for their time to come`;
+      out.line`${countWithNoun(result.pending, 'commit')} waiting for earlier commits, or for their time to come`;
     }
     if (result.held > 0)
-      out.line`${counted(result.held, 'commit')} can’t be read by this version of wn; update it`;
+      out.line`${countWithNoun(result.held, 'commit')} can’t be read by this version of wn; update it`;
     if (result.unsettled > 0) {
-      out.line`${style.yellow('!')} ${counted(result.unsettled, 'strong request')} without an answer; to find the outcome: wn commit --resume`;
+      out.line`${style.yellow('!')} ${countWithNoun(result.unsettled, 'strong request')} without an answer; to find the outcome: wn commit --resume`;
     }
-    for (const remote of result.remotes) out.line(showRemote(remote, nowMs));
+    for (const remote of result.remotes) out.line(remoteStatusText(remote, nowMs));
   }
 }
 
 function waitingIn(replica: Replica): Pick<StatusResult, 'pending' | 'held' | 'early'> {
   const { pending, held } = replica.view.waiting();
   if (pending === 0) return { pending, held };
-  const { early, remade } = waitingForTime(replica);
+  const { early, remade } = commitsWaitingForTime(replica);
   const warnings = early.length > 0 && { early: futureCommitWarnings(replica, early) };
   return { pending: pending - remade, held, ...warnings };
 }
@@ -223,7 +242,7 @@ function waitingIn(replica: Replica): Pick<StatusResult, 'pending' | 'held' | 'e
 /** The latest expiry of these capabilities. Null if one never expires, or the list is empty. */
 function lastEnd(rights: readonly SignedCap[]): string | null {
   const ends = rights.map(({ cap }) => cap.exp ?? Infinity);
-  return ends.length === 0 ? null : showMs(Math.max(...ends));
+  return ends.length === 0 ? null : showTimeOrNull(Math.max(...ends));
 }
 
 /**

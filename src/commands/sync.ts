@@ -1,9 +1,13 @@
 /** Exchanges commits with remotes, once or continuously. */
-import { Flags, WnCommand, type Outcome, type TextOutput } from '../cli/command.js';
-import { exchangeArgs, exchangeFlags, optionsOf } from '../cli/options/exchangeCommand.js';
+import { Flags, WnCommand, type ResultWithExitCode, type TextOutput } from '../cli/command.js';
+import {
+  exchangeArgs,
+  exchangeFlags,
+  syncOptionsFromFlags,
+} from '../cli/options/exchangeCommand.js';
 import type { FollowReport } from '../app/live/follower.js';
 import { stayInSync, synchronise, type SyncResult } from '../app/sync/synchronise.js';
-import { renderFollowed, renderSync } from '../cli/render/sync.js';
+import { renderFollowReport, renderSync } from '../cli/render/sync.js';
 
 export default class Sync extends WnCommand<typeof Sync, SyncResult | FollowReport> {
   static override readonly summary = 'Send your commits to remotes and fetch theirs';
@@ -39,14 +43,14 @@ export default class Sync extends WnCommand<typeof Sync, SyncResult | FollowRepo
     'crossings?: [{path, to, here, elsewhere, denied?}], blocked?: [{path, hint}], overridden?: [{path, kind, wanted, by, byName, hint}]}; ' +
     'with --follow a line each time: {remote, error, sent, received, applied, conflicts, unwritten?, overridden?}';
 
-  protected async execute(): Promise<SyncResult | Outcome<SyncResult> | void> {
-    const options = optionsOf('sync', this.args.remote, this.flags);
+  protected async execute(): Promise<SyncResult | ResultWithExitCode<SyncResult> | void> {
+    const options = syncOptionsFromFlags('sync', this.args.remote, this.flags);
     if (!this.flags.follow) return synchronise(this.context, options);
     await stayInSync(this.context, options, (what) => this.print(what));
   }
 
   protected render(result: SyncResult | FollowReport, out: TextOutput): void {
-    if ('remote' in result) renderFollowed(result, out);
+    if ('remote' in result) renderFollowReport(result, out);
     else renderSync(result, out);
   }
 }

@@ -1,7 +1,7 @@
 /** Reads a bundle from another copy. */
 import { Args, WnCommand, type TextOutput } from '../cli/command.js';
-import { unbundleFrom, type UnbundleResult } from '../app/copies/bundles.js';
-import { counted } from '../app/results/counted.js';
+import { importBundleFile, type UnbundleResult } from '../app/copies/bundles.js';
+import { countWithNoun } from '../app/results/counted.js';
 import { quarantineText } from '../app/results/quarantined.js';
 
 export default class Unbundle extends WnCommand<typeof Unbundle, UnbundleResult> {
@@ -18,11 +18,11 @@ export default class Unbundle extends WnCommand<typeof Unbundle, UnbundleResult>
     '{commits, added, pending, blobs, applied, conflicts, quarantined?, early?: [text]}';
 
   protected async execute(): Promise<UnbundleResult> {
-    return unbundleFrom(this.context, this.args.file);
+    return importBundleFile(this.context, this.args.file);
   }
 
   protected render(result: UnbundleResult, out: TextOutput): void {
-    out.line`${result.added} of ${counted(result.commits, 'commit')} new; ${counted(result.applied, 'file')} written, ${counted(result.conflicts, 'conflict')}`;
+    out.line`${result.added} of ${countWithNoun(result.commits, 'commit')} new; ${countWithNoun(result.applied, 'file')} written, ${countWithNoun(result.conflicts, 'conflict')}`;
     for (const line of result.early ?? []) out.line(line);
     if (result.quarantined !== undefined) out.line(quarantineText(result.quarantined));
   }

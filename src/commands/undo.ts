@@ -1,16 +1,22 @@
 /** Undoes a commit. */
-import { Args, WnCommand, WnError, type Outcome, type TextOutput } from '../cli/command.js';
+import {
+  Args,
+  WnCommand,
+  WnError,
+  type ResultWithExitCode,
+  type TextOutput,
+} from '../cli/command.js';
 import type { Repository } from '../app/workspace/repository.js';
 import { resolveRevision } from '../app/results/revision.js';
-import { undoneResult, type UndoneResult } from '../app/results/committed.js';
+import { undoCommandResult, type UndoCommandResult } from '../app/results/committed.js';
 import { tokenFlag } from '../cli/options/groupFlags.js';
-import { ownCommits } from '../app/strong/commitLevel.js';
-import { refuseNewestStrong, refuseStrong } from '../app/strong/undoHint.js';
+import { workCopyAfterClaimCheck } from '../app/strong/commitLevel.js';
+import { refuseUndoIfNewestIsStrong, refuseUndoOfStrongCommit } from '../app/strong/undoHint.js';
 import type { CommitRef } from '../repo/history/history.js';
 import { undo } from '../tree/history/undo.js';
-import { renderUndone } from '../cli/render/committed.js';
+import { renderUndoResult } from '../cli/render/committed.js';
 
-export default class Undo extends WnCommand<typeof Undo, UndoneResult> {
+export default class Undo extends WnCommand<typeof Undo, UndoCommandResult> {
   static override readonly summary = 'Take back a commit';
   static override readonly purpose = 'files';
   static override readonly description =
@@ -31,28 +37,28 @@ export default class Undo extends WnCommand<typeof Undo, UndoneResult> {
   static override readonly result =
     '{commit, hlc, ops, level, undone, notUndone: [{path, field?, why}]}';
 
-  protected async execute(): Promise<UndoneResult | Outcome<UndoneResult>> {
+  protected async execute(): Promise<UndoCommandResult | ResultWithExitCode<UndoCommandResult>> {
     const repository = await this.repository();
     const { commit } = this.args;
     const chosen = commit === undefined ? null : await this.named(repository, commit);
     if (chosen === null && repository.replica.strong.index > 0) {
-      await refuseNewestStrong(repository);
+      await refuseUndoIfNewestIsStrong(repository);
     }
-    const work = await ownCommits(this.context, repository, this.flags);
-    return undoneResult(await undo(work, chosen));
+    const work = await workCopyAfterClaimCheck(this.context, repository, this.flags);
+    return undoCommandResult(await undo(work, chosen));
   }
 
   private async named(repository: Repository, word: string): Promise<CommitRef> {
     const nowMs = this.context.clock.wallMs();
     const { commit, strong } = await resolveRevision(repository.replica, word, nowMs);
     if (commit !== null) return commit;
-    if (strong !== null) return refuseStrong(repository, strong);
+    if (strong !== null) return refuseUndoOfStrongCommit(repository, strong);
     throw new WnError('usage', `${word} names no commit`, {
       hint: 'write a commit id, see wn log',
     });
   }
 
-  protected render(result: UndoneResult, out: TextOutput): void {
-    renderUndone(result, out);
+  protected render(result: UndoCommandResult, out: TextOutput): void {
+    renderUndoResult(result, out);
   }
 }

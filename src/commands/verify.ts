@@ -1,8 +1,15 @@
 /** Verifies the receipt of a strong commit. Needs no network and no repository. */
-import { Args, EXIT, Flags, Outcome, WnCommand, type TextOutput } from '../cli/command.js';
-import { checkReceipt, readReceipt, type VerifiedReceipt } from '../app/strong/verifyReceipt.js';
+import {
+  Args,
+  EXIT,
+  Flags,
+  ResultWithExitCode,
+  WnCommand,
+  type TextOutput,
+} from '../cli/command.js';
+import { checkReceipt, readReceipt, type ReceiptCheckResult } from '../app/strong/verifyReceipt.js';
 
-export default class Verify extends WnCommand<typeof Verify, VerifiedReceipt> {
+export default class Verify extends WnCommand<typeof Verify, ReceiptCheckResult> {
   static override readonly summary = 'Check the receipt of a strong commit, offline';
   static override readonly purpose = 'decisions';
   static override readonly description =
@@ -35,14 +42,18 @@ export default class Verify extends WnCommand<typeof Verify, VerifiedReceipt> {
   static override readonly result =
     '{valid, why?, workspace, index, term, time, outcome, effects: [{effect, id, …}], latest: {id, nonce, signers} or null, signers: [device]}';
 
-  protected async execute(): Promise<VerifiedReceipt | Outcome<VerifiedReceipt>> {
+  protected async execute(): Promise<ReceiptCheckResult | ResultWithExitCode<ReceiptCheckResult>> {
     const receipt = await readReceipt(this.context, this.args.receipt);
     const verified = checkReceipt(this.context, receipt, this.flags);
     if (verified.valid) return verified;
-    return new Outcome(verified, EXIT.failed, `the receipt proves nothing: ${verified.why ?? ''}`);
+    return new ResultWithExitCode(
+      verified,
+      EXIT.failed,
+      `the receipt proves nothing: ${verified.why ?? ''}`,
+    );
   }
 
-  protected render(result: VerifiedReceipt, out: TextOutput): void {
+  protected render(result: ReceiptCheckResult, out: TextOutput): void {
     const { valid, index, term, outcome, time, effects, latest, signers, workspace } = result;
     if (!valid) return;
     out.line`${out.style.green('valid')}: entry ${index}, term ${term}, ${time}: ${outcome}`;

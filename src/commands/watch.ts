@@ -1,9 +1,9 @@
 /** Waits for changes and prints them. */
 import { spawn } from 'node:child_process';
 import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command.js';
-import { authorName } from '../app/results/authorship.js';
+import { deviceNameOrShortKey } from '../app/results/authorship.js';
 import { resolveRevision } from '../app/results/revision.js';
-import { watch, type WatchEvent } from '../app/live/watch.js';
+import { watchWorkspace, type WatchEvent } from '../app/live/watch.js';
 
 export default class Watch extends WnCommand<typeof Watch, WatchEvent> {
   static override readonly summary = 'Wait for changes and print each';
@@ -55,7 +55,7 @@ export default class Watch extends WnCommand<typeof Watch, WatchEvent> {
       timeoutMs: timeout,
     };
     const warn = (text: string): Promise<void> => this.notice(text);
-    await watch(this.context, repository, { ...options, warn }, async (seen) => {
+    await watchWorkspace(this.context, repository, { ...options, warn }, async (seen) => {
       await this.print(seen);
       const failure = exec === undefined ? null : await this.runFor(exec, seen);
       if (failure !== null && once) throw failure;
@@ -84,7 +84,7 @@ export default class Watch extends WnCommand<typeof Watch, WatchEvent> {
   }
 
   protected render({ path, change, by, byName }: WatchEvent, out: TextOutput): void {
-    const who = by === null ? '' : out.style.dim(` (${authorName(by, byName)})`);
+    const who = by === null ? '' : out.style.dim(` (${deviceNameOrShortKey(by, byName)})`);
     out.line`${out.style.bold(path)}: ${change}${who}`;
   }
 }

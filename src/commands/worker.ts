@@ -1,15 +1,15 @@
 /** Runs jobs. */
 import { Flags, WnCommand, type TextOutput } from '../cli/command.js';
-import { checkMayRun } from '../jobs/client/submit.js';
+import { checkExecuteRight } from '../jobs/client/submit.js';
 import { DEFAULT_QUEUE } from '../jobs/client/load.js';
-import { nothingDue, Worker as JobWorker, type WorkerEvent } from '../jobs/worker/worker.js';
-import { sandboxFor } from '../jobs/worker/sandbox.js';
+import { noJobDueError, Worker as JobWorker, type WorkerEvent } from '../jobs/worker/worker.js';
+import { createSandboxWrapper } from '../jobs/worker/sandbox.js';
 import { showHostPort } from '../app/remotes/connect/address.js';
 import { parseListenAddress } from '../app/servers/listen.js';
 import { deviceKey } from '../app/workspace/repository.js';
-import { leaseOf, timeoutFlag } from '../cli/options/groupFlags.js';
+import { parseLeaseMs, timeoutFlag } from '../cli/options/groupFlags.js';
 import { JOB_DRAIN_MS_MAX, JOB_LEASE_MS } from '../jobs/model/limits.js';
-import { introduce } from '../repo/introduction.js';
+import { commitDeviceIntroduction } from '../repo/introduction.js';
 
 export default class Worker extends WnCommand<typeof Worker, WorkerEvent> {
   static override readonly summary = 'Run submitted jobs';
@@ -43,7 +43,7 @@ export default class Worker extends WnCommand<typeof Worker, WorkerEvent> {
     }),
     for: Flags.duration({
       default: JOB_LEASE_MS,
-      parse: (text) => Promise.resolve(leaseOf(text)),
+      parse: (text) => Promise.resolve(parseLeaseMs(text)),
       description: 'If the worker is silent for this long, another takes its jobs (30s).',
     }),
     engine: Flags.string({
@@ -74,13 +74,17 @@ export default class Worker extends WnCommand<typeof Worker, WorkerEvent> {
     const { queue, slots, once, name, for: leaseMs, timeout: timeoutMs } = this.flags;
     const { sandbox, 'sandbox-network': network, http, engine } = this.flags;
     const repository = await this.repository();
-    checkMayRun(repository.replica);
-    await introduce(repository.replica, repository.signer, this.context.lockTimeoutMs);
+    checkExecuteRight(repository.replica);
+    await commitDeviceIntroduction(
+      repository.replica,
+      repository.signer,
+      this.context.lockTimeoutMs,
+    );
     const called = name ?? (await deviceKey(this.context)).name;
     const own = { queue, slots, once, leaseMs, timeoutMs, name: called };
     const wish = engine === undefined ? own : { ...own, engine };
     const confine = sandbox
-      ? await sandboxFor(this.context, repository.location, { network })
+      ? await createSandboxWrapper(this.context, repository.location, { network })
       : undefined;
     const worker = new JobWorker(
       this.context,
@@ -98,7 +102,7 @@ export default class Worker extends WnCommand<typeof Worker, WorkerEvent> {
       const how = sandbox ? 'confined' : 'not confined; see --sandbox';
       await this.notice(`waiting for jobs of the queue ${queue}; commands are ${how}`);
     }
-    if ((await worker.run()) === 0 && once) throw nothingDue(queue);
+    if ((await worker.run()) === 0 && once) throw noJobDueError(queue);
   }
 
   protected render({ job, attempt, state, exit, reason }: WorkerEvent, out: TextOutput): void {

@@ -9,8 +9,8 @@ const [KIB, MIB] = [1024, 1024 * 1024];
 // Strong commits (src/consensus/strong): sizes of requests and entries (format)
 export const STRONG_REQUEST_BYTES_MAX = 256 * KIB;
 export const STRONG_ACTIONS_MAX = 1_024;
-export const STRONG_EXPECTS_MAX = 1_024;
-export const STRONG_CANDIDATES_MAX = 256;
+export const STRONG_EXPECTATIONS_MAX = 1_024;
+export const CLAIM_CANDIDATES_MAX = 256;
 /** Limit on the requests that share one signature. */
 export const STRONG_SIGNED_TOGETHER_MAX = 65_536;
 export const STRONG_LEASE_MS_MIN = 1_000;
@@ -22,9 +22,9 @@ export const STRONG_TIMEOUT_MS = 5_000;
  * Time that a child process gets to exit before it is killed, after its claim is lost or `wn` is
  * asked to stop.
  */
-export const STRONG_STOP_MS = 10_000;
+export const CLAIM_COMMAND_STOP_GRACE_MS = 10_000;
 /** Total size of the text parts of a field's path. */
-export const STRONG_PATH_BYTES_MAX = 1 * KIB;
+export const STRONG_FIELD_PATH_BYTES_MAX = 1 * KIB;
 export const STRONG_ADDRESS_BYTES_MAX = 1 * KIB;
 /** Size limit of each list in a configuration: voters, outgoing members and learners. */
 export const STRONG_MEMBERS_MAX = 32;
@@ -41,10 +41,10 @@ export const STRONG_ENTRY_BYTES_MAX = STRONG_REQUEST_BYTES_MAX + 4 * KIB;
  * Limit on the answered requests that the state remembers to detect repeats. Of evicted requests,
  * it keeps only each author's latest timestamp.
  */
-export const STRONG_ANSWERED_MAX = 262_144;
+export const STRONG_REMEMBERED_REQUESTS_MAX = 262_144;
 export const STRONG_FIELDS_PER_NODE_MAX = 512;
 /** The state stores a longer field value as its hash. */
-export const STRONG_VALUE_KEPT_BYTES = 1 * KIB;
+export const STRONG_INLINE_VALUE_BYTES_MAX = 1 * KIB;
 
 // Strong commits: receipts
 export const STRONG_RECEIPT_BYTES_MAX = CBOR_BYTES_MAX;
@@ -55,7 +55,7 @@ export const STRONG_CHECKPOINT_ENTRIES = 4_096;
 /**
  * A command writes a checkpoint only if opening the ledger would evaluate more entries than this.
  */
-export const STRONG_REPLAYED_MAX = 64;
+export const STRONG_REPLAY_ON_OPEN_MAX = 64;
 
 // Raft (src/consensus/raft): defaults, and limits of a member's queues
 export const RAFT_MSG_BYTES_MAX = 1 * MIB;
@@ -76,15 +76,15 @@ export const RAFT_RECORD_BYTES_MAX = 2 * MIB;
 export const STRONG_FRAME_BYTES_MAX = 4 * MIB;
 export const STRONG_FORWARDED_TOGETHER_MAX = 256;
 /** A follower ignores new entries whose time is further ahead of its own clock than this. */
-export const STRONG_LEADER_AHEAD_MS = 2 * 60_000;
-export const STRONG_RECORDS_BYTES = 1 * MIB;
+export const LEADER_CLOCK_AHEAD_MAX_MS = 2 * 60_000;
+export const STRONG_RECORDS_BATCH_BYTES = 1 * MIB;
 /** Open requests at one member. */
-export const STRONG_WAITING_MAX = 4_096;
+export const STRONG_OPEN_REQUESTS_MAX = 4_096;
 /** Open requests of one device at one member. */
-export const STRONG_WAITING_PER_DEVICE_MAX = STRONG_WAITING_MAX / 4;
+export const STRONG_OPEN_REQUESTS_PER_DEVICE_MAX = STRONG_OPEN_REQUESTS_MAX / 4;
 
 // Calls to a decider on another device (src/consensus/driver/rpcMessages.ts)
-export const STRONG_RPC_ITEMS_MAX = 65_536;
+export const STRONG_RPC_CBOR_ITEMS_MAX = 65_536;
 /** Longest timeout that a caller may ask for. */
 export const STRONG_RPC_TIMEOUT_MS_MAX = 60_000;
 /** Time after which an unused connection is closed. */
@@ -96,7 +96,7 @@ export const STRONG_TICK_MS = 100;
 /** Time that a stopping leader waits for another voter to take over. */
 export const STRONG_HANDOVER_MS = 2_000;
 /** Longest delay before certified entries are written to the ledger. */
-export const STRONG_WRITE_DELAY_MS = 200;
+export const LEDGER_WRITE_DELAY_MS = 200;
 /**
  * How long the outbox delays certificates and commit indexes, to send them together with new
  * entries. If no entries come, it sends them after at most three times this delay.
@@ -107,12 +107,12 @@ export const STRONG_RESUBMIT_MS = 1_000;
 
 // Connections between members of a group (src/consensus/driver/links.ts)
 /** Size of a connection's send queue; frames beyond it are dropped. */
-export const STRONG_QUEUE_BYTES_MAX = 16 * MIB;
+export const STRONG_SEND_QUEUE_BYTES_MAX = 16 * MIB;
 /**
- * An idle side sends an empty message at this interval. After `STRONG_SILENT_MS` without one, the
+ * An idle side sends an empty message at this interval. After `STRONG_SILENCE_TIMEOUT_MS` without one, the
  * connection is closed.
  */
 export const STRONG_KEEPALIVE_MS = 1_000;
-export const STRONG_SILENT_MS = 4_000;
+export const STRONG_SILENCE_TIMEOUT_MS = 4_000;
 /** Delay between attempts to reach a member: doubles each time, with jitter. */
-export const REDIAL = { firstMs: 100, maxMs: 2_000 };
+export const REDIAL_BACK_OFF = { firstMs: 100, maxMs: 2_000 };

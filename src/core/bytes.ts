@@ -21,7 +21,7 @@ const IDS_CACHED_MAX = 8_192;
  * Callers must not write to the returned bytes. Without the cache, hex decoding is the most
  * expensive small step of a commit.
  */
-export const idBytes = memoize(IDS_CACHED_MAX, fromHex);
+export const cachedFromHex = memoize(IDS_CACHED_MAX, fromHex);
 
 const idsInHex = new Map<number, { readonly bytes: Uint8Array; readonly hex: string }>();
 
@@ -29,7 +29,7 @@ const idsInHex = new Map<number, { readonly bytes: Uint8Array; readonly hex: str
  * Encodes an id that is used repeatedly, of at least 4 bytes. Returns the same cached string each
  * time.
  */
-export function idHex(bytes: Uint8Array): string {
+export function cachedToHex(bytes: Uint8Array): string {
   const head =
     ((bytes[0] ?? 0) << 24) | ((bytes[1] ?? 0) << 16) | ((bytes[2] ?? 0) << 8) | (bytes[3] ?? 0);
   const known = idsInHex.get(head);

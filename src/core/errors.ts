@@ -25,7 +25,7 @@ export const EXIT = {
 export type ExitCode = (typeof EXIT)[keyof typeof EXIT];
 
 /** Stable machine-readable codes (`error.code` of `--json`), each with its exit code. */
-export const ERROR_EXIT = {
+export const EXIT_BY_ERROR_CODE = {
   failed: EXIT.failed,
   internal: EXIT.failed,
   usage: EXIT.usage,
@@ -57,7 +57,7 @@ export const ERROR_EXIT = {
   clock: EXIT.failed,
 } as const satisfies Record<string, ExitCode>;
 
-export type ErrorCode = keyof typeof ERROR_EXIT;
+export type ErrorCode = keyof typeof EXIT_BY_ERROR_CODE;
 
 export interface WnErrorOptions {
   /** What to do next, as one sentence or a command. */
@@ -91,12 +91,12 @@ export class WnError extends Error {
   }
 
   get exit(): ExitCode {
-    return ERROR_EXIT[this.code];
+    return EXIT_BY_ERROR_CODE[this.code];
   }
 }
 
 /** Returns the reason if the error concerns a single path. Throws any other error again. */
-export function faultOfPath(error: unknown): string {
+export function pathFaultOrThrow(error: unknown): string {
   if (error instanceof WnError && error.ofPath !== undefined) return error.ofPath;
   throw error;
 }

@@ -5,7 +5,7 @@ import type { FileStat } from './ports.js';
  * Checks that the same file, or nothing, is still at a path and that nobody wrote to it. Ignores
  * `ctime`, because a new hard link or name changes that, too.
  */
-export function isSameFile(was: FileStat | null, is: FileStat | null): boolean {
+export function isFileUnchanged(was: FileStat | null, is: FileStat | null): boolean {
   if (was === null || is === null) return was === is;
   return (
     was.kind === is.kind &&

@@ -10,16 +10,16 @@ const [KIB, MIB] = [1024, 1024 * 1024];
 // Encoding (format)
 export const CBOR_DEPTH_MAX = 16;
 /** Size of the encoding buffer that stays allocated. A larger value gets a temporary one. */
-export const CBOR_ROOM_BYTES_KEPT = 64 * KIB;
+export const CBOR_BUFFER_BYTES_KEPT = 64 * KIB;
 export const CBOR_BYTES_MAX = 8 * MIB;
 
 // Commits (format)
 export const DEPS_MAX = 64;
-export const GROUPS_MAX = 16;
-export const GROUP_BYTES_MAX = 1 * MIB;
+export const COMMIT_OP_GROUPS_MAX = 16;
+export const OP_GROUP_BYTES_MAX = 1 * MIB;
 export const COMMIT_OPS_MAX = 8_192;
 export const CAP_DEPTH_MAX = 8;
-export const MESSAGE_BYTES_MAX = 64 * KIB;
+export const COMMIT_MESSAGE_BYTES_MAX = 64 * KIB;
 export const NAME_BYTES_MAX = 255;
 /** The longest target of a link that Linux takes. Some file systems take less. */
 export const LINK_TARGET_BYTES_MAX = 4_095;
@@ -49,12 +49,12 @@ export const SEALED_HEADS_CACHED_MAX = 256;
 /**
  * After a damaged record, the search for the next whole one gives up after checksumming this much.
  */
-export const RESYNC_BYTES_MAX = 64 * MIB;
+export const DAMAGE_SCAN_BYTES_MAX = 64 * MIB;
 export const LOG_PROBLEMS_MAX = 1_000;
 
 // The largest op group that this program writes, well below the format's limits
-export const GROUP_BYTES_TARGET = 512 * KIB;
-export const GROUP_OPS_TARGET = 4_096;
+export const OP_GROUP_BYTES_TARGET = 512 * KIB;
+export const OP_GROUP_OPS_TARGET = 4_096;
 
 // The tree
 export const TREE_DEPTH_MAX = 64;
@@ -66,14 +66,14 @@ export const FIELD_PATH_PARTS_MAX = 8;
 export const NEW_FILE_BYTES_MAX = 1 * MIB;
 export const SIMILARITY_CANDIDATES_MAX = 1_000;
 /** Age and size limits for the backups of files that were overwritten with uncommitted edits. */
-export const SAVED_KEPT_MS = 7 * 24 * 3_600_000;
-export const SAVED_BYTES_MAX = 256 * MIB;
+export const OVERWRITTEN_FILES_KEPT_MS = 7 * 24 * 3_600_000;
+export const OVERWRITTEN_FILES_BYTES_MAX = 256 * MIB;
 
 // Reading files (src/tree)
 /** A longer line marks code as minified or generated. */
-export const LINE_BYTES_MAX = 2_000;
+export const HANDWRITTEN_LINE_BYTES_MAX = 2_000;
 /** Length of a new file's beginning that is searched for keys and tokens. */
-export const SECRET_HEAD_BYTES = 64 * KIB;
+export const SECRET_SCAN_BYTES = 64 * KIB;
 /** Longest text that is parsed as YAML at once (front matter, `wn.yaml`), in UTF-16 units. */
 export const YAML_CHARS_MAX = 256 * KIB;
 /**
@@ -131,7 +131,7 @@ export const CREATION_CHAIN_IDS_MAX = 256;
 export const CAP_SIGNATURES_CACHED_MAX = 4_096;
 export const TICKET_BYTES_MAX = 16 * KIB;
 /** Size limit of the payload that `wn request` prints: a device's key and name. */
-export const REQUEST_BYTES_MAX = 512;
+export const CAP_REQUEST_BYTES_MAX = 512;
 export const TICKET_ADDRESSES_MAX = 8;
 export const TICKET_ADDRESS_BYTES_MAX = 1 * KIB;
 export const RECOVERY_FILE_CHARS_MAX = 4 * KIB;
@@ -167,15 +167,15 @@ export const SYNC_CREDIT_STEP_BYTES = SYNC_CREDIT_BYTES / 8;
 export const SYNC_HEADS_MAX = 32_768;
 export const SYNC_HEADS_PER_PAGE = 2_048;
 /** Branches of one forked log that we report to a peer. */
-export const SYNC_BRANCHES_MAX = 16;
-export const SYNC_VERSIONS_MAX = 16;
+export const SYNC_FORK_BRANCHES_MAX = 16;
+export const SYNC_PROTOCOL_VERSIONS_MAX = 16;
 export const SYNC_CREDENTIAL_BYTES_MAX = 32 * KIB;
 export const SYNC_ABSENT_BLOBS_MAX = 4_096;
 /** Limit on the missing blobs that a session in follow mode requests again at once. */
-export const SYNC_ASKED_AGAIN_MAX = 64;
+export const SYNC_BLOBS_REQUESTED_AGAIN_MAX = 64;
 export const SYNC_REJECTED_MAX = 256;
 /** Frames of unknown types, from newer programs, that one session ignores. */
-export const SYNC_IGNORED_MAX = 1_024;
+export const SYNC_UNKNOWN_FRAMES_MAX = 1_024;
 export const SYNC_REASON_CHARS_MAX = 500;
 export const SYNC_FORKS_REPORTED_MAX = 100;
 export const SYNC_ADMISSION_MS = 10_000;
@@ -210,7 +210,7 @@ export const DATA_COMPARISONS_MAX = 4_000_000;
 // for at most BATCH_HELD_MS
 export const BATCH_LINE_BYTES_MAX = 1 * MIB;
 export const BATCH_GROUP_LINES_MAX = 2_048;
-export const BATCH_HELD_MS = 500;
+export const BATCH_LOCK_HELD_MS_MAX = 500;
 export const STDIN_BYTES_MAX = 8 * MIB;
 
 // The record of the working directory
@@ -245,7 +245,7 @@ export const CHANNEL_CREDIT_STEP_BYTES = CHANNEL_CREDIT_BYTES / 8;
  */
 export const CHANNEL_WIDE_CREDIT_BYTES = 8 * MIB;
 /** Time limit for both sides of our own SSH connections to prove their identity. */
-export const LOGIN_MS = 10_000;
+export const SSH_HANDSHAKE_TIMEOUT_MS = 10_000;
 /** After closing a connection, we wait this long for the other side to hang up. */
 export const CHANNEL_LINGER_MS = 5_000;
 export const CONNECT_MS = 10_000;
@@ -256,11 +256,11 @@ export const ASKPASS_MS = 20_000;
 /** When `wn serve` stops, running sessions get this long to finish. */
 export const SERVE_DRAIN_MS = 1_500;
 /** Size of a sync checkpoint on disk: about 150 bytes for each log. */
-export const KEPT_CHECKPOINT_BYTES_MAX = 8 * MIB;
+export const SYNC_CHECKPOINT_FILE_BYTES_MAX = 8 * MIB;
 
 // The relay (docs/design/relay.md): limits for callers before and after they authenticate
 /** Time limit for a connection to prove a key or show a token. */
-export const RELAY_PROOF_MS = 10_000;
+export const RELAY_AUTH_TIMEOUT_MS = 10_000;
 /**
  * Time limit for a relay to identify itself, first on a plain connection and then over WebSocket.
  */
@@ -295,7 +295,7 @@ export const [BOARD_PORT_MIN, BOARD_PORTS] = [20_000, 10_000];
 export const BOARD_CONNECTIONS_MAX = 256;
 export const BOARD_BODY_BYTES_MAX = 4 * MIB;
 /** How long the URL that `wn board` prints can be used to sign in a browser. */
-export const BOARD_KEY_MS = 10 * 60_000;
+export const BOARD_SIGN_IN_LINK_MS = 10 * 60_000;
 /** An anchor's defaults; its configuration can change them. */
 export const ANCHOR_CONNECTIONS_MAX = 1_024;
 export const ANCHOR_PER_ADDRESS_MAX = 64;
@@ -306,22 +306,22 @@ export const ANCHOR_BYTES_BURST = 256 * MIB;
 export const ANCHOR_SIGNATURES_PER_SECOND = 2_000;
 export const ANCHOR_SIGNATURES_BURST = 20_000;
 /** By default, one device's signatures take at most this share of a core. */
-export const ANCHOR_SIGNATURES_SHARE = 0.2;
+export const ANCHOR_SIGNATURES_CPU_SHARE = 0.2;
 /**
  * Every member evaluates, certifies and keeps a strong request. So it counts as this many
  * signatures, plus one for each further ANCHOR_ASKED_BYTES_PER_SIGNATURE.
  */
-export const ANCHOR_SIGNATURES_PER_ASKED = 4;
-export const ANCHOR_ASKED_BYTES_PER_SIGNATURE = 1 * KIB;
+export const ANCHOR_SIGNATURES_PER_REQUEST = 4;
+export const ANCHOR_REQUEST_BYTES_PER_SIGNATURE = 1 * KIB;
 export const ANCHOR_CONFIG_BYTES_MAX = 64 * KIB;
 export const ANCHOR_DEVICES_MAX = 1_024;
 
 // Following sessions (src/sync/session/live.ts) and the commands that maintain them
 /** Interval at which a process that keeps running asks the consensus group for new decisions. */
-export const WATCH_GROUP_MS = 1_000;
+export const GROUP_POLL_INTERVAL_MS = 1_000;
 
 /** Time that `wn list ready` waits for the consensus group and for remotes. */
-export const READY_ASK_MS_MAX = 3_000;
+export const LIST_READY_TIMEOUT_MS = 3_000;
 
 // Parallel remotes and retries (src/app/remotes)
 export const REMOTES_AT_ONCE_MAX = 8;
@@ -342,7 +342,7 @@ export const MAILBOX_REQUEST_MS = 30_000;
 
 // Schedules (src/app/schedule)
 /** A scheduled run reports a problem if the previous run is still working after this time. */
-export const SCHEDULE_RUN_MS = 3_600_000;
+export const SCHEDULE_RUN_OVERDUE_MS = 3_600_000;
 export const SCHEDULE_EVERY_MS_MIN = 60_000;
 export const SCHEDULE_EVERY_MS_MAX = 7 * 24 * 3_600_000;
 /** Vixie's cron and cronie truncate commands at 1,000 bytes (MAX_COMMAND). */
@@ -355,14 +355,14 @@ export const RELAY_ANSWER_MESSAGE_BYTES_MAX = MAILBOX_ITEM_BYTES_MAX + KIB;
 
 // Discovery in the local network (src/sync/lan)
 /** Announcements of this workspace that one search uses. The rest are reported as a number. */
-export const PEERS_MAX = 32;
-/** Beyond `PEERS_MAX`, a search counts at most this many more distinct peers. */
-export const LAN_COUNTED_MAX = 1_024;
+export const LAN_PEERS_MAX = 32;
+/** Beyond `LAN_PEERS_MAX`, a search counts at most this many more distinct peers. */
+export const LAN_EXTRA_PEERS_COUNTED_MAX = 1_024;
 /**
- * A search ends after `LAN_LOOK_MS`, or `LAN_QUIET_MS` after the last new peer. The second is over
+ * A search ends after `LAN_SEARCH_MS_MAX`, or `LAN_QUIET_MS` after the last new peer. The second is over
  * 1 s, the time after which a query is repeated.
  */
-export const LAN_LOOK_MS = 5_000;
+export const LAN_SEARCH_MS_MAX = 5_000;
 export const LAN_QUIET_MS = 1_300;
 /** Announcements of any workspace that one search examines. */
 export const LAN_SIGHTINGS_MAX = 10_000;
@@ -371,7 +371,7 @@ export const MDNS_RECORDS_MAX = 256;
 
 // The strong log in an exchange (src/sync/session/strong.ts)
 /** Size limit of the ledger records (entries and certificates) accepted from a peer at once. */
-export const STRONG_TAKEN_BYTES_MAX = 64 * MIB;
+export const STRONG_RECEIVED_BYTES_MAX = 64 * MIB;
 
 // Storages that know nothing of `wn` (FileStorage)
 /** Largest file that is read from a storage. The files that this program writes are smaller. */
@@ -385,7 +385,7 @@ export const STORED_SEGMENT_PLAIN_BYTES_MAX = 96 * MIB;
 export const STORED_SMALL_SEGMENT_BYTES = 1 * MIB;
 export const STORED_SMALL_SEGMENTS_MAX = 8;
 /** If a file has been missing from a storage for this long, its commits are uploaded again. */
-export const STORED_FILE_GONE_MS = 3_600_000;
+export const STORED_FILE_REUPLOAD_AFTER_MS = 3_600_000;
 /** Missing chunks that one segment lists. */
 export const STORED_ABSENT_CHUNKS_MAX = 4_096;
 

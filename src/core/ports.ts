@@ -133,13 +133,13 @@ export interface FileStat {
  * (`model/packedFile.ts`). Both use SharedArrayBuffers, so that threads can read them without
  * copies.
  */
-export interface PackedFiles {
+export interface PackedFileStats {
   readonly bytes: Buffer;
   readonly offsets: Uint32Array;
 }
 
 /** Checks many files in threads while the caller continues. */
-export interface LookAhead {
+export interface ParallelStatCheck {
   /**
    * Returns true if file `number` hasn't changed since it was packed, as of some moment since
    * `lookAhead` began. If false, call `stat` to learn more.
@@ -154,7 +154,7 @@ export interface DirEntry {
   readonly kind: FileKind;
 }
 
-export interface Written {
+export interface WriteAllResult {
   /**
    * The state of each file right after writing, in order. A string is the reason why only that file
    * couldn't be written, such as missing permissions. Null means that the file was left alone,
@@ -182,7 +182,7 @@ export interface FileWrite extends WriteOptions {
 }
 
 /** An ignore file outside of the working directory that applies to it. */
-export interface OuterRules {
+export interface OuterIgnoreFile {
   /** The ignore file's folder, for messages. */
   readonly folder: string;
   /**
@@ -208,7 +208,7 @@ export interface WorkDir {
   /** How this file system treats names. Detected once. */
   readonly traits: { readonly caseInsensitive: boolean; readonly normalises: boolean };
   /** The ignore files outside the working directory that apply to it, lowest precedence first. */
-  outerRules(): readonly OuterRules[];
+  outerRules(): readonly OuterIgnoreFile[];
   /** Whether ignore rules match names in any letter case. */
   rulesIgnoreCase(): boolean;
   /**
@@ -226,7 +226,7 @@ export interface WorkDir {
    * check the folders on the way: use a result only after `stat` or `list` confirmed the file's
    * folder.
    */
-  lookAhead(files: PackedFiles): LookAhead | null;
+  lookAhead(files: PackedFileStats): ParallelStatCheck | null;
   /**
    * Writes a whole file atomically: temporary file in the same folder, fsync, rename. Creates
    * missing folders. The new file keeps the old one's permissions, and its executable bit unless
@@ -242,7 +242,7 @@ export interface WorkDir {
    * Writes many files like `write`, but waits for the disk in parallel. Written files are durable
    * once resolved, even if others failed.
    */
-  writeAll(files: readonly FileWrite[]): Promise<Written>;
+  writeAll(files: readonly FileWrite[]): Promise<WriteAllResult>;
   /** Removes temporary files that a killed process left in a folder. */
   clearLeftovers(folder: Path): void;
   /** Changes a file's executable bit. Throws `not_found` if there is no file. */
@@ -301,7 +301,7 @@ export interface Announcement {
 }
 
 /** An announcement that was received. Only its form has been checked. */
-export interface Sighting extends Announcement {
+export interface ReceivedAnnouncement extends Announcement {
   /** The sender's IP address, in a network that this machine is in. */
   readonly host: string;
 }
@@ -318,7 +318,7 @@ export interface LocalNetwork {
    * Searches for peers until the returned function is called. Throws `unreachable` without a usable
    * network.
    */
-  browse(seen: (sighting: Sighting) => void): Promise<() => void>;
+  browse(seen: (sighting: ReceivedAnnouncement) => void): Promise<() => void>;
 }
 
 export interface StoredFile {

@@ -12,7 +12,7 @@ import { asArray, asText, type Canonical } from '../core/encoding/canonical.js';
 import { WnError } from '../core/errors.js';
 import type { Stamp } from '../core/model/hlc.js';
 import type { FieldType } from './types.js';
-import { decodeStamp, encodeStamp, newer } from './versions.js';
+import { decodeStamp, encodeStamp, newerStamp } from './versions.js';
 
 export interface CounterState {
   readonly sum: bigint;
@@ -22,7 +22,7 @@ export interface CounterState {
 const EMPTY: CounterState = { sum: 0n, newest: null };
 
 /** Throws `invalid` if the step isn't an exact integer. */
-export function increment(delta: number): number {
+export function counterIncrementArg(delta: number): number {
   return asDelta(delta);
 }
 
@@ -37,7 +37,7 @@ export const counter: FieldType<CounterState, number, number | string> = {
 
   apply: (state, delta, at) => ({
     sum: state.sum + BigInt(delta),
-    newest: newer(state.newest, at),
+    newest: newerStamp(state.newest, at),
   }),
 
   value({ sum, newest }) {

@@ -14,18 +14,18 @@
 import { asArray, type Canonical } from '../core/encoding/canonical.js';
 import type { Stamp } from '../core/model/hlc.js';
 import type { FieldType } from './types.js';
-import { asValue, checkWritable, valueKey, type Value } from './value.js';
+import { asValue, checkFieldValueSize, valueKey, type Value } from './value.js';
 import {
   covers,
-  decodeRefs,
+  decodeStampRefs,
   decodeStamp,
-  decodeVersions,
-  encodeRefs,
+  decodeVersionVector,
+  encodeStampRefs,
   encodeStamp,
-  encodeVersions,
+  encodeVersionVector,
   join,
-  NO_VERSIONS,
-  seenBy,
+  EMPTY_VERSION_VECTOR,
+  stampsEarlierThan,
   type VersionVector,
 } from './versions.js';
 
@@ -46,10 +46,10 @@ export interface RegisterArg {
   readonly value: Value | undefined;
 }
 
-const EMPTY: RegisterState = { entries: [], replaced: NO_VERSIONS };
+const EMPTY: RegisterState = { entries: [], replaced: EMPTY_VERSION_VECTOR };
 
 /** Creates a write that makes `value` the only one. Undefined unsets the field. */
-export function write(state: RegisterState, value: Value | undefined): RegisterArg {
+export function registerWriteArg(state: RegisterState, value: Value | undefined): RegisterArg {
   return { replaces: state.entries.map((entry) => entry.at), value };
 }
 
@@ -62,18 +62,20 @@ export const register: FieldType<RegisterState, RegisterArg> = {
     const parts = asArray(arg, 'argument of a register');
     asArray(parts, 'argument of a register', parts.length === 1 ? 1 : 2);
     return {
-      replaces: decodeRefs(parts[0], own),
+      replaces: decodeStampRefs(parts[0], own),
       value: parts.length === 1 ? undefined : asValue(parts[1]),
     };
   },
 
   encode: ({ replaces, value }, own) =>
-    value === undefined ? [encodeRefs(replaces, own)] : [encodeRefs(replaces, own), value],
+    value === undefined
+      ? [encodeStampRefs(replaces, own)]
+      : [encodeStampRefs(replaces, own), value],
 
   restamp: ({ replaces, value }, to) => ({ replaces: replaces.map(to), value }),
 
   apply(state, { replaces, value }, at) {
-    const replaced = join(state.replaced, seenBy(at, replaces));
+    const replaced = join(state.replaced, stampsEarlierThan(at, replaces));
     const entries = state.entries.filter((entry) => !covers(replaced, entry.at));
     if (covers(replaced, at)) return { entries, replaced };
     return { entries: insert(entries, { at, value }), replaced };
@@ -92,7 +94,7 @@ export const register: FieldType<RegisterState, RegisterArg> = {
   isEmpty: (state) => state.entries.every((entry) => entry.value === undefined),
 
   check(_state, { value }) {
-    if (value !== undefined) checkWritable(value);
+    if (value !== undefined) checkFieldValueSize(value);
   },
 
   /** Replaces only the op's own write. Concurrent losers stay listed. */
@@ -105,7 +107,7 @@ export const register: FieldType<RegisterState, RegisterArg> = {
     entries.map(({ at, value }): Canonical =>
       value === undefined ? [encodeStamp(at)] : [encodeStamp(at), value],
     ),
-    encodeVersions(replaced),
+    encodeVersionVector(replaced),
   ],
 
   decodeState(value) {
@@ -118,7 +120,7 @@ export const register: FieldType<RegisterState, RegisterArg> = {
           value: parts.length === 1 ? undefined : asValue(parts[1]),
         };
       }),
-      replaced: decodeVersions(replaced),
+      replaced: decodeVersionVector(replaced),
     };
   },
 };

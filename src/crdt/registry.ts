@@ -24,7 +24,7 @@ const BY_NUMBER = new Map(FIELD_TYPES.map((type) => [type.number, type]));
 const BY_NAME = new Map(FIELD_TYPES.map((type) => [type.name, type]));
 
 /** Undefined for a type of a newer version, whose ops are held. */
-export function fieldType(number: number): AnyFieldType | undefined {
+export function fieldTypeByNumber(number: number): AnyFieldType | undefined {
   return BY_NUMBER.get(number);
 }
 
@@ -45,7 +45,7 @@ export function pathKey(path: FieldPath): PathKey {
 const PLAIN_NAME = /^[\w .-]*$/;
 
 /** The states of all types at one path. */
-export class FieldStates {
+export class FieldStateByType {
   /**
    * Cached, because most fields are the same in successive states of a worknode. Undefined until
    * first used.
@@ -62,10 +62,10 @@ export class FieldStates {
     return this.states[type.number];
   }
 
-  with(type: AnyFieldType, state: unknown): FieldStates {
+  with(type: AnyFieldType, state: unknown): FieldStateByType {
     const states = this.states.slice();
     states[type.number] = state;
-    return new FieldStates(this.path, states);
+    return new FieldStateByType(this.path, states);
   }
 
   /** The value to show, from the type with the newest write. Null if nothing was written. */
@@ -76,11 +76,11 @@ export class FieldStates {
 }
 
 /** The states at each path. */
-export type FieldsState = ReadonlyMap<PathKey, FieldStates>;
+export type NodeFieldStates = ReadonlyMap<PathKey, FieldStateByType>;
 
-const EMPTY: FieldsState = new Map();
+const EMPTY: NodeFieldStates = new Map();
 
-export function emptyFields(): FieldsState {
+export function emptyFields(): NodeFieldStates {
   return EMPTY;
 }
 
@@ -88,26 +88,26 @@ export function emptyFields(): FieldsState {
  * Applies a field op of the log `own`. Returns null for a type of a newer version, whose ops are
  * held. Throws `invalid` for a malformed argument; such an op has no effect.
  */
-export function applyField(
-  fields: FieldsState,
+export function applyFieldOp(
+  fields: NodeFieldStates,
   path: FieldPath,
   typeNumber: number,
   arg: Canonical,
   own: LogId,
   at: Stamp,
-): FieldsState | null {
-  const type = fieldType(typeNumber);
+): NodeFieldStates | null {
+  const type = fieldTypeByNumber(typeNumber);
   if (type === undefined) return null;
   const decoded = type.decode(arg, own);
   const key = pathKey(path);
-  const states = fields.get(key) ?? new FieldStates(path, []);
+  const states = fields.get(key) ?? new FieldStateByType(path, []);
   const state = type.apply(states.of(type) ?? type.empty(), decoded, at);
   return withEntry(fields, key, states.with(type, state));
 }
 
 /** The state of one type at a path. Empty if it was never written. */
 export function fieldState<State, Arg>(
-  fields: FieldsState,
+  fields: NodeFieldStates,
   path: FieldPath,
   type: FieldType<State, Arg>,
 ): State {
@@ -131,7 +131,7 @@ export interface FieldLoser extends Loser {
 }
 
 /** The value to show at each path, from the type with the newest live write. Sorted by path key. */
-export function shownFields(fields: FieldsState): readonly ShownField[] {
+export function shownFields(fields: NodeFieldStates): readonly ShownField[] {
   const all: ShownField[] = [];
   for (const key of [...fields.keys()].sort()) {
     const shown = fields.get(key)?.shown() ?? null;
@@ -141,12 +141,12 @@ export function shownFields(fields: FieldsState): readonly ShownField[] {
 }
 
 /** The value to show at one path. Undefined if it was never written. */
-export function shownAt(fields: FieldsState, path: FieldPath): ShownField | undefined {
+export function shownFieldAt(fields: NodeFieldStates, path: FieldPath): ShownField | undefined {
   return fields.get(pathKey(path))?.shown() ?? undefined;
 }
 
 /** Checks whether any path has concurrent values that lost. */
-export function hasLosers(fields: FieldsState): boolean {
+export function hasLosers(fields: NodeFieldStates): boolean {
   for (const states of fields.values()) {
     if ((states.shown()?.losers.length ?? 0) > 0) return true;
   }
@@ -213,7 +213,7 @@ function newestFirst(a: { readonly at: Stamp }, b: { readonly at: Stamp }): numb
 }
 
 /** Index encoding: a list of `[path key, type number, state]`, in order. */
-export function encodeFields(fields: FieldsState): Canonical {
+export function encodeFields(fields: NodeFieldStates): Canonical {
   return [...fields.keys()].sort().flatMap((key) =>
     FIELD_TYPES.flatMap((type): Canonical[] => {
       const state = fields.get(key)?.of(type);
@@ -223,14 +223,14 @@ export function encodeFields(fields: FieldsState): Canonical {
 }
 
 /** Throws `invalid`. */
-export function decodeFields(value: Canonical): FieldsState {
-  const fields = new Map<PathKey, FieldStates>();
+export function decodeFields(value: Canonical): NodeFieldStates {
+  const fields = new Map<PathKey, FieldStateByType>();
   for (const item of asArray(value, 'fields')) {
     const [rawKey, number, state] = asArray(item, 'field', 3);
-    const type = fieldType(asUint(number, 'type of field'));
+    const type = fieldTypeByNumber(asUint(number, 'type of field'));
     if (type === undefined) throw new WnError('invalid', 'a field of an unknown type');
     const key = asText(rawKey, 'path of a field');
-    const states = fields.get(key) ?? new FieldStates(JSON.parse(key) as FieldPath, []);
+    const states = fields.get(key) ?? new FieldStateByType(JSON.parse(key) as FieldPath, []);
     fields.set(key, states.with(type, type.decodeState(state ?? null)));
   }
   return fields;

@@ -13,21 +13,21 @@
 import { asArray, encodeCanonical, type Canonical } from '../core/encoding/canonical.js';
 import { WnError } from '../core/errors.js';
 import { stampLog, type Stamp } from '../core/model/hlc.js';
-import { GROUP_BYTES_TARGET, SET_ELEMENTS_MAX } from '../core/limits.js';
+import { OP_GROUP_BYTES_TARGET, SET_ELEMENTS_MAX } from '../core/limits.js';
 import type { FieldType } from './types.js';
-import { asValue, checkWritable, valueKey, type Value } from './value.js';
+import { asValue, checkFieldValueSize, valueKey, type Value } from './value.js';
 import {
   covers,
-  decodeRefs,
+  decodeStampRefs,
   decodeStamp,
-  decodeVersions,
-  encodeRefs,
+  decodeVersionVector,
+  encodeStampRefs,
   encodeStamp,
-  encodeVersions,
+  encodeVersionVector,
   join,
-  newer,
-  NO_VERSIONS,
-  seenBy,
+  newerStamp,
+  EMPTY_VERSION_VECTOR,
+  stampsEarlierThan,
   type VersionVector,
 } from './versions.js';
 
@@ -78,14 +78,14 @@ export const set: FieldType<SetState, SetArg, readonly Value[]> = {
       adds: asArray(adds, 'elements to add').map(asValue),
       removes: asArray(removes, 'elements to remove').map((item) => {
         const [value, tags] = asArray(item, 'element to remove', 2);
-        return { value: asValue(value), tags: decodeRefs(tags, own) };
+        return { value: asValue(value), tags: decodeStampRefs(tags, own) };
       }),
     };
   },
 
   encode: ({ adds, removes }, own) => [
     adds,
-    removes.map(({ value, tags }): Canonical => [value, encodeRefs(tags, own)]),
+    removes.map(({ value, tags }): Canonical => [value, encodeStampRefs(tags, own)]),
   ],
 
   restamp: ({ adds, removes }, to) => ({
@@ -96,10 +96,10 @@ export const set: FieldType<SetState, SetArg, readonly Value[]> = {
   apply(state, { adds, removes }, at) {
     const elements = new Map(state.elements);
     for (const { value, tags } of removes) {
-      update(elements, value, (element) => withRemoved(element, seenBy(at, tags)));
+      update(elements, value, (element) => withRemoved(element, stampsEarlierThan(at, tags)));
     }
     for (const value of adds) update(elements, value, (element) => withTag(element, at));
-    return { elements, newest: newer(state.newest, at) };
+    return { elements, newest: newerStamp(state.newest, at) };
   },
 
   /** Sorted by `byValue`. A set that became empty shows as an empty list. */
@@ -115,13 +115,13 @@ export const set: FieldType<SetState, SetArg, readonly Value[]> = {
   isEmpty: (state) => present(state).length === 0,
 
   check(state, arg) {
-    for (const value of arg.adds) checkWritable(value);
+    for (const value of arg.adds) checkFieldValueSize(value);
     checkCount(state, arg);
     const { byteLength } = encodeCanonical(set.encode(arg, ''));
-    if (byteLength > GROUP_BYTES_TARGET) {
+    if (byteLength > OP_GROUP_BYTES_TARGET) {
       throw new WnError(
         'too_large',
-        `one change of a set takes ${byteLength} bytes, over ${GROUP_BYTES_TARGET}; nothing was written`,
+        `one change of a set takes ${byteLength} bytes, over ${OP_GROUP_BYTES_TARGET}; nothing was written`,
         { hint: 'add or remove fewer elements at once' },
       );
     }
@@ -140,7 +140,7 @@ export const set: FieldType<SetState, SetArg, readonly Value[]> = {
     newest === null ? null : encodeStamp(newest),
     [...elements.keys()].sort().map((key): Canonical => {
       const { value, tags, removed } = elements.get(key) as Element;
-      return [value, encodeVersions(tags), encodeVersions(removed)];
+      return [value, encodeVersionVector(tags), encodeVersionVector(removed)];
     }),
   ],
 
@@ -151,7 +151,7 @@ export const set: FieldType<SetState, SetArg, readonly Value[]> = {
       const element = asValue(raw);
       return [
         valueKey(element),
-        { value: element, tags: decodeVersions(tags), removed: decodeVersions(removed) },
+        { value: element, tags: decodeVersionVector(tags), removed: decodeVersionVector(removed) },
       ];
     });
     return {
@@ -167,7 +167,11 @@ function update(
   change: (element: Element) => Element,
 ): void {
   const key = valueKey(value);
-  const element = elements.get(key) ?? { value, tags: NO_VERSIONS, removed: NO_VERSIONS };
+  const element = elements.get(key) ?? {
+    value,
+    tags: EMPTY_VERSION_VECTOR,
+    removed: EMPTY_VERSION_VECTOR,
+  };
   const changed = change(element);
   if (changed !== element) elements.set(key, changed);
 }

@@ -31,7 +31,7 @@ export interface FolderMove extends Placement {
 }
 
 /** Null for the root, and for a worknode that doesn't exist. */
-export type PlacementOf = (node: NodeId) => Placement | null;
+export type PlacementLookup = (node: NodeId) => Placement | null;
 
 /**
  * The last writer wins. Two placements with the same stamp (a forked log) are ordered by their
@@ -45,7 +45,7 @@ export function newerPlacement(a: Placement, b: Placement): Placement {
  * Checks whether a move under `parent` would put `node` into itself. This is sufficient for a move
  * that is newer than all others.
  */
-export function makesCycle(node: NodeId, parent: NodeId, placementOf: PlacementOf): boolean {
+export function makesCycle(node: NodeId, parent: NodeId, placementOf: PlacementLookup): boolean {
   const passed = new Set<NodeId>();
   for (let at: NodeId | undefined = parent; at !== undefined; at = placementOf(at)?.parent) {
     if (at === node) return true;
@@ -74,7 +74,7 @@ export class FolderMoves {
 
   /** `createdUnder` returns the place from a folder's create op, even if that op is void. */
   constructor(
-    private readonly createdUnder: PlacementOf,
+    private readonly createdUnder: PlacementLookup,
     moves: readonly FolderMove[] = [],
   ) {
     this.put(moves);

@@ -30,7 +30,7 @@ function isShort(value: Value): boolean {
 }
 
 /** Limits the size of values that this program writes. Throws `invalid` or `too_large`. */
-export function checkWritable(value: Value): void {
+export function checkFieldValueSize(value: Value): void {
   if (isShort(value)) return;
   const { byteLength } = encodeCanonical(asValue(value));
   if (byteLength > REGISTER_BYTES_MAX) {

@@ -15,7 +15,7 @@ import { withEntry } from '../core/persistentMap.js';
 
 export type VersionVector = ReadonlyMap<LogId, Stamp>;
 
-export const NO_VERSIONS: VersionVector = new Map();
+export const EMPTY_VERSION_VECTOR: VersionVector = new Map();
 
 export function covers(versions: VersionVector, at: Stamp): boolean {
   const newest = versions.get(stampLog(at));
@@ -37,21 +37,21 @@ export function join(versions: VersionVector, stamps: readonly Stamp[]): Version
  * Filters the stamps that an op names to those that its author can have seen: a stamp is greater
  * than all in its past. So an op can't cover itself or the future of another log.
  */
-export function seenBy(at: Stamp, named: readonly Stamp[]): readonly Stamp[] {
+export function stampsEarlierThan(at: Stamp, named: readonly Stamp[]): readonly Stamp[] {
   return named.filter((other) => isEarlier(other, at));
 }
 
-export function newer(a: Stamp | null, b: Stamp): Stamp {
+export function newerStamp(a: Stamp | null, b: Stamp): Stamp {
   return a === null || b > a ? b : a;
 }
 
 // Stamps in an op's argument, relative to its log
 
-export function encodeRefs(stamps: readonly Stamp[], own: LogId): Canonical {
+export function encodeStampRefs(stamps: readonly Stamp[], own: LogId): Canonical {
   return stamps.map((at) => encodeStampRef(stampRef(at, own)));
 }
 
-export function decodeRefs(value: Canonical | undefined, own: LogId): readonly Stamp[] {
+export function decodeStampRefs(value: Canonical | undefined, own: LogId): readonly Stamp[] {
   return asArray(value, 'stamps').map((ref) => resolveStampRef(decodeStampRef(ref), own));
 }
 
@@ -68,10 +68,10 @@ export function decodeStamp(value: Canonical | undefined): Stamp {
 }
 
 /** A stamp includes its log, so a sorted list of stamps represents the vector. */
-export function encodeVersions(versions: VersionVector): Canonical {
+export function encodeVersionVector(versions: VersionVector): Canonical {
   return [...versions.values()].sort().map(encodeStamp);
 }
 
-export function decodeVersions(value: Canonical | undefined): VersionVector {
-  return join(NO_VERSIONS, asArray(value, 'version vector').map(decodeStamp));
+export function decodeVersionVector(value: Canonical | undefined): VersionVector {
+  return join(EMPTY_VERSION_VECTOR, asArray(value, 'version vector').map(decodeStamp));
 }

@@ -4,34 +4,34 @@ import { STRONG_LEASE_MS_DEFAULT, STRONG_TIMEOUT_MS } from '../consensus/limits.
 import { WnError } from '../core/errors.js';
 import { LOCK_TIMEOUT_MS } from '../core/limits.js';
 import { realWorld } from '../node/world/world.js';
-import { wordsOf } from '../app/results/findFiles.js';
-import { listItem } from '../app/results/listing.js';
-import { committedResult } from '../app/results/committed.js';
-import { schemaForReading, worknodeResult } from '../app/results/worknode.js';
-import { claimPath, release, renew } from '../app/claims/claims.js';
-import { findCurrentItems } from '../app/claims/findCurrent.js';
+import { splitQueryWords } from '../app/results/findFiles.js';
+import { listItemResult } from '../app/results/listing.js';
+import { commitCommandResult } from '../app/results/committed.js';
+import { schemaOrEmpty, worknodeResult } from '../app/results/worknode.js';
+import { claimPath, releaseClaim, renewClaim } from '../app/claims/claims.js';
+import { findUpToDateItems } from '../app/claims/findCurrent.js';
 import { ConsensusClient } from '../app/group/client.js';
-import { describeJob } from '../jobs/client/control.js';
+import { jobStatusByName } from '../jobs/client/control.js';
 import { packProgram, type PackedProgram } from '../jobs/client/program.js';
 import {
-  checkMayRun,
+  checkExecuteRight,
   randomJobName,
-  runValue,
-  scriptValue,
-  submitByCommit,
-  type Submission,
+  commandJobSpec,
+  scriptJobSpec,
+  submitJobsInOneCommit,
+  type JobSubmission,
 } from '../jobs/client/submit.js';
-import { commitOnBranch } from '../app/remotes/gitBranch.js';
+import { commitUnlessBranchSwitched } from '../app/remotes/gitBranch.js';
 import { synchronise } from '../app/sync/synchronise.js';
-import { watch, type WatchEvent } from '../app/live/watch.js';
-import { closeSession, type Context } from '../app/workspace/context.js';
-import { Outcome } from '../app/workspace/outcome.js';
-import { openRepository, type Repository } from '../app/workspace/repository.js';
+import { watchWorkspace, type WatchEvent } from '../app/live/watch.js';
+import { closeRepositorySession, type Context } from '../app/workspace/context.js';
+import { ResultWithExitCode } from '../app/workspace/outcome.js';
+import { openCurrentRepository, type Repository } from '../app/workspace/repository.js';
 import type * as api from './api.js';
 
 export const openWorkspace: api.OpenWorkspace = async (folder, { env = process.env } = {}) => {
   const context = contextIn(resolve(folder), env, new AbortController().signal);
-  const { location } = await openRepository(context);
+  const { location } = await openCurrentRepository(context);
   return new OpenedWorkspace(location.root, { ...context, cwd: location.root });
 };
 
@@ -43,7 +43,7 @@ interface PendingJob {
   readonly reject: (error: unknown) => void;
 }
 
-type Work = Pick<Submission, 'run' | 'program'>;
+type Work = Pick<JobSubmission, 'run' | 'program'>;
 type Pack = (path: string) => Promise<PackedProgram>;
 
 /** Limits the jobs in one commit, so that it isn't too large even with the largest scripts. */
@@ -70,14 +70,14 @@ class OpenedWorkspace implements api.Workspace {
       const { replica, work } = repository;
       const entry = replica.view.entry(repository.path(path));
       if (entry === null) return null;
-      return worknodeResult(replica, replica, entry.node, schemaForReading(work));
+      return worknodeResult(replica, replica, entry.node, schemaOrEmpty(work));
     });
   }
 
   list(query = ''): Promise<readonly api.FoundFile[]> {
     return this.#enqueue(async (repository) => {
-      const found = await findCurrentItems(this.#context, repository, wordsOf(query));
-      return found.map((item) => listItem(item, undefined));
+      const found = await findUpToDateItems(this.#context, repository, splitQueryWords(query));
+      return found.map((item) => listItemResult(item, undefined));
     });
   }
 
@@ -89,8 +89,10 @@ class OpenedWorkspace implements api.Workspace {
       const under = repository.existing(paths);
       const options = { message, ...(under && { under }), unattended: true };
       return resultOf(
-        committedResult(
-          await commitOnBranch(repository, options, () => repository.own.commit(options)),
+        commitCommandResult(
+          await commitUnlessBranchSwitched(repository, options, () =>
+            repository.own.commit(options),
+          ),
         ),
       );
     });
@@ -117,8 +119,9 @@ class OpenedWorkspace implements api.Workspace {
       path: claimed.path,
       token,
       until,
-      renew: async () => held(await ask((group) => renew(group, token, options))),
-      release: async () => void (await ask((group) => release(group, token, STRONG_TIMEOUT_MS))),
+      renew: async () => held(await ask((group) => renewClaim(group, token, options))),
+      release: async () =>
+        void (await ask((group) => releaseClaim(group, token, STRONG_TIMEOUT_MS))),
     });
     return held(claimed);
   }
@@ -132,9 +135,9 @@ class OpenedWorkspace implements api.Workspace {
     const context = contextIn(this.root, this.#context.env, ended.signal);
     const events: WatchEvent[] = [];
     let wake = (): void => undefined;
-    const options = { words: wordsOf(query), free: false };
+    const options = { words: splitQueryWords(query), free: false };
     const watching = (async () => {
-      await watch(context, await openRepository(context), options, (one) => {
+      await watchWorkspace(context, await openCurrentRepository(context), options, (one) => {
         events.push(one);
         wake();
         return Promise.resolve(true);
@@ -160,13 +163,13 @@ class OpenedWorkspace implements api.Workspace {
       signal?.removeEventListener('abort', stop);
       stop();
       await watching.catch(() => undefined);
-      await closeSession(context);
+      await closeRepositorySession(context);
     }
   }
 
   submitJob(command: readonly string[]): Promise<api.JobAnswer> {
     return this.#submit(command, ({ replica }) => ({
-      run: runValue(replica, command, {}),
+      run: commandJobSpec(replica, command, {}),
       program: null,
     }));
   }
@@ -175,7 +178,7 @@ class OpenedWorkspace implements api.Workspace {
     return this.#submit([path], async (repository, pack) => {
       const own = repository.path(path);
       const program = await pack(own);
-      return { run: scriptValue(repository.replica, own, program, input, {}), program };
+      return { run: scriptJobSpec(repository.replica, own, program, input, {}), program };
     });
   }
 
@@ -200,10 +203,10 @@ class OpenedWorkspace implements api.Workspace {
       return program;
     };
     while (pending.length > 0) {
-      const made: { readonly one: PendingJob; readonly submission: Submission }[] = [];
+      const made: { readonly one: PendingJob; readonly submission: JobSubmission }[] = [];
       for (const one of pending.splice(0, JOBS_PER_COMMIT)) {
         try {
-          checkMayRun(replica);
+          checkExecuteRight(replica);
           const name = randomJobName(replica, one.command);
           const work = await one.make(repository, pack);
           made.push({
@@ -217,10 +220,10 @@ class OpenedWorkspace implements api.Workspace {
       if (made.length === 0) continue;
       const submissions = made.map(({ submission }) => submission);
       try {
-        await submitByCommit(this.#context, repository, submissions);
+        await submitJobsInOneCommit(this.#context, repository, submissions);
         const nowMs = this.#context.clock.wallMs();
         for (const { one, submission } of made)
-          one.resolve(describeJob(replica, submission.name, nowMs));
+          one.resolve(jobStatusByName(replica, submission.name, nowMs));
       } catch (error) {
         for (const { one } of made) one.reject(error);
       }
@@ -228,16 +231,18 @@ class OpenedWorkspace implements api.Workspace {
   }
 
   job(name: string): Promise<api.JobAnswer> {
-    return this.#enqueue(({ replica }) => describeJob(replica, name, this.#context.clock.wallMs()));
+    return this.#enqueue(({ replica }) =>
+      jobStatusByName(replica, name, this.#context.clock.wallMs()),
+    );
   }
 
   async close(): Promise<void> {
     await this.#last;
-    await closeSession(this.#context);
+    await closeRepositorySession(this.#context);
   }
 
   #enqueue<Answer>(work: (repository: Repository) => Answer | Promise<Answer>): Promise<Answer> {
-    const done = this.#last.then(async () => work(await openRepository(this.#context)));
+    const done = this.#last.then(async () => work(await openCurrentRepository(this.#context)));
     this.#last = done.catch(() => undefined);
     return done;
   }
@@ -246,8 +251,8 @@ class OpenedWorkspace implements api.Workspace {
 /**
  * Drops the exit code of a partial failure, because the result itself lists the parts that failed.
  */
-function resultOf<Result>(answer: Result | Outcome<Result>): Result {
-  return answer instanceof Outcome ? answer.result : answer;
+function resultOf<Result>(answer: Result | ResultWithExitCode<Result>): Result {
+  return answer instanceof ResultWithExitCode ? answer.result : answer;
 }
 
 function contextIn(cwd: string, env: Context['env'], signal: AbortSignal): Context {

@@ -8,17 +8,17 @@ import { join, isAbsolute, resolve } from 'node:path';
 import { utf8 } from '../core/bytes.js';
 import { WnError } from '../core/errors.js';
 import { HOME_FILE_BYTES_MAX, NAME_BYTES_MAX } from '../core/limits.js';
-import { createFile, ensureFolder } from './disk/durable.js';
-import { errnoOf, worldFault } from './disk/faults.js';
-import { formatKey, parseKey, secretFromSeed } from './opensshKey.js';
-import type { DeviceSecret } from './opensshKey.js';
+import { createFileIfAbsent, ensureFolder } from './disk/durable.js';
+import { errnoOf, toFileError } from './disk/faults.js';
+import { formatOpenSshKey, parseOpenSshKey, keyPairFromSeed } from './opensshKey.js';
+import type { DeviceKeyPair } from './opensshKey.js';
 import type { Rng } from '../core/ports.js';
 import { nodeRng } from './rng.js';
-import { checkMode, refuseOpenDisk } from './disk/trustedRoot.js';
+import { checkPrivateMode, refuseDiskWithoutPermissions } from './disk/trustedRoot.js';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-export interface DeviceKey extends DeviceSecret {
+export interface NamedDeviceKey extends DeviceKeyPair {
   /** The device's name from `device.json`. By default it is the host name. */
   readonly name: string;
 }
@@ -27,25 +27,25 @@ const KEY_FILE = 'device_ed25519';
 const SETTINGS_FILE = 'device.json';
 
 /** The absolute path of the home: `WN_HOME`, else `wn` among the user's settings. */
-export function homeFolder(env: Environment): string {
+export function deviceHomeFolder(env: Environment): string {
   const { WN_HOME: own } = env;
-  return own !== undefined && own !== '' ? resolve(own) : join(configFolder(env), 'wn');
+  return own !== undefined && own !== '' ? resolve(own) : join(userConfigDir(env), 'wn');
 }
 
 /**
  * The folder with the user's settings: `XDG_CONFIG_HOME`, which counts only if absolute (XDG Base
  * Directory Specification), else `~/.config`.
  */
-export function configFolder(env: Environment): string {
+export function userConfigDir(env: Environment): string {
   const { XDG_CONFIG_HOME: xdg } = env;
-  return xdg !== undefined && isAbsolute(xdg) ? xdg : join(userFolder(env), '.config');
+  return xdg !== undefined && isAbsolute(xdg) ? xdg : join(userHomeFolder(env), '.config');
 }
 
 /**
  * Returns the user's home directory: `HOME` if it is absolute, else the one from the user database.
  * `homedir()` would accept a relative `HOME`.
  */
-export function userFolder({ HOME: user }: Environment): string {
+export function userHomeFolder({ HOME: user }: Environment): string {
   return user !== undefined && isAbsolute(user) ? user : userInfo().homedir;
 }
 
@@ -74,14 +74,14 @@ interface DeviceKeyOptions {
 export async function loadOrCreateDeviceKey(
   home: string,
   options: DeviceKeyOptions = {},
-): Promise<DeviceKey> {
+): Promise<NamedDeviceKey> {
   try {
     ensureFolder(home);
     const name = await loadOrCreateName(join(home, SETTINGS_FILE), options.name ?? hostname());
     const secret = await loadOrCreateKey(join(home, KEY_FILE), name, options);
     return { ...secret, name };
   } catch (error) {
-    throw worldFault(error, home);
+    throw toFileError(error, home);
   }
 }
 
@@ -89,23 +89,23 @@ async function loadOrCreateKey(
   file: string,
   name: string,
   { passphraseFile, rng = nodeRng }: DeviceKeyOptions,
-): Promise<DeviceSecret> {
+): Promise<DeviceKeyPair> {
   let text = readSecret(file);
   if (text === null) {
-    refuseOpenDisk(file);
-    const secret = secretFromSeed(rng.bytes(32));
+    refuseDiskWithoutPermissions(file);
+    const secret = keyPairFromSeed(rng.bytes(32));
     const check = Buffer.from(rng.bytes(4)).readUInt32BE();
-    if (await createFile(file, utf8(formatKey(secret, name, check)))) return secret;
+    if (await createFileIfAbsent(file, utf8(formatOpenSshKey(secret, name, check)))) return secret;
     text = readSecret(file) ?? '';
   }
-  return parseKey(text, () =>
+  return parseOpenSshKey(text, () =>
     passphraseFile === undefined ? null : readPassphrase(passphraseFile),
   );
 }
 
 /** Reads a file that only its owner may read; null if there is none. */
 function readSecret(file: string): string | null {
-  return readSmall(file, (stat) => checkMode(file, stat.mode & 0o777, 'f'));
+  return readSmall(file, (stat) => checkPrivateMode(file, stat.mode & 0o777, 'f'));
 }
 
 /** Only the first line counts, since editors add a line feed that nobody typed. */
@@ -121,7 +121,7 @@ async function loadOrCreateName(file: string, wanted: string): Promise<string> {
   const text = readSmall(file, () => undefined);
   if (text !== null) return parseName(text, file);
   const name = cleanName(wanted);
-  await createFile(file, utf8(`${JSON.stringify({ name })}\n`));
+  await createFileIfAbsent(file, utf8(`${JSON.stringify({ name })}\n`));
   return parseName(readSmall(file, () => undefined) ?? '', file);
 }
 
@@ -157,7 +157,7 @@ function readSmall(file: string, check: (stat: fs.Stats) => void): string | null
     fd = fs.openSync(file, fs.constants.O_RDONLY | fs.constants.O_NONBLOCK);
   } catch (error) {
     if (errnoOf(error) === 'ENOENT') return null;
-    throw worldFault(error, file);
+    throw toFileError(error, file);
   }
   try {
     const stat = fs.fstatSync(fd);

@@ -8,9 +8,9 @@ import { createPrivateKey } from 'node:crypto';
 import { concat, equalBytes, fromHex, utf8 } from '../core/bytes.js';
 import { signerFromSeed } from '../core/model/crypto.js';
 import { WnError } from '../core/errors.js';
-import { field, Fields, uint32 } from './sshFields.js';
+import { encodeSshString, SshFieldReader, encodeSshUint32 } from './sshFields.js';
 
-export interface DeviceSecret {
+export interface DeviceKeyPair {
   /** 32 bytes (RFC 8032). */
   readonly seed: Uint8Array;
   readonly publicKey: Uint8Array;
@@ -24,26 +24,32 @@ const NONE = utf8('none');
 const LINE_CHARS = 70;
 const BLOCK_BYTES = 8;
 
-export function secretFromSeed(seed: Uint8Array): DeviceSecret {
+export function keyPairFromSeed(seed: Uint8Array): DeviceKeyPair {
   const publicKey = fromHex(signerFromSeed(seed).publicKey);
   return { seed: Uint8Array.from(seed), publicKey: Uint8Array.from(publicKey) };
 }
 
 /** The key file's text. `check` is any number of 32 bits. */
-export function formatKey(secret: DeviceSecret, comment: string, check: number): string {
-  const publicPart = concat([field(KEY_TYPE), field(secret.publicKey)]);
+export function formatOpenSshKey(secret: DeviceKeyPair, comment: string, check: number): string {
+  const publicPart = concat([encodeSshString(KEY_TYPE), encodeSshString(secret.publicKey)]);
   const body = concat([
-    uint32(check),
-    uint32(check),
+    encodeSshUint32(check),
+    encodeSshUint32(check),
     publicPart,
-    field(concat([secret.seed, secret.publicKey])),
-    field(utf8(comment)),
+    encodeSshString(concat([secret.seed, secret.publicKey])),
+    encodeSshString(utf8(comment)),
   ]);
   const missing = (BLOCK_BYTES - (body.byteLength % BLOCK_BYTES)) % BLOCK_BYTES;
   const padding = Uint8Array.from({ length: missing }, (_, index) => index + 1);
   const whole = concat([
-    ...[MAGIC, field(NONE), field(NONE), field(utf8('')), uint32(1)],
-    ...[field(publicPart), field(concat([body, padding]))],
+    ...[
+      MAGIC,
+      encodeSshString(NONE),
+      encodeSshString(NONE),
+      encodeSshString(utf8('')),
+      encodeSshUint32(1),
+    ],
+    ...[encodeSshString(publicPart), encodeSshString(concat([body, padding]))],
   ]);
   const lines = Buffer.from(whole)
     .toString('base64')
@@ -55,13 +61,13 @@ export function formatKey(secret: DeviceSecret, comment: string, check: number):
  * The key in a file's text. Throws `invalid` for anything but one Ed25519 key, `denied`
  * for an encrypted key without its passphrase or with a wrong one.
  */
-export async function parseKey(
+export async function parseOpenSshKey(
   text: string,
   passphrase: () => string | null,
-): Promise<DeviceSecret> {
+): Promise<DeviceKeyPair> {
   const body = new RegExp(`^${BEGIN}\\s+([A-Za-z0-9+/=\\s]+)${END}\\s*$`).exec(text)?.[1];
   if (body === undefined) throw notAKey();
-  const reader = new Fields(Buffer.from(body, 'base64'), notAKey);
+  const reader = new SshFieldReader(Buffer.from(body, 'base64'), notAKey);
   if (!equalBytes(reader.take(MAGIC.byteLength), MAGIC)) throw notAKey();
   const cipher = reader.bytes();
   reader.bytes(); // name of the key derivation
@@ -69,19 +75,19 @@ export async function parseKey(
   if (!equalBytes(cipher, NONE)) return decrypt(text, passphrase());
   if (reader.number() !== 1) throw notAKey();
   reader.bytes(); // the public part, which the private one repeats
-  return parseSecret(new Fields(reader.bytes(), notAKey));
+  return parseSecret(new SshFieldReader(reader.bytes(), notAKey));
 }
 
-function parseSecret(reader: Fields): DeviceSecret {
+function parseSecret(reader: SshFieldReader): DeviceKeyPair {
   if (reader.number() !== reader.number()) throw notAKey();
   if (!equalBytes(reader.bytes(), KEY_TYPE)) throw notAKey();
   const publicKey = reader.bytes();
-  const secret = secretFromSeed(new Fields(reader.bytes(), notAKey).take(32));
+  const secret = keyPairFromSeed(new SshFieldReader(reader.bytes(), notAKey).take(32));
   if (!equalBytes(secret.publicKey, publicKey)) throw notAKey();
   return secret;
 }
 
-async function decrypt(text: string, passphrase: string | null): Promise<DeviceSecret> {
+async function decrypt(text: string, passphrase: string | null): Promise<DeviceKeyPair> {
   if (passphrase === null) {
     throw new WnError('denied', 'the device key is encrypted and there is no passphrase', {
       hint: 'put the passphrase in a file and name the file in WN_PASSPHRASE_FILE',
@@ -98,7 +104,7 @@ async function decrypt(text: string, passphrase: string | null): Promise<DeviceS
   const [key] = [parsed].flat(); // several keys in one file come as an array, whatever its types say
   if (key?.type !== 'ssh-ed25519') throw notAKey();
   const jwk = createPrivateKey(key.getPrivatePEM()).export({ format: 'jwk' });
-  return secretFromSeed(Buffer.from(jwk.d ?? '', 'base64url'));
+  return keyPairFromSeed(Buffer.from(jwk.d ?? '', 'base64url'));
 }
 
 function notAKey(): WnError {

@@ -19,7 +19,7 @@ export interface GitEntry {
 }
 
 /** Read access to a repository's objects. Make one call at a time. */
-export interface GitSource {
+export interface GitRepositoryReader {
   /** The `.git` folder, or the bare repository. */
   readonly gitFolder: string;
   /** The path of the folder that the user named, from the top of the checkout. Empty for the top. */
@@ -51,7 +51,7 @@ export function kindOfMode(mode: string): GitEntry['kind'] {
 }
 
 /** `folder` is the top of a checkout, or a bare repository. Throws `not_found`. */
-export async function openWithoutGit(folder: string): Promise<GitSource> {
+export async function openWithIsomorphicGit(folder: string): Promise<GitRepositoryReader> {
   const dotGit = join(folder, '.git');
   const isCheckout = disk.statSync(dotGit, { throwIfNoEntry: false })?.isDirectory() === true;
   const gitFolder = isCheckout ? dotGit : folder;

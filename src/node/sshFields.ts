@@ -1,20 +1,20 @@
 /** Numbers and strings as SSH encodes them (RFC 4251 §5). */
 import type { WnError } from '../core/errors.js';
 
-export function uint32(value: number): Buffer {
+export function encodeSshUint32(value: number): Buffer {
   const bytes = Buffer.alloc(4);
   bytes.writeUInt32BE(value);
   return bytes;
 }
 
 /** A string: its length, then its bytes. */
-export function field(content: Uint8Array | string): Buffer {
+export function encodeSshString(content: Uint8Array | string): Buffer {
   const bytes = Buffer.from(content as string);
-  return Buffer.concat([uint32(bytes.byteLength), bytes]);
+  return Buffer.concat([encodeSshUint32(bytes.byteLength), bytes]);
 }
 
 /** Reads fields in order. Throws `cutShort` at the end of the bytes. */
-export class Fields {
+export class SshFieldReader {
   private at = 0;
 
   constructor(

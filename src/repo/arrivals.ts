@@ -17,7 +17,7 @@ import type { History } from './history/history.js';
 import type { ReplicaState } from './replicaState.js';
 
 const PATH = 'arrivals';
-export const ARRIVALS_BYTES_MAX = 8 * TREE_JOURNAL_BYTES_MAX;
+export const ARRIVALS_FILE_BYTES_MAX = 8 * TREE_JOURNAL_BYTES_MAX;
 
 interface Arrival {
   readonly ms: number;
@@ -28,7 +28,7 @@ interface Arrival {
  * Call this before storing received commits. If the file is missing, it records that all stored
  * commits had arrived by now. If the file is too large, it merges old lines.
  */
-export async function beginArrivals(replica: ReplicaState): Promise<void> {
+export async function prepareArrivalsFile(replica: ReplicaState): Promise<void> {
   const { history, ports } = replica;
   const size = await ports.storage.size(PATH);
   if (size === null) {
@@ -37,7 +37,7 @@ export async function beginArrivals(replica: ReplicaState): Promise<void> {
       history.allLogs().map((log) => history.logIdOf(log)),
     );
   }
-  if (size !== null && size > ARRIVALS_BYTES_MAX) await thinOut(replica);
+  if (size !== null && size > ARRIVALS_FILE_BYTES_MAX) await thinOut(replica);
 }
 
 /**
@@ -51,7 +51,10 @@ export function noteArrivals({ history, ports, store }: ReplicaState, logs: Iter
 }
 
 /** The newest commit of each log that had arrived by a given time. */
-export async function arrivedBy({ history, ports }: ReplicaState, ms: number): Promise<Frontier> {
+export async function frontierArrivedBy(
+  { history, ports }: ReplicaState,
+  ms: number,
+): Promise<Frontier> {
   const arrived = new Map<LogId, number>();
   for (const one of await read(ports.storage)) {
     if (one.ms > ms) continue;
@@ -95,7 +98,7 @@ function lineOf({ ms, heads }: Arrival): string {
 async function thinOut({ history, ports }: ReplicaState): Promise<void> {
   let all = await read(ports.storage);
   let bytes = utf8(all.map(lineOf).join(''));
-  while (bytes.byteLength > ARRIVALS_BYTES_MAX / 2 && all.length > 1) {
+  while (bytes.byteLength > ARRIVALS_FILE_BYTES_MAX / 2 && all.length > 1) {
     const older = all.slice(0, Math.max(2, Math.floor(all.length / 2)));
     const merged = older.flatMap((one, at) => {
       const next = older[at + 1];

@@ -2,9 +2,9 @@
  * Creates this copy's own commits: chooses their log and their capability, and declares their
  * dependencies. Nothing is on disk until the replica is flushed.
  */
-import { ACT, hasActs, type Act } from '../caps/acts.js';
-import { isWithin } from '../caps/attenuate.js';
-import { encodeCap, type CarriedCap, type SignedCap } from '../caps/cap.js';
+import { RIGHT_BITS, hasRights, type RightName } from '../caps/acts.js';
+import { isWithinScope } from '../caps/attenuate.js';
+import { encodeCap, type ReceivedCap, type SignedCap } from '../caps/cap.js';
 import { toHex } from '../core/bytes.js';
 import { makeCommit, type Commit, type CommitKind } from '../core/model/commit.js';
 import { assert, WnError } from '../core/errors.js';
@@ -12,30 +12,30 @@ import { hlcFromMs, hlcMs, nextHlc, showTime } from '../core/model/hlc.js';
 import { logId, type CapId, type Epoch, type LogId, type NodeId } from '../core/model/ids.js';
 import { CLOCK_AHEAD_MAX_MS, DEPS_MAX } from '../core/limits.js';
 import { targetOf, type Op } from '../core/model/op.js';
-import { holdsAt } from './rights/authority.js';
+import { isWithinValidityPeriod } from './rights/authority.js';
 import { denied } from './rights/denied.js';
-import { Draft, type EncodedGroup } from './draft.js';
-import { DraftRights } from './rights/draftRights.js';
-import { seenBy } from './fold/seen.js';
-import { newestDependency } from './fold/strong.js';
+import { Draft, type EncodedOpGroup } from './draft.js';
+import { DraftCapSplitter } from './rights/draftRights.js';
+import { strongIndexSeenAt } from './fold/seen.js';
+import { newestStrongDependency } from './fold/strong.js';
 import type { CommitRef } from './history/history.js';
-import type { Intake } from './intake.js';
+import type { CommitIntake } from './intake.js';
 import type { ReplicaState } from './replicaState.js';
-import { takeSeat } from './seat.js';
+import { takeFounderSeat } from './seat.js';
 import { refuseFutureGenesis } from './futureGenesis.js';
 import {
-  readJoining,
+  readJoinCredentials,
   writeCopyIdentity,
-  type Joining,
+  type JoinCredentials,
   type CopyIdentity,
-} from './config/settings.js';
+} from './config/configFiles.js';
 
 /** The rights that a commit of files needs. */
-export const CHANGING: readonly Act[] = ['create', 'write', 'delete'];
+export const FILE_CHANGE_RIGHTS: readonly RightName[] = ['create', 'write', 'delete'];
 
 /** Checks whether a capability lets its holder change any worknode. */
-export function allowsChanges({ cap }: SignedCap): boolean {
-  return CHANGING.some((act) => hasActs(cap.act, ACT[act]));
+export function capAllowsFileChanges({ cap }: SignedCap): boolean {
+  return FILE_CHANGE_RIGHTS.some((act) => hasRights(cap.act, RIGHT_BITS[act]));
 }
 
 export class CommitAuthor {
@@ -46,34 +46,34 @@ export class CommitAuthor {
 
   constructor(
     private readonly replica: ReplicaState,
-    private readonly intake: Intake,
+    private readonly intake: CommitIntake,
     private place: CopyIdentity | null,
     /** The capabilities that this device received when it joined, or later. */
-    public joining: Joining | null,
+    public joining: JoinCredentials | null,
   ) {}
 
   /**
    * Reads `joining` from disk again, because another process may have received newer capabilities.
    */
   async reloadJoining(): Promise<void> {
-    this.joining = await readJoining(this.replica.ports.storage);
+    this.joining = await readJoinCredentials(this.replica.ports.storage);
   }
 
   /**
    * The received capabilities, while they are valid and no commit carries them yet. Null once they
    * have expired, because other devices may know of newer ones.
    */
-  get given(): Joining | null {
+  get given(): JoinCredentials | null {
     const { authority, device, ports } = this.replica;
     const own = this.joining?.caps.at(-1);
-    if (own === undefined || !holdsAt(own, ports.clock.wallMs())) return null;
+    if (own === undefined || !isWithinValidityPeriod(own, ports.clock.wallMs())) return null;
     return authority.deviceOf(device).caps.includes(own.id) ? null : this.joining;
   }
 
   /**
    * The capabilities of `given`, for verifying other capabilities that were delegated from them.
    */
-  get carried(): readonly CarriedCap[] {
+  get carried(): readonly ReceivedCap[] {
     return this.given?.caps.map((cap) => ({ known: true, ...cap })) ?? [];
   }
 
@@ -98,14 +98,14 @@ export class CommitAuthor {
    * Checks whether a single capability of this device allows all of `acts` on all of these
    * worknodes.
    */
-  may(acts: readonly Act[], nodes: readonly NodeId[]): boolean {
-    const needed = acts.reduce((bits, act) => bits | ACT[act], 0);
-    const able = this.held.filter(({ cap }) => hasActs(cap.act, needed));
+  may(acts: readonly RightName[], nodes: readonly NodeId[]): boolean {
+    const needed = acts.reduce((bits, act) => bits | RIGHT_BITS[act], 0);
+    const able = this.held.filter(({ cap }) => hasRights(cap.act, needed));
     if (able.length === 0) return false;
     const creationChains = nodes.map((node) => this.replica.authority.creationChainOf(node));
     return able.some(({ cap }) =>
       creationChains.every(
-        (creationChain) => creationChain === null || isWithin(creationChain, cap.scope),
+        (creationChain) => creationChain === null || isWithinScope(creationChain, cap.scope),
       ),
     );
   }
@@ -114,13 +114,13 @@ export class CommitAuthor {
    * Like `may` for one act. Also true if the device lacks that right everywhere, so that the caller
    * goes on and the verdict reports the missing right.
    */
-  reaches(nodes: readonly NodeId[], act: Act): boolean {
+  reaches(nodes: readonly NodeId[], act: RightName): boolean {
     return !this.may([act], []) || this.may([act], nodes);
   }
 
   /** Checks whether this device may change any worknode, even if only in one folder. */
   get mayChange(): boolean {
-    return this.held.some(allowsChanges);
+    return this.held.some(capAllowsFileChanges);
   }
 
   /** The log that this copy writes. Null if it has none yet. */
@@ -153,7 +153,7 @@ export class CommitAuthor {
   draftInLog(message: string | null): Draft {
     const { authority, device, ports } = this.replica;
     const { held } = this;
-    const rights = held.length > 1 ? new DraftRights(held, authority) : undefined;
+    const rights = held.length > 1 ? new DraftCapSplitter(held, authority) : undefined;
     return new Draft(device, ports.rng, message, rights);
   }
 
@@ -186,7 +186,7 @@ export class CommitAuthor {
   }
 
   /** Adds the received capabilities and this device's name, which its first commit must carry. */
-  private introduce(draft: Draft, given: Joining | null): CapId | undefined {
+  private introduce(draft: Draft, given: JoinCredentials | null): CapId | undefined {
     const { authority, device } = this.replica;
     const ops = (given?.caps ?? []).flatMap(({ cap, sig }): readonly Op[] =>
       sig === null ? [] : [{ op: 'grant', cap: encodeCap(cap), sig }],
@@ -207,17 +207,17 @@ export class CommitAuthor {
     let newest = 0;
     for (const op of draft.planned()) {
       const node = op.op === 'create' ? op.parent : targetOf(op);
-      if (node !== null) newest = Math.max(newest, newestDependency(fold.node(node).strong));
+      if (node !== null) newest = Math.max(newest, newestStrongDependency(fold.node(node).strong));
     }
     const before = this.previous();
-    return newest > 0 && (before === null || seenBy(tables, history, before) < newest);
+    return newest > 0 && (before === null || strongIndexSeenAt(tables, history, before) < newest);
   }
 
   /**
    * Recreates one of this device's commits in the log that this copy writes now. The new commit
    * keeps those deps that are folded, and gets the current time.
    */
-  remake({ header }: Commit, groups: readonly EncodedGroup[]): Commit {
+  remake({ header }: Commit, groups: readonly EncodedOpGroup[]): Commit {
     const { history } = this.replica;
     const deps = header.deps
       .flatMap((id) => history.find(id) ?? [])
@@ -228,7 +228,7 @@ export class CommitAuthor {
   }
 
   private make(
-    groups: readonly EncodedGroup[],
+    groups: readonly EncodedOpGroup[],
     kind: CommitKind,
     actAs?: CapId,
     deps: readonly CommitRef[] = this.movedHeads(),
@@ -265,7 +265,7 @@ export class CommitAuthor {
 
   /** Makes the commit under the first capability of this device that allows it. Throws `denied`. */
   private allowed(
-    groups: readonly EncodedGroup[],
+    groups: readonly EncodedOpGroup[],
     actAs: CapId | undefined,
     under: (cap: CapId) => Commit,
   ): Commit {
@@ -359,7 +359,7 @@ export class CommitAuthor {
     const { ports, genesis } = this.replica;
     // Takes the founder's seat in the consensus group first: the first epoch identifies the
     // founder.
-    if (genesis !== null) await takeSeat(ports, genesis.header.epoch);
+    if (genesis !== null) await takeFounderSeat(ports, genesis.header.epoch);
     this.place = { epoch: this.adjacentEpoch(this.writingLog()), mark: ports.placeMark };
     this.beginOwnLog();
   }

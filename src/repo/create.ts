@@ -12,13 +12,13 @@ import type { Op } from '../core/model/op.js';
 import type { Rng } from '../core/ports.js';
 import { Replica, type ReplicaPorts } from './replica.js';
 import {
-  FORMAT_LINE,
+  REPOSITORY_FORMAT_LINE,
   writeConfig,
-  writeJoining,
+  writeJoinCredentials,
   writeCopyIdentity,
   type Config,
-  type Joining,
-} from './config/settings.js';
+  type JoinCredentials,
+} from './config/configFiles.js';
 
 /** The content of the genesis commit. */
 export interface GenesisOptions {
@@ -45,7 +45,7 @@ export async function createWorkspace(
     settings: {},
   });
   await writeCopyIdentity(storage, { epoch, mark: placeMark });
-  await storage.replace('format', utf8(FORMAT_LINE));
+  await storage.replace('format', utf8(REPOSITORY_FORMAT_LINE));
   const replica = await Replica.open(ports);
   await replica.transact(async () => {
     replica.history.begin(genesis.log, { dev: signer.publicKey, epoch, link: null });
@@ -56,15 +56,15 @@ export async function createWorkspace(
 }
 
 /** Creates an empty copy of an existing workspace. A sync fills it. */
-export async function adoptWorkspace(
+export async function createEmptyReplica(
   ports: ReplicaPorts,
   config: Config,
-  joining: Joining,
+  joining: JoinCredentials,
 ): Promise<Replica> {
   const { storage } = ports;
   await writeConfig(storage, config);
-  await writeJoining(storage, joining);
-  await storage.replace('format', utf8(FORMAT_LINE));
+  await writeJoinCredentials(storage, joining);
+  await storage.replace('format', utf8(REPOSITORY_FORMAT_LINE));
   return Replica.open(ports);
 }
 

@@ -7,12 +7,12 @@ import type { Canonical } from '../core/encoding/canonical.js';
 import { utf8 } from '../core/bytes.js';
 import { encodeGroup, type OpGroup, type GroupForm } from '../core/model/commit.js';
 import { nodeId, type DeviceId, type NodeId } from '../core/model/ids.js';
-import { GROUP_BYTES_TARGET, GROUP_OPS_TARGET } from '../core/limits.js';
-import { isControl, type NodeType, type Op } from '../core/model/op.js';
+import { OP_GROUP_BYTES_TARGET, OP_GROUP_OPS_TARGET } from '../core/limits.js';
+import { isControlOp, type NodeType, type Op } from '../core/model/op.js';
 import type { Rng } from '../core/ports.js';
-import type { DraftRights } from './rights/draftRights.js';
+import type { DraftCapSplitter } from './rights/draftRights.js';
 
-export interface EncodedGroup {
+export interface EncodedOpGroup {
   readonly group: OpGroup;
   readonly bytes: Uint8Array;
   readonly ops: number;
@@ -25,14 +25,14 @@ const SALT_BYTES = 16;
  * Collects the ops of a change, for either an ordinary commit or a strong one
  * (`tree/commit/strongDraft.ts`).
  */
-export interface Edits {
+export interface OpSink {
   /** True if texts are written as whole values, because the strong log doesn't merge. */
   readonly whole: boolean;
   /**
    * Only strong drafts have this method. `fill` adds ops to the ordinary commit that is made once
    * the group has accepted the request.
    */
-  afterwards?(fill: (draft: Edits) => void): void;
+  afterwards?(fill: (draft: OpSink) => void): void;
   /** Count of ops so far. */
   readonly size: number;
   add(op: Op): void;
@@ -41,9 +41,9 @@ export interface Edits {
   endPart(): void;
 }
 
-export class Draft implements Edits {
+export class Draft implements OpSink {
   readonly whole = false;
-  private readonly full: EncodedGroup[] = [];
+  private readonly full: EncodedOpGroup[] = [];
   /** The control ops, such as grants and revocations, in one list per commit. */
   private readonly control: Op[][] = [[]];
   private salt: Uint8Array;
@@ -57,7 +57,7 @@ export class Draft implements Edits {
     private readonly rng: Rng,
     readonly message: string | null,
     /** Absent if the device has only one capability. */
-    private readonly rights?: DraftRights,
+    private readonly rights?: DraftCapSplitter,
   ) {
     this.salt = rng.bytes(SALT_BYTES);
   }
@@ -73,12 +73,13 @@ export class Draft implements Edits {
 
   add(op: Op): void {
     this.size += 1;
-    if (isControl(op)) {
+    if (isControlOp(op)) {
       this.control.at(-1)?.push(op);
       return;
     }
     const bytes = roughBytes(op);
-    const isFull = this.ops.length >= GROUP_OPS_TARGET || this.bytes + bytes > GROUP_BYTES_TARGET;
+    const isFull =
+      this.ops.length >= OP_GROUP_OPS_TARGET || this.bytes + bytes > OP_GROUP_BYTES_TARGET;
     if (this.rights?.allowTogether(op) === false || isFull) this.endPart();
     this.ops.push(op);
     this.bytes += bytes;
@@ -115,7 +116,7 @@ export class Draft implements Edits {
     ops: readonly Op[],
     form: GroupForm,
     msg: string | null,
-  ): EncodedGroup {
+  ): EncodedOpGroup {
     const group: OpGroup = { salt, scope: null, msg, ops };
     return { group, bytes: encodeGroup(group), ops: ops.length, form };
   }
@@ -130,7 +131,7 @@ export class Draft implements Edits {
    * The groups of each commit in this change. Control ops come first, because the others may depend
    * on them. The last commit has the message.
    */
-  commits(): readonly (readonly EncodedGroup[])[] {
+  commits(): readonly (readonly EncodedOpGroup[])[] {
     const plain = [...this.full];
     const controls = this.control.filter((ops) => ops.length > 0);
     if (this.ops.length > 0 || this.message !== null || controls.length === 0) {

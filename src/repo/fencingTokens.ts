@@ -36,7 +36,7 @@ const RANDOM_DIGITS_IN_HASTE = 3;
  * Converts a time to the scale of tokens. Every claim made at or after this time, after this number
  * of recoveries, gets a greater token.
  */
-export function tokenAt(timeMs: number, recoveries: number): number {
+export function tokenLowerBoundAt(timeMs: number, recoveries: number): number {
   return Math.max(0, timeMs - EPOCH_MS + recoveries * RECOVERY_MS) * PER_MS;
 }
 
@@ -44,7 +44,7 @@ export function tokenAt(timeMs: number, recoveries: number): number {
  * Computes a token for each new claim in `changes`, keyed by the index of the claim's entry.
  * Renewals get none. `last` is the latest token before these changes.
  */
-export function fencingTokens(
+export function assignFencingTokens(
   changes: readonly StrongChange[],
   successions: readonly Succession[],
   last: number,
@@ -54,7 +54,7 @@ export function fencingTokens(
     const isClaim = effects.some((one) => one.effect === 'claimed' && one.renewal === 0);
     if (!isClaim) continue;
     const recoveries = successions.filter((one) => one.index <= index).length;
-    const now = tokenAt(timeMs, recoveries);
+    const now = tokenLowerBoundAt(timeMs, recoveries);
     const digits = now > last ? RANDOM_DIGITS : RANDOM_DIGITS_IN_HASTE;
     last = Math.max(last, now) + 1 + parseInt(request.slice(0, digits), 16);
     tokens.set(index, last);

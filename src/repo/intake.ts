@@ -8,23 +8,23 @@ import type { Commit } from '../core/model/commit.js';
 import { hlcMs } from '../core/model/hlc.js';
 import type { LogId } from '../core/model/ids.js';
 import { CLOCK_AHEAD_MAX_MS } from '../core/limits.js';
-import { blobsIn } from './blobs/wanted.js';
-import { seenIn } from './fold/seen.js';
+import { blobRefsInOps } from './blobs/wanted.js';
+import { strongIndexDeclaredIn } from './fold/seen.js';
 import type { CommitRef } from './history/history.js';
 import { encodeSeq, type CommitState } from './index/records.js';
 import { key } from './index/tables.js';
 import type { RecordPosition } from './log/segment.js';
 import type { ReplicaState } from './replicaState.js';
 
-export type Decision =
+export type IntakeDecision =
   | { readonly do: 'fold'; readonly state: CommitState }
   /** Its time is too far ahead of this clock, or a part of its past is missing. */
   | { readonly do: 'hold' }
   | { readonly do: 'refuse'; readonly why: string };
 
-const HOLD: Decision = { do: 'hold' };
+const HOLD: IntakeDecision = { do: 'hold' };
 
-export class Intake {
+export class CommitIntake {
   /** False if no commit is pending. */
   private mayWait = true;
 
@@ -34,7 +34,7 @@ export class Intake {
   ) {}
 
   /** Decides about the next commit of a log. Begins the log with its first commit. */
-  decide(commit: Commit): Decision {
+  decide(commit: Commit): IntakeDecision {
     const isNew = this.replica.history.log(commit.log) === null;
     const why = isNew ? this.begin(commit) : null;
     if (why !== null) return { do: 'refuse', why };
@@ -45,7 +45,7 @@ export class Intake {
    * Stores a commit that has its position in a log, and folds it unless it is pending. A refused
    * commit that is on disk already is void.
    */
-  take(commit: Commit, position: RecordPosition, decision: Decision): void {
+  take(commit: Commit, position: RecordPosition, decision: IntakeDecision): void {
     const { history, tables } = this.replica;
     const state = stateOf(decision);
     history.hold(commit, state ?? 'held', position);
@@ -140,7 +140,7 @@ export class Intake {
     const { hlc, seq, deps } = commit.header;
     if ((history.log(commit.log)?.folded ?? -1) < seq - 1) return false;
     if (hlcMs(hlc) > ports.clock.wallMs() + CLOCK_AHEAD_MAX_MS) return false;
-    const seen = seenIn(fold.groups.of(commit));
+    const seen = strongIndexDeclaredIn(fold.groups.of(commit));
     if (seen > 0 && seen > strong.index) return false;
     return deps.every((dep) => {
       const ref = history.find(dep);
@@ -149,7 +149,7 @@ export class Intake {
   }
 
   /** The verdict on a commit whose past is folded. */
-  private judge(commit: Commit): Decision {
+  private judge(commit: Commit): IntakeDecision {
     const why = this.contradiction(commit);
     if (why !== null) return { do: 'refuse', why };
     const { authority, fold } = this.replica;
@@ -188,7 +188,7 @@ export class Intake {
     history.learn(commit, state);
     const groups = fold.groups.of(commit);
     const changed = authority.take(commit, groups, () => this.contradiction(commit) === null);
-    wanted.note(blobsIn(groups));
+    wanted.note(blobRefsInOps(groups));
     if (state !== 'held') fold.apply(commit, state === 'live');
     if (changed.length > 0) this.rejudge(changed);
     this.onFold(commit.log);
@@ -213,7 +213,7 @@ export class Intake {
 }
 
 /** Null for a pending commit. */
-function stateOf(decision: Decision): CommitState | null {
+function stateOf(decision: IntakeDecision): CommitState | null {
   if (decision.do === 'hold') return null;
   return decision.do === 'fold' ? decision.state : 'dead';
 }

@@ -8,15 +8,15 @@ import { LOCK_TIMEOUT_MS } from '../core/limits.js';
 import type { Replica } from './replica.js';
 
 /** Commits this device's capability and name if no commit has them yet. Returns true if it did. */
-export async function introduce(
+export async function commitDeviceIntroduction(
   replica: Replica,
   signer: () => Promise<Signer>,
   lockTimeoutMs = LOCK_TIMEOUT_MS,
 ): Promise<boolean> {
-  if (!isUnintroduced(replica)) return false;
+  if (!needsIntroductionCommit(replica)) return false;
   return replica.transact(async () => {
     // Checked again, because another process may have done it meanwhile.
-    if (!isUnintroduced(replica)) return false;
+    if (!needsIntroductionCommit(replica)) return false;
     replica.author.commit(await replica.author.draft('join'));
     await replica.flush(await signer());
     return true;
@@ -24,7 +24,7 @@ export async function introduce(
 }
 
 /** Checks whether commits lack the capability or the name that this device joined with. */
-export function isUnintroduced({ author, authority, device, genesis }: Replica): boolean {
+export function needsIntroductionCommit({ author, authority, device, genesis }: Replica): boolean {
   if (genesis === null || author.joining === null) return false;
   if (author.given !== null) return true;
   return authority.deviceOf(device).name === null && author.held.length > 0;

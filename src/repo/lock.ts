@@ -5,9 +5,9 @@
 import { WnError } from '../core/errors.js';
 import type { Path } from '../core/ports.js';
 import { sleep } from '../core/retry.js';
-import type { StatePorts } from './replicaState.js';
+import type { ReplicaStatePorts } from './replicaState.js';
 
-type Ports = Pick<StatePorts, 'storage' | 'clock'>;
+type Ports = Pick<ReplicaStatePorts, 'storage' | 'clock'>;
 
 const LOCK_PATH = 'lock';
 /** The first pause and the longest. Most writers are done within a few milliseconds. */
@@ -47,7 +47,7 @@ export async function waitForLock(
 }
 
 /** Runs `work` as the only writing process. */
-export async function locked<T>(
+export async function withWriterLock<T>(
   ports: Ports,
   timeoutMs: number,
   work: () => Promise<T>,
@@ -61,7 +61,7 @@ export async function locked<T>(
 }
 
 /** The lock, shared by concurrent tasks of one process. The last one to finish releases it. */
-export class SharedLock {
+export class InProcessSharedLock {
   private holders = 0;
   private taking: Promise<() => void> | null = null;
   private free: (() => void) | null = null;

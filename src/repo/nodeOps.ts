@@ -6,7 +6,7 @@ import type { Fold } from './fold/fold.js';
 import { readOp } from './fold/ops.js';
 import type { CommitRef, History } from './history/history.js';
 import type { Tables } from './index/tables.js';
-import { touchesOf } from './index/touches.js';
+import { opRefsOfNode } from './index/touches.js';
 
 export interface OpLocation {
   readonly ref: CommitRef;
@@ -28,12 +28,12 @@ interface Source {
 type Order = 'oldest first' | 'newest first';
 
 /** The positions of the ops. Doesn't read the ops themselves. */
-export function* opLocationsOn(
+export function* liveOpLocationsOnNode(
   { tables, history }: Source,
   node: NodeId,
   order: Order = 'oldest first',
 ): Iterable<OpLocation> {
-  const touches = touchesOf(tables, node);
+  const touches = opRefsOfNode(tables, node);
   for (const { time, log, seq } of order === 'oldest first' ? touches : touches.toReversed()) {
     const ref = { log: history.logOfNumber(log), seq };
     const record = history.record(ref);
@@ -43,8 +43,8 @@ export function* opLocationsOn(
 }
 
 /** Reads the ops. Skips sealed and absent ones. */
-export function* opsOn(source: Source, node: NodeId, order?: Order): Iterable<NodeOp> {
-  for (const place of opLocationsOn(source, node, order)) {
+export function* liveOpsOnNode(source: Source, node: NodeId, order?: Order): Iterable<NodeOp> {
+  for (const place of liveOpLocationsOnNode(source, node, order)) {
     const op = readOp(source.history, source.fold.groups, place.ref, place.index);
     if (op !== null) yield { ...place, op };
   }

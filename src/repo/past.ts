@@ -2,7 +2,7 @@
  * The view at an earlier frontier, or at a moment, which also includes a part of the strong log
  * (`strongPast.ts`). It starts from the current view: only the worknodes changed since then are
  * folded again, from the ops within the frontier. So the cost depends on the changes since then,
- * not on the length of the history. Text and fields are folded on demand. `presentIf` uses the same
+ * not on the length of the history. Text and fields are folded on demand. `stateWithVerdicts` uses the same
  * method to fold the present with other verdicts.
  */
 import { stampedOps, type Commit } from '../core/model/commit.js';
@@ -11,20 +11,20 @@ import { asArray, decodeCanonical } from '../core/encoding/canonical.js';
 import { assert } from '../core/errors.js';
 import type { LogId, NodeId } from '../core/model/ids.js';
 import type { Op } from '../core/model/op.js';
-import { Fold, nodeOf } from './fold/fold.js';
-import { encodeNode, nodeWith, type NodeRecord } from './fold/node.js';
-import { beyond, frontierNow, includes, type Frontier } from './history/frontier.js';
+import { Fold, nodeAffectedByOp } from './fold/fold.js';
+import { encodeNode, copyNodeWith, type NodeRecord } from './fold/node.js';
+import { commitsBeyond, frontierNow, includes, type Frontier } from './history/frontier.js';
 import { History, type CommitRef } from './history/history.js';
 import type { CommitRecord, LogRecord } from './index/records.js';
-import { key, parseFolderMove, type Tables } from './index/tables.js';
+import { key, parseFolderMoveKey, type Tables } from './index/tables.js';
 import type { ReplicaState } from './replicaState.js';
-import { strongAt, type Moment, type EarlierStrongState } from './strongPast.js';
+import { strongStateAtMoment, type Moment, type EarlierStrongState } from './strongPast.js';
 import { View } from './view.js';
 
 /** A folded state to read from: the replica's own or an earlier one. */
-export type Folded = Pick<ReplicaState, 'view' | 'fold'>;
+export type FoldedState = Pick<ReplicaState, 'view' | 'fold'>;
 
-export interface Past extends Folded {
+export interface StateAtMoment extends FoldedState {
   readonly frontier: Frontier;
   readonly strong: EarlierStrongState;
 }
@@ -33,43 +33,48 @@ export interface Past extends Folded {
 const FOLDS_PER_SAVE = 256;
 
 /** The view at a moment. All commits made here must be flushed first. */
-export async function pastAt(replica: ReplicaState, moment: Moment): Promise<Past> {
+export async function stateAtMoment(replica: ReplicaState, moment: Moment): Promise<StateAtMoment> {
   const { frontier } = moment;
-  const strong = await strongAt(replica, moment);
-  return { ...pastOf(replica, frontier, strong), frontier, strong };
+  const strong = await strongStateAtMoment(replica, moment);
+  return { ...stateAtFrontier(replica, frontier, strong), frontier, strong };
 }
 
-export function present({ view, fold, history }: ReplicaState): Past {
+export function currentStateOf({ view, fold, history }: ReplicaState): StateAtMoment {
   return { view, fold, frontier: frontierNow(history), strong: new Map() };
 }
 
 /** Worknodes that may differ between two moments. */
-export function differingNodes(replica: ReplicaState, a: Past, b: Past): ReadonlySet<NodeId> {
-  const touched = touchedBetween(replica, a.frontier, b.frontier);
+export function differingNodes(
+  replica: ReplicaState,
+  a: StateAtMoment,
+  b: StateAtMoment,
+): ReadonlySet<NodeId> {
+  const touched = nodesChangedBetween(replica, a.frontier, b.frontier);
   return new Set([...touched, ...a.strong.keys(), ...b.strong.keys()]);
 }
 
 /** Worknodes changed by commits that only one of two frontiers includes. */
-export function touchedBetween(
+export function nodesChangedBetween(
   replica: ReplicaState,
   a: Frontier,
   b: Frontier,
 ): ReadonlySet<NodeId> {
   const touched = new Set<NodeId>();
   for (const [from, to] of [[a, b] as const, [b, a] as const]) {
-    for (const { node } of touches(replica, beyond(replica.history, from, to))) touched.add(node);
+    for (const { node } of nodeOpsInCommits(replica, commitsBeyond(replica.history, from, to)))
+      touched.add(node);
   }
   return touched;
 }
 
-export function* touches(
+export function* nodeOpsInCommits(
   { history, fold }: ReplicaState,
   commits: Iterable<CommitRef>,
 ): Iterable<{ readonly node: NodeId; readonly op: Op }> {
   for (const ref of commits) {
     const commit = history.commit(ref);
     for (const stamped of stampedOps(commit, fold.groups.of(commit))) {
-      const node = nodeOf(commit, stamped);
+      const node = nodeAffectedByOp(commit, stamped);
       if (node !== null) yield { node, op: stamped.op };
     }
   }
@@ -79,14 +84,14 @@ export function* touches(
  * The view at a frontier. `strongThen` has earlier states from the strong log; by default the
  * current ones are used.
  */
-export function pastOf(
+export function stateAtFrontier(
   replica: ReplicaState,
   frontier: Frontier,
   strongThen: EarlierStrongState = new Map(),
-): Folded {
+): FoldedState {
   const tables = replica.tables.overlay();
   for (const [node, strong] of strongThen) {
-    tables.put(key.node(node), encodeNode(nodeWith(replica.fold.node(node), { strong })));
+    tables.put(key.node(node), encodeNode(copyNodeWith(replica.fold.node(node), { strong })));
   }
   const history = new PastHistory(tables, replica.history, frontier);
   const fold = new PastFold(tables, history, replica.ports.diamondTypes);
@@ -94,8 +99,8 @@ export function pastOf(
   fold.renew(folders);
   const stale = new Set<NodeId>();
   const elsewhere = new Set<NodeId>();
-  const since = beyond(replica.history, frontierNow(replica.history), frontier);
-  for (const { node, op } of touches(replica, since)) {
+  const since = commitsBeyond(replica.history, frontierNow(replica.history), frontier);
+  for (const { node, op } of nodeOpsInCommits(replica, since)) {
     if (folders.has(node)) continue;
     stale.add(node);
     if (mayMove(op) || replica.fold.node(node).deletes.length > 0) elsewhere.add(node);
@@ -114,17 +119,17 @@ export function pastOf(
  * The view as it would be now if the commits in `live` were live and those in `dead` were void. The
  * cost depends on the worknodes that they changed. All commits made here must be flushed first.
  */
-export function presentIf(
+export function stateWithVerdicts(
   replica: ReplicaState,
   live: readonly CommitRef[],
   dead: readonly CommitRef[],
-): Folded {
+): FoldedState {
   const tables = replica.tables.overlay();
   const history = new PastHistory(tables, replica.history, frontierNow(replica.history));
   const fold = new PastFold(tables, history, replica.ports.diamondTypes);
   for (const ref of live) history.setState(ref, 'live');
   for (const ref of dead) history.setState(ref, 'dead');
-  fold.renew(new Set([...touches(replica, [...live, ...dead])].map(({ node }) => node)));
+  fold.renew(new Set([...nodeOpsInCommits(replica, [...live, ...dead])].map(({ node }) => node)));
   return { fold, view: new View(tables, history, fold, replica.blobs, replica.ws) };
 }
 
@@ -140,7 +145,7 @@ function mayMove({ op }: Op): boolean {
 function forgetMoves(tables: Tables, history: PastHistory): ReadonlySet<NodeId> {
   const folders = new Set<NodeId>();
   for (const [at, bytes] of [...tables.prefix(key.table('folderMove'))]) {
-    const { time, log } = parseFolderMove(at);
+    const { time, log } = parseFolderMoveKey(at);
     const [node] = asArray(decodeCanonical(bytes), 'folder move', 4);
     folders.add(toHex(node as Uint8Array));
     if (time > history.lastTime(history.logOfNumber(log))) tables.remove(at);

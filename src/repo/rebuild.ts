@@ -6,9 +6,9 @@ import { orNull } from '../core/errors.js';
 import { decodePayload } from '../core/model/frame.js';
 import type { Commit } from '../core/model/commit.js';
 import { logId } from '../core/model/ids.js';
-import type { PlacedCommit } from './history/history.js';
+import type { CommitWithDiskPosition } from './history/history.js';
 import { key } from './index/tables.js';
-import type { Intake } from './intake.js';
+import type { CommitIntake } from './intake.js';
 import { damage } from './log/records.js';
 import { segmentPath, type LogKey } from './log/segment.js';
 import type { ReplicaState } from './replicaState.js';
@@ -17,12 +17,15 @@ const OVERLAY_KEYS_MAX = 50_000;
 
 /** A log being read, with its next commit. */
 interface LogCursor {
-  readonly items: AsyncIterator<PlacedCommit>;
-  next: PlacedCommit;
+  readonly items: AsyncIterator<CommitWithDiskPosition>;
+  next: CommitWithDiskPosition;
 }
 
 /** Folds every commit on disk in causal order. Reads each log once. */
-export async function rebuild(replica: ReplicaState, intake: Intake): Promise<void> {
+export async function rebuildIndexFromLogs(
+  replica: ReplicaState,
+  intake: CommitIntake,
+): Promise<void> {
   replica.damage = null;
   await replica.blobs.indexPacks();
   const lanes = await openCursors(replica, await replica.store.logs());
@@ -42,9 +45,9 @@ export async function foldLedger(
 }
 
 /** Indexes the commits that a killed writer had written to its logs but not indexed. */
-export async function recover(
+export async function indexCommitsAfterCrash(
   replica: ReplicaState,
-  intake: Intake,
+  intake: CommitIntake,
   marked: Uint8Array,
 ): Promise<void> {
   const names = new Set(Buffer.from(marked).toString('utf8').split('\n'));
@@ -72,7 +75,10 @@ async function openCursors(replica: ReplicaState, logs: readonly LogKey[]): Prom
 }
 
 /** Yields a log's commits that the index lacks. Cuts a torn tail. */
-async function* readLog(replica: ReplicaState, log: LogKey): AsyncGenerator<PlacedCommit> {
+async function* readLog(
+  replica: ReplicaState,
+  log: LogKey,
+): AsyncGenerator<CommitWithDiskPosition> {
   const held = replica.history.log(logId(log.dev, log.epoch));
   const known = held !== null && held.stored.seq >= held.firstSeq ? held : null;
   let prev = known?.stored.id ?? null;
@@ -108,7 +114,7 @@ async function* readLog(replica: ReplicaState, log: LogKey): AsyncGenerator<Plac
 /** Always folds the earliest of the logs' next commits, so the order is causal. */
 async function foldCursors(
   replica: ReplicaState,
-  intake: Intake,
+  intake: CommitIntake,
   lanes: LogCursor[],
 ): Promise<void> {
   while (lanes.length > 0) {
@@ -127,8 +133,8 @@ async function foldCursors(
  */
 function foldStored(
   replica: ReplicaState,
-  intake: Intake,
-  { commit, position }: PlacedCommit,
+  intake: CommitIntake,
+  { commit, position }: CommitWithDiskPosition,
 ): boolean {
   const decision = intake.decide(commit);
   if (decision.do === 'refuse' && replica.history.log(commit.log) === null) {

@@ -10,34 +10,41 @@ import { LOCK_TIMEOUT_MS } from '../core/limits.js';
 import { CommitAuthor } from './author.js';
 import {
   readConfig,
-  readJoining,
+  readJoinCredentials,
   readCopyIdentity,
   writeConfig,
   type Config,
-  type Joining,
+  type JoinCredentials,
   type CopyIdentity,
-} from './config/settings.js';
+} from './config/configFiles.js';
 import type { Chunk } from './history/transfer.js';
-import { isOfThisBoot, noteBoot } from './index/boot.js';
-import { encodeSeq, PRESENT } from './index/records.js';
-import { INDEX_VERSION, key, RENEWING, TABLE_NAMES, Tables, versionOf } from './index/tables.js';
-import { Intake } from './intake.js';
-import { locked, SharedLock } from './lock.js';
+import { isIndexFromThisBoot, writeBootId } from './index/boot.js';
+import { encodeSeq, PRESENCE_MARKER } from './index/records.js';
+import {
+  INDEX_VERSION,
+  key,
+  INDEX_VERSION_REBUILDING,
+  TABLE_NAMES,
+  Tables,
+  storedIndexVersion,
+} from './index/tables.js';
+import { CommitIntake } from './intake.js';
+import { withWriterLock, InProcessSharedLock } from './lock.js';
 import type { FileAppend } from './log/append.js';
-import { foldLedger, rebuild, recover } from './rebuild.js';
-import { ReplicaState, type StatePorts } from './replicaState.js';
-import type { StrongBatch, StrongTaken } from './strongLog.js';
-import { changedHere } from './trustedCommands.js';
+import { foldLedger, rebuildIndexFromLogs, indexCommitsAfterCrash } from './rebuild.js';
+import { ReplicaState, type ReplicaStatePorts } from './replicaState.js';
+import type { StrongRecordBatch, StrongLogUpdate } from './strongLog.js';
+import { applyTrustedConfigChange } from './trustedCommands.js';
 import { writeCommits } from './writer.js';
 
 /**
  * The port through which a sync reads and stores records of the strong log. This layer doesn't
  * decode them.
  */
-export interface StrongRecords {
+export interface StrongLogSyncPort {
   isHeld(replica: Replica): boolean;
   /** The next records after an entry; empty at the end. Throws `damage`. */
-  read(replica: Replica, after: number): Promise<StrongBatch>;
+  read(replica: Replica, after: number): Promise<StrongRecordBatch>;
   /**
    * Returns the number of new entries and the last one's index. Throws `invalid` for data that no
    * honest peer sends, `damage` if it contradicts the local log, and `busy`.
@@ -49,20 +56,20 @@ export interface StrongRecords {
   ): Promise<{ readonly count: number; readonly upTo: number }>;
 }
 
-export interface ReplicaPorts extends StatePorts {
+export interface ReplicaPorts extends ReplicaStatePorts {
   /** Absent if the strong log isn't exchanged with peers. */
-  readonly strongRecords?: StrongRecords;
+  readonly strongRecords?: StrongLogSyncPort;
 }
 
 export class Replica extends ReplicaState {
-  readonly intake: Intake;
+  readonly intake: CommitIntake;
   readonly author: CommitAuthor;
   /**
    * The open ledger, which is opaque to this layer. The application sets it at first use, so that
    * most commands never load the consensus code.
    */
   ledgerStore: object | null = null;
-  private readonly lock: SharedLock;
+  private readonly lock: InProcessSharedLock;
   private grouped = false;
   private generation = '';
   /** Counts how often this process has found writes by other processes. */
@@ -73,11 +80,11 @@ export class Replica extends ReplicaState {
     settings: Config,
     tables: Tables,
     place: CopyIdentity | null,
-    joining: Joining | null,
+    joining: JoinCredentials | null,
   ) {
     super(ports, settings, tables);
-    this.lock = new SharedLock(ports);
-    this.intake = new Intake(this, (log) => {
+    this.lock = new InProcessSharedLock(ports);
+    this.intake = new CommitIntake(this, (log) => {
       this.author.noteFolded(log);
     });
     this.author = new CommitAuthor(this, this.intake, place, joining);
@@ -90,8 +97,8 @@ export class Replica extends ReplicaState {
     // While we waited for the lock, another process may have built the index and may still use it.
     const openOrBuild = async (): Promise<Replica> =>
       (await indexed()) ?? Replica.build(ports, false);
-    const replica = (await indexed()) ?? (await locked(ports, lockTimeoutMs, openOrBuild));
-    if (versionOf(replica.tables) === INDEX_VERSION) return replica;
+    const replica = (await indexed()) ?? (await withWriterLock(ports, lockTimeoutMs, openOrBuild));
+    if (storedIndexVersion(replica.tables) === INDEX_VERSION) return replica;
     try {
       return await replica.transact(() => Promise.resolve(replica), lockTimeoutMs);
     } catch (error) {
@@ -103,11 +110,12 @@ export class Replica extends ReplicaState {
   /** Null if the index is invalid. One that is being rebuilt counts as valid. */
   private static async openIndexed(ports: ReplicaPorts): Promise<Replica | null> {
     // After a reboot the index may be torn, so it isn't even opened.
-    if (!(await isOfThisBoot(ports))) return null;
+    if (!(await isIndexFromThisBoot(ports))) return null;
     const tables = new Tables(await ports.openIndex(false));
     return tables.orClose(async () => {
-      const version = versionOf(tables);
-      if (version === INDEX_VERSION || version === RENEWING) return Replica.on(ports, tables);
+      const version = storedIndexVersion(tables);
+      if (version === INDEX_VERSION || version === INDEX_VERSION_REBUILDING)
+        return Replica.on(ports, tables);
       await tables.close();
       return null;
     });
@@ -116,7 +124,7 @@ export class Replica extends ReplicaState {
   private static async on(ports: ReplicaPorts, tables: Tables): Promise<Replica> {
     const { storage } = ports;
     const [config, place] = [await readConfig(storage), await readCopyIdentity(storage)];
-    return new Replica(ports, config, tables, place, await readJoining(storage));
+    return new Replica(ports, config, tables, place, await readJoinCredentials(storage));
   }
 
   /**
@@ -128,20 +136,20 @@ export class Replica extends ReplicaState {
     lockTimeoutMs = LOCK_TIMEOUT_MS,
     tolerant = false,
   ): Promise<Replica> {
-    return locked(ports, lockTimeoutMs, () => Replica.build(ports, tolerant));
+    return withWriterLock(ports, lockTimeoutMs, () => Replica.build(ports, tolerant));
   }
 
   private static async build(ports: ReplicaPorts, tolerant: boolean): Promise<Replica> {
     const tables = new Tables(await ports.openIndex(true));
     return tables.orClose(async () => {
       const replica = await Replica.on(ports, tables);
-      await rebuild(replica, replica.intake);
+      await rebuildIndexFromLogs(replica, replica.intake);
       const { damage } = replica;
       if (damage !== null && !tolerant) throw damage;
       if (damage !== null) return replica;
       tables.put(key.meta('version'), encodeSeq(INDEX_VERSION));
       await replica.flush(null);
-      await noteBoot(ports);
+      await writeBootId(ports);
       return replica;
     });
   }
@@ -152,18 +160,19 @@ export class Replica extends ReplicaState {
    */
   async renew(change?: () => Promise<void>): Promise<void> {
     const { tables } = this;
-    tables.mark(key.meta('version'), encodeSeq(RENEWING));
+    tables.mark(key.meta('version'), encodeSeq(INDEX_VERSION_REBUILDING));
     await change?.();
     const before = [...tables.prefix(key.table('node'))].map(([at]) => at);
     for (const table of TABLE_NAMES) {
       for (const [at] of [...tables.prefix(key.table(table))]) tables.remove(at);
     }
-    tables.put(key.meta('version'), encodeSeq(RENEWING));
+    tables.put(key.meta('version'), encodeSeq(INDEX_VERSION_REBUILDING));
     this.refresh();
-    await rebuild(this, this.intake);
+    await rebuildIndexFromLogs(this, this.intake);
     if (this.damage !== null) throw this.damage;
     // Marks worknodes that no longer exist as changed, so that their files are removed.
-    for (const at of before) if (!tables.has(at)) tables.put(key.dirty(at.slice(2)), PRESENT);
+    for (const at of before)
+      if (!tables.has(at)) tables.put(key.dirty(at.slice(2)), PRESENCE_MARKER);
     tables.put(key.meta('version'), encodeSeq(INDEX_VERSION));
     await this.flush(null);
   }
@@ -172,7 +181,7 @@ export class Replica extends ReplicaState {
   async configure(change: (config: Config) => Config): Promise<void> {
     assert(this.lock.isHeld, 'the configuration may only change under the writer lock');
     const before = await readConfig(this.ports.storage);
-    this.settings = changedHere(before, this.ports, change);
+    this.settings = applyTrustedConfigChange(before, this.ports, change);
     await writeConfig(this.ports.storage, this.settings);
   }
 
@@ -229,10 +238,10 @@ export class Replica extends ReplicaState {
   private async catchUpLocked(): Promise<void> {
     const { tables, intake } = this;
     this.readOthersWrites();
-    if (versionOf(tables) === RENEWING) await this.renew();
+    if (storedIndexVersion(tables) === INDEX_VERSION_REBUILDING) await this.renew();
     const writing = tables.get(key.meta('writing'));
     if (writing !== undefined) {
-      await recover(this, intake, writing);
+      await indexCommitsAfterCrash(this, intake, writing);
       await this.flush(null);
     }
     if (tables.has(key.meta('takingStrong'))) await foldLedger(this, this.genesis);
@@ -306,9 +315,12 @@ export class Replica extends ReplicaState {
    * Runs `append`, which makes new entries of the strong log durable, and folds them. If the process
    * is killed meanwhile, the next one with the lock folds them.
    */
-  takeStrong(append: () => Promise<StrongTaken>, lockTimeoutMs?: number): Promise<StrongTaken> {
+  takeStrong(
+    append: () => Promise<StrongLogUpdate>,
+    lockTimeoutMs?: number,
+  ): Promise<StrongLogUpdate> {
     return this.transact(async () => {
-      this.tables.mark(key.meta('takingStrong'), PRESENT);
+      this.tables.mark(key.meta('takingStrong'), PRESENCE_MARKER);
       const taken = await append();
       this.strong.take(taken);
       this.intake.settle();

@@ -10,18 +10,18 @@ import type { DiamondTypes } from '../crdt/text/diamond.js';
 import { Authority } from './rights/authority.js';
 import { Blobs } from './blobs/blobs.js';
 import { WantedBlobs } from './blobs/wanted.js';
-import type { Config } from './config/settings.js';
+import type { Config } from './config/configFiles.js';
 import { Fold } from './fold/fold.js';
 import { History } from './history/history.js';
 import { key, type Tables } from './index/tables.js';
 import { LogStore } from './log/store.js';
-import type { CopyPlace } from './seat.js';
-import { StrongLog, type StrongTaken } from './strongLog.js';
-import { withTrustedCommands } from './trustedCommands.js';
+import type { CopyLocation } from './seat.js';
+import { StrongLog, type StrongLogUpdate } from './strongLog.js';
+import { withoutUntrustedCommands } from './trustedCommands.js';
 import { View } from './view.js';
-import type { WrittenLogs } from './writtenLogs.js';
+import type { LogHighWaterMarks } from './logHighWaterMarks.js';
 
-export interface StatePorts extends CopyPlace {
+export interface ReplicaStatePorts extends CopyLocation {
   readonly storage: Storage;
   readonly clock: Clock;
   readonly rng: Rng;
@@ -31,7 +31,7 @@ export interface StatePorts extends CopyPlace {
   /** Opens the index. `wipe` starts with an empty one. */
   readonly openIndex: (wipe: boolean) => Promise<KeyValue>;
   /** Absent where this copy writes no logs of its own. */
-  readonly written?: WrittenLogs;
+  readonly written?: LogHighWaterMarks;
   /** Identifies the machine's current boot. The unsynced index is only valid until the next one. */
   readonly bootId: string;
   readonly chunks: (bytes: Uint8Array) => Iterable<readonly [number, number]>;
@@ -39,7 +39,7 @@ export interface StatePorts extends CopyPlace {
    * Effects of the local strong log after an entry. The genesis commit identifies the founder of
    * the consensus group.
    */
-  readonly strong: (after: number, genesis: Commit) => Promise<StrongTaken>;
+  readonly strong: (after: number, genesis: Commit) => Promise<StrongLogUpdate>;
 }
 
 export class ReplicaState {
@@ -58,11 +58,11 @@ export class ReplicaState {
   private first: Commit | null = null;
 
   constructor(
-    readonly ports: StatePorts,
+    readonly ports: ReplicaStatePorts,
     settings: Config,
     readonly tables: Tables,
   ) {
-    this.settings = withTrustedCommands(settings, ports);
+    this.settings = withoutUntrustedCommands(settings, ports);
     const { workspace: ws } = settings;
     const store = new LogStore(ports.storage, ports.deflate);
     this.store = store;

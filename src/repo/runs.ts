@@ -7,24 +7,30 @@ import { WnError } from '../core/errors.js';
 import { decodePayload, encodePayload, type FramePosition } from '../core/model/frame.js';
 import { logId, type CapId, type CommitId } from '../core/model/ids.js';
 import { SYNC_RUN_BYTES_TARGET } from '../core/limits.js';
-import { beginArrivals, noteArrivals } from './arrivals.js';
+import { prepareArrivalsFile, noteArrivals } from './arrivals.js';
 import type { BlobRef } from './blobs/blobs.js';
-import { beyond, frontierNow, type Frontier } from './history/frontier.js';
+import { commitsBeyond, frontierNow, type Frontier } from './history/frontier.js';
 import type { History } from './history/history.js';
 import type { LogRecord } from './index/records.js';
 import type { RecordPosition } from './log/segment.js';
-import { checkLogCount, PendingQuota } from './rights/quota.js';
+import { checkLogCount, PendingCommitQuota } from './rights/quota.js';
 import type { Replica } from './replica.js';
 import type { ReplicaState } from './replicaState.js';
-import type { HaveEntry, Ingested, Rejection, CommitRun, TimedRun } from './history/transfer.js';
-import { blobsIn, chunksIn, strongBlobsIn } from './blobs/wanted.js';
+import type {
+  AdvertisedLogHead,
+  IngestResult,
+  RejectedRun,
+  CommitRun,
+  RunWithEndTime,
+} from './history/transfer.js';
+import { blobRefsInOps, chunkHashesOfBlobs, blobRefsInStrongChanges } from './blobs/wanted.js';
 import { beginAppending } from './writer.js';
 import { mergeSorted } from '../core/collections.js';
 
 /**
  * The newest commit of each log that this replica holds. It also holds all commits before these.
  */
-export function have(history: History): readonly HaveEntry[] {
+export function advertisedLogHeads(history: History): readonly AdvertisedLogHead[] {
   return history.allLogs().flatMap((record) => {
     if (record.stored.seq < record.firstSeq) return [];
     const { dev, epoch, stored } = record;
@@ -32,7 +38,7 @@ export function have(history: History): readonly HaveEntry[] {
   });
 }
 
-export function frontierOf(have: readonly HaveEntry[]): Frontier {
+export function frontierOfLogHeads(have: readonly AdvertisedLogHead[]): Frontier {
   return new Map(have.map(({ dev, epoch, seq }) => [logId(dev, epoch), seq]));
 }
 
@@ -52,9 +58,12 @@ interface SignedRange {
  * time exceeds all times in its past. Also, a commit that other logs depend on always ended a
  * signed range when it was sent.
  */
-export function* since(replica: ReplicaState, theirs: readonly HaveEntry[]): Iterable<TimedRun> {
+export function* runsMissingFromPeer(
+  replica: ReplicaState,
+  theirs: readonly AdvertisedLogHead[],
+): Iterable<RunWithEndTime> {
   const { history } = replica;
-  const known = frontierOf(theirs);
+  const known = frontierOfLogHeads(theirs);
   const logs = history.allLogs().flatMap((record) => {
     const after = known.get(history.logIdOf(record)) ?? -1;
     return after < record.folded ? [signedRanges(history, record, after + 1)] : [];
@@ -74,7 +83,7 @@ export function* since(replica: ReplicaState, theirs: readonly HaveEntry[]): Ite
 }
 
 /** Yields the pending commits as runs, log by log. */
-export function* waiting(replica: ReplicaState): Iterable<CommitRun> {
+export function* pendingCommitRuns(replica: ReplicaState): Iterable<CommitRun> {
   for (const record of replica.history.allLogs()) {
     const all = { ...record, folded: record.stored.seq };
     for (const unit of signedRanges(replica.history, all, record.folded + 1)) {
@@ -112,7 +121,7 @@ function* signedRanges(history: History, record: LogRecord, first: number): Gene
 function readRun(
   replica: ReplicaState,
   { record, from, positions, lastTime }: SignedRange,
-): TimedRun {
+): RunWithEndTime {
   const { dev, epoch } = record;
   const payloads = replica.store.payloads({ dev, epoch }, positions);
   const { prev, cap } = replica.history.place({ log: logId(dev, epoch), seq: from });
@@ -123,16 +132,16 @@ function readRun(
  * Yields the hashes of the stored chunks that a peer may lack, each once: the chunks of commits
  * beyond `theirs`, and of strong log entries after `strongAfter`.
  */
-export async function* blobsSince(
+export async function* chunkHashesForPeer(
   replica: ReplicaState,
-  theirs: readonly HaveEntry[],
+  theirs: readonly AdvertisedLogHead[],
   strongAfter = 0,
 ): AsyncIterable<string> {
   const { genesis, ports, blobs } = replica;
   const strong = genesis === null ? [] : (await ports.strong(strongAfter, genesis)).changes;
   const seen = new Set<string>();
-  for (const contents of [contentsSince(replica, theirs), strongBlobsIn(strong)]) {
-    for (const hash of chunksIn(blobs, contents)) {
+  for (const contents of [contentsSince(replica, theirs), blobRefsInStrongChanges(strong)]) {
+    for (const hash of chunkHashesOfBlobs(blobs, contents)) {
       if (seen.has(hash) || !blobs.holds(hash)) continue;
       seen.add(hash);
       yield hash;
@@ -142,10 +151,10 @@ export async function* blobsSince(
 
 function* contentsSince(
   { history, fold }: ReplicaState,
-  theirs: readonly HaveEntry[],
+  theirs: readonly AdvertisedLogHead[],
 ): Iterable<BlobRef> {
-  for (const ref of beyond(history, frontierNow(history), frontierOf(theirs))) {
-    yield* blobsIn(fold.groups.of(history.commit(ref)));
+  for (const ref of commitsBeyond(history, frontierNow(history), frontierOfLogHeads(theirs))) {
+    yield* blobRefsInOps(fold.groups.of(history.commit(ref)));
   }
 }
 
@@ -153,7 +162,7 @@ function* contentsSince(
  * Folds the pending commits that have become ready. Call it before a sync: only folded commits are
  * sent, and a sync that receives nothing would not fold them. Returns true if there were any.
  */
-export async function settleDue(replica: Replica): Promise<boolean> {
+export async function foldReadyPendingCommits(replica: Replica): Promise<boolean> {
   try {
     return replica.intake.canSettle() && (await replica.transact(() => Promise.resolve(true)));
   } catch (error) {
@@ -165,12 +174,12 @@ export async function settleDue(replica: Replica): Promise<boolean> {
 }
 
 /** Verifies, judges, stores and folds received runs. Durable once resolved. */
-export function ingest(replica: Replica, runs: readonly CommitRun[]): Promise<Ingested> {
+export function ingestRuns(replica: Replica, runs: readonly CommitRun[]): Promise<IngestResult> {
   return replica.transact(async () => {
     const counts = { added: 0, pending: 0, forks: 0 };
-    const rejected: Rejection[] = [];
-    const quota = new PendingQuota(replica.history);
-    await beginArrivals(replica);
+    const rejected: RejectedRun[] = [];
+    const quota = new PendingCommitQuota(replica.history);
+    await prepareArrivalsFile(replica);
     for (const run of runs) {
       try {
         await takeRun(replica, decodeRun(replica, run, counts), counts, quota);
@@ -274,7 +283,7 @@ async function takeRun(
   replica: Replica,
   commits: readonly Checked[],
   counts: Counts,
-  quota: PendingQuota,
+  quota: PendingCommitQuota,
 ): Promise<void> {
   const [first] = commits;
   if (first === undefined) return;

@@ -17,8 +17,8 @@
 import { utf8 } from '../core/bytes.js';
 import type { Epoch } from '../core/model/ids.js';
 import type { Storage } from '../core/ports.js';
-import { readCopyIdentity, writeCopyIdentity, type CopyIdentity } from './config/settings.js';
-import type { WrittenLogs } from './writtenLogs.js';
+import { readCopyIdentity, writeCopyIdentity, type CopyIdentity } from './config/configFiles.js';
+import type { LogHighWaterMarks } from './logHighWaterMarks.js';
 
 /** 8 bytes, hex. */
 type Seat = string;
@@ -27,21 +27,21 @@ type Seat = string;
  * Identifies the inodes of the data folder and of the ledger. A mark is null if its file doesn't
  * exist.
  */
-export interface SeatMarks {
+export interface SeatInodeMarks {
   readonly folder: string | null;
   readonly ledger: string | null;
 }
 
-export interface CopyPlace {
+export interface CopyLocation {
   /** Identifies this copy's location. A copied or restored repository has another mark. */
   readonly placeMark: string;
   /** Marks of the data folder and its ledger, which copies don't share. */
-  readonly seatMarks?: () => SeatMarks;
+  readonly seatMarks?: () => SeatInodeMarks;
   /**
    * Sizes that an anchor's ledger has reached. They survive when a backup is copied over the
    * folder, and so reveal the restore.
    */
-  readonly reached?: WrittenLogs;
+  readonly reached?: LogHighWaterMarks;
   /** True if the repository belongs to another user. Only the superuser can see that case. */
   readonly isOthers?: boolean;
 }
@@ -50,7 +50,7 @@ const SEAT = 'strong/seat';
 export const SEAT_BYTES = 8;
 const NONE = '-';
 
-interface Ports extends CopyPlace {
+interface Ports extends CopyLocation {
   readonly storage: Storage;
 }
 
@@ -97,7 +97,7 @@ export function noteLedgerSize(ports: Ports, seat: Seat, bytes: number): void {
 }
 
 /** Gives up an anchor's seat if its ledger is shorter than it was. Call it before the ledger grows. */
-export async function giveUpIfRolledBack(ports: Ports): Promise<void> {
+export async function giveUpSeatIfRolledBack(ports: Ports): Promise<void> {
   const seat = await readSeat(ports);
   if (seat === null) return;
   const bytes = (await ports.storage.size('strong/log')) ?? 0;
@@ -113,7 +113,10 @@ function ledgerSizeKey({ seatMarks }: Ports, seat: Seat): string {
 }
 
 /** Keeps an anchor's seat while `work` replaces the ledger by another file. */
-export async function keepingSeat(ports: Ports, work: () => Promise<void>): Promise<void> {
+export async function keepSeatWhileReplacingLedger(
+  ports: Ports,
+  work: () => Promise<void>,
+): Promise<void> {
   const seat = await readSeat(ports);
   const text = seat === null ? '' : Buffer.from((await ports.storage.read(SEAT)) ?? []).toString();
   await work();
@@ -131,7 +134,7 @@ export async function seatOf(ports: Ports, genesis: Epoch): Promise<Seat | null>
 }
 
 /** Like `seatOf`, and takes the founder's seat before the directory first votes. */
-export async function takeSeat(ports: Ports, genesis: Epoch): Promise<Seat | null> {
+export async function takeFounderSeat(ports: Ports, genesis: Epoch): Promise<Seat | null> {
   const place = await untakenPlace(ports, genesis);
   const seat = await seatOf(ports, genesis);
   if (place === null || seat === null) return seat;

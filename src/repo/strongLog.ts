@@ -6,14 +6,14 @@ import {
   encodeSuccessions,
   type Succession,
 } from '../core/model/successions.js';
-import { strongBlobsIn, type WantedBlobs } from './blobs/wanted.js';
-import { fencingTokens } from './fencingTokens.js';
+import { blobRefsInStrongChanges, type WantedBlobs } from './blobs/wanted.js';
+import { assignFencingTokens } from './fencingTokens.js';
 import type { Fold } from './fold/fold.js';
 import { decodeSeq, encodeSeq } from './index/records.js';
 import { key, type Tables } from './index/tables.js';
 
 /** Effects of the strong log's entries up to `index`. */
-export interface StrongTaken {
+export interface StrongLogUpdate {
   readonly index: number;
   readonly changes: readonly StrongChange[];
   /** Recoveries of its consensus group up to that entry. */
@@ -21,12 +21,12 @@ export interface StrongTaken {
 }
 
 /** Records after an entry, up to the one at `upTo`. */
-export interface StrongBatch {
+export interface StrongRecordBatch {
   readonly records: readonly Uint8Array[];
   readonly upTo: number;
 }
 
-export const NO_STRONG_LOG: StrongTaken = { index: 0, changes: [], successions: [] };
+export const EMPTY_STRONG_LOG_UPDATE: StrongLogUpdate = { index: 0, changes: [], successions: [] };
 
 export class StrongLog {
   /** Cached, because every commit needs it. Null if it has to be read. */
@@ -60,12 +60,12 @@ export class StrongLog {
   }
 
   /** Folds the entries after `index`. */
-  take({ index, changes, successions }: StrongTaken): void {
-    const tokens = fencingTokens(changes, successions, this.lastToken);
+  take({ index, changes, successions }: StrongLogUpdate): void {
+    const tokens = assignFencingTokens(changes, successions, this.lastToken);
     this.fold.applyStrong(changes, tokens);
     const latest = [...tokens.values()].at(-1);
     if (latest !== undefined) this.tables.put(key.meta('fencingToken'), encodeCanonical(latest));
-    this.wanted.note(strongBlobsIn(changes));
+    this.wanted.note(blobRefsInStrongChanges(changes));
     if (successions.length > 0) {
       const bytes = encodeCanonical(encodeSuccessions(successions));
       this.tables.put(key.meta('strongSuccessions'), bytes);

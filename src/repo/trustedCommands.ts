@@ -4,8 +4,8 @@
  * settings count only in the location where the user made them, and only for the repository's owner
  * (compare Git's CVE-2022-24765).
  */
-import type { Config } from './config/settings.js';
-import type { CopyPlace } from './seat.js';
+import type { Config } from './config/configFiles.js';
+import type { CopyLocation } from './seat.js';
 
 const SETTING = 'core.sshCommand';
 
@@ -13,7 +13,7 @@ const SETTING = 'core.sshCommand';
  * Removes the configured commands, unless they were set in this very folder and the current user
  * owns it.
  */
-export function withTrustedCommands(config: Config, place: CopyPlace): Config {
+export function withoutUntrustedCommands(config: Config, place: CopyLocation): Config {
   // Most repositories have no such command, so the mark is only compared if there is one.
   const { commandsMark } = config;
   const isTrusted = commandsMark !== undefined && place.isOthers !== true;
@@ -24,12 +24,12 @@ export function withTrustedCommands(config: Config, place: CopyPlace): Config {
 }
 
 /** Applies a user's change. Commands in the result count as set in this location. */
-export function changedHere(
+export function applyTrustedConfigChange(
   config: Config,
-  place: CopyPlace,
+  place: CopyLocation,
   change: (config: Config) => Config,
 ): Config {
-  const changed = change(withTrustedCommands(config, place));
+  const changed = change(withoutUntrustedCommands(config, place));
   const names =
     changed.settings[SETTING] !== undefined ||
     changed.remotes.some((remote) => remote.servePath !== undefined);

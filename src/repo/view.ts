@@ -14,18 +14,18 @@ import {
 } from '../core/model/ids.js';
 import { ATTRIBUTE, type NodeType } from '../core/model/op.js';
 import { displayNames, type ShownSibling, type Sibling } from '../crdt/names.js';
-import { shownAt, shownFields, type ShownField } from '../crdt/registry.js';
+import { shownFieldAt, shownFields, type ShownField } from '../crdt/registry.js';
 import type { Value } from '../crdt/value.js';
 import { decodeBlobRef, type BlobRef, type Blobs } from './blobs/blobs.js';
 import type { Fold } from './fold/fold.js';
 import type { NodeRecord } from './fold/node.js';
-import { ownsAny } from './fold/strong.js';
+import { isCreatedOrOwnedByStrongLog } from './fold/strong.js';
 import type { History } from './history/history.js';
-import { key, parseChild, type Tables } from './index/tables.js';
-import { opsOn, type NodeOp } from './nodeOps.js';
+import { key, parseChildKey, type Tables } from './index/tables.js';
+import { liveOpsOnNode, type NodeOp } from './nodeOps.js';
 
 /** A worknode as shown in its folder. */
-export interface Entry {
+export interface ViewEntry {
   readonly path: string;
   readonly name: string;
   readonly node: NodeId;
@@ -37,7 +37,7 @@ export interface Entry {
   readonly united: readonly NodeId[];
 }
 
-export type Content =
+export type NodeContent =
   | { readonly kind: 'text'; readonly text: string }
   | { readonly kind: 'bytes'; readonly bytes: Uint8Array }
   | { readonly kind: 'blob'; readonly ref: BlobRef }
@@ -106,7 +106,7 @@ export class View {
     const { created, placed, strong } = this.fold.node(node);
     return {
       node,
-      fixed: strong !== null && ownsAny(strong),
+      fixed: strong !== null && isCreatedOrOwnedByStrongLog(strong),
       name: placed?.name ?? showId(node).slice(0, 10),
       type: created?.type ?? 'file',
       createdAt: created?.at ?? '',
@@ -126,7 +126,7 @@ export class View {
   }
 
   /** Entries of a folder, sorted by name. Null if there is no such folder. */
-  children(path: string): readonly Entry[] | null {
+  children(path: string): readonly ViewEntry[] | null {
     const folder = path === '' ? [this.root] : this.foldersAt(path);
     return folder === null ? null : this.list(folder).map((shown) => entry(path, shown));
   }
@@ -137,7 +137,7 @@ export class View {
   }
 
   /** The entry at a path; null if there is none. The root '' has no entry. */
-  entry(path: string): Entry | null {
+  entry(path: string): ViewEntry | null {
     const slash = path.lastIndexOf('/');
     const parent = slash < 0 ? '' : path.slice(0, slash);
     const folder = slash < 0 ? [this.root] : this.foldersAt(parent);
@@ -176,12 +176,12 @@ export class View {
   private *nodesIn(folders: readonly NodeId[], name?: string): Generator<NodeId> {
     for (const folder of folders) {
       const keys = name === undefined ? key.children(folder) : key.childrenNamed(folder, name);
-      for (const [at] of this.tables.prefix(keys)) yield parseChild(at).node;
+      for (const [at] of this.tables.prefix(keys)) yield parseChildKey(at).node;
     }
   }
 
   /** The entry that shows a worknode. Null if it isn't visible. */
-  entryOf(node: NodeId): Entry | null {
+  entryOf(node: NodeId): ViewEntry | null {
     if (node === this.root) return null;
     const { placed, shown } = this.fold.node(node);
     if (!shown || placed === null) return null;
@@ -201,7 +201,7 @@ export class View {
   }
 
   /** Every entry below a folder, sorted by name, parents before children. */
-  *walk(path = ''): Iterable<Entry> {
+  *walk(path = ''): Iterable<ViewEntry> {
     for (const child of this.children(path) ?? []) {
       yield child;
       if (child.type === 'folder') yield* this.walk(child.path);
@@ -220,11 +220,11 @@ export class View {
   /** The live ops on a worknode, newest first. */
   latestOps(node: NodeId): Iterable<NodeOp> {
     const { tables, history, fold } = this;
-    return opsOn({ tables, history, fold }, node, 'newest first');
+    return liveOpsOnNode({ tables, history, fold }, node, 'newest first');
   }
 
   attribute(node: NodeId, attribute: number): Value | undefined {
-    return shownAt(this.fold.node(node).fields, [attribute])?.value;
+    return shownFieldAt(this.fold.node(node).fields, [attribute])?.value;
   }
 
   /**
@@ -249,7 +249,7 @@ export class View {
   }
 
   /** The content of a worknode's file, before fields and line ends are added. */
-  content(node: NodeId): Content {
+  content(node: NodeId): NodeContent {
     const type = this.typeOf(node);
     if (type === 'folder') return { kind: 'folder' };
     const body = this.attribute(node, ATTRIBUTE.body);
@@ -350,6 +350,6 @@ function nameOf(united: readonly NodeId[]): string {
   return united.length > 1 ? united.join() : (united[0] ?? '');
 }
 
-function entry(parent: string, { name, node, type, united }: ShownSibling): Entry {
+function entry(parent: string, { name, node, type, united }: ShownSibling): ViewEntry {
   return { path: parent === '' ? name : `${parent}/${name}`, name, node, type, united };
 }

@@ -7,11 +7,11 @@ import type { Signer } from '../core/model/crypto.js';
 import { encodePayload, type FramePosition } from '../core/model/frame.js';
 import { logId } from '../core/model/ids.js';
 import { SYNC_RUN_BYTES_TARGET } from '../core/limits.js';
-import { checkOwnKey } from './rights/denied.js';
-import type { PlacedCommit } from './history/history.js';
+import { checkSignerOwnsCopy } from './rights/denied.js';
+import type { CommitWithDiskPosition } from './history/history.js';
 import { key } from './index/tables.js';
 import type { AppendBuffer, FileAppend } from './log/append.js';
-import { placeAfter } from './log/segment.js';
+import { nextFramePosition } from './log/segment.js';
 import type { ReplicaState } from './replicaState.js';
 
 /** Writes all waiting commits, this copy's own last. Durable once resolved. */
@@ -21,7 +21,7 @@ export async function writeCommits(
   extra: readonly FileAppend[],
 ): Promise<void> {
   const { store, tables } = replica;
-  await encodeOwn(replica, signer);
+  await signAndBufferOwnCommits(replica, signer);
   // If this process dies now, the next writer checks these logs for unindexed commits.
   const logs = store.waiting.map(({ dev, epoch }) => logId(dev, epoch));
   tables.mark(key.meta('writing'), Buffer.from(logs.join('\n')));
@@ -31,18 +31,21 @@ export async function writeCommits(
 }
 
 /** Signs and encodes this copy's own new commits. The next write appends them. */
-export async function encodeOwn(replica: ReplicaState, signer: Signer | null): Promise<void> {
+export async function signAndBufferOwnCommits(
+  replica: ReplicaState,
+  signer: Signer | null,
+): Promise<void> {
   const { history } = replica;
   const commits = history.unwritten.map(({ commit }) => commit);
   const [first] = commits;
   if (first === undefined) return;
-  checkOwnKey(replica.device, signer);
+  checkSignerOwnsCopy(replica.device, signer);
   let place = history.place({ log: first.log, seq: first.header.seq });
   const log = await beginAppending(replica, place);
-  const placed: PlacedCommit[] = [];
+  const placed: CommitWithDiskPosition[] = [];
   for (const commit of signed(commits, signer)) {
     placed.push({ commit, position: log.add(encodePayload(commit, place), place) });
-    place = placeAfter(commit, place);
+    place = nextFramePosition(commit, place);
   }
   history.written(first.log, placed);
 }

@@ -8,7 +8,7 @@ import { WnError } from '../core/errors.js';
 import type { DeviceId, WorkspaceId } from '../core/model/ids.js';
 import { SYNC_UNPROVEN_FRAME_BYTES } from '../core/limits.js';
 import type { SecureChannel } from '../core/ports.js';
-import type { SyncPorts } from './driver.js';
+import type { SyncClockAndRng } from './driver.js';
 import {
   decodeMessage,
   ANY_WORKSPACE,
@@ -16,8 +16,8 @@ import {
   NONCE_BYTES,
   SYNC_VERSIONS,
 } from './session/frames.js';
-import { replayFrames } from './session/readHello.js';
-import { cutShort, refusedByPeer } from './session/refusal.js';
+import { channelWithReplay } from './session/readHello.js';
+import { connectionLostError, refusedByPeerError } from './session/refusal.js';
 
 export interface DiscoveredWorkspace {
   readonly workspace: WorkspaceId;
@@ -28,10 +28,10 @@ export interface DiscoveredWorkspace {
 }
 
 /** Throws `denied`, `unreachable` or `invalid`, after closing the channel. */
-export async function askWorkspace(
+export async function discoverWorkspace(
   channel: SecureChannel,
   device: DeviceId,
-  { clock, rng }: SyncPorts,
+  { clock, rng }: SyncClockAndRng,
   timeoutMs: number,
 ): Promise<DiscoveredWorkspace> {
   const cancel = clock.after(timeoutMs, () => void channel.close());
@@ -48,9 +48,9 @@ export async function askWorkspace(
   try {
     await channel.send(hello);
     const answer = await frames.next();
-    if (answer.done === true) throw cutShort(null);
+    if (answer.done === true) throw connectionLostError(null);
     const workspace = workspaceIn(answer.value);
-    return { workspace, hello, channel: replayFrames(channel, [answer.value], frames) };
+    return { workspace, hello, channel: channelWithReplay(channel, [answer.value], frames) };
   } catch (error) {
     await channel.close();
     throw error;
@@ -62,6 +62,6 @@ export async function askWorkspace(
 function workspaceIn(answer: Uint8Array): WorkspaceId {
   const message = decodeMessage(answer, SYNC_UNPROVEN_FRAME_BYTES);
   if (message?.type === 'hello') return message.workspace;
-  if (message?.type === 'error') throw refusedByPeer(message.code, message.text);
+  if (message?.type === 'error') throw refusedByPeerError(message.code, message.text);
   throw new WnError('invalid', 'a message before the greeting');
 }

@@ -9,36 +9,36 @@ import { hashHex } from '../core/model/crypto.js';
 import { WnError } from '../core/errors.js';
 import { encodeRecord, RECORD_HEAD_BYTES, readRecord } from '../core/model/frame.js';
 import { PENDING_COMMITS_MAX, SYNC_FRAME_BYTES_MAX } from '../core/limits.js';
-import { waiting } from '../repo/runs.js';
+import { pendingCommitRuns } from '../repo/runs.js';
 import type { Replica } from '../repo/replica.js';
 import {
   parseConfig,
-  parseJoining,
+  parseJoinCredentials,
   readConfig,
-  showJoining,
+  joinCredentialsToJson,
   type Config,
-  type Joining,
-} from '../repo/config/settings.js';
+  type JoinCredentials,
+} from '../repo/config/configFiles.js';
 import {
   readAtLeast,
   readBundle,
   writeBundle,
   type BundleTarget,
   checkMagic,
-  magicOf,
+  magicLineOf,
 } from './bundle.js';
 import { ReplicaStore } from './replicaStore.js';
-import type { BundleSource, HaveEntry, CommitRun } from './session/store.js';
+import type { BundleSource, AdvertisedLogHead, CommitRun } from './session/store.js';
 import { prependFrames } from '../core/channels.js';
-import { commitsIn } from './session/pack.js';
+import { countCommitsInRuns } from './session/pack.js';
 
-const MAGIC = magicOf('backup');
+const MAGIC = magicLineOf('backup');
 
 /** The part of a backup before the commits. */
-export interface BackupHead {
+export interface BackupHeader {
   readonly config: Config;
   /** Set for a device that has joined but not committed yet. */
-  readonly joining: Joining | null;
+  readonly joining: JoinCredentials | null;
 }
 
 /**
@@ -48,7 +48,7 @@ export interface BackupHead {
 export async function* writeBackup(replica: Replica): AsyncGenerator<Uint8Array, void, undefined> {
   const config = await readConfig(replica.ports.storage);
   const { joining } = replica.author;
-  const text = JSON.stringify({ config, joining: joining && showJoining(joining) });
+  const text = JSON.stringify({ config, joining: joining && joinCredentialsToJson(joining) });
   const head = utf8(text);
   if (head.byteLength > SYNC_FRAME_BYTES_MAX) {
     throw new WnError('too_large', 'the configuration is too large for a backup', {
@@ -71,10 +71,10 @@ function everythingOf(replica: Replica): BundleSource {
     strong: store.strong,
     readBlob: (hash) => store.readBlob(hash),
     blobsSince: (have) => store.blobsSince(have),
-    *since(have: readonly HaveEntry[]): Iterable<CommitRun> {
+    *since(have: readonly AdvertisedLogHead[]): Iterable<CommitRun> {
       yield* store.since(have);
       let commits = 0;
-      for (const run of waiting(replica)) {
+      for (const run of pendingCommitRuns(replica)) {
         commits += run.payloads.length;
         // A restore would refuse more pending commits than this. Their authors still have them.
         if (commits > PENDING_COMMITS_MAX) return;
@@ -85,7 +85,7 @@ function everythingOf(replica: Replica): BundleSource {
 }
 
 export interface Backup {
-  readonly head: BackupHead;
+  readonly head: BackupHeader;
   readonly bundle: AsyncIterable<Uint8Array>;
 }
 
@@ -110,7 +110,7 @@ export async function openBackup(chunks: AsyncIterable<Uint8Array>): Promise<Bac
 }
 
 /** Reads a whole backup without storing anything. Throws the same errors as `openBackup`. */
-export async function checkBackup(chunks: AsyncIterable<Uint8Array>): Promise<BackupHead> {
+export async function checkBackup(chunks: AsyncIterable<Uint8Array>): Promise<BackupHeader> {
   const { head, bundle } = await openBackup(chunks);
   await readBackupBundle(bundle, nowhere(head.config.workspace));
   return head;
@@ -137,20 +137,26 @@ function nowhere(workspace: string): BundleTarget {
   return {
     workspace,
     headsAt: () => [],
-    ingest: async (runs) => ({ added: commitsIn(runs), pending: 0, rejected: [], forks: 0 }),
+    ingest: async (runs) => ({
+      added: countCommitsInRuns(runs),
+      pending: 0,
+      rejected: [],
+      forks: 0,
+    }),
     writeBlobs: async (chunks) =>
       chunks.filter(({ hash, bytes }) => hashHex('wn/blob/1', bytes) !== hash).length,
   };
 }
 
-function parseHead(payload: Uint8Array): BackupHead {
+function parseHead(payload: Uint8Array): BackupHeader {
   try {
     const { config, joining } = JSON.parse(Buffer.from(payload).toString('utf8')) as {
       readonly config: object;
       readonly joining: object | null;
     };
     const parsed = parseConfig(config);
-    if (parsed !== null) return { config: parsed, joining: joining && parseJoining(joining) };
+    if (parsed !== null)
+      return { config: parsed, joining: joining && parseJoinCredentials(joining) };
   } catch (error) {
     if (error instanceof Error) throw damagedBackup(error);
   }

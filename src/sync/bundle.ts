@@ -13,27 +13,27 @@ import { concat, equalBytes, utf8 } from '../core/bytes.js';
 import { WnError } from '../core/errors.js';
 import { encodeRecord, RECORD_HEAD_BYTES, readRecord } from '../core/model/frame.js';
 import { PENDING_COMMITS_MAX, SYNC_FRAME_BYTES_MAX, SYNC_REJECTED_MAX } from '../core/limits.js';
-import { bindToGreetings, extendDigest, NO_FRAMES } from './session/digest.js';
+import { digestWithGreetings, extendDigest, INITIAL_DIGEST } from './session/digest.js';
 import {
   decodeMessage,
   encodeMessage,
-  type Done,
-  type Have,
+  type DoneMessage,
+  type HaveMessage,
   type SyncMessage,
 } from './session/frames.js';
-import { compare, vectorOf } from './session/have.js';
-import { HaveReader, havePages } from './session/havePages.js';
-import { strongFrames } from './session/strong.js';
+import { compareWithStore, vectorOf } from './session/have.js';
+import { HaveReader, encodeHavePages } from './session/havePages.js';
+import { readStrongLogFrames } from './session/strong.js';
 import { packBlobs, packRuns, type PackedFrame } from './session/pack.js';
-import type { BundleSource, HaveEntry, SyncStore } from './session/store.js';
-import { SessionIntake, PartialMessages } from './intake.js';
+import type { BundleSource, AdvertisedLogHead, SyncStore } from './session/store.js';
+import { FrameImporter, PartialMessages } from './intake.js';
 
 /** The first line of a bundle or backup, which names its kind and version. */
-export function magicOf(kind: 'bundle' | 'backup'): Uint8Array {
+export function magicLineOf(kind: 'bundle' | 'backup'): Uint8Array {
   return utf8(`wn-${kind}/1\n`);
 }
 
-const MAGIC = magicOf('bundle');
+const MAGIC = magicLineOf('bundle');
 
 /**
  * Yields a bundle of everything that `source` holds beyond `since`; an empty `since` means
@@ -41,10 +41,10 @@ const MAGIC = magicOf('bundle');
  */
 export async function* writeBundle(
   source: BundleSource,
-  since: readonly HaveEntry[],
+  since: readonly AdvertisedLogHead[],
 ): AsyncGenerator<Uint8Array, void, undefined> {
   yield MAGIC;
-  let digest = NO_FRAMES;
+  let digest = INITIAL_DIGEST;
   let [commits, blobs] = [0, 0];
   for await (const packed of bundleFrames(source, since)) {
     digest = extendDigest(digest, packed.frame);
@@ -52,27 +52,27 @@ export async function* writeBundle(
     blobs += packed.blobs;
     yield encodeRecord(packed.frame);
   }
-  const seal = bindToGreetings([MAGIC], digest);
+  const seal = digestWithGreetings([MAGIC], digest);
   yield encodeRecord(encodeMessage({ type: 'done', commits, blobs, heldBack: 0, digest: seal }));
 }
 
 async function* bundleFrames(
   source: BundleSource,
-  since: readonly HaveEntry[],
+  since: readonly AdvertisedLogHead[],
 ): AsyncGenerator<PackedFrame, void, undefined> {
   const opening = encodeMessage({ type: 'bundle', workspace: source.workspace });
-  for (const frame of [opening, ...havePages(vectorOf(since), null)]) {
+  for (const frame of [opening, ...encodeHavePages(vectorOf(since), null)]) {
     yield { frame, commits: 0, blobs: 0 };
   }
   yield* packRuns(source.since(since));
-  for await (const { frame } of strongFrames(source.strong, 0)) {
+  for await (const { frame } of readStrongLogFrames(source.strong, 0)) {
     yield { frame, commits: 0, blobs: 0 };
   }
   for await (const hash of source.blobsSince(since)) yield* packBlobs(source, [hash]);
 }
 
 export type BundleReadResult = Pick<
-  SessionIntake,
+  FrameImporter,
   'commits' | 'added' | 'pending' | 'forks' | 'blobs' | 'rejected'
 >;
 
@@ -163,7 +163,7 @@ export function checkMagic(
   kind: 'bundle' | 'backup',
   hints: Readonly<Record<'newer' | 'other', string>>,
 ): void {
-  if (equalBytes(start, magicOf(kind))) return;
+  if (equalBytes(start, magicLineOf(kind))) return;
   const isNewer = Buffer.from(start).toString('latin1').startsWith(`wn-${kind}/`);
   throw isNewer
     ? new WnError('unknown_format', `this ${kind} has another version of the format`, {
@@ -178,14 +178,14 @@ function damaged(why: string): WnError {
 
 /** Reads a bundle into a store, and checks the order of the frames and their digest. */
 class Reader {
-  readonly intake: SessionIntake;
+  readonly intake: FrameImporter;
   private readonly parts = new PartialMessages();
   private readonly haveReader = new HaveReader();
   stage: 'opening' | 'have' | 'content' | 'done' = 'opening';
-  private digest = NO_FRAMES;
+  private digest = INITIAL_DIGEST;
 
   constructor(private readonly target: BundleTarget) {
-    this.intake = new SessionIntake(target);
+    this.intake = new FrameImporter(target);
   }
 
   async take(frame: Uint8Array): Promise<void> {
@@ -214,10 +214,10 @@ class Reader {
     this.stage = 'have';
   }
 
-  private checkBasis(page: Have): void {
+  private checkBasis(page: HaveMessage): void {
     const vector = asDamage(() => this.haveReader.add(page));
     if (vector === null) return;
-    if (!compare(this.target, vector.delta).allHeld) {
+    if (!compareWithStore(this.target, vector.delta).allHeld) {
       throw new WnError(
         'condition_not_met',
         'this bundle builds on commits that are missing here',
@@ -242,14 +242,14 @@ class Reader {
     );
   }
 
-  private async finish(done: Done): Promise<void> {
+  private async finish(done: DoneMessage): Promise<void> {
     await this.intake.flush();
     this.checkStored();
     const same =
       !this.parts.runs.open &&
       done.commits === this.intake.commits &&
       done.blobs === this.intake.blobs &&
-      equalBytes(done.digest, bindToGreetings([MAGIC], this.digest));
+      equalBytes(done.digest, digestWithGreetings([MAGIC], this.digest));
     if (!same) throw damaged('its digest doesn’t match');
     this.stage = 'done';
   }

@@ -6,10 +6,10 @@
 import { fromHex, toHex, utf8 } from '../core/bytes.js';
 import { WnError } from '../core/errors.js';
 import type { DeviceId } from '../core/model/ids.js';
-import { KEPT_CHECKPOINT_BYTES_MAX } from '../core/limits.js';
+import { SYNC_CHECKPOINT_FILE_BYTES_MAX } from '../core/limits.js';
 import type { Path, Storage } from '../core/ports.js';
-import type { Checkpoint, HaveEntry } from './session/store.js';
-import { remoteFile } from './remoteFiles.js';
+import type { Checkpoint, AdvertisedLogHead } from './session/store.js';
+import { remoteStatePath } from './remoteFiles.js';
 
 export type CheckpointStorage = Pick<Storage, 'readSync' | 'replace'>;
 
@@ -54,8 +54,8 @@ export function peerCheckpointPath(device: DeviceId): Path {
 }
 
 /** Returns the device that last answered at a remote, or null. */
-export function lastPeer(storage: CheckpointStorage, name: string): DeviceId | null {
-  return readStored(storage, remoteFile(name, 'checkpoint'))?.device ?? null;
+export function lastDeviceAtRemote(storage: CheckpointStorage, name: string): DeviceId | null {
+  return readStored(storage, remoteStatePath(name, 'checkpoint'))?.device ?? null;
 }
 
 interface StoredCheckpoint {
@@ -65,7 +65,7 @@ interface StoredCheckpoint {
 
 /** Returns null if the file is missing or unreadable. */
 function readStored(storage: CheckpointStorage, path: Path): StoredCheckpoint | null {
-  const bytes = storage.readSync(path, 0, KEPT_CHECKPOINT_BYTES_MAX);
+  const bytes = storage.readSync(path, 0, SYNC_CHECKPOINT_FILE_BYTES_MAX);
   if (bytes === null) return null;
   try {
     const value = JSON.parse(Buffer.from(bytes).toString('utf8')) as Record<string, unknown> | null;
@@ -84,7 +84,7 @@ function readStored(storage: CheckpointStorage, path: Path): StoredCheckpoint | 
   }
 }
 
-function entryOf(value: unknown): HaveEntry {
+function entryOf(value: unknown): AdvertisedLogHead {
   const [dev, epoch, seq, head] = Array.isArray(value) ? (value as unknown[]) : [];
   if (!isHex(dev, 64) || !isHex(epoch, 16) || !isHex(head) || !Number.isSafeInteger(seq)) {
     throw new WnError('invalid', 'an entry of a checkpoint');

@@ -11,12 +11,12 @@ import type { SyncEffect, SyncEvent, SyncOutcome } from './session/effects.js';
 import { NONCE_BYTES, SYNC_VERSIONS, type SyncMode } from './session/frames.js';
 import type { ForkEvidence } from './session/have.js';
 import { SyncSession } from './session/session.js';
-import type { HaveEntry, SyncStore, StrongBatch } from './session/store.js';
+import type { AdvertisedLogHead, SyncStore, StrongRecordBatch } from './session/store.js';
 
 /** Keepalives that an idle session sends within the idle timeout. */
 const LIVE_SIGNS_PER_IDLE_TIME = 3;
 
-export interface SyncPorts {
+export interface SyncClockAndRng {
   readonly clock: Clock;
   readonly rng: Rng;
 }
@@ -48,7 +48,7 @@ export interface FollowHooks {
    * Called after the exchange with its outcome. `peerHolds` returns what the peer holds at the time
    * of the call.
    */
-  readonly settled?: (outcome: SyncOutcome, peerHolds: () => readonly HaveEntry[]) => void;
+  readonly settled?: (outcome: SyncOutcome, peerHolds: () => readonly AdvertisedLogHead[]) => void;
   /**
    * Reports progress: new commits stored here, own commits stored by the peer, and new chunks
    * stored here. Chunks come first. Zeros are sent from time to time and mean that both sides are
@@ -74,7 +74,7 @@ export interface SyncReport extends SyncOutcome {
 export function runSync(
   store: SyncStore,
   channel: SecureChannel,
-  ports: SyncPorts,
+  ports: SyncClockAndRng,
   options: SyncOptions,
 ): Promise<SyncReport> {
   return new Promise((resolve, reject) => {
@@ -104,7 +104,7 @@ class Drive {
   constructor(
     private readonly store: SyncStore,
     private readonly channel: SecureChannel,
-    private readonly ports: SyncPorts,
+    private readonly ports: SyncClockAndRng,
     private readonly options: SyncOptions,
     private readonly resolve: (report: SyncReport) => void,
     private readonly reject: (bug: unknown) => void,
@@ -165,7 +165,7 @@ class Drive {
         const { after } = effect;
         // If the strong log can't be read here, the peer gets none of it. The session continues,
         // since the peer isn't at fault.
-        const read = (batch?: StrongBatch): SyncEvent => {
+        const read = (batch?: StrongRecordBatch): SyncEvent => {
           return { on: 'strongRead', after, records: batch?.records ?? [] };
         };
         void this.work(
@@ -204,7 +204,7 @@ class Drive {
     }
   }
 
-  private follow(outcome: SyncOutcome, peerHolds: () => readonly HaveEntry[]): void {
+  private follow(outcome: SyncOutcome, peerHolds: () => readonly AdvertisedLogHead[]): void {
     this.session.out.framesPerCallMax = Infinity;
     const { live } = this.options;
     assert(live !== undefined, 'the session began to follow without the option live');

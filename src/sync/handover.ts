@@ -6,18 +6,18 @@ import { WnError } from '../core/errors.js';
 import type { DeviceId } from '../core/model/ids.js';
 import { SYNC_UNPROVEN_FRAME_BYTES } from '../core/limits.js';
 import type { SecureChannel } from '../core/ports.js';
-import type { SyncPorts } from './driver.js';
+import type { SyncClockAndRng } from './driver.js';
 import {
   decodeMessage,
   encodeMessage,
   NONCE_BYTES,
   SYNC_VERSIONS,
-  type CallKind,
+  type ChannelPurpose,
 } from './session/frames.js';
-import { replayFrames, refuse, type Greeting } from './session/readHello.js';
-import { admitted, makeHello, type GreetingConfig } from './session/hello.js';
-import { cutShort, refusal, refusedByPeer } from './session/refusal.js';
-import type { SyncReads } from './session/store.js';
+import { channelWithReplay, sendErrorAndClose, type Greeting } from './session/readHello.js';
+import { admitAndPickVersion, makeHello, type GreetingConfig } from './session/hello.js';
+import { connectionLostError, refusalError, refusedByPeerError } from './session/refusal.js';
+import type { SyncStoreQueries } from './session/store.js';
 
 /** An open channel between two admitted devices. */
 export interface AdmittedChannel {
@@ -31,11 +31,11 @@ export interface AdmittedChannel {
  * Sends a greeting for `purpose` and waits for the answer. Closes the channel on failure. Throws
  * `denied`, `unreachable`, or `invalid` for a malformed answer.
  */
-export async function callFor(
-  purpose: CallKind,
-  store: SyncReads,
+export async function greetForPurpose(
+  purpose: ChannelPurpose,
+  store: SyncStoreQueries,
   channel: SecureChannel,
-  { clock, rng }: SyncPorts,
+  { clock, rng }: SyncClockAndRng,
   {
     timeoutMs,
     expected = null,
@@ -47,11 +47,12 @@ export async function callFor(
   try {
     await channel.send(encodeMessage(makeHello(config, purpose)));
     const first = await frames.next();
-    if (first.done === true) throw cutShort(null);
+    if (first.done === true) throw connectionLostError(null);
     const device = answererOf(first.value, config, purpose);
-    return { channel: replayFrames(channel, [], frames), device };
+    return { channel: channelWithReplay(channel, [], frames), device };
   } catch (error) {
-    if (error instanceof WnError && error.code === 'invalid') await refuse(channel, error);
+    if (error instanceof WnError && error.code === 'invalid')
+      await sendErrorAndClose(channel, error);
     else await channel.close();
     throw error;
   } finally {
@@ -60,34 +61,34 @@ export async function callFor(
 }
 
 /** Returns the member that answered for the same purpose. Throws for anything else. */
-function answererOf(frame: Uint8Array, config: GreetingConfig, purpose: CallKind): DeviceId {
+function answererOf(frame: Uint8Array, config: GreetingConfig, purpose: ChannelPurpose): DeviceId {
   const message = decodeMessage(frame, SYNC_UNPROVEN_FRAME_BYTES);
   if (message?.type === 'error') {
     // Older versions answer this if they don't know the purpose.
     if (message.code === 'protocol') {
       const hint = 'nothing was changed; update wn on the other side';
-      throw refusal('version', 'wn on the other side is too old for this', hint);
+      throw refusalError('version', 'wn on the other side is too old for this', hint);
     }
-    throw refusedByPeer(message.code, message.text);
+    throw refusedByPeerError(message.code, message.text);
   }
   if (message?.type !== 'hello') throw new WnError('invalid', 'a message before the greeting');
-  admitted(config, message);
+  admitAndPickVersion(config, message);
   if (message.mode !== purpose)
     throw new WnError('invalid', 'an answer that doesn’t match the question');
   return message.device;
 }
 
 /** Admits a caller, or refuses it and throws the reason. */
-export async function answerFor(
-  store: SyncReads,
+export async function admitAndAnswerGreeting(
+  store: SyncStoreQueries,
   { hello, rest }: Greeting,
-  { rng }: Pick<SyncPorts, 'rng'>,
+  { rng }: Pick<SyncClockAndRng, 'rng'>,
 ): Promise<AdmittedChannel> {
   const config = greetingConfig(store, rest, rng.bytes(NONCE_BYTES), null);
   try {
-    admitted(config, hello);
+    admitAndPickVersion(config, hello);
   } catch (error) {
-    if (error instanceof WnError) await refuse(rest, error);
+    if (error instanceof WnError) await sendErrorAndClose(rest, error);
     throw error;
   }
   await rest.send(encodeMessage(makeHello(config, hello.mode)));
@@ -95,7 +96,7 @@ export async function answerFor(
 }
 
 function greetingConfig(
-  store: SyncReads,
+  store: SyncStoreQueries,
   { peer }: SecureChannel,
   nonce: Uint8Array,
   expected: DeviceId | null,

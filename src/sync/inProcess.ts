@@ -7,7 +7,7 @@ import type { DeviceId } from '../core/model/ids.js';
 import { SYNC_FRAME_BYTES_MAX } from '../core/limits.js';
 import type { SecureChannel } from '../core/ports.js';
 import { readBundle, writeBundle } from './bundle.js';
-import { runSync, type SyncOptions, type SyncPorts, type SyncReport } from './driver.js';
+import { runSync, type SyncOptions, type SyncClockAndRng, type SyncReport } from './driver.js';
 import type { SyncMode } from './session/frames.js';
 import type { BundleSource, SyncStore } from './session/store.js';
 
@@ -60,7 +60,7 @@ class Pipe {
  * Returns the two ends of a channel. `nearPeer` and `farPeer` are the devices that each end sees as
  * proven.
  */
-export function joinedChannels(
+export function inMemoryChannelPair(
   nearPeer: DeviceId | null = null,
   farPeer: DeviceId | null = null,
 ): readonly [near: SecureChannel, far: SecureChannel] {
@@ -86,11 +86,11 @@ export async function syncStores(
   near: SyncStore,
   far: SyncStore,
   mode: SyncMode,
-  ports: SyncPorts,
+  ports: SyncClockAndRng,
   options: Omit<SyncOptions, 'mode' | 'expected'> = {},
   shared: (channel: SecureChannel) => SecureChannel = (channel) => channel,
 ): Promise<{ readonly near: SyncReport; readonly far: SyncReport }> {
-  const [dialler, answerer] = joinedChannels();
+  const [dialler, answerer] = inMemoryChannelPair();
   const [nearReport, farReport] = await Promise.all([
     runSync(near, shared(dialler), ports, { ...options, mode, expected: far.device }),
     runSync(far, answerer, ports, { ...options, mode: 'answer' }),
@@ -103,10 +103,10 @@ export async function syncStores(
  * The commits are read as a bundle, and those made before the right ended count. Nothing is sent to
  * that device.
  */
-export async function takeFrom(
+export async function pullFromRevokedStore(
   near: SyncStore,
   far: SyncStore & BundleSource,
-  { clock }: Pick<SyncPorts, 'clock'>,
+  { clock }: Pick<SyncClockAndRng, 'clock'>,
 ): Promise<SyncReport> {
   const startedMs = clock.monotonicMs();
   const ours = near.have();

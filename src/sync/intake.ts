@@ -5,23 +5,23 @@
  */
 import { SYNC_CREDIT_BYTES } from '../core/limits.js';
 import type { SyncMessage } from './session/frames.js';
-import { PartAssembly, commitsIn } from './session/pack.js';
-import type { Chunk, Rejection, CommitRun, SyncStore } from './session/store.js';
-import { RecordAssembly } from './session/strong.js';
+import { PartAssembler, countCommitsInRuns } from './session/pack.js';
+import type { Chunk, RejectedRun, CommitRun, SyncStore } from './session/store.js';
+import { StrongRecordAssembler } from './session/strong.js';
 
 /** Buffers for messages that are split over several frames. Each source of frames needs its own. */
 export class PartialMessages {
-  readonly runs = new PartAssembly();
-  readonly records = new RecordAssembly();
+  readonly runs = new PartAssembler();
+  readonly records = new StrongRecordAssembler();
 }
 
-export class SessionIntake {
+export class FrameImporter {
   /** Commits that were read, and those that were new. */
   commits = 0;
   added = 0;
   pending = 0;
   forks = 0;
-  readonly rejected: Rejection[] = [];
+  readonly rejected: RejectedRun[] = [];
   /** Hashes of the chunks that were read. `falseBlobs` counts those that didn't match their hash. */
   readonly chunks = new Set<string>();
   blobs = 0;
@@ -39,7 +39,7 @@ export class SessionIntake {
     if (message.type === 'runs' || message.type === 'part') {
       const runs = message.type === 'runs' ? message.runs : (parts.runs.add(message) ?? []);
       this.runs.push(...runs);
-      this.commits += commitsIn(runs);
+      this.commits += countCommitsInRuns(runs);
     } else if (message.type === 'records') {
       const records = parts.records.add(message) ?? [];
       if (records.length > 0) this.entries.push({ after: message.after, records });

@@ -5,7 +5,7 @@
 import { utf8 } from '../core/bytes.js';
 import type { Path, Storage } from '../core/ports.js';
 
-export const REMOTE_FILES = [
+export const REMOTE_STATE_EXTENSIONS = [
   /** The remote's state at the last exchange. */
   'json',
   'checkpoint',
@@ -22,12 +22,15 @@ export const REMOTE_FILES = [
   'locked',
 ] as const;
 
-export function remoteFile(remote: string, file: (typeof REMOTE_FILES)[number]): Path {
+export function remoteStatePath(
+  remote: string,
+  file: (typeof REMOTE_STATE_EXTENSIONS)[number],
+): Path {
   return `remotes/${remote}.${file}`;
 }
 
 /** Reads a JSON file. Returns null if it is missing, or was truncated by a power cut. */
-export async function recall<T>(storage: Storage, path: Path): Promise<T | null> {
+export async function readJsonCache<T>(storage: Storage, path: Path): Promise<T | null> {
   const bytes = await storage.read(path);
   try {
     return JSON.parse(Buffer.from(bytes ?? []).toString('utf8')) as T;
@@ -36,6 +39,6 @@ export async function recall<T>(storage: Storage, path: Path): Promise<T | null>
   }
 }
 
-export function remember(storage: Storage, path: Path, what: object): Promise<void> {
+export function writeJsonCache(storage: Storage, path: Path, what: object): Promise<void> {
   return storage.replace(path, utf8(JSON.stringify(what)), false);
 }

@@ -3,32 +3,37 @@
  * that even a peer that has never heard of the device can check it.
  */
 import { asArray, asBytes, decodeCanonical, encodeCanonical } from '../core/encoding/canonical.js';
-import { ACT, hasActs } from '../caps/acts.js';
-import { leafOf, withCaps, type CapView, type Chain } from '../caps/attenuate.js';
-import { decodeCap, encodeCap, type Cap, type CarriedCap, type SignedCap } from '../caps/cap.js';
-import { admit } from '../caps/verdict.js';
+import { RIGHT_BITS, hasRights } from '../caps/acts.js';
+import { leafOf, withExtraCaps, type CapLookup, type CapChain } from '../caps/attenuate.js';
+import { decodeCap, encodeCap, type Cap, type ReceivedCap, type SignedCap } from '../caps/cap.js';
+import { authorizeSession } from '../caps/verdict.js';
 import { orNull } from '../core/errors.js';
 import { logId, type DeviceId, type Epoch } from '../core/model/ids.js';
 import { CAP_DEPTH_MAX, SYNC_CREDENTIAL_BYTES_MAX } from '../core/limits.js';
-import { blobsSince, have, ingest, since } from '../repo/runs.js';
-import { holdsAt } from '../repo/rights/authority.js';
+import {
+  chunkHashesForPeer,
+  advertisedLogHeads,
+  ingestRuns,
+  runsMissingFromPeer,
+} from '../repo/runs.js';
+import { isWithinValidityPeriod } from '../repo/rights/authority.js';
 import type { Replica } from '../repo/replica.js';
 import type { CheckpointStore } from './checkpointStore.js';
 import type {
-  Admission,
+  AdmissionVerdict,
   BundleSource,
   Checkpoint,
   Chunk,
-  HaveEntry,
-  Ingested,
+  AdvertisedLogHead,
+  IngestResult,
   CommitRun,
-  StrongExchange,
+  StrongLogStore,
   SyncStore,
 } from './session/store.js';
-import type { TimedRun } from '../repo/history/transfer.js';
+import type { RunWithEndTime } from '../repo/history/transfer.js';
 
 export class ReplicaStore implements SyncStore, BundleSource {
-  private strongExchange: StrongExchange | undefined;
+  private strongExchange: StrongLogStore | undefined;
 
   constructor(
     protected readonly replica: Replica,
@@ -45,11 +50,11 @@ export class ReplicaStore implements SyncStore, BundleSource {
   }
 
   /** Returns the same object each time. */
-  get strong(): StrongExchange | undefined {
+  get strong(): StrongLogStore | undefined {
     return (this.strongExchange ??= this.exchangeStrong());
   }
 
-  private exchangeStrong(): StrongExchange | undefined {
+  private exchangeStrong(): StrongLogStore | undefined {
     const { replica } = this;
     const { strongRecords: records } = replica.ports;
     if (records === undefined) return undefined;
@@ -78,8 +83,8 @@ export class ReplicaStore implements SyncStore, BundleSource {
     return work();
   }
 
-  have(): readonly HaveEntry[] {
-    return have(this.replica.history);
+  have(): readonly AdvertisedLogHead[] {
+    return advertisedLogHeads(this.replica.history);
   }
 
   headsAt(dev: DeviceId, epoch: Epoch, seq: number): readonly string[] {
@@ -87,12 +92,12 @@ export class ReplicaStore implements SyncStore, BundleSource {
     return record === null ? [] : [record.id];
   }
 
-  since(theirs: readonly HaveEntry[]): Iterable<TimedRun> {
-    return since(this.replica, theirs);
+  since(theirs: readonly AdvertisedLogHead[]): Iterable<RunWithEndTime> {
+    return runsMissingFromPeer(this.replica, theirs);
   }
 
-  ingest(runs: readonly CommitRun[]): Promise<Ingested> {
-    return ingest(this.replica, runs);
+  ingest(runs: readonly CommitRun[]): Promise<IngestResult> {
+    return ingestRuns(this.replica, runs);
   }
 
   blobsWanted(limit: number): readonly string[] {
@@ -103,8 +108,8 @@ export class ReplicaStore implements SyncStore, BundleSource {
     return this.replica.blobs.read(hash);
   }
 
-  blobsSince(theirs: readonly HaveEntry[], strongAfter = 0): AsyncIterable<string> {
-    return blobsSince(this.replica, theirs, strongAfter);
+  blobsSince(theirs: readonly AdvertisedLogHead[], strongAfter = 0): AsyncIterable<string> {
+    return chunkHashesForPeer(this.replica, theirs, strongAfter);
   }
 
   writeBlobs(chunks: readonly Chunk[]): Promise<number> {
@@ -122,8 +127,8 @@ export class ReplicaStore implements SyncStore, BundleSource {
   private chain(): readonly SignedCap[] {
     const { authority, device, author, ports } = this.replica;
     const nowMs = ports.clock.wallMs();
-    const holds = (chain: Chain): boolean => holdsAt(leafOf(chain), nowMs);
-    const newestOf = (chains: readonly Chain[]): Chain | undefined =>
+    const holds = (chain: CapChain): boolean => isWithinValidityPeriod(leafOf(chain), nowMs);
+    const newestOf = (chains: readonly CapChain[]): CapChain | undefined =>
       chains.findLast((chain) => holds(chain) && mayRead(leafOf(chain).cap)) ?? chains.at(-1);
     const all = authority.deviceOf(device).caps.flatMap((id) => {
       const chain = authority.chainOf(id);
@@ -135,7 +140,7 @@ export class ReplicaStore implements SyncStore, BundleSource {
     return newestOf(valid) ?? author.given?.caps ?? newestOf(all) ?? [];
   }
 
-  admit(device: DeviceId | null, credential: Uint8Array): Admission {
+  admit(device: DeviceId | null, credential: Uint8Array): AdmissionVerdict {
     const { authority, ports } = this.replica;
     // The capability that the peer shows may have ended, while a newer one is known only here.
     const known = device && authority.actingCap(device, ports.clock.wallMs(), mayRead);
@@ -146,10 +151,13 @@ export class ReplicaStore implements SyncStore, BundleSource {
     if (presented === null || leaf === null) return { ok: false, why: 'no capability was shown' };
     const view = authority.genesis() === null ? this.viewUnfilled() : authority;
     if (view === null) return { ok: true };
-    const admitted = admit(
+    const admitted = authorizeSession(
       device ?? leaf.cap.aud,
       leaf.id,
-      { ...withCaps(view, presented), isRevoked: (chain, at) => authority.isRevoked(chain, at) },
+      {
+        ...withExtraCaps(view, presented),
+        isRevoked: (chain, at) => authority.isRevoked(chain, at),
+      },
       ports.clock.wallMs(),
     );
     return admitted.ok ? { ok: true } : { ok: false, why: admitted.detail };
@@ -160,7 +168,7 @@ export class ReplicaStore implements SyncStore, BundleSource {
    * null, any peer that shows a capability is admitted: a new clone trusts the peer that it
    * dialled.
    */
-  protected viewUnfilled(): CapView | null {
+  protected viewUnfilled(): CapLookup | null {
     return null;
   }
 
@@ -174,10 +182,10 @@ export class ReplicaStore implements SyncStore, BundleSource {
 }
 
 function mayRead({ act }: Cap): boolean {
-  return hasActs(act, ACT.read);
+  return hasRights(act, RIGHT_BITS.read);
 }
 
-function readCredential(bytes: Uint8Array): readonly CarriedCap[] | null {
+function readCredential(bytes: Uint8Array): readonly ReceivedCap[] | null {
   const chain = asArray(decodeCanonical(bytes, SYNC_CREDENTIAL_BYTES_MAX), 'credential');
   if (chain.length > CAP_DEPTH_MAX + 1) return null;
   return chain.map((link) => {

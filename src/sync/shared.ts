@@ -3,17 +3,17 @@
  * store and a channel that take turns (`readWriteLock.ts`), and are notified when another session brings
  * something new.
  */
-import type { CapView } from '../caps/attenuate.js';
-import { viewUnderRootOf } from '../caps/ticket.js';
+import type { CapLookup } from '../caps/attenuate.js';
+import { capLookupFromChain } from '../caps/ticket.js';
 import type { Clock, SecureChannel } from '../core/ports.js';
-import { settleDue } from '../repo/runs.js';
+import { foldReadyPendingCommits } from '../repo/runs.js';
 import type { Replica } from '../repo/replica.js';
 import type { CheckpointStore } from './checkpointStore.js';
 import { ReplicaStore } from './replicaStore.js';
-import type { Chunk, Ingested, CommitRun } from './session/store.js';
+import type { Chunk, IngestResult, CommitRun } from './session/store.js';
 import { ReadWriteLock } from './readWriteLock.js';
 import { overrideChannel } from '../core/channels.js';
-import { commitsIn } from './session/pack.js';
+import { countCommitsInRuns } from './session/pack.js';
 
 /** Followers get new commits at once, but at most once within this time. */
 const FORWARD_MS = 100;
@@ -83,7 +83,7 @@ export class SharedReplica {
 
   /** Applies pending commits whose time is no longer in the future. True if there were any. */
   async settle(): Promise<boolean> {
-    const settled = await this.write(() => settleDue(this.replica));
+    const settled = await this.write(() => foldReadyPendingCommits(this.replica));
     if (settled) this.announce();
     return settled;
   }
@@ -144,16 +144,16 @@ class SharedStore extends ReplicaStore {
    * A replica that joined by a ticket has no genesis commit at first. Then any member under the
    * ticket's root is admitted.
    */
-  protected override viewUnfilled(): CapView | null {
+  protected override viewUnfilled(): CapLookup | null {
     const caps = this.replica.author.joining?.caps ?? [];
-    return caps.length === 0 ? null : viewUnderRootOf(caps);
+    return caps.length === 0 ? null : capLookupFromChain(caps);
   }
 
-  override async ingest(runs: readonly CommitRun[]): Promise<Ingested> {
+  override async ingest(runs: readonly CommitRun[]): Promise<IngestResult> {
     await this.limiter.signatures(runs.length);
     const taken = await this.lock.write(() => super.ingest(runs));
     // A run that fails verification has cost a check of each of its signatures.
-    if (taken.rejected.length > 0) await this.limiter.signatures(commitsIn(runs));
+    if (taken.rejected.length > 0) await this.limiter.signatures(countCommitsInRuns(runs));
     return taken;
   }
 

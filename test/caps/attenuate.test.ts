@@ -4,14 +4,14 @@ import fc from 'fast-check';
 import { fromHex } from '../../src/core/bytes.js';
 import type { Signer } from '../../src/core/model/crypto.js';
 import { CAP_DEPTH_MAX, CAP_SIGNATURES_CACHED_MAX } from '../../src/core/limits.js';
-import { ACT, parseActs } from '../../src/caps/acts.js';
+import { RIGHT_BITS, parseRights } from '../../src/caps/acts.js';
 import {
-  delegate,
-  isSigned,
-  isWithin,
+  delegateCap,
+  isSignedByIssuer,
+  isWithinScope,
   verifyChain,
-  withCaps,
-  type CapView,
+  withExtraCaps,
+  type CapLookup,
 } from '../../src/caps/attenuate.js';
 import { encodeCap, capId, type Cap, type SignedCap } from '../../src/caps/cap.js';
 import {
@@ -77,7 +77,7 @@ describe('caps/attenuate', () => {
     const cases: readonly [string, Partial<Cap>, string][] = [
       ['not at all', {}, 'ok'],
       ['a smaller scope', { scope: creationChain('a/x/1') }, 'ok'],
-      ['fewer rights', { act: ACT.read }, 'ok'],
+      ['fewer rights', { act: RIGHT_BITS.read }, 'ok'],
       ['a shorter time', { nbf: 101, exp: 199 }, 'ok'],
       ['fields', { fields: ['status'] }, 'ok'],
       ['the parent of its home', { scope: [ROOT] }, 'wider_home'],
@@ -85,7 +85,7 @@ describe('caps/attenuate', () => {
       ['another folder', { scope: creationChain('b') }, 'wider_home'],
       ['a scope without the root', { scope: [node('a')] }, 'wider_home'],
       ['a scope that skips a level', { scope: [ROOT, node('a/x')] }, 'wider_home'],
-      ['a right more', { act: parseActs('write,admin') }, 'wider_acts'],
+      ['a right more', { act: parseRights('write,admin') }, 'wider_acts'],
       ['an earlier beginning', { nbf: 99 }, 'wider_time'],
       ['no beginning', { nbf: null }, 'wider_time'],
       ['a later end (child outlives parent)', { exp: 201 }, 'wider_time'],
@@ -99,17 +99,17 @@ describe('caps/attenuate', () => {
 
   it('compares scopes by whole ids: /a is not /ab', () => {
     const [a, ab] = ['11'.repeat(16), `${'11'.repeat(15)}12`];
-    assert.ok(isWithin([ROOT, a], [ROOT, a]));
-    assert.ok(isWithin([ROOT, a, ab], [ROOT, a]));
-    assert.ok(!isWithin([ROOT, ab], [ROOT, a]));
-    assert.ok(!isWithin([ROOT], [ROOT, a]));
-    assert.ok(!isWithin([ROOT + a], [ROOT, a]));
+    assert.ok(isWithinScope([ROOT, a], [ROOT, a]));
+    assert.ok(isWithinScope([ROOT, a, ab], [ROOT, a]));
+    assert.ok(!isWithinScope([ROOT, ab], [ROOT, a]));
+    assert.ok(!isWithinScope([ROOT], [ROOT, a]));
+    assert.ok(!isWithinScope([ROOT + a], [ROOT, a]));
   });
 
   it('an empty scope contains nothing, and is contained in nothing', () => {
-    assert.ok(!isWithin([ROOT], []));
-    assert.ok(!isWithin([], []));
-    assert.ok(!isWithin([], [ROOT]));
+    assert.ok(!isWithinScope([ROOT], []));
+    assert.ok(!isWithinScope([], []));
+    assert.ok(!isWithinScope([], [ROOT]));
   });
 
   it('fields may be dropped but not added, and none is more than any', () => {
@@ -123,7 +123,7 @@ describe('caps/attenuate', () => {
   });
 
   it('needs the right to delegate', () => {
-    const parent = forge(ROOT_CAP, creator, alice, { act: parseActs('write') });
+    const parent = forge(ROOT_CAP, creator, alice, { act: parseRights('write') });
     assert.equal(judge(parent, forge(parent, alice, bob, { act: 1 })), 'no_delegate');
   });
 
@@ -143,7 +143,7 @@ describe('caps/attenuate', () => {
   it('another workspace on the whole chain is refused', () => {
     const elsewhere = forge(ROOT_CAP, creator, alice, { ws: '44'.repeat(32) });
     assert.equal(judge(elsewhere), 'wrong_workspace');
-    const view: CapView = { ...viewOf(toAlice), ws: '44'.repeat(32), roots: [] };
+    const view: CapLookup = { ...viewOf(toAlice), ws: '44'.repeat(32), roots: [] };
     assert.equal(outcome(verifyChain(toAlice, view)), 'wrong_workspace');
   });
 
@@ -152,7 +152,7 @@ describe('caps/attenuate', () => {
   });
 
   it('is held below a capability of an unknown kind', () => {
-    const view: CapView = { ...viewOf(), capOf: (id) => ({ known: false, id }) };
+    const view: CapLookup = { ...viewOf(), capOf: (id) => ({ known: false, id }) };
     assert.equal(outcome(verifyChain(child({}), view)), 'held unknown_cap');
   });
 
@@ -172,7 +172,7 @@ describe('caps/attenuate', () => {
   it('ends on a lookup that goes round in circles', () => {
     const loop = forge(ROOT_CAP, alice, alice, { prf: '55'.repeat(32) });
     let asked = 0;
-    const view: CapView = {
+    const view: CapLookup = {
       ...viewOf(),
       capOf(id) {
         asked++;
@@ -191,7 +191,7 @@ describe('caps/attenuate', () => {
     const x = Buffer.from(identity, 'hex').toString('base64url');
     const key = crypto.createPublicKey({ key: { kty: 'OKP', crv: 'Ed25519', x }, format: 'jwk' });
     assert.ok(crypto.verify(null, fromHex(id), key, universal), 'OpenSSL accepts it');
-    assert.ok(!isSigned({ id, cap, sig: universal }));
+    assert.ok(!isSignedByIssuer({ id, cap, sig: universal }));
     // Not even if a careless creator granted a capability to that key.
     const holder: SignedCap = {
       ...forge(ROOT_CAP, creator, alice),
@@ -204,29 +204,29 @@ describe('caps/attenuate', () => {
 
   it('remembers signatures within its bound, and a bad one beside a good one', () => {
     const bad: SignedCap = { ...toAlice, sig: new Uint8Array(64).fill(9) };
-    assert.ok(!isSigned(bad));
-    assert.ok(isSigned(toAlice));
-    assert.ok(!isSigned(bad));
+    assert.ok(!isSignedByIssuer(bad));
+    assert.ok(isSignedByIssuer(toAlice));
+    assert.ok(!isSignedByIssuer(bad));
     for (let count = 0; count <= CAP_SIGNATURES_CACHED_MAX; count++) {
       const sig = new Uint8Array(64);
       new DataView(sig.buffer).setUint32(0, count);
       // A short key fails before any arithmetic, so filling the cache is cheap.
-      assert.ok(!isSigned({ ...toAlice, cap: { ...toAlice.cap, iss: '00' }, sig }));
+      assert.ok(!isSignedByIssuer({ ...toAlice, cap: { ...toAlice.cap, iss: '00' }, sig }));
     }
-    assert.ok(isSigned(toAlice));
+    assert.ok(isSignedByIssuer(toAlice));
   });
 
   it('prefers what is known to be good over what a commit brings', () => {
     const copy: SignedCap = { ...toAlice, sig: new Uint8Array(64) };
-    const view = withCaps(viewOf(toAlice), [{ known: true, ...copy }]);
+    const view = withExtraCaps(viewOf(toAlice), [{ known: true, ...copy }]);
     assert.equal(outcome(verifyChain(child({}), view)), 'ok');
     assert.equal(outcome(verifyChain(copy, view)), 'bad_signature');
   });
 
   describe('delegate', () => {
     it('issues what verifies', () => {
-      const one = delegate(ROOT_CAP, terms(alice), creator, fixedRng('one'));
-      const two = delegate(
+      const one = delegateCap(ROOT_CAP, terms(alice), creator, fixedRng('one'));
+      const two = delegateCap(
         one,
         terms(bob, { scope: creationChain('b'), exp: 5 }),
         alice,
@@ -239,15 +239,15 @@ describe('caps/attenuate', () => {
     it('refuses locally what nobody would accept', () => {
       const rng = fixedRng('refused');
       const refused = { code: 'denied', message: /no capability was issued/, exit: 12 };
-      assert.throws(() => delegate(toAlice, terms(bob), alice, rng), refused);
-      assert.throws(() => delegate(toAlice, child({}).cap, bob, rng), refused);
+      assert.throws(() => delegateCap(toAlice, terms(bob), alice, rng), refused);
+      assert.throws(() => delegateCap(toAlice, child({}).cap, bob, rng), refused);
     });
 
     it('refuses terms that nobody could read', () => {
       const rng = fixedRng('unreadable');
       for (const change of [{ fields: ['b', 'a'] }, { exp: 1.5 }, { aud: '00'.repeat(32) }]) {
         const bad = terms(alice, change);
-        assert.throws(() => delegate(ROOT_CAP, bad, creator, rng), { code: 'invalid' });
+        assert.throws(() => delegateCap(ROOT_CAP, bad, creator, rng), { code: 'invalid' });
       }
     });
   });
@@ -256,7 +256,7 @@ describe('caps/attenuate', () => {
 // Properties, compared with a model that uses only sets of rights, without prefixes or comparisons.
 
 const TIMES = [0, 1, 2, 3, 4];
-const ACTS = [ACT.read, ACT.write, ACT.delegate, ACT.admin];
+const ACTS = [RIGHT_BITS.read, RIGHT_BITS.write, RIGHT_BITS.delegate, RIGHT_BITS.admin];
 const FIELDS = ['p', 'q'];
 
 /** Lists every single thing that a capability permits on the fixed tree. */
@@ -294,7 +294,7 @@ const step = fc.record({
   scope: fc.option(anyScope, { freq: 3 }),
   deeper: fc.nat(5),
   act: fc.option(anyAct, { freq: 3 }),
-  drop: fc.constantFrom(0, ACT.write, ACT.admin),
+  drop: fc.constantFrom(0, RIGHT_BITS.write, RIGHT_BITS.admin),
   nbf: fc.option(fc.record({ to: anyTime }), { freq: 3 }),
   exp: fc.option(fc.record({ to: anyTime }), { freq: 3 }),
   fields: fc.option(fc.record({ to: anyFields }), { freq: 3 }),
@@ -336,7 +336,7 @@ describe('caps/attenuate, properties', () => {
         const [above, below] = [rights(parent.cap), rights(next.cap)];
         const subset = [...below].every((right) => above.has(right));
         if (!subset) seen.escapes++;
-        const may = Math.floor(parent.cap.act / ACT.delegate) % 2 === 1;
+        const may = Math.floor(parent.cap.act / RIGHT_BITS.delegate) % 2 === 1;
         expected &&= subset && may && one.issuer === 'right';
         // An empty set of rights is a subset of every other, regardless of its encoding.
         judgeable &&= below.size > 0;

@@ -11,10 +11,10 @@ import { hash, signerFromSeed, type Signer } from '../../src/core/model/crypto.j
 import { hlcFromMs } from '../../src/core/model/hlc.js';
 import { NO_WORKSPACE, rootNode, type NodeId } from '../../src/core/model/ids.js';
 import type { Op } from '../../src/core/model/op.js';
-import { isControl } from '../../src/core/model/op.js';
+import { isControlOp } from '../../src/core/model/op.js';
 import type { Rng } from '../../src/core/ports.js';
-import { parseActs } from '../../src/caps/acts.js';
-import type { CapView, CapTerms } from '../../src/caps/attenuate.js';
+import { parseRights } from '../../src/caps/acts.js';
+import type { CapLookup, CapTerms } from '../../src/caps/attenuate.js';
 import {
   capId,
   encodeCap,
@@ -23,7 +23,11 @@ import {
   type Cap,
   type SignedCap,
 } from '../../src/caps/cap.js';
-import { authorize, type AuthorityView, type CommitFacts } from '../../src/caps/verdict.js';
+import {
+  authorizeCommit,
+  type AuthorizationLookup,
+  type DecodedCommit,
+} from '../../src/caps/verdict.js';
 
 export const NOW_MS = 1_790_000_000_000;
 export const SALT = new Uint8Array(16).fill(7);
@@ -100,7 +104,7 @@ export function terms(aud: Signer, change: Partial<CapTerms> = {}): CapTerms {
   return {
     aud: aud.publicKey,
     scope: [ROOT],
-    act: parseActs('write,delegate'),
+    act: parseRights('write,delegate'),
     nbf: null,
     exp: null,
     fields: null,
@@ -124,7 +128,7 @@ export function forge(
   return { id, cap, sig: signer.sign(fromHex(id)) };
 }
 
-export function viewOf(...caps: readonly SignedCap[]): CapView {
+export function viewOf(...caps: readonly SignedCap[]): CapLookup {
   const byId = new Map(caps.map((cap) => [cap.id, cap]));
   return {
     ws: WS,
@@ -140,7 +144,7 @@ export function viewOf(...caps: readonly SignedCap[]): CapView {
 export function authorityOf(
   caps: readonly SignedCap[],
   more: ReadonlyMap<NodeId, readonly NodeId[]> = new Map(),
-): AuthorityView {
+): AuthorizationLookup {
   return {
     ...viewOf(...caps),
     isRevoked: () => false,
@@ -154,9 +158,9 @@ export function commitOf(
   cap: SignedCap,
   ops: readonly Op[],
   options: { atMs?: number; scope?: readonly NodeId[] | null; ws?: string } = {},
-): CommitFacts {
-  const control = ops.filter(isControl);
-  const ordinary = ops.filter((op) => !isControl(op));
+): DecodedCommit {
+  const control = ops.filter(isControlOp);
+  const ordinary = ops.filter((op) => !isControlOp(op));
   const groups: OpGroup[] = [
     { salt: SALT, scope: options.scope ?? null, msg: null, ops: ordinary },
   ];
@@ -182,7 +186,7 @@ function encodeGroups(groups: readonly OpGroup[]): Parameters<typeof makeCommit>
   return groups.map((group) => ({
     bytes: encodeGroup(group),
     ops: group.ops.length,
-    form: group.ops.some(isControl) ? ('control' as const) : ('plain' as const),
+    form: group.ops.some(isControlOp) ? ('control' as const) : ('plain' as const),
   }));
 }
 
@@ -233,7 +237,7 @@ export const ops = {
 /** A capability for Alice with these terms, directly from the creator. */
 export function aliceMay(acts: string, path = 'a', change: Partial<Cap> = {}): SignedCap {
   return forge(ROOT_CAP, creator, alice, {
-    act: parseActs(acts),
+    act: parseRights(acts),
     scope: creationChain(path),
     ...change,
   });
@@ -241,5 +245,5 @@ export function aliceMay(acts: string, path = 'a', change: Partial<Cap> = {}): S
 
 /** Alice's verdict for ops under a capability. */
 export function may(cap: SignedCap, ...list: readonly Op[]): string {
-  return outcome(authorize(commitOf(alice, cap, list), authorityOf([cap])));
+  return outcome(authorizeCommit(commitOf(alice, cap, list), authorityOf([cap])));
 }

@@ -11,9 +11,9 @@ import {
 } from '../../src/core/encoding/canonical.js';
 import { fromHex, toHex } from '../../src/core/bytes.js';
 import type { Signer } from '../../src/core/model/crypto.js';
-import { ACT, parseActs } from '../../src/caps/acts.js';
+import { RIGHT_BITS, parseRights } from '../../src/caps/acts.js';
 import { capId, encodeCap, type SignedCap } from '../../src/caps/cap.js';
-import { encodeTicket, invite } from '../../src/caps/ticket.js';
+import { encodeTicket, createTicket } from '../../src/caps/ticket.js';
 import {
   alice,
   bob,
@@ -58,7 +58,7 @@ const under = (change: Parameters<typeof forge>[3]): SignedCap =>
   forge(a, alice, bob, { scope: creationChain('a/x'), nbf: 1_000, exp: 2_000, ...change });
 const good = under({});
 const some = forge(ROOT_CAP, creator, alice, { fields: ['due', 'status'] });
-const silent = forge(ROOT_CAP, creator, alice, { act: parseActs('write') });
+const silent = forge(ROOT_CAP, creator, alice, { act: parseRights('write') });
 const flipped = link(good);
 
 function deep(depth: number): readonly SignedCap[] {
@@ -88,7 +88,7 @@ const chains: readonly (readonly [string, string, readonly Link[]])[] = [
   ['a sibling folder', 'wider_home', [a, under({ scope: creationChain('ab') })].map(link)],
   ['the parent folder', 'wider_home', [a, under({ scope: [ROOT] })].map(link)],
   ['a home that skips a level', 'wider_home', [a, under({ scope: [ROOT, node('a/x')] })].map(link)],
-  ['a right more', 'wider_acts', [a, under({ act: parseActs('write,admin') })].map(link)],
+  ['a right more', 'wider_acts', [a, under({ act: parseRights('write,admin') })].map(link)],
   ['an earlier beginning', 'wider_time', [a, under({ nbf: 999 })].map(link)],
   ['child outlives parent', 'wider_time', [a, under({ exp: 2_001 })].map(link)],
   ['child without end', 'wider_time', [a, under({ exp: null })].map(link)],
@@ -124,7 +124,7 @@ const chains: readonly (readonly [string, string, readonly Link[]])[] = [
   ['a version to come', 'held unknown_cap', [edited(a, creator, replace(0, 2))]],
   ['an algorithm to come', 'held unknown_cap', [edited(a, creator, replace(1, 2))]],
   ['a part to come', 'held unknown_cap', [edited(a, creator, (parts) => [...parts, null])]],
-  ['a right to come', 'held unknown_cap', [edited(a, creator, replace(6, 1024 + ACT.read))]],
+  ['a right to come', 'held unknown_cap', [edited(a, creator, replace(6, 1024 + RIGHT_BITS.read))]],
   ['a right beyond 32 bits', 'held unknown_cap', [edited(a, creator, replace(6, 2 ** 40))]],
   ['an empty home', 'invalid', [edited(a, creator, replace(5, []))]],
   ['no right', 'invalid', [edited(a, creator, replace(6, 0))]],
@@ -140,14 +140,14 @@ const chains: readonly (readonly [string, string, readonly Link[]])[] = [
 ];
 
 const terms = {
-  act: parseActs('write'),
+  act: parseRights('write'),
   scope: creationChain('a'),
   nbf: null,
   exp: NOW_MS,
   fields: null,
 };
 const offer = { name: 'runbooks', addresses: ['ssh://me@desk/~/runbooks'], ...terms };
-const line = encodeTicket(invite([ROOT_CAP], offer, creator, fixedRng('vectors')));
+const line = encodeTicket(createTicket([ROOT_CAP], offer, creator, fixedRng('vectors')));
 
 const tickets: readonly (readonly [string, string, number, string])[] = [
   ['a ticket', 'ok', NOW_MS - 1, line],

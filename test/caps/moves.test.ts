@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { authorize, permits } from '../../src/caps/verdict.js';
+import { authorizeCommit, capPermits } from '../../src/caps/verdict.js';
 import {
   creator,
   ROOT_CAP,
@@ -42,7 +42,7 @@ describe('caps/verdict, moves', () => {
     const steps = ['b', 'ab', 'a/x'].map((to) => ops.move('a/x/1', to));
     for (const op of steps) {
       const commit = commitOf(creator, ROOT_CAP, [op]);
-      assert.equal(outcome(authorize(commit, authorityOf([]))), 'ok');
+      assert.equal(outcome(authorizeCommit(commit, authorityOf([]))), 'ok');
     }
     // Wherever it is shown now, a member with rights where it was created may write it and move it
     // back.
@@ -60,8 +60,8 @@ describe('caps/verdict, moves', () => {
   });
 
   it('what a command checks besides: delete where the worknode shows now', () => {
-    assert.ok(permits(mine.cap, 'delete', creationChain('a/y')));
-    assert.ok(!permits(mine.cap, 'delete', creationChain('b')));
-    assert.ok(!permits(mine.cap, 'admin', creationChain('a/y')));
+    assert.ok(capPermits(mine.cap, 'delete', creationChain('a/y')));
+    assert.ok(!capPermits(mine.cap, 'delete', creationChain('b')));
+    assert.ok(!capPermits(mine.cap, 'admin', creationChain('a/y')));
   });
 });

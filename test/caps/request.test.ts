@@ -1,6 +1,6 @@
 /** Requests survive being mailed, and invalid ones are refused. */
 import assert from 'node:assert/strict';
-import { decodeRequest, encodeRequest } from '../../src/caps/request.js';
+import { decodeCapRequest, encodeCapRequest } from '../../src/caps/request.js';
 import { signerFromSeed } from '../../src/core/model/crypto.js';
 import { NAME_BYTES_MAX } from '../../src/core/limits.js';
 
@@ -9,8 +9,8 @@ const device = signerFromSeed(new Uint8Array(32).fill(7)).publicKey;
 describe('a request', () => {
   it('comes back as it was made, also with the longest name and out of a mail', () => {
     for (const name of ['lap', 'Zoë’s', 'x'.repeat(NAME_BYTES_MAX)]) {
-      const line = encodeRequest({ device, name });
-      assert.deepEqual(decodeRequest(`> ${line.slice(0, 40)}\r\n> ${line.slice(40)}.\n`), {
+      const line = encodeCapRequest({ device, name });
+      assert.deepEqual(decodeCapRequest(`> ${line.slice(0, 40)}\r\n> ${line.slice(40)}.\n`), {
         device,
         name,
       });
@@ -18,17 +18,18 @@ describe('a request', () => {
   });
 
   it('is refused when it is cut short, mistyped, of a newer version or something else', () => {
-    const line = encodeRequest({ device, name: 'lap' });
+    const line = encodeCapRequest({ device, name: 'lap' });
     const bad = [line.slice(0, -1), line.slice(0, 20), `${line.slice(0, 30)}x${line.slice(31)}`];
     for (const text of [...bad, '', 'wn-request-1.', 'wn-ticket-1.AAAA']) {
-      assert.throws(() => decodeRequest(text), { code: 'invalid' }, text);
+      assert.throws(() => decodeCapRequest(text), { code: 'invalid' }, text);
     }
-    assert.throws(() => decodeRequest('wn-request-2.AAAA'), { code: 'unknown_format' });
+    assert.throws(() => decodeCapRequest('wn-request-2.AAAA'), { code: 'unknown_format' });
   });
 
   it('is refused where a name is too long, or the key one that anybody can sign for', () => {
-    const long = encodeRequest({ device, name: 'x'.repeat(NAME_BYTES_MAX + 1) });
-    const weak = encodeRequest({ device: '00'.repeat(32), name: 'lap' });
-    for (const text of [long, weak]) assert.throws(() => decodeRequest(text), { code: 'invalid' });
+    const long = encodeCapRequest({ device, name: 'x'.repeat(NAME_BYTES_MAX + 1) });
+    const weak = encodeCapRequest({ device: '00'.repeat(32), name: 'lap' });
+    for (const text of [long, weak])
+      assert.throws(() => decodeCapRequest(text), { code: 'invalid' });
   });
 });

@@ -1,17 +1,17 @@
 /** Rules for revoking rights and for the commits that this voids, on a small graph of commits. */
 import assert from 'node:assert/strict';
-import { parseActs } from '../../src/caps/acts.js';
-import { verifyChain, type Chain } from '../../src/caps/attenuate.js';
+import { parseRights } from '../../src/caps/acts.js';
+import { verifyChain, type CapChain } from '../../src/caps/attenuate.js';
 import type { SignedCap } from '../../src/caps/cap.js';
 import {
-  endedBy,
-  rankOf,
+  findVoidingRevocation,
+  seniorityRank,
   whyMayNotRevoke,
   effectiveRevocations,
   type Revocation,
 } from '../../src/caps/revocation.js';
-import { invite, redeem } from '../../src/caps/ticket.js';
-import type { CutEntry } from '../../src/core/model/op.js';
+import { createTicket, redeemTicket } from '../../src/caps/ticket.js';
+import type { LogPosition } from '../../src/core/model/op.js';
 import {
   alice,
   bob,
@@ -29,8 +29,8 @@ import {
   viewOf,
 } from './fixtures.js';
 
-const ADMIN = parseActs('write,delegate,admin');
-const WRITE = parseActs('write,delegate');
+const ADMIN = parseRights('write,delegate,admin');
+const WRITE = parseRights('write,delegate');
 
 const toAlice = forge(ROOT_CAP, creator, alice, { act: ADMIN });
 const toBob = forge(ROOT_CAP, creator, bob, { act: ADMIN });
@@ -39,7 +39,7 @@ const toMallory = forge(toBob, bob, mallory, { act: WRITE });
 const recovered = forge(RECOVERY_CAP, recovery, carol, { act: ADMIN });
 const view = viewOf(toAlice, toBob, toCarol, toMallory, recovered);
 
-function chain(cap: SignedCap): Chain {
+function chain(cap: SignedCap): CapChain {
   const verified = verifyChain(cap, view);
   assert.ok(verified.ok);
   return verified.chain;
@@ -65,15 +65,15 @@ interface Revoked extends Revocation {
 
 const knows =
   (all: readonly Revoked[]) =>
-  (at: CutEntry, log: string): number => {
+  (at: LogPosition, log: string): number => {
     const one = all.find((each) => each.at.log === at.log && each.at.seq === at.seq);
     return log === at.log ? at.seq : (one?.known[log] ?? -1);
   };
 
 /** Checks whether the commit of `author` at a position still counts. */
-function counts(all: readonly Revoked[], cap: SignedCap, at: CutEntry): boolean {
+function counts(all: readonly Revoked[], cap: SignedCap, at: LogPosition): boolean {
   const effective = effectiveRevocations(all, knows(all));
-  return endedBy(effective, chain(cap), at, knows(all)) === null;
+  return findVoidingRevocation(effective, chain(cap), at, knows(all)) === null;
 }
 
 function stands(one: Revoked, all: readonly Revoked[]): boolean {
@@ -103,7 +103,7 @@ describe('who may revoke', () => {
     const near = forge(toBob, bob, mallory, { act: WRITE, scope: creationChain('a/x') });
     const beside = forge(toBob, bob, mallory, { act: WRITE, scope: creationChain('ab') });
     const all = viewOf(toBob, local, near, beside);
-    const of = (cap: SignedCap): Chain => {
+    const of = (cap: SignedCap): CapChain => {
       const verified = verifyChain(cap, all);
       assert.ok(verified.ok);
       return verified.chain;
@@ -116,7 +116,7 @@ describe('who may revoke', () => {
     assert.equal(may(recovered, ROOT_CAP), 'ok');
     assert.equal(may(recovered, toAlice), 'ok');
     assert.equal(may(ROOT_CAP, recovered), 'may_not_revoke');
-    assert.ok(rankOf(chain(recovered)) < rankOf(chain(ROOT_CAP)));
+    assert.ok(seniorityRank(chain(recovered)) < seniorityRank(chain(ROOT_CAP)));
   });
 
   it('an administrator may not who is let in by somebody with the recovery key, whatever he may', () => {
@@ -129,13 +129,13 @@ describe('who may revoke', () => {
   });
 
   it('nobody with a ticket’s key: all who joined with it have that, and would end each other’s', () => {
-    const ticket = invite(
+    const ticket = createTicket(
       chain(ROOT_CAP),
       { ...terms(alice), act: ADMIN, name: 'test', addresses: [] },
       creator,
       fixedRng('ticket'),
     );
-    const [own, joined] = redeem(ticket, alice.publicKey, NOW_MS, fixedRng('joined'));
+    const [own, joined] = redeemTicket(ticket, alice.publicKey, NOW_MS, fixedRng('joined'));
     assert.ok(own !== undefined && joined !== undefined);
     assert.equal(
       whyMayNotRevoke([ROOT_CAP, own], [ROOT_CAP, own, joined], false)?.why,

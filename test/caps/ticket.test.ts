@@ -10,14 +10,14 @@ import {
   TICKET_ADDRESSES_MAX,
   TICKET_BYTES_MAX,
 } from '../../src/core/limits.js';
-import { ACT, parseActs } from '../../src/caps/acts.js';
-import { verifyChain, type Chain } from '../../src/caps/attenuate.js';
+import { RIGHT_BITS, parseRights } from '../../src/caps/acts.js';
+import { verifyChain, type CapChain } from '../../src/caps/attenuate.js';
 import { encodeCap, type SignedCap } from '../../src/caps/cap.js';
 import {
   decodeTicket,
   encodeTicket,
-  invite,
-  redeem,
+  createTicket,
+  redeemTicket,
   type TicketTerms,
   type Ticket,
 } from '../../src/caps/ticket.js';
@@ -43,13 +43,13 @@ const rng = fixedRng('tickets');
 const offer: TicketTerms = {
   name: 'runbooks',
   addresses: ['ssh://me@desk/~/runbooks'],
-  act: parseActs('write'),
+  act: parseRights('write'),
   scope: creationChain('a'),
   nbf: null,
   exp: NOW_MS + 7 * DAY_MS,
   fields: null,
 };
-const ticket = invite([ROOT_CAP], offer, creator, rng);
+const ticket = createTicket([ROOT_CAP], offer, creator, rng);
 const line = encodeTicket(ticket);
 
 /** Wraps a payload as a ticket with a valid checksum, as a forger would. */
@@ -82,7 +82,7 @@ function inHex({ id, cap, sig }: SignedCap): unknown {
   return { id, cap, sig: sig === null ? null : toHex(sig) };
 }
 
-function last(chain: Chain): SignedCap {
+function last(chain: CapChain): SignedCap {
   const leaf = chain[chain.length - 1];
   assert.ok(leaf !== undefined);
   return leaf;
@@ -108,7 +108,7 @@ describe('caps/ticket', () => {
   });
 
   describe('redeeming', () => {
-    const chain = redeem(decodeTicket(line, NOW_MS), bob.publicKey, NOW_MS, rng);
+    const chain = redeemTicket(decodeTicket(line, NOW_MS), bob.publicKey, NOW_MS, rng);
     const own = last(chain).cap;
 
     it('gives a chain that verifies without a network', () => {
@@ -118,30 +118,30 @@ describe('caps/ticket', () => {
     });
 
     it('gives the acts of the invitation, without delegate', () => {
-      assert.equal(own.act, parseActs('write'));
-      assert.equal(last(ticket.caps).cap.act, parseActs('write,delegate'));
+      assert.equal(own.act, parseRights('write'));
+      assert.equal(last(ticket.caps).cap.act, parseRights('write,delegate'));
     });
 
     it('gives delegate where the invitation names it', () => {
-      const generous = invite(
+      const generous = createTicket(
         [ROOT_CAP],
-        { ...offer, act: parseActs('write,delegate') },
+        { ...offer, act: parseRights('write,delegate') },
         creator,
         rng,
       );
       const reread = decodeTicket(encodeTicket(generous), NOW_MS);
-      const joined = last(redeem(reread, bob.publicKey, NOW_MS, rng));
-      assert.equal(joined.cap.act, parseActs('write,delegate'));
+      const joined = last(redeemTicket(reread, bob.publicKey, NOW_MS, rng));
+      assert.equal(joined.cap.act, parseRights('write,delegate'));
     });
 
     it('keeps folder, fields and times', () => {
-      const narrow = invite(
+      const narrow = createTicket(
         [ROOT_CAP],
         { ...offer, scope: creationChain('a/x'), fields: ['status'], nbf: NOW_MS },
         creator,
         rng,
       );
-      const joined = last(redeem(narrow, bob.publicKey, NOW_MS, rng)).cap;
+      const joined = last(redeemTicket(narrow, bob.publicKey, NOW_MS, rng)).cap;
       assert.deepEqual(joined.scope, creationChain('a/x'));
       assert.deepEqual(joined.fields, ['status']);
       assert.deepEqual([joined.nbf, joined.exp], [NOW_MS, offer.exp]);
@@ -149,28 +149,31 @@ describe('caps/ticket', () => {
 
     it('fails once the ticket has expired, and not before', () => {
       const exp = offer.exp ?? 0;
-      assert.ok(redeem(ticket, bob.publicKey, exp - 1, rng));
-      assert.equal(errorOf(() => redeem(ticket, bob.publicKey, exp, rng)).code, 'expired');
+      assert.ok(redeemTicket(ticket, bob.publicKey, exp - 1, rng));
+      assert.equal(errorOf(() => redeemTicket(ticket, bob.publicKey, exp, rng)).code, 'expired');
     });
 
     it('fails for a device key that no one may use', () => {
-      const bad = errorOf(() => redeem(ticket, '00'.repeat(32), NOW_MS, rng));
+      const bad = errorOf(() => redeemTicket(ticket, '00'.repeat(32), NOW_MS, rng));
       assert.equal(bad.code, 'invalid');
     });
   });
 
   describe('inviting', () => {
     it('is refused to who may not delegate', () => {
-      const plain = forge(ROOT_CAP, creator, alice, { act: parseActs('write') });
-      const error = errorOf(() => invite([ROOT_CAP, plain], offer, alice, rng));
+      const plain = forge(ROOT_CAP, creator, alice, { act: parseRights('write') });
+      const error = errorOf(() => createTicket([ROOT_CAP, plain], offer, alice, rng));
       assert.equal(error.code, 'denied');
     });
 
     it('is refused for more than one has', () => {
       const some = forge(ROOT_CAP, creator, alice, { scope: creationChain('a') });
-      for (const change of [{ scope: creationChain('ab') }, { act: ACT.admin }]) {
+      for (const change of [{ scope: creationChain('ab') }, { act: RIGHT_BITS.admin }]) {
         const more = { ...offer, ...change };
-        assert.equal(errorOf(() => invite([ROOT_CAP, some], more, alice, rng)).code, 'denied');
+        assert.equal(
+          errorOf(() => createTicket([ROOT_CAP, some], more, alice, rng)).code,
+          'denied',
+        );
       }
     });
 
@@ -182,13 +185,13 @@ describe('caps/ticket', () => {
         chain.push(forge(last(chain), issuer, aud));
         issuer = aud;
       }
-      const deepest = decodeTicket(encodeTicket(invite(chain, offer, issuer, rng)), NOW_MS);
-      const joined = redeem(deepest, bob.publicKey, NOW_MS, rng);
+      const deepest = decodeTicket(encodeTicket(createTicket(chain, offer, issuer, rng)), NOW_MS);
+      const joined = redeemTicket(deepest, bob.publicKey, NOW_MS, rng);
       assert.equal(joined.length, CAP_DEPTH_MAX);
       assert.equal(outcome(verifyChain(last(joined), viewOf(...joined))), 'ok');
       const aud = keyOf('too deep');
       chain.push(forge(last(chain), issuer, aud));
-      assert.equal(errorOf(() => invite(chain, offer, aud, rng)).code, 'denied');
+      assert.equal(errorOf(() => createTicket(chain, offer, aud, rng)).code, 'denied');
     });
 
     it('keeps name and addresses to their bounds', () => {
@@ -259,7 +262,7 @@ describe('caps/ticket', () => {
     });
 
     it('says from when on it is valid', () => {
-      const later = invite([ROOT_CAP], { ...offer, nbf: NOW_MS + 1 }, creator, rng);
+      const later = createTicket([ROOT_CAP], { ...offer, nbf: NOW_MS + 1 }, creator, rng);
       assert.match(refused(encodeTicket(later)).message, /valid from/);
       assert.equal(decodeTicket(encodeTicket(later), NOW_MS + 1).ws, WS);
     });
@@ -300,7 +303,7 @@ describe('caps/ticket', () => {
       ['the key of another', forgedLine({ seed: new Uint8Array(32).fill(3) })],
       ['a short key', forgedLine({ seed: new Uint8Array(31) })],
       ['no acts', forgedLine({ act: 0 })],
-      ['acts beyond its capability', forgedLine({ act: ACT.admin })],
+      ['acts beyond its capability', forgedLine({ act: RIGHT_BITS.admin })],
       ['an unsigned capability', forgedLine({ caps: [{ ...own, sig: new Uint8Array(64) }] })],
       ['a widened capability', forgedLine({ caps: [{ ...own, cap: { ...own.cap, act: 1023 } }] })],
       [
@@ -323,14 +326,14 @@ describe('caps/ticket', () => {
 
     it('is refused where its key may not delegate', () => {
       const seed = new Uint8Array(32).fill(5);
-      const act = parseActs('write');
+      const act = parseRights('write');
       const cap = forge(ROOT_CAP, creator, signerFromSeed(seed), { act });
       assert.equal(refused(forgedLine({ seed, act, caps: [cap] })).code, 'invalid_ticket');
     });
 
     it('never shows its secret in a message', () => {
       const secret = Buffer.from(ticket.seed).toString('base64url').slice(0, 20);
-      for (const text of [line.slice(0, -9), `${line}A`, forgedLine({ act: ACT.admin })]) {
+      for (const text of [line.slice(0, -9), `${line}A`, forgedLine({ act: RIGHT_BITS.admin })]) {
         const error = refused(text);
         assert.ok(!`${error.message} ${error.hint}`.includes(secret));
       }

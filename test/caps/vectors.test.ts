@@ -2,8 +2,14 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { fromHex, toHex } from '../../src/core/bytes.js';
 import { WnError } from '../../src/core/errors.js';
-import { verifyChain, type CapView } from '../../src/caps/attenuate.js';
-import { decodeCap, encodeCap, recoveryCap, rootCap, type CarriedCap } from '../../src/caps/cap.js';
+import { verifyChain, type CapLookup } from '../../src/caps/attenuate.js';
+import {
+  decodeCap,
+  encodeCap,
+  recoveryCap,
+  rootCap,
+  type ReceivedCap,
+} from '../../src/caps/cap.js';
 import { decodeTicket } from '../../src/caps/ticket.js';
 import { outcome } from './fixtures.js';
 
@@ -32,11 +38,11 @@ const vectors = JSON.parse(readFileSync(file, 'utf8')) as Vectors;
 const ROOT = rootCap(vectors.workspace, vectors.creator);
 const RECOVERY = recoveryCap(vectors.workspace, vectors.creator, vectors.recovery);
 
-function judge(chain: readonly CarriedCap[]): string {
+function judge(chain: readonly ReceivedCap[]): string {
   const leaf = chain[chain.length - 1];
   assert.ok(leaf !== undefined, 'an empty chain');
   if (!leaf.known) return 'held unknown_cap';
-  const view: CapView = {
+  const view: CapLookup = {
     ws: vectors.workspace,
     roots: [ROOT, RECOVERY],
     capOf: (id) => chain.find((cap) => cap.id === id) ?? null,

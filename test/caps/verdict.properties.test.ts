@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import type { NodeId } from '../../src/core/model/ids.js';
 import type { Op } from '../../src/core/model/op.js';
-import { ACT, type Act } from '../../src/caps/acts.js';
+import { RIGHT_BITS, type RightName } from '../../src/caps/acts.js';
 import type { Cap } from '../../src/caps/cap.js';
-import { authorize } from '../../src/caps/verdict.js';
+import { authorizeCommit } from '../../src/caps/verdict.js';
 import {
   creator,
   alice,
@@ -35,7 +35,7 @@ describe('caps/verdict, properties', () => {
 
   interface Draft {
     readonly op: Op;
-    readonly needs: readonly (readonly [Act, string])[];
+    readonly needs: readonly (readonly [RightName, string])[];
     readonly touchesRoot: boolean;
   }
 
@@ -64,8 +64,8 @@ describe('caps/verdict, properties', () => {
       return { touchesRoot, op: ops.move(path, to), needs };
     });
 
-  const ALL: readonly Act[] = ['create', 'write', 'delete'];
-  const anyActs: fc.Arbitrary<readonly Act[]> = fc.oneof(
+  const ALL: readonly RightName[] = ['create', 'write', 'delete'];
+  const anyActs: fc.Arbitrary<readonly RightName[]> = fc.oneof(
     fc.constant(ALL),
     fc.subarray([...ALL], { minLength: 1 }),
   );
@@ -77,7 +77,7 @@ describe('caps/verdict, properties', () => {
       fc.constantFrom(...TREE, '', '', 'a', 'a'),
       anyActs,
       (drafts, top, acts) => {
-        const act = acts.reduce((sum, name) => sum + ACT[name], 0);
+        const act = acts.reduce((sum, name) => sum + RIGHT_BITS[name], 0);
         const cap = forge(ROOT_CAP, creator, alice, { scope: creationChain(top), act });
         const reach = new Set(subtree(top));
         const expected = drafts.every(
@@ -90,7 +90,7 @@ describe('caps/verdict, properties', () => {
           cap,
           drafts.map((draft) => draft.op),
         );
-        const { ok } = authorize(commit, authorityOf([cap]));
+        const { ok } = authorizeCommit(commit, authorityOf([cap]));
         if (ok) seen.ok++;
         else seen.denied++;
         assert.equal(ok, expected);
@@ -115,7 +115,7 @@ describe('caps/verdict, properties', () => {
         ...all,
         creationChainOf: (id: NodeId) => (some.has(id) ? all.creationChainOf(id) : null),
       };
-      const [early, late] = [authorize(commit, less), authorize(commit, all)];
+      const [early, late] = [authorizeCommit(commit, less), authorizeCommit(commit, all)];
       if (!early.ok && early.held) seen.settled++;
       else {
         seen.same++;
@@ -132,7 +132,7 @@ describe('caps/verdict, properties', () => {
       const cap: Cap = { ...granted.cap, aud: mallory.publicKey, scope: creationChain(top), act };
       const stolen = forge(ROOT_CAP, mallory, mallory, { ...cap, iss: creator.publicKey });
       const commit = commitOf(mallory, stolen, [ops.grant(stolen), ops.text(top)]);
-      assert.equal(outcome(authorize(commit, authorityOf([granted]))), 'bad_signature');
+      assert.equal(outcome(authorizeCommit(commit, authorityOf([granted]))), 'bad_signature');
     });
     fc.assert(property, { numRuns: 200 });
   });

@@ -3,8 +3,8 @@ import type { OpGroup } from '../../src/core/model/commit.js';
 import { CREATION_CHAIN_IDS_MAX } from '../../src/core/limits.js';
 import { nodeId, type NodeId } from '../../src/core/model/ids.js';
 import type { Op } from '../../src/core/model/op.js';
-import { ACT, type Act } from '../../src/caps/acts.js';
-import { authorize, type AuthorityView } from '../../src/caps/verdict.js';
+import { RIGHT_BITS, type RightName } from '../../src/caps/acts.js';
+import { authorizeCommit, type AuthorizationLookup } from '../../src/caps/verdict.js';
 import {
   NOW_MS,
   SALT,
@@ -44,46 +44,46 @@ describe('caps/verdict', () => {
         [recovery, RECOVERY_CAP],
       ] as const) {
         const commit = commitOf(signer, root, [ops.delete('a'), ops.create('')]);
-        assert.equal(outcome(authorize(commit, view)), 'ok');
+        assert.equal(outcome(authorizeCommit(commit, view)), 'ok');
       }
       const stolen = commitOf(mallory, ROOT_CAP, []);
-      assert.equal(outcome(authorize(stolen, view)), 'not_holder');
+      assert.equal(outcome(authorizeCommit(stolen, view)), 'not_holder');
     });
 
     it("not another device under somebody's capability", () => {
       const commit = commitOf(bob, cap, [ops.text('a/x')]);
-      assert.equal(outcome(authorize(commit, authorityOf([cap]))), 'not_holder');
+      assert.equal(outcome(authorizeCommit(commit, authorityOf([cap]))), 'not_holder');
     });
 
     it('not under a capability that is nowhere', () => {
       const commit = commitOf(alice, cap, []);
-      assert.equal(outcome(authorize(commit, authorityOf([]))), 'cap_missing');
+      assert.equal(outcome(authorizeCommit(commit, authorityOf([]))), 'cap_missing');
     });
 
     it('not under a broken chain', () => {
       const self = forge(cap, mallory, mallory);
       const commit = commitOf(mallory, self, []);
-      assert.equal(outcome(authorize(commit, authorityOf([cap, self]))), 'wrong_issuer');
+      assert.equal(outcome(authorizeCommit(commit, authorityOf([cap, self]))), 'wrong_issuer');
     });
 
     it('not in another workspace (wrong ws)', () => {
       const commit = commitOf(alice, cap, [], { ws: '66'.repeat(32) });
-      assert.equal(outcome(authorize(commit, authorityOf([cap]))), 'wrong_workspace');
+      assert.equal(outcome(authorizeCommit(commit, authorityOf([cap]))), 'wrong_workspace');
       const replayed = { ...authorityOf([cap]), ws: '66'.repeat(32) };
-      assert.equal(outcome(authorize(commit, replayed)), 'wrong_workspace');
+      assert.equal(outcome(authorizeCommit(commit, replayed)), 'wrong_workspace');
     });
 
     it('is held under a capability of an unknown kind', () => {
       const commit = commitOf(alice, cap, [ops.text('a/x')]);
       const view = { ...authorityOf([]), capOf: (id: string) => ({ known: false as const, id }) };
-      assert.equal(outcome(authorize(commit, view)), 'held unknown_cap');
+      assert.equal(outcome(authorizeCommit(commit, view)), 'held unknown_cap');
     });
   });
 
   describe('when', () => {
     const cap = aliceMay('write', 'a', { nbf: NOW_MS, exp: NOW_MS + 10 });
     const at = (atMs: number): string =>
-      outcome(authorize(commitOf(alice, cap, [ops.text('a')], { atMs }), authorityOf([cap])));
+      outcome(authorizeCommit(commitOf(alice, cap, [ops.text('a')], { atMs }), authorityOf([cap])));
 
     it('from the first millisecond of nbf', () => {
       assert.equal(at(NOW_MS - 1), 'not_yet_valid');
@@ -99,13 +99,13 @@ describe('caps/verdict', () => {
       const always = aliceMay('write');
       for (const atMs of [0, 2 ** 48 - 1]) {
         const commit = commitOf(alice, always, [ops.text('a')], { atMs });
-        assert.equal(outcome(authorize(commit, authorityOf([always]))), 'ok');
+        assert.equal(outcome(authorizeCommit(commit, authorityOf([always]))), 'ok');
       }
     });
   });
 
   describe('what', () => {
-    const cases: readonly [string, Act, Op][] = [
+    const cases: readonly [string, RightName, Op][] = [
       ['create', 'create', ops.create('a')],
       ['delete', 'delete', ops.delete('a/x')],
       ['revive', 'write', ops.revive('a/x')],
@@ -115,16 +115,19 @@ describe('caps/verdict', () => {
     ];
     for (const [name, act, op] of cases) {
       it(`${name} needs ${act} and no other right`, () => {
-        assert.equal(may(aliceMay('read', 'a', { act: ACT[act] }), op), 'ok');
-        assert.equal(may(aliceMay('read', 'a', { act: 1023 - ACT[act] }), op), 'right_missing');
+        assert.equal(may(aliceMay('read', 'a', { act: RIGHT_BITS[act] }), op), 'ok');
+        assert.equal(
+          may(aliceMay('read', 'a', { act: 1023 - RIGHT_BITS[act] }), op),
+          'right_missing',
+        );
       });
     }
 
     it('a move needs write, delete and create, each of them', () => {
-      const needed = ACT.write | ACT.delete | ACT.create;
+      const needed = RIGHT_BITS.write | RIGHT_BITS.delete | RIGHT_BITS.create;
       const move = ops.move('a/x', 'a/y');
       assert.equal(may(aliceMay('read', 'a', { act: needed }), move), 'ok');
-      for (const act of [ACT.write, ACT.delete, ACT.create]) {
+      for (const act of [RIGHT_BITS.write, RIGHT_BITS.delete, RIGHT_BITS.create]) {
         assert.equal(may(aliceMay('read', 'a', { act: 1023 - act }), move), 'right_missing');
       }
     });
@@ -208,7 +211,7 @@ describe('caps/verdict', () => {
         const parent = deep[depth - 1] ?? '';
         const more = new Map([[parent, deep.slice(0, depth)]]);
         const op: Op = { op: 'create', parent, name: 'n', type: 'file' };
-        return outcome(authorize(commitOf(alice, cap, [op]), authorityOf([cap], more)));
+        return outcome(authorizeCommit(commitOf(alice, cap, [op]), authorityOf([cap], more)));
       };
       assert.equal(at(CREATION_CHAIN_IDS_MAX - 1), 'ok');
       assert.equal(at(CREATION_CHAIN_IDS_MAX), 'home_too_deep');
@@ -217,14 +220,17 @@ describe('caps/verdict', () => {
     it('keeps to the scope of a group, which keeps to the capability', () => {
       const scoped = (path: string, op: Op): string =>
         outcome(
-          authorize(commitOf(alice, cap, [op], { scope: creationChain(path) }), authorityOf([cap])),
+          authorizeCommit(
+            commitOf(alice, cap, [op], { scope: creationChain(path) }),
+            authorityOf([cap]),
+          ),
         );
       assert.equal(scoped('a/x', ops.text('a/x/1')), 'ok');
       assert.equal(scoped('a/x', ops.text('a/y')), 'outside_scope');
       assert.equal(scoped('a/x', ops.move('a/x/1', 'a/y')), 'outside_scope');
       assert.equal(scoped('', ops.text('a/x')), 'outside_home');
       const empty = commitOf(alice, cap, [], { scope: [] });
-      assert.equal(outcome(authorize(empty, authorityOf([cap]))), 'outside_home');
+      assert.equal(outcome(authorizeCommit(empty, authorityOf([cap]))), 'outside_home');
     });
   });
 
@@ -245,8 +251,8 @@ describe('caps/verdict', () => {
     it('groups that are withheld are judged when they come', () => {
       const commit = commitOf(alice, cap, [ops.text('b')]);
       const without = { ...commit, groups: commit.groups.map((): OpGroup | null => null) };
-      assert.equal(outcome(authorize(without, authorityOf([cap]))), 'ok');
-      assert.equal(outcome(authorize(commit, authorityOf([cap]))), 'outside_home');
+      assert.equal(outcome(authorizeCommit(without, authorityOf([cap]))), 'ok');
+      assert.equal(outcome(authorizeCommit(commit, authorityOf([cap]))), 'outside_home');
     });
   });
 
@@ -255,7 +261,7 @@ describe('caps/verdict', () => {
     const device: Op = { op: 'device', name: 'desk' };
     const judge = (commit: ReturnType<typeof genesisCommit>, list: readonly Op[], ws = commit.id) =>
       outcome(
-        authorize(
+        authorizeCommit(
           { ...commit, groups: [{ salt: SALT, scope: null, msg: null, ops: list }] },
           { ...authorityOf([]), ws },
         ),
@@ -291,16 +297,16 @@ describe('caps/verdict', () => {
     it('is denied within any other commit', () => {
       assert.equal(may(aliceMay('write,admin', ''), named), 'genesis_misplaced');
       const second = commitOf(creator, ROOT_CAP, [named]);
-      assert.equal(outcome(authorize(second, authorityOf([]))), 'genesis_misplaced');
+      assert.equal(outcome(authorizeCommit(second, authorityOf([]))), 'genesis_misplaced');
     });
   });
 
   it('asks a view that is an object of a class like any other', () => {
     const cap = aliceMay('write');
     const plain = authorityOf([]);
-    class View implements AuthorityView {
+    class View implements AuthorizationLookup {
       readonly ws = WS;
-      get roots(): AuthorityView['roots'] {
+      get roots(): AuthorizationLookup['roots'] {
         return plain.roots;
       }
       capOf(): null {
@@ -314,11 +320,11 @@ describe('caps/verdict', () => {
       }
     }
     const commit = commitOf(alice, cap, [ops.grant(cap), ops.text('a/x')]);
-    assert.equal(outcome(authorize(commit, new View())), 'ok');
+    assert.equal(outcome(authorizeCommit(commit, new View())), 'ok');
   });
 
   it('every sentence of a refusal ends as one', () => {
-    const refused = authorize(commitOf(bob, aliceMay('write'), []), authorityOf([]));
+    const refused = authorizeCommit(commitOf(bob, aliceMay('write'), []), authorityOf([]));
     assert.ok(!refused.ok);
     assert.match(refused.detail, /^[A-Z].*: [0-9a-f]{64}\.$/);
   });

@@ -1,14 +1,14 @@
 /** The parts of an address. test/system/product/ssh.test.ts has refused addresses. */
 import assert from 'node:assert/strict';
 import {
-  folderNameOf,
-  isWholeLan,
+  defaultFolderName,
+  meansAllLanMembers,
   parseAddress,
   showLanAddress,
   showWnAddress,
-  type StoredAddress,
+  type StorageRemoteAddress,
 } from '../../src/app/remotes/connect/address.js';
-import { withEndpoint } from '../../src/app/remotes/connect/storageAddress.js';
+import { withConfiguredS3Endpoint } from '../../src/app/remotes/connect/storageAddress.js';
 
 const CWD = '/home/me';
 const ssh = (user: string | null, host: string, port: number | null, path: string) => ({
@@ -59,11 +59,11 @@ describe('addresses', () => {
   });
   it("of a bucket name the service of this device's AWS configuration", () => {
     const env = { HOME: '/nowhere', AWS_ENDPOINT_URL: 'https://s3.example/a&b', AWS_REGION: 'x' };
-    const text = withEndpoint('s3://b-1/a', env);
+    const text = withConfiguredS3Endpoint('s3://b-1/a', env);
     assert.equal(text, 's3://b-1/a?endpoint=https://s3.example/a%26b&region=x');
-    const { storage } = parseAddress(text, CWD) as StoredAddress;
+    const { storage } = parseAddress(text, CWD) as StorageRemoteAddress;
     assert.equal(storage.kind === 's3' && storage.endpoint, env.AWS_ENDPOINT_URL);
-    assert.equal(withEndpoint('s3://b-1/a', { HOME: '/nowhere' }), 's3://b-1/a');
+    assert.equal(withConfiguredS3Endpoint('s3://b-1/a', { HOME: '/nowhere' }), 's3://b-1/a');
   });
 
   for (const [text, address] of cases) {
@@ -92,7 +92,7 @@ describe('addresses', () => {
     assert.match(text, /^mdns:z6Mk\w+$/);
     assert.deepEqual(parseAddress(text, CWD), { kind: 'mdns', device });
     assert.deepEqual(parseAddress('MDNS:', CWD), { kind: 'mdns', device: null });
-    assert.deepEqual(['mdns:', 'Mdns:', text].map(isWholeLan), [true, true, false]);
+    assert.deepEqual(['mdns:', 'Mdns:', text].map(meansAllLanMembers), [true, true, false]);
     for (const bad of ['mdns:desk', 'mdns:/notes', `${text}x`, 'mdns://', 'mdns:zzz']) {
       assert.throws(() => parseAddress(bad, CWD), { code: 'usage' });
     }
@@ -100,7 +100,7 @@ describe('addresses', () => {
 
   it('give a name to a new folder', () => {
     const names = ['/a/b/', 'me@desk:notes', 'ssh://desk/~/'].map((text) =>
-      folderNameOf(parseAddress(text, CWD)),
+      defaultFolderName(parseAddress(text, CWD)),
     );
     assert.deepEqual(names, ['b', 'notes', 'workspace']);
   });

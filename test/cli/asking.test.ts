@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { askAnyone } from '../../src/app/group/askMembers.js';
+import { askUntilAnswered } from '../../src/app/group/askMembers.js';
 import { WnError, type ErrorCode } from '../../src/core/errors.js';
-import { REDIAL } from '../../src/consensus/limits.js';
+import { REDIAL_BACK_OFF } from '../../src/consensus/limits.js';
 import type { DeciderConnection } from '../../src/consensus/driver/decider.js';
 import { SimClock } from '../sim/clock.js';
 import { SimRng } from '../sim/random.js';
@@ -35,7 +35,7 @@ async function asked(
     contacts: () => Promise.resolve([[reach, reach]]),
     ask: next,
   };
-  askAnyone(question).then(
+  askUntilAnswered(question).then(
     (value) => (answer = value),
     (error: unknown) => (answer = (error as WnError).code),
   );
@@ -54,7 +54,7 @@ describe('asking the group', () => {
     assert.equal(answer, 'no_quorum');
     const last = atMs.at(-1) ?? 0;
     assert.ok(last > 59_000 && last <= 60_000, `${last} ms`);
-    assert.ok(atMs.length < (4 * 60_000) / REDIAL.maxMs, `${atMs.length} times`);
+    assert.ok(atMs.length < (4 * 60_000) / REDIAL_BACK_OFF.maxMs, `${atMs.length} times`);
   });
 
   it('hears out who was reached in time: what was decided may take longer to come', async () => {
@@ -67,7 +67,7 @@ describe('asking the group', () => {
     const ask = (): Promise<boolean> =>
       new Promise((resolve) => void clock.after(20_000, () => resolve(line?.aborted === false)));
     let isHeard = false;
-    void askAnyone({
+    void askUntilAnswered({
       clock,
       rng: new SimRng(1),
       timeoutMs: 10_000,
@@ -91,7 +91,7 @@ describe('asking the group', () => {
       timeoutMs: 10_000,
       contacts: () => Promise.resolve([]),
     };
-    await assert.rejects(askAnyone({ ...question, ask: () => Promise.resolve() }), {
+    await assert.rejects(askUntilAnswered({ ...question, ask: () => Promise.resolve() }), {
       code: 'no_quorum',
       message: 'no remote leads to the consensus group',
     });
@@ -117,7 +117,7 @@ describe('asking the group', () => {
       contacts: () => Promise.resolve([[reach]]),
     };
     let said: WnError | null = null;
-    askAnyone({ ...question, ask: () => Promise.resolve() }).catch(
+    askUntilAnswered({ ...question, ask: () => Promise.resolve() }).catch(
       (error: unknown) => (said = error as WnError),
     );
     await clock.runUntil(() => said !== null, 30_000);

@@ -7,11 +7,11 @@ import { setImmediate } from 'node:timers/promises';
 import fc from 'fast-check';
 
 import { runBatch } from '../../src/cli/batch.js';
-import type { Session } from '../../src/app/workspace/context.js';
+import type { RepositorySession } from '../../src/app/workspace/context.js';
 import { EXIT, WnError } from '../../src/core/errors.js';
 import {
   BATCH_GROUP_LINES_MAX,
-  BATCH_HELD_MS,
+  BATCH_LOCK_HELD_MS_MAX,
   BATCH_LINE_BYTES_MAX,
 } from '../../src/core/limits.js';
 import { memoryContext, memorySink, type MemoryContext } from './memory.js';
@@ -50,7 +50,11 @@ async function answers(...parts: readonly (string | Uint8Array)[]): Promise<Answ
 }
 
 /** A session that reports when it is flushed, or synced. */
-function sessionOf(context: MemoryContext, flush: () => void, sync: () => void = flush): Session {
+function sessionOf(
+  context: MemoryContext,
+  flush: () => void,
+  sync: () => void = flush,
+): RepositorySession {
   return {
     encode: () => Promise.resolve(),
     sync: async () => sync(),
@@ -203,7 +207,7 @@ describe('batch groups', () => {
   it('are flushed all the same once others have waited for BATCH_HELD_MS', async () => {
     const context = memoryContext();
     let [nowMs, flushes] = [0, 0];
-    const clock = { ...context.clock, monotonicMs: () => (nowMs += BATCH_HELD_MS / 2) };
+    const clock = { ...context.clock, monotonicMs: () => (nowMs += BATCH_LOCK_HELD_MS_MAX / 2) };
     context.shared.session = sessionOf(
       context,
       () => (flushes += 1),

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { debug } from '../../src/app/workspace/debugLog.js';
+import { logDebug } from '../../src/app/workspace/debugLog.js';
 import { inWorld } from '../world/load.js';
 import { memoryContext, memorySink } from './memory.js';
 
@@ -8,7 +8,7 @@ const PREFIX = '1970-01-01T00:00:00.000Z connection: ';
 
 function logged(message: string): string {
   const context = memoryContext({ env: ON });
-  debug(context, 'connection', () => message);
+  logDebug(context, 'connection', () => message);
   return context.stderr.text;
 }
 
@@ -16,7 +16,7 @@ describe('the debug log', () => {
   it('builds no message when it is off', () => {
     for (const env of [{}, { WN_LOG: '' }, { WN_LOG: 'info' }]) {
       const context = memoryContext({ env });
-      debug(context, 'retry', () => assert.fail('the message was built'));
+      logDebug(context, 'retry', () => assert.fail('the message was built'));
       assert.equal(context.stderr.text, '');
     }
   });
@@ -49,7 +49,7 @@ describe('the debug log', () => {
   it('ignores a standard error that takes nothing', async () => {
     let attempts = 0;
     const write = (): Promise<void> => Promise.reject(new Error(`attempt ${++attempts}`));
-    debug(memoryContext({ env: ON, stderr: memorySink({ write }) }), 'retry', () => 'again');
+    logDebug(memoryContext({ env: ON, stderr: memorySink({ write }) }), 'retry', () => 'again');
     // An unhandled rejection would fail the test by now.
     await new Promise(setImmediate);
     assert.equal(attempts, 1);

@@ -8,7 +8,7 @@ import { completionScript, SHELLS, type Shell } from '../../src/cli/help/complet
 import type { CommandDescription } from '../../src/cli/help/describe.js';
 import { describeAll } from '../../src/main/bundle.js';
 import { commandHelp, flagLabel, overview, shortOverview } from '../../src/cli/help/help.js';
-import { byPurpose } from '../../src/cli/purposes.js';
+import { groupByPurpose } from '../../src/cli/purposes.js';
 import { removeFolder, tempFolder } from '../conform/tempdir.js';
 import { skip } from '../support/skip.js';
 import { ROOT, wn } from '../support/program.js';
@@ -66,7 +66,7 @@ describe('help', () => {
       commands.filter(({ hidden, purpose }) => !hidden && purpose === undefined),
       [],
     );
-    const groups = byPurpose(commands);
+    const groups = groupByPurpose(commands);
     const listed = groups.flatMap((group) => group.commands.map(({ id }) => id));
     const visible = commands.filter(({ hidden }) => !hidden).map(({ id }) => id);
     assert.deepEqual(listed.toSorted(), visible.toSorted());

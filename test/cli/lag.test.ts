@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { ago } from '../../src/app/results/counted.js';
-import { complaint, showRemote } from '../../src/app/remotes/lag.js';
+import { timeAgoText } from '../../src/app/results/counted.js';
+import { remoteCheckFailure, remoteStatusText } from '../../src/app/remotes/lag.js';
 import type { RemoteStatus } from '../../src/app/remotes/remotes.js';
 
 const NOW_MS = Date.UTC(2026, 10, 21, 12);
@@ -12,7 +12,7 @@ function remote(ahead: number, behind: number, hoursAgo: number | null): RemoteS
 }
 
 const complain = (remoteStatus: RemoteStatus, maxLagMs?: number): string | null =>
-  complaint(remoteStatus, NOW_MS, maxLagMs);
+  remoteCheckFailure(remoteStatus, NOW_MS, maxLagMs);
 
 describe('lag of a remote', () => {
   it('without a bound is whatever one side lacks', () => {
@@ -32,20 +32,26 @@ describe('lag of a remote', () => {
   it('doesn’t matter where it refuses this device', () => {
     const refusing = { ...remote(1, 0, 1), refusedAt: new Date(NOW_MS).toISOString() };
     assert.equal(complain(refusing, 1e9), 'usb refuses this device');
-    assert.match(showRemote(refusing, NOW_MS), /^usb: refuses .* 1 commit to send; .*wn request$/);
+    assert.match(
+      remoteStatusText(refusing, NOW_MS),
+      /^usb: refuses .* 1 commit to send; .*wn request$/,
+    );
   });
 
   it('is shown with what is lacking', () => {
-    assert.equal(showRemote(remote(0, 0, 50), NOW_MS), 'usb: synced 2d ago');
+    assert.equal(remoteStatusText(remote(0, 0, 50), NOW_MS), 'usb: synced 2d ago');
     assert.equal(
-      showRemote(remote(1, 2, 0.5), NOW_MS),
+      remoteStatusText(remote(1, 2, 0.5), NOW_MS),
       'usb: 1 to send, 2 to receive; last synced 30m ago',
     );
-    assert.equal(showRemote(remote(1, 0, null), NOW_MS), 'usb: never reached, 1 commit to send');
+    assert.equal(
+      remoteStatusText(remote(1, 0, null), NOW_MS),
+      'usb: never reached, 1 commit to send',
+    );
   });
 
   it('is no time at all where a clock was put back', () => {
-    assert.deepEqual([-5 * HOUR_MS, 0, 999, 1_000, 59_999].map(ago), [
+    assert.deepEqual([-5 * HOUR_MS, 0, 999, 1_000, 59_999].map(timeAgoText), [
       'just now',
       'just now',
       'just now',

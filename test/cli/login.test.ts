@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { beginLogin } from '../../src/app/remotes/connect/earlyLogin.js';
+import { startEarlySshLogin } from '../../src/app/remotes/connect/earlyLogin.js';
 import { Device, discard, PRODUCT_TEST_MS, scratch } from '../support/device.js';
 
 describe('a login that begins before the program is loaded', function () {
@@ -27,7 +27,7 @@ describe('a login that begins before the program is loaded', function () {
   });
 
   function begins(...line: readonly string[]): boolean {
-    const login = beginLogin(['-C', desk.root, ...line]);
+    const login = startEarlySshLogin(['-C', desk.root, ...line]);
     login?.letGo();
     return login !== null;
   }

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { LoginQueue } from '../../src/app/remotes/connect/logins.js';
-import { joinedChannels } from '../../src/sync/inProcess.js';
+import { inMemoryChannelPair } from '../../src/sync/inProcess.js';
 
 const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 describe('logins that may ask', () => {
   /** A login over a channel of its own, which reads until the other side closes. */
   function login(logins: LoginQueue, mayAsk: boolean, begun: string[], name: string) {
-    const [near, far] = joinedChannels();
+    const [near, far] = inMemoryChannelPair();
     const done = logins.run(mayAsk, async (through) => {
       begun.push(name);
       const heard: string[] = [];

@@ -4,13 +4,13 @@ import { ProcessInterruption } from '../../src/cli/interrupt.js';
 import { TABLE } from '../../src/main/bundle.js';
 import { realWorld } from '../../src/node/world/world.js';
 import { PLAIN_STYLE } from '../../src/cli/output.js';
-import type { Sink } from '../../src/app/workspace/context.js';
+import type { OutputSink } from '../../src/app/workspace/context.js';
 
-export interface MemorySink extends Sink {
+export interface MemorySink extends OutputSink {
   text: string;
 }
 
-export function memorySink(overrides: Partial<Sink> = {}): MemorySink {
+export function memorySink(overrides: Partial<OutputSink> = {}): MemorySink {
   const sink: MemorySink = {
     isTty: false,
     columns: 80,

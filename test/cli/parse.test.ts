@@ -5,7 +5,7 @@ import { parse as oclifParse } from '@oclif/core/parser';
 import fc from 'fast-check';
 
 import { Args, Flags } from '../../src/cli/flags.js';
-import { parseLine, type ParsedLine } from '../../src/cli/parse.js';
+import { parseCommandLine, type ParsedCommandLine } from '../../src/cli/parse.js';
 import { WnError } from '../../src/core/errors.js';
 import { parseDuration } from '../../src/tree/fields/dates.js';
 
@@ -34,8 +34,8 @@ async function outcome(run: () => Promise<unknown>): Promise<unknown> {
 }
 
 /** Always asynchronous, whether or not anything was waited for. */
-async function parsing(...line: Parameters<typeof parseLine>): Promise<ParsedLine> {
-  return parseLine(...line);
+async function parsing(...line: Parameters<typeof parseCommandLine>): Promise<ParsedCommandLine> {
+  return parseCommandLine(...line);
 }
 
 describe('parsing a line', () => {
@@ -62,7 +62,7 @@ describe('parsing a line', () => {
 
   it('takes one value for each mention of a repeatable flag', async () => {
     const greedy = { ...command, flags: { expect: Flags.string({ multiple: true }) } };
-    const parsed = await parseLine(greedy, ['--expect', 'a', 'path', '--expect', 'b']);
+    const parsed = await parseCommandLine(greedy, ['--expect', 'a', 'path', '--expect', 'b']);
     assert.deepEqual([parsed.flags['expect'], parsed.args['path']], [['a', 'b'], 'path']);
   });
 

@@ -2,7 +2,13 @@
  * Commands that misbehave on purpose, run by the real `main` in a real process. With commands that
  * do little, the duties of the base class show best.
  */
-import { Args, Flags, Outcome, WnCommand, type CommandClass } from '../../src/cli/command.js';
+import {
+  Args,
+  Flags,
+  ResultWithExitCode,
+  WnCommand,
+  type CommandClass,
+} from '../../src/cli/command.js';
 import type { CommandContext } from '../../src/cli/context.js';
 import { main } from '../../src/cli/main.js';
 import type { TextOutput } from '../../src/cli/output.js';
@@ -20,7 +26,7 @@ class Probe extends WnCommand<typeof Probe, Plain> {
   static override readonly flags = { number: Flags.integer({ min: 1 }) };
   static override readonly trailing = 'WORD';
 
-  protected async execute(): Promise<Plain | Outcome<Plain> | undefined> {
+  protected async execute(): Promise<Plain | ResultWithExitCode<Plain> | undefined> {
     const act = acts[this.args.what];
     if (act === undefined) throw new WnError('usage', `no such probe: ${this.args.what}`);
     return act(this);
@@ -97,7 +103,9 @@ class Probe extends WnCommand<typeof Probe, Plain> {
   }
 }
 
-type Act = (probe: Probe) => Plain | Outcome<Plain> | undefined | Promise<Plain | undefined>;
+type Act = (
+  probe: Probe,
+) => Plain | ResultWithExitCode<Plain> | undefined | Promise<Plain | undefined>;
 
 const acts: Readonly<Record<string, Act>> = {
   echo: (probe) => probe.echo(),
@@ -123,7 +131,7 @@ const acts: Readonly<Record<string, Act>> = {
   'hostile-error': () => {
     throw new WnError('invalid', 'bad name: \u001b[2J\u009b31m', { hint: 'not\nthis' });
   },
-  partly: () => new Outcome({ remotes: 2 }, EXIT.partly, 'one of 2 remotes failed'),
+  partly: () => new ResultWithExitCode({ remotes: 2 }, EXIT.partly, 'one of 2 remotes failed'),
   damage: () => {
     throw new WnError('damage', 'damage found', { result: { problems: 1 } });
   },

@@ -1,17 +1,17 @@
 /** `wn commit --resume` with several requests. Some are answered before time runs out. */
 import assert from 'node:assert/strict';
 import type { ConsensusClient } from '../../src/app/group/client.js';
-import { pendingRequests, settlePending } from '../../src/app/group/pendingRequests.js';
-import { resume } from '../../src/app/strong/resume.js';
+import { pendingRequests, storeAndSettleRequest } from '../../src/app/group/pendingRequests.js';
+import { resumePendingRequests } from '../../src/app/strong/resume.js';
 import { encodeCanonical } from '../../src/core/encoding/canonical.js';
 import { WnError } from '../../src/core/errors.js';
 import {
   encodeRequest,
-  encodeSigned,
+  encodeSignedRequest,
   requestId,
   signRequests,
 } from '../../src/consensus/strong/request.js';
-import type { Settled } from '../../src/consensus/ledger/ledgerIndex.js';
+import type { SettledEntry } from '../../src/consensus/ledger/ledgerIndex.js';
 import { A, ALICE, GROUP, request, set } from '../consensus/strong/fixtures.js';
 import { SimClock } from '../sim/clock.js';
 
@@ -22,7 +22,7 @@ import { SimClock } from '../sim/clock.js';
 function groupWith(
   kept: number,
   settle: (timeoutMs: number) => Promise<never>,
-  answered: () => Promise<Settled | null> = () => Promise.resolve(null),
+  answered: () => Promise<SettledEntry | null> = () => Promise.resolve(null),
 ): ConsensusClient {
   const files = new Map<string, Uint8Array>();
   for (let at = 0; at < kept; at++) {
@@ -30,7 +30,7 @@ function groupWith(
     assert.ok(signed !== undefined);
     files.set(
       `strong/pending/${requestId(signed.bytes)}`,
-      encodeCanonical(['commit', encodeSigned(signed), null]),
+      encodeCanonical(['commit', encodeSignedRequest(signed), null]),
     );
   }
   const storage = {
@@ -64,13 +64,13 @@ describe('settling what has no answer yet', () => {
       await clock.advance(10_000);
       throw lost;
     });
-    await assert.rejects(resume(group, 25_000), /3 failed and the outcome of 1 is/);
+    await assert.rejects(resumePendingRequests(group, 25_000), /3 failed and the outcome of 1 is/);
     assert.deepEqual(given, [25_000, 15_000, 5_000]);
   });
 
   it('never calls failed what may still count, and says that it is kept', async () => {
     const group = groupWith(3, () => Promise.reject(away));
-    await assert.rejects(resume(group, 5_000), (error: WnError) => {
+    await assert.rejects(resumePendingRequests(group, 5_000), (error: WnError) => {
       assert.equal(error.code, 'unknown_outcome');
       assert.equal(error.message, 'of 3 requests the outcome of 3 is unknown');
       assert.match(error.hint ?? '', /may still accept it; run wn commit --resume again/);
@@ -79,7 +79,7 @@ describe('settling what has no answer yet', () => {
   });
 
   it('believes a refusal only once the ledger shows no answer from before', async () => {
-    const answer = { index: 7 } as Settled;
+    const answer = { index: 7 } as SettledEntry;
     const cases = [
       [() => Promise.resolve(answer), 7, 0],
       [() => Promise.reject(away), 'unknown_outcome', 1],
@@ -91,7 +91,7 @@ describe('settling what has no answer yet', () => {
       const { storage } = group.repository.replica.ports;
       const [kept] = await pendingRequests(storage);
       assert.ok(kept !== undefined);
-      const came = settlePending(group, kept, 5_000).then(
+      const came = storeAndSettleRequest(group, kept, 5_000).then(
         ({ index }) => index,
         ({ code }: WnError) => code,
       );

@@ -4,12 +4,12 @@ import { mkdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { AnchorFolder } from '../../src/app/servers/anchorFolder.js';
 import { AnchorWorkspaces } from '../../src/app/servers/anchorWorkspaces.js';
-import { repositoryAt, type Location } from '../../src/app/workspace/location.js';
-import { openAt, workingIn } from '../../src/app/workspace/repository.js';
-import { CopyHost } from '../../src/app/servers/copyHost.js';
+import { repositoryLocationAt, type RepositoryLocation } from '../../src/app/workspace/location.js';
+import { openRepositoryAt, withRepositoryAt } from '../../src/app/workspace/repository.js';
+import { WorkingCopyHost } from '../../src/app/servers/copyHost.js';
 import { encodeMessage, NONCE_BYTES, SYNC_VERSIONS } from '../../src/sync/session/frames.js';
 import { nodeClock } from '../../src/node/clock.js';
-import { joinedChannels } from '../../src/sync/inProcess.js';
+import { inMemoryChannelPair } from '../../src/sync/inProcess.js';
 import { Device, discard, PRODUCT_TEST_MS, scratch } from '../support/device.js';
 import { openingNoneTwice } from '../support/openonce.js';
 import { memoryContext } from './memory.js';
@@ -29,7 +29,7 @@ const STRANGERS_GREETING = encodeMessage({
 describe('a workspace that closes when the last has left', function () {
   this.timeout(PRODUCT_TEST_MS);
   let folder: string;
-  let location: Location;
+  let location: RepositoryLocation;
   const context = memoryContext({ clock: nodeClock, lockTimeoutMs: 10_000 });
 
   beforeEach(async () => {
@@ -37,7 +37,7 @@ describe('a workspace that closes when the last has left', function () {
     const desk = new Device(join(folder, 'desk'), 'desk');
     mkdirSync(desk.root);
     await desk.json(['init']);
-    const found = repositoryAt(desk.root);
+    const found = repositoryLocationAt(desk.root);
     assert(found !== null);
     location = found;
   });
@@ -46,11 +46,11 @@ describe('a workspace that closes when the last has left', function () {
   const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
   it('is not opened again before that, whenever somebody calls', async () => {
-    const served = new CopyHost(context, location, assert.ifError);
+    const served = new WorkingCopyHost(context, location, assert.ifError);
     const answers: Promise<unknown>[] = [];
     await openingNoneTwice(async () => {
       for (let caller = 0; caller < CALLERS; caller++) {
-        const [near, far] = joinedChannels();
+        const [near, far] = inMemoryChannelPair();
         await near.send(STRANGERS_GREETING);
         answers.push(served.answer(far, 'a stranger'));
         for (let turns = 0; turns < caller % 8; turns++) await turn();
@@ -67,13 +67,13 @@ describe('a workspace that closes when the last has left', function () {
     };
     await openingNoneTwice(async () => {
       for (let times = 0; times < 2; times++) {
-        await assert.rejects(workingIn(context, location, fail), /outside the workspace/);
+        await assert.rejects(withRepositoryAt(context, location, fail), /outside the workspace/);
       }
     });
   });
 
   it('nor at an anchor', async () => {
-    const repository = await openAt(context, location);
+    const repository = await openRepositoryAt(context, location);
     const { ws } = repository.replica;
     await repository.close();
     const anchorFolder = new AnchorFolder(join(folder, 'anchor'));

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { errorReporter, LineLimiter, ServerLog } from '../../src/app/servers/log.js';
+import { errorReporter, LogRateLimiter, ServerLog } from '../../src/app/servers/log.js';
 import { SimClock } from '../sim/clock.js';
 import { memoryContext } from './memory.js';
 
@@ -19,7 +19,7 @@ describe('the log of a server', () => {
 
   it('drops a flood of one kind, lets other kinds through, and counts what it dropped', async () => {
     const clock = new SimClock();
-    const limiter = new LineLimiter(clock);
+    const limiter = new LogRateLimiter(clock);
     const admitted = (lines: number): number =>
       Array.from({ length: lines }, () => limiter.admit('flood')).filter(Boolean).length;
     assert.equal(admitted(100), BURST);

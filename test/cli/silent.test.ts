@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import ssh2 from 'ssh2';
 import { greetRelay } from '../../src/app/remotes/connect/dialRelay.js';
 import { realWorld } from '../../src/node/world/world.js';
-import { sshCall } from '../../src/app/remotes/connect/sshCall.js';
+import { sshAndRemoteCommands } from '../../src/app/remotes/connect/sshCall.js';
 import { CONNECT_MS } from '../../src/core/limits.js';
 import type { Connection } from '../../src/node/net/connection.js';
 import { openSsh2 } from '../../src/node/ssh/ssh2Client.js';
@@ -75,8 +75,8 @@ describe('a port that takes connections and says nothing', () => {
     const HOME = tempFolder();
     const connectMs = (interactive: boolean, WN_SSH_COMMAND = 'ssh'): number | undefined => {
       const to = { kind: 'ssh', user: null, host: HOST, port, path: '/notes' } as const;
-      return sshCall({ env: { HOME, WN_SSH_COMMAND }, interactive }, null, {}, to).command
-        .connectMs;
+      return sshAndRemoteCommands({ env: { HOME, WN_SSH_COMMAND }, interactive }, null, {}, to)
+        .command.connectMs;
     };
     try {
       assert.deepEqual([connectMs(true), connectMs(false)], [undefined, CONNECT_MS]);

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { strongByPrefix, type StrongCommit } from '../../src/app/results/strongCommits.js';
+import { strongCommitByPrefix, type StrongCommit } from '../../src/app/results/strongCommits.js';
 import { hlcFromMs, stamp } from '../../src/core/model/hlc.js';
 import { showId } from '../../src/core/model/ids.js';
 
@@ -17,10 +17,10 @@ describe('a strong commit by the beginning of its id', () => {
 
   it('is found where no other begins so, and else asks for more of it', () => {
     const all = [one, alike, other];
-    assert.equal(strongByPrefix(all, showId(other.request).slice(0, 6)), other);
-    assert.equal(strongByPrefix(all, showId(alike.request)), alike);
-    assert.equal(strongByPrefix([one], showId(other.request)), null);
-    assert.throws(() => strongByPrefix(all, showId(one.request).slice(0, 6)), {
+    assert.equal(strongCommitByPrefix(all, showId(other.request).slice(0, 6)), other);
+    assert.equal(strongCommitByPrefix(all, showId(alike.request)), alike);
+    assert.equal(strongCommitByPrefix([one], showId(other.request)), null);
+    assert.throws(() => strongCommitByPrefix(all, showId(one.request).slice(0, 6)), {
       code: 'invalid',
       message: /beginning of several strong commits/,
     });

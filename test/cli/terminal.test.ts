@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { page } from '../../src/cli/pager.js';
+import { showInPager } from '../../src/cli/pager.js';
 import { withProgress } from '../../src/cli/progress.js';
 import { ask, askSecret, confirm } from '../../src/cli/prompt.js';
 import { skip } from '../support/skip.js';
@@ -75,7 +75,7 @@ describe('the pager', () => {
     const folder = mkdtempSync(join(tmpdir(), 'wn-pager-'));
     const file = join(folder, 'a file');
     const context = atTerminal(`sh -c 'cat > "$0"' '${file}'`);
-    await page(context, 'long text\n'.repeat(100_000));
+    await showInPager(context, 'long text\n'.repeat(100_000));
     assert.equal(readFileSync(file, 'utf8').length, 1_000_000);
     assert.equal(context.stdout.text, '');
     rmSync(folder, { recursive: true });
@@ -90,7 +90,7 @@ describe('the pager', () => {
       [{}, 'FRX'],
       [{ LESS: '-i' }, '-i'],
     ] as const) {
-      await page(atTerminal(pager, env), 'text\n');
+      await showInPager(atTerminal(pager, env), 'text\n');
       assert.equal(readFileSync(file, 'utf8'), less);
     }
     rmSync(folder, { recursive: true });
@@ -98,7 +98,7 @@ describe('the pager', () => {
 
   it('may leave before the end', async function () {
     if (process.platform === 'win32') skip(this, 'needs true');
-    await page(atTerminal('true'), 'long text\n'.repeat(100_000));
+    await showInPager(atTerminal('true'), 'long text\n'.repeat(100_000));
   });
 
   it('is done without where there is none, none is wanted, or no terminal', async () => {
@@ -108,7 +108,7 @@ describe('the pager', () => {
       atTerminal(''),
       memoryContext({ env: { WN_PAGER: 'no-such-pager-at-all' } }),
     ]) {
-      await page(context, 'text\n');
+      await showInPager(context, 'text\n');
       assert.equal(context.stdout.text, 'text\n');
     }
   });

@@ -7,8 +7,8 @@ import fc from 'fast-check';
 import { encodeJson } from '../../src/app/workspace/outcome.js';
 import { TextOutput } from '../../src/cli/output.js';
 import { progressText } from '../../src/cli/progress.js';
-import { nearest } from '../../src/cli/suggest.js';
-import { escapeBlock, escapeTerminal } from '../../src/core/text/escapeTerminal.js';
+import { nearestWord } from '../../src/cli/suggest.js';
+import { escapeTerminalMultiline, escapeTerminal } from '../../src/core/text/escapeTerminal.js';
 import { splitWords } from '../../src/core/text/shellWords.js';
 import { BATCH_LINE_BYTES_MAX } from '../../src/core/limits.js';
 import { skip } from '../support/skip.js';
@@ -33,13 +33,13 @@ describe('escaping for the terminal', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'binary' }), (text) => {
         assert.doesNotMatch(escapeTerminal(text), acting);
-        assert.doesNotMatch(escapeBlock(text).replace(/[\n\t]/g, ''), acting);
+        assert.doesNotMatch(escapeTerminalMultiline(text).replace(/[\n\t]/g, ''), acting);
       }),
     );
   });
 
   it('of several lines keeps newlines and tabs only', () => {
-    assert.equal(escapeBlock('a\tb\nc\r\n'), 'a\tb\nc\\r\n');
+    assert.equal(escapeTerminalMultiline('a\tb\nc\r\n'), 'a\tb\nc\\r\n');
   });
 });
 
@@ -83,10 +83,10 @@ describe('JSON', () => {
 describe('a guess', () => {
   it('is near, or there is none', () => {
     const words = ['commit', 'status', 'sync', 'show', 'set'];
-    assert.equal(nearest('comit', words), 'commit');
-    assert.equal(nearest('stauts', words), 'status');
-    assert.equal(nearest('xyzzy', words), undefined);
-    assert.equal(nearest('s'.repeat(10_000), words), undefined);
+    assert.equal(nearestWord('comit', words), 'commit');
+    assert.equal(nearestWord('stauts', words), 'status');
+    assert.equal(nearestWord('xyzzy', words), undefined);
+    assert.equal(nearestWord('s'.repeat(10_000), words), undefined);
   });
 });
 

@@ -1,16 +1,16 @@
 /** `wn audit`: the givers and receivers of rights, and grants without effect. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { repositoryAt } from '../../src/app/workspace/location.js';
-import { openAt } from '../../src/app/workspace/repository.js';
-import { ALL_ACTS } from '../../src/caps/acts.js';
+import { repositoryLocationAt } from '../../src/app/workspace/location.js';
+import { openRepositoryAt } from '../../src/app/workspace/repository.js';
+import { ALL_RIGHTS } from '../../src/caps/acts.js';
 import { encodeCap, signCap } from '../../src/caps/cap.js';
 import type { GroupForm } from '../../src/core/model/commit.js';
 import { signerFromSeed } from '../../src/core/model/crypto.js';
 import { showDevice } from '../../src/core/model/ids.js';
 import type { Op } from '../../src/core/model/op.js';
 import { nodeClock } from '../../src/node/clock.js';
-import { ingest } from '../../src/repo/runs.js';
+import { ingestRuns } from '../../src/repo/runs.js';
 import type { Replica } from '../../src/repo/replica.js';
 import { Member } from '../support/hostileMember.js';
 import { memoryContext } from '../cli/memory.js';
@@ -39,13 +39,13 @@ describe('wn audit', function () {
     make: (replica: Replica, member: Member) => Op,
     form: GroupForm = 'plain',
   ): Promise<void> {
-    const location = repositoryAt(desk.folder);
+    const location = repositoryLocationAt(desk.folder);
     assert.ok(location !== null);
     const context = memoryContext({ clock: nodeClock, env: { WN_HOME: desk.home } });
-    const { replica } = await openAt(context, location);
+    const { replica } = await openRepositoryAt(context, location);
     try {
       const member = await Member.of(new Device(lap.folder, 'lap'));
-      await ingest(replica, [member.log().run([{ ops: [make(replica, member)], form }])]);
+      await ingestRuns(replica, [member.log().run([{ ops: [make(replica, member)], form }])]);
     } finally {
       await replica.close();
     }
@@ -97,7 +97,7 @@ describe('wn audit', function () {
       const [creator] = authority.roots;
       assert.ok(creator !== undefined);
       // This capability rests on one that only the creator could pass on.
-      const terms = { scope: [root], act: ALL_ACTS, nbf: null, exp: null, fields: null };
+      const terms = { scope: [root], act: ALL_RIGHTS, nbf: null, exp: null, fields: null };
       const chosen = { ws, iss: signer.publicKey, aud: nobody.publicKey, prf: creator.id };
       const { cap, sig } = signCap({ ...terms, ...chosen, n: '00'.repeat(16) }, signer);
       return { op: 'grant', cap: encodeCap(cap), sig };

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { readlinkSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { repositoryAt } from '../../src/app/workspace/location.js';
-import { openAt } from '../../src/app/workspace/repository.js';
+import { repositoryLocationAt } from '../../src/app/workspace/location.js';
+import { openRepositoryAt } from '../../src/app/workspace/repository.js';
 import { ATTRIBUTE } from '../../src/core/model/op.js';
 import { nodeClock } from '../../src/node/clock.js';
-import { ingest } from '../../src/repo/runs.js';
+import { ingestRuns } from '../../src/repo/runs.js';
 import { Member } from '../support/hostileMember.js';
 import { memoryContext } from '../cli/memory.js';
 import { Device } from '../support/device.js';
@@ -28,14 +28,14 @@ describe('a link with an impossible target', function () {
 
   /** Stores a commit at the desk that changes the link's target. */
   async function retarget(target: string): Promise<void> {
-    const location = repositoryAt(desk.folder);
+    const location = repositoryLocationAt(desk.folder);
     assert.ok(location !== null);
     const context = memoryContext({ clock: nodeClock, env: { WN_HOME: desk.home } });
-    const { replica } = await openAt(context, location);
+    const { replica } = await openRepositoryAt(context, location);
     const node = replica.view.entry('link')?.node ?? '';
     const member = await Member.of(new Device(lap.folder, 'lap'));
     const op = { op: 'field', node, path: [ATTRIBUTE.body], type: 0, arg: [[], target] } as const;
-    await ingest(replica, [member.log().run([{ ops: [op] }])]);
+    await ingestRuns(replica, [member.log().run([{ ops: [op] }])]);
     await replica.close();
   }
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { openStorage } from '../../src/node/disk/storage.js';
+import { openDiskStorage } from '../../src/node/disk/storage.js';
 import { removeFolder } from '../conform/tempdir.js';
 import { expectFollowed } from './followHints.js';
 import { Machine, workspaceOfOne, type Server } from './machine.js';
@@ -51,7 +51,7 @@ describe('a founder that decides', function () {
   });
 
   it('goes on deciding if it can’t retire now', async () => {
-    const unlock = await openStorage(join(desk.folder, '.wn')).lock('lock');
+    const unlock = await openDiskStorage(join(desk.folder, '.wn')).lock('lock');
     const { failure } = await desk.run('device', 'retire', '--force', '--lock-timeout', '100ms');
     unlock?.();
     assert.equal(failure?.code, 'busy');

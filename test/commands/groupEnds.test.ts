@@ -1,11 +1,11 @@
 /** Whom a repository asks about its consensus group. */
 import assert from 'node:assert/strict';
-import { contactsOf, type ContactOptions } from '../../src/app/group/contacts.js';
-import { linger } from '../../src/app/group/temporaryVoter.js';
+import { dialersForGroup, type ContactOptions } from '../../src/app/group/contacts.js';
+import { waitUntilMembersKnowChange } from '../../src/app/group/temporaryVoter.js';
 import type { Voter } from '../../src/app/group/voter.js';
 import { createServer, type AddressInfo } from 'node:net';
 import { showWnAddress } from '../../src/app/remotes/connect/address.js';
-import { openRepository } from '../../src/app/workspace/repository.js';
+import { openCurrentRepository } from '../../src/app/workspace/repository.js';
 import { nodeClock } from '../../src/node/clock.js';
 import { memoryContext } from '../cli/memory.js';
 import { workspaceOfTwo } from './machine.js';
@@ -23,7 +23,7 @@ describe('a group with an anchor that can’t vote yet', () => {
   const config = { remotes: [{ name: 'anchor', url: LEARNER.address }] };
   const here = { replica: { device: 'b'.repeat(64), config }, location: { root: '/' } };
   const count = (forRecords: boolean): number =>
-    contactsOf({ here } as unknown as ContactOptions, ledger, forRecords).flat().length;
+    dialersForGroup({ here } as unknown as ContactOptions, ledger, forRecords).flat().length;
 
   it('is not asked by the anchor’s address to decide', () => assert.equal(count(false), 0));
   it('is recovered with what the anchor has', () => assert.equal(count(true), 1));
@@ -39,7 +39,7 @@ describe('a new anchor that says nothing', function () {
       await new Promise((resolve) => silent.once('listening', resolve));
       const env = { WN_HOME: desk.home, CI: 'true' };
       const context = memoryContext({ cwd: desk.folder, env, clock: nodeClock });
-      const { replica } = await openRepository(context);
+      const { replica } = await openCurrentRepository(context);
       const { port } = silent.address() as AddressInfo;
       const { device } = replica;
       const place = { kind: 'wn', host: '127.0.0.1', port } as const;
@@ -47,7 +47,7 @@ describe('a new anchor that says nothing', function () {
       const startMs = performance.now();
       const group = { ...configuration, learners: [{ ...LEARNER, device, address }] };
       const voter = { ledger: { state: { configuration: group } } } as unknown as Voter;
-      await linger(context, replica, voter, group.index);
+      await waitUntilMembersKnowChange(context, replica, voter, group.index);
       assertMeasured(performance.now() - startMs < 2 * STRONG_HANDOVER_MS, 'it waited too long');
     } finally {
       silent.close();

@@ -1,7 +1,7 @@
 /** Claims of worker processes that share a copy. */
 import assert from 'node:assert/strict';
-import { WorkerClaims } from '../../src/jobs/worker/workerClaims.js';
-import { openRepository } from '../../src/app/workspace/repository.js';
+import { WorkerClaimRegistry } from '../../src/jobs/worker/workerClaims.js';
+import { openCurrentRepository } from '../../src/app/workspace/repository.js';
 import { nodeClock } from '../../src/node/clock.js';
 import { memoryContext } from '../cli/memory.js';
 import { workspaceOfTwo } from './machine.js';
@@ -14,8 +14,11 @@ describe('the claims of a worker that is gone', function () {
     try {
       const env = { WN_HOME: desk.home, CI: 'true' };
       const context = memoryContext({ cwd: desk.folder, env, clock: nodeClock });
-      const { replica } = await openRepository(context);
-      const [steady, mortal] = [await WorkerClaims.open(replica), await WorkerClaims.open(replica)];
+      const { replica } = await openCurrentRepository(context);
+      const [steady, mortal] = [
+        await WorkerClaimRegistry.open(replica),
+        await WorkerClaimRegistry.open(replica),
+      ];
       const [ended, ...held] = [6, 7, 8].map((token) => ({ token, entry: token - 5 }));
       await Promise.all([ended!, ...held].map((claim) => mortal.add(claim)));
       await mortal.remove(ended!);

@@ -1,7 +1,7 @@
 /** What a worker keeps in memory of the workspace's jobs. */
 import assert from 'node:assert/strict';
-import { JobList } from '../../src/jobs/worker/jobList.js';
-import { openRepository } from '../../src/app/workspace/repository.js';
+import { OpenJobCache } from '../../src/jobs/worker/jobList.js';
+import { openCurrentRepository } from '../../src/app/workspace/repository.js';
 import { nodeClock } from '../../src/node/clock.js';
 import { memoryContext } from '../cli/memory.js';
 import { workspaceOfTwo } from './machine.js';
@@ -17,8 +17,8 @@ describe('the jobs that a worker knows', function () {
       const { job: next } = await desk.ok('job', 'submit', '--after', first, '--', 'true');
       const env = { WN_HOME: desk.home, CI: 'true' };
       const context = memoryContext({ cwd: desk.folder, env, clock: nodeClock });
-      const { replica } = await openRepository(context);
-      const jobs = new JobList(replica);
+      const { replica } = await openCurrentRepository(context);
+      const jobs = new OpenJobCache(replica);
       const known = (): readonly string[] => [...jobs.all()].map(({ job }) => job.name);
       jobs.readAll();
       assert.deepEqual(known(), [next]);

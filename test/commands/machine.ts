@@ -7,10 +7,10 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 
-import { closeSession } from '../../src/app/workspace/context.js';
-import { toFailure } from '../../src/app/workspace/failure.js';
+import { closeRepositorySession } from '../../src/app/workspace/context.js';
+import { toWnError } from '../../src/app/workspace/failure.js';
 import { endingOfError, type CommandEnding } from '../../src/app/workspace/outcome.js';
-import { prepare } from '../../src/cli/run.js';
+import { prepareCommand } from '../../src/cli/run.js';
 import type { WnError } from '../../src/core/errors.js';
 import { memoryContext, memorySink, type MemoryContext } from '../cli/memory.js';
 import { removeFolder, tempFolder } from '../conform/tempdir.js';
@@ -100,13 +100,13 @@ export class Machine {
     let ending: CommandEnding;
     let text = '';
     try {
-      const { command } = await prepare(argv, context);
+      const { command } = await prepareCommand(argv, context);
       ending = await command.run();
       text = String(command.text(ending).content());
     } catch (error) {
-      ending = endingOfError(toFailure(error));
+      ending = endingOfError(toWnError(error));
     }
-    await closeSession(context);
+    await closeRepositorySession(context);
     const result = JSON.parse(JSON.stringify(ending.result ?? null));
     return {
       exit: ending.exit,

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { cpSync, mkdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
-import { portsOf } from '../../src/app/workspace/repository.js';
+import { createDiskPorts } from '../../src/app/workspace/repository.js';
 import { realWorld } from '../../src/node/world/world.js';
 import { ledgerStoreOf } from '../../src/app/workspace/ledger.js';
 import type { KeyValue, Storage } from '../../src/core/ports.js';
@@ -41,7 +41,7 @@ class Room {
 }
 
 const portsAt = (folder: string): ReplicaPorts =>
-  portsOf(realWorld, { root: folder, data: join(folder, '.wn') });
+  createDiskPorts(realWorld, { root: folder, data: join(folder, '.wn') });
 
 describe('a recovery that takes entries away', function () {
   this.timeout(120_000);

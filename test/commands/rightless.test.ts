@@ -1,7 +1,7 @@
 /** A voter whose own right has ended while it takes part. */
 import assert from 'node:assert/strict';
-import { repositoryAt } from '../../src/app/workspace/location.js';
-import { openAt, type Repository } from '../../src/app/workspace/repository.js';
+import { repositoryLocationAt } from '../../src/app/workspace/location.js';
+import { openRepositoryAt, type Repository } from '../../src/app/workspace/repository.js';
 import { routeOf } from '../../src/app/group/route.js';
 import type { Voter } from '../../src/app/group/voter.js';
 import { nodeClock } from '../../src/node/clock.js';
@@ -21,9 +21,9 @@ describe('a voter without a right', function () {
   beforeEach(async () => {
     ({ desk, dispose } = await workspaceOfOne({ 'a.md': 'a\n' }));
     await desk.ok('claim', 'a.md', '--for', `${LEASE_MS}ms`);
-    const location = repositoryAt(desk.folder);
+    const location = repositoryLocationAt(desk.folder);
     assert(location !== null);
-    repository = await openAt({ ...context, env: { WN_HOME: desk.home } }, location);
+    repository = await openRepositoryAt({ ...context, env: { WN_HOME: desk.home } }, location);
   });
   afterEach(async () => {
     await repository.close();

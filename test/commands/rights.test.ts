@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { repositoryAt } from '../../src/app/workspace/location.js';
-import { openAt } from '../../src/app/workspace/repository.js';
-import { GROUP_OPS_TARGET } from '../../src/core/limits.js';
-import { mayCall } from '../../src/app/group/membership.js';
+import { repositoryLocationAt } from '../../src/app/workspace/location.js';
+import { openRepositoryAt } from '../../src/app/workspace/repository.js';
+import { OP_GROUP_OPS_TARGET } from '../../src/core/limits.js';
+import { mayConnectAsMember } from '../../src/app/group/membership.js';
 import { nodeClock } from '../../src/node/clock.js';
 import { nodeAt } from '../../src/tree/commit/workCopy.js';
 import { memoryContext } from '../cli/memory.js';
@@ -119,10 +119,10 @@ describe('a device with several rights', function () {
   it('leaves nothing of a change in a batch that none of them allows to its end', async () => {
     await takes('--path', 'tasks');
     await takes('--path', 'docs');
-    const location = repositoryAt(lap.folder);
+    const location = repositoryLocationAt(lap.folder);
     assert(location !== null);
     const context = memoryContext({ clock: nodeClock, env: { WN_HOME: lap.home } });
-    const { own, replica } = await openAt({ ...context, inBatch: true }, location);
+    const { own, replica } = await openRepositoryAt({ ...context, inBatch: true }, location);
     try {
       const made = async (...folders: string[]): Promise<void> => {
         await own.change(null, (draft) => {
@@ -197,16 +197,16 @@ describe('a device with several rights', function () {
   it('calls the group as a voter only with that right everywhere', async () => {
     await takes('--act', 'read');
     await takes('--act', 'read,vote', '--path', 'docs');
-    const location = repositoryAt(lap.folder);
+    const location = repositoryLocationAt(lap.folder);
     assert(location !== null);
     const context = memoryContext({ clock: nodeClock, env: { WN_HOME: lap.home } });
-    const { replica } = await openAt(context, location);
+    const { replica } = await openRepositoryAt(context, location);
     try {
       const caller = { id: 2, device: replica.device, seat: '', address: '' };
-      assert.equal(mayCall(replica, [], 2, caller), false);
+      assert.equal(mayConnectAsMember(replica, [], 2, caller), false);
       await takes('--act', 'read,vote');
       replica.catchUp();
-      assert.equal(mayCall(replica, [], 2, caller), true);
+      assert.equal(mayConnectAsMember(replica, [], 2, caller), true);
     } finally {
       await replica.close();
     }
@@ -245,7 +245,7 @@ describe('the first commit of a device that has joined', () => {
       await desk.ok('invite', '--via', desk.folder, '--out', ticket);
       const lap = new Machine(desk.root, 'lap');
       await lap.ok('join', ticket, lap.folder);
-      for (let at = 0; at <= GROUP_OPS_TARGET / 2; at++) lap.write(`${at}.md`, `${at}\n`);
+      for (let at = 0; at <= OP_GROUP_OPS_TARGET / 2; at++) lap.write(`${at}.md`, `${at}\n`);
       await lap.ok('sync', '--commit');
       assert.equal(desk.read('7.md'), '7\n');
     } finally {

@@ -4,7 +4,7 @@ import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { routeOf } from '../../src/app/group/route.js';
 import { findRepository } from '../../src/app/workspace/location.js';
-import { workingIn } from '../../src/app/workspace/repository.js';
+import { withRepositoryAt } from '../../src/app/workspace/repository.js';
 import { nodeClock } from '../../src/node/clock.js';
 import { memoryContext } from '../cli/memory.js';
 import { inWorld } from '../world/load.js';
@@ -93,7 +93,7 @@ describe('the route to the group', function () {
       copy(data, before);
       // A new leader writes an empty entry. Restoring the other files leaves it in Raft's log alone.
       const context = memoryContext({ env: { WN_HOME: desk.home }, clock: nodeClock });
-      await workingIn(context, findRepository(desk.folder, {}), (repository) =>
+      await withRepositoryAt(context, findRepository(desk.folder, {}), (repository) =>
         routeOf(context, repository, {}).voter.refresh({ timeoutMs: 30_000, hops: 0 }),
       );
       copy(before, data);

@@ -9,11 +9,11 @@ import type { Machine } from './machine.js';
 export async function deafen({ isAsked = true } = {}): Promise<() => void> {
   // The same module instances that commands use.
   const { ConsensusClient } = await import('../../src/app/group/client.js');
-  const { unknownOutcome } = await import('../../src/consensus/driver/waiters.js');
+  const { unknownOutcomeError } = await import('../../src/consensus/driver/waiters.js');
   const { settle } = ConsensusClient.prototype;
   ConsensusClient.prototype.settle = async function (...asked) {
     if (isAsked) await settle.apply(this, asked);
-    throw unknownOutcome();
+    throw unknownOutcomeError();
   };
   return () => {
     ConsensusClient.prototype.settle = settle;

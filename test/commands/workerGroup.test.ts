@@ -3,16 +3,20 @@ import assert from 'node:assert/strict';
 import { renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { claimJob } from '../../src/jobs/client/transitions.js';
-import { jobNamed } from '../../src/jobs/client/load.js';
-import { firstLink, Recorder, loadRecord } from '../../src/jobs/client/recorder.js';
-import { openGroup } from '../../src/app/live/liveGroup.js';
+import { findJobOrThrow } from '../../src/jobs/client/load.js';
+import {
+  stepHistoryStartWrite,
+  StepRecorder,
+  loadStepHistory,
+} from '../../src/jobs/client/recorder.js';
+import { sharedConsensusClient } from '../../src/app/live/liveGroup.js';
 import { LiveWorkspace } from '../../src/app/live/liveWorkspace.js';
-import { eventsSince, positionNow } from '../../src/app/live/changes.js';
-import { closeSession } from '../../src/app/workspace/context.js';
-import { openRepository } from '../../src/app/workspace/repository.js';
+import { eventsSince, currentReplicaPosition } from '../../src/app/live/changes.js';
+import { closeRepositorySession } from '../../src/app/workspace/context.js';
+import { openCurrentRepository } from '../../src/app/workspace/repository.js';
 import type { WnError } from '../../src/core/errors.js';
 import { changesForStart } from '../../src/jobs/model/job.js';
-import type { RecordLine } from '../../src/jobs/model/record.js';
+import type { StepHistoryEvent } from '../../src/jobs/model/record.js';
 import { nodeClock } from '../../src/node/clock.js';
 import { memoryContext } from '../cli/memory.js';
 import { wn } from '../support/program.js';
@@ -20,7 +24,7 @@ import { workspaceOfOne } from './machine.js';
 
 const TERMS = { leaseMs: 600_000, timeoutMs: 10_000 };
 
-const step = (number: number, result: unknown): RecordLine => ({
+const step = (number: number, result: unknown): StepHistoryEvent => ({
   ended: { step: number, call: 'read', args: [], fromMs: 0, timeMs: 0, result },
 });
 
@@ -31,12 +35,12 @@ async function working(count: number) {
   for (const name of names) await desk.ok('job', 'submit', 'a.js', '--name', name);
   const env = { WN_HOME: desk.home, CI: 'true' };
   const context = memoryContext({ cwd: desk.folder, env, clock: nodeClock });
-  const repository = await openRepository(context);
-  const group = openGroup(new LiveWorkspace(context, repository));
+  const repository = await openCurrentRepository(context);
+  const group = sharedConsensusClient(new LiveWorkspace(context, repository));
   const jobs = await Promise.all(
     names.map(async (name) => {
-      const found = jobNamed(repository.replica, name);
-      const first = [firstLink(found.node, 0)];
+      const found = findJobOrThrow(repository.replica, name);
+      const first = [stepHistoryStartWrite(found.node, 0)];
       const { claim } = await claimJob(
         group,
         found,
@@ -44,14 +48,14 @@ async function working(count: number) {
         TERMS,
         first,
       );
-      const recorder = new Recorder(group, found, claim.token, claim.entry, TERMS.timeoutMs);
+      const recorder = new StepRecorder(group, found, claim.token, claim.entry, TERMS.timeoutMs);
       const results = async (): Promise<unknown> =>
-        (await loadRecord(group, found)).ended.map(({ result }) => result);
+        (await loadStepHistory(group, found)).ended.map(({ result }) => result);
       return { name, token: claim.token, recorder, results };
     }),
   );
   const entries = async (): Promise<number> => (await group.ledger()).head().index;
-  const end = (): Promise<void> => closeSession(context).finally(dispose);
+  const end = (): Promise<void> => closeRepositorySession(context).finally(dispose);
   return { desk, group, jobs, entries, end };
 }
 
@@ -134,7 +138,7 @@ describe('the steps that a worker records', function () {
   it('end their job with a clear error if they are forged, and the worker goes on', async () => {
     const { desk, jobs, end } = await working(3);
     try {
-      await jobs[0]?.recorder.append([{ forged: true } as unknown as RecordLine], []);
+      await jobs[0]?.recorder.append([{ forged: true } as unknown as StepHistoryEvent], []);
       await jobs[1]?.recorder.append([step(1, 'a step that the script never makes')], []);
       for (const { token } of jobs) await desk.ok('release', '--token', String(token));
       const worker = ['-C', desk.folder, 'worker', '--once', '--slots', '3'];
@@ -152,7 +156,7 @@ describe('the steps that a worker records', function () {
     const { desk, group, jobs, entries, end } = await working(1);
     try {
       const { replica } = group.repository;
-      const before = { ...positionNow(replica), strong: 0 };
+      const before = { ...currentReplicaPosition(replica), strong: 0 };
       const told = (await eventsSince(replica, before)).length;
       await jobs[0]?.recorder.append([step(1, 'seen')], []);
       assert.equal(replica.strong.index, (await entries()) - 1);

@@ -1,6 +1,6 @@
 /** Runs the SecureChannel suite for channels within a process and for simulated lines. */
 import assert from 'node:assert/strict';
-import { joinedChannels } from '../../src/sync/inProcess.js';
+import { inMemoryChannelPair } from '../../src/sync/inProcess.js';
 import { SimLine } from '../sim/channel.js';
 import { SimClock } from '../sim/clock.js';
 import { Seeded } from '../sim/random.js';
@@ -21,7 +21,7 @@ function running(clock: SimClock): () => void {
 describeChannel(
   'two stores in one process',
   async () => {
-    const [a, b] = joinedChannels();
+    const [a, b] = inMemoryChannelPair();
     return { a, b, cut: null, dispose: async () => undefined };
   },
   { canBeCut: false },

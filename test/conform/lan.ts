@@ -1,6 +1,6 @@
 /** Conformance suite for LocalNetwork. */
 import assert from 'node:assert/strict';
-import type { Announcement, LocalNetwork, Sighting } from '../../src/core/ports.js';
+import type { Announcement, LocalNetwork, ReceivedAnnouncement } from '../../src/core/ports.js';
 
 export interface LanUnderTest {
   readonly network: LocalNetwork;
@@ -31,8 +31,8 @@ export function describeLan(name: string, open: () => LanUnderTest): void {
       return stop;
     }
 
-    async function browse(): Promise<Map<string, Sighting>> {
-      const seen = new Map<string, Sighting>();
+    async function browse(): Promise<Map<string, ReceivedAnnouncement>> {
+      const seen = new Map<string, ReceivedAnnouncement>();
       ends.push(await lan.network.browse((sighting) => seen.set(sighting.instance, sighting)));
       return seen;
     }
@@ -45,7 +45,7 @@ export function describeLan(name: string, open: () => LanUnderTest): void {
       const both = [first, second];
       await lan.until('both seen', () => both.every(({ instance }) => seen.has(instance)));
       for (const what of both) {
-        const { host, ...told } = seen.get(what.instance) as Sighting;
+        const { host, ...told } = seen.get(what.instance) as ReceivedAnnouncement;
         assert.deepEqual(told, what);
         assert.match(host, /^\d+\.\d+\.\d+\.\d+$/);
       }

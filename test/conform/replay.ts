@@ -5,20 +5,20 @@
  */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { portsOf } from '../../src/app/workspace/repository.js';
+import { createDiskPorts } from '../../src/app/workspace/repository.js';
 import { realWorld } from '../../src/node/world/world.js';
 import { signerFromSeed, type Signer } from '../../src/core/model/crypto.js';
 import type { NodeId } from '../../src/core/model/ids.js';
 import type { TextRun } from '../../src/core/model/op.js';
 import { loadOrCreateDeviceKey } from '../../src/node/home.js';
 import { openWorkDir } from '../../src/node/workDir/workDir.js';
-import { have } from '../../src/repo/runs.js';
+import { advertisedLogHeads } from '../../src/repo/runs.js';
 import { Replica } from '../../src/repo/replica.js';
 import { readBundle, writeBundle } from '../../src/sync/bundle.js';
 import { syncStores } from '../../src/sync/inProcess.js';
 import { ReplicaStore } from '../../src/sync/replicaStore.js';
-import type { HaveEntry } from '../../src/sync/session/store.js';
-import { headsOf } from '../../src/tree/text/renderFile.js';
+import type { AdvertisedLogHead } from '../../src/sync/session/store.js';
+import { textHeadsOf } from '../../src/tree/text/renderFile.js';
 import { textOps } from '../../src/tree/text/textOps.js';
 import { WorkCopy } from '../../src/tree/commit/workCopy.js';
 import { Machine, workspaceOfOne, type Workspace } from '../commands/machine.js';
@@ -66,7 +66,7 @@ export async function replay(trace: Trace, typedAtOnce: number): Promise<Replaye
 
 class Site {
   /** The vector last sent to each other device. */
-  readonly told = new Map<Site, readonly HaveEntry[]>();
+  readonly told = new Map<Site, readonly AdvertisedLogHead[]>();
   readonly inbox = new Map<number, readonly Uint8Array[]>();
 
   constructor(
@@ -86,14 +86,14 @@ class Site {
   }
 
   static ports({ folder }: Machine) {
-    return portsOf(realWorld, { root: folder, data: join(folder, '.wn') });
+    return createDiskPorts(realWorld, { root: folder, data: join(folder, '.wn') });
   }
 
   async commit(node: NodeId, runs: readonly TextRun[]): Promise<void> {
     const { replica } = this;
     await replica.transact(async () => {
       const draft = await replica.author.draft(null);
-      for (const op of textOps(replica, node, headsOf(replica, node), runs)) draft.add(op);
+      for (const op of textOps(replica, node, textHeadsOf(replica, node), runs)) draft.add(op);
       replica.author.commit(draft);
       await replica.flush(this.signer);
     });
@@ -167,7 +167,7 @@ async function type(
   for (const stretch of plan.stretches) {
     const site = siteAt(stretch.device);
     for (const message of stretch.hears) await hear(site, message);
-    assert.equal(headsOf(site.replica, node).length, stretch.heads, 'not what was typed on');
+    assert.equal(textHeadsOf(site.replica, node).length, stretch.heads, 'not what was typed on');
     const runs = stretch.members.flatMap((at) => runsOf(txns[at] as Transaction));
     await site.commit(node, runs);
     for (const device of stretch.tells) {
@@ -180,9 +180,9 @@ async function type(
 
 async function tell(from: Site, to: Site, message: number): Promise<void> {
   const pieces: Uint8Array[] = [];
-  const since = from.told.get(to) ?? have(to.replica.history);
+  const since = from.told.get(to) ?? advertisedLogHeads(to.replica.history);
   for await (const piece of writeBundle(new ReplicaStore(from.replica), since)) pieces.push(piece);
-  from.told.set(to, have(from.replica.history));
+  from.told.set(to, advertisedLogHeads(from.replica.history));
   to.inbox.set(message, pieces);
 }
 

@@ -1,5 +1,5 @@
 /** Runs the Storage suite for the real disk and the simulated one. */
-import { openStorage } from '../../src/node/disk/storage.js';
+import { openDiskStorage } from '../../src/node/disk/storage.js';
 import { SimClock } from '../sim/clock.js';
 import { SimDisk } from '../sim/disk.js';
 import { Seeded } from '../sim/random.js';
@@ -10,12 +10,12 @@ describeStorage('real disk', async (kind) => {
   const disk = kind === 'tiny' ? smallDisk() : null;
   if (kind === 'tiny' && disk === null) return null;
   const folder = disk?.folder ?? tempFolder();
-  const opened = [openStorage(folder)];
-  const storage = opened[0] ?? openStorage(folder);
+  const opened = [openDiskStorage(folder)];
+  const storage = opened[0] ?? openDiskStorage(folder);
   return {
     storage,
     again: () => {
-      const other = openStorage(folder);
+      const other = openDiskStorage(folder);
       opened.push(other);
       return other;
     },

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { WnError } from '../../src/core/errors.js';
 import { LOOK_AHEAD_FILES_MIN } from '../../src/core/limits.js';
-import type { FileStat, FileWrite, PackedFiles, Path, WorkDir } from '../../src/core/ports.js';
+import type { FileStat, FileWrite, PackedFileStats, Path, WorkDir } from '../../src/core/ports.js';
 import { packEntry } from '../../src/tree/snapshot/entry.js';
 import { PackedEntries } from '../../src/tree/snapshot/packedEntries.js';
 import { assertCode, bytes, HOSTILE_PATHS, text, throws } from './expect.js';
@@ -34,7 +34,7 @@ export interface WorkDirFixture {
 }
 
 /** Packs files with their stamps into shared memory, as callers do. */
-export function pack(files: readonly (readonly [Path, FileStat])[]): PackedFiles {
+export function pack(files: readonly (readonly [Path, FileStat])[]): PackedFileStats {
   const entries = files.map(([path, stat]) => {
     const type = stat.kind === 'other' ? 'file' : stat.kind;
     const rest = { node: '0'.repeat(32), hash: '', base: null, invalid: false };

@@ -7,7 +7,7 @@ import {
   encodeCanonical,
   type Canonical,
 } from '../../src/core/encoding/canonical.js';
-import { CBOR_ROOM_BYTES_KEPT } from '../../src/core/limits.js';
+import { CBOR_BUFFER_BYTES_KEPT } from '../../src/core/limits.js';
 
 const TEXT = fc.oneof(
   fc.string({ maxLength: 40 }),
@@ -52,8 +52,8 @@ describe('core/canonical, encoding', () => {
   });
 
   it('takes values longer than the room it keeps, and goes on with short ones', () => {
-    const long = 'x'.repeat(CBOR_ROOM_BYTES_KEPT + 1);
-    for (const value of [long, [1, long, 2], new Uint8Array(3 * CBOR_ROOM_BYTES_KEPT), 'short']) {
+    const long = 'x'.repeat(CBOR_BUFFER_BYTES_KEPT + 1);
+    for (const value of [long, [1, long, 2], new Uint8Array(3 * CBOR_BUFFER_BYTES_KEPT), 'short']) {
       same(value);
       assert.deepEqual(decodeCanonical(encodeCanonical(value)), decodeCanonical(encode(value)));
     }

@@ -4,13 +4,13 @@ import {
   flag,
   id,
   list,
-  named,
+  enumByName,
   optional,
   record,
   uint,
   union,
-  where,
-  word,
+  validated,
+  enumByIndex,
   type Codec,
 } from '../../src/core/encoding/codec.js';
 
@@ -27,7 +27,10 @@ const SHAPE = union(
   {
     dot: { at: list('numbers', uint('number'), 2, 1), of: id('owner') },
     line: { isLong: flag, note: NOTE },
-    text: { size: word('size', ['small', 'large']), face: optional(named('face', ['a', 'b'])) },
+    text: {
+      size: enumByIndex('size', ['small', 'large']),
+      face: optional(enumByName('face', ['a', 'b'])),
+    },
   },
   4,
 );
@@ -66,7 +69,7 @@ describe('a format given as a table', () => {
   });
 
   it('can have conditions', () => {
-    const even = where(record('one', { n: uint('n') }), ({ n }) => n % 2 === 0, 'odd');
+    const even = validated(record('one', { n: uint('n') }), ({ n }) => n % 2 === 0, 'odd');
     assert.deepEqual(even.decode([4]), { n: 4 });
     assert.throws(() => even.decode([3]), { code: 'invalid', message: 'odd' });
   });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { EXCHANGE_RETRIES } from '../../src/app/remotes/exchangeOne.js';
-import { ERROR_EXIT, WnError, type ErrorCode } from '../../src/core/errors.js';
+import { EXCHANGE_RETRY_POLICY } from '../../src/app/remotes/exchangeOne.js';
+import { EXIT_BY_ERROR_CODE, WnError, type ErrorCode } from '../../src/core/errors.js';
 import {
   backOffMs,
   isDeviceRefused,
@@ -13,7 +13,11 @@ import {
   sleep,
   waitAtMost,
 } from '../../src/core/retry.js';
-import { cutShort, refusal, refusedByPeer } from '../../src/sync/session/refusal.js';
+import {
+  connectionLostError,
+  refusalError,
+  refusedByPeerError,
+} from '../../src/sync/session/refusal.js';
 import { SimClock } from '../sim/clock.js';
 import { SimRng } from '../sim/random.js';
 
@@ -41,7 +45,11 @@ async function tried(
     return error === null ? Promise.resolve() : Promise.reject(error);
   };
   let ended: { readonly error: WnError | null } | null = null;
-  retry({ clock, rng: new SimRng(seed) }, { ...EXCHANGE_RETRIES, signal, forMs }, attempt).then(
+  retry(
+    { clock, rng: new SimRng(seed) },
+    { ...EXCHANGE_RETRY_POLICY, signal, forMs },
+    attempt,
+  ).then(
     () => (ended = { error: null }),
     (error: WnError) => (ended = { error }),
   );
@@ -109,7 +117,7 @@ describe('trying again', () => {
     const clock = new SimClock();
     const going = new AbortController();
     let attempts = 0;
-    const policy = { ...EXCHANGE_RETRIES, signal: going.signal };
+    const policy = { ...EXCHANGE_RETRY_POLICY, signal: going.signal };
     const ended = retry(
       { clock, rng: new SimRng(1) },
       policy,
@@ -126,9 +134,9 @@ describe('what may go well a moment later', () => {
   it('is a lock, a connection that broke, silence, and a relay that has no room or nobody there', () => {
     const passing = [
       fault('busy'),
-      cutShort(null),
-      refusal('timeout', 'silence'),
-      refusedByPeer('timeout', 'silence'),
+      connectionLostError(null),
+      refusalError('timeout', 'silence'),
+      refusedByPeerError('timeout', 'silence'),
       ...['no_connection', 'no_answer', 'unavailable', 'too_much'].map((reason) =>
         fault('unreachable', reason),
       ),
@@ -141,9 +149,9 @@ describe('what may go well a moment later', () => {
       fault('unreachable'),
       fault('unreachable', 'disk_full'),
       fault('unreachable', 'host_key'),
-      refusedByPeer('denied', 'no'),
-      refusedByPeer('failed', 'its disk is full'),
-      refusal('interrupted', 'interrupted'),
+      refusedByPeerError('denied', 'no'),
+      refusedByPeerError('failed', 'its disk is full'),
+      refusalError('interrupted', 'interrupted'),
       fault('failed', 'no_connection'),
     ];
     for (const error of lasting) assert.ok(!isTransient(error), JSON.stringify(error.details));
@@ -152,7 +160,7 @@ describe('what may go well a moment later', () => {
 
 describe('the classes of errors', () => {
   const codesWhere = (test: (error: unknown) => boolean): string =>
-    (Object.keys(ERROR_EXIT) as ErrorCode[]).filter((code) => test(fault(code))).join(' ');
+    (Object.keys(EXIT_BY_ERROR_CODE) as ErrorCode[]).filter((code) => test(fault(code))).join(' ');
 
   it('hold these codes, and no bug of ours', () => {
     assert.equal(codesWhere(isUnanswered), 'no_quorum unknown_outcome unreachable');

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { WnError } from '../../src/core/errors.js';
 import { stamp, type Stamp } from '../../src/core/model/hlc.js';
 import { decodeCanonical, encodeCanonical } from '../../src/core/encoding/canonical.js';
-import { counter, increment, type CounterState } from '../../src/crdt/counter.js';
+import { counter, counterIncrementArg, type CounterState } from '../../src/crdt/counter.js';
 import { log } from './histories.js';
 
 const at = (time: number): Stamp => stamp(BigInt(time), log(0));
@@ -30,14 +30,14 @@ describe('counter', () => {
     for (const bad of [0.5, Number.NaN, Number.MAX_SAFE_INTEGER + 1, Number.NEGATIVE_INFINITY]) {
       const invalid = (error: unknown): boolean =>
         error instanceof WnError && error.code === 'invalid';
-      assert.throws(() => increment(bad), invalid);
+      assert.throws(() => counterIncrementArg(bad), invalid);
       assert.throws(() => counter.decode(bad, log(0)), invalid);
       assert.throws(() => counter.check(counter.empty(), bad), invalid);
     }
     for (const bad of ['1', null, 1n << 60n, [1]]) {
       assert.throws(() => counter.decode(bad, log(0)), /integer/);
     }
-    assert.equal(increment(-Number.MAX_SAFE_INTEGER), -Number.MAX_SAFE_INTEGER);
+    assert.equal(counterIncrementArg(-Number.MAX_SAFE_INTEGER), -Number.MAX_SAFE_INTEGER);
   });
 
   it('leaves duplicates to the log: each op given counts', () => {

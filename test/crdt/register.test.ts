@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { WnError } from '../../src/core/errors.js';
 import { stamp, type Stamp } from '../../src/core/model/hlc.js';
 import { REGISTER_BYTES_MAX, VALUE_DEPTH_MAX } from '../../src/core/limits.js';
-import { register, write, type RegisterState } from '../../src/crdt/register.js';
+import { register, registerWriteArg, type RegisterState } from '../../src/crdt/register.js';
 import type { Value } from '../../src/crdt/value.js';
 import { fold, log } from './histories.js';
 
@@ -11,7 +11,7 @@ const { apply, empty, losers, value } = register;
 
 /** A write by an author who had seen the state `seen`. */
 function put(onto: RegisterState, seen: RegisterState, to: Value, stamped: Stamp): RegisterState {
-  return apply(onto, write(seen, to), stamped);
+  return apply(onto, registerWriteArg(seen, to), stamped);
 }
 
 describe('register', () => {
@@ -48,12 +48,16 @@ describe('register', () => {
   });
 
   it('treats an unset as a write: it wins by stamp, and lists what it beat', () => {
-    const both = apply(put(first, first, 'kept', at(2, 1)), write(first, undefined), at(2, 2));
+    const both = apply(
+      put(first, first, 'kept', at(2, 1)),
+      registerWriteArg(first, undefined),
+      at(2, 2),
+    );
     assert.equal(value(both), undefined);
     assert.equal(register.newest(both), at(2, 2));
     assert.deepEqual(losers(both), [{ value: 'kept', at: at(2, 1) }]);
     assert.equal(register.isEmpty(both), false);
-    assert.equal(register.isEmpty(apply(both, write(both, undefined), at(3, 0))), true);
+    assert.equal(register.isEmpty(apply(both, registerWriteArg(both, undefined), at(3, 0))), true);
   });
 
   it('ends a conflict with a write that saw both', () => {
@@ -65,10 +69,10 @@ describe('register', () => {
 
   it('shows the replaced value again when the replacing write is dead', () => {
     const second = put(first, first, 'second', at(2, 1));
-    const third = { arg: write(second, 'third'), at: at(3, 2) };
-    const rival = { arg: write(first, 'rival'), at: at(2, 0) };
-    const ops = [{ arg: write(empty(), 'first'), at: at(1, 0) }, rival];
-    const replacing = { arg: write(first, 'second'), at: at(2, 1) };
+    const third = { arg: registerWriteArg(second, 'third'), at: at(3, 2) };
+    const rival = { arg: registerWriteArg(first, 'rival'), at: at(2, 0) };
+    const ops = [{ arg: registerWriteArg(empty(), 'first'), at: at(1, 0) }, rival];
+    const replacing = { arg: registerWriteArg(first, 'second'), at: at(2, 1) };
     assert.equal(value(fold(register, [...ops, replacing, third])), 'third');
     assert.equal(value(fold(register, [...ops, replacing])), 'second');
     assert.equal(value(fold(register, ops)), 'rival');
@@ -77,7 +81,7 @@ describe('register', () => {
 
   it('lists a value rather than lose it where only a dead write replaced it', () => {
     const second = put(first, first, 'dead', at(2, 1));
-    const live = apply(first, write(second, 'third'), at(3, 2));
+    const live = apply(first, registerWriteArg(second, 'third'), at(3, 2));
     assert.equal(value(live), 'third');
     assert.deepEqual(losers(live), [{ value: 'first', at: at(1, 0) }]);
   });
@@ -114,7 +118,7 @@ describe('register', () => {
   describe('undo', () => {
     it('brings the previous value back and leaves other losers listed', () => {
       const both = put(put(first, first, 'mine', at(2, 1)), first, 'theirs', at(2, 2));
-      const arg = write(first, 'theirs');
+      const arg = registerWriteArg(first, 'theirs');
       const inverse = register.invert(arg, at(2, 2), first, both);
       assert(inverse !== undefined, 'it is current');
       const undone = apply(both, inverse, at(3, 2));
@@ -125,11 +129,14 @@ describe('register', () => {
     it('leaves a value alone that somebody has written since', () => {
       const mine = put(first, first, 'mine', at(2, 1));
       const newer = put(mine, mine, 'newer', at(3, 2));
-      assert.equal(register.invert(write(first, 'mine'), at(2, 1), first, newer), undefined);
+      assert.equal(
+        register.invert(registerWriteArg(first, 'mine'), at(2, 1), first, newer),
+        undefined,
+      );
     });
 
     it('unsets what was unset before', () => {
-      const inverse = register.invert(write(empty(), 'first'), at(1, 0), empty(), first);
+      const inverse = register.invert(registerWriteArg(empty(), 'first'), at(1, 0), empty(), first);
       assert.deepEqual(inverse, { replaces: [at(1, 0)], value: undefined });
     });
   });
@@ -170,8 +177,8 @@ describe('register', () => {
 
     it('are written up to the bound on bytes; merging knows no bound', () => {
       const fits = 'x'.repeat(REGISTER_BYTES_MAX - 3); // three bytes of CBOR head
-      register.check(empty(), write(empty(), fits));
-      const over = write(empty(), `${fits}x`);
+      register.check(empty(), registerWriteArg(empty(), fits));
+      const over = registerWriteArg(empty(), `${fits}x`);
       refuses(() => register.check(empty(), over), 'too_large', /nothing was written/);
       assert.equal(value(apply(empty(), over, at(1, 0))), `${fits}x`);
     });
@@ -185,7 +192,7 @@ describe('register', () => {
         { a: 1 },
         [undefined],
       ]) {
-        const arg = write(empty(), [bad as Value]);
+        const arg = registerWriteArg(empty(), [bad as Value]);
         refuses(() => register.check(empty(), arg), 'invalid', /no field holds/);
       }
     });

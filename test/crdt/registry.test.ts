@@ -5,20 +5,20 @@ import { stamp, type Stamp } from '../../src/core/model/hlc.js';
 import { CBOR_DEPTH_MAX, VALUE_DEPTH_MAX } from '../../src/core/limits.js';
 import type { FieldPath } from '../../src/core/model/op.js';
 import { counter } from '../../src/crdt/counter.js';
-import { register, write } from '../../src/crdt/register.js';
+import { register, registerWriteArg } from '../../src/crdt/register.js';
 import {
-  applyField,
+  applyFieldOp,
   decodeFields,
   emptyFields,
   encodeFields,
   FIELD_TYPES,
   fieldState,
-  fieldType,
+  fieldTypeByNumber,
   fieldTypeNamed,
   pathKey,
   shownFields,
   type AnyFieldType,
-  type FieldsState,
+  type NodeFieldStates,
 } from '../../src/crdt/registry.js';
 import { add, remove, set } from '../../src/crdt/set.js';
 import type { Value } from '../../src/crdt/value.js';
@@ -29,24 +29,24 @@ const at = (time: number, device = 0): Stamp => stamp(BigInt(time), log(device))
 const STATUS: FieldPath = ['status'];
 
 function apply(
-  fields: FieldsState,
+  fields: NodeFieldStates,
   path: FieldPath,
   type: AnyFieldType,
   arg: unknown,
   stamped: Stamp,
-): FieldsState {
+): NodeFieldStates {
   const own = stamped.slice(16);
-  const after = applyField(fields, path, type.number, type.encode(arg, own), own, stamped);
+  const after = applyFieldOp(fields, path, type.number, type.encode(arg, own), own, stamped);
   assert(after !== null, 'a known type');
   return after;
 }
 
-function hasLosers(fields: FieldsState): boolean {
+function hasLosers(fields: NodeFieldStates): boolean {
   return shownFields(fields).some((field) => field.losers.length > 0);
 }
 
 /** Everything that a reader sees, as comparable data. */
-function shown(fields: FieldsState): unknown {
+function shown(fields: NodeFieldStates): unknown {
   return shownFields(fields).map(({ path, type, value, at: when, losers }) => ({
     path,
     type: type.name,
@@ -65,21 +65,27 @@ describe('registry', () => {
       [2, 'counter'],
     ]);
     for (const type of FIELD_TYPES) {
-      assert.equal(fieldType(type.number), type);
+      assert.equal(fieldTypeByNumber(type.number), type);
       assert.equal(fieldTypeNamed(type.name), type);
     }
   });
 
   it('holds an op of a type that it does not know', () => {
-    assert.equal(fieldType(99), undefined);
+    assert.equal(fieldTypeByNumber(99), undefined);
     assert.equal(fieldTypeNamed('constructor'), undefined);
-    assert.equal(applyField(emptyFields(), STATUS, 99, 'anything', log(0), at(1)), null);
+    assert.equal(applyFieldOp(emptyFields(), STATUS, 99, 'anything', log(0), at(1)), null);
   });
 
   it('throws for an argument that the type cannot read, and changes nothing', () => {
-    const before = apply(emptyFields(), STATUS, register, write(register.empty(), 'x'), at(1));
+    const before = apply(
+      emptyFields(),
+      STATUS,
+      register,
+      registerWriteArg(register.empty(), 'x'),
+      at(1),
+    );
     const kept = spell(encodeFields(before));
-    assert.throws(() => applyField(before, STATUS, 0, 'no list', log(0), at(2)), /not a list/);
+    assert.throws(() => applyFieldOp(before, STATUS, 0, 'no list', log(0), at(2)), /not a list/);
     assert.equal(spell(encodeFields(before)), kept);
   });
 
@@ -97,7 +103,13 @@ describe('registry', () => {
   });
 
   describe('where several types were written at one path', () => {
-    const asText = apply(emptyFields(), STATUS, register, write(register.empty(), 'ci'), at(1));
+    const asText = apply(
+      emptyFields(),
+      STATUS,
+      register,
+      registerWriteArg(register.empty(), 'ci'),
+      at(1),
+    );
     const both = apply(asText, STATUS, set, add(['bug']), at(2));
 
     it('shows the newest and lists the others', () => {
@@ -115,14 +127,14 @@ describe('registry', () => {
     });
 
     it('shows an older type again once it is written again', () => {
-      const again = write(fieldState(both, STATUS, register), 'done');
+      const again = registerWriteArg(fieldState(both, STATUS, register), 'done');
       const [field] = shownFields(apply(both, STATUS, register, again, at(3)));
       assert.equal(field?.value, 'done');
       assert.deepEqual(field.losers, [{ type: set, value: ['bug'], at: at(2) }]);
     });
 
     it('lists nothing for a type that was cleared', () => {
-      const cleared = write(fieldState(both, STATUS, register), undefined);
+      const cleared = registerWriteArg(fieldState(both, STATUS, register), undefined);
       const relabelled = apply(
         apply(both, STATUS, register, cleared, at(3)),
         STATUS,
@@ -136,20 +148,32 @@ describe('registry', () => {
         apply(both, STATUS, set, emptied, at(3)),
         STATUS,
         register,
-        write(fieldState(both, STATUS, register), 'x'),
+        registerWriteArg(fieldState(both, STATUS, register), 'x'),
         at(4),
       );
       assert.equal(hasLosers(written), false);
     });
 
     it('lists what a hidden unset beat, and not the unset', () => {
-      const gone = apply(asText, STATUS, register, write(register.empty(), undefined), at(2, 1));
+      const gone = apply(
+        asText,
+        STATUS,
+        register,
+        registerWriteArg(register.empty(), undefined),
+        at(2, 1),
+      );
       const [field] = shownFields(apply(gone, STATUS, counter, 1, at(3)));
       assert.deepEqual(field?.losers, [{ type: register, value: 'ci', at: at(1) }]);
     });
 
     it('lists concurrent losers of the hidden type too, newest first', () => {
-      const rival = apply(asText, STATUS, register, write(register.empty(), 'cd'), at(1, 1));
+      const rival = apply(
+        asText,
+        STATUS,
+        register,
+        registerWriteArg(register.empty(), 'cd'),
+        at(1, 1),
+      );
       const [field] = shownFields(apply(rival, STATUS, counter, 1, at(2)));
       assert.deepEqual(
         field?.losers.map((loser) => loser.value),
@@ -159,12 +183,18 @@ describe('registry', () => {
   });
 
   it('shows an unset field as such: its path stays, without a value', () => {
-    const once = apply(emptyFields(), STATUS, register, write(register.empty(), 'x'), at(1));
+    const once = apply(
+      emptyFields(),
+      STATUS,
+      register,
+      registerWriteArg(register.empty(), 'x'),
+      at(1),
+    );
     const gone = apply(
       once,
       STATUS,
       register,
-      write(fieldState(once, STATUS, register), undefined),
+      registerWriteArg(fieldState(once, STATUS, register), undefined),
       at(2),
     );
     const [field] = shownFields(gone);
@@ -199,7 +229,13 @@ describe('registry', () => {
     let deep: Value = 'x';
     for (let depth = 0; depth < VALUE_DEPTH_MAX; depth++) deep = [deep];
     const both = add([deep]);
-    let fields = apply(emptyFields(), STATUS, register, write(register.empty(), deep), at(1));
+    let fields = apply(
+      emptyFields(),
+      STATUS,
+      register,
+      registerWriteArg(register.empty(), deep),
+      at(1),
+    );
     fields = apply(fields, STATUS, set, both, at(2));
     const record = encodeCanonical([encodeFields(fields)]);
     assert.deepEqual(

@@ -4,8 +4,8 @@
  */
 import fc from 'fast-check';
 import { stamp, type Stamp } from '../../src/core/model/hlc.js';
-import { counter, increment, type CounterState } from '../../src/crdt/counter.js';
-import { register, write } from '../../src/crdt/register.js';
+import { counter, counterIncrementArg, type CounterState } from '../../src/crdt/counter.js';
+import { register, registerWriteArg } from '../../src/crdt/register.js';
 import type { RegisterArg, RegisterState } from '../../src/crdt/register.js';
 import { add, remove, set, type SetArg, type SetState } from '../../src/crdt/set.js';
 import type { Value } from '../../src/crdt/value.js';
@@ -64,9 +64,10 @@ type RegisterIntent = { readonly value: Value | undefined };
 const registerSubject: Subject<RegisterState, RegisterArg, RegisterIntent> = {
   type: register,
   intend(choice, state) {
-    if (choice % 5 === 0) return { intent: { value: undefined }, arg: write(state, undefined) };
+    if (choice % 5 === 0)
+      return { intent: { value: undefined }, arg: registerWriteArg(state, undefined) };
     const value = valueAt(choice);
-    return { intent: { value }, arg: write(state, value) };
+    return { intent: { value }, arg: registerWriteArg(state, value) };
   },
   model(live, all) {
     const replacedBy = live.map((op) => maximal(op.past, all, () => true));
@@ -147,7 +148,7 @@ function textFirstByUnits(a: Value, b: Value): number {
 const counterSubject: Subject<CounterState, number, number> = {
   type: counter,
   intend(choice) {
-    const delta = increment((choice % 21) - 10);
+    const delta = counterIncrementArg((choice % 21) - 10);
     return { intent: delta, arg: delta };
   },
   model(live) {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 
-import { scriptEngine } from '../../src/jobs/engineServer/serveScripts.js';
-import type { Engine, RecordedStep, Step, Turn } from '../../src/jobs/engine/engine.js';
+import { createScriptEngine } from '../../src/jobs/engineServer/serveScripts.js';
+import type { Engine, RecordedStep, Step, ExecutionState } from '../../src/jobs/engine/engine.js';
 import { startOf } from './scripts.js';
 
 /** Statements that ask for steps in every way. `log` prints, so that all values count. */
@@ -32,7 +32,7 @@ interface Look {
   readonly records: readonly RecordedStep[];
   /** Steps without an outcome at this time. */
   readonly open: readonly Step[];
-  readonly turn: Turn;
+  readonly turn: ExecutionState;
 }
 
 /** Plays a worker that finishes open steps in an order given by `picks`. */
@@ -43,7 +43,7 @@ async function live(
 ): Promise<readonly Look[]> {
   const execution = await engine.start(startOf(source));
   const looks: Look[] = [];
-  let [open, records, turn]: [readonly Step[], readonly RecordedStep[], Turn] = [
+  let [open, records, turn]: [readonly Step[], readonly RecordedStep[], ExecutionState] = [
     [],
     [],
     execution.first,
@@ -68,7 +68,7 @@ describe('a replay', function () {
   let engine: Engine;
 
   before(async () => {
-    engine = await scriptEngine();
+    engine = await createScriptEngine();
   });
 
   after(() => engine.close());

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 
-import { embeddedEngine } from '../../src/jobs/engineServer/chooseEngine.js';
-import type { Engine, Program, Turn } from '../../src/jobs/engine/engine.js';
+import { childProcessEngine } from '../../src/jobs/engineServer/chooseEngine.js';
+import type { Engine, Program, ExecutionState } from '../../src/jobs/engine/engine.js';
 import { nodeClock } from '../../src/node/clock.js';
 import { nodeRng } from '../../src/node/rng.js';
 import { moduleOf } from './modules.js';
@@ -15,7 +15,7 @@ function programOf(
   return { entry: 'tool.wasm', files: { 'tool.wasm': module, ...files }, input };
 }
 
-function errorOf(turn: Turn): { readonly name: string; readonly message: string } {
+function errorOf(turn: ExecutionState): { readonly name: string; readonly message: string } {
   assert.equal(turn.state, 'failed', JSON.stringify(turn));
   return turn.error;
 }
@@ -28,7 +28,7 @@ describe('a compiled module', function () {
     engine.start({ program, seed: 'a seed', startMs: 1_000, records: [], ...more });
 
   before(() => {
-    engine = embeddedEngine({ clock: nodeClock, rng: nodeRng });
+    engine = childProcessEngine({ clock: nodeClock, rng: nodeRng });
   });
 
   after(() => engine.close());

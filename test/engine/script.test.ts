@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 
-import { scriptEngine } from '../../src/jobs/engineServer/serveScripts.js';
-import type { Engine, Turn } from '../../src/jobs/engine/engine.js';
+import { createScriptEngine } from '../../src/jobs/engineServer/serveScripts.js';
+import type { Engine, ExecutionState } from '../../src/jobs/engine/engine.js';
 import { answer, endOf, fault, play, startOf, stepsOf } from './scripts.js';
 
-function errorOf(turn: Turn): {
+function errorOf(turn: ExecutionState): {
   readonly name: string;
   readonly message: string;
   readonly stack?: string;
@@ -17,7 +17,7 @@ describe('a script', () => {
   let engine: Engine;
 
   before(async () => {
-    engine = await scriptEngine();
+    engine = await createScriptEngine();
   });
 
   after(() => engine.close());
@@ -203,7 +203,7 @@ describe('a record that differs from the script', () => {
   let engine: Engine;
 
   before(async () => {
-    engine = await scriptEngine();
+    engine = await createScriptEngine();
   });
 
   after(() => engine.close());

@@ -5,9 +5,9 @@ import type {
   Execution,
   Program,
   RecordedStep,
-  ExecutionStart,
+  ExecutionInput,
   Step,
-  Turn,
+  ExecutionState,
 } from '../../src/jobs/engine/engine.js';
 
 export type Files = Readonly<Record<string, string>>;
@@ -24,8 +24,8 @@ export function programOf(source: string | Files, input: unknown = {}): Program 
 
 export function startOf(
   source: string | Files,
-  more: Partial<ExecutionStart> & { input?: unknown } = {},
-): ExecutionStart {
+  more: Partial<ExecutionInput> & { input?: unknown } = {},
+): ExecutionInput {
   const { input, ...rest } = more;
   return {
     program: programOf(source, input),
@@ -44,7 +44,7 @@ export function fault(step: Step, message: string, more: object = {}): RecordedS
   return { ...step, timeMs: 2_000, error: { name: 'CommandFailed', message, ...more } };
 }
 
-export function stepsOf(turn: Turn): readonly Step[] {
+export function stepsOf(turn: ExecutionState): readonly Step[] {
   assert.equal(turn.state, 'waits', JSON.stringify(turn));
   return turn.steps;
 }
@@ -53,7 +53,7 @@ export function stepsOf(turn: Turn): readonly Step[] {
 export async function play(
   execution: Execution,
   results: (step: Step) => unknown = () => null,
-): Promise<{ readonly turn: Turn; readonly records: readonly RecordedStep[] }> {
+): Promise<{ readonly turn: ExecutionState; readonly records: readonly RecordedStep[] }> {
   const records: RecordedStep[] = [];
   let turn = execution.first;
   while (turn.state === 'waits') {
@@ -70,7 +70,7 @@ export async function endOf(
   engine: Engine,
   source: string | Files,
   input?: unknown,
-): Promise<Turn> {
+): Promise<ExecutionState> {
   const execution = await engine.start(startOf(source, { input }));
   return (await play(execution)).turn;
 }

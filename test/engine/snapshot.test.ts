@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 
-import { embeddedEngine } from '../../src/jobs/engineServer/chooseEngine.js';
-import { scriptEngine } from '../../src/jobs/engineServer/serveScripts.js';
-import type { Engine, RecordedStep, Turn } from '../../src/jobs/engine/engine.js';
+import { childProcessEngine } from '../../src/jobs/engineServer/chooseEngine.js';
+import { createScriptEngine } from '../../src/jobs/engineServer/serveScripts.js';
+import type { Engine, RecordedStep, ExecutionState } from '../../src/jobs/engine/engine.js';
 import { nodeClock } from '../../src/node/clock.js';
 import { nodeRng } from '../../src/node/rng.js';
 import { answer, play, startOf, stepsOf } from './scripts.js';
@@ -17,7 +17,7 @@ describe('a snapshot', function () {
   this.timeout(60_000);
 
   it('goes on as the script would have, with its open steps', async () => {
-    const engine = await scriptEngine();
+    const engine = await createScriptEngine();
     const execution = await engine.start(startOf(source));
     const [late, first] = stepsOf(execution.first);
     const [second] = stepsOf(await execution.next([answer(first!, 1)]));
@@ -25,7 +25,7 @@ describe('a snapshot', function () {
     assert.ok(snapshot !== null);
     const restored = await engine.start({ ...startOf(source), snapshot });
     assert.deepEqual(stepsOf(restored.first), [late, second]);
-    const ends = [execution, restored].map(async (one): Promise<Turn> => {
+    const ends = [execution, restored].map(async (one): Promise<ExecutionState> => {
       const [third] = stepsOf(await one.next([answer(late!, 'late'), answer(second!, 2, 3_000)]));
       return one.next([answer(third!, 3)]);
     });
@@ -38,7 +38,7 @@ describe('a snapshot', function () {
   });
 
   it('spares a long script its replay, unless the record is another', async () => {
-    const engine: Engine = embeddedEngine({ clock: nodeClock, rng: nodeRng });
+    const engine: Engine = childProcessEngine({ clock: nodeClock, rng: nodeRng });
     const long = `for (let i = 0; i < 1500; i++) await job.run([i]); return Math.random()`;
     const execution = await engine.start(startOf(long));
     const records: RecordedStep[] = [];

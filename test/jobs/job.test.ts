@@ -4,10 +4,10 @@
  */
 import assert from 'node:assert/strict';
 import {
-  JOB_LOST_MAX,
+  JOB_LOST_WORKERS_MAX,
   JOB_OUTPUT_HEAD_MAX,
   JOB_OUTPUT_TAIL_MAX,
-  JOB_RETRY,
+  JOB_RETRY_BACK_OFF,
 } from '../../src/jobs/model/limits.js';
 import {
   changesForRetry,
@@ -51,7 +51,12 @@ describe('a job that ends', () => {
       changesForCommandEnd(job({ retries: 1, failures: 1 }), exit(1), NOW_MS)['state'],
       'failed',
     );
-    assert.deepEqual([1, 2, 3, 99].map(retryDelayMs), [1_000, 4_000, 16_000, JOB_RETRY.maxMs]);
+    assert.deepEqual([1, 2, 3, 99].map(retryDelayMs), [
+      1_000,
+      4_000,
+      16_000,
+      JOB_RETRY_BACK_OFF.maxMs,
+    ]);
   });
 
   it('has succeeded only where nobody stopped it', () => {
@@ -70,8 +75,8 @@ describe('a job without its worker', () => {
   it('is taken by another, and by nobody once it has cost too many', () => {
     const next = changesForStart(orphan, 'b', NOW_MS);
     assert.deepEqual([next['state'], next['attempt'], next['lost']], ['running', 2, 1]);
-    const last = changesForStart({ ...orphan, lost: JOB_LOST_MAX - 1 }, 'b', NOW_MS);
-    assert.deepEqual([last['state'], last['lost']], ['quarantined', JOB_LOST_MAX]);
+    const last = changesForStart({ ...orphan, lost: JOB_LOST_WORKERS_MAX - 1 }, 'b', NOW_MS);
+    assert.deepEqual([last['state'], last['lost']], ['quarantined', JOB_LOST_WORKERS_MAX]);
   });
 
   it('that was being cancelled is cancelled', () => {

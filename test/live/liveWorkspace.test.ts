@@ -1,10 +1,10 @@
 /** A live workspace on a real disk, with a virtual clock and notifications that the test sends. */
 import assert from 'node:assert/strict';
-import { committedSince } from '../../src/app/live/changes.js';
+import { commitEventsSince } from '../../src/app/live/changes.js';
 import { LiveWorkspace, type LiveWorkspaceOptions } from '../../src/app/live/liveWorkspace.js';
-import { commitSaves } from '../../src/app/live/saves.js';
-import { closeSession } from '../../src/app/workspace/context.js';
-import { openRepository } from '../../src/app/workspace/repository.js';
+import { autoCommitSavedFiles } from '../../src/app/live/saves.js';
+import { closeRepositorySession } from '../../src/app/workspace/context.js';
+import { openCurrentRepository } from '../../src/app/workspace/repository.js';
 import { WnError } from '../../src/core/errors.js';
 import { memoryContext } from '../cli/memory.js';
 import { workspaceOfOne } from '../commands/machine.js';
@@ -48,8 +48,8 @@ describe('a live workspace', () => {
         };
       },
     });
-    const repository = await openRepository(context);
-    cleanUps.push(() => closeSession(context), dispose);
+    const repository = await openCurrentRepository(context);
+    cleanUps.push(() => closeRepositorySession(context), dispose);
     /** Lets time pass until `promise` is settled. */
     const finish = async <T>(promise: Promise<T>): Promise<T> => {
       let isDone = false;
@@ -113,7 +113,7 @@ describe('a live workspace', () => {
     const { live, clock, finish, commitElsewhere } = await open();
     const { replica } = live.repository;
     const changes = live.changes(({ frontier }) =>
-      Array.from(committedSince(replica, frontier), ({ node }) => replica.view.pathOf(node)),
+      Array.from(commitEventsSince(replica, frontier), ({ node }) => replica.view.pathOf(node)),
     );
     assert.deepEqual((await changes.next()).value, []);
     for (const path of ['b.md', 'c.md']) {
@@ -159,7 +159,7 @@ describe('a live workspace', () => {
 
   it('commits a save after its notification, and then watches the new folder', async () => {
     const { live, desk, clock, finish, has, filesWatch } = await open();
-    commitSaves(live, (error) => assert.fail(error));
+    autoCommitSavedFiles(live, (error) => assert.fail(error));
     await clock.advance(1_000);
     desk.write('new/b.md', 'b\n');
     await clock.advance(5_000);
@@ -173,7 +173,7 @@ describe('a live workspace', () => {
 
   it('commits a save within a second where the system can’t watch', async () => {
     const { live, desk, clock, finish, has } = await open({ isWhole: false });
-    commitSaves(live, (error) => assert.fail(error));
+    autoCommitSavedFiles(live, (error) => assert.fail(error));
     await clock.advance(100);
     desk.write('b.md', 'b\n');
     await clock.advance(1_000);

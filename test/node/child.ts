@@ -6,7 +6,7 @@ import { randomUUID } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import { openKeyValue } from '../../src/node/disk/keyValue.js';
 import { loadOrCreateDeviceKey } from '../../src/node/home.js';
-import { openStorage } from '../../src/node/disk/storage.js';
+import { openDiskStorage } from '../../src/node/disk/storage.js';
 import { WnError } from '../../src/core/errors.js';
 
 const [what = '', root = ''] = process.argv.slice(2);
@@ -28,14 +28,14 @@ const bytes = (text: string): Uint8Array => Uint8Array.from(Buffer.from(text));
 const roles: Readonly<Record<string, () => Promise<void>>> = {
   /** Holds the lock for as long as it lives. */
   async 'hold-lock'() {
-    const release = await openStorage(root).lock('lock');
+    const release = await openDiskStorage(root).lock('lock');
     say({ held: release !== null });
     setInterval(() => release === null, 60_000);
   },
 
   /** Writes without end, and reports what was acknowledged. */
   async 'write-on'() {
-    const storage = openStorage(root);
+    const storage = openDiskStorage(root);
     for (let round = 0; ; round++) {
       await storage.appendAll([
         { path: 'log/a', bytes: bytes(`${round}\n`) },
@@ -49,7 +49,7 @@ const roles: Readonly<Record<string, () => Promise<void>>> = {
 
   /** Reports each call's outcome, while strace makes calls fail. */
   async 'write-once'() {
-    const storage = openStorage(root);
+    const storage = openDiskStorage(root);
     say(await outcome(storage.create('created', bytes('whole'))));
     say(await outcome(storage.append('log', bytes('first'))));
     say(await outcome(storage.append('log', bytes('second'))));

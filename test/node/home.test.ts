@@ -5,8 +5,8 @@ import * as fs from 'node:fs';
 import { userInfo } from 'node:os';
 import { hash, signerFromSeed, verify } from '../../src/core/model/crypto.js';
 import { HOME_FILE_BYTES_MAX } from '../../src/core/limits.js';
-import { writtenLogsIn } from '../../src/node/disk/writtenLogs.js';
-import { homeFolder, loadOrCreateDeviceKey } from '../../src/node/home.js';
+import { openLastWrittenSeqs } from '../../src/node/disk/writtenLogs.js';
+import { deviceHomeFolder, loadOrCreateDeviceKey } from '../../src/node/home.js';
 import { rejects } from '../conform/expect.js';
 import { skip } from '../support/skip.js';
 import { removeFolder, tempFolder } from '../conform/tempdir.js';
@@ -26,11 +26,14 @@ describe('home of a device', () => {
   afterEach(() => removeFolder(folder));
 
   it('is where the environment says', () => {
-    assert.equal(homeFolder({ WN_HOME: '/own', XDG_CONFIG_HOME: '/xdg', HOME: '/u' }), '/own');
-    assert.equal(homeFolder({ WN_HOME: '', XDG_CONFIG_HOME: '/xdg', HOME: '/u' }), '/xdg/wn');
-    assert.equal(homeFolder({ XDG_CONFIG_HOME: 'relative', HOME: '/u' }), '/u/.config/wn');
-    assert.equal(homeFolder({ WN_HOME: 'here' }), `${process.cwd()}/here`);
-    assert.match(homeFolder({}), /^\/.*\/\.config\/wn$/);
+    assert.equal(
+      deviceHomeFolder({ WN_HOME: '/own', XDG_CONFIG_HOME: '/xdg', HOME: '/u' }),
+      '/own',
+    );
+    assert.equal(deviceHomeFolder({ WN_HOME: '', XDG_CONFIG_HOME: '/xdg', HOME: '/u' }), '/xdg/wn');
+    assert.equal(deviceHomeFolder({ XDG_CONFIG_HOME: 'relative', HOME: '/u' }), '/u/.config/wn');
+    assert.equal(deviceHomeFolder({ WN_HOME: 'here' }), `${process.cwd()}/here`);
+    assert.match(deviceHomeFolder({}), /^\/.*\/\.config\/wn$/);
   });
 
   it('is never in the current folder, whatever HOME says', () => {
@@ -38,7 +41,10 @@ describe('home of a device', () => {
     try {
       for (const HOME of ['', 'relative']) {
         process.env['HOME'] = HOME; // homedir() of Node would return just that
-        assert.equal(homeFolder({ HOME, XDG_CONFIG_HOME: '' }), `${userInfo().homedir}/.config/wn`);
+        assert.equal(
+          deviceHomeFolder({ HOME, XDG_CONFIG_HOME: '' }),
+          `${userInfo().homedir}/.config/wn`,
+        );
       }
     } finally {
       if (before === undefined) delete process.env['HOME'];
@@ -47,7 +53,7 @@ describe('home of a device', () => {
   });
 
   it('is not needed to go on: without one, nothing is known of written logs', () => {
-    const written = writtenLogsIn(() => {
+    const written = openLastWrittenSeqs(() => {
       throw new Error('this user has no home');
     });
     written.note('log', 3);

@@ -6,9 +6,9 @@ import { join } from 'node:path';
 import {
   addKnownHost,
   fingerprint,
-  hostName,
-  judgeHost,
-  knownTypes,
+  knownHostsName,
+  checkHostKey,
+  knownKeyTypes,
   parseKnownHosts,
   readKnownHosts,
 } from '../../src/node/ssh/knownHosts.js';
@@ -29,7 +29,7 @@ const ECDSA = keyOf('ecdsa-sha2-nistp256', 3);
 const line = (names: string, key: Buffer, type = 'ssh-ed25519'): string =>
   `${names} ${type} ${key.toString('base64')}`;
 const judged = (text: string, name: string, key: Buffer): string =>
-  judgeHost(parseKnownHosts(text), name, key);
+  checkHostKey(parseKnownHosts(text), name, key);
 
 describe('known hosts', () => {
   it('tells known, unknown, changed and revoked apart', () => {
@@ -45,17 +45,17 @@ describe('known hosts', () => {
   it('a host known by another kind of key has changed, and is asked for the known kind', () => {
     const text = line('desk', ECDSA, 'ecdsa-sha2-nistp256');
     assert.equal(judged(text, 'desk', OLD), 'changed');
-    assert.deepEqual(knownTypes(parseKnownHosts(text), 'desk'), ['ecdsa-sha2-nistp256']);
+    assert.deepEqual(knownKeyTypes(parseKnownHosts(text), 'desk'), ['ecdsa-sha2-nistp256']);
     assert.equal(judged(`${text}\n${line('desk', OLD)}`, 'desk', OLD), 'known');
   });
 
   it('a port of its own is another host', () => {
-    assert.equal(hostName('Desk', 22), 'desk');
-    assert.equal(hostName('::1', 2222), '[::1]:2222');
+    assert.equal(knownHostsName('Desk', 22), 'desk');
+    assert.equal(knownHostsName('::1', 2222), '[::1]:2222');
     const text = line('[desk]:2222', OLD);
-    assert.equal(judged(text, hostName('desk', 2222), OLD), 'known');
-    assert.equal(judged(text, hostName('desk', 22), OLD), 'unknown');
-    assert.equal(judged(line('desk', OLD), hostName('desk', 2222), NEW), 'unknown');
+    assert.equal(judged(text, knownHostsName('desk', 2222), OLD), 'known');
+    assert.equal(judged(text, knownHostsName('desk', 22), OLD), 'unknown');
+    assert.equal(judged(line('desk', OLD), knownHostsName('desk', 2222), NEW), 'unknown');
   });
 
   it('reads patterns, and negated ones', () => {
@@ -105,10 +105,10 @@ describe('known hosts', () => {
       }
       assert.doesNotMatch(readFileSync(file, 'utf8'), /desk|lap/);
       const known = readKnownHosts(folder);
-      assert.equal(judgeHost(known, '[desk]:2222', OLD), 'known');
-      assert.equal(judgeHost(known, '[desk]:2222', NEW), 'changed');
-      assert.equal(judgeHost(known, 'lap', NEW), 'known');
-      assert.equal(judgeHost(known, 'desk', OLD), 'unknown');
+      assert.equal(checkHostKey(known, '[desk]:2222', OLD), 'known');
+      assert.equal(checkHostKey(known, '[desk]:2222', NEW), 'changed');
+      assert.equal(checkHostKey(known, 'lap', NEW), 'known');
+      assert.equal(checkHostKey(known, 'desk', OLD), 'unknown');
     } finally {
       removeFolder(folder);
     }

@@ -5,8 +5,8 @@ import * as fs from 'node:fs';
 import { mock } from 'node:test';
 import native from 'fs-native-extensions';
 import { openKeyValue } from '../../src/node/disk/keyValue.js';
-import { isLocalFuse, networkFileSystem } from '../../src/node/disk/lock.js';
-import { openStorage } from '../../src/node/disk/storage.js';
+import { isLocalFuse, networkFileSystemName } from '../../src/node/disk/lock.js';
+import { openDiskStorage } from '../../src/node/disk/storage.js';
 import { skip } from '../support/skip.js';
 import { removeFolder, tempFolder } from '../conform/tempdir.js';
 import { startChild } from './spawn.js';
@@ -23,7 +23,7 @@ describe('lock of a real disk', () => {
       (name) => mock.method(native, name).mock,
     );
     try {
-      (await openStorage(root).lock('lock'))!();
+      (await openDiskStorage(root).lock('lock'))!();
       const index = await openKeyValue(`${root}/index`);
       index.write([[Uint8Array.of(1), Uint8Array.of(2)]]);
       await index.close();
@@ -41,7 +41,7 @@ describe('lock of a real disk', () => {
   it('excludes another process, and is free the moment that one is killed', async () => {
     const holder = startChild('hold-lock', root);
     assert.deepEqual(await holder.next(), { held: true });
-    const storage = openStorage(root);
+    const storage = openDiskStorage(root);
     assert.equal(await storage.lock('lock'), null);
     await holder.kill();
     const release = await storage.lock('lock');
@@ -52,7 +52,7 @@ describe('lock of a real disk', () => {
   });
 
   it('does not pass to the processes that its holder starts', async () => {
-    const storage = openStorage(root);
+    const storage = openDiskStorage(root);
     const release = await storage.lock('lock');
     assert(release !== null);
     const child = spawn(process.execPath, ['-e', 'console.log(1); setInterval(() => 0, 1e6)']);
@@ -65,7 +65,7 @@ describe('lock of a real disk', () => {
   });
 
   it('is not had on a file whose name went to another while it was locked', async () => {
-    const storage = openStorage(root);
+    const storage = openDiskStorage(root);
     fs.writeFileSync(`${root}/another`, '', { mode: 0o600 });
     const locking = storage.lock('lock'); // has opened the file, and waits for the library
     fs.renameSync(`${root}/another`, `${root}/lock`);
@@ -76,7 +76,7 @@ describe('lock of a real disk', () => {
   });
 
   it('is split by whoever deletes its file, and freed one by one', async () => {
-    const storage = openStorage(root);
+    const storage = openDiskStorage(root);
     const release = await storage.lock('lock');
     fs.unlinkSync(`${root}/lock`);
     const second = await storage.lock('lock');
@@ -104,14 +104,14 @@ describe('lock of a real disk', () => {
 
   it('knows the network file systems by what statfs says', function () {
     if (process.platform !== 'linux') return skip(this, 'the numbers are those of Linux');
-    assert.equal(networkFileSystem('/x', 0x6969), 'NFS');
-    assert.equal(networkFileSystem('/x', 0xff534d42), 'CIFS');
-    assert.equal(networkFileSystem('/x', 0xff534d42 | 0), 'CIFS', 'as a signed number');
-    assert.equal(networkFileSystem('/x', 0x65735546), 'FUSE');
-    assert.equal(networkFileSystem('/x', 0xef53), null, 'ext4');
-    assert.equal(networkFileSystem('/x', 0x01021994), null, 'tmpfs');
-    assert.equal(networkFileSystem('/x', 0x9123683e), null, 'btrfs');
-    assert.equal(networkFileSystem('/x', 0x58465342), null, 'XFS');
+    assert.equal(networkFileSystemName('/x', 0x6969), 'NFS');
+    assert.equal(networkFileSystemName('/x', 0xff534d42), 'CIFS');
+    assert.equal(networkFileSystemName('/x', 0xff534d42 | 0), 'CIFS', 'as a signed number');
+    assert.equal(networkFileSystemName('/x', 0x65735546), 'FUSE');
+    assert.equal(networkFileSystemName('/x', 0xef53), null, 'ext4');
+    assert.equal(networkFileSystemName('/x', 0x01021994), null, 'tmpfs');
+    assert.equal(networkFileSystemName('/x', 0x9123683e), null, 'btrfs');
+    assert.equal(networkFileSystemName('/x', 0x58465342), null, 'XFS');
     return undefined;
   });
 });

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { LOOK_AHEAD_FILES_MIN, LOOK_AHEAD_THREADS_MAX } from '../../src/core/limits.js';
-import type { PackedFiles } from '../../src/core/ports.js';
-import { startLookAhead, threadsFor } from '../../src/node/workDir/lookAhead.js';
+import type { PackedFileStats } from '../../src/core/ports.js';
+import { startStatThreads, statThreadCount } from '../../src/node/workDir/lookAhead.js';
 import { openWorkDir } from '../../src/node/workDir/workDir.js';
 import { removeFolder, tempFolder } from '../conform/tempdir.js';
 import { pack } from '../conform/workdir.js';
@@ -19,7 +19,7 @@ describe('node/lookahead', () => {
     fs.writeFileSync(join(folder, path), content);
 
   /** Entries in tree order, as the files are now. */
-  function packed(...paths: readonly string[]): PackedFiles {
+  function packed(...paths: readonly string[]): PackedFileStats {
     const dir = openWorkDir(folder);
     return pack(paths.map((path) => [path, dir.stat(path) ?? assert.fail(path)] as const));
   }
@@ -34,7 +34,7 @@ describe('node/lookahead', () => {
     fs.rmSync(join(folder, 'gone'));
     fs.rmSync(join(folder, 'replaced'));
     fs.mkdirSync(join(folder, 'replaced'));
-    const ahead = startLookAhead(folder, files, 1);
+    const ahead = startStatThreads(folder, files, 1);
     await ahead.ended();
     const untouched = [true, false, false, true, false, false, true, false, false];
     assert.deepEqual(
@@ -46,7 +46,7 @@ describe('node/lookahead', () => {
   it('shares the files among its threads', async () => {
     const paths = Array.from({ length: 500 }, (_, at) => `${at}`).sort();
     for (const path of paths) save(path);
-    const ahead = startLookAhead(folder, packed(...paths), 3);
+    const ahead = startStatThreads(folder, packed(...paths), 3);
     await ahead.ended();
     fs.rmSync(folder, { recursive: true }); // so that nobody can look himself
     for (const number of paths.keys()) assert(ahead.isUntouched(number), paths[number]);
@@ -54,7 +54,7 @@ describe('node/lookahead', () => {
 
   it('looks itself at what no thread has seen yet, each time', async () => {
     save('a');
-    const ahead = startLookAhead(folder, packed('a'), 1);
+    const ahead = startStatThreads(folder, packed('a'), 1);
     assert(ahead.isUntouched(0)); // no thread has run yet
     fs.rmSync(join(folder, 'a'));
     await ahead.ended();
@@ -64,7 +64,7 @@ describe('node/lookahead', () => {
   it('sees nothing ahead once it is stopped, or where its thread died', async () => {
     for (const program of [undefined, join(folder, 'no such program')]) {
       save('a');
-      const ahead = startLookAhead(folder, packed('a'), 1, program);
+      const ahead = startStatThreads(folder, packed('a'), 1, program);
       if (program === undefined) ahead.stop();
       await ahead.ended();
       fs.rmSync(join(folder, 'a'));
@@ -73,9 +73,9 @@ describe('node/lookahead', () => {
   });
 
   it('takes no thread for few files or on one processor, and a bounded number for many', () => {
-    assert.equal(threadsFor(LOOK_AHEAD_FILES_MIN - 1, 64), 0);
-    assert.equal(threadsFor(LOOK_AHEAD_FILES_MIN, 1), 0);
-    assert.equal(threadsFor(LOOK_AHEAD_FILES_MIN, 2), 1);
-    assert.equal(threadsFor(LOOK_AHEAD_FILES_MIN, 64), LOOK_AHEAD_THREADS_MAX);
+    assert.equal(statThreadCount(LOOK_AHEAD_FILES_MIN - 1, 64), 0);
+    assert.equal(statThreadCount(LOOK_AHEAD_FILES_MIN, 1), 0);
+    assert.equal(statThreadCount(LOOK_AHEAD_FILES_MIN, 2), 1);
+    assert.equal(statThreadCount(LOOK_AHEAD_FILES_MIN, 64), LOOK_AHEAD_THREADS_MAX);
   });
 });

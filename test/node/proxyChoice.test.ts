@@ -1,6 +1,6 @@
 /** Which proxy the environment names; the cases of NO_PROXY are those of curl's manual, and ports. */
 import assert from 'node:assert/strict';
-import { isExempt, proxyNamedFor } from '../../src/node/net/proxyChoice.js';
+import { matchesNoProxy, proxyUrlFor } from '../../src/node/net/proxyChoice.js';
 
 describe('NO_PROXY', () => {
   for (const [list, named, others] of [
@@ -20,8 +20,8 @@ describe('NO_PROXY', () => {
     ['', [], ['a.example', '10.0.0.1']],
   ] as const) {
     it(`'${list}' is read as curl reads it`, () => {
-      for (const host of named) assert.ok(isExempt({ host, port: 5000 }, list), host);
-      for (const host of others) assert.ok(!isExempt({ host, port: 5000 }, list), host);
+      for (const host of named) assert.ok(matchesNoProxy({ host, port: 5000 }, list), host);
+      for (const host of others) assert.ok(!matchesNoProxy({ host, port: 5000 }, list), host);
     });
   }
 });
@@ -38,7 +38,7 @@ describe('the proxy', () => {
     [{}, true, null],
   ] as const) {
     it(`for ${JSON.stringify(env)}${encrypted ? ', encrypted,' : ''} is ${proxy}`, () => {
-      assert.equal(proxyNamedFor(place, encrypted, env), proxy);
+      assert.equal(proxyUrlFor(place, encrypted, env), proxy);
     });
   }
 });

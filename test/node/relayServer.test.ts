@@ -14,14 +14,14 @@ import { startRelay } from '../../src/node/relay/relayServer.js';
 import type { Listener } from '../../src/node/net/tcp.js';
 import type { MailRequest } from '../../src/sync/relay/boxes.js';
 import {
-  greet,
-  join,
-  listen,
-  nextOffer,
+  startRelayProtocol,
+  joinPipe,
+  registerAsListener,
+  waitForIncomingCall,
   callListener,
   type GreetedConnection,
 } from '../../src/sync/relay/client.js';
-import type { LogEntry } from '../../src/sync/relay/connection.js';
+import type { RelayLogEntry } from '../../src/sync/relay/connection.js';
 import { RelayHub } from '../../src/sync/relay/hub.js';
 import { openMailbox } from '../../src/sync/relay/mailClient.js';
 import { listenerName } from '../../src/sync/relay/proof.js';
@@ -37,7 +37,7 @@ describe("the relay's port", () => {
   let relay: Listener;
   let hub: RelayHub;
   let kept: Uint8Array | null;
-  const log: LogEntry[] = [];
+  const log: RelayLogEntry[] = [];
   const sockets: (Socket | WebSocket | RelaySocket)[] = [];
 
   beforeEach(async () => {
@@ -68,7 +68,7 @@ describe("the relay's port", () => {
   async function greeted(webSocket: boolean): Promise<GreetedConnection<RelaySocket>> {
     const line = await dialRelay({ ...relay.place, tls: false, webSocket });
     sockets.push(line);
-    return { connection: line, channel: await greet(line) };
+    return { connection: line, channel: await startRelayProtocol(line) };
   }
 
   async function call(first?: string | Uint8Array): Promise<Socket> {
@@ -97,11 +97,11 @@ describe("the relay's port", () => {
     it(`pipes from ${kind(near)} to ${kind(far)}, both ways, and the end too`, async () => {
       const [desk, lap] = [signer(1), signer(2)];
       const listener = await greeted(far);
-      await listen(listener, desk);
+      await registerAsListener(listener, desk);
       const caller = await greeted(near);
       const reached = callListener(caller, lap, listenerName(desk.publicKey));
       const answering = await greeted(far);
-      await join(answering.connection, await nextOffer(listener.connection));
+      await joinPipe(answering.connection, await waitForIncomingCall(listener.connection));
       await reached;
       const big = Buffer.alloc(4 * RELAY_MESSAGE_BYTES_MAX + 1, 7);
       for (const [from, to] of [

@@ -6,13 +6,13 @@ import { Duplex } from 'node:stream';
 import ssh2 from 'ssh2';
 import { toHex } from '../../src/core/bytes.js';
 import type { FramedChannel } from '../../src/node/net/framing.js';
-import { formatKey, secretFromSeed } from '../../src/node/opensshKey.js';
-import { acceptSecure, dialSecure } from '../../src/node/ssh/secureSsh.js';
+import { formatOpenSshKey, keyPairFromSeed } from '../../src/node/opensshKey.js';
+import { acceptSshChannel, startSshClientChannel } from '../../src/node/ssh/secureSsh.js';
 import { describeChannel } from '../conform/channel.js';
 import { rejects } from '../conform/expect.js';
 
 const seedOf = (byte: number): Uint8Array => new Uint8Array(32).fill(byte);
-const deviceOf = (byte: number): string => toHex(secretFromSeed(seedOf(byte)).publicKey);
+const deviceOf = (byte: number): string => toHex(keyPairFromSeed(seedOf(byte)).publicKey);
 const [DIALLER, ACCEPTOR, OTHER] = [1, 2, 3];
 
 async function sockets(): Promise<readonly [Socket, Socket]> {
@@ -55,8 +55,8 @@ function pipes(): readonly [Duplex, Duplex] {
 
 async function joined(near: Duplex, far: Duplex): Promise<readonly [FramedChannel, FramedChannel]> {
   return Promise.all([
-    dialSecure(near, { seed: seedOf(DIALLER), expected: deviceOf(ACCEPTOR) }),
-    acceptSecure(far, { seed: seedOf(ACCEPTOR) }),
+    startSshClientChannel(near, { seed: seedOf(DIALLER), expected: deviceOf(ACCEPTOR) }),
+    acceptSshChannel(far, { seed: seedOf(ACCEPTOR) }),
   ]);
 }
 
@@ -93,9 +93,12 @@ describe('ssh2: who may come, and what a bad one gets', () => {
 
   it('refuses another device than the dialler meant, before it says who it is itself', async () => {
     const [near, far] = await sockets();
-    const accepted = acceptSecure(far, { seed: seedOf(OTHER) });
+    const accepted = acceptSshChannel(far, { seed: seedOf(OTHER) });
     const heard = rejects(accepted, 'unreachable', 'the acceptor');
-    const dialled = dialSecure(near, { seed: seedOf(DIALLER), expected: deviceOf(ACCEPTOR) });
+    const dialled = startSshClientChannel(near, {
+      seed: seedOf(DIALLER),
+      expected: deviceOf(ACCEPTOR),
+    });
     await assert.rejects(dialled, { code: 'unreachable', message: /a different device/ });
     await heard;
   });
@@ -110,17 +113,17 @@ describe('ssh2: who may come, and what a bad one gets', () => {
       const [near, far] = await sockets();
       if (answer !== null) far.end(answer);
       const options = { seed: seedOf(DIALLER), expected: deviceOf(ACCEPTOR), loginMs: 200 };
-      await assert.rejects(dialSecure(near, options), { code: 'unreachable', message });
+      await assert.rejects(startSshClientChannel(near, options), { code: 'unreachable', message });
       far.destroy();
     });
   }
 
   it('ends a login that takes too long, on either end', async () => {
     const [near, far] = await sockets();
-    await rejects(acceptSecure(far, { seed: seedOf(1), loginMs: 50 }), 'unreachable');
+    await rejects(acceptSshChannel(far, { seed: seedOf(1), loginMs: 50 }), 'unreachable');
     const [silent] = await sockets();
     const options = { seed: seedOf(1), expected: deviceOf(2), loginMs: 50 };
-    await rejects(dialSecure(silent, options), 'unreachable');
+    await rejects(startSshClientChannel(silent, options), 'unreachable');
     near.destroy();
   });
 
@@ -128,13 +131,13 @@ describe('ssh2: who may come, and what a bad one gets', () => {
     const lost = new Duplex().destroy();
     await once(lost, 'close');
     const options = { seed: seedOf(DIALLER), expected: deviceOf(ACCEPTOR) };
-    await rejects(dialSecure(lost, options), 'unreachable');
-    await rejects(acceptSecure(lost, { seed: seedOf(ACCEPTOR) }), 'unreachable');
+    await rejects(startSshClientChannel(lost, options), 'unreachable');
+    await rejects(acceptSshChannel(lost, { seed: seedOf(ACCEPTOR) }), 'unreachable');
   });
 
   it('ends a stranger that sends and sends before it has logged in', async () => {
     const [near, far] = await sockets();
-    const accepted = rejects(acceptSecure(far, { seed: seedOf(1) }), 'unreachable');
+    const accepted = rejects(acceptSshChannel(far, { seed: seedOf(1) }), 'unreachable');
     near.write('SSH-2.0-flood\r\n');
     const noise = Buffer.alloc(64 * 1024);
     while (!near.destroyed && !far.destroyed) {
@@ -152,7 +155,7 @@ describe('ssh2: who may come, and what a bad one gets', () => {
     each.connect({
       sock: line,
       username: 'wn',
-      privateKey: formatKey(secretFromSeed(seedOf(OTHER)), 'x', 0),
+      privateKey: formatOpenSshKey(keyPairFromSeed(seedOf(OTHER)), 'x', 0),
       hostVerifier: () => true,
       ...more,
     });
@@ -161,7 +164,7 @@ describe('ssh2: who may come, and what a bad one gets', () => {
 
   it('gives no shell, no command, no forwarding, and no second session', async () => {
     const [near, far] = await sockets();
-    const accepted = acceptSecure(far, { seed: seedOf(ACCEPTOR), loginMs: 2_000 });
+    const accepted = acceptSshChannel(far, { seed: seedOf(ACCEPTOR), loginMs: 2_000 });
     const stranger = client(near);
     await once(stranger, 'ready');
     const refused = async (ask: (done: (error?: Error) => void) => void): Promise<boolean> =>
@@ -183,7 +186,7 @@ describe('ssh2: who may come, and what a bad one gets', () => {
     ]) {
       const [near, far] = await sockets();
       const accepted = rejects(
-        acceptSecure(far, { seed: seedOf(1), loginMs: 2_000 }),
+        acceptSshChannel(far, { seed: seedOf(1), loginMs: 2_000 }),
         'unreachable',
       );
       const stranger = client(near, more);
@@ -200,7 +203,7 @@ describe('ssh2: who may come, and what a bad one gets', () => {
     ] as ssh2.Algorithms[]) {
       const [near, far] = await sockets();
       const accepted = rejects(
-        acceptSecure(far, { seed: seedOf(1), loginMs: 2_000 }),
+        acceptSshChannel(far, { seed: seedOf(1), loginMs: 2_000 }),
         'unreachable',
       );
       client(near, { algorithms });
@@ -210,7 +213,7 @@ describe('ssh2: who may come, and what a bad one gets', () => {
 
   it('keeps little of what a peer leaves unread, whatever credit it grants', async () => {
     const [near, far] = await sockets();
-    const accepting = acceptSecure(far, { seed: seedOf(ACCEPTOR) });
+    const accepting = acceptSshChannel(far, { seed: seedOf(ACCEPTOR) });
     const stranger = client(near);
     await once(stranger, 'ready');
     stranger.subsys('wn-sync', (_error, stream) => {

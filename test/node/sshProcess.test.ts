@@ -2,15 +2,15 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { setImmediate } from 'node:timers/promises';
-import { EarlyLogin } from '../../src/node/ssh/sshProcess.js';
-import { SshProgram } from '../../src/node/ssh/sshProgram.js';
+import { PrestartedSsh } from '../../src/node/ssh/sshProcess.js';
+import { RemoteProgram } from '../../src/node/ssh/sshProgram.js';
 
 describe('a login that has begun early', () => {
   const CAT = { words: ['cat'], env: process.env };
   const SOON_MS = 10_000;
 
   it('is taken once, by who would start the same', async () => {
-    const login = new EarlyLogin(CAT, SOON_MS);
+    const login = new PrestartedSsh(CAT, SOON_MS);
     const taken = login.take({ ...CAT });
     assert.equal(await taken?.started, null);
     assert.equal(login.take(CAT), null);
@@ -22,21 +22,21 @@ describe('a login that has begun early', () => {
 
   it('ends where something else is wanted, or nothing, or it has waited for too long', async () => {
     for (const refuse of [
-      (login: EarlyLogin) => assert.equal(login.take({ ...CAT, words: ['cat', '-'] }), null),
-      (login: EarlyLogin) => login.letGo(),
+      (login: PrestartedSsh) => assert.equal(login.take({ ...CAT, words: ['cat', '-'] }), null),
+      (login: PrestartedSsh) => login.letGo(),
     ]) {
-      const login = new EarlyLogin(CAT, SOON_MS);
+      const login = new PrestartedSsh(CAT, SOON_MS);
       const { child } = (login as unknown as { process: { child: NodeJS.EventEmitter } }).process;
       const ended = once(child, 'exit');
       refuse(login);
       assert.deepEqual(await ended, [null, 'SIGTERM']);
     }
-    assert.equal(new EarlyLogin(CAT, 0).take(CAT), null);
+    assert.equal(new PrestartedSsh(CAT, 0).take(CAT), null);
   });
 
   it('is not taken when it has ended: nobody heard what it said', async () => {
     const start = { ...CAT, words: ['false'] };
-    const login = new EarlyLogin(start, SOON_MS);
+    const login = new PrestartedSsh(start, SOON_MS);
     const { child } = (login as unknown as { process: { child: NodeJS.EventEmitter } }).process;
     await once(child, 'exit');
     assert.equal(login.take(start), null);
@@ -47,7 +47,11 @@ describe('a program by SSH', () => {
   it('is heard to its end, even if it has ended before anybody listens', async () => {
     const { env } = process;
     const command = { words: ['sh', '-c', 'echo done'], unattended: true, keepSeconds: 0, env };
-    const program = await SshProgram.start(command, { user: null, host: 'host', port: null }, '');
+    const program = await RemoteProgram.start(
+      command,
+      { user: null, host: 'host', port: null },
+      '',
+    );
     await (program as unknown as { readonly exited: Promise<void> }).exited;
     await setImmediate();
     assert.equal(String(await program.finish()), 'done\n');

@@ -10,7 +10,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { sharingOptions } from '../../src/node/ssh/sshSharing.js';
+import { controlMasterOptions } from '../../src/node/ssh/sshSharing.js';
 import { skip } from '../support/skip.js';
 
 describe('a shared login', () => {
@@ -33,41 +33,44 @@ describe('a shared login', () => {
     options.find((option) => option.startsWith('ControlPath='));
 
   it('has its socket in a folder of its owner, by what it was made with', () => {
-    const path = pathOf(sharingOptions(['ssh'], env(), 30));
+    const path = pathOf(controlMasterOptions(['ssh'], env(), 30));
     assert.match(path ?? '', new RegExp(`^ControlPath=${folder}/wn/[0-9a-f]{8}-%C$`));
     assert.equal(statSync(join(folder, 'wn')).mode & 0o777, 0o700);
-    assert.equal(pathOf(sharingOptions(['ssh'], env(), 60)), path);
-    assert.notEqual(pathOf(sharingOptions(['ssh', '-i', 'deploy'], env(), 30)), path);
-    assert.notEqual(pathOf(sharingOptions(['ssh'], env({ SSH_AUTH_SOCK: '/agent' }), 30)), path);
+    assert.equal(pathOf(controlMasterOptions(['ssh'], env(), 60)), path);
+    assert.notEqual(pathOf(controlMasterOptions(['ssh', '-i', 'deploy'], env(), 30)), path);
+    assert.notEqual(
+      pathOf(controlMasterOptions(['ssh'], env({ SSH_AUTH_SOCK: '/agent' }), 30)),
+      path,
+    );
   });
 
   it('is none where the user has settled that, or does not want it', () => {
-    assert.deepEqual(sharingOptions(['ssh'], env(), 0), []);
-    assert.deepEqual(sharingOptions(['ssh', '-S', 'none'], env(), 30), []);
-    assert.deepEqual(sharingOptions(['ssh', '-oControlMaster=no'], env(), 30), []);
-    assert.deepEqual(sharingOptions(['ssh', '-F', 'work.conf'], env(), 30), []);
-    assert.notDeepEqual(sharingOptions(['ssh', '-F', 'none'], env(), 30), []);
-    assert.notDeepEqual(sharingOptions(['ssh', '-m', 'hmac-sha2-256'], env(), 30), []);
+    assert.deepEqual(controlMasterOptions(['ssh'], env(), 0), []);
+    assert.deepEqual(controlMasterOptions(['ssh', '-S', 'none'], env(), 30), []);
+    assert.deepEqual(controlMasterOptions(['ssh', '-oControlMaster=no'], env(), 30), []);
+    assert.deepEqual(controlMasterOptions(['ssh', '-F', 'work.conf'], env(), 30), []);
+    assert.notDeepEqual(controlMasterOptions(['ssh', '-F', 'none'], env(), 30), []);
+    assert.notDeepEqual(controlMasterOptions(['ssh', '-m', 'hmac-sha2-256'], env(), 30), []);
     mkdirSync(join(folder, '.ssh'));
     for (const line of ['Host *\n  ControlPath ~/.ssh/%C\n', 'Include work/*\n']) {
       writeFileSync(join(folder, '.ssh/config'), line);
-      assert.deepEqual(sharingOptions(['ssh'], env(), 30), [], line);
+      assert.deepEqual(controlMasterOptions(['ssh'], env(), 30), [], line);
     }
     writeFileSync(join(folder, '.ssh/config'), 'Host desk\n  User me\n');
-    assert.notDeepEqual(sharingOptions(['ssh'], env(), 30), []);
+    assert.notDeepEqual(controlMasterOptions(['ssh'], env(), 30), []);
   });
 
   it('is none where others could put a socket in its place, or the path is too long', () => {
     mkdirSync(join(folder, 'wn'));
     chmodSync(join(folder, 'wn'), 0o777);
-    assert.deepEqual(sharingOptions(['ssh'], env(), 30), []);
+    assert.deepEqual(controlMasterOptions(['ssh'], env(), 30), []);
     rmSync(join(folder, 'wn'), { recursive: true });
     mkdirSync(join(folder, 'elsewhere'), { mode: 0o700 });
     symlinkSync(join(folder, 'elsewhere'), join(folder, 'wn'));
-    assert.deepEqual(sharingOptions(['ssh'], env(), 30), []);
+    assert.deepEqual(controlMasterOptions(['ssh'], env(), 30), []);
     const long = join(folder, 'l'.repeat(60));
     mkdirSync(long);
-    assert.deepEqual(sharingOptions(['ssh'], env({ XDG_RUNTIME_DIR: long }), 30), []);
-    assert.deepEqual(sharingOptions(['ssh'], env({ XDG_RUNTIME_DIR: '/dev/null' }), 30), []);
+    assert.deepEqual(controlMasterOptions(['ssh'], env({ XDG_RUNTIME_DIR: long }), 30), []);
+    assert.deepEqual(controlMasterOptions(['ssh'], env({ XDG_RUNTIME_DIR: '/dev/null' }), 30), []);
   });
 });

@@ -1,6 +1,6 @@
 /** Tickets that `wn invite` wouldn’t write, but another program could. */
 import assert from 'node:assert/strict';
-import { delegate } from '../../src/caps/attenuate.js';
+import { delegateCap } from '../../src/caps/attenuate.js';
 import { ticketNonce } from '../../src/caps/cap.js';
 import { decodeTicket, encodeTicket, type Ticket } from '../../src/caps/ticket.js';
 import { encodeCanonical } from '../../src/core/encoding/canonical.js';
@@ -21,7 +21,7 @@ function passOn(ticket: Ticket, nbf?: number): Ticket {
   const seed = nodeRng.bytes(32);
   const aud = signerFromSeed(seed).publicKey;
   const terms = { ...last.cap, aud, nbf: nbf ?? last.cap.nbf };
-  const cap = delegate(last, terms, signerFromSeed(ticket.seed), nodeRng, ticketNonce(aud));
+  const cap = delegateCap(last, terms, signerFromSeed(ticket.seed), nodeRng, ticketNonce(aud));
   return { ...ticket, seed, caps: [...ticket.caps, cap] };
 }
 

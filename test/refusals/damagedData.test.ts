@@ -1,7 +1,7 @@
 /** Bytes in the history have changed on the disk. The hints lead to a repair. */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { openStorage } from '../../src/node/disk/storage.js';
+import { openDiskStorage } from '../../src/node/disk/storage.js';
 import { expectFollowed, type Row } from '../commands/followHints.js';
 import { type Machine, workspaceOfOne, workspaceOfTwo, type Server } from '../commands/machine.js';
 import { seededRng } from '../sync/channels.js';
@@ -108,7 +108,7 @@ describe('a hint on stored data', () => {
         ['sync'],
         damage,
         async ({ folder }) => {
-          release = await openStorage(join(folder, '.wn')).lock('mending.lock');
+          release = await openDiskStorage(join(folder, '.wn')).lock('mending.lock');
         },
         ['fsck --repair', 'damage', /wait until it ends/, () => release?.()],
         ['fsck --full'],

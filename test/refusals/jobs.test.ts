@@ -5,7 +5,7 @@ import * as fs from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { JOB_MODULE_BYTES_MAX, JOB_PROGRAM_BYTES_MAX } from '../../src/jobs/model/limits.js';
+import { JOB_MODULE_BYTES_MAX, JOB_PACKED_PROGRAM_BYTES_MAX } from '../../src/jobs/model/limits.js';
 import { expectFollowed } from '../commands/followHints.js';
 import { type Machine, workspaceOfOne, type Server } from '../commands/machine.js';
 
@@ -27,7 +27,7 @@ describe('a hint on a job', () => {
     const url = `http://127.0.0.1:${(calls.address() as AddressInfo).port}/`;
     const path = process.env['PATH'];
     let engine: Server | undefined;
-    const noise = Buffer.alloc(2 * JOB_PROGRAM_BYTES_MAX);
+    const noise = Buffer.alloc(2 * JOB_PACKED_PROGRAM_BYTES_MAX);
     for (let at = 0, state = 1; at < noise.length; at++) {
       state = (state * 48_271) % 0x7fff_ffff;
       noise[at] = state >> 8;

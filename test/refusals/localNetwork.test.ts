@@ -1,7 +1,7 @@
 /** The local network, without a packet in it: what devices announce stays in this process. */
 import { syncBuiltinESMExports } from 'node:module';
 import os from 'node:os';
-import type { LocalNetwork, Sighting } from '../../src/core/ports.js';
+import type { LocalNetwork, ReceivedAnnouncement } from '../../src/core/ports.js';
 import { DONE, expectFollowed } from '../commands/followHints.js';
 import { workspaceOfTwo, type Machine, type Server } from '../commands/machine.js';
 
@@ -17,7 +17,7 @@ describe('a hint on the local network', function () {
   let lap: Machine;
   let dispose = (): void => undefined;
   let server: Server | null = null;
-  let heard: Sighting[] = [];
+  let heard: ReceivedAnnouncement[] = [];
 
   before(async () => {
     // The same module instance that commands use.

@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { tryLock } from '../../src/node/disk/lock.js';
-import { openStorage } from '../../src/node/disk/storage.js';
+import { openDiskStorage } from '../../src/node/disk/storage.js';
 import { WorkCopy } from '../../src/tree/commit/workCopy.js';
 import { expectFollowed } from '../commands/followHints.js';
 import { type Machine, workspaceOfOne } from '../commands/machine.js';
@@ -14,7 +14,7 @@ const TASK = '---\nstatus: todo\n---\nBody.\n';
 
 /** Takes a lock of the repository, as another `wn` would. Returns the function that releases it. */
 async function hold({ folder }: Machine, name: string): Promise<() => void> {
-  return (await openStorage(join(folder, '.wn')).lock(name)) ?? assert.fail(`${name} is taken`);
+  return (await openDiskStorage(join(folder, '.wn')).lock(name)) ?? assert.fail(`${name} is taken`);
 }
 
 describe('a hint on another program', () => {

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { SCHEDULE_RUN_MS } from '../../src/core/limits.js';
-import { openStorage } from '../../src/node/disk/storage.js';
+import { SCHEDULE_RUN_OVERDUE_MS } from '../../src/core/limits.js';
+import { openDiskStorage } from '../../src/node/disk/storage.js';
 import { expectFollowed, type Row } from '../commands/followHints.js';
 import { type Machine, workspaceOfOne } from '../commands/machine.js';
 
@@ -97,8 +97,11 @@ describe('a hint on a schedule', () => {
     let release: (() => void) | null = null;
     await expectFollowed(desk, [
       async ({ folder }) => {
-        release = await openStorage(join(folder, '.wn')).lock('schedule.lock');
-        fs.writeFileSync(join(folder, '.wn/schedule.begun'), `${Date.now() - 2 * SCHEDULE_RUN_MS}`);
+        release = await openDiskStorage(join(folder, '.wn')).lock('schedule.lock');
+        fs.writeFileSync(
+          join(folder, '.wn/schedule.begun'),
+          `${Date.now() - 2 * SCHEDULE_RUN_OVERDUE_MS}`,
+        );
       },
       ['schedule run', 'busy', /if it hangs, end its process/, () => release?.()],
     ]);

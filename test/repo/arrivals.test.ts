@@ -1,6 +1,10 @@
 /** The arrival times that a copy records for commits. */
 import assert from 'node:assert/strict';
-import { ARRIVALS_BYTES_MAX, arrivedBy, beginArrivals } from '../../src/repo/arrivals.js';
+import {
+  ARRIVALS_FILE_BYTES_MAX,
+  frontierArrivedBy,
+  prepareArrivalsFile,
+} from '../../src/repo/arrivals.js';
 import type { LogId } from '../../src/core/model/ids.js';
 import type { Device } from '../simulation/device.js';
 import { World } from '../simulation/world.js';
@@ -32,10 +36,10 @@ describe('arrivals', () => {
       counts.push([ann.clock.wallMs(), seq]);
     }
     for (const [ms, seq] of counts) {
-      assert.equal((await arrivedBy(ann.replica, ms)).get(logOf(bea)), seq);
-      assert.notEqual((await arrivedBy(ann.replica, ms - 10_000)).get(logOf(bea)), seq);
+      assert.equal((await frontierArrivedBy(ann.replica, ms)).get(logOf(bea)), seq);
+      assert.notEqual((await frontierArrivedBy(ann.replica, ms - 10_000)).get(logOf(bea)), seq);
     }
-    assert.equal((await arrivedBy(ann.replica, 0)).size, 0);
+    assert.equal((await frontierArrivedBy(ann.replica, 0)).size, 0);
   });
 
   it('grow coarser, not longer; nothing seems to have come before it did', async () => {
@@ -48,21 +52,21 @@ describe('arrivals', () => {
     await world.sync(ann, bea);
     const { storage } = ann.replica.ports;
     await storage.remove('arrivals');
-    const lines = Math.ceil(ARRIVALS_BYTES_MAX / 65);
+    const lines = Math.ceil(ARRIVALS_FILE_BYTES_MAX / 65);
     const cameWith = (line: number): number => Math.floor((line * ids.length) / lines);
     const text = Array.from({ length: lines }, (_, line) => `\n${line + 1} ${ids[cameWith(line)]}`);
     await storage.append('arrivals', Buffer.from(text.join('')));
     await storage.append('arrivals', Buffer.from('\n17 torn'));
-    await beginArrivals(ann.replica);
-    assert.ok(((await storage.size('arrivals')) ?? Infinity) <= ARRIVALS_BYTES_MAX / 2);
+    await prepareArrivalsFile(ann.replica);
+    assert.ok(((await storage.size('arrivals')) ?? Infinity) <= ARRIVALS_FILE_BYTES_MAX / 2);
     const first = bea.replica.history.find(ids[0] ?? '')?.seq ?? 0;
     for (let ms = 1; ms <= lines; ms += 97) {
-      const seq = (await arrivedBy(ann.replica, ms)).get(logOf(bea)) ?? -1;
+      const seq = (await frontierArrivedBy(ann.replica, ms)).get(logOf(bea)) ?? -1;
       assert.ok(seq <= first + cameWith(ms - 1), `at ${ms}`);
     }
-    const last = await arrivedBy(ann.replica, lines);
+    const last = await frontierArrivedBy(ann.replica, lines);
     assert.equal(last.get(logOf(bea)), first + ids.length - 1);
-    const lately = await arrivedBy(ann.replica, lines - 100);
+    const lately = await frontierArrivedBy(ann.replica, lines - 100);
     assert.equal(lately.get(logOf(bea)), first + cameWith(lines - 101));
   });
 });

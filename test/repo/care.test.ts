@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { WnError } from '../../src/core/errors.js';
 import type { Commit } from '../../src/core/model/commit.js';
-import { fsck, gc, repairFrom } from '../../src/repo/upkeep/checkAndRepair.js';
+import { fsck, gc, repairFromPeer } from '../../src/repo/upkeep/checkAndRepair.js';
 import type { CommitRef } from '../../src/repo/history/history.js';
 import { segmentPath } from '../../src/repo/log/segment.js';
 import { Replica } from '../../src/repo/replica.js';
@@ -96,13 +96,13 @@ describe('mending from a peer, which may lack the newest commits', () => {
     const file = segmentPath(log, 0, 'tail');
     ann.disk.flipBit(file, 8 * 9);
     const { problems } = await fsck(ann.replica, { full: true });
-    assert.deepEqual(await repairFrom(ann.replica, bea.replica, problems), [file]);
+    assert.deepEqual(await repairFromPeer(ann.replica, bea.replica, problems), [file]);
   });
 
   it('keeps what stands behind the damage', async () => {
     const { ann, peer, before } = await damaged(false);
     const { problems } = await fsck(ann.replica, { full: false });
-    assert.equal((await repairFrom(ann.replica, peer, problems)).length, 1);
+    assert.equal((await repairFromPeer(ann.replica, peer, problems)).length, 1);
     await ann.reindex();
     assert.equal(ann.replica.view.hash(), before);
     assert.equal((await fsck(ann.replica, { full: true })).ok, true);
@@ -117,7 +117,7 @@ describe('mending from a peer, which may lack the newest commits', () => {
       const replica = await Replica.reindex(ports, 0, true);
       const { problems } = await fsck(replica, { full: false });
       assert.equal(problems.length, 1);
-      assert.deepEqual(await repairFrom(replica, peer, problems), []);
+      assert.deepEqual(await repairFromPeer(replica, peer, problems), []);
     });
   }
 });
@@ -149,8 +149,8 @@ describe('mending from a peer that lies', () => {
     const ports = { ...ann.ports, openIndex: () => Promise.resolve(index) };
     const replica = await Replica.reindex(ports, 0, true);
     const { problems } = await fsck(replica, { full: false });
-    assert.deepEqual(await repairFrom(replica, lying, problems), []);
-    assert.deepEqual(await repairFrom(replica, bea.replica, problems), [file]);
+    assert.deepEqual(await repairFromPeer(replica, lying, problems), []);
+    assert.deepEqual(await repairFromPeer(replica, bea.replica, problems), [file]);
   });
 });
 

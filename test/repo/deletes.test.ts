@@ -5,8 +5,8 @@
  */
 import assert from 'node:assert/strict';
 import type { CommitId } from '../../src/core/model/ids.js';
-import { frontierNow, newestFirst, type Frontier } from '../../src/repo/history/frontier.js';
-import { pastOf } from '../../src/repo/past.js';
+import { frontierNow, commitsNewestFirst, type Frontier } from '../../src/repo/history/frontier.js';
+import { stateAtFrontier } from '../../src/repo/past.js';
 import { checkAgreement, settle } from '../simulation/agreement.js';
 import type { Device } from '../simulation/device.js';
 import { overrule } from '../simulation/judgement.js';
@@ -101,13 +101,17 @@ describe('deletes of folders', function () {
       const world = await liveThrough(seed, snapshots);
       await checkAgreement(world, new Ledger());
       for (const [step, { frontier, hash }] of snapshots.entries())
-        assert.equal(pastOf(world.first.replica, frontier).view.hash(), hash, `at step ${step}`);
+        assert.equal(
+          stateAtFrontier(world.first.replica, frontier).view.hash(),
+          hash,
+          `at step ${step}`,
+        );
     });
 
     it(`count as far as they and what undid them live (seed ${seed})`, async () => {
       const { first, random } = await liveThrough(seed, []);
       const { replica } = first;
-      const all = [...newestFirst(replica.history, frontierNow(replica.history))];
+      const all = [...commitsNewestFirst(replica.history, frontierNow(replica.history))];
       const commits = all.filter(({ record }) => record.id !== replica.ws);
       const voided = new Set<CommitId>();
       overrule(replica, voided);

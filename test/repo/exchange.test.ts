@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { hlcFromMs } from '../../src/core/model/hlc.js';
 import { logId } from '../../src/core/model/ids.js';
-import { ingest } from '../../src/repo/runs.js';
+import { ingestRuns } from '../../src/repo/runs.js';
 import { Hostile } from '../simulation/hostile.js';
 import { World } from '../simulation/world.js';
 
@@ -16,7 +16,7 @@ describe('repo/exchange', () => {
     const { dev, epoch } = log.at;
     const hlc = hlcFromMs(middle.clock.wallMs() + HOUR_MS);
     // Only the last signature of a run is kept, which belongs to the pending commit.
-    const taken = await ingest(middle.replica, [log.run([{}, {}, { header: { hlc } }, {}])]);
+    const taken = await ingestRuns(middle.replica, [log.run([{}, {}, { header: { hlc } }, {}])]);
     assert.deepEqual([taken.added, taken.pending], [2, 2]);
 
     const last = world.device(2);

@@ -1,7 +1,7 @@
 /** Every claim gets a greater token than all before it, whatever the clocks say. */
 import assert from 'node:assert/strict';
 import type { StrongChange } from '../../src/core/model/strong.js';
-import { fencingTokens, tokenAt } from '../../src/repo/fencingTokens.js';
+import { assignFencingTokens, tokenLowerBoundAt } from '../../src/repo/fencingTokens.js';
 
 const NODE = 'a'.repeat(64);
 const DEVICE = 'd'.repeat(64);
@@ -19,14 +19,14 @@ function tokens(
   last = 0,
 ): readonly number[] {
   const successions = recoveredAt.map((index) => ({ index, group: NODE, chosen: false }));
-  return [...fencingTokens(changes, successions, last).values()];
+  return [...assignFencingTokens(changes, successions, last).values()];
 }
 
 describe('fencing tokens', () => {
   it('grow with time, and not with renewals', () => {
     const changes = [claim(1, NOW_MS), claim(2, NOW_MS, undefined, 1), claim(3, NOW_MS + 1_000)];
     const [first = 0, second = 0, ...more] = tokens(changes);
-    assert.ok(first > tokenAt(NOW_MS, 0) && second > first);
+    assert.ok(first > tokenLowerBoundAt(NOW_MS, 0) && second > first);
     assert.deepEqual(more, []);
   });
 
@@ -50,11 +50,11 @@ describe('fencing tokens', () => {
   });
 
   it('stay exact as JSON numbers, and don’t run ahead of 1000 claims a second', () => {
-    assert.ok(Number.isSafeInteger(tokenAt(Date.UTC(2080, 0, 1), 50)));
+    assert.ok(Number.isSafeInteger(tokenLowerBoundAt(Date.UTC(2080, 0, 1), 50)));
     const claims = Array.from({ length: 10_000 }, (_, at) =>
       claim(at + 1, NOW_MS + at, ((at * 7_919) % 4_096).toString(16).padStart(3, '0').repeat(22)),
     );
     const last = tokens(claims).at(-1) ?? 0;
-    assert.ok(last < tokenAt(NOW_MS + 11_000, 0));
+    assert.ok(last < tokenLowerBoundAt(NOW_MS + 11_000, 0));
   });
 });

@@ -7,9 +7,9 @@ import {
   SYNC_HEADS_MAX,
 } from '../../src/core/limits.js';
 import type { Op } from '../../src/core/model/op.js';
-import { ingest } from '../../src/repo/runs.js';
+import { ingestRuns } from '../../src/repo/runs.js';
 import { checkLogCount } from '../../src/repo/rights/quota.js';
-import type { Ingested, CommitRun } from '../../src/repo/history/transfer.js';
+import type { IngestResult, CommitRun } from '../../src/repo/history/transfer.js';
 import { Hostile, worksOn } from '../simulation/hostile.js';
 import { World } from '../simulation/world.js';
 
@@ -25,8 +25,8 @@ describe('repo, flooded by a member', function () {
   });
   afterEach(() => worksOn(hostile.victim));
 
-  const take = (runs: readonly CommitRun[]): Promise<Ingested> =>
-    ingest(hostile.victim.replica, runs);
+  const take = (runs: readonly CommitRun[]): Promise<IngestResult> =>
+    ingestRuns(hostile.victim.replica, runs);
   const later = (): bigint => hlcFromMs(hostile.victim.clock.wallMs() + HOUR_MS);
 
   it(`lets ${PENDING_COMMITS_MAX} commits of a device wait, over all its logs, and no more`, async () => {

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import type { Canonical } from '../../src/core/encoding/canonical.js';
 import { HLC_MAX } from '../../src/core/model/hlc.js';
 import { nodeId, type NodeId } from '../../src/core/model/ids.js';
-import { ATTRIBUTE, isControl, NODE_TYPES, type Op } from '../../src/core/model/op.js';
-import { ingest } from '../../src/repo/runs.js';
+import { ATTRIBUTE, isControlOp, NODE_TYPES, type Op } from '../../src/core/model/op.js';
+import { ingestRuns } from '../../src/repo/runs.js';
 import { Seeded } from '../sim/random.js';
 import { Hostile, worksOn } from '../simulation/hostile.js';
 import { World } from '../simulation/world.js';
@@ -107,8 +107,8 @@ describe('repo, told what no honest program says', function () {
       for (let at = 0; at < COMMITS; at++) {
         forger.salt[0] = at;
         const ops = inventor.ops(forger);
-        const form = ops.some(isControl) ? 'control' : 'plain';
-        const taken = await ingest(victim.replica, [forger.run([{ ops, form }])]);
+        const form = ops.some(isControlOp) ? 'control' : 'plain';
+        const taken = await ingestRuns(victim.replica, [forger.run([{ ops, form }])]);
         came.added += taken.added;
         came.pending += taken.pending;
         came.rejected += taken.rejected.length;
@@ -132,11 +132,11 @@ describe('repo, told what no honest program says', function () {
     const op: Op = { op: 'create', parent: victim.replica.root, name: 'a', type: 'file' };
     const { at } = forger;
     const late = forger.run([{ ops: [op, op], header: { hlc: HLC_MAX } }]);
-    const [rejection] = (await ingest(victim.replica, [late])).rejected;
+    const [rejection] = (await ingestRuns(victim.replica, [late])).rejected;
     assert.match(rejection?.why ?? '', /end of time/);
     forger.at = at;
     const last = forger.run([{ ops: [op], header: { hlc: HLC_MAX } }]);
-    assert.equal((await ingest(victim.replica, [last])).pending, 1);
+    assert.equal((await ingestRuns(victim.replica, [last])).pending, 1);
     await worksOn(victim);
   });
 });

@@ -1,7 +1,7 @@
 /** Chunks in packs: found again after the index is lost, checked, and repaired. */
 import assert from 'node:assert/strict';
 import { hashHex } from '../../src/core/model/crypto.js';
-import { fsck, repairFrom } from '../../src/repo/upkeep/checkAndRepair.js';
+import { fsck, repairFromPeer } from '../../src/repo/upkeep/checkAndRepair.js';
 import { PACKS_FOLDER } from '../../src/repo/blobs/packs.js';
 import type { Chunk } from '../../src/repo/history/transfer.js';
 import type { Device } from '../simulation/device.js';
@@ -43,7 +43,7 @@ describe('packs', () => {
       problems.map(({ file }) => file),
       [pack],
     );
-    assert.deepEqual(await repairFrom(ann.replica, bea.replica, problems), [pack]);
+    assert.deepEqual(await repairFromPeer(ann.replica, bea.replica, problems), [pack]);
     await ann.reindex();
     assertHeld(ann);
     assert.equal((await fsck(ann.replica, { full: true })).ok, true);

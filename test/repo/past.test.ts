@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import {
-  frontierAt,
+  frontierAtTime,
   frontierNow,
-  newestFirst,
+  commitsNewestFirst,
   type Frontier,
 } from '../../src/repo/history/frontier.js';
-import { pastOf, touchedBetween } from '../../src/repo/past.js';
+import { stateAtFrontier, nodesChangedBetween } from '../../src/repo/past.js';
 import { settle } from '../simulation/agreement.js';
 import { takeStep } from '../simulation/converge.js';
 import type { Device } from '../simulation/device.js';
@@ -51,7 +51,7 @@ describe('repo/past', function () {
       const { world, snapshots } = await liveThrough(seed);
       for (const device of world.devices) {
         for (const [step, { by, frontier, hash }] of snapshots.entries()) {
-          const past = pastOf(device.replica, frontier);
+          const past = stateAtFrontier(device.replica, frontier);
           assert.equal(
             past.view.hash(),
             hash,
@@ -66,7 +66,7 @@ describe('repo/past', function () {
     const { world, snapshots } = await liveThrough(7);
     const { replica } = world.first;
     const before = replica.view.hash();
-    for (const { frontier } of snapshots) pastOf(replica, frontier).view.hash();
+    for (const { frontier } of snapshots) stateAtFrontier(replica, frontier).view.hash();
     assert.equal(replica.view.hash(), before);
     await replica.transact(() => replica.flush(null));
     await world.first.reindex();
@@ -78,8 +78,8 @@ describe('repo/past', function () {
     const { replica } = world.first;
     const now = frontierNow(replica.history);
     for (const { frontier } of snapshots) {
-      const past = pastOf(replica, frontier);
-      const touched = touchedBetween(replica, now, frontier);
+      const past = stateAtFrontier(replica, frontier);
+      const touched = nodesChangedBetween(replica, now, frontier);
       for (const { node, type } of replica.view.walk()) {
         if (touched.has(node) || type === 'folder') continue;
         assert.equal(past.view.text(node), replica.view.text(node));
@@ -93,18 +93,18 @@ describe('repo/frontier', () => {
   it('by time holds exactly what was stamped by then', async () => {
     const { world } = await liveThrough(9);
     const { history } = world.first.replica;
-    const all = [...newestFirst(history, frontierNow(history))];
+    const all = [...commitsNewestFirst(history, frontierNow(history))];
     for (const { record } of all) {
-      const frontier = frontierAt(history, record.hlc);
+      const frontier = frontierAtTime(history, record.hlc);
       const expected = all.filter((other) => other.record.hlc <= record.hlc).length;
-      assert.equal([...newestFirst(history, frontier)].length, expected);
+      assert.equal([...commitsNewestFirst(history, frontier)].length, expected);
     }
   });
 
   it('gives commits newest first, each once', async () => {
     const { world } = await liveThrough(10);
     const { history } = world.first.replica;
-    const all = [...newestFirst(history, frontierNow(history))];
+    const all = [...commitsNewestFirst(history, frontierNow(history))];
     const names = new Set(all.map(({ log, seq }) => `${log}/${seq}`));
     assert.equal(names.size, all.length);
     for (const [index, { record }] of all.entries()) {

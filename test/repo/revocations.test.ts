@@ -3,25 +3,25 @@
  * that learn of them.
  */
 import assert from 'node:assert/strict';
-import { parseActs } from '../../src/caps/acts.js';
-import { delegate } from '../../src/caps/attenuate.js';
+import { parseRights } from '../../src/caps/acts.js';
+import { delegateCap } from '../../src/caps/attenuate.js';
 import { encodeCap } from '../../src/caps/cap.js';
 import { hlcFromMs } from '../../src/core/model/hlc.js';
 import type { CapId, CommitId } from '../../src/core/model/ids.js';
 import { WnError } from '../../src/core/errors.js';
 import type { Op } from '../../src/core/model/op.js';
-import { have, ingest, since } from '../../src/repo/runs.js';
+import { advertisedLogHeads, ingestRuns, runsMissingFromPeer } from '../../src/repo/runs.js';
 import { ReplicaStore } from '../../src/sync/replicaStore.js';
-import type { Admission, CommitRun } from '../../src/sync/session/store.js';
+import type { AdmissionVerdict, CommitRun } from '../../src/sync/session/store.js';
 import type { Device } from '../simulation/device.js';
 import { World } from '../simulation/world.js';
 import { Forger, type Wish } from '../support/forger.js';
 
-const ADMIN = parseActs('write,delegate,admin');
+const ADMIN = parseRights('write,delegate,admin');
 
 /** A store that accepts every peer, like a connection through a third device. */
 class OpenStore extends ReplicaStore {
-  override admit(): Admission {
+  override admit(): AdmissionVerdict {
     return { ok: true };
   }
 }
@@ -53,9 +53,9 @@ function newRight(by: Device, of: Device): Op {
   const own = by.replica.authority.actingCap(by.replica.device, by.clock.wallMs());
   assert(own !== null);
   const { scope } = own.cap;
-  const terms = { scope, act: parseActs('write'), nbf: null, exp: null, fields: null };
+  const terms = { scope, act: parseRights('write'), nbf: null, exp: null, fields: null };
   const aud = of.signer.publicKey;
-  const { cap, sig } = delegate(own, { aud, ...terms }, by.signer, by.replica.ports.rng);
+  const { cap, sig } = delegateCap(own, { aud, ...terms }, by.signer, by.replica.ports.rng);
   return { op: 'grant', cap: encodeCap(cap), sig: sig ?? new Uint8Array() };
 }
 
@@ -75,7 +75,9 @@ function byHand(
 
 /** Copies commits in one direction, because other devices refuse manually written ones. */
 async function hear({ replica }: Device, from: Device): Promise<void> {
-  await ingest(replica, [...since(from.replica, have(replica.history))]);
+  await ingestRuns(replica, [
+    ...runsMissingFromPeer(from.replica, advertisedLogHeads(replica.history)),
+  ]);
 }
 
 function headOf({ replica: { history, device } }: Device): CommitId {
@@ -92,7 +94,7 @@ async function people(): Promise<readonly [World, Device, Device, Device]> {
   const world = await World.begin(5, 1);
   const ann = world.first;
   const bea = await world.admit(ann, ADMIN);
-  const cid = await world.admit(ann, parseActs('write'));
+  const cid = await world.admit(ann, parseRights('write'));
   await write(bea, 'bea');
   await write(cid, 'cid');
   for (const one of [bea, cid, bea]) await world.sync(ann, one);
@@ -131,7 +133,7 @@ describe('revocations between replicas', () => {
 
   it('work comes back where the revoker had no right to revoke any more', async () => {
     const [world, ann, bea, cid] = await people();
-    const dan = await world.admit(ann, parseActs('write'));
+    const dan = await world.admit(ann, parseRights('write'));
     await write(cid, 'late');
     await revoke(bea, cid);
     await exchange(world, bea, dan);
@@ -158,12 +160,12 @@ describe('revocations between replicas', () => {
       op: (ann: Device, cid: Device) => Wish,
     ): Promise<readonly [World, Device, Device, Device]> {
       const [world, ann, bea, cid] = await people();
-      const dan = await world.admit(ann, parseActs('write'));
+      const dan = await world.admit(ann, parseRights('write'));
       const author = by === 'bea' ? bea : cid;
       ann.clock.jump(120_000);
       await write(ann, 'ann');
       const run = byHand(author, ann, [headOf(ann)], [op(ann, cid)]);
-      const { pending } = await ingest(dan.replica, [run]);
+      const { pending } = await ingestRuns(dan.replica, [run]);
       assert.equal(pending, 1);
       dan.clock.jump(240_000);
       await hear(dan, ann);
@@ -198,14 +200,14 @@ describe('revocations between replicas', () => {
 
     it('what a newer program made is held, be it revoked before it comes or after', async () => {
       const [world, ann, , cid] = await people();
-      const dan = await world.admit(ann, parseActs('write'));
+      const dan = await world.admit(ann, parseRights('write'));
       const node = ann.replica.view.entry('cid')?.node ?? '';
       const ops: readonly Op[] = [{ op: 'field', node, path: ['x'], type: 99, arg: 1 }];
       const run = byHand(cid, ann, [headOf(ann), headOf(cid)].sort(), [{ ops }]);
-      await ingest(dan.replica, [run]);
+      await ingestRuns(dan.replica, [run]);
       await revoke(ann, cid);
       await hear(dan, ann);
-      await ingest(ann.replica, [run]);
+      await ingestRuns(ann.replica, [run]);
       for (const { replica } of [ann, dan]) {
         assert.deepEqual(replica.view.waiting(), { pending: 0, held: 1 });
       }
@@ -218,7 +220,7 @@ describe('revocations between replicas', () => {
       const edit: Op = { op: 'text', node, base: null, runs: [[0, 'x']], tombstones: false };
       const wishes = Array.from({ length: 1_000 }, () => ({ ops: [edit] }));
       const deps = [headOf(ann), headOf(cid)].sort();
-      const { added } = await ingest(ann.replica, [byHand(cid, ann, deps, wishes)]);
+      const { added } = await ingestRuns(ann.replica, [byHand(cid, ann, deps, wishes)]);
       assert.equal(added, 1_000);
       const { history } = ann.replica;
       const cut = history.allLogs().map((one) => ({ log: history.logIdOf(one), seq: one.folded }));

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { StrongChange } from '../../src/core/model/strong.js';
-import { indexBy, strongThen } from '../../src/repo/strongPast.js';
+import { lastStrongIndexAtTime, strongStateAtIndex } from '../../src/repo/strongPast.js';
 
 const [NODE, OTHER] = ['a'.repeat(32), 'b'.repeat(32)];
 
@@ -13,26 +13,28 @@ function entry(index: number, hlc: bigint, node = NODE): StrongChange {
 describe('repo/strongpast', () => {
   it('entries stand in history in their order, by the times at which they were asked for', () => {
     const entries = [entry(2, 10n), entry(3, 30n), entry(5, 20n), entry(6, 40n)];
-    const indexes = [9n, 10n, 20n, 30n, 39n, 40n, 99n].map((time) => indexBy(entries, time));
+    const indexes = [9n, 10n, 20n, 30n, 39n, 40n, 99n].map((time) =>
+      lastStrongIndexAtTime(entries, time),
+    );
     assert.deepEqual(indexes, [0, 2, 2, 5, 5, 6, 6]);
-    assert.equal(indexBy([], 99n), 0);
+    assert.equal(lastStrongIndexAtTime([], 99n), 0);
   });
 
   it('tells what was of those worknodes alone that have changed since', () => {
     const entries = [entry(1, 1n), entry(2, 2n, OTHER), entry(3, 3n)];
-    const then = strongThen(entries, 2);
+    const then = strongStateAtIndex(entries, 2);
     assert.deepEqual([...then.keys()], [NODE]);
     assert.deepEqual(
       [...(then.get(NODE)?.fields.values() ?? [])].map(({ value }) => value),
       [1],
     );
     assert.deepEqual(
-      [...strongThen(entries, 0)],
+      [...strongStateAtIndex(entries, 0)],
       [
         [NODE, null],
         [OTHER, null],
       ],
     );
-    assert.equal(strongThen(entries, 3).size, 0);
+    assert.equal(strongStateAtIndex(entries, 3).size, 0);
   });
 });

@@ -4,7 +4,7 @@
  * sectors whose data wasn't written yet. Tests can plan faults.
  */
 import type { Clock, Path } from '../../src/core/ports.js';
-import { worldFault } from '../../src/node/disk/faults.js';
+import { toFileError } from '../../src/node/disk/faults.js';
 import { foldersAbove } from '../../src/node/disk/paths.js';
 import type { Seeded } from './random.js';
 import { SimStorage } from './storage.js';
@@ -217,5 +217,5 @@ function someSectors(all: Uint8Array, from: number, random: Seeded): Uint8Array 
 }
 
 export function diskFault(errno: string, path: Path): unknown {
-  return worldFault(Object.assign(new Error(errno), { code: errno }), path);
+  return toFileError(Object.assign(new Error(errno), { code: errno }), path);
 }

@@ -1,11 +1,16 @@
 /** A local network in memory. Announcements reach all searching devices after a short delay. */
-import type { Announcement, Clock, LocalNetwork, Sighting } from '../../src/core/ports.js';
+import type {
+  Announcement,
+  Clock,
+  LocalNetwork,
+  ReceivedAnnouncement,
+} from '../../src/core/ports.js';
 
 const DELAY_MS = 5;
 
 export class SimLan {
   private readonly told = new Map<Announcement, string>();
-  private readonly looking = new Set<(sighting: Sighting) => void>();
+  private readonly looking = new Set<(sighting: ReceivedAnnouncement) => void>();
 
   constructor(private readonly clock: Clock) {}
 
@@ -30,11 +35,15 @@ export class SimLan {
   }
 
   /** Sends any announcement, including forged ones. */
-  say(sighting: Sighting): void {
+  say(sighting: ReceivedAnnouncement): void {
     for (const seen of this.looking) seen(sighting);
   }
 
-  private tell(seen: (sighting: Sighting) => void, what: Announcement, host: string): void {
+  private tell(
+    seen: (sighting: ReceivedAnnouncement) => void,
+    what: Announcement,
+    host: string,
+  ): void {
     this.clock.after(DELAY_MS, () => {
       if (this.looking.has(seen)) seen({ ...what, host });
     });

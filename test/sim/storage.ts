@@ -4,7 +4,7 @@
  */
 import { WnError } from '../../src/core/errors.js';
 import type { Path, Storage } from '../../src/core/ports.js';
-import { checkPath } from '../../src/node/disk/paths.js';
+import { checkRelativePath } from '../../src/node/disk/paths.js';
 import { diskFault } from './disk.js';
 import type { SimDisk, State } from './disk.js';
 
@@ -28,7 +28,7 @@ export class SimStorage implements Storage {
   }
 
   readSync(path: Path, from = 0, to = Infinity): Uint8Array | null {
-    checkPath(path);
+    checkRelativePath(path);
     if (!this.#alive) throw new Error('a dead process reads');
     this.#disk.failIfPlanned('read', path);
     const bytes = this.#disk.bytes(path);
@@ -37,14 +37,14 @@ export class SimStorage implements Storage {
 
   size(path: Path): Promise<number | null> {
     return this.#whileAlive(async () => {
-      checkPath(path);
+      checkRelativePath(path);
       return this.#disk.bytes(path)?.byteLength ?? null;
     });
   }
 
   list(prefix: Path): Promise<readonly Path[]> {
     return this.#whileAlive(async () => {
-      if (prefix !== '') checkPath(prefix);
+      if (prefix !== '') checkRelativePath(prefix);
       return this.#disk.paths(prefix);
     });
   }
@@ -120,7 +120,7 @@ export class SimStorage implements Storage {
 
   #write<T>(paths: readonly Path[], run: () => Promise<T>): Promise<T> {
     return this.#whileAlive(async () => {
-      for (const path of paths) checkPath(path);
+      for (const path of paths) checkRelativePath(path);
       if (this.#poison !== null) throw this.#poison;
       return run();
     });

@@ -3,21 +3,25 @@
  * call: edit files like another program, or make the step fail.
  */
 import { WnError } from '../../src/core/errors.js';
-import { isPackedUntouched, packedPath } from '../../src/core/model/packedFile.js';
+import { matchesPackedStat, packedPath } from '../../src/core/model/packedFile.js';
 import type {
   DirEntry,
   FileStat,
   FileWrite,
-  LookAhead,
-  PackedFiles,
+  ParallelStatCheck,
+  PackedFileStats,
   Path,
   WorkDir,
   WriteOptions,
-  Written,
+  WriteAllResult,
 } from '../../src/core/ports.js';
-import { isSameFile } from '../../src/core/fileStat.js';
-import { checkPath, foldersAbove } from '../../src/node/disk/paths.js';
-import { behindSymlink, replaced, taken } from '../../src/node/workDir/workFaults.js';
+import { isFileUnchanged } from '../../src/core/fileStat.js';
+import { checkRelativePath, foldersAbove } from '../../src/node/disk/paths.js';
+import {
+  behindSymlinkError,
+  changedMeanwhileError,
+  pathTakenError,
+} from '../../src/node/workDir/workFaults.js';
 import type { SimDisk } from './disk.js';
 import type { Node, SimFiles, Traits } from './files.js';
 
@@ -54,25 +58,25 @@ export class SimWorkDir implements WorkDir {
   }
 
   read(path: Path): Uint8Array | null {
-    checkPath(path);
+    checkRelativePath(path);
     const node = this.#look('read', path);
     return node?.kind === 'file' ? node.content.bytes.slice() : null;
   }
 
   readLink(path: Path): string | null {
-    checkPath(path);
+    checkRelativePath(path);
     const node = this.#look('read', path);
     return node?.kind === 'symlink' ? node.target : null;
   }
 
   /** Reports every second file, as if the others weren't examined in time. */
-  lookAhead({ bytes, offsets }: PackedFiles): LookAhead {
+  lookAhead({ bytes, offsets }: PackedFileStats): ParallelStatCheck {
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     const untouched = new Set<number>();
     for (let number = 0; number < offsets.length; number += 2) {
       const at = offsets[number] ?? 0;
       const node = this.#files.find(packedPath(bytes, at));
-      if (node !== null && isPackedUntouched(view, at, toStat(node))) untouched.add(number);
+      if (node !== null && matchesPackedStat(view, at, toStat(node))) untouched.add(number);
     }
     return { isUntouched: (number) => untouched.has(number), stop: () => undefined };
   }
@@ -85,9 +89,10 @@ export class SimWorkDir implements WorkDir {
     this.#change('write', path);
     this.#makeFolders(path);
     const old = this.#files.find(path);
-    if (old?.kind === 'folder') throw taken(path);
+    if (old?.kind === 'folder') throw pathTakenError(path);
     const { over } = options;
-    if (over !== undefined && !isSameFile(over, old && toStat(old))) throw replaced(path);
+    if (over !== undefined && !isFileUnchanged(over, old && toStat(old)))
+      throw changedMeanwhileError(path);
     const bytesBefore = contentOf(old);
     const bytes = Buffer.concat(content instanceof Uint8Array ? [content] : [...content]);
     const node = this.#files.create('file', { bytes: new Uint8Array(bytes) });
@@ -96,16 +101,16 @@ export class SimWorkDir implements WorkDir {
       const now = this.#files.find(path);
       return now === old && contentOf(now) === bytesBefore;
     };
-    if (!isUntouched()) throw replaced(path);
+    if (!isUntouched()) throw changedMeanwhileError(path);
     if (old?.kind === 'file') this.#save(old, options.saveAs);
     this.before('replace', path);
     this.#reachable(path);
-    if (!isUntouched()) throw replaced(path);
+    if (!isUntouched()) throw changedMeanwhileError(path);
     this.#files.put(path, node);
     return toStat(node);
   }
 
-  async writeAll(files: readonly FileWrite[]): Promise<Written> {
+  async writeAll(files: readonly FileWrite[]): Promise<WriteAllResult> {
     let failure: Error | null = null;
     const made = files.map(({ path, content, ...options }) => {
       if (failure !== null) return null;
@@ -135,7 +140,7 @@ export class SimWorkDir implements WorkDir {
   symlink(path: Path, target: string): FileStat {
     this.#change('write', path);
     this.#makeFolders(path);
-    if (this.#files.find(path) !== null) throw taken(path);
+    if (this.#files.find(path) !== null) throw pathTakenError(path);
     const node = this.#files.create('symlink', { target });
     this.#files.put(path, node);
     return toStat(node);
@@ -147,7 +152,7 @@ export class SimWorkDir implements WorkDir {
   }
 
   rename(from: Path, to: Path): FileStat {
-    checkPath(to);
+    checkRelativePath(to);
     this.#change('rename', from);
     this.#reachable(to);
     const node = this.#files.find(from);
@@ -155,7 +160,7 @@ export class SimWorkDir implements WorkDir {
     this.#makeFolders(to);
     const there = this.#files.find(to);
     if (there !== null && (there !== node || this.#files.fold(from) !== this.#files.fold(to))) {
-      throw taken(to);
+      throw pathTakenError(to);
     }
     this.#files.move(from, to);
     return toStat(node);
@@ -181,13 +186,13 @@ export class SimWorkDir implements WorkDir {
   }
 
   #look(step: Step, path: Path): Node | null {
-    if (path !== '') checkPath(path);
+    if (path !== '') checkRelativePath(path);
     this.before(step, path);
     return path === '' || this.#reachable(path) ? this.#files.find(path) : null;
   }
 
   #change(step: Step, path: Path): void {
-    checkPath(path);
+    checkRelativePath(path);
     this.before(step, path);
     this.#reachable(path);
   }
@@ -196,7 +201,7 @@ export class SimWorkDir implements WorkDir {
   #reachable(path: Path): boolean {
     for (const folder of foldersAbove(path)) {
       const node = this.#files.find(folder);
-      if (node?.kind === 'symlink') throw behindSymlink(path, folder);
+      if (node?.kind === 'symlink') throw behindSymlinkError(path, folder);
       if (node?.kind !== 'folder') return false;
     }
     return true;
@@ -205,8 +210,8 @@ export class SimWorkDir implements WorkDir {
   #makeFolders(path: Path): void {
     for (const folder of foldersAbove(path)) {
       const node = this.#files.find(folder);
-      if (node?.kind === 'symlink') throw behindSymlink(path, folder);
-      if (node !== null && node.kind !== 'folder') throw taken(folder);
+      if (node?.kind === 'symlink') throw behindSymlinkError(path, folder);
+      if (node !== null && node.kind !== 'folder') throw pathTakenError(folder);
       this.#files.mkdir(folder);
     }
   }
@@ -214,8 +219,8 @@ export class SimWorkDir implements WorkDir {
   #save(node: Node, saveAs: Path | undefined): void {
     if (saveAs === undefined) return;
     if (this.#saved === null) throw new Error('saveAs without a storage');
-    checkPath(saveAs);
-    if (this.#saved.exists(saveAs)) throw taken(saveAs);
+    checkRelativePath(saveAs);
+    if (this.#saved.exists(saveAs)) throw pathTakenError(saveAs);
     this.#saved.link(saveAs, node.content);
   }
 }

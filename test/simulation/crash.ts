@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import type { CommitId } from '../../src/core/model/ids.js';
 import { fsck, gc } from '../../src/repo/upkeep/checkAndRepair.js';
-import { have } from '../../src/repo/runs.js';
+import { advertisedLogHeads } from '../../src/repo/runs.js';
 import { runSync } from '../../src/sync/driver.js';
 import { ReplicaStore } from '../../src/sync/replicaStore.js';
 import { SimLine } from '../sim/channel.js';
@@ -215,7 +215,7 @@ async function nextCommand(device: Device, commits: boolean): Promise<End> {
 const NEVER = new Promise<never>(() => undefined);
 
 function acknowledge({ device, acknowledged }: Person): void {
-  for (const { head } of have(device.replica.history)) acknowledged.add(head);
+  for (const { head } of advertisedLogHeads(device.replica.history)) acknowledged.add(head);
 }
 
 function checkAcknowledged({ device, acknowledged }: Person): void {

@@ -12,7 +12,7 @@ import type { StrongChange } from '../../src/core/model/strong.js';
 import type { DiamondTypes } from '../../src/crdt/text/diamond.js';
 import { nodeDeflate } from '../../src/node/deflate.js';
 import { Replica, type ReplicaPorts } from '../../src/repo/replica.js';
-import type { StrongTaken } from '../../src/repo/strongLog.js';
+import type { StrongLogUpdate } from '../../src/repo/strongLog.js';
 import { chunkBoundaries } from '../../src/tree/text/chunker.js';
 import { WorkCopy } from '../../src/tree/commit/workCopy.js';
 import type { SimClock } from '../sim/clock.js';
@@ -119,7 +119,7 @@ export class Device {
   }
 
   /** Returns the changes of the strong log after an entry. */
-  private strongAfter(after: number): StrongTaken {
+  private strongAfter(after: number): StrongLogUpdate {
     const changes = this.strongLog.filter((change) => change.index > after);
     return { index: this.strongLog.at(-1)?.index ?? 0, changes, successions: [] };
   }

@@ -4,10 +4,10 @@
  */
 import type { Commit, OpGroup } from '../../src/core/model/commit.js';
 import type { CommitId } from '../../src/core/model/ids.js';
-import { Authority, type Judgement } from '../../src/repo/rights/authority.js';
+import { Authority, type CommitVerdict } from '../../src/repo/rights/authority.js';
 import type { Replica } from '../../src/repo/replica.js';
 
-const VOID: Judgement = { state: 'dead', why: 'made void by the test' };
+const VOID: CommitVerdict = { state: 'dead', why: 'made void by the test' };
 
 const { judge } = Authority.prototype;
 

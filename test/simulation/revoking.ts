@@ -4,15 +4,15 @@
  * the same result. Work that the revoking user had seen stays valid.
  */
 import assert from 'node:assert/strict';
-import { ACT, hasActs, parseActs } from '../../src/caps/acts.js';
+import { RIGHT_BITS, hasRights, parseRights } from '../../src/caps/acts.js';
 import { whyMayNotRevoke } from '../../src/caps/revocation.js';
 import type { SignedCap } from '../../src/caps/cap.js';
 import type { CapId, DeviceId } from '../../src/core/model/ids.js';
 import { WnError } from '../../src/core/errors.js';
-import type { CutEntry } from '../../src/core/model/op.js';
+import type { LogPosition } from '../../src/core/model/op.js';
 import type { CommitState } from '../../src/repo/index/records.js';
 import type { Replica } from '../../src/repo/replica.js';
-import type { Admission } from '../../src/sync/session/store.js';
+import type { AdmissionVerdict } from '../../src/sync/session/store.js';
 import { ReplicaStore } from '../../src/sync/replicaStore.js';
 import { checkFromScratch, dump, pairs } from './agreement.js';
 import type { Device } from './device.js';
@@ -32,7 +32,7 @@ const ACTS = ['write', 'write,delegate', 'write,delegate,admin', 'write,delegate
 
 /** Admits every device, because void commits must reach all of them. */
 class OpenStore extends ReplicaStore {
-  override admit(): Admission {
+  override admit(): AdmissionVerdict {
     return { ok: true };
   }
 }
@@ -46,7 +46,7 @@ export async function runRevoking(
   const { random } = world;
   for (let index = 1; index < PEOPLE; index++) {
     const by = random.chance(0.6) ? world.first : random.pick(world.devices.filter(mayInvite));
-    await world.admit(by, parseActs(random.pick(ACTS)));
+    await world.admit(by, parseRights(random.pick(ACTS)));
   }
   const users = new Map(
     world.devices.map((device) => [device, new User(device, new Ledger(), {})]),
@@ -77,7 +77,7 @@ export async function runRevoking(
 }
 
 function mayInvite(device: Device): boolean {
-  return hasActs(actsOf(device), ACT.delegate);
+  return hasRights(actsOf(device), RIGHT_BITS.delegate);
 }
 
 function actsOf({ replica, clock }: Device): number {
@@ -133,7 +133,7 @@ function capsIn({ authority, history }: Replica): readonly SignedCap[] {
   return [...ids].flatMap((id) => authority.signedCap(id) ?? []);
 }
 
-function olderCut({ history }: Replica, random: World['random']): readonly CutEntry[] {
+function olderCut({ history }: Replica, random: World['random']): readonly LogPosition[] {
   return history.allLogs().map((record) => ({
     log: history.logIdOf(record),
     seq: random.int(record.firstSeq, record.folded),

@@ -4,11 +4,11 @@
  */
 import assert from 'node:assert/strict';
 import { WnError } from '../../src/core/errors.js';
-import { introduce } from '../../src/repo/introduction.js';
+import { commitDeviceIntroduction } from '../../src/repo/introduction.js';
 import { ReplicaStore } from '../../src/sync/replicaStore.js';
-import { exchangeFiles, type StorageOutcome } from '../../src/sync/storage/exchangeFiles.js';
-import { cacheFile, recallStorage, rememberStorage } from '../../src/sync/storage/memory.js';
-import { readersOf } from '../../src/sync/storage/keyring.js';
+import { syncWithStorage, type StorageSyncOutcome } from '../../src/sync/storage/exchangeFiles.js';
+import { cacheFile, loadStorageState, saveStorageState } from '../../src/sync/storage/memory.js';
+import { devicesWithReadRight } from '../../src/sync/storage/keyring.js';
 import { SimBucket } from '../sim/filestorage.js';
 import type { FileStorage } from '../../src/core/ports.js';
 import { checkAgreement } from './agreement.js';
@@ -16,7 +16,7 @@ import type { Device } from './device.js';
 import { Ledger } from './ledger.js';
 import { User } from './user.js';
 import { World } from './world.js';
-import { remoteFile } from '../../src/sync/remoteFiles.js';
+import { remoteStatePath } from '../../src/sync/remoteFiles.js';
 
 const ROUNDS_TO_SETTLE_MAX = 12;
 
@@ -74,26 +74,26 @@ export async function syncFiles(
   device: Device,
   storage: FileStorage,
   mode: 'sync' | 'push' | 'pull' = 'sync',
-): Promise<StorageOutcome | null> {
+): Promise<StorageSyncOutcome | null> {
   const { replica, work, signer, seed } = device;
   await work.commit({ message: null });
-  await introduce(replica, () => Promise.resolve(signer));
+  await commitDeviceIntroduction(replica, () => Promise.resolve(signer));
   const disk = replica.ports.storage;
   const exchange = {
     ...replica.ports,
     ...{ storage, store: new ReplicaStore(replica) },
     mark: device.placeMark,
     name: () => replica.config.name,
-    readers: () => readersOf(replica),
+    readers: () => devicesWithReadRight(replica),
     seed: () => Promise.resolve(seed),
     signer: () => Promise.resolve(signer),
-    memory: await recallStorage(disk, 'origin'),
-    own: cacheFile(disk, remoteFile('origin', 'segments')),
-    keep: (memory: Parameters<typeof rememberStorage>[2]) =>
-      rememberStorage(disk, 'origin', memory),
+    memory: await loadStorageState(disk, 'origin'),
+    own: cacheFile(disk, remoteStatePath('origin', 'segments')),
+    keep: (memory: Parameters<typeof saveStorageState>[2]) =>
+      saveStorageState(disk, 'origin', memory),
   };
   try {
-    return await exchangeFiles(exchange, mode);
+    return await syncWithStorage(exchange, mode);
   } catch (error) {
     if (error instanceof WnError && error.code === 'unreachable') return null;
     throw error;

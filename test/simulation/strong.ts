@@ -13,11 +13,11 @@ import { nodeId, type NodeId } from '../../src/core/model/ids.js';
 import { hlcFromMs } from '../../src/core/model/hlc.js';
 import { ATTRIBUTE, type FieldPath } from '../../src/core/model/op.js';
 import type { StrongChange, StrongEffect } from '../../src/core/model/strong.js';
-import { fieldType, pathKey } from '../../src/crdt/registry.js';
+import { fieldTypeByNumber, pathKey } from '../../src/crdt/registry.js';
 import { frontierNow, type Frontier } from '../../src/repo/history/frontier.js';
-import { pastOf } from '../../src/repo/past.js';
+import { stateAtFrontier } from '../../src/repo/past.js';
 import { Replica } from '../../src/repo/replica.js';
-import { strongThen } from '../../src/repo/strongPast.js';
+import { strongStateAtIndex } from '../../src/repo/strongPast.js';
 import { listConflicts } from '../../src/tree/conflicts/conflicts.js';
 import { setFields } from '../../src/tree/commit/setFields.js';
 import { parseAssignment } from '../../src/tree/fields/assignments.js';
@@ -220,7 +220,11 @@ async function check({ world, entries, moments }: Run): Promise<void> {
     await fresh.close();
     checkOwned(device);
     for (const [step, { by, frontier, index, hash }] of moments.entries()) {
-      const { view } = pastOf(device.replica, frontier, strongThen(entries, index));
+      const { view } = stateAtFrontier(
+        device.replica,
+        frontier,
+        strongStateAtIndex(entries, index),
+      );
       assert.equal(view.hash(), hash, `${device.name} on what ${by} saw after step ${step}`);
     }
   }
@@ -260,7 +264,7 @@ function countsOf({ world, refused, entries }: Run): StrongCounts {
     const { strong, fields } = replica.view.record(node);
     for (const [key, field] of strong?.fields ?? []) {
       if (field.ignored) ignored += 1;
-      const type = fieldType(field.type);
+      const type = fieldTypeByNumber(field.type);
       const state = type && fields.get(key)?.of(type);
       const entry = (state as { entries?: { at: string }[] } | undefined)?.entries?.[0];
       if (field.released !== null && entry !== undefined && entry.at !== field.at) counted += 1;

@@ -6,7 +6,7 @@
  */
 import assert from 'node:assert/strict';
 import type { CommitId, NodeId } from '../../src/core/model/ids.js';
-import type { Head } from '../../src/crdt/text/op.js';
+import type { TextOpId } from '../../src/crdt/text/op.js';
 import type { CommitRef } from '../../src/repo/history/history.js';
 import { Replica } from '../../src/repo/replica.js';
 import { checkAtRest, dump, pairs, settle, treeOf } from './agreement.js';
@@ -140,7 +140,7 @@ export async function checkScratch(device: Device, voided: ReadonlySet<CommitId>
   await fresh.close();
 }
 
-interface Changed extends Head {
+interface Changed extends TextOpId {
   readonly inserted: readonly string[];
   readonly deleted: readonly string[];
   /**
@@ -160,7 +160,7 @@ async function checkTexts(device: Device, voided: Voided): Promise<void> {
   const { replica } = device;
   const dead = voided.get(device) ?? new Set();
   const allLive = await openOverruled(() => Replica.reindex(device.spare()), new Set());
-  const isLive = ({ log, seq }: Head): boolean =>
+  const isLive = ({ log, seq }: TextOpId): boolean =>
     !dead.has(replica.history.record({ log, seq })?.id ?? '');
   for (const node of Object.keys(dump(replica))) {
     const changes = changesOf(allLive, node);

@@ -3,11 +3,11 @@
  * `wn join`. Any two can sync over a perfect or a bad connection. Everything follows from one seed.
  * `user.ts` has the users, `agreement.ts` the checks.
  */
-import { parseActs } from '../../src/caps/acts.js';
+import { parseRights } from '../../src/caps/acts.js';
 import { verifyChain } from '../../src/caps/attenuate.js';
 import { encodeCap } from '../../src/caps/cap.js';
-import { invite, redeem, type Ticket } from '../../src/caps/ticket.js';
-import { adoptWorkspace, createWorkspace } from '../../src/repo/create.js';
+import { createTicket, redeemTicket, type Ticket } from '../../src/caps/ticket.js';
+import { createEmptyReplica, createWorkspace } from '../../src/repo/create.js';
 import { runSync, type SyncReport } from '../../src/sync/driver.js';
 import { syncStores } from '../../src/sync/inProcess.js';
 import { ReplicaStore } from '../../src/sync/replicaStore.js';
@@ -79,7 +79,7 @@ export class World {
     return device;
   }
 
-  private async invite(by: Device, wished = parseActs('write')): Promise<Ticket> {
+  private async invite(by: Device, wished = parseRights('write')): Promise<Ticket> {
     const { replica, work } = by;
     const own = replica.authority.actingCap(replica.device, by.clock.wallMs());
     const chain = own === null ? null : verifyChain(own, replica.authority);
@@ -87,7 +87,7 @@ export class World {
     const { scope, fields } = own.cap;
     const act = wished & own.cap.act;
     const terms = { name: 'sim', addresses: [], act, scope, nbf: null, exp: null, fields };
-    const ticket = invite(chain.chain, terms, by.signer, this.rng);
+    const ticket = createTicket(chain.chain, terms, by.signer, this.rng);
     const cap = ticket.caps.at(-1);
     await work.change(null, (draft) => {
       if (cap?.sig != null) draft.add({ op: 'grant', cap: encodeCap(cap.cap), sig: cap.sig });
@@ -97,7 +97,7 @@ export class World {
 
   private async join(device: Device, ticket: Ticket, from: Device): Promise<void> {
     const { publicKey } = device.signer;
-    const caps = redeem(ticket, publicKey, device.clock.wallMs(), this.rng);
+    const caps = redeemTicket(ticket, publicKey, device.clock.wallMs(), this.rng);
     const config = {
       workspace: ticket.ws,
       name: 'sim',
@@ -105,7 +105,7 @@ export class World {
       remotes: [],
       settings: {},
     };
-    device.run(await adoptWorkspace(device.ports, config, { deviceName: device.name, caps }));
+    device.run(await createEmptyReplica(device.ports, config, { deviceName: device.name, caps }));
     await this.sync(device, from);
   }
 

@@ -7,18 +7,18 @@ import type { Duplex } from 'node:stream';
 import ssh2 from 'ssh2';
 import { signerFromSeed, type Signer } from '../../src/core/model/crypto.js';
 import { hlcFromMs } from '../../src/core/model/hlc.js';
-import { portsOf } from '../../src/app/workspace/repository.js';
+import { createDiskPorts } from '../../src/app/workspace/repository.js';
 import { realWorld } from '../../src/node/world/world.js';
 import { loadOrCreateDeviceKey } from '../../src/node/home.js';
-import { formatKey, secretFromSeed } from '../../src/node/opensshKey.js';
-import { dialSecure } from '../../src/node/ssh/secureSsh.js';
+import { formatOpenSshKey, keyPairFromSeed } from '../../src/node/opensshKey.js';
+import { startSshClientChannel } from '../../src/node/ssh/secureSsh.js';
 import { dialTcp } from '../../src/node/net/tcp.js';
 import { Replica } from '../../src/repo/replica.js';
 import { ReplicaStore } from '../../src/sync/replicaStore.js';
 import type { FramePosition } from '../../src/core/model/frame.js';
 import { parseDevice } from '../../src/core/model/ids.js';
 import type { SecureChannel } from '../../src/core/ports.js';
-import { replayFrames } from '../../src/sync/session/readHello.js';
+import { channelWithReplay } from '../../src/sync/session/readHello.js';
 import type { CommitRun } from '../../src/sync/session/store.js';
 import type { Device } from './device.js';
 import { eventually } from './anchor.js';
@@ -51,7 +51,9 @@ export class Member {
   /** Reads keys and capabilities from a device's disk. The device must have committed before. */
   static async of({ root, home }: Device): Promise<Member> {
     const { seed } = await loadOrCreateDeviceKey(home);
-    const replica = await Replica.open(portsOf(realWorld, { root, data: join(root, '.wn') }));
+    const replica = await Replica.open(
+      createDiskPorts(realWorld, { root, data: join(root, '.wn') }),
+    );
     try {
       const { ws, device, history } = replica;
       const credential = new ReplicaStore(replica).credential();
@@ -81,18 +83,18 @@ export class Member {
   /** Opens a session without sending any message. */
   async call({ device, port }: Target): Promise<Speaker> {
     const line = await dialTcp({ host: '127.0.0.1', port });
-    const channel = await dialSecure(line, { seed: this.seed, expected: device });
+    const channel = await startSshClientChannel(line, { seed: this.seed, expected: device });
     return new Speaker(channel, this.identity);
   }
 
   /** Opens a connection for questions to the consensus group. */
   async ask({ device, port }: Target): Promise<SecureChannel> {
     const line = await dialTcp({ host: '127.0.0.1', port });
-    const channel = await dialSecure(line, { seed: this.seed, expected: device });
+    const channel = await startSshClientChannel(line, { seed: this.seed, expected: device });
     await channel.send(greetingOf(this.identity, { mode: 'group' }));
     const frames = channel.frames()[Symbol.asyncIterator]();
     await frames.next();
-    return replayFrames(channel, [], frames);
+    return channelWithReplay(channel, [], frames);
   }
 
   async push(target: Target, runs: readonly CommitRun[]): Promise<void> {
@@ -129,7 +131,7 @@ export class Member {
           resolve(stream);
         });
       });
-      const privateKey = formatKey(secretFromSeed(this.seed), 'wn', 0);
+      const privateKey = formatOpenSshKey(keyPairFromSeed(this.seed), 'wn', 0);
       client.connect({ sock, username: 'wn', privateKey });
     });
   }

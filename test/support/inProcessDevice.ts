@@ -6,12 +6,12 @@
  * Tests of mailboxes need `Device`: a process remembers which mail it has read, for all its devices.
  */
 import { setImmediate } from 'node:timers/promises';
-import { closeSession } from '../../src/app/workspace/context.js';
-import { toFailure } from '../../src/app/workspace/failure.js';
+import { closeRepositorySession } from '../../src/app/workspace/context.js';
+import { toWnError } from '../../src/app/workspace/failure.js';
 import { endingOfError, type CommandEnding } from '../../src/app/workspace/outcome.js';
 import { TextOutput } from '../../src/cli/output.js';
-import { present } from '../../src/cli/present.js';
-import { prepare } from '../../src/cli/run.js';
+import { printEnding } from '../../src/cli/present.js';
+import { prepareCommand } from '../../src/cli/run.js';
 import { LOCK_TIMEOUT_MS } from '../../src/core/limits.js';
 import { nodeClock } from '../../src/node/clock.js';
 import { memoryContext } from '../cli/memory.js';
@@ -32,15 +32,15 @@ export class InProcessDevice extends Device {
     });
     let ending: CommandEnding;
     try {
-      const { command } = await prepare(['-C', this.root, '--json', ...line], context);
+      const { command } = await prepareCommand(['-C', this.root, '--json', ...line], context);
       ending = await command.run();
     } catch (error) {
-      ending = endingOfError(toFailure(error));
+      ending = endingOfError(toWnError(error));
     }
-    await closeSession(context).catch((error: unknown) => {
-      if (ending.failure === undefined) ending = endingOfError(toFailure(error));
+    await closeRepositorySession(context).catch((error: unknown) => {
+      if (ending.failure === undefined) ending = endingOfError(toWnError(error));
     });
-    await present(context, ending, () => new TextOutput());
+    await printEnding(context, ending, () => new TextOutput());
     const { stdout, stderr } = context;
     return { status: ending.exit, signal: null, stdout: stdout.text, stderr: stderr.text };
   }

@@ -47,7 +47,7 @@ export const INTERFACES: Readonly<Record<string, string>> = {
   'board/page/people': 'peopleView',
   'board/page/work': 'workView',
   caps: 'acts attenuate cap reasons recovery request revocation ticket verdict',
-  cli: 'batch command flags gitOnlyCommand main output purposes suggest table unprinted',
+  cli: 'batch command flags gitOnlyCommand main output purposes suggest table unprintedTickets',
   'cli/help': EVERY_FILE,
   'cli/options': EVERY_FILE,
   'cli/render': EVERY_FILE,
@@ -66,7 +66,7 @@ export const INTERFACES: Readonly<Record<string, string>> = {
   consensus: 'limits',
   'consensus/driver':
     'decider links member options proposals quotas rpcClient rpcServer waiters wal',
-  'consensus/ledger': 'evidence ledger ledgerIndex loneVoter records step succession tally',
+  'consensus/ledger': 'evidence ledger ledgerIndex loneVoter records stagedAppend succession tally',
   'consensus/raft': 'confCodec entries log messages node progress types',
   'consensus/strong':
     'answered authority certificate configuration entry evaluate fresh group leases merkle ' +
@@ -102,17 +102,17 @@ export const INTERFACES: Readonly<Record<string, string>> = {
   'node/workDir': 'folderWatch gitCheckout gitRules workDir',
   'node/world': 'network world',
   repo:
-    'arrivals author create draft fencingTokens futureGenesis introduction lock nodeOps past ' +
-    'prefix replica replicaState runs seat strongLog strongPast trustedCommands view writer ' +
-    'writtenLogs',
+    'arrivals author create draft fencingTokens futureGenesis idPrefix introduction lock ' +
+    'logHighWaterMarks nodeOps past replica replicaState runs seat strongLog strongPast ' +
+    'trustedCommands view writer',
   'repo/blobs': 'blobs packs wanted',
-  'repo/config': 'setting settings',
+  'repo/config': 'configFiles setting',
   'repo/fold': 'deletes fold hiddenText node ops seen strong',
   'repo/history': 'change frontier history transfer',
   'repo/index': 'boot citations commits ids records tables touches',
   'repo/log': 'append check records scan sealed segment store',
   'repo/rights': 'authority denied draftRights quota revocations',
-  'repo/upkeep': 'checkAndRepair quarantine remake',
+  'repo/upkeep': 'checkAndRepair quarantine restamp',
   sync:
     'askWorkspace backup bundle checkpointStore driver handover inProcess intake remoteFiles ' +
     'replicaStore shared tokenBucket',
@@ -127,14 +127,15 @@ export const INTERFACES: Readonly<Record<string, string>> = {
   'tree/conflicts': 'chooseSide conflicts contentSides overridden resolve textClashes',
   'tree/fields':
     'assignments committedSchema contested dates field fieldOps fieldSpec frontMatter ' +
-    'latestDate listText owned parseSchema patterns schema unreadValue yaml yamlText',
+    'latestDate listText owned parseSchema patterns schema unsupportedValues yaml yamlText',
   'tree/history': 'adopt adoptions changes compare formerPath inverse restore undo',
   'tree/paths': 'lastPath names',
   'tree/query': 'query readiness',
   'tree/scan': 'accidents listedFolders moves readContent scan secrets uncommitted',
   'tree/snapshot': 'entries entry state',
   'tree/text':
-    'chunker content editedBase invalid parseFile quotedDate readFile renderFields renderFile ' +
-    'sent staleSave textOps unclaimed',
-  'tree/write': 'caseCollisions crossed materialise mergeEdits onDisk plan recover upToDate',
+    'chunker content editedBase invalid parseFile quotedDate readFields readFile renderFields ' +
+    'renderFile staleSave strongSentFiles textOps',
+  'tree/write':
+    'caseCollisions conflictingDeletes materialise mergeEdits onDisk plan recover upToDate',
 };

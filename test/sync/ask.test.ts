@@ -1,8 +1,8 @@
 /** Tests how a member asks for the workspace at the other end. */
 import assert from 'node:assert/strict';
-import { askWorkspace } from '../../src/sync/askWorkspace.js';
+import { discoverWorkspace } from '../../src/sync/askWorkspace.js';
 import { runSync } from '../../src/sync/driver.js';
-import { joinedChannels } from '../../src/sync/inProcess.js';
+import { inMemoryChannelPair } from '../../src/sync/inProcess.js';
 import { rejects } from '../conform/expect.js';
 import { seededRng, TestClock } from './channels.js';
 import { workspaceOf } from './workspace.js';
@@ -14,9 +14,9 @@ describe('asking for the workspace', () => {
     const [member] = [...workspaceOf(['a'])];
     assert.ok(member !== undefined);
     const ports = { clock: new TestClock(), rng: seededRng(1) };
-    const [near, far] = joinedChannels();
+    const [near, far] = inMemoryChannelPair();
     if (answers) void runSync(member, far, ports, { mode: 'answer' });
-    return { member, ports, asking: askWorkspace(near, member.device, ports, TIMEOUT_MS) };
+    return { member, ports, asking: discoverWorkspace(near, member.device, ports, TIMEOUT_MS) };
   }
 
   it('is answered to one whom the other side would admit', async () => {
@@ -32,9 +32,9 @@ describe('asking for the workspace', () => {
     full.commit();
     full.admit = () => ({ ok: true });
     const ports = { clock: new TestClock(), rng: seededRng(1) };
-    const [near, far] = joinedChannels();
+    const [near, far] = inMemoryChannelPair();
     const answering = runSync(full, far, ports, { mode: 'answer' });
-    const { hello, channel } = await askWorkspace(near, empty.device, ports, TIMEOUT_MS);
+    const { hello, channel } = await discoverWorkspace(near, empty.device, ports, TIMEOUT_MS);
     const report = await runSync(empty, channel, ports, { mode: 'pull', hello });
     assert.deepEqual([report.error, (await answering).error], [null, null]);
     assert.deepEqual(empty.have(), full.have());

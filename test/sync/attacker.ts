@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { runSync, type SyncReport } from '../../src/sync/driver.js';
 import type { SyncMode } from '../../src/sync/session/frames.js';
-import { joinedChannels } from '../../src/sync/inProcess.js';
+import { inMemoryChannelPair } from '../../src/sync/inProcess.js';
 import type { CommitRun } from '../../src/sync/session/store.js';
 import { seededRng, settle, TestClock } from './channels.js';
 import type { MemoryStore } from './memory-store.js';
@@ -17,7 +17,7 @@ export class Attacker extends Speaker {
     readonly self: MemoryStore,
     readonly victim: MemoryStore,
   ) {
-    const [near, far] = joinedChannels();
+    const [near, far] = inMemoryChannelPair();
     const { workspace, device } = self;
     super(near, { workspace, device, credential: self.credential() });
     const ports = { clock: new TestClock(), rng: seededRng(1) };

@@ -9,7 +9,7 @@ import {
 } from '../../src/core/limits.js';
 import { readBundle, writeBundle } from '../../src/sync/bundle.js';
 import { encodeMessage, type SyncMessage } from '../../src/sync/session/frames.js';
-import type { HaveEntry } from '../../src/sync/session/store.js';
+import type { AdvertisedLogHead } from '../../src/sync/session/store.js';
 import { seededRng } from './channels.js';
 import type { MemoryStore } from './memory-store.js';
 import { workspaceOf } from './workspace.js';
@@ -22,7 +22,10 @@ function trio(): readonly [MemoryStore, MemoryStore, MemoryStore] {
   return [a, b, c];
 }
 
-async function bundleOf(store: MemoryStore, since: readonly HaveEntry[] = []): Promise<Uint8Array> {
+async function bundleOf(
+  store: MemoryStore,
+  since: readonly AdvertisedLogHead[] = [],
+): Promise<Uint8Array> {
   const parts: Uint8Array[] = [];
   for await (const part of writeBundle(store, since)) parts.push(part);
   return concat(parts);

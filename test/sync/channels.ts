@@ -3,7 +3,7 @@ import { WnError } from '../../src/core/errors.js';
 import type { Clock, Rng, SecureChannel } from '../../src/core/ports.js';
 import { runSync, type SyncOptions, type SyncReport } from '../../src/sync/driver.js';
 import { decodeMessage, type SyncMessage } from '../../src/sync/session/frames.js';
-import { joinedChannels } from '../../src/sync/inProcess.js';
+import { inMemoryChannelPair } from '../../src/sync/inProcess.js';
 import type { SyncStore } from '../../src/sync/session/store.js';
 
 /** A clock that moves only when told to. */
@@ -89,7 +89,7 @@ export interface LinkOptions {
 
 /** Returns a connected pair that records its frames. Tests can change them. */
 export function linked(options: LinkOptions = {}): Link {
-  const [near, far] = joinedChannels(options.nearPeer ?? null, options.farPeer ?? null);
+  const [near, far] = inMemoryChannelPair(options.nearPeer ?? null, options.farPeer ?? null);
   const passed: Passed[] = [];
   let cut = false;
   const tapped = (channel: SecureChannel, from: Side): SecureChannel => ({

@@ -1,15 +1,15 @@
 /** Tests stored checkpoints, including damaged files. */
 import assert from 'node:assert/strict';
 import { WnError } from '../../src/core/errors.js';
-import { KEPT_CHECKPOINT_BYTES_MAX } from '../../src/core/limits.js';
+import { SYNC_CHECKPOINT_FILE_BYTES_MAX } from '../../src/core/limits.js';
 import {
   CheckpointStore,
-  lastPeer,
+  lastDeviceAtRemote,
   peerCheckpointPath,
   type CheckpointStorage,
 } from '../../src/sync/checkpointStore.js';
 import type { Checkpoint } from '../../src/sync/session/store.js';
-import { remoteFile } from '../../src/sync/remoteFiles.js';
+import { remoteStatePath } from '../../src/sync/remoteFiles.js';
 
 const [DESK, LAP] = ['d1'.repeat(32), '1a'.repeat(32)];
 const checkpoint: Checkpoint = {
@@ -41,12 +41,12 @@ describe('kept checkpoints', () => {
 
   it('of a remote are good for the device that left them, and say which that was', async () => {
     const storage = new Files();
-    const path = (): string => remoteFile('origin', 'checkpoint');
+    const path = (): string => remoteStatePath('origin', 'checkpoint');
     const kept = new CheckpointStore(storage, path);
-    assert.equal(lastPeer(storage, 'origin'), null);
+    assert.equal(lastDeviceAtRemote(storage, 'origin'), null);
     kept.put(DESK, checkpoint);
     await kept.save();
-    assert.equal(lastPeer(storage, 'origin'), DESK);
+    assert.equal(lastDeviceAtRemote(storage, 'origin'), DESK);
     assert.equal(new CheckpointStore(storage, path).get(LAP), null);
   });
 
@@ -81,7 +81,7 @@ describe('kept checkpoints', () => {
       good.replace('41', '"41"'),
       good.replace(/"credential":"\w+"/, '"credential":"xyz"'),
       good.replace('eeee', 'EEEE'),
-      good.padEnd(KEPT_CHECKPOINT_BYTES_MAX) + '}',
+      good.padEnd(SYNC_CHECKPOINT_FILE_BYTES_MAX) + '}',
     ];
     for (const text of bad) {
       storage.files.set(path, Buffer.from(text));

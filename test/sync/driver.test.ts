@@ -11,7 +11,7 @@ import {
 import type { SecureChannel } from '../../src/core/ports.js';
 import { runSync, type SyncOptions } from '../../src/sync/driver.js';
 import { decodeMessage, encodeMessage } from '../../src/sync/session/frames.js';
-import { joinedChannels, syncStores } from '../../src/sync/inProcess.js';
+import { inMemoryChannelPair, syncStores } from '../../src/sync/inProcess.js';
 import { exchange, linked, seededRng, settle, TestClock } from './channels.js';
 import type { MemoryStore } from './memory-store.js';
 import { workspaceOf } from './workspace.js';
@@ -43,7 +43,7 @@ describe('the clock of a session', () => {
     const [a] = pair();
     for (const mode of ['answer', 'sync'] as const) {
       const clock = new TestClock();
-      const [, far] = joinedChannels();
+      const [, far] = inMemoryChannelPair();
       const report = run(a, far, clock, { mode });
       clock.advance(SYNC_ADMISSION_MS - 1);
       assert.ok(await isPending(report));
@@ -58,7 +58,7 @@ describe('the clock of a session', () => {
   it('takes half a greeting for none, however long it would still have had', async () => {
     const [a] = pair();
     const clock = new TestClock();
-    const [near, far] = joinedChannels();
+    const [near, far] = inMemoryChannelPair();
     const report = run(a, far, clock);
     clock.advance(SYNC_ADMISSION_MS - 1);
     await near.send(new Uint8Array(1));
@@ -97,7 +97,7 @@ describe('the clock of a session', () => {
   it('obeys other limits if given', async () => {
     const [a] = pair();
     const clock = new TestClock();
-    const [, far] = joinedChannels();
+    const [, far] = inMemoryChannelPair();
     const report = run(a, far, clock, { mode: 'answer', admissionMs: 5 });
     clock.advance(5);
     assert.equal((await report).ok, false);
@@ -137,7 +137,7 @@ describe('a session that is interrupted', () => {
     const [a, b] = pair();
     for (let each = 0; each < 40; each++) a.commit(new Uint8Array(60_000));
     const abort = new AbortController();
-    const [near, far] = joinedChannels();
+    const [near, far] = inMemoryChannelPair();
     const answering: SecureChannel = {
       ...far,
       send: (frame) => {
@@ -256,7 +256,7 @@ describe('a channel', () => {
   it('whose other end does not read is given up after the end', async () => {
     const [a] = pair();
     const clock = new TestClock();
-    const [, far] = joinedChannels();
+    const [, far] = inMemoryChannelPair();
     const stuck: SecureChannel = {
       ...far,
       send: () => new Promise(() => undefined),
@@ -276,7 +276,7 @@ describe('a channel', () => {
     for (const soon of [true, false]) {
       const [a] = pair();
       const clock = new TestClock();
-      const [near, far] = joinedChannels();
+      const [near, far] = inMemoryChannelPair();
       const broken: SecureChannel = {
         ...near,
         send: () => Promise.reject(new Error('broken pipe')),
@@ -302,7 +302,7 @@ describe('a channel', () => {
   });
 
   it('in memory: frames in order, held back by the reader, the last ones still arrive', async () => {
-    const [near, far] = joinedChannels();
+    const [near, far] = inMemoryChannelPair();
     const frame = (n: number): Uint8Array => new Uint8Array(SYNC_FRAME_BYTES_MAX).fill(n);
     await near.send(frame(1));
     let second = false;

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { HaveEntry } from '../../src/sync/session/store.js';
+import type { AdvertisedLogHead } from '../../src/sync/session/store.js';
 import { exchange, said } from './channels.js';
 import type { MemoryStore } from './memory-store.js';
 import { workspaceOf } from './workspace.js';
@@ -59,7 +59,7 @@ describe('forks', () => {
     const [a, twin] = forkedPair(0);
     const { far } = await exchange(a, twin);
     const [fork] = far.forks;
-    const held = twin.have()[0] as HaveEntry;
+    const held = twin.have()[0] as AdvertisedLogHead;
     assert.equal(far.forks.length, 1);
     assert.deepEqual([fork?.dev, fork?.epoch, fork?.seq], [held.dev, held.epoch, 3]);
     assert.notEqual(fork?.held[0]?.slice(0, 16), fork?.claimed);

@@ -6,7 +6,7 @@ import { WnError } from '../../src/core/errors.js';
 import {
   CHUNK_BYTES_MAX,
   FRAME_BYTES_MAX,
-  SYNC_BRANCHES_MAX,
+  SYNC_FORK_BRANCHES_MAX,
   SYNC_CREDENTIAL_BYTES_MAX,
   SYNC_FRAME_BYTES_MAX,
   SYNC_HEADS_PER_PAGE,
@@ -15,12 +15,12 @@ import {
   SYNC_REASON_CHARS_MAX,
   SYNC_RUN_BYTES_MAX,
   SYNC_RUN_COMMITS_MAX,
-  SYNC_VERSIONS_MAX,
+  SYNC_PROTOCOL_VERSIONS_MAX,
   SYNC_WANTS_PER_PAGE,
 } from '../../src/core/limits.js';
 import {
   decodeMessage,
-  ADVISORY_FROM,
+  FIRST_IGNORABLE_TYPE,
   encodeMessage,
   type SyncMessage,
 } from '../../src/sync/session/frames.js';
@@ -51,7 +51,7 @@ const run: fc.Arbitrary<CommitRun> = fc.record({
 const message: fc.Arbitrary<SyncMessage> = fc.oneof(
   fc.record({
     type: fc.constant('hello' as const),
-    versions: fc.array(fc.nat(), { maxLength: SYNC_VERSIONS_MAX }),
+    versions: fc.array(fc.nat(), { maxLength: SYNC_PROTOCOL_VERSIONS_MAX }),
     workspace: hexOf(32),
     device: hexOf(32),
     mode: fc.constantFrom('push' as const, 'pull' as const, 'sync' as const),
@@ -181,9 +181,9 @@ describe('sync frames', () => {
 
   it('of an unknown type are refused below 128 and ignored from there on', () => {
     refused(encodeCanonical([13, 'x']), /unknown type 13/);
-    refused(encodeCanonical([ADVISORY_FROM - 1]), /unknown type 127/);
+    refused(encodeCanonical([FIRST_IGNORABLE_TYPE - 1]), /unknown type 127/);
     const unknown = Math.max(...Object.values(NUMBER)) + 1;
-    assert.ok(unknown > ADVISORY_FROM);
+    assert.ok(unknown > FIRST_IGNORABLE_TYPE);
     assert.equal(decodeMessage(encodeCanonical([unknown, 'hint', null])), null);
   });
 
@@ -238,8 +238,8 @@ describe('sync frames', () => {
         new Uint8Array(credential),
         id(1, 16),
       );
-    assert.ok(decodeMessage(hello(SYNC_VERSIONS_MAX, SYNC_CREDENTIAL_BYTES_MAX)));
-    refused(hello(SYNC_VERSIONS_MAX + 1, 0), /versions/);
+    assert.ok(decodeMessage(hello(SYNC_PROTOCOL_VERSIONS_MAX, SYNC_CREDENTIAL_BYTES_MAX)));
+    refused(hello(SYNC_PROTOCOL_VERSIONS_MAX + 1, 0), /versions/);
     refused(hello(1, SYNC_CREDENTIAL_BYTES_MAX + 1), /credential/);
     const want = (count: number) => raw('want', new Array(count).fill(id(3)));
     assert.ok(decodeMessage(want(SYNC_WANTS_PER_PAGE)));
@@ -270,8 +270,8 @@ describe('sync frames', () => {
     const branches = (count: number): Canonical =>
       Array.from({ length: count }, (_, at): Canonical => [count - at, id(at, 8)]);
     const have = (logs: readonly Canonical[]) => raw('have', null, logs, true);
-    assert.ok(decodeMessage(have([[id(1), id(1, 8), branches(SYNC_BRANCHES_MAX)]])));
-    refused(have([[id(1), id(1, 8), branches(SYNC_BRANCHES_MAX + 1)]]), /branches/);
+    assert.ok(decodeMessage(have([[id(1), id(1, 8), branches(SYNC_FORK_BRANCHES_MAX)]])));
+    refused(have([[id(1), id(1, 8), branches(SYNC_FORK_BRANCHES_MAX + 1)]]), /branches/);
     const log = (at: number): Canonical => {
       const device = new Uint8Array(32);
       new DataView(device.buffer).setUint32(0, at);

@@ -6,8 +6,12 @@ import type { SecureChannel } from '../../src/core/ports.js';
 import { runSync } from '../../src/sync/driver.js';
 import { encodeMessage } from '../../src/sync/session/frames.js';
 import { readGreeting } from '../../src/sync/session/readHello.js';
-import { answerFor, callFor, type AdmittedChannel } from '../../src/sync/handover.js';
-import { joinedChannels } from '../../src/sync/inProcess.js';
+import {
+  admitAndAnswerGreeting,
+  greetForPurpose,
+  type AdmittedChannel,
+} from '../../src/sync/handover.js';
+import { inMemoryChannelPair } from '../../src/sync/inProcess.js';
 import { rejects } from '../conform/expect.js';
 import { seededRng, settle, TestClock } from './channels.js';
 import type { MemoryStore } from './memory-store.js';
@@ -30,16 +34,16 @@ describe('a channel for another purpose', () => {
     const [a, b] = workspaceOf(['a', 'b']);
     assert.ok(a !== undefined && b !== undefined);
     [caller, answerer] = [a, b];
-    [near, far] = joinedChannels();
+    [near, far] = inMemoryChannelPair();
   });
 
   const called = (expected: string | null = null): Promise<AdmittedChannel> =>
-    callFor('group', caller, near, ports, { timeoutMs: TIMEOUT_MS, expected });
+    greetForPurpose('group', caller, near, ports, { timeoutMs: TIMEOUT_MS, expected });
 
   async function answered(): Promise<AdmittedChannel> {
     const greeted = await readGreeting(far, ports.clock);
     assert.ok('hello' in greeted && greeted.hello.mode === 'group');
-    return answerFor(answerer, greeted, ports);
+    return admitAndAnswerGreeting(answerer, greeted, ports);
   }
 
   it('is the callers’ once each has admitted the other', async () => {
@@ -55,13 +59,13 @@ describe('a channel for another purpose', () => {
     const words = { code: 'denied', message: /no such workspace here, or no right/ };
     answerer.admit = () => ({ ok: false, why: 'a stranger' });
     await Promise.all([assert.rejects(called(), words), assert.rejects(answered(), words)]);
-    [near, far] = joinedChannels();
+    [near, far] = inMemoryChannelPair();
     answerer.admit = () => ({ ok: true });
     caller.admit = () => ({ ok: false, why: 'a stranger' });
     const answer = answered();
     await assert.rejects(called(), words);
     assert.equal(await first(await answer), 'nothing');
-    [near, far] = joinedChannels();
+    [near, far] = inMemoryChannelPair();
     caller.admit = () => ({ ok: true });
     const other = answered();
     await assert.rejects(called(caller.device), words);
@@ -71,7 +75,7 @@ describe('a channel for another purpose', () => {
   it('is granted once the other side has followed the hint to update', async () => {
     await far.send(encodeMessage({ type: 'error', code: 'protocol', text: 'an unknown mode' }));
     await assert.rejects(called(), { hint: /update wn on the other side/ });
-    [near, far] = joinedChannels();
+    [near, far] = inMemoryChannelPair();
     const [here] = await Promise.all([called(), answered()]);
     assert.equal(here.device, answerer.device);
   });
@@ -80,7 +84,7 @@ describe('a channel for another purpose', () => {
     const text = 'a mode that nobody knows';
     await far.send(encodeMessage({ type: 'error', code: 'protocol', text }));
     await assert.rejects(called(), { code: 'unreachable', message: /is too old for this/ });
-    [near, far] = joinedChannels();
+    [near, far] = inMemoryChannelPair();
     const session = runSync(answerer, far, ports, { mode: 'answer' });
     await assert.rejects(called(), { code: 'unreachable', message: /only answers syncs/ });
     assert.equal((await session).ok, false);
@@ -102,7 +106,7 @@ describe('what a caller wants', () => {
       [Uint8Array.of(1, 2, 3), /./],
       [null, /no greeting in time/],
     ] as const) {
-      const [near, far] = joinedChannels();
+      const [near, far] = inMemoryChannelPair();
       const greeted = readGreeting(far, clock);
       if (what !== null) await near.send(what);
       await settle();
@@ -118,7 +122,7 @@ describe('what a caller wants', () => {
   });
 
   it('isn’t waited for any more once the server is told to stop', async () => {
-    const [, far] = joinedChannels();
+    const [, far] = inMemoryChannelPair();
     const stopped = new AbortController();
     const greeted = readGreeting(far, new TestClock(), stopped.signal);
     stopped.abort();

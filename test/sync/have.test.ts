@@ -1,26 +1,26 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { equalBytes } from '../../src/core/bytes.js';
-import { SYNC_BRANCHES_MAX } from '../../src/core/limits.js';
+import { SYNC_FORK_BRANCHES_MAX } from '../../src/core/limits.js';
 import {
   applyDifference,
-  compare,
-  covers,
-  difference,
+  compareWithStore,
+  vectorCovers,
+  vectorDifference,
   EMPTY_VECTOR,
-  entriesOf,
-  merged,
+  vectorEntries,
+  mergeVectors,
   vectorHash,
   vectorOf,
-  without,
+  withoutLogs,
 } from '../../src/sync/session/have.js';
-import type { HaveEntry } from '../../src/sync/session/store.js';
+import type { AdvertisedLogHead } from '../../src/sync/session/store.js';
 
 const device = (n: number): string => n.toString(16).padStart(2, '0').repeat(32);
 const headOf = (n: number): string => n.toString(16).padStart(2, '0').repeat(32);
 
 /** Uses few logs and positions, so that two vectors often share a log, which may be forked. */
-const entry: fc.Arbitrary<HaveEntry> = fc
+const entry: fc.Arbitrary<AdvertisedLogHead> = fc
   .record({ log: fc.nat(5), seq: fc.nat(4), branch: fc.nat(1) })
   .map(({ log, seq, branch }) => ({
     dev: device(log >> 1),
@@ -45,7 +45,7 @@ describe('vectors', () => {
   it('a basis and the difference give the vector back', () => {
     fc.assert(
       fc.property(vector, vector, (v, basis) => {
-        assert.deepEqual(applyDifference(basis, difference(v, basis)), v);
+        assert.deepEqual(applyDifference(basis, vectorDifference(v, basis)), v);
       }),
     );
   });
@@ -53,8 +53,8 @@ describe('vectors', () => {
   it('the difference from itself is empty, from nothing the whole', () => {
     fc.assert(
       fc.property(vector, (v) => {
-        assert.equal(difference(v, v).size, 0);
-        assert.deepEqual(difference(v, EMPTY_VECTOR), v);
+        assert.equal(vectorDifference(v, v).size, 0);
+        assert.deepEqual(vectorDifference(v, EMPTY_VECTOR), v);
       }),
     );
   });
@@ -62,7 +62,7 @@ describe('vectors', () => {
   it('the hash is equal for equal vectors, whatever the order they were told in, and else differs', () => {
     fc.assert(
       fc.property(vector, vector, (a, b) => {
-        const shuffled = vectorOf([...entriesOf(a)].reverse());
+        const shuffled = vectorOf([...vectorEntries(a)].reverse());
         assert.ok(same(a, shuffled));
         const equal = JSON.stringify([...a]) === JSON.stringify([...b]);
         assert.equal(same(a, b), equal);
@@ -74,60 +74,60 @@ describe('vectors', () => {
     let covered = 0;
     fc.assert(
       fc.property(single, single, (a, b) => {
-        const both = merged(a, b);
-        assert.deepEqual(both, merged(b, a));
+        const both = mergeVectors(a, b);
+        assert.deepEqual(both, mergeVectors(b, a));
         const clash = [...a].some(([key, { heads }]) => {
           const other = b.get(key)?.heads[0];
           return heads[0]?.seq === other?.seq && heads[0]?.head !== other?.head;
         });
         if (clash) return;
         covered += 1;
-        assert.ok(covers(both, a) && covers(both, b));
+        assert.ok(vectorCovers(both, a) && vectorCovers(both, b));
       }),
     );
     assert.ok(covered > 20, 'the generator makes vectors that agree');
   });
 
   it('the merge leaves out a log whose branches differ', () => {
-    const entryOf = (seq: number, head: number): HaveEntry => ({
+    const entryOf = (seq: number, head: number): AdvertisedLogHead => ({
       dev: device(1),
       epoch: device(1).slice(0, 16),
       seq,
       head: headOf(head),
     });
     const forked = vectorOf([entryOf(3, 1), entryOf(3, 2)]);
-    assert.equal(merged(forked, vectorOf([entryOf(4, 5)])).size, 0);
-    assert.equal(merged(vectorOf([entryOf(3, 1)]), vectorOf([entryOf(3, 2)])).size, 0);
-    assert.deepEqual(merged(forked, forked), forked);
-    assert.deepEqual(merged(forked, EMPTY_VECTOR), forked);
+    assert.equal(mergeVectors(forked, vectorOf([entryOf(4, 5)])).size, 0);
+    assert.equal(mergeVectors(vectorOf([entryOf(3, 1)]), vectorOf([entryOf(3, 2)])).size, 0);
+    assert.deepEqual(mergeVectors(forked, forked), forked);
+    assert.deepEqual(mergeVectors(forked, EMPTY_VECTOR), forked);
   });
 
   it('covers: reflexive, and broken by one newer head', () => {
     fc.assert(
       fc.property(single, (v) => {
-        assert.ok(covers(v, v) && covers(v, EMPTY_VECTOR));
-        const [first] = entriesOf(v);
+        assert.ok(vectorCovers(v, v) && vectorCovers(v, EMPTY_VECTOR));
+        const [first] = vectorEntries(v);
         if (first === undefined) return;
         const newer = vectorOf([
-          ...entriesOf(v).slice(1),
+          ...vectorEntries(v).slice(1),
           { ...first, seq: first.seq + 1, head: headOf(99) },
         ]);
-        assert.ok(covers(newer, v));
-        assert.ok(!covers(v, newer));
+        assert.ok(vectorCovers(newer, v));
+        assert.ok(!vectorCovers(v, newer));
       }),
     );
   });
 
   it('names at most so many branches of a log, the newest', () => {
-    const many = Array.from({ length: SYNC_BRANCHES_MAX + 5 }, (_, at) => ({
+    const many = Array.from({ length: SYNC_FORK_BRANCHES_MAX + 5 }, (_, at) => ({
       dev: device(1),
       epoch: device(1).slice(0, 16),
       seq: at,
       head: headOf(at),
     }));
     const [log] = [...vectorOf(many).values()];
-    assert.equal(log?.heads.length, SYNC_BRANCHES_MAX);
-    assert.equal(log?.heads[0]?.seq, SYNC_BRANCHES_MAX + 4);
+    assert.equal(log?.heads.length, SYNC_FORK_BRANCHES_MAX);
+    assert.equal(log?.heads[0]?.seq, SYNC_FORK_BRANCHES_MAX + 4);
   });
 
   it('tells a fork from being ahead', () => {
@@ -138,9 +138,9 @@ describe('vectors', () => {
     };
     const told = (seq: number, head: string) =>
       vectorOf([{ dev: device(1), epoch: device(1).slice(0, 16), seq, head }]);
-    assert.deepEqual(compare(store, told(3, headOf(7))), { forks: [], allHeld: true });
-    assert.deepEqual(compare(store, told(4, headOf(8))), { forks: [], allHeld: false });
-    const forked = compare(store, told(3, headOf(8)));
+    assert.deepEqual(compareWithStore(store, told(3, headOf(7))), { forks: [], allHeld: true });
+    assert.deepEqual(compareWithStore(store, told(4, headOf(8))), { forks: [], allHeld: false });
+    const forked = compareWithStore(store, told(3, headOf(8)));
     assert.equal(forked.allHeld, false);
     assert.deepEqual(
       forked.forks.map(({ seq, held, claimed }) => [seq, held, claimed]),
@@ -154,6 +154,6 @@ describe('vectors', () => {
       { dev: device(2), epoch: device(1).slice(0, 16), seq: 1, head: headOf(1) },
     ]);
     const [key] = [...v.keys()];
-    assert.deepEqual([...without(v, new Set([key ?? ''])).keys()], [...v.keys()].slice(1));
+    assert.deepEqual([...withoutLogs(v, new Set([key ?? ''])).keys()], [...v.keys()].slice(1));
   });
 });

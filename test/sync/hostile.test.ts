@@ -6,7 +6,7 @@ import {
   SYNC_CHUNK_CREDIT_BYTES,
   SYNC_CREDIT_BYTES,
   SYNC_FRAME_BYTES_MAX,
-  SYNC_IGNORED_MAX,
+  SYNC_UNKNOWN_FRAMES_MAX,
   SYNC_MESSAGE_BYTES_MAX,
   SYNC_REJECTED_MAX,
 } from '../../src/core/limits.js';
@@ -220,7 +220,8 @@ describe('a hostile peer', () => {
   it('talks in types that nobody knows', async () => {
     const it = attack();
     await it.open();
-    for (let each = 0; each <= SYNC_IGNORED_MAX; each++) it.raw(encodeCanonical([200, each]));
+    for (let each = 0; each <= SYNC_UNKNOWN_FRAMES_MAX; each++)
+      it.raw(encodeCanonical([200, each]));
     await it.refused(/unknown/);
   });
 

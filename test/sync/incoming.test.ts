@@ -8,7 +8,7 @@ import {
   SYNC_FORKS_REPORTED_MAX,
   SYNC_REJECTED_MAX,
 } from '../../src/core/limits.js';
-import { bindToGreetings, NO_FRAMES } from '../../src/sync/session/digest.js';
+import { digestWithGreetings, INITIAL_DIGEST } from '../../src/sync/session/digest.js';
 import type { SyncEffect } from '../../src/sync/session/effects.js';
 import { decodeMessage, encodeMessage, type SyncMessage } from '../../src/sync/session/frames.js';
 import { IncomingStream } from '../../src/sync/session/incoming.js';
@@ -70,7 +70,7 @@ describe('the receiving half', () => {
     let wanted = [hashOf(1)];
     const store = { blobsWanted: () => wanted };
     const incoming = new IncomingStream({ ...config, store, creditMax: SYNC_CHUNK_CREDIT_BYTES });
-    const digest = bindToGreetings([], NO_FRAMES);
+    const digest = digestWithGreetings([], INITIAL_DIGEST);
     incoming.takeEnd({ type: 'end', commits: 0, satisfied: true, digest }, []);
     const more = SYNC_CHUNK_CREDIT_BYTES - SYNC_CREDIT_BYTES;
     assert.deepEqual(sent(incoming.effects([])), [
@@ -106,7 +106,7 @@ describe('the receiving half', () => {
       blobsWanted: (limit: number) => Array.from({ length: limit }, (_, n) => hashOf(n)),
     };
     const incoming = new IncomingStream({ ...config, store });
-    const digest = bindToGreetings([], NO_FRAMES);
+    const digest = digestWithGreetings([], INITIAL_DIGEST);
     incoming.takeEnd({ type: 'end', commits: 0, satisfied: true, digest }, []);
     let asked = 0;
     while (!incoming.done) {

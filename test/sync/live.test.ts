@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { hashHex } from '../../src/core/model/crypto.js';
 import {
-  SYNC_ASKED_AGAIN_MAX,
+  SYNC_BLOBS_REQUESTED_AGAIN_MAX,
   SYNC_CHUNK_CREDIT_BYTES,
   SYNC_IDLE_MS,
 } from '../../src/core/limits.js';
@@ -166,7 +166,9 @@ describe('a session that stays', () => {
   ] as const) {
     it(`asks again for chunks that nobody had, asked for ${when} it stays, once they are there`, async () => {
       const [a, b] = pair();
-      const chunks = Array.from({ length: SYNC_ASKED_AGAIN_MAX + 1 }, (_, n) => Buffer.of(n));
+      const chunks = Array.from({ length: SYNC_BLOBS_REQUESTED_AGAIN_MAX + 1 }, (_, n) =>
+        Buffer.of(n),
+      );
       const lacking = (): void => void a.commitChunks(chunks, false);
       if (early) lacking();
       const staying = new Staying(a, b);

@@ -1,7 +1,7 @@
 /** Tests several sessions of one process on one replica, with slow frames and writes. */
 import assert from 'node:assert/strict';
-import { have } from '../../src/repo/runs.js';
-import { commitOf } from '../../src/repo/history/frontier.js';
+import { advertisedLogHeads } from '../../src/repo/runs.js';
+import { commitOfStamp } from '../../src/repo/history/frontier.js';
 import { Replica } from '../../src/repo/replica.js';
 import { runSync, type SyncReport } from '../../src/sync/driver.js';
 import { CheckpointStore } from '../../src/sync/checkpointStore.js';
@@ -82,7 +82,7 @@ async function meetAll(seed: number, cutChance: number): Promise<Met> {
 }
 
 const heads = (replica: Replica): readonly string[] =>
-  have(replica.history)
+  advertisedLogHeads(replica.history)
     .map(({ dev, epoch, seq, head }) => `${dev} ${epoch} ${seq} ${head}`)
     .sort();
 
@@ -131,7 +131,7 @@ describe('a shared replica beside another process', () => {
       const { commit } = await device.work.commit({ message: null });
       const made = await shared.read(() => {
         const { node } = reader.view.entry(`${nth}.md`)!;
-        return commitOf(reader.history, reader.view.record(node).created!.at);
+        return commitOfStamp(reader.history, reader.view.record(node).created!.at);
       });
       assert.equal(made?.seq, commit!.header.seq);
     }

@@ -26,15 +26,15 @@ import {
 import { SYNC_RUN_BYTES_TARGET } from '../../src/core/limits.js';
 import { ATTRIBUTE, type Op } from '../../src/core/model/op.js';
 import type {
-  Admission,
+  AdmissionVerdict,
   BundleSource,
   Checkpoint,
   Chunk,
-  HaveEntry,
-  Ingested,
-  Rejection,
+  AdvertisedLogHead,
+  IngestResult,
+  RejectedRun,
   CommitRun,
-  StrongExchange,
+  StrongLogStore,
   SyncStore,
 } from '../../src/sync/session/store.js';
 
@@ -64,7 +64,7 @@ export class MemoryStore implements SyncStore, BundleSource {
   readonly device: DeviceId;
   readonly held = new Map<CommitId, Held>();
   readonly chunks = new Map<string, Uint8Array>();
-  strong?: StrongExchange;
+  strong?: StrongLogStore;
   readonly checkpoints = new Map<DeviceId, Checkpoint>();
   /** Payload size of each `ingest` call. */
   readonly batches: number[] = [];
@@ -171,7 +171,7 @@ export class MemoryStore implements SyncStore, BundleSource {
     return [...this.held.keys()].sort();
   }
 
-  have(): readonly HaveEntry[] {
+  have(): readonly AdvertisedLogHead[] {
     return [...this.logs.values()].flatMap(({ dev, epoch, leaves }) =>
       [...leaves].map((head) => {
         const seq = this.held.get(head)?.commit.header.seq ?? 0;
@@ -184,11 +184,11 @@ export class MemoryStore implements SyncStore, BundleSource {
     return this.logs.get(dev + epoch)?.at.get(seq) ?? [];
   }
 
-  since(have: readonly HaveEntry[]): Iterable<CommitRun> {
+  since(have: readonly AdvertisedLogHead[]): Iterable<CommitRun> {
     return this.runs(this.coveredBy(have), this.order.length);
   }
 
-  private coveredBy(have: readonly HaveEntry[]): (held: Held) => boolean {
+  private coveredBy(have: readonly AdvertisedLogHead[]): (held: Held) => boolean {
     const upTo = new Map<string, number>();
     const ids = new Set<CommitId>();
     for (const entry of have) {
@@ -228,12 +228,12 @@ export class MemoryStore implements SyncStore, BundleSource {
     if (run.length > 0) yield runOf(run);
   }
 
-  async ingest(runs: readonly CommitRun[]): Promise<Ingested> {
+  async ingest(runs: readonly CommitRun[]): Promise<IngestResult> {
     await Promise.resolve();
     this.throwFailure();
     const bytes = runs.flatMap((run) => run.payloads).reduce((sum, each) => sum + each.length, 0);
     this.batches.push(bytes);
-    const rejected: Rejection[] = [];
+    const rejected: RejectedRun[] = [];
     const counts = { added: 0, pending: 0, forks: 0 };
     for (const run of runs) {
       try {
@@ -324,7 +324,7 @@ export class MemoryStore implements SyncStore, BundleSource {
     return [...this.wanted].slice(0, limit);
   }
 
-  *blobsSince(have: readonly HaveEntry[]): Iterable<string> {
+  *blobsSince(have: readonly AdvertisedLogHead[]): Iterable<string> {
     const covered = this.coveredBy(have);
     for (const held of this.held.values()) {
       if (covered(held)) continue;
@@ -359,7 +359,7 @@ export class MemoryStore implements SyncStore, BundleSource {
     return this.shown;
   }
 
-  admit(device: DeviceId | null, credential: Uint8Array): Admission {
+  admit(device: DeviceId | null, credential: Uint8Array): AdmissionVerdict {
     try {
       const [subject, sig] = asArray(decodeCanonical(credential), 'credential', 2);
       const id = asBytes(subject, 'device', 32);

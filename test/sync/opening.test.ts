@@ -7,7 +7,7 @@ import {
   decodeMessage,
   encodeMessage,
   SYNC_VERSIONS,
-  type Hello,
+  type HelloMessage,
   type SyncMode,
 } from '../../src/sync/session/frames.js';
 import { SyncSession } from '../../src/sync/session/session.js';
@@ -42,7 +42,7 @@ function answererOf(store: MemoryStore, peer: string | null = null): SyncSession
   return session;
 }
 
-function helloOf(store: MemoryStore, change: Partial<Hello> = {}): Uint8Array {
+function helloOf(store: MemoryStore, change: Partial<HelloMessage> = {}): Uint8Array {
   return encodeMessage({
     type: 'hello',
     versions: SYNC_VERSIONS,

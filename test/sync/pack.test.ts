@@ -13,8 +13,8 @@ import {
 } from '../../src/core/limits.js';
 import { decodeMessage, encodeMessage } from '../../src/sync/session/frames.js';
 import { vectorOf } from '../../src/sync/session/have.js';
-import { HaveReader, havePages } from '../../src/sync/session/havePages.js';
-import { PartAssembly, packBlobs, packRuns } from '../../src/sync/session/pack.js';
+import { HaveReader, encodeHavePages } from '../../src/sync/session/havePages.js';
+import { PartAssembler, packBlobs, packRuns } from '../../src/sync/session/pack.js';
 import type { CommitRun } from '../../src/sync/session/store.js';
 
 const id = (fill: number, length = 32): Uint8Array => new Uint8Array(length).fill(fill);
@@ -29,7 +29,7 @@ const aRun = (payloads: readonly Uint8Array[], firstSeq = 0): CommitRun => ({
 
 describe('packing runs', () => {
   const reassembled = (frames: Iterable<{ readonly frame: Uint8Array }>): readonly CommitRun[] => {
-    const assembly = new PartAssembly();
+    const assembly = new PartAssembler();
     const runs: CommitRun[] = [];
     for (const { frame } of frames) {
       assert.ok(frame.byteLength <= SYNC_FRAME_BYTES_MAX, 'a frame over its bound');
@@ -87,7 +87,7 @@ describe('packing runs', () => {
   });
 
   it('holds what a peer sends in parts to the bound of a message', () => {
-    const assembly = new PartAssembly();
+    const assembly = new PartAssembler();
     const part = { last: false, bytes: new Uint8Array(SYNC_FRAME_BYTES_MAX - 100) };
     const fits = Math.floor(SYNC_MESSAGE_BYTES_MAX / part.bytes.byteLength);
     for (let at = 0; at < fits; at++) assert.equal(assembly.add(part), null);
@@ -96,7 +96,7 @@ describe('packing runs', () => {
 
   it('takes parts of nothing but runs', () => {
     const inner = encodeMessage({ type: 'part', last: true, bytes: id(1, 4) });
-    assert.throws(() => new PartAssembly().add({ last: true, bytes: inner }), /but RUNS/);
+    assert.throws(() => new PartAssembler().add({ last: true, bytes: inner }), /but RUNS/);
   });
 
   it('says of each chunk what it is, or that it is absent', () => {
@@ -124,7 +124,7 @@ describe('a vector on the wire', () => {
 
   it('comes in pages that together say all of it', () => {
     const vector = logs(2 * SYNC_HEADS_PER_PAGE + 1);
-    const frames = havePages(vector, null);
+    const frames = encodeHavePages(vector, null);
     assert.equal(frames.length, 3);
     const reader = new HaveReader();
     const told = frames.map((frame) => {
@@ -139,11 +139,11 @@ describe('a vector on the wire', () => {
 
   it('is refused where one side holds more logs than can be compared', () => {
     assert.equal(
-      havePages(logs(SYNC_HEADS_MAX), null).length,
+      encodeHavePages(logs(SYNC_HEADS_MAX), null).length,
       SYNC_HEADS_MAX / SYNC_HEADS_PER_PAGE,
     );
     assert.throws(
-      () => havePages(logs(SYNC_HEADS_MAX + 1), null),
+      () => encodeHavePages(logs(SYNC_HEADS_MAX + 1), null),
       (error) => error instanceof WnError && error.code === 'too_large',
     );
   });

@@ -4,29 +4,29 @@
  */
 import type { SecureChannel } from '../../src/core/ports.js';
 import {
-  blobMark,
-  bindToGreetings,
+  blobDigestInput,
+  digestWithGreetings,
   extendDigest,
-  NO_FRAMES,
+  INITIAL_DIGEST,
 } from '../../src/sync/session/digest.js';
 import {
   decodeMessage,
   encodeMessage,
   SYNC_VERSIONS,
-  type Hello,
+  type HelloMessage,
   type SyncMessage,
 } from '../../src/sync/session/frames.js';
 
 /** The sender's identity and credential. */
-export type Identity = Pick<Hello, 'workspace' | 'device' | 'credential'>;
+export type Identity = Pick<HelloMessage, 'workspace' | 'device' | 'credential'>;
 
 export class Speaker {
   readonly heard: SyncMessage[] = [];
   /** Resolves when the other side has hung up. */
   readonly listening: Promise<void>;
   private readonly greetings: Uint8Array[] = [];
-  private stream: Uint8Array = NO_FRAMES;
-  private heardStream: Uint8Array = NO_FRAMES;
+  private stream: Uint8Array = INITIAL_DIGEST;
+  private heardStream: Uint8Array = INITIAL_DIGEST;
   commits = 0;
 
   constructor(
@@ -53,7 +53,7 @@ export class Speaker {
   send(message: SyncMessage): void {
     const frame = encodeMessage(message);
     if (message.type === 'blob') {
-      this.stream = extendDigest(this.stream, blobMark(message.hash, message.bytes));
+      this.stream = extendDigest(this.stream, blobDigestInput(message.hash, message.bytes));
     } else if (['runs', 'part'].includes(message.type)) {
       this.stream = extendDigest(this.stream, frame);
     }
@@ -63,25 +63,25 @@ export class Speaker {
     this.raw(frame);
   }
 
-  hello(change: Partial<Hello> = {}): void {
+  hello(change: Partial<HelloMessage> = {}): void {
     const hello = greetingOf(this.identity, change);
     this.greetings.unshift(hello);
     this.raw(hello);
   }
 
   end(change: { commits?: number; digest?: Uint8Array } = {}): void {
-    const digest = bindToGreetings(this.greetings, this.stream);
+    const digest = digestWithGreetings(this.greetings, this.stream);
     this.send({ type: 'end', commits: this.commits, satisfied: true, digest, ...change });
   }
 
   /** Confirms everything received, with the given changes. */
   receipt(change: { commits?: number; blobs?: number; digest?: Uint8Array } = {}): void {
-    const digest = bindToGreetings(this.greetings, this.heardStream);
+    const digest = digestWithGreetings(this.greetings, this.heardStream);
     this.send({ type: 'done', commits: 1, blobs: 0, heldBack: 0, digest, ...change });
   }
 }
 
-export function greetingOf(identity: Identity, change: Partial<Hello> = {}): Uint8Array {
+export function greetingOf(identity: Identity, change: Partial<HelloMessage> = {}): Uint8Array {
   const { workspace, device, credential } = identity;
   return encodeMessage({
     type: 'hello',

@@ -6,13 +6,13 @@ import type { Succession } from '../../src/core/model/successions.js';
 import { runSync } from '../../src/sync/driver.js';
 import { readBundle, writeBundle } from '../../src/sync/bundle.js';
 import { encodeMessage } from '../../src/sync/session/frames.js';
-import type { StrongBatch, StrongExchange } from '../../src/sync/session/store.js';
+import type { StrongRecordBatch, StrongLogStore } from '../../src/sync/session/store.js';
 import { exchange, linked, said, seededRng, settle, TestClock } from './channels.js';
 import type { MemoryStore } from './memory-store.js';
 import { workspaceOf } from './workspace.js';
 
 /** A log whose entries are their own index, padded to a size chosen by the test. */
-class Log implements StrongExchange {
+class Log implements StrongLogStore {
   readonly asked: number[] = [];
   fault: WnError | null = null;
   batch = 3;
@@ -34,7 +34,7 @@ class Log implements StrongExchange {
     return this.recovered;
   }
 
-  read(after: number): Promise<StrongBatch> {
+  read(after: number): Promise<StrongRecordBatch> {
     this.asked.push(after);
     const count = Math.min(this.batch, (this.held ?? 0) - after);
     const entry = (at: number): Uint8Array => Buffer.alloc(this.bytes).fill(after + at + 1);

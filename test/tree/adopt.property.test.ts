@@ -1,13 +1,13 @@
 /** If a device worked alone, adopting its revoked changes gives the workspace that it had. */
 import assert from 'node:assert/strict';
-import { presentIf, type Folded } from '../../src/repo/past.js';
-import { commitsOf } from '../../src/repo/upkeep/quarantine.js';
+import { stateWithVerdicts, type FoldedState } from '../../src/repo/past.js';
+import { commitsOfRevokedChange } from '../../src/repo/upkeep/quarantine.js';
 import { setFields } from '../../src/tree/commit/setFields.js';
 import { listConflicts } from '../../src/tree/conflicts/conflicts.js';
 import { parseAssignment } from '../../src/tree/fields/assignments.js';
-import { adopt } from '../../src/tree/history/adopt.js';
+import { adoptRevokedChanges } from '../../src/tree/history/adopt.js';
 import { quarantineOf } from '../../src/tree/history/adoptions.js';
-import type { Admission } from '../../src/sync/session/store.js';
+import type { AdmissionVerdict } from '../../src/sync/session/store.js';
 import { ReplicaStore } from '../../src/sync/replicaStore.js';
 import { checkAtRest, checkFromScratch, settle, treeOf } from '../simulation/agreement.js';
 import { takeStep } from '../simulation/converge.js';
@@ -22,13 +22,13 @@ const STEPS = 24;
 
 /** Admits devices without rights, since their work must arrive somehow. */
 class OpenStore extends ReplicaStore {
-  override admit(): Admission {
+  override admit(): AdmissionVerdict {
     return { ok: true };
   }
 }
 
 /** Ignores which of two worknodes of one name shows under it: the one that counted first does. */
-function worknodes({ view }: Folded): unknown {
+function worknodes({ view }: FoldedState): unknown {
   const nodes = [...view.walk()].flatMap(({ united }) => united).sort();
   return nodes.map((node) => {
     const { placed } = view.record(node);
@@ -88,7 +88,7 @@ describe('tree/adopt, on histories at random', function () {
     it(`brings all back at once (seed ${seed})`, async () => {
       const { world, hashes } = await loseWork(seed);
       const { first } = world;
-      const { notAdopted, left } = await adopt(first.work, ({ waiting }) => waiting);
+      const { notAdopted, left } = await adoptRevokedChanges(first.work, ({ waiting }) => waiting);
       assert.deepEqual([notAdopted, left], [[], []]);
       assert.equal(hashOf(first), hashes.at(-1));
       assert.deepEqual(treeOf(first.files), treeOf(world.device(1).files));
@@ -102,7 +102,7 @@ describe('tree/adopt, on histories at random', function () {
       let count = 0;
       for (let left = 1; left > 0; count++) {
         world.passTime();
-        const { notAdopted } = await adopt(first.work, ({ waiting }) => {
+        const { notAdopted } = await adoptRevokedChanges(first.work, ({ waiting }) => {
           left = waiting.length - 1;
           return waiting.slice(-1);
         });
@@ -115,8 +115,10 @@ describe('tree/adopt, on histories at random', function () {
     it(`merges with what others did meanwhile, as if it had counted (seed ${seed})`, async () => {
       const { first } = (await loseWork(seed, false)).world;
       const { waiting } = quarantineOf(first.replica);
-      const merged = worknodes(presentIf(first.replica, waiting.flatMap(commitsOf), []));
-      const { notAdopted } = await adopt(first.work, () => waiting);
+      const merged = worknodes(
+        stateWithVerdicts(first.replica, waiting.flatMap(commitsOfRevokedChange), []),
+      );
+      const { notAdopted } = await adoptRevokedChanges(first.work, () => waiting);
       if (notAdopted.length === 0) assert.deepEqual(worknodes(first.replica), merged);
       assert.deepEqual(quarantineOf(first.replica).waiting, []);
       await checkAtRest(first);
@@ -141,7 +143,7 @@ describe('tree/adopt', () => {
     await revoke(world, world.device(1));
     const before = listConflicts(first.replica);
     assert.equal(before.length, 1);
-    const { notAdopted } = await adopt(first.work, ({ waiting }) => waiting);
+    const { notAdopted } = await adoptRevokedChanges(first.work, ({ waiting }) => waiting);
     assert.equal(notAdopted.length, 1);
     assert.deepEqual(listConflicts(first.replica), before);
   });

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { WnError } from '../../src/core/errors.js';
-import type { Field, FieldResult, FieldValue } from '../../src/tree/fields/field.js';
-import { render } from '../../src/tree/text/renderFields.js';
+import type { Field, FieldOrUnset, FieldValue } from '../../src/tree/fields/field.js';
+import { renderFieldsIntoText } from '../../src/tree/text/renderFields.js';
 import { parseSchema } from '../../src/tree/fields/parseSchema.js';
 import {
   applyAssignments,
@@ -27,7 +27,7 @@ const SCHEMA = parseSchema(`types:
       size: { type: number }
 `);
 
-function assign(before: Record<string, FieldResult>, ...assignments: string[]): unknown {
+function assign(before: Record<string, FieldOrUnset>, ...assignments: string[]): unknown {
   const fields = new Map(Object.entries(before));
   const edits = applyAssignments(
     assignments.map(parseAssignment),
@@ -41,7 +41,7 @@ function assign(before: Record<string, FieldResult>, ...assignments: string[]): 
   return changed;
 }
 
-function failure(before: Record<string, FieldResult>, ...assignments: string[]): WnError {
+function failure(before: Record<string, FieldOrUnset>, ...assignments: string[]): WnError {
   try {
     assign(before, ...assignments);
   } catch (error) {
@@ -159,7 +159,7 @@ describe('tree/values: what a value is', () => {
       fc.property(word, (text) => {
         fc.pre(text.trim() === text);
         const value = parseValue(text);
-        const { text: file } = render('', new Map([['k', register(value)]]));
+        const { text: file } = renderFieldsIntoText('', new Map([['k', register(value)]]));
         assert.deepEqual(fieldsOf(file).get('k')?.value, value);
       }),
       { numRuns: 500 },
@@ -170,9 +170,9 @@ describe('tree/values: what a value is', () => {
 describe('tree/values: what assignments do', () => {
   const cases: readonly (readonly [
     what: string,
-    before: Record<string, FieldResult>,
+    before: Record<string, FieldOrUnset>,
     assignments: readonly string[],
-    after: Record<string, FieldResult>,
+    after: Record<string, FieldOrUnset>,
   ])[] = [
     ['set a register', {}, ['owner=ops'], { owner: register('ops') }],
     ['take a field away', { owner: register('ops') }, ['owner='], { owner: 'unset' }],
@@ -216,7 +216,7 @@ describe('tree/values: what assignments do', () => {
   }
 
   const refused: readonly (readonly [
-    before: Record<string, FieldResult>,
+    before: Record<string, FieldOrUnset>,
     assignment: string,
     code: string,
   ])[] = [
@@ -240,7 +240,7 @@ describe('tree/values: what assignments do', () => {
 });
 
 describe('tree/assignments: many in a row', () => {
-  const applied = (words: readonly string[], before: ReadonlyMap<string, FieldResult>) =>
+  const applied = (words: readonly string[], before: ReadonlyMap<string, FieldOrUnset>) =>
     applyAssignments(words.map(parseAssignment), before, SCHEMA, 'tasks/a.md', null).set;
 
   it('give the same fields as one after the other', () => {

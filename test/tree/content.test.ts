@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict';
-import { LINE_BYTES_MAX, TEXT_BYTES_MAX } from '../../src/core/limits.js';
-import { classify, HEAD_BYTES, type ContentKind } from '../../src/tree/text/content.js';
+import { HANDWRITTEN_LINE_BYTES_MAX, TEXT_BYTES_MAX } from '../../src/core/limits.js';
+import {
+  classifyContent,
+  CLASSIFY_HEAD_BYTES,
+  type ContentKind,
+} from '../../src/tree/text/content.js';
 
 function kindOf(
   path: string,
@@ -8,7 +12,7 @@ function kindOf(
   merge?: 'text' | 'whole',
 ): ContentKind {
   const bytes = Buffer.from(content);
-  return classify(path, bytes.byteLength, bytes.subarray(0, HEAD_BYTES), merge);
+  return classifyContent(path, bytes.byteLength, bytes.subarray(0, CLASSIFY_HEAD_BYTES), merge);
 }
 
 const paragraph = 'word '.repeat(2_000);
@@ -68,7 +72,7 @@ describe('tree/content', () => {
   });
 
   it('is whole with a line longer than people write, prose aside', () => {
-    const line = 'x'.repeat(LINE_BYTES_MAX);
+    const line = 'x'.repeat(HANDWRITTEN_LINE_BYTES_MAX);
     assert.equal(kindOf('a.js', `${line}\n`), 'text');
     assert.equal(kindOf('a.js', `a\n${line}x\nb\n`), 'whole');
     assert.equal(kindOf('a.js', `${line}x`), 'whole');
@@ -83,15 +87,15 @@ describe('tree/content', () => {
   });
 
   it('forgives a character that the end of the head cuts', () => {
-    const long = '€'.repeat(HEAD_BYTES);
-    assert.notEqual(HEAD_BYTES % 3, 0);
+    const long = '€'.repeat(CLASSIFY_HEAD_BYTES);
+    assert.notEqual(CLASSIFY_HEAD_BYTES % 3, 0);
     assert.equal(kindOf('a.md', long), 'text');
   });
 
   it('is text up to the bound on size and a blob past it', () => {
-    const head = Buffer.alloc(HEAD_BYTES, 'a\n');
-    assert.equal(classify('a.md', TEXT_BYTES_MAX, head), 'text');
-    assert.equal(classify('a.md', TEXT_BYTES_MAX + 1, head), 'blob');
+    const head = Buffer.alloc(CLASSIFY_HEAD_BYTES, 'a\n');
+    assert.equal(classifyContent('a.md', TEXT_BYTES_MAX, head), 'text');
+    assert.equal(classifyContent('a.md', TEXT_BYTES_MAX + 1, head), 'blob');
   });
 
   it('is what the schema says, as far as that can be', () => {

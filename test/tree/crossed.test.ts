@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { listConflicts } from '../../src/tree/conflicts/conflicts.js';
-import { overriddenHere } from '../../src/tree/conflicts/overridden.js';
+import { overriddenOwnChanges } from '../../src/tree/conflicts/overridden.js';
 import type { SimFiles } from '../sim/files.js';
 import { checkAgreement, settle, treeOf } from '../simulation/agreement.js';
 import type { Device } from '../simulation/device.js';
@@ -88,7 +88,7 @@ describe('two who change the same files and folders', () => {
         const what = `${late} late: ann ${one}, bea ${other}`;
         assert.deepEqual([found.join(''), conflicts.join()], expected(one, other), what);
         const told = [ann, bea].map(({ replica }) =>
-          overriddenHere(replica).filter(({ path }) => path.startsWith(`${index}/`)),
+          overriddenOwnChanges(replica).filter(({ path }) => path.startsWith(`${index}/`)),
         );
         const [toAnn, toBea] = told.map((all) => all.map(({ kind }) => kind).join());
         const inVain = (act: Act): boolean => act.startsWith('deletes');

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { parseDate, parseSpan } from '../../src/tree/fields/dates.js';
+import { parseDate, parseRelativeTimeMs } from '../../src/tree/fields/dates.js';
 
 const HOUR = 3_600_000;
 
@@ -93,10 +93,11 @@ describe('tree/dates', () => {
     ['1.5h', 1.5 * HOUR],
     ['2h ago', -2 * HOUR],
   ] as const) {
-    it(`reads ${text}`, () => assert.equal(parseSpan(text), ms));
+    it(`reads ${text}`, () => assert.equal(parseRelativeTimeMs(text), ms));
   }
 
   for (const text of ['', '7', 'd', '7 d', '-7d', '7d  ago', '7y', '1h 30m', '12345678901d']) {
-    it(`takes ${JSON.stringify(text)} for no span`, () => assert.equal(parseSpan(text), null));
+    it(`takes ${JSON.stringify(text)} for no span`, () =>
+      assert.equal(parseRelativeTimeMs(text), null));
   }
 });

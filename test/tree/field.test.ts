@@ -5,8 +5,8 @@ import {
   compareValues,
   equalFields,
   equalValues,
-  fromValue,
-  isFieldKey,
+  toFieldValue,
+  isValidFieldKey,
   sortedSet,
   toJson,
   type FieldValue,
@@ -72,7 +72,7 @@ describe('tree/field', () => {
   });
 
   it('shows bytes of a peer as text', () => {
-    assert.deepEqual(fromValue([Uint8Array.of(255), 'a']), ['zw', 'a']);
+    assert.deepEqual(toFieldValue([Uint8Array.of(255), 'a']), ['zw', 'a']);
   });
 
   it('makes JSON of a map without touching a prototype', () => {
@@ -95,7 +95,7 @@ describe('tree/field', () => {
     ['\u2028', false],
   ] as const) {
     it(`${JSON.stringify(key).slice(0, 20)} ${isKey ? 'can' : "can't"} name a field`, () => {
-      assert.equal(isFieldKey(key), isKey);
+      assert.equal(isValidFieldKey(key), isKey);
     });
   }
 });

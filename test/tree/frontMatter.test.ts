@@ -8,7 +8,7 @@ import {
 } from '../../src/core/limits.js';
 import type { FieldValue } from '../../src/tree/fields/field.js';
 import { parseFrontMatter, type FrontMatterEntry } from '../../src/tree/fields/frontMatter.js';
-import { simpleEntries } from '../../src/tree/fields/simpleFrontMatter.js';
+import { parseSimpleFrontMatter } from '../../src/tree/fields/simpleFrontMatter.js';
 import { documents } from './gen.js';
 import { rounds } from '../support/seed.js';
 
@@ -246,7 +246,7 @@ describe('tree/frontmatter: the plain spelling, read without the library', () =>
       fc.property(fc.array(line, { maxLength: 2 }), (lines) => {
         const content = lines.map((item) => `${item}\n`).join('');
         const text = `---\n${content}---\n`;
-        const read = simpleEntries(text, [4, 4 + content.length]);
+        const read = parseSimpleFrontMatter(text, [4, 4 + content.length]);
         if (read === null) return;
         simple++;
         assert.deepEqual(read, byLibrary(content));

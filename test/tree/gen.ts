@@ -1,17 +1,17 @@
 /** Generators of front matter as people write it, of fields, and of edits. */
 import fc from 'fast-check';
-import type { Field, FieldResult, FieldValue } from '../../src/tree/fields/field.js';
-import { readBack } from '../../src/tree/text/parseFile.js';
+import type { Field, FieldOrUnset, FieldValue } from '../../src/tree/fields/field.js';
+import { parseSavedFile } from '../../src/tree/text/parseFile.js';
 
 export const NO_SCHEMA = { crdtOf: () => null };
 
 /** The fields of a file, for a device that sees it for the first time. */
 export function fieldsOf(
   text: string,
-  known: ReadonlyMap<string, FieldResult> = new Map(),
+  known: ReadonlyMap<string, FieldOrUnset> = new Map(),
 ): ReadonlyMap<string, Field> {
   const nothing = { text: '', segments: [], fields: known };
-  return readBack('a.md', nothing, '', text, NO_SCHEMA).fields.set;
+  return parseSavedFile('a.md', nothing, '', text, NO_SCHEMA).fields.set;
 }
 
 const KEYS = ['status', 'title', 'due', 'labels', 'votes', 'a b', '1', 'meta', 'x-y', 'null'];
@@ -97,7 +97,7 @@ const field: fc.Arbitrary<Field> = fc.oneof(
 
 export const keys = fc.constantFrom(...KEYS);
 
-export const fieldMaps: fc.Arbitrary<ReadonlyMap<string, FieldResult>> = fc
+export const fieldMaps: fc.Arbitrary<ReadonlyMap<string, FieldOrUnset>> = fc
   .array(fc.tuple(keys, fc.oneof({ weight: 4, arbitrary: field }, fc.constant('unset' as const))), {
     maxLength: 5,
   })

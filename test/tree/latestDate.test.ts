@@ -1,7 +1,7 @@
 /** Dates of the last change, which editors stamp at each save on several devices at once. */
 import assert from 'node:assert/strict';
 import { conflictFieldName } from '../../src/app/results/conflict.js';
-import { isConflicted, listConflicts } from '../../src/tree/conflicts/conflicts.js';
+import { hasConflictOrSharedName, listConflicts } from '../../src/tree/conflicts/conflicts.js';
 import { isModifiedTimeField } from '../../src/tree/fields/latestDate.js';
 import { undo } from '../../src/tree/history/undo.js';
 import { settle } from '../simulation/agreement.js';
@@ -78,7 +78,7 @@ describe('tree/latestDate', function () {
     assert.deepEqual(await both('modified', LATE, EARLY), [LATE]);
     for (const { replica } of [ann, bea]) {
       const entry = replica.view.entry(FILE);
-      assert(entry !== null && !isConflicted(replica, entry));
+      assert(entry !== null && !hasConflictOrSharedName(replica, entry));
     }
     await begin(note(START));
     assert.deepEqual(await both('modified', EARLY, LATE), [LATE]);

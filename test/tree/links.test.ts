@@ -1,6 +1,6 @@
 /** Symlinks that arrive at the path of another one. An untouched link is replaced like a file. */
 import assert from 'node:assert/strict';
-import { workFault } from '../../src/node/workDir/workFaults.js';
+import { toWorkFileError } from '../../src/node/workDir/workFaults.js';
 import type { Device } from '../simulation/device.js';
 import { World } from '../simulation/world.js';
 
@@ -63,7 +63,7 @@ describe('tree, symlinks that arrive', () => {
     const symlink = dir.symlink.bind(dir);
     dir.symlink = (path, target) => {
       if (target !== 'long') return symlink(path, target);
-      throw workFault(Object.assign(new Error(), { code: 'ENAMETOOLONG' }), path);
+      throw toWorkFileError(Object.assign(new Error(), { code: 'ENAMETOOLONG' }), path);
     };
     await world.sync(bea, ann);
     await commit(world, bea);

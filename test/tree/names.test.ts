@@ -3,18 +3,18 @@ import fc from 'fast-check';
 import { TREE_DEPTH_MAX } from '../../src/core/limits.js';
 import { suffixedName } from '../../src/crdt/names.js';
 import {
-  badName,
-  badPath,
+  whyBadName,
+  whyBadPath,
   baseName,
-  foldName,
-  isOwnName,
+  nameCollisionKey,
+  isGitOrWnName,
   joinPath,
   parentPath,
-  parseDisplayName,
+  parseSuffixedName,
   splitPath,
 } from '../../src/tree/paths/names.js';
 
-const whyRefused = (name: string): string => badName(name) ?? '';
+const whyRefused = (name: string): string => whyBadName(name) ?? '';
 
 describe('tree/names: what a name may be', () => {
   const good = [
@@ -114,7 +114,7 @@ describe('tree/names: what a name may be', () => {
   ];
   for (const name of own) {
     it(`knows ${JSON.stringify(name)} for Git's or ours`, () => {
-      assert.equal(isOwnName(name), true);
+      assert.equal(isGitOrWnName(name), true);
       assert.notEqual(whyRefused(name), '');
     });
   }
@@ -122,7 +122,7 @@ describe('tree/names: what a name may be', () => {
   it('never throws and never takes a separator or control character', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'binary', maxLength: 20 }), (name) => {
-        if (badName(name) !== null) return;
+        if (whyBadName(name) !== null) return;
         // eslint-disable-next-line no-control-regex -- control characters are what it looks for
         assert.doesNotMatch(name, /[/\\\u0000-\u001f\u007f]/);
         assert.equal(Buffer.from(name, 'utf8').toString('utf8'), name);
@@ -142,7 +142,7 @@ describe('tree/names: what a name may be', () => {
       fc.constantFrom('t', 'T', 'ｔ'),
       fc.constantFrom('', '.', ' ', '. ', ':', '::$INDEX_ALLOCATION'),
     );
-    fc.assert(fc.property(letters, (parts) => assert.equal(isOwnName(parts.join('')), true)));
+    fc.assert(fc.property(letters, (parts) => assert.equal(isGitOrWnName(parts.join('')), true)));
   });
 });
 
@@ -162,23 +162,23 @@ describe('tree/names: the second of two worknodes of one name', () => {
     it(`shows ${name} as ${expected} and reads it back`, () => {
       assert.equal(suffixedName(name, suffix), expected);
       const [idPrefix] = suffix.split('~');
-      assert.deepEqual(parseDisplayName(expected), { name, idPrefix });
+      assert.deepEqual(parseSuffixedName(expected), { name, idPrefix });
     });
   }
 
   it('shows every good name as a good name with the id in it', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'grapheme', minLength: 1, maxLength: 250 }), (name) => {
-        fc.pre(badName(name) === null);
+        fc.pre(whyBadName(name) === null);
         const display = suffixedName(name, ID.slice(0, 10));
-        assert.equal(badName(display), null);
-        assert.equal(parseDisplayName(display)?.idPrefix, ID.slice(0, 10));
+        assert.equal(whyBadName(display), null);
+        assert.equal(parseSuffixedName(display)?.idPrefix, ID.slice(0, 10));
       }),
     );
   });
 
   for (const plain of ['a.md', 'a~b.md', 'a~01234567.md', '~0123456789', 'a~012345678i.md']) {
-    it(`finds no suffix in ${plain}`, () => assert.equal(parseDisplayName(plain), null));
+    it(`finds no suffix in ${plain}`, () => assert.equal(parseSuffixedName(plain), null));
   }
 });
 
@@ -186,7 +186,7 @@ describe('tree/names: names that collide', () => {
   const nothing = { caseInsensitive: false, normalises: false };
   const mac = { caseInsensitive: true, normalises: true };
   const same = (a: string, b: string, traits: typeof mac): boolean =>
-    foldName(a, traits) === foldName(b, traits);
+    nameCollisionKey(a, traits) === nameCollisionKey(b, traits);
 
   it('keeps all names apart where the file system does', () => {
     assert.equal(same('A', 'a', nothing), false);
@@ -219,11 +219,11 @@ describe('tree/names: paths', () => {
 
   it('takes a path at the bound on depth and refuses one deeper', () => {
     const deep = Array.from({ length: TREE_DEPTH_MAX }, () => 'd').join('/');
-    assert.equal(badPath(deep), null);
-    assert.equal(badPath(`${deep}/d`), 'lies over 64 folders deep');
+    assert.equal(whyBadPath(deep), null);
+    assert.equal(whyBadPath(`${deep}/d`), 'lies over 64 folders deep');
   });
 
   for (const path of ['a//b', '/a', 'a/', 'a/../b', '../a', 'a/.git/config', '.wn/logs']) {
-    it(`refuses the path ${path}`, () => assert.notEqual(badPath(path), null));
+    it(`refuses the path ${path}`, () => assert.notEqual(whyBadPath(path), null));
   }
 });

@@ -1,23 +1,23 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import type { Crdt, Field, FieldResult, FieldValue } from '../../src/tree/fields/field.js';
+import type { CrdtName, Field, FieldOrUnset, FieldValue } from '../../src/tree/fields/field.js';
 import { parseFrontMatter } from '../../src/tree/fields/frontMatter.js';
-import { render } from '../../src/tree/text/renderFields.js';
-import { readBack, type ReadBack } from '../../src/tree/text/parseFile.js';
+import { renderFieldsIntoText } from '../../src/tree/text/renderFields.js';
+import { parseSavedFile, type ParsedSavedFile } from '../../src/tree/text/parseFile.js';
 import { documents, fieldMaps, fieldsOf, NO_SCHEMA, textEdits } from './gen.js';
 
 const register = (value: FieldValue): Field => ({ crdt: 'register', value });
 
 function save(
   doc: string,
-  fields: Record<string, FieldResult>,
+  fields: Record<string, FieldOrUnset>,
   edit: (file: string) => string,
-  declared: Record<string, Crdt> = {},
-): ReadBack & { file: string } {
-  const projection = render(doc, new Map(Object.entries(fields)));
+  declared: Record<string, CrdtName> = {},
+): ParsedSavedFile & { file: string } {
+  const projection = renderFieldsIntoText(doc, new Map(Object.entries(fields)));
   const file = edit(projection.text);
   const schema = { crdtOf: (_path: string, key: string) => declared[key] ?? null };
-  return { ...readBack('a.md', projection, doc, file, schema), file };
+  return { ...parseSavedFile('a.md', projection, doc, file, schema), file };
 }
 
 const replace =
@@ -31,8 +31,8 @@ describe('tree/readback: laws', () => {
   it('a file that is as it was written gives the document and no edits', () => {
     fc.assert(
       fc.property(documents, fieldMaps, (doc, fields) => {
-        const projection = render(doc, fields);
-        const read = readBack('a.md', projection, doc, projection.text, NO_SCHEMA);
+        const projection = renderFieldsIntoText(doc, fields);
+        const read = parseSavedFile('a.md', projection, doc, projection.text, NO_SCHEMA);
         assert.equal(read.docText, doc);
         assert.deepEqual(read.fields, { set: new Map(), unset: new Set() });
       }),
@@ -48,11 +48,11 @@ describe('tree/readback: laws', () => {
         fc.array(textEdits, { minLength: 1, maxLength: 3 }),
         (doc, fields, edits) => {
           fc.pre(parseFrontMatter(doc).ok);
-          const projection = render(doc, fields);
+          const projection = renderFieldsIntoText(doc, fields);
           const file = edits.reduce((text, edit) => edit(text), projection.text);
           fc.pre(parseFrontMatter(file).ok);
-          const { docText, shown } = readBack('a.md', projection, doc, file, NO_SCHEMA);
-          assert.equal(render(docText, shown).text, file);
+          const { docText, shown } = parseSavedFile('a.md', projection, doc, file, NO_SCHEMA);
+          assert.equal(renderFieldsIntoText(docText, shown).text, file);
           saves++;
         },
       ),
@@ -64,10 +64,10 @@ describe('tree/readback: laws', () => {
   it('a file whose front matter broke is committed as it is', () => {
     fc.assert(
       fc.property(documents, fieldMaps, textEdits, (doc, fields, edit) => {
-        const projection = render(doc, fields);
+        const projection = renderFieldsIntoText(doc, fields);
         const file = edit(projection.text);
         fc.pre(!parseFrontMatter(file).ok && file !== projection.text);
-        const { docText, fields: edits } = readBack('a.md', projection, doc, file, NO_SCHEMA);
+        const { docText, fields: edits } = parseSavedFile('a.md', projection, doc, file, NO_SCHEMA);
         assert.equal(docText, file);
         assert.equal(edits.unset.size, 0);
       }),
@@ -86,9 +86,9 @@ describe('tree/readback: laws', () => {
           if (shown === 'unset' || other === undefined || other === 'unset') continue;
           if (other.crdt === shown.crdt) changed.set(key, other);
         }
-        const projection = render(doc, fields);
-        const { text: file } = render(doc, changed);
-        const { docText } = readBack('a.md', projection, doc, file, NO_SCHEMA);
+        const projection = renderFieldsIntoText(doc, fields);
+        const { text: file } = renderFieldsIntoText(doc, changed);
+        const { docText } = parseSavedFile('a.md', projection, doc, file, NO_SCHEMA);
         assert.equal(docText, doc);
       }),
       { numRuns: 500 },
@@ -100,9 +100,9 @@ describe('tree/readback: laws', () => {
       fc.property(documents, fieldMaps, fc.string(), (doc, fields, tail) => {
         const matter = parseFrontMatter(doc);
         fc.pre(matter.ok && matter.block !== null && doc[matter.block.bodyStart - 1] === '\n');
-        const projection = render(doc, fields);
+        const projection = renderFieldsIntoText(doc, fields);
         const file = projection.text + tail;
-        const read = readBack('a.md', projection, doc, file, NO_SCHEMA);
+        const read = parseSavedFile('a.md', projection, doc, file, NO_SCHEMA);
         assert.equal(read.docText, doc + tail);
       }),
       { numRuns: 300 },
@@ -112,10 +112,10 @@ describe('tree/readback: laws', () => {
   it('the edits, made to the fields before, give the fields that the file shows', () => {
     fc.assert(
       fc.property(documents, fieldMaps, textEdits, (doc, fields, edit) => {
-        const projection = render(doc, fields);
+        const projection = renderFieldsIntoText(doc, fields);
         const file = edit(projection.text);
-        const { fields: edits, shown } = readBack('a.md', projection, doc, file, NO_SCHEMA);
-        const made = new Map<string, FieldResult>([...fields, ...edits.set]);
+        const { fields: edits, shown } = parseSavedFile('a.md', projection, doc, file, NO_SCHEMA);
+        const made = new Map<string, FieldOrUnset>([...fields, ...edits.set]);
         for (const key of edits.unset) made.set(key, 'unset');
         assert.deepEqual(shown, made);
         if (!parseFrontMatter(doc).ok || !parseFrontMatter(file).ok) return;
@@ -224,14 +224,17 @@ describe('tree/readback: one save', () => {
       { status: 'unset', b: register(2) },
       replace('b: 2\n', 'b: 2\nstatus: z\n'),
     );
-    assert.equal(render(read.docText, read.shown).text, '---\nb: 2\nstatus: z\n---\n');
+    assert.equal(
+      renderFieldsIntoText(read.docText, read.shown).text,
+      '---\nb: 2\nstatus: z\n---\n',
+    );
     assert.deepEqual([...read.fields.set], [['status', register('z')]]);
   });
 
   it('a key that is typed twice stays as it was typed', () => {
     for (const known of [{}, { title: register('draft') }]) {
       const read = save('---\ntitle: draft\n---\n', known, replace('draft', 'draft\ntitle: Final'));
-      assert.equal(render(read.docText, read.shown).text, read.file);
+      assert.equal(renderFieldsIntoText(read.docText, read.shown).text, read.file);
     }
   });
 
@@ -249,7 +252,7 @@ describe('tree/readback: one save', () => {
   });
 
   it('a counter that is no number becomes a register', () => {
-    const votes: Record<string, FieldResult> = { votes: { crdt: 'counter', value: 3 } };
+    const votes: Record<string, FieldOrUnset> = { votes: { crdt: 'counter', value: 3 } };
     const read = save('---\nvotes: 3\n---\n', votes, replace('3', '4'));
     assert.deepEqual([...read.fields.set], [['votes', { crdt: 'counter', value: 4 }]]);
     const word = save('---\nvotes: 3\n---\n', votes, replace('3', 'many'));
@@ -258,7 +261,7 @@ describe('tree/readback: one save', () => {
 
   it('a file that has no front matter by its name is all text', () => {
     const projection = { text: 'a: 1\n', segments: [], fields: new Map() };
-    const read = readBack('a.yaml', projection, 'a: 1\n', 'a: 2\n', NO_SCHEMA);
+    const read = parseSavedFile('a.yaml', projection, 'a: 1\n', 'a: 2\n', NO_SCHEMA);
     assert.equal(read.docText, 'a: 2\n');
     assert.equal(read.fields.set.size, 0);
   });
@@ -291,7 +294,7 @@ describe('tree/readback: front matter that does not parse', () => {
     const merged = '---\nstatus: todo\ntitle: "A\n---\nText\n';
     const read = save(merged, fields, replace('"A', '"B"'));
     assert.deepEqual([...read.fields.set], [['title', register('B')]]);
-    assert.match(render(read.docText, read.shown).text, /status: doing\n/);
+    assert.match(renderFieldsIntoText(read.docText, read.shown).text, /status: doing\n/);
   });
 
   it('mending it sets keys that were typed while it was broken', () => {
@@ -309,14 +312,17 @@ describe('tree/readback: typing on while front matter does not parse', () => {
   it('values of several lines count, too', () => {
     const read = save(doc, fields, () => broken);
     assert.deepEqual([...read.fields.set], [['summary', register('New one, in two lines.\n')]]);
-    const mended = readBack(
+    const mended = parseSavedFile(
       'a.md',
-      render(read.docText, read.shown),
+      renderFieldsIntoText(read.docText, read.shown),
       read.docText,
       broken.replace('[a', '[a]'),
       NO_SCHEMA,
     );
-    assert.match(render(mended.docText, mended.shown).text, /^ {2}New one,\n {2}in two lines\.$/m);
+    assert.match(
+      renderFieldsIntoText(mended.docText, mended.shown).text,
+      /^ {2}New one,\n {2}in two lines\.$/m,
+    );
   });
 
   it('a shorter one is a change', () => {
@@ -333,6 +339,9 @@ describe('tree/readback: typing on while front matter does not parse', () => {
 
   it('front matter that is removed then stays away, but for what the file never showed', () => {
     const read = save(broken, { ...fields, owner: register('ann') }, () => 'Text\n');
-    assert.equal(render(read.docText, read.shown).text, '---\nowner: ann\n---\nText\n');
+    assert.equal(
+      renderFieldsIntoText(read.docText, read.shown).text,
+      '---\nowner: ann\n---\nText\n',
+    );
   });
 });

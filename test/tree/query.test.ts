@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { WnError } from '../../src/core/errors.js';
 import { QUERY_BYTES_MAX, QUERY_DEPTH_MAX } from '../../src/core/limits.js';
 import type { FieldValue } from '../../src/tree/fields/field.js';
-import { matches, parseQuery, type QueryItem } from '../../src/tree/query/query.js';
+import { matchesQuery, parseQuery, type QueryItem } from '../../src/tree/query/query.js';
 
 const NOW = Date.UTC(2026, 10, 20, 12);
 
@@ -22,7 +22,7 @@ function item(fields: Record<string, FieldValue> = {}, rest: Partial<QueryItem> 
   };
 }
 
-const holds = (query: string, of: QueryItem): boolean => matches(parseQuery(query), of, NOW);
+const holds = (query: string, of: QueryItem): boolean => matchesQuery(parseQuery(query), of, NOW);
 
 describe('tree/query: what holds', () => {
   const task = item({

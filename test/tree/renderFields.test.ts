@@ -1,23 +1,23 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import type { Field, FieldResult, FieldValue } from '../../src/tree/fields/field.js';
+import type { Field, FieldOrUnset, FieldValue } from '../../src/tree/fields/field.js';
 import { equalFields } from '../../src/tree/fields/field.js';
 import { parseFrontMatter } from '../../src/tree/fields/frontMatter.js';
-import { render, supportsFields } from '../../src/tree/text/renderFields.js';
+import { renderFieldsIntoText, supportsFields } from '../../src/tree/text/renderFields.js';
 import { documents, fieldMaps, fieldsOf } from './gen.js';
 
 const register = (value: FieldValue): Field => ({ crdt: 'register', value });
 const set = (...value: FieldValue[]): Field => ({ crdt: 'set', value });
 
-function shown(text: string, fields: Record<string, FieldResult>): string {
-  return render(text, new Map(Object.entries(fields))).text;
+function shown(text: string, fields: Record<string, FieldOrUnset>): string {
+  return renderFieldsIntoText(text, new Map(Object.entries(fields))).text;
 }
 
 describe('tree/overlay: how a field shows', () => {
   const cases: readonly [
     what: string,
     doc: string,
-    fields: Record<string, FieldResult>,
+    fields: Record<string, FieldOrUnset>,
     file: string,
   ][] = [
     [
@@ -206,7 +206,7 @@ describe('tree/overlay: how a field shows', () => {
         const matter = parseFrontMatter(doc);
         fc.pre(matter.ok);
         const fields = fieldsOf(doc);
-        assert.equal(render(doc, fields).text, doc);
+        assert.equal(renderFieldsIntoText(doc, fields).text, doc);
       }),
       { numRuns: 500 },
     );
@@ -217,7 +217,7 @@ describe('tree/overlay: how a field shows', () => {
       fc.property(documents, fieldMaps, (doc, fields) => {
         const matter = parseFrontMatter(doc);
         fc.pre(matter.ok);
-        const { text } = render(doc, fields);
+        const { text } = renderFieldsIntoText(doc, fields);
         const read = fieldsOf(text, fields);
         for (const [key, field] of fields) {
           const own = matter.entries.find((entry) => entry.key === key);
@@ -234,7 +234,7 @@ describe('tree/overlay: how a field shows', () => {
   it('says in its segments exactly where file and document differ', () => {
     fc.assert(
       fc.property(documents, fieldMaps, (doc, fields) => {
-        const { text, segments } = render(doc, fields);
+        const { text, segments } = renderFieldsIntoText(doc, fields);
         let rebuilt = '';
         let at = 0;
         for (const { doc: from, out } of segments) {
@@ -252,7 +252,7 @@ describe('tree/overlay: how a field shows', () => {
     fc.assert(
       fc.property(fieldMaps, fc.string(), (fields, tail) => {
         const doc = `---\nstatus: todo\n---\nBody ${tail}`;
-        assert.ok(render(doc, fields).text.endsWith(`---\nBody ${tail}`));
+        assert.ok(renderFieldsIntoText(doc, fields).text.endsWith(`---\nBody ${tail}`));
       }),
     );
   });

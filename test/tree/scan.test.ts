@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { FileStat, LookAhead, PackedFiles } from '../../src/core/ports.js';
-import { isPackedUntouched, packedPath, packedType } from '../../src/core/model/packedFile.js';
+import type { FileStat, ParallelStatCheck, PackedFileStats } from '../../src/core/ports.js';
+import { matchesPackedStat, packedPath, packedType } from '../../src/core/model/packedFile.js';
 import { encodeRecord } from '../../src/core/model/frame.js';
 import { LOOK_AHEAD_FILES_MIN } from '../../src/core/limits.js';
 import { openWorkDir } from '../../src/node/workDir/workDir.js';
 import { packEntry, type TreeEntry } from '../../src/tree/snapshot/entry.js';
-import { scan, type Found, type Scan } from '../../src/tree/scan/scan.js';
+import { scan, type ScannedItem, type ScanResult } from '../../src/tree/scan/scan.js';
 import { statSignatureOf } from '../../src/tree/snapshot/entry.js';
 import { TreeState } from '../../src/tree/snapshot/state.js';
 import { removeFolder, tempFolder } from '../conform/tempdir.js';
@@ -39,13 +39,13 @@ class Looks {
   }
 
   private lookAhead(
-    { bytes, offsets }: PackedFiles,
+    { bytes, offsets }: PackedFileStats,
     seen: (path: string) => FileStat | undefined,
-  ): LookAhead {
+  ): ParallelStatCheck {
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     const untouched = [...offsets].map((at) => {
       const stat = packedType(bytes, at) === 'folder' ? undefined : seen(packedPath(bytes, at));
-      return stat !== undefined && isPackedUntouched(view, at, stat);
+      return stat !== undefined && matchesPackedStat(view, at, stat);
     });
     return {
       isUntouched: (number) => untouched[number] === true,
@@ -53,7 +53,7 @@ class Looks {
     };
   }
 
-  async scan(): Promise<Scan> {
+  async scan(): Promise<ScanResult> {
     return scanned(this.device);
   }
 }
@@ -62,7 +62,7 @@ function dirOf({ work }: Device): SimWorkDir {
   return work.dir as SimWorkDir;
 }
 
-async function scanned({ work, clock }: Device): Promise<Scan> {
+async function scanned({ work, clock }: Device): Promise<ScanResult> {
   return scan(work.dir, await work.treeState(), { nowMs: clock.wallMs() });
 }
 
@@ -72,7 +72,7 @@ function snapshotOf(entries: readonly Uint8Array[]): Uint8Array {
 }
 
 /** A record in which everything from a first scan is up to date. */
-async function recordOf(added: readonly Found[]): Promise<TreeState> {
+async function recordOf(added: readonly ScannedItem[]): Promise<TreeState> {
   const storage = new SimDisk({ random: new Seeded(1) }).open();
   const entries = added.map(({ path, type, hash, stat }, at): TreeEntry => {
     const node = at.toString(16).padStart(32, '0');

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { WnError } from '../../src/core/errors.js';
-import type { FieldResult, FieldValue } from '../../src/tree/fields/field.js';
+import type { FieldOrUnset, FieldValue } from '../../src/tree/fields/field.js';
 import { parseSchema } from '../../src/tree/fields/parseSchema.js';
 
 const TASKS = `types:
@@ -101,7 +101,7 @@ describe('tree/schema: which values it takes', () => {
   const schema = parseSchema(TASKS);
 
   function hint(key: string, value: FieldValue, before?: FieldValue): string {
-    const shown: FieldResult = { crdt: 'register', value: before ?? null };
+    const shown: FieldOrUnset = { crdt: 'register', value: before ?? null };
     try {
       schema.check('tasks/a.md', null, key, value, before === undefined ? undefined : shown);
       return '';

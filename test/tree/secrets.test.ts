@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
-import { SECRET_HEAD_BYTES } from '../../src/core/limits.js';
+import { SECRET_SCAN_BYTES } from '../../src/core/limits.js';
 import { encodeRecoveryKey } from '../../src/caps/recovery.js';
-import { looksSecret } from '../../src/tree/scan/secrets.js';
+import { describeLikelySecret } from '../../src/tree/scan/secrets.js';
 
 const looks = (path: string, content = ''): string | null =>
-  looksSecret(path, Buffer.from(content, 'utf8'));
+  describeLikelySecret(path, Buffer.from(content, 'utf8'));
 
 /** Spelled in parts, so that no scanner of repositories takes this file for the real thing. */
 const join = (...parts: readonly string[]): string => parts.join('');
@@ -62,7 +62,7 @@ describe('tree/secrets: what is refused', () => {
 
   it('a token at the end of what is searched, and no further', () => {
     const token = join('ghp_', 'a1B2'.repeat(9));
-    const at = SECRET_HEAD_BYTES - token.length - 1;
+    const at = SECRET_SCAN_BYTES - token.length - 1;
     assert.equal(looks('a.md', `${' '.repeat(at)}${token}\n`), 'a GitHub token');
     assert.equal(looks('a.md', `${' '.repeat(at + 2)}${token}\n`), null);
   });
@@ -102,11 +102,11 @@ describe('tree/secrets: what is let through', () => {
   }
 
   const hostile: Record<string, string> = {
-    'empty lines': '\n'.repeat(SECRET_HEAD_BYTES),
-    slashes: '//'.repeat(SECRET_HEAD_BYTES / 2),
+    'empty lines': '\n'.repeat(SECRET_SCAN_BYTES),
+    slashes: '//'.repeat(SECRET_SCAN_BYTES / 2),
     'begun keys': '-----BEGIN A A A PRIVATE KEY-----\na: b\n'.repeat(2_000),
     'recovery lines': 'wn-recovery-key-1\n'.repeat(4_000),
-    words: 'A'.repeat(SECRET_HEAD_BYTES),
+    words: 'A'.repeat(SECRET_SCAN_BYTES),
     'ticket heads': 'wn-ticket-1.a'.repeat(5_000),
   };
   for (const [what, text] of Object.entries(hostile)) {

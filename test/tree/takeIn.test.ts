@@ -1,9 +1,9 @@
 /** A folder with files joins a workspace: the results, and that a kill loses no file. */
 import assert from 'node:assert/strict';
-import { parseActs } from '../../src/caps/acts.js';
+import { parseRights } from '../../src/caps/acts.js';
 import {
-  beginAdoptingFiles,
-  endAdoptingFiles,
+  beginReconcilingFiles,
+  endReconcilingFiles,
   type AdoptedFiles,
 } from '../../src/tree/commit/adoptFiles.js';
 import { ReplicaStore } from '../../src/sync/replicaStore.js';
@@ -20,7 +20,7 @@ async function joined(
 ): Promise<readonly [ann: Device, bea: Device]> {
   const world = await World.begin(1, 1);
   const ann = world.first;
-  const bea = await world.admit(ann, parseActs('write'));
+  const bea = await world.admit(ann, parseRights('write'));
   for (const [path, text] of Object.entries(files)) bea.files.save(path, text);
   for (const version of versions) {
     world.passTime();
@@ -28,7 +28,7 @@ async function joined(
     await ann.work.commit({ message: null });
   }
   world.passTime();
-  await beginAdoptingFiles(bea.ports.storage, 'bea');
+  await beginReconcilingFiles(bea.ports.storage, 'bea');
   await world.exchange(new ReplicaStore(bea.replica), new ReplicaStore(ann.replica), bea.clock);
   return [ann, bea];
 }
@@ -44,7 +44,7 @@ async function takenIn(
   const [, bea] = await joined(versions, files);
   await bea.work.updateFiles();
   const { changes } = await bea.work.status();
-  const told = await endAdoptingFiles(bea.ports.storage);
+  const told = await endReconcilingFiles(bea.ports.storage);
   return { files: bea.files.all(), told, edited: changes.map(({ path }) => path) };
 }
 
@@ -221,7 +221,7 @@ describe('tree/takeIn', () => {
     await world.exchange(...stores, bea.clock);
     await bea.work.updateFiles();
     assert.deepEqual((await bea.work.status()).changes, []);
-    assert.equal((await endAdoptingFiles(bea.ports.storage))?.equal, 3);
+    assert.equal((await endReconcilingFiles(bea.ports.storage))?.equal, 3);
   });
 
   it('loses and doubles nothing where it is killed at any step', async () => {

@@ -1,6 +1,6 @@
 /** A path that can't be used in any way waits, and everything else works as usual. */
 import assert from 'node:assert/strict';
-import { workFault } from '../../src/node/workDir/workFaults.js';
+import { toWorkFileError } from '../../src/node/workDir/workFaults.js';
 import type { SimWorkDir, Step } from '../sim/workdir.js';
 import type { Device } from '../simulation/device.js';
 import { World } from '../simulation/world.js';
@@ -24,7 +24,7 @@ function lock({ work }: Device, steps: readonly Step[], errno: string): () => vo
     before(step, path);
     const isLocked = path.startsWith('ro/') || (step === 'list' && path === 'ro');
     const error = Object.assign(new Error(errno), { code: errno });
-    if (isLocked && steps.includes(step)) throw workFault(error, path);
+    if (isLocked && steps.includes(step)) throw toWorkFileError(error, path);
   };
   return () => (dir.before = before);
 }

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { equalValues, type FieldValue } from '../../src/tree/fields/field.js';
-import { nodeValue, parseYaml, plainValue } from '../../src/tree/fields/yaml.js';
+import { yamlNodeValue, parseYaml, parsePlainScalar } from '../../src/tree/fields/yaml.js';
 import {
   blockListText,
   flowText,
-  keySpelling,
-  literalText,
+  formatYamlKey,
+  literalBlockText,
 } from '../../src/tree/fields/yamlText.js';
 import { scalars, strings, values } from './gen.js';
 
@@ -14,7 +14,7 @@ import { scalars, strings, values } from './gen.js';
 function read(text: string): FieldValue | undefined {
   const parsed = parseYaml(text);
   assert.ok(parsed.ok, `${parsed.ok ? '' : parsed.why}: ${text}`);
-  const map = nodeValue(parsed.doc.contents);
+  const map = yamlNodeValue(parsed.doc.contents);
   assert.ok(map instanceof Map && map.size === 1, text);
   return [...map.values()][0] as FieldValue;
 }
@@ -83,9 +83,9 @@ describe('tree/yaml-text', () => {
   it('spells every key so that it reads back', () => {
     fc.assert(
       fc.property(strings, (key) => {
-        const parsed = parseYaml(`${keySpelling(key)}: x\n`);
+        const parsed = parseYaml(`${formatYamlKey(key)}: x\n`);
         assert.ok(parsed.ok);
-        const map = nodeValue(parsed.doc.contents);
+        const map = yamlNodeValue(parsed.doc.contents);
         assert.ok(map instanceof Map);
         assert.deepEqual([...map.keys()], [key]);
       }),
@@ -131,7 +131,7 @@ describe('tree/yaml-text', () => {
     let spelledCount = 0;
     fc.assert(
       fc.property(text, fc.integer({ min: 1, max: 4 }), (value, indent) => {
-        const literal = literalText(value, indent);
+        const literal = literalBlockText(value, indent);
         if (literal === null) return;
         spelledCount++;
         same(`k: ${literal}\n`, value);
@@ -183,7 +183,7 @@ describe('tree/yaml: plain scalars', () => {
     ['e5', 'e5'],
   ] as const) {
     it(`${JSON.stringify(text)} is ${JSON.stringify(value)}`, () => {
-      assert.equal(plainValue(text), value);
+      assert.equal(parsePlainScalar(text), value);
     });
   }
 });

@@ -5,7 +5,7 @@
  * its module loader finish whenever they like. In the bundle, `import()` needs no loader, and
  * `standIns` replaces the few calls that would use a thread or start a program.
  */
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join, relative, resolve, sep } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -29,8 +29,12 @@ const REPLACED: Readonly<Record<string, string>> = {
   'jobs/node/engineProcess.js': 'engineProcess.ts',
 };
 
-/** The first two need the stand-in for WebAssembly. `require` can't load the others. */
-const BUNDLED_PACKAGES = /^(quickjs-wasi|es-module-lexer|cborg|toml-eslint-parser|@bjorn3)\b/;
+/** `require` can't load such a package, so it goes into the bundle. There it gets the stand-ins, too. */
+function isEsModule(specifier: string): boolean {
+  const [name = ''] = /^(@[^/]+\/)?[^/]+/.exec(specifier) ?? [];
+  const manifest = join(ROOT, 'node_modules', name, 'package.json');
+  return existsSync(manifest) && JSON.parse(readFileSync(manifest, 'utf8')).type === 'module';
+}
 
 /** A bug to plant: `replacement` takes the place of `pattern` in a file of `src`. */
 export interface PlantedFault {
@@ -52,7 +56,7 @@ const useStandIns: Plugin = {
       return standIn === undefined ? null : { path: join(STAND_INS, standIn) };
     });
     builder.onResolve({ filter: /^[@a-z]/ }, ({ path, kind }) =>
-      kind === 'entry-point' || BUNDLED_PACKAGES.test(path) ? null : { path, external: true },
+      kind === 'entry-point' || isEsModule(path) ? null : { path, external: true },
     );
   },
 };

@@ -6,7 +6,7 @@
 import { WnError } from '../../src/core/errors.js';
 import { signerFromSeed } from '../../src/core/model/crypto.js';
 import type { FileStorage, SecureChannel } from '../../src/core/ports.js';
-import { noConnection, type HostPort } from '../../src/node/net/tcp.js';
+import { noConnectionError, type HostPort } from '../../src/node/net/tcp.js';
 import { nodeNetwork, type AcceptOptions, type Network } from '../../src/node/world/network.js';
 import { SimLine } from '../sim/channel.js';
 import { SimBucket } from '../sim/filestorage.js';
@@ -113,14 +113,14 @@ export class SimNetwork {
     const aborted = new Promise((resolve) => signal?.addEventListener('abort', resolve));
     await process.sleep(2 * process.random.float() * this.latencyMs);
     for (;;) {
-      if (signal?.aborted === true) throw noConnection(address, 'given up');
+      if (signal?.aborted === true) throw noConnectionError(address, 'given up');
       if (!this.#cuts.has(pair) && findServer()?.process.state !== 'suspended') break;
       const leftMs = deadlineMs - process.clock.monotonicMs();
-      if (leftMs < 1) throw noConnection(address, 'no answer in time');
+      if (leftMs < 1) throw noConnectionError(address, 'no answer in time');
       await Promise.race([process.sleep(Math.min(leftMs, SYN_RETRY_MS)), aborted]);
     }
     const server = findServer();
-    if (server === undefined) throw noConnection(address, 'ECONNREFUSED');
+    if (server === undefined) throw noConnectionError(address, 'ECONNREFUSED');
     if (server.device !== address.device)
       throw new WnError('unreachable', 'another device answers');
     const line = new SimLine({
@@ -150,7 +150,7 @@ export class SimNetwork {
     const travel = async (): Promise<void> => {
       await process.sleep(process.random.float() * this.latencyMs);
       if (!this.#cuts.has(pairOf(process.machine, this.storageHost))) return;
-      throw noConnection({ host: this.storageHost, port: 443 }, 'ENETUNREACH');
+      throw noConnectionError({ host: this.storageHost, port: 443 }, 'ENETUNREACH');
     };
     return bucket.at(process.random.fork(), this.lossRate, travel);
   }

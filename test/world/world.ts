@@ -6,12 +6,12 @@
  */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { closeSession } from '../../src/app/workspace/context.js';
-import { toFailure } from '../../src/app/workspace/failure.js';
+import { closeRepositorySession } from '../../src/app/workspace/context.js';
+import { toWnError } from '../../src/app/workspace/failure.js';
 import { endingOfError, type CommandEnding } from '../../src/app/workspace/outcome.js';
 import { TextOutput } from '../../src/cli/output.js';
-import { present } from '../../src/cli/present.js';
-import { prepare } from '../../src/cli/run.js';
+import { printEnding } from '../../src/cli/present.js';
+import { prepareCommand } from '../../src/cli/run.js';
 import { LOCK_TIMEOUT_MS } from '../../src/core/limits.js';
 import { hasFlag } from '../../src/core/text/shellWords.js';
 import { memoryContext, memorySink, type MemoryContext } from '../cli/memory.js';
@@ -209,18 +209,18 @@ export class SimCommand {
     let text = (): TextOutput => new TextOutput();
     let ending: CommandEnding;
     try {
-      const { command } = await prepare(this.argv, context);
+      const { command } = await prepareCommand(this.argv, context);
       const ended = await command.run();
       [ending, text] = [ended, () => command.text(ended)];
     } catch (error) {
-      ending = endingOfError(toFailure(error));
+      ending = endingOfError(toWnError(error));
     }
     if (context.interruption.reason !== undefined) await context.interruption.cleanUp();
-    await closeSession(context).catch((error: unknown) => {
-      if (ending.failure === undefined) ending = endingOfError(toFailure(error));
+    await closeRepositorySession(context).catch((error: unknown) => {
+      if (ending.failure === undefined) ending = endingOfError(toWnError(error));
     });
     const notices = this.stderr;
-    await present(context, ending, text);
+    await printEnding(context, ending, text);
     const result: unknown = JSON.parse(JSON.stringify(ending.result ?? null));
     this.answer = {
       exit: ending.exit,

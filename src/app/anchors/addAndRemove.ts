@@ -4,9 +4,9 @@
  * anchor a learner. Once the anchor has caught up, it becomes a voter. By default the first anchor
  * replaces the founder as a voter, because the founder is not a server.
  */
-import { ACT } from '../../caps/acts.js';
-import { delegate, leafOf, verifyChain, type Chain } from '../../caps/attenuate.js';
-import { carried } from '../../caps/cap.js';
+import { RIGHT_BITS } from '../../caps/acts.js';
+import { delegateCap, leafOf, verifyChain, type CapChain } from '../../caps/attenuate.js';
+import { encodeSignedCap } from '../../caps/cap.js';
 import { WnError } from '../../core/errors.js';
 import { sleep } from '../../core/retry.js';
 import { showDevice, type DeviceId } from '../../core/model/ids.js';
@@ -23,26 +23,26 @@ import type {
 } from '../../consensus/strong/types.js';
 import { askToHost } from '../remotes/hostRequest.js';
 import {
-  checkCallable,
-  withWorkspace,
+  checkNotWildcardAddress,
+  appendWorkspaceId,
   parseAddressOfKind,
   showWnAddress,
   type WnAddress,
 } from '../remotes/connect/address.js';
-import { deviceResult } from '../results/authorship.js';
+import { deviceIdAndName } from '../results/authorship.js';
 import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
-import { exchange } from '../remotes/exchangeAll.js';
+import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
 import { putRemote } from '../remotes/remotes.js';
 import { endpointOf } from '../remotes/endpoint.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Repository } from '../workspace/repository.js';
-import { statusFrom } from '../group/callMember.js';
+import { fetchStatusFromMember } from '../group/callMember.js';
 import type { ConsensusClient } from '../group/client.js';
-import { grantsEverywhere } from '../group/requests/rights.js';
-import { send } from '../group/send.js';
+import { workspaceWideCapFilter } from '../group/requests/rights.js';
+import { sendStrongRequest } from '../group/send.js';
 
-export interface AddedAnchor {
+export interface AddAnchorResult {
   readonly device: string;
   readonly address: string;
   /** The remote that syncs with the anchor from now on. */
@@ -68,7 +68,7 @@ export async function addAnchor(
   context: Context,
   group: ConsensusClient,
   { url, keepFounder, timeoutMs }: AddAnchorOptions,
-): Promise<AddedAnchor> {
+): Promise<AddAnchorResult> {
   const { repository } = group;
   const address = anchorAddress(repository, url);
   const { chain, isNew } = await rightToVote(repository, address.device);
@@ -101,8 +101,8 @@ export async function addAnchor(
 
 /** Completes an anchor's address with this workspace. Throws `usage`. */
 function anchorAddress({ replica, location }: Repository, url: string): WnAddress {
-  const whole = withWorkspace(url, replica.ws);
-  checkCallable(whole);
+  const whole = appendWorkspaceId(url, replica.ws);
+  checkNotWildcardAddress(whole);
   const address = parseAddressOfKind('wn', whole, location.root);
   if (address?.workspace === replica.ws) return address;
   throw new WnError('usage', `not the address of an anchor for this workspace: ${url}`, {
@@ -111,7 +111,7 @@ function anchorAddress({ replica, location }: Repository, url: string): WnAddres
 }
 
 interface RightToVote {
-  readonly chain: Chain;
+  readonly chain: CapChain;
   /** True if the last capability isn't committed yet. */
   readonly isNew: boolean;
 }
@@ -124,9 +124,9 @@ async function rightToVote(repository: Repository, device: DeviceId): Promise<Ri
   const { replica, signer } = repository;
   const { authority, ports } = replica;
   const nowMs = ports.clock.wallMs();
-  const isAnchor = grantsEverywhere(replica, ANCHOR_ACTS);
+  const isAnchor = workspaceWideCapFilter(replica, ANCHOR_ACTS);
   const known = authority.actingCap(device, nowMs, isAnchor);
-  const mayGrant = grantsEverywhere(replica, ANCHOR_ACTS | ACT.delegate);
+  const mayGrant = workspaceWideCapFilter(replica, ANCHOR_ACTS | RIGHT_BITS.delegate);
   const own = authority.actingCap(replica.device, nowMs, mayGrant);
   const isKnown = known !== null && isAnchor(known.cap);
   const leaf = isKnown ? known : own !== null && mayGrant(own.cap) ? own : null;
@@ -139,25 +139,25 @@ async function rightToVote(repository: Repository, device: DeviceId): Promise<Ri
   if (isKnown) return { chain: verified.chain.slice(1), isNew: false };
   const { nbf, exp } = own.cap;
   const terms = { aud: device, scope: [replica.root], act: ANCHOR_ACTS, nbf, exp, fields: null };
-  const cap = delegate(own, terms, await signer(), ports.rng);
+  const cap = delegateCap(own, terms, await signer(), ports.rng);
   return { chain: [...verified.chain.slice(1), cap], isNew: true };
 }
 
-async function grant({ own: copy }: Repository, chain: Chain): Promise<void> {
-  await copy.change(null, (draft) => draft.add({ op: 'grant', ...carried(leafOf(chain)) }));
+async function grant({ own: copy }: Repository, chain: CapChain): Promise<void> {
+  await copy.change(null, (draft) => draft.add({ op: 'grant', ...encodeSignedCap(leafOf(chain)) }));
 }
 
 /**
  * An anchor stores, forwards and votes. Its only commit publishes its own name and capability, so
  * it needs no right to write.
  */
-const ANCHOR_ACTS = ACT.read | ACT.vote;
+const ANCHOR_ACTS = RIGHT_BITS.read | RIGHT_BITS.vote;
 
 async function requestHosting(
   context: Context,
   { replica }: Repository,
   address: WnAddress,
-  caps: Chain,
+  caps: CapChain,
 ): Promise<Seat> {
   const { ports, config } = replica;
   const { channel } = await endpointOf(showWnAddress(address), context.cwd).open(context, config);
@@ -177,7 +177,7 @@ async function push(context: Context, repository: Repository, url: string): Prom
   for (let number = 2; names.has(name); number++) name = `anchor-${number}`;
   const remote = replica.config.remotes.find((one) => one.url === url) ?? { name, url };
   await putRemote(replica, remote);
-  const { ends } = await exchange(context, repository, [remote], 'sync');
+  const { ends } = await exchangeWithRemotes(context, repository, [remote], 'sync');
   const error = ends[0]?.error ?? null;
   if (error !== null) throw error;
   return remote.name;
@@ -213,7 +213,7 @@ async function hasMoved(
 
 interface JoinOptions {
   readonly anchor: Anchor;
-  readonly chain: Chain;
+  readonly chain: CapChain;
   readonly keepFounder: boolean;
   readonly timeoutMs: number;
 }
@@ -233,7 +233,7 @@ async function join(
   if (!members.some(isThisAnchor)) {
     if (members.some((member) => member.device === device)) throw seatChanged(device);
     const member = { id: state.nextMember, ...anchor };
-    const caps = chain.map(carried);
+    const caps = chain.map(encodeSignedCap);
     await configure(group, [{ change: 'add', member, caps }], timeoutMs);
     ({ state } = await group.ledger());
   }
@@ -267,7 +267,7 @@ async function configure(
   timeoutMs: number,
 ): Promise<Configuration> {
   const actions = [{ action: 'configure', changes } as const];
-  await send(group, { actions, about: 'the group' }, timeoutMs);
+  await sendStrongRequest(group, { actions, about: 'the group' }, timeoutMs);
   const { clock } = group.repository.replica.ports;
   const untilMs = clock.monotonicMs() + timeoutMs;
   for (;;) {
@@ -291,7 +291,9 @@ async function untilMajorityHas(
   const { clock } = replica.ports;
   const untilMs = clock.monotonicMs() + timeoutMs;
   for (;;) {
-    const asked = anchors.map((anchor) => statusFrom(context, replica, anchor, timeoutMs));
+    const asked = anchors.map((anchor) =>
+      fetchStatusFromMember(context, replica, anchor, timeoutMs),
+    );
     const answered = (await Promise.all(asked)).filter((status) => (status?.commit ?? -1) >= index);
     if (answered.length > anchors.length / 2) return;
     if (clock.monotonicMs() > untilMs) throw changeUnfinished();
@@ -308,7 +310,7 @@ function changeUnfinished(): WnError {
   });
 }
 
-export interface RemovedAnchor {
+export interface RemoveAnchorResult {
   readonly device: string;
   /** The number of remaining voters. */
   readonly voters: number;
@@ -322,7 +324,7 @@ export async function removeAnchor(
   group: ConsensusClient,
   who: string,
   timeoutMs: number,
-): Promise<RemovedAnchor> {
+): Promise<RemoveAnchorResult> {
   const { replica } = group.repository;
   // Starting a voter adds an entry to the log, so a lone voter checks the argument first.
   if (await group.isCurrent()) removable(replica, (await group.ledger()).state.configuration, who);
@@ -344,7 +346,7 @@ export async function removeAnchor(
 function removable(replica: Replica, configuration: Configuration, who: string): Member {
   const members = membersOf(configuration);
   const url = replica.config.remotes.find(({ name }) => name === who)?.url ?? who;
-  const named = members.filter(({ device }) => deviceResult(replica, device).deviceName === who);
+  const named = members.filter(({ device }) => deviceIdAndName(replica, device).deviceName === who);
   const member =
     members.find(({ device, address }) => showDevice(device) === who || address === url) ??
     (named.length === 1 ? named[0] : undefined);
@@ -377,7 +379,7 @@ async function checkRemainingVoters(
   const asked = left.map(async (voter) =>
     voter.address === ''
       ? voter.device === replica.device
-      : (await statusFrom(context, replica, voter, timeoutMs)) !== null,
+      : (await fetchStatusFromMember(context, replica, voter, timeoutMs)) !== null,
   );
   const answered = (await Promise.all(asked)).filter(Boolean);
   if (answered.length > left.length / 2) return;

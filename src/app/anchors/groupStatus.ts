@@ -2,17 +2,22 @@
 import { showDevice, showId, type DeviceId } from '../../core/model/ids.js';
 import type { GroupStatus, MemberStatus } from '../../consensus/driver/decider.js';
 import { membersOf } from '../../consensus/strong/configuration.js';
-import { lostEntries, type LostEntries } from '../../consensus/ledger/succession.js';
+import { listLostEntries, type LostEntriesFile } from '../../consensus/ledger/succession.js';
 import type { Configuration, Member } from '../../consensus/strong/types.js';
 import type { Replica } from '../../repo/replica.js';
-import { deviceResult } from '../results/authorship.js';
+import { deviceIdAndName } from '../results/authorship.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import { probeMember } from '../group/callMember.js';
 import { openLedger } from '../workspace/ledger.js';
-import { memberHere, needsRecovery, rightlessMembers, roleOf } from '../group/membership.js';
+import {
+  ownGroupMember,
+  lacksMajorityWithout,
+  membersWithoutVoteRight,
+  roleOf,
+} from '../group/membership.js';
 
-export interface MemberResult {
+export interface MemberStatusResult {
   /** `did:key:…` */
   readonly device: string;
   readonly name: string | null;
@@ -29,28 +34,28 @@ export interface MemberResult {
   readonly rightless?: true;
 }
 
-export interface GroupResult {
+export interface GroupStatusResult {
   readonly group: string;
   readonly term: number;
   /** The leader's device. Null if none is known. */
   readonly leader: string | null;
   /** The index of the last committed entry of the strong log. */
   readonly commit: number;
-  readonly members: readonly MemberResult[];
+  readonly members: readonly MemberStatusResult[];
   /** Entries that this copy had as committed, and that the recovered group lacks. */
-  readonly lost: readonly LostEntries[];
+  readonly lost: readonly LostEntriesFile[];
   /** Present if the voters that still have a valid right to vote are too few for a majority. */
   readonly needsRecovery?: true;
 }
 
-export async function groupResult(
+export async function fetchGroupStatus(
   context: Context,
   { replica }: Repository,
   timeoutMs: number,
-): Promise<GroupResult> {
+): Promise<GroupStatusResult> {
   const { state } = await openLedger(replica);
   const { configuration, group, term, index } = state;
-  const here = await memberHere(replica, configuration);
+  const here = await ownGroupMember(replica, configuration);
   const known = membersOf(configuration);
   const answers = new Map<DeviceId, GroupStatus>();
   const voteless = new Set<DeviceId>();
@@ -65,21 +70,23 @@ export async function groupResult(
   const [newest] = [...answers.values()].sort((a, b) => b.term - a.term || b.commit - a.commit);
   const decidesAlone = here !== null && configuration.voters.length === 1;
   const leader = decidesAlone ? here.device : (newest?.leader ?? null);
-  const rightless = new Set(rightlessMembers(replica, configuration).map(({ device }) => device));
+  const rightless = new Set(
+    membersWithoutVoteRight(replica, configuration).map(({ device }) => device),
+  );
   const members = newest?.members ?? known.map((member) => statusFromLedger(configuration, member));
   return {
     group: showId(group.id),
     term: newest?.term ?? term,
     leader: leader === null ? null : showDevice(leader),
     commit: Math.max(index, ...[...answers.values()].map(({ commit }) => commit)),
-    lost: await lostEntries(replica.ports.storage),
-    ...((await lacksRightfulMajority(replica)) && { needsRecovery: true as const }),
+    lost: await listLostEntries(replica.ports.storage),
+    ...((await lacksAuthorisedMajority(replica)) && { needsRecovery: true as const }),
     members: members.map(({ device, address, role, state: seen }) => ({
       ...deviceAndName(replica, device),
       address,
       role: role === 'learner' ? 'learner' : 'voter',
       ...(voteless.has(device)
-        ? { state: 'voteless' as const, hint: toVoteAgain(configuration, device) }
+        ? { state: 'voteless' as const, hint: rejoinGroupHint(configuration, device) }
         : { state: device === leader ? 'leader' : stateOf(answers.has(device), seen) }),
       ...(rightless.has(device) && { rightless: true as const }),
     })),
@@ -90,13 +97,13 @@ export async function groupResult(
  * True if the voters that still have a valid right are too few for a majority. They then can't even
  * remove the other voters, so the group needs a recovery.
  */
-export async function lacksRightfulMajority(replica: Replica): Promise<boolean> {
+export async function lacksAuthorisedMajority(replica: Replica): Promise<boolean> {
   const { configuration } = (await openLedger(replica)).state;
-  return needsRecovery(configuration, rightlessMembers(replica, configuration));
+  return lacksMajorityWithout(configuration, membersWithoutVoteRight(replica, configuration));
 }
 
 /** The commands that let an anchor vote again after its data was restored or copied. */
-export function toVoteAgain({ voters }: Configuration, device: DeviceId): string {
+export function rejoinGroupHint({ voters }: Configuration, device: DeviceId): string {
   const isMajorityLeft = voters.filter((one) => one.device !== device).length > voters.length / 2;
   const first = isMajorityLeft ? `wn anchors remove ${showDevice(device)}` : 'wn anchors recover';
   return `${first}, then wn anchors add with its address`;
@@ -109,12 +116,15 @@ function statusFromLedger(
   return { device, address, role: roleOf(configuration, id), state: 'unknown' };
 }
 
-function deviceAndName(replica: Replica, device: DeviceId): Pick<MemberResult, 'device' | 'name'> {
-  const shown = deviceResult(replica, device);
+function deviceAndName(
+  replica: Replica,
+  device: DeviceId,
+): Pick<MemberStatusResult, 'device' | 'name'> {
+  const shown = deviceIdAndName(replica, device);
   return { device: shown.device, name: shown.deviceName };
 }
 
 /** The leader may reach a member that this repository can't. */
-function stateOf(answered: boolean, seen: MemberStatus['state']): MemberResult['state'] {
+function stateOf(answered: boolean, seen: MemberStatus['state']): MemberStatusResult['state'] {
   return answered || seen === 'follows' || seen === 'behind' ? 'follower' : 'unreachable';
 }

@@ -11,17 +11,21 @@ import { showId } from '../../core/model/ids.js';
 import type { RecoveryOptions } from '../../consensus/ledger/succession.js';
 import type { Context } from '../workspace/context.js';
 import type { ConsensusClient } from '../group/client.js';
-import { missingHistory } from '../group/ledgerCopy.js';
-import { loneVoter, needsRecovery, rightlessMembers } from '../group/membership.js';
-import { wasRevoked } from '../remotes/refusals.js';
+import { missingHistoryError } from '../group/ledgerCopy.js';
+import {
+  ownMemberIfAlone,
+  lacksMajorityWithout,
+  membersWithoutVoteRight,
+} from '../group/membership.js';
+import { wasDeviceRevoked } from '../remotes/refusals.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import { ledgerStoreOf } from '../workspace/ledger.js';
-import { hasRight } from '../group/requests/rights.js';
+import { holdsAnyCapability } from '../group/requests/rights.js';
 import { beginNewGroup } from '../group/rollback.js';
 import { readSeat, SEAT_BYTES, writeSeat } from '../../repo/seat.js';
 import { readRecoveryKey } from '../workspace/recoveryKey.js';
 
-export interface RecoveredResult {
+export interface GroupRecoveryResult {
   readonly group: string;
   /** The id of the group that lost its majority. */
   readonly predecessor: string;
@@ -31,18 +35,18 @@ export interface RecoveredResult {
   readonly without: number;
 }
 
-export interface RecoverOptions {
+export interface RecoverLostGroupOptions {
   /** The recovery key's file. If undefined, uses this device's own key. */
   readonly key: string | undefined;
   readonly timeoutMs: number;
 }
 
 /** Throws `conflict` if the group still decides, `denied` or `invalid`. */
-export async function recover(
+export async function recoverLostGroup(
   context: Context,
   group: ConsensusClient,
-  { key, timeoutMs }: RecoverOptions,
-): Promise<RecoveredResult> {
+  { key, timeoutMs }: RecoverLostGroupOptions,
+): Promise<GroupRecoveryResult> {
   const { replica, signer } = group.repository;
   const by = await recoveryAuthority(context, group, key);
   await checkGroupIsLost(group, timeoutMs);
@@ -67,7 +71,7 @@ export async function recover(
 /** Throws `conflict` if a majority answers or this repository decides alone. */
 async function checkGroupIsLost(group: ConsensusClient, timeoutMs: number): Promise<void> {
   const { replica } = group.repository;
-  if ((await loneVoter(replica, await group.ledger())) === null) {
+  if ((await ownMemberIfAlone(replica, await group.ledger())) === null) {
     // Asks the group even if its known voters are revoked, because it may have new voters by now.
     const fault = await group.refresh(timeoutMs).then(() => null, rethrowIfBug);
     if (await isMajorityRevoked(group)) return;
@@ -86,9 +90,9 @@ async function checkGroupIsLost(group: ConsensusClient, timeoutMs: number): Prom
 async function isMajorityRevoked(group: ConsensusClient): Promise<boolean> {
   const { replica } = group.repository;
   const { configuration } = (await group.ledger()).state;
-  const rightless = rightlessMembers(replica, configuration);
-  const revoked = rightless.filter(({ device }) => wasRevoked(replica, device));
-  return hasRight(replica) && needsRecovery(configuration, revoked);
+  const rightless = membersWithoutVoteRight(replica, configuration);
+  const revoked = rightless.filter(({ device }) => wasDeviceRevoked(replica, device));
+  return holdsAnyCapability(replica) && lacksMajorityWithout(configuration, revoked);
 }
 
 /** Throws `denied`, `invalid` or `not_found`. */
@@ -99,7 +103,7 @@ async function recoveryAuthority(
 ): Promise<RecoveryOptions['by']> {
   const { replica, signer } = repository;
   const { genesis } = replica;
-  if (genesis === null) throw missingHistory();
+  if (genesis === null) throw missingHistoryError();
   if (file === undefined) {
     if (genesis.header.dev === replica.device) return { key: await signer(), control: null };
     throw new WnError(
@@ -111,7 +115,7 @@ async function recoveryAuthority(
     );
   }
   const { key } = readRecoveryKey(context, replica, file);
-  if (!hasRight(replica)) {
+  if (!holdsAnyCapability(replica)) {
     throw new WnError('denied', 'this device has no valid right here', {
       hint: 'nothing was changed; give it one first, with the same key: wn recover --key FILE',
     });

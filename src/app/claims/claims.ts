@@ -7,29 +7,29 @@
 import { assert, WnError } from '../../core/errors.js';
 import { hlcFromMs, showTime } from '../../core/model/hlc.js';
 import { showDevice, type NodeId } from '../../core/model/ids.js';
-import { STRONG_CANDIDATES_MAX } from '../../consensus/limits.js';
+import { CLAIM_CANDIDATES_MAX } from '../../consensus/limits.js';
 import type { FoldedClaim } from '../../repo/fold/strong.js';
 import type { Replica } from '../../repo/replica.js';
-import { lastPath } from '../../tree/paths/lastPath.js';
+import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { nodeAt } from '../../tree/commit/workCopy.js';
 import type { Context } from '../workspace/context.js';
-import { catchUpWithRemotes, sendChangesTo } from '../remotes/catchUp.js';
-import { deviceResult } from '../results/authorship.js';
+import { catchUpWithRemotes, pushChangesOfFile } from '../remotes/catchUp.js';
+import { deviceIdAndName } from '../results/authorship.js';
 import { findItems } from '../results/findFiles.js';
 import type { Repository } from '../workspace/repository.js';
 import {
-  claimMadeBy,
+  claimFromOutcome,
   claimOn,
   entryOfToken,
   nodeOfToken,
-  type ClaimHere,
+  type ActiveClaim,
 } from '../group/requests/claimsHere.js';
 import type { ConsensusClient } from '../group/client.js';
-import { claimable } from '../group/requests/rights.js';
-import { send } from '../group/send.js';
+import { claimableNodes } from '../group/requests/rights.js';
+import { sendStrongRequest } from '../group/send.js';
 import { warnOfMissingTasks, type Warn } from './findCurrent.js';
-import { tokenOf } from './token.js';
-import { quotedIfNeeded } from '../../core/text/shellWord.js';
+import { tokenFromFlagOrEnv } from './token.js';
+import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 
 export interface ClaimResult {
   readonly path: string;
@@ -79,19 +79,19 @@ export async function claimNext(
       .map(({ entry }) => entry.node)
       .filter((node) => claimOn(replica, node) === null);
     // The group refuses a whole request if one of its candidates isn't allowed.
-    const free = claimable(replica, found);
+    const free = claimableNodes(replica, found);
     if (free.length === 0) break;
     try {
-      const claimed = await claim(group, free.slice(0, STRONG_CANDIDATES_MAX), 'all', options);
+      const claimed = await claim(group, free.slice(0, CLAIM_CANDIDATES_MAX), 'all', options);
       if (!(await hasChanged(group, seen, claimed.token))) return claimed;
-      await release(group, claimed.token, options.timeoutMs);
+      await releaseClaim(group, claimed.token, options.timeoutMs);
     } catch (error) {
       if (!(error instanceof WnError) || error.code !== 'conflict') throw error;
     }
   }
   await warnOfMissingTasks(failures, warn);
   throw new WnError('condition_not_met', `nothing to claim: ${words.join(' ')}`, {
-    hint: `to wait for a task: wn watch ${words.map(quotedIfNeeded).join(' ')} --free --once`,
+    hint: `to wait for a task: wn watch ${words.map(shellQuoteIfNeeded).join(' ')} --free --once`,
   });
 }
 
@@ -121,21 +121,21 @@ async function claim(
   const sinceMs = replica.ports.clock.wallMs();
   const actions = [{ action: 'claim', nodes, leaseMs } as const];
   const stored = { purpose: 'claim', message: null } as const;
-  const { settled } = await send(group, { actions, about: what, stored }, timeoutMs);
-  return claimResult(replica, claimMadeBy(replica, settled), sinceMs);
+  const { settled } = await sendStrongRequest(group, { actions, about: what, stored }, timeoutMs);
+  return claimResult(replica, claimFromOutcome(replica, settled), sinceMs);
 }
 
 /** Extends the lease to `leaseMs` from now. Throws `fenced` if the claim has ended. */
-export async function renew(
+export async function renewClaim(
   group: ConsensusClient,
   token: number,
   { leaseMs, timeoutMs }: LeaseOptions,
 ): Promise<ClaimResult> {
   const { replica } = group.repository;
   const sinceMs = replica.ports.clock.wallMs();
-  const node = await heldNode(group, token, timeoutMs);
+  const node = await requireClaimedNode(group, token, timeoutMs);
   const actions = [{ action: 'renew', node, token, leaseMs } as const];
-  await send(group, { actions, about: lastPath(replica.view, node) }, timeoutMs);
+  await sendStrongRequest(group, { actions, about: lastKnownPath(replica.view, node) }, timeoutMs);
   const claim = claimOn(replica, node);
   assert(
     claim !== null,
@@ -148,32 +148,32 @@ export async function renew(
  * Pushes this copy's commits before it releases the claim, so that the next owner sees the changes
  * to the task. `isSent` is false if no remote has all of those changes. Throws `fenced`.
  */
-export async function handOver(
+export async function pushAndReleaseClaim(
   context: Context,
   group: ConsensusClient,
   token: number,
   timeoutMs: number,
 ): Promise<{ readonly path: string; readonly token: number; readonly isSent: boolean }> {
   const { repository } = group;
-  const node = await heldNode(group, token, timeoutMs);
-  const path = lastPath(repository.replica.view, node);
-  const isSent = await sendChangesTo(context, repository, path, timeoutMs / 2);
-  return { ...(await release(group, token, timeoutMs)), isSent };
+  const node = await requireClaimedNode(group, token, timeoutMs);
+  const path = lastKnownPath(repository.replica.view, node);
+  const isSent = await pushChangesOfFile(context, repository, path, timeoutMs / 2);
+  return { ...(await releaseClaim(group, token, timeoutMs)), isSent };
 }
 
 /**
  * Releases the claim, so that others can claim the task at once. Throws `fenced` if it has ended.
  */
-export async function release(
+export async function releaseClaim(
   group: ConsensusClient,
   token: number,
   timeoutMs: number,
 ): Promise<{ readonly path: string; readonly token: number }> {
   const { replica } = group.repository;
-  const node = await heldNode(group, token, timeoutMs);
-  const path = lastPath(replica.view, node);
+  const node = await requireClaimedNode(group, token, timeoutMs);
+  const path = lastKnownPath(replica.view, node);
   const actions = [{ action: 'unclaim', node, token } as const];
-  await send(group, { actions, about: path }, timeoutMs);
+  await sendStrongRequest(group, { actions, about: path }, timeoutMs);
   return { path, token };
 }
 
@@ -183,14 +183,14 @@ export async function release(
  * The token of the claim that the user named. Arguments take precedence over WN_TOKEN, since a
  * command that runs under one claim can make others. Throws `usage` or `fenced`.
  */
-export function tokenNamed(
+export function tokenFromArguments(
   context: Context,
   repository: Repository,
   path: string | undefined,
   flag: number | undefined,
 ): number {
   if (flag === undefined && path !== undefined) return ownTokenOn(repository, path);
-  const token = tokenOf(context, flag);
+  const token = tokenFromFlagOrEnv(context, flag);
   if (token !== undefined) return token;
   throw new WnError('usage', 'no claim was named', {
     hint: 'nothing was changed; name its token (--token N) or its path',
@@ -217,7 +217,7 @@ function unclaimed(path: string, held: FoldedClaim | null): WnError {
 }
 
 /** The worknode of a claim that is in force, as far as the group knows. Throws `fenced`. */
-export async function heldNode(
+export async function requireClaimedNode(
   group: ConsensusClient,
   token: number,
   timeoutMs: number,
@@ -235,29 +235,29 @@ export async function heldNode(
 }
 
 /**
- * Like `heldNode`, but only for this device's claims: knowing the token of another device's claim
+ * Like `requireClaimedNode`, but only for this device's claims: knowing the token of another device's claim
  * must not allow a write.
  */
-export async function ownNode(
+export async function requireOwnClaimedNode(
   group: ConsensusClient,
   token: number,
   timeoutMs: number,
 ): Promise<NodeId> {
-  const node = await heldNode(group, token, timeoutMs);
+  const node = await requireClaimedNode(group, token, timeoutMs);
   const { replica } = group.repository;
   const held = claimOn(replica, node);
   if (held?.owner === replica.device) return node;
-  throw unclaimed(lastPath(replica.view, node), held);
+  throw unclaimed(lastKnownPath(replica.view, node), held);
 }
 
 export function claimResult(
   replica: Replica,
-  { node, claim }: ClaimHere,
+  { node, claim }: ActiveClaim,
   sinceMs: number,
 ): ClaimResult {
-  const { device, deviceName } = deviceResult(replica, claim.owner);
+  const { device, deviceName } = deviceIdAndName(replica, claim.owner);
   return {
-    path: lastPath(replica.view, node),
+    path: lastKnownPath(replica.view, node),
     owner: device,
     ownerName: deviceName,
     token: claim.token,

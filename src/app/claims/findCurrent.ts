@@ -4,39 +4,39 @@
  * Answers all other queries from local data.
  */
 import { orNull, WnError } from '../../core/errors.js';
-import { READY_ASK_MS_MAX } from '../../core/limits.js';
+import { LIST_READY_TIMEOUT_MS } from '../../core/limits.js';
 import { key } from '../../repo/index/tables.js';
 import type { Replica } from '../../repo/replica.js';
-import { asksForReady, parseQuery } from '../../tree/query/query.js';
-import { isAnyClaimOver } from '../../tree/query/readiness.js';
+import { queryUsesReadiness, parseQuery } from '../../tree/query/query.js';
+import { hasExpiredClaim } from '../../tree/query/readiness.js';
 import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
-import { findItems, parseSelector, leadingPath } from '../results/findFiles.js';
-import type { ListedItem } from '../results/listing.js';
+import { findItems, parsePathAndQuery, leadingPath } from '../results/findFiles.js';
+import type { QueryableFile } from '../results/listing.js';
 
 export type Warn = (text: string) => Promise<void>;
 
 /** `warn` gets a line for each remote that couldn't be fetched. */
-export async function findCurrentItems(
+export async function findUpToDateItems(
   context: Context,
   repository: Repository,
   words: readonly string[],
   warn: Warn = () => Promise.resolve(),
-): Promise<readonly ListedItem[]> {
-  const find = (): readonly ListedItem[] => findItems(repository, words, context.clock.wallMs());
+): Promise<readonly QueryableFile[]> {
+  const find = (): readonly QueryableFile[] => findItems(repository, words, context.clock.wallMs());
   const hasFetched = await fetchMissingFolder(context, repository, words, warn);
-  const { query } = parseSelector(repository, words);
-  if (query === null || !asksForReady(query)) return find();
+  const { query } = parsePathAndQuery(repository, words);
+  if (query === null || !queryUsesReadiness(query)) return find();
   const { replica } = repository;
   const nowMs = context.clock.wallMs();
-  const mayHaveExpired = isAnyClaimOver(replica, nowMs) || isAnyClaimAhead(replica, nowMs);
+  const mayHaveExpired = hasExpiredClaim(replica, nowMs) || isAnyClaimAhead(replica, nowMs);
   if (mayHaveExpired) await askGroup(context, repository);
   const found = find();
   if (found.length > 0 || context.inBatch) return found;
   if (!hasFetched) await fetchAll(context, repository, warn);
   const fetched = find();
-  if (fetched.length > 0 || mayHaveExpired || !isAnyClaimOver(replica, Infinity)) return fetched;
+  if (fetched.length > 0 || mayHaveExpired || !hasExpiredClaim(replica, Infinity)) return fetched;
   // A claim may have the stamp of a clock that was ahead. Only the group knows when it ends.
   await askGroup(context, repository);
   return find();
@@ -56,7 +56,7 @@ function isAnyClaimAhead({ tables, view }: Replica, nowMs: number): boolean {
 
 async function askGroup(context: Context, repository: Repository): Promise<void> {
   const { ConsensusClient } = await import('../group/client.js');
-  await new ConsensusClient(context, repository).refresh(READY_ASK_MS_MAX).catch(rethrowIfBug);
+  await new ConsensusClient(context, repository).refresh(LIST_READY_TIMEOUT_MS).catch(rethrowIfBug);
 }
 
 /**
@@ -73,7 +73,7 @@ export async function fetchMissingFolder(
   const queryOf = (some: readonly string[]) => orNull(() => parseQuery(some.join(' ')));
   const isFolder = /^[^=<>!~"()]+$/.test(folder) && rest.length > 0 && queryOf(words) === null;
   const query = isFolder ? queryOf(rest) : null;
-  if (query === null || !asksForReady(query) || leadingPath(repository, words) !== null)
+  if (query === null || !queryUsesReadiness(query) || leadingPath(repository, words) !== null)
     return false;
   await fetchAll(context, repository, warn);
   // A word without a slash may be a mistyped query instead. The query parser reports that error
@@ -88,7 +88,10 @@ async function fetchAll(context: Context, repository: Repository, warn: Warn): P
   // In a batch, each line would fetch again.
   if (context.inBatch) return;
   const { catchUpWithRemotes } = await import('../remotes/catchUp.js');
-  await warnOfMissingTasks(await catchUpWithRemotes(context, repository, READY_ASK_MS_MAX), warn);
+  await warnOfMissingTasks(
+    await catchUpWithRemotes(context, repository, LIST_READY_TIMEOUT_MS),
+    warn,
+  );
 }
 
 /** `failures` has a line for each remote that couldn't be fetched. */

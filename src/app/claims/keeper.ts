@@ -5,15 +5,15 @@
  */
 import { join, relative } from 'node:path';
 import { WnError } from '../../core/errors.js';
-import { STRONG_STOP_MS, STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
+import { CLAIM_COMMAND_STOP_GRACE_MS, STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import type { Context } from '../workspace/context.js';
-import { interrupted, toFailure } from '../workspace/failure.js';
-import { Outcome } from '../workspace/outcome.js';
+import { interruptedError, toWnError } from '../workspace/failure.js';
+import { ResultWithExitCode } from '../workspace/outcome.js';
 import { escapeTerminal } from '../../core/text/escapeTerminal.js';
-import { handOver, renew, type ClaimResult, type LeaseOptions } from './claims.js';
+import { pushAndReleaseClaim, renewClaim, type ClaimResult, type LeaseOptions } from './claims.js';
 import { entryOfToken } from '../group/requests/claimsHere.js';
 import type { ConsensusClient } from '../group/client.js';
-import { endedByThisDevice } from '../group/events.js';
+import { wasClaimEndedByThisDevice } from '../group/events.js';
 import { GuardedCommand } from './guardedCommand.js';
 
 const RENEWALS_PER_LEASE = 3;
@@ -28,7 +28,7 @@ const STOP_SHARE = 1 / 4;
  * The longest time that an interrupted `wn` needs: to end the command, finish a renewal and release
  * the claim.
  */
-const GRACE_MS = STRONG_STOP_MS + 2 * STRONG_TIMEOUT_MS;
+const GRACE_MS = CLAIM_COMMAND_STOP_GRACE_MS + 2 * STRONG_TIMEOUT_MS;
 
 /** A claim that this process holds, with its lease options. */
 export interface ClaimWithLease extends LeaseOptions {
@@ -50,25 +50,25 @@ export async function runUnderClaim(
   group: ConsensusClient,
   held: ClaimWithLease,
   command: readonly string[],
-): Promise<Outcome<ClaimResult>> {
+): Promise<ResultWithExitCode<ClaimResult>> {
   const { interruption } = context;
   const { signal } = interruption;
   const keeper = new LeaseKeeper(context, group, held, (inMs) => running.stop('SIGTERM', inMs));
   if (signal.aborted || keeper.isLate) {
     await keeper.end();
-    throw signal.aborted ? interrupted() : tooLateToRun(held);
+    throw signal.aborted ? interruptedError() : tooLateToRun(held);
   }
   const { path, token } = held.claimed;
   const task = relative(context.cwd, join(group.repository.location.root, path));
   const running = new GuardedCommand(context, command, { WN_TOKEN: String(token), WN_TASK: task });
   const forget = interruption.onInterrupt(() => running.kill(), GRACE_MS);
   const forwardSignal = (): void =>
-    running.stop(signal.reason === 'SIGINT' ? 'SIGINT' : 'SIGTERM', STRONG_STOP_MS);
+    running.stop(signal.reason === 'SIGINT' ? 'SIGINT' : 'SIGTERM', CLAIM_COMMAND_STOP_GRACE_MS);
   signal.addEventListener('abort', forwardSignal);
   try {
     const exit = await running.ended().finally(() => keeper.end());
-    if (signal.aborted) throw interrupted();
-    return new Outcome(held.claimed, exit, `${command[0]} ended with ${exit}`, 'failed');
+    if (signal.aborted) throw interruptedError();
+    return new ResultWithExitCode(held.claimed, exit, `${command[0]} ended with ${exit}`, 'failed');
   } finally {
     signal.removeEventListener('abort', forwardSignal);
     forget();
@@ -137,7 +137,7 @@ export class LeaseKeeper {
   }
 
   private get stopMs(): number {
-    return Math.min(STRONG_STOP_MS, this.held.leaseMs * STOP_SHARE);
+    return Math.min(CLAIM_COMMAND_STOP_GRACE_MS, this.held.leaseMs * STOP_SHARE);
   }
 
   private get leftMs(): number {
@@ -175,12 +175,12 @@ export class LeaseKeeper {
     const sinceMs = this.context.clock.monotonicMs();
     const timeoutMs = Math.min(held.timeoutMs, this.leftMs - this.stopMs);
     try {
-      const { until } = await renew(group, held.claimed.token, { ...held, timeoutMs });
+      const { until } = await renewClaim(group, held.claimed.token, { ...held, timeoutMs });
       if (this.state !== 'held') return;
       this.until = until;
       this.countFrom(sinceMs);
     } catch (error) {
-      this.fault = toFailure(error);
+      this.fault = toWnError(error);
       if (this.state !== 'held') return;
       // If the user released the task meanwhile, the command continues without the claim.
       if (await this.endedByThisDevice(this.fault)) return this.stopTimers('given up');
@@ -194,9 +194,10 @@ export class LeaseKeeper {
     const isInterrupted = this.context.interruption.reason !== undefined;
     const waitMs = isInterrupted ? Math.min(timeoutMs, STRONG_TIMEOUT_MS) : timeoutMs;
     try {
-      await (this.held.giveUp?.() ?? handOver(this.context, this.group, claimed.token, waitMs));
+      await (this.held.giveUp?.() ??
+        pushAndReleaseClaim(this.context, this.group, claimed.token, waitMs));
     } catch (error) {
-      this.fault = toFailure(error);
+      this.fault = toWnError(error);
       const { code, message } = this.fault;
       if (code === 'damage' || code === 'internal') throw this.fault;
       if (code !== 'fenced') {
@@ -213,7 +214,7 @@ export class LeaseKeeper {
     return (
       code === 'fenced' &&
       this.claimEntry !== null &&
-      (await endedByThisDevice(replica, this.claimEntry))
+      (await wasClaimEndedByThisDevice(replica, this.claimEntry))
     );
   }
 

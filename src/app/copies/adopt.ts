@@ -4,42 +4,52 @@
  */
 import { resolve } from 'node:path';
 import type { SignedCap } from '../../caps/cap.js';
-import { decodeTicket, redeem } from '../../caps/ticket.js';
+import { decodeTicket, redeemTicket } from '../../caps/ticket.js';
 import { toHex } from '../../core/bytes.js';
 import { assert, WnError } from '../../core/errors.js';
 import { showId, type WorkspaceId } from '../../core/model/ids.js';
 import { SSH_LOGIN_MS } from '../../core/limits.js';
 import type { Storage } from '../../core/ports.js';
 import { keepsPermissions } from '../../node/disk/probes.js';
-import { adoptWorkspace } from '../../repo/create.js';
-import { changedHere } from '../../repo/trustedCommands.js';
-import { isUnintroduced } from '../../repo/introduction.js';
+import { createEmptyReplica } from '../../repo/create.js';
+import { applyTrustedConfigChange } from '../../repo/trustedCommands.js';
+import { needsIntroductionCommit } from '../../repo/introduction.js';
 import {
   readConfig,
-  readJoining,
+  readJoinCredentials,
   type Config,
-  type Joining,
+  type JoinCredentials,
   type Remote,
-} from '../../repo/config/settings.js';
-import { beginAdoptingFiles } from '../../tree/commit/adoptFiles.js';
-import { askWorkspace } from '../../sync/askWorkspace.js';
-import { rememberStorage, type StorageMemory } from '../../sync/storage/memory.js';
-import { folderNameOf, showAddress } from '../remotes/connect/address.js';
-import { checkEmpty, holdsFiles, prepareLocation } from './create.js';
+} from '../../repo/config/configFiles.js';
+import { beginReconcilingFiles } from '../../tree/commit/adoptFiles.js';
+import { discoverWorkspace } from '../../sync/askWorkspace.js';
+import { saveStorageState, type KnownStorageState } from '../../sync/storage/memory.js';
+import { defaultFolderName, normaliseAddress } from '../remotes/connect/address.js';
+import { checkEmpty, isNonEmptyFolder, prepareLocation } from './create.js';
 import type { Context } from '../workspace/context.js';
 import { checkServeCommand } from '../remotes/connect/dialSsh.js';
 import type { OpenedConnection } from '../remotes/exchangeContext.js';
-import { exchange } from '../remotes/exchangeAll.js';
+import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
 import { endpointOf, type Endpoint } from '../remotes/endpoint.js';
-import { repositoryAt, type Location } from '../workspace/location.js';
-import { futureCommitWarnings, waitingForTime } from '../results/clocks.js';
+import { repositoryLocationAt, type RepositoryLocation } from '../workspace/location.js';
+import { futureCommitWarnings, commitsWaitingForTime } from '../results/clocks.js';
 import { adoptedFilesResult } from '../results/adoptedFiles.js';
-import type { Stored } from './stored.js';
-import { quotedIfNeeded } from '../../core/text/shellWord.js';
-import { findExistingCopy, renewMembership, type Joined, type Renewed } from './renewal.js';
-import { deviceKey, noteHome, portsOf, repositoryOf } from '../workspace/repository.js';
+import type { WorkspaceInStorage } from './stored.js';
+import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import {
+  findExistingCopy,
+  renewMembership,
+  type JoinResult,
+  type MembershipRenewalResult,
+} from './renewal.js';
+import {
+  deviceKey,
+  recordDeviceHome,
+  createDiskPorts,
+  repositoryFromReplica,
+} from '../workspace/repository.js';
 
-export interface AdoptOptions {
+export interface JoinOrCloneOptions {
   /**
    * The folder, whose existing files join the workspace. Default: a new folder with the workspace's
    * name.
@@ -57,8 +67,8 @@ export interface AdoptOptions {
 export async function joinWorkspace(
   context: Context,
   ticketText: string,
-  { dir, serveCommand, via }: AdoptOptions,
-): Promise<Joined | Renewed> {
+  { dir, serveCommand, via }: JoinOrCloneOptions,
+): Promise<JoinResult | MembershipRenewalResult> {
   const ticket = decodeTicket(ticketText, context.clock.wallMs());
   const { ws, name } = ticket;
   const folder = safeFolderName(name);
@@ -74,7 +84,7 @@ export async function joinWorkspace(
   const root = targetFolder(context, dir, folder);
   const stored = await storageKeysAt(context, origin, ticket.seed, ws);
   const key = await deviceKey(context, null);
-  const caps = redeem(ticket, toHex(key.publicKey), context.clock.wallMs(), context.rng);
+  const caps = redeemTicket(ticket, toHex(key.publicKey), context.clock.wallMs(), context.rng);
   const config = { workspace: ws, name, device: toHex(key.publicKey), remotes: [], settings: {} };
   const joining = { deviceName: key.name, caps };
   return createCopyFrom(context, root, { config, joining, ...stored }, origin);
@@ -86,7 +96,7 @@ async function storageKeysAt(
   origin: Remote,
   seed: Uint8Array,
   workspace: WorkspaceId | null,
-): Promise<Partial<Stored>> {
+): Promise<Partial<WorkspaceInStorage>> {
   const { storage } = endpointOf(origin, context.cwd);
   if (storage === null) return {};
   return (await import('./stored.js')).findWorkspaceInStorage(context, storage, seed, workspace);
@@ -96,8 +106,8 @@ async function storageKeysAt(
 export async function cloneWorkspace(
   context: Context,
   address: string,
-  { dir, serveCommand }: AdoptOptions,
-): Promise<Joined> {
+  { dir, serveCommand }: JoinOrCloneOptions,
+): Promise<JoinResult> {
   const origin = originRemote(context, address, serveCommand);
   if (dir !== undefined) targetFolder(context, dir, dir);
   const key = await deviceKey(context, null);
@@ -120,7 +130,7 @@ export function originRemote(
   address: string,
   serveCommand: string | undefined,
 ): Remote {
-  const url = showAddress(address, context.cwd);
+  const url = normaliseAddress(address, context.cwd);
   return { name: 'origin', url, ...checkServeCommand(serveCommand, url) };
 }
 
@@ -132,11 +142,11 @@ function targetFolder(context: Context, dir: string | undefined, byDefault: stri
       root,
       `to merge its files with the workspace, name the folder at the end: ${byDefault}`,
     );
-  else holdsFiles(root);
+  else isNonEmptyFolder(root);
   return root;
 }
 
-interface SourceWorkspace extends Partial<Stored> {
+interface SourceWorkspace extends Partial<WorkspaceInStorage> {
   readonly workspace: WorkspaceId;
   readonly name: string;
   /** Capabilities that this device received but hasn't committed yet, so no log carries them. */
@@ -157,7 +167,7 @@ async function identifySource(
 ): Promise<SourceWorkspace> {
   const endpoint = endpointOf(origin, context.cwd);
   const { storage, folder, workspace } = endpoint;
-  const name = folderNameOf(endpoint.address);
+  const name = defaultFolderName(endpoint.address);
   if (storage !== null) {
     return (await import('./stored.js')).findWorkspaceInStorage(context, storage, seed, null);
   }
@@ -177,8 +187,8 @@ async function identifySource(
     );
   }
   if (folder === null) return { name, ...(await identifyRemoteSource(context, endpoint, device)) };
-  const from = repositoryAt(folder);
-  if (from !== null) return identifyLocalSource(portsOf(context, from).storage, device);
+  const from = repositoryLocationAt(folder);
+  if (from !== null) return identifyLocalSource(createDiskPorts(context, from).storage, device);
   throw new WnError('unreachable', `no wn repository at ${folder}`, {
     hint: 'nothing was changed',
   });
@@ -186,7 +196,7 @@ async function identifySource(
 
 async function identifyLocalSource(storage: Storage, device: string): Promise<SourceWorkspace> {
   const { workspace, name, device: owner } = await readConfig(storage);
-  const joining = owner === device ? await readJoining(storage) : null;
+  const joining = owner === device ? await readJoinCredentials(storage) : null;
   return { workspace, name, ...(joining !== null && { caps: joining.caps }) };
 }
 
@@ -198,7 +208,7 @@ async function identifyRemoteSource(
   const connection = await endpoint.open(context, null);
   try {
     const ports = { clock: context.clock, rng: context.rng };
-    const response = await askWorkspace(connection.channel, device, ports, SSH_LOGIN_MS);
+    const response = await discoverWorkspace(connection.channel, device, ports, SSH_LOGIN_MS);
     const { workspace, hello, channel } = response;
     const [fault, gone] = [() => connection.fault(), () => connection.gone()];
     return { workspace, opened: { hello, channel, fault, gone } };
@@ -211,11 +221,11 @@ const NO_PERMISSIONS_WARNING =
   'that disk keeps no access rights: anybody who has it can read everything';
 
 /** The initial configuration and membership of a new copy. */
-export interface InitialState {
+export interface NewCopySetup {
   readonly config: Config;
-  readonly joining: Joining;
+  readonly joining: JoinCredentials;
   /** What is known of the storage that the workspace comes from. */
-  readonly memory?: StorageMemory;
+  readonly memory?: KnownStorageState;
   /** Runs once the workspace has arrived. If it fails, the new copy is removed. */
   readonly confirm?: () => Promise<void>;
 }
@@ -224,27 +234,36 @@ export interface InitialState {
 export async function createCopyFrom(
   context: Context,
   root: string,
-  initial: InitialState | ((location: Location) => Promise<InitialState>),
+  initial: NewCopySetup | ((location: RepositoryLocation) => Promise<NewCopySetup>),
   origin: Remote,
   opened: OpenedConnection | null = null,
-): Promise<Joined> {
-  const hasFiles = holdsFiles(root);
+): Promise<JoinResult> {
+  const hasFiles = isNonEmptyFolder(root);
   const location = await prepareLocation(context, root, hasFiles);
   let arrived = false;
   try {
     const ports = location.openPorts();
-    await noteHome(context, ports);
+    await recordDeviceHome(context, ports);
     const { config, joining, confirm, memory } =
       typeof initial === 'function' ? await initial(location) : initial;
-    if (memory !== undefined) await rememberStorage(ports.storage, origin.name, memory);
-    const withOrigin = changedHere(config, ports, (was) => ({ ...was, remotes: [origin] }));
-    if (hasFiles) await beginAdoptingFiles(ports.storage, joining.deviceName);
-    const replica = await adoptWorkspace(ports, withOrigin, joining);
-    const repository = repositoryOf(context, location, replica);
+    if (memory !== undefined) await saveStorageState(ports.storage, origin.name, memory);
+    const withOrigin = applyTrustedConfigChange(config, ports, (was) => ({
+      ...was,
+      remotes: [origin],
+    }));
+    if (hasFiles) await beginReconcilingFiles(ports.storage, joining.deviceName);
+    const replica = await createEmptyReplica(ports, withOrigin, joining);
+    const repository = repositoryFromReplica(context, location, replica);
     try {
-      const { ends, takenIn, unwritten } = await exchange(context, repository, [origin], 'pull', {
-        opened,
-      });
+      const { ends, takenIn, unwritten } = await exchangeWithRemotes(
+        context,
+        repository,
+        [origin],
+        'pull',
+        {
+          opened,
+        },
+      );
       arrived = confirm === undefined && replica.authority.genesis() !== null;
       const [end] = ends;
       assert(end !== undefined, `the exchange with ${origin.name} returned no result`);
@@ -252,11 +271,12 @@ export async function createCopyFrom(
       await confirm?.();
       arrived = true;
       // Introduces the new device to the other members. If this fails, the next sync does it.
-      if (isUnintroduced(replica)) await exchange(context, repository, [origin], 'sync');
+      if (needsIntroductionCommit(replica))
+        await exchangeWithRemotes(context, repository, [origin], 'sync');
       const { workspace, name } = config;
       const notes = [
         ...(keepsPermissions(location.data) ? [] : [NO_PERMISSIONS_WARNING]),
-        ...futureCommitWarnings(replica, waitingForTime(replica).early),
+        ...futureCommitWarnings(replica, commitsWaitingForTime(replica).early),
       ];
       return {
         workspace: showId(workspace),
@@ -282,7 +302,7 @@ export async function createCopyFrom(
 function withResumeHint(error: unknown, root: string): unknown {
   if (!(error instanceof WnError)) return error;
   return new WnError(error.code, error.message, {
-    hint: `what arrived is kept; go on with: wn -C ${quotedIfNeeded(root)} pull`,
+    hint: `what arrived is kept; go on with: wn -C ${shellQuoteIfNeeded(root)} pull`,
     details: error.details,
     cause: error,
   });

@@ -1,18 +1,23 @@
 /** Makes copies for agents: on this machine, each with its own device and limited rights. */
 import { relative, resolve } from 'node:path';
-import { redeem } from '../../caps/ticket.js';
+import { redeemTicket } from '../../caps/ticket.js';
 import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import { endpointOf } from '../remotes/endpoint.js';
 import { createCopyFrom, originRemote } from './adopt.js';
-import type { Joined } from './renewal.js';
+import type { JoinResult } from './renewal.js';
 import { checkEmpty } from './create.js';
 import type { Context } from '../workspace/context.js';
-import { repositoryAt } from '../workspace/location.js';
-import { grantTicket, makeTicket } from '../rights/tickets.js';
-import { asThere, deviceKeyIn, ownDeviceFolder, workingIn } from '../workspace/repository.js';
+import { repositoryLocationAt } from '../workspace/location.js';
+import { commitTicketCap, makeTicket } from '../rights/tickets.js';
+import {
+  contextAsDeviceOf,
+  deviceKeyIn,
+  ownDeviceFolder,
+  withRepositoryAt,
+} from '../workspace/repository.js';
 
-export interface AgentOptions {
+export interface AgentCloneOptions {
   /** The new device's name. */
   readonly as: string;
   readonly dir: string | undefined;
@@ -27,11 +32,11 @@ export interface AgentOptions {
  * Copies a folder of this machine for an agent. The copy has its own device, and only the rights
  * that this device grants it. The grant is committed in the original.
  */
-export async function cloneAs(
+export async function cloneForAgent(
   context: Context,
   address: string,
-  { as, dir, act, path, forMs }: AgentOptions,
-): Promise<Joined> {
+  { as, dir, act, path, forMs }: AgentCloneOptions,
+): Promise<JoinResult> {
   if (as.trim() === '') {
     throw new WnError('usage', 'the new device has no name', {
       hint: 'nothing was changed; is a variable not set? Give one: --as NAME',
@@ -39,7 +44,7 @@ export async function cloneAs(
   }
   const origin = originRemote(context, address, undefined);
   const { folder } = endpointOf(origin, context.cwd);
-  const from = folder === null ? null : repositoryAt(folder);
+  const from = folder === null ? null : repositoryLocationAt(folder);
   if (from === null) {
     throw new WnError('usage', `${address} is not a workspace in a folder on this machine`, {
       hint: 'for a workspace on another machine, run wn invite there and wn join here',
@@ -49,8 +54,8 @@ export async function cloneAs(
   checkEmpty(root);
   // Outside the workspace, the user may name a folder by its path inside.
   const isOutside = relative(from.root, resolve(context.cwd, path ?? '.')).startsWith('..');
-  const there = asThere({ ...context, cwd: isOutside ? from.root : context.cwd }, from);
-  const ticket = await workingIn(there, from, (repository) => {
+  const there = contextAsDeviceOf({ ...context, cwd: isOutside ? from.root : context.cwd }, from);
+  const ticket = await withRepositoryAt(there, from, (repository) => {
     const folderPath = path === undefined ? null : repository.path(path);
     const terms = {
       act,
@@ -65,10 +70,10 @@ export async function cloneAs(
     async (location) => {
       const key = await deviceKeyIn(context, ownDeviceFolder(location), as);
       const device = toHex(key.publicKey);
-      const caps = redeem(ticket, device, context.clock.wallMs(), context.rng);
+      const caps = redeemTicket(ticket, device, context.clock.wallMs(), context.rng);
       const config = { workspace: ticket.ws, name: ticket.name, device, remotes: [], settings: {} };
       const confirm = (): Promise<void> =>
-        workingIn(there, from, (repository) => grantTicket(repository, ticket));
+        withRepositoryAt(there, from, (repository) => commitTicketCap(repository, ticket));
       return { config, joining: { deviceName: key.name, caps }, confirm };
     },
     origin,

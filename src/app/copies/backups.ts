@@ -8,27 +8,27 @@ import { relative, resolve } from 'node:path';
 import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import { showDevice, showId } from '../../core/model/ids.js';
-import { worldFault } from '../../node/disk/faults.js';
-import { adoptWorkspace } from '../../repo/create.js';
-import { changedHere } from '../../repo/trustedCommands.js';
+import { toFileError } from '../../node/disk/faults.js';
+import { createEmptyReplica } from '../../repo/create.js';
+import { applyTrustedConfigChange } from '../../repo/trustedCommands.js';
 import {
   checkBackup,
   openBackup,
   readBackupBundle,
   writeBackup,
-  type BackupHead,
+  type BackupHeader,
 } from '../../sync/backup.js';
 import { ReplicaStore } from '../../sync/replicaStore.js';
-import type { Refused } from '../../tree/paths/names.js';
+import type { SkippedPath } from '../../tree/paths/names.js';
 import { safeFolderName } from './adopt.js';
 import { checkEmpty, prepareLocation } from './create.js';
-import { writeWhole } from './bundles.js';
+import { writeStreamAtomically } from './bundles.js';
 import type { Context } from '../workspace/context.js';
 import {
   deviceKey,
-  noteHome,
-  openRepository,
-  repositoryOf,
+  recordDeviceHome,
+  openCurrentRepository,
+  repositoryFromReplica,
   type Repository,
 } from '../workspace/repository.js';
 
@@ -51,7 +51,7 @@ export interface BackupResult {
  * `disk_full` or another error if it can't write the file.
  */
 export async function backUp(context: Context, name: string): Promise<BackupResult> {
-  const { replica, location } = await openRepository(context);
+  const { replica, location } = await openCurrentRepository(context);
   const file = resolve(context.cwd, name);
   if (!relative(location.root, file).startsWith('..')) {
     throw new WnError('usage', 'the backup would be inside the workspace', {
@@ -59,12 +59,12 @@ export async function backUp(context: Context, name: string): Promise<BackupResu
     });
   }
   const missing = replica.wanted.list(MISSING_COUNTED_MAX).length;
-  const bytes = await writeWhole(file, writeBackup(replica));
+  const bytes = await writeStreamAtomically(file, writeBackup(replica));
   const commits = replica.history.commitCount();
   return { file, bytes, commits, missing };
 }
 
-export interface Restored {
+export interface RestoreBackupResult {
   readonly workspace: string;
   readonly name: string;
   readonly path: string;
@@ -76,7 +76,7 @@ export interface Restored {
    */
   readonly sameDevice: boolean;
   /** Present if the disk can't hold some paths. */
-  readonly unwritten?: readonly Refused[];
+  readonly unwritten?: readonly SkippedPath[];
 }
 
 /**
@@ -88,7 +88,7 @@ export async function restoreBackup(
   context: Context,
   name: string,
   dir: string | null,
-): Promise<Restored> {
+): Promise<RestoreBackupResult> {
   const file = resolve(context.cwd, name);
   if (statSync(file, { throwIfNoEntry: false })?.isFile() !== true) {
     throw new WnError('not_found', `no such file: ${name}`, { hint: 'nothing was written' });
@@ -99,7 +99,7 @@ export async function restoreBackup(
     checkEmpty(root);
     return await restoreInto(context, root, file, head);
   } catch (error) {
-    throw worldFault(error, file);
+    throw toFileError(error, file);
   }
 }
 
@@ -107,22 +107,25 @@ async function restoreInto(
   context: Context,
   root: string,
   file: string,
-  { config, joining }: BackupHead,
-): Promise<Restored> {
+  { config, joining }: BackupHeader,
+): Promise<RestoreBackupResult> {
   const location = await prepareLocation(context, root, false);
   try {
     const { publicKey, name: deviceName } = await deviceKey(context, null);
     const device = toHex(publicKey);
     const sameDevice = device === config.device;
     const ports = location.openPorts();
-    await noteHome(context, ports);
+    await recordDeviceHome(context, ports);
     // An anchor's copy has no files on disk, but the restored one should have them.
     const { 'receive.materialise': _none, ...settings } = config.settings;
-    const here = changedHere({ ...config, settings }, ports, (was) => ({ ...was, device }));
+    const here = applyTrustedConfigChange({ ...config, settings }, ports, (was) => ({
+      ...was,
+      device,
+    }));
     // Only the device that made the backup can use its capabilities.
     const own = sameDevice ? joining : null;
-    const replica = await adoptWorkspace(ports, here, own ?? { deviceName, caps: [] });
-    const repository = repositoryOf(context, location, replica);
+    const replica = await createEmptyReplica(ports, here, own ?? { deviceName, caps: [] });
+    const repository = repositoryFromReplica(context, location, replica);
     const filled = await fill(repository, file).finally(() => repository.close());
     return {
       workspace: showId(config.workspace),
@@ -141,7 +144,7 @@ async function restoreInto(
 async function fill(
   { replica, work }: Repository,
   file: string,
-): Promise<Pick<Restored, 'commits' | 'unwritten'>> {
+): Promise<Pick<RestoreBackupResult, 'commits' | 'unwritten'>> {
   const { bundle } = await openBackup(createReadStream(file));
   const commits = await readBackupBundle(bundle, new ReplicaStore(replica));
   const { unwritten } = await work.updateFiles();

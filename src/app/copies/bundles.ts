@@ -3,17 +3,17 @@ import { createReadStream, createWriteStream, renameSync, rmSync, statSync } fro
 import { dirname, resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { WnError } from '../../core/errors.js';
-import { worldFault } from '../../node/disk/faults.js';
+import { toFileError } from '../../node/disk/faults.js';
 import { readBundle, writeBundle } from '../../sync/bundle.js';
 import { ReplicaStore } from '../../sync/replicaStore.js';
 import { countConflicts } from '../../tree/conflicts/conflicts.js';
 import type { Context } from '../workspace/context.js';
-import { recallRemote } from '../remotes/remotes.js';
-import { openRepository } from '../workspace/repository.js';
-import { futureCommitWarnings, waitingForTime } from '../results/clocks.js';
-import { quarantinedSince } from '../results/quarantined.js';
+import { loadRemoteState } from '../remotes/remotes.js';
+import { openCurrentRepository } from '../workspace/repository.js';
+import { futureCommitWarnings, commitsWaitingForTime } from '../results/clocks.js';
+import { quarantineCountIfGrown } from '../results/quarantined.js';
 
-export interface Bundled {
+export interface BundleFileResult {
   readonly file: string;
   readonly bytes: number;
 }
@@ -22,20 +22,23 @@ export interface Bundled {
  * Throws `not_found` for an unknown remote, and `disk_full` or another error if it can't write the
  * file.
  */
-export async function bundleTo(
+export async function writeBundleFile(
   context: Context,
   name: string,
   remote: string | null,
-): Promise<Bundled> {
-  const { replica } = await openRepository(context);
+): Promise<BundleFileResult> {
+  const { replica } = await openCurrentRepository(context);
   const file = resolve(context.cwd, name);
-  const memory = remote === null ? null : await recallRemote(replica.ports.storage, remote);
+  const memory = remote === null ? null : await loadRemoteState(replica.ports.storage, remote);
   if (remote !== null && memory === null) {
     throw new WnError('not_found', `this copy doesn’t know yet what ${remote} holds`, {
       hint: 'write a whole bundle, without --for',
     });
   }
-  const bytes = await writeWhole(file, writeBundle(new ReplicaStore(replica), memory?.have ?? []));
+  const bytes = await writeStreamAtomically(
+    file,
+    writeBundle(new ReplicaStore(replica), memory?.have ?? []),
+  );
   return { file, bytes };
 }
 
@@ -43,7 +46,10 @@ export async function bundleTo(
  * Writes a file atomically, readable by its owner only. Writes to a pipe or device directly.
  * Returns the number of bytes written. Throws `not_found` if its folder is missing.
  */
-export async function writeWhole(file: string, parts: AsyncIterable<Uint8Array>): Promise<number> {
+export async function writeStreamAtomically(
+  file: string,
+  parts: AsyncIterable<Uint8Array>,
+): Promise<number> {
   const folder = dirname(file);
   if (statSync(folder, { throwIfNoEntry: false })?.isDirectory() !== true) {
     throw new WnError('not_found', `there is no folder ${folder}`, {
@@ -63,7 +69,7 @@ export async function writeWhole(file: string, parts: AsyncIterable<Uint8Array>)
     return written.bytesWritten;
   } catch (error) {
     rmSync(partial, { force: true });
-    throw worldFault(error, file);
+    throw toFileError(error, file);
   }
 }
 
@@ -84,8 +90,8 @@ export interface UnbundleResult {
  * Reads a bundle and updates the files on disk. If the bundle is damaged, keeps the commits before
  * the damage.
  */
-export async function unbundleFrom(context: Context, name: string): Promise<UnbundleResult> {
-  const { replica, work } = await openRepository(context);
+export async function importBundleFile(context: Context, name: string): Promise<UnbundleResult> {
+  const { replica, work } = await openCurrentRepository(context);
   const { voided } = replica.history;
   const file = resolve(context.cwd, name);
   if (statSync(file, { throwIfNoEntry: false })?.isFile() !== true) {
@@ -98,8 +104,9 @@ export async function unbundleFrom(context: Context, name: string): Promise<Unbu
     );
     const { written, removed } = await work.updateFiles();
     const conflicts = countConflicts(replica);
-    const quarantined = await quarantinedSince(replica, voided);
-    const early = pending > 0 ? futureCommitWarnings(replica, waitingForTime(replica).early) : [];
+    const quarantined = await quarantineCountIfGrown(replica, voided);
+    const early =
+      pending > 0 ? futureCommitWarnings(replica, commitsWaitingForTime(replica).early) : [];
     return {
       ...{ commits, added, pending, blobs, applied: written + removed, conflicts },
       ...(quarantined > 0 && { quarantined }),
@@ -107,6 +114,6 @@ export async function unbundleFrom(context: Context, name: string): Promise<Unbu
     };
   } catch (error) {
     await work.updateFiles();
-    throw worldFault(error, file);
+    throw toFileError(error, file);
   }
 }

@@ -9,19 +9,24 @@ import { utf8 } from '../../core/bytes.js';
 import { signerFromSeed } from '../../core/model/crypto.js';
 import { WnError } from '../../core/errors.js';
 import { NAME_BYTES_MAX } from '../../core/limits.js';
-import { ensureFolder, removeEmpty } from '../../node/disk/durable.js';
-import { errnoOf, worldFault } from '../../node/disk/faults.js';
-import { gitFolder, gitTop } from '../../node/workDir/gitCheckout.js';
-import { createRoot } from '../../node/disk/trustedRoot.js';
+import { ensureFolder, removeEmptyFolders } from '../../node/disk/durable.js';
+import { errnoOf, toFileError } from '../../node/disk/faults.js';
+import { gitFolder, gitWorkTreeRoot } from '../../node/workDir/gitCheckout.js';
+import { createPrivateFolder } from '../../node/disk/trustedRoot.js';
 import { createWorkspace } from '../../repo/create.js';
 import type { Context } from '../workspace/context.js';
 import {
-  inGitFolder,
-  placeInWorktree,
-  repositoryAt,
-  type Location,
+  locationInGitFolder,
+  assignWorktreeDataFolder,
+  repositoryLocationAt,
+  type RepositoryLocation,
 } from '../workspace/location.js';
-import { deviceKey, noteHome, portsOf, type DiskPorts } from '../workspace/repository.js';
+import {
+  deviceKey,
+  recordDeviceHome,
+  createDiskPorts,
+  type DiskPorts,
+} from '../workspace/repository.js';
 import { writeSecretFile } from '../workspace/secretFile.js';
 
 const OTHER_FOLDER = 'nothing was changed; name another folder';
@@ -35,13 +40,16 @@ export interface InitOptions {
   readonly here: boolean;
 }
 
-export interface Made {
-  readonly location: Location;
+export interface CreatedWorkspace {
+  readonly location: RepositoryLocation;
   readonly recoveryKey: string | null;
 }
 
 /** Throws `exists` or `usage`. */
-export async function makeWorkspace(context: Context, options: InitOptions): Promise<Made> {
+export async function makeWorkspace(
+  context: Context,
+  options: InitOptions,
+): Promise<CreatedWorkspace> {
   const root = resolve(context.cwd, options.folder);
   const location = await prepareLocation(context, root, options.here);
   try {
@@ -49,7 +57,7 @@ export async function makeWorkspace(context: Context, options: InitOptions): Pro
     const name = workspaceName(options, root);
     const key = await deviceKey(context, null);
     const ports = location.openPorts();
-    await noteHome(context, ports);
+    await recordDeviceHome(context, ports);
     const replica = await createWorkspace(ports, signerFromSeed(key.seed), {
       name,
       deviceName: key.name,
@@ -79,7 +87,7 @@ function workspaceName({ name }: InitOptions, root: string): string {
   });
 }
 
-export interface NewLocation extends Location {
+export interface NewLocation extends RepositoryLocation {
   readonly openPorts: () => DiskPorts;
   /** Closes the ports' files, then removes the data and the folders that were made for it. */
   readonly discard: () => void;
@@ -94,19 +102,19 @@ export async function prepareLocation(
   root: string,
   here: boolean,
 ): Promise<NewLocation> {
-  if (repositoryAt(root) !== null) {
+  if (repositoryLocationAt(root) !== null) {
     throw new WnError('exists', `${root} is a wn workspace already`, {
       hint: 'nothing was changed; see: wn status',
     });
   }
-  const top = existsSync(root) ? gitTop(root) : gitTop(dirname(root));
+  const top = existsSync(root) ? gitWorkTreeRoot(root) : gitWorkTreeRoot(dirname(root));
   if (top === root && !here) {
     throw new WnError('usage', 'this is the top of a Git work tree', {
       hint: 'make a workspace of a folder in it (wn init work), or of all of it: wn init --here',
     });
   }
   const git = top === null ? null : gitFolder(top);
-  const there = top === null || git === null ? null : inGitFolder(top, git);
+  const there = top === null || git === null ? null : locationInGitFolder(top, git);
   if (there !== null && existsSync(join(there.data, 'format'))) {
     throw new WnError('exists', 'this Git work tree has a wn workspace already', {
       hint: 'nothing was changed; a work tree can have only one, so name a folder outside of it',
@@ -115,13 +123,13 @@ export async function prepareLocation(
   const made = makeRoot(root);
   const discardFolders = (): void => {
     if (made.length > 0) removeAfterFailure(root);
-    removeEmpty(made.slice(1));
+    removeEmptyFolders(made.slice(1));
   };
   try {
     if (there !== null) rmSync(there.data, { recursive: true, force: true });
     const data = await chooseDataFolder(root, git);
     let ports: DiskPorts | undefined;
-    const openPorts = (): DiskPorts => (ports ??= portsOf(context, { root, data }));
+    const openPorts = (): DiskPorts => (ports ??= createDiskPorts(context, { root, data }));
     const discard = (): void => {
       // FUSE and NFS keep an open file under a hidden name, so its folder can't be removed.
       ports?.storage.close();
@@ -149,23 +157,23 @@ function removeAfterFailure(folder: string): void {
  * `exists` if a file is there.
  */
 function makeRoot(root: string): readonly string[] {
-  holdsFiles(root);
+  isNonEmptyFolder(root);
   try {
     return ensureFolder(root, 0o777);
   } catch (error) {
-    throw worldFault(error, root, { hint: OTHER_FOLDER });
+    throw toFileError(error, root, { hint: OTHER_FOLDER });
   }
 }
 
 async function chooseDataFolder(root: string, git: string | null): Promise<string> {
   if (git === null) {
     const data = join(root, '.wn');
-    await createRoot(data);
+    await createPrivateFolder(data);
     return data;
   }
-  const kept = await placeInWorktree(root);
+  const kept = await assignWorktreeDataFolder(root);
   const data = kept ?? join(git, 'wn');
-  await createRoot(data);
+  await createPrivateFolder(data);
   const named = kept === null ? relative(data, root) || '.' : root;
   writeFileSync(join(data, 'root'), `${named}\n`, { mode: 0o600 });
   return data;
@@ -208,18 +216,18 @@ function prepareRecoveryKey(
 
 /** Throws `exists` unless the folder is missing or empty. */
 export function checkEmpty(root: string, hint = 'name a new folder'): void {
-  if (!holdsFiles(root)) return;
+  if (!isNonEmptyFolder(root)) return;
   throw new WnError('exists', `${root} is not empty`, { hint: `nothing was changed; ${hint}` });
 }
 
 /** True if `root` is a folder that isn't empty. Throws `exists` if `root` is a file. */
-export function holdsFiles(root: string): boolean {
+export function isNonEmptyFolder(root: string): boolean {
   try {
     const stat = statSync(root, { throwIfNoEntry: false });
     if (stat === undefined) return false;
     if (stat.isDirectory()) return readdirSync(root).length > 0;
   } catch (error) {
-    throw worldFault(error, root, { hint: OTHER_FOLDER });
+    throw toFileError(error, root, { hint: OTHER_FOLDER });
   }
   throw new WnError('exists', `${root} is no folder`, { hint: OTHER_FOLDER });
 }

@@ -2,14 +2,19 @@
 import { resolve } from 'node:path';
 import { hlcMs, type Hlc } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
-import { beyond, frontierAt } from '../../repo/history/frontier.js';
-import { differingNodes, pastAt, touches, type Past } from '../../repo/past.js';
+import { commitsBeyond, frontierAtTime } from '../../repo/history/frontier.js';
+import {
+  differingNodes,
+  stateAtMoment,
+  nodeOpsInCommits,
+  type StateAtMoment,
+} from '../../repo/past.js';
 import type { Replica } from '../../repo/replica.js';
-import type { Entry } from '../../repo/view.js';
+import type { ViewEntry } from '../../repo/view.js';
 import { renderNode } from '../../tree/text/renderFile.js';
-import { authorName, authorOf, deviceResult } from '../results/authorship.js';
+import { deviceNameOrShortKey, authorOfLog, deviceIdAndName } from '../results/authorship.js';
 import { messageOf } from '../results/commit.js';
-import { loadStrongCommits, StrongMessages } from '../results/strongCommit.js';
+import { loadStrongCommits, StrongCommitMessages } from '../results/strongCommit.js';
 import type { StrongCommit } from '../results/strongCommits.js';
 import { timeline } from '../results/timeline.js';
 import type { Context } from '../workspace/context.js';
@@ -65,12 +70,12 @@ async function* commitsFor(
 ): AsyncGenerator<string | Uint8Array> {
   const steps = squashToLimit(await listSteps(replica));
   const files = new Map<string, ExportedFile>();
-  let before: Past | null = null;
+  let before: StateAtMoment | null = null;
   for (const [index, step] of steps.entries()) {
     progress(index, steps.length);
     const { time, strong } = step;
-    const now = await pastAt(replica, {
-      frontier: frontierAt(replica.history, time),
+    const now = await stateAtMoment(replica, {
+      frontier: frontierAtTime(replica.history, time),
       time,
       strong,
     });
@@ -101,21 +106,26 @@ function squashToLimit(steps: readonly ExportStep[]): readonly ExportStep[] {
 }
 
 async function listSteps(replica: Replica): Promise<readonly ExportStep[]> {
-  const messages = new StrongMessages(replica, await loadStrongCommits(replica));
+  const messages = new StrongCommitMessages(replica, await loadStrongCommits(replica));
   const { items } = timeline(replica, messages, { limit: 0 });
   const steps = items.flatMap((listed): ExportStep[] => {
     if ('at' in listed) {
-      const { device, deviceName } = deviceResult(replica, listed.author);
+      const { device, deviceName } = deviceIdAndName(replica, listed.author);
       const message = messages.of(listed) ?? '';
       return [
-        { time: listed.hlc, strong: listed, author: authorName(device, deviceName), message },
+        {
+          time: listed.hlc,
+          strong: listed,
+          author: deviceNameOrShortKey(device, deviceName),
+          message,
+        },
       ];
     }
     const record = replica.history.record(listed);
     // The next commit of the log continues the same change.
     if (record === null || record.part) return [];
-    const { device, deviceName } = authorOf(replica, listed.log);
-    const author = authorName(device, deviceName);
+    const { device, deviceName } = authorOfLog(replica, listed.log);
+    const author = deviceNameOrShortKey(device, deviceName);
     return [{ time: record.hlc, strong: null, author, message: messageOf(replica, listed) ?? '' }];
   });
   return steps.reverse().map((step) => ({ ...step, author: step.author.replace(/[<>\n]/g, ' ') }));
@@ -130,12 +140,12 @@ interface ExportedFile {
 /** `files` holds the files of `before` by path. This function updates it to `now`. */
 function changesBetween(
   replica: Replica,
-  before: Past | null,
-  now: Past,
+  before: StateAtMoment | null,
+  now: StateAtMoment,
   files: Map<string, ExportedFile>,
 ): readonly (readonly (string | Uint8Array)[])[] {
   const touched = before === null ? null : differingNodes(replica, before, now);
-  const written = (entry: Entry): readonly (readonly (string | Uint8Array)[])[] => {
+  const written = (entry: ViewEntry): readonly (readonly (string | Uint8Array)[])[] => {
     const { path, node } = entry;
     const known = files.get(path);
     const isSame = known?.node === node && touched !== null;
@@ -164,10 +174,10 @@ function changesBetween(
 }
 
 /** Whether only texts and fields have changed, so that the other files needn't be looked at. */
-function keepsPaths(replica: Replica, before: Past, now: Past): boolean {
+function keepsPaths(replica: Replica, before: StateAtMoment, now: StateAtMoment): boolean {
   if (before.strong.size > 0 || now.strong.size > 0) return false;
-  const commits = beyond(replica.history, now.frontier, before.frontier);
-  for (const { op } of touches(replica, commits)) {
+  const commits = commitsBeyond(replica.history, now.frontier, before.frontier);
+  for (const { op } of nodeOpsInCommits(replica, commits)) {
     if (op.op !== 'text' && op.op !== 'field') return false;
   }
   return true;

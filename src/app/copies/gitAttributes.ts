@@ -5,7 +5,7 @@
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import type { GitSource } from '../../node/readGit.js';
+import type { GitRepositoryReader } from '../../node/readGit.js';
 import type { Context } from '../workspace/context.js';
 import { runGit, startGit, type GitProcess } from './runGit.js';
 
@@ -24,7 +24,7 @@ export class GitAttributes {
     null;
 
   constructor(
-    private readonly source: GitSource,
+    private readonly source: GitRepositoryReader,
     private readonly userEnv: Context['env'],
   ) {
     const others = Object.entries(userEnv).filter(([name]) => !/^GIT_CONFIG/i.test(name));

@@ -2,12 +2,18 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { WnError } from '../../core/errors.js';
-import type { GitEntry, GitSource } from '../../node/readGit.js';
-import { badPath, badName, badTarget, joinPath, splitPath } from '../../tree/paths/names.js';
+import type { GitEntry, GitRepositoryReader } from '../../node/readGit.js';
+import {
+  whyBadPath,
+  whyBadName,
+  whyBadLinkTarget,
+  joinPath,
+  splitPath,
+} from '../../tree/paths/names.js';
 import type { GitAttributes } from './gitAttributes.js';
 import { GitFileWriter, type WriteOutcome } from './gitFileWriter.js';
 
-export interface GitFile {
+export interface CheckedOutFile {
   readonly path: string;
   readonly id: string;
   /** Null if the file was written. */
@@ -27,7 +33,7 @@ const NOT_APPLIED =
 /** The ids of blobs, by path. */
 type Blobs = ReadonlyMap<string, string>;
 
-export class GitCheckout {
+export class GitTreeWriter {
   private tree: string | null = null;
   private readonly writer: GitFileWriter;
   /** The versions that are missing or need a warning, by path and then by the blob's id. */
@@ -38,7 +44,7 @@ export class GitCheckout {
   private newestBlobs: Blobs | null = null;
 
   constructor(
-    private readonly git: GitSource,
+    private readonly git: GitRepositoryReader,
     /** Null without the program `git`. */
     private readonly attributes: GitAttributes | null,
     private readonly root: string,
@@ -67,7 +73,7 @@ export class GitCheckout {
   }
 
   /** The files, links and submodules of the current tree. */
-  async *files(folder = '', tree = this.tree): AsyncGenerator<GitFile> {
+  async *files(folder = '', tree = this.tree): AsyncGenerator<CheckedOutFile> {
     for (const entry of await this.entries(tree)) {
       const path = joinPath(folder, entry.name);
       const whyMissing =
@@ -192,7 +198,7 @@ export class GitCheckout {
 
   private async writeLink(file: string, { id }: GitEntry): Promise<WriteOutcome> {
     const target = (await this.readBlob(id)).toString();
-    const whyMissing = badTarget(target);
+    const whyMissing = whyBadLinkTarget(target);
     if (whyMissing !== null) return { whyMissing };
     fs.symlinkSync(target, file);
     return {};
@@ -203,7 +209,9 @@ export class GitCheckout {
 function whySkipped({ name, kind }: GitEntry, path: string): string | null {
   if (kind === 'submodule') return 'it is a submodule';
   // Bytes that aren't UTF-8 were decoded as the replacement character.
-  const why = name.includes('\ufffd') ? 'is not valid Unicode' : (badName(name) ?? badPath(path));
+  const why = name.includes('\ufffd')
+    ? 'is not valid Unicode'
+    : (whyBadName(name) ?? whyBadPath(path));
   return why === null ? null : `the name ${why}`;
 }
 

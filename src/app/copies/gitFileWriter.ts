@@ -1,7 +1,7 @@
 /** Gives an imported file the content that a checkout would, as far as that needs no filter program. */
 import * as fs from 'node:fs';
 import { join, resolve } from 'node:path';
-import type { GitEntry, GitSource } from '../../node/readGit.js';
+import type { GitEntry, GitRepositoryReader } from '../../node/readGit.js';
 import { joinPath } from '../../tree/paths/names.js';
 import type { GitAttributes } from './gitAttributes.js';
 
@@ -27,7 +27,7 @@ export interface FileVersion {
 
 export class GitFileWriter {
   constructor(
-    private readonly git: GitSource,
+    private readonly git: GitRepositoryReader,
     /** Null without the program `git`. */
     private readonly attributes: GitAttributes | null,
   ) {}

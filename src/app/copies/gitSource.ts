@@ -5,7 +5,12 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { WnError } from '../../core/errors.js';
-import { kindOfMode, type GitCommit, type GitEntry, type GitSource } from '../../node/readGit.js';
+import {
+  kindOfMode,
+  type GitCommit,
+  type GitEntry,
+  type GitRepositoryReader,
+} from '../../node/readGit.js';
 import type { Context } from '../workspace/context.js';
 import { runGit, startGit, type GitProcess } from './runGit.js';
 
@@ -15,7 +20,10 @@ const LIST_COMMITS = [
 ];
 
 /** Throws `not_found` without a `git`, and `failed` if `folder` is in no repository. */
-export async function openWithGit(folder: string, env: Context['env']): Promise<GitSource> {
+export async function openWithGit(
+  folder: string,
+  env: Context['env'],
+): Promise<GitRepositoryReader> {
   const git = (...args: string[]): Promise<string> =>
     runGit({ env, args: ['-C', folder, ...args] });
   const locate = async (flag: string): Promise<string> =>

@@ -2,28 +2,28 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { WnError } from '../../core/errors.js';
-import { MESSAGE_BYTES_MAX } from '../../core/limits.js';
+import { COMMIT_MESSAGE_BYTES_MAX } from '../../core/limits.js';
 import {
-  openWithoutGit,
+  openWithIsomorphicGit,
   type GitCommit,
   type GitEntry,
-  type GitSource,
+  type GitRepositoryReader,
 } from '../../node/readGit.js';
 import type { View } from '../../repo/view.js';
-import { isWithin, splitPath, type Refused } from '../../tree/paths/names.js';
+import { isBelowAnyFolder, splitPath, type SkippedPath } from '../../tree/paths/names.js';
 import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
-import { workingIn } from '../workspace/repository.js';
+import { withRepositoryAt } from '../workspace/repository.js';
 import { checkEmpty, makeWorkspace } from './create.js';
 import { GitAttributes } from './gitAttributes.js';
-import { GitCheckout, type GitWarning } from './gitCheckout.js';
+import { GitTreeWriter, type GitWarning } from './gitCheckout.js';
 import { openWithGit } from './gitSource.js';
 
 export interface GitImportResult {
   readonly path: string;
   readonly commits: number;
   /** Files of the last Git commit that aren't in the workspace, with the reasons. */
-  readonly refused: readonly Refused[];
+  readonly refused: readonly SkippedPath[];
   /** Files that may differ from a checkout by Git, or whose older versions are missing. */
   readonly warnings: readonly GitWarning[];
   /** The path of the workspace's recovery key. Null if there is none. */
@@ -58,9 +58,9 @@ export async function importGit(
     const options = { folder: root, noRecoveryKey: !context.interactive, here: false };
     const made = await makeWorkspace(context, options);
     ({ recoveryKey } = made);
-    let refused: readonly Refused[] = [];
-    const checkout = new GitCheckout(git, attributes, root, snapshots.at(-1)?.tree ?? null);
-    await workingIn(context, made.location, async ({ own, replica }) => {
+    let refused: readonly SkippedPath[] = [];
+    const checkout = new GitTreeWriter(git, attributes, root, snapshots.at(-1)?.tree ?? null);
+    await withRepositoryAt(context, made.location, async ({ own, replica }) => {
       for (const [done, { commit, tree, top }] of snapshots.entries()) {
         progress(done, snapshots.length);
         await checkout.switchTo(tree, top);
@@ -82,13 +82,13 @@ export async function importGit(
 }
 
 /** Reads with the program `git`, which knows all kinds of repositories, or else with a library. */
-async function openSource(folder: string, env: Context['env']): Promise<GitSource> {
+async function openSource(folder: string, env: Context['env']): Promise<GitRepositoryReader> {
   try {
     return await openWithGit(folder, env);
   } catch (error) {
     if (rethrowIfBug(error).code !== 'not_found') throw error;
   }
-  return openWithoutGit(folder);
+  return openWithIsomorphicGit(folder);
 }
 
 interface Snapshot {
@@ -100,7 +100,7 @@ interface Snapshot {
 }
 
 /** The commits to import. For a subfolder, these are the commits that changed it. */
-async function snapshotsOf(git: GitSource, from: string): Promise<readonly Snapshot[]> {
+async function snapshotsOf(git: GitRepositoryReader, from: string): Promise<readonly Snapshot[]> {
   const snapshots: Snapshot[] = [];
   const names = splitPath(git.subfolder);
   for (const commit of await git.commits()) {
@@ -121,14 +121,14 @@ async function snapshotsOf(git: GitSource, from: string): Promise<readonly Snaps
 
 /** Every file of the last Git commit that the workspace lacks, with the reason. */
 async function leftOut(
-  checkout: GitCheckout,
+  checkout: GitTreeWriter,
   view: View,
-  refused: readonly Refused[],
-): Promise<readonly Refused[]> {
+  refused: readonly SkippedPath[],
+): Promise<readonly SkippedPath[]> {
   const all = [...refused];
   const refusedPaths = new Set(refused.map(({ path }) => path));
   for await (const { path, whyMissing } of checkout.files()) {
-    if (refusedPaths.has(path) || isWithin(path, refusedPaths)) continue;
+    if (refusedPaths.has(path) || isBelowAnyFolder(path, refusedPaths)) continue;
     const isImported = (view.entry(path) ?? view.entry(path.normalize('NFC'))) !== null;
     if (whyMissing !== null) all.push({ path, why: whyMissing });
     else if (!isImported) all.push({ path, why: 'an ignore rule matches it' });
@@ -138,7 +138,7 @@ async function leftOut(
 
 function messageOf({ id, author, date, message }: GitCommit): string {
   const words = Buffer.from(message.trim())
-    .subarray(0, MESSAGE_BYTES_MAX / 2)
+    .subarray(0, COMMIT_MESSAGE_BYTES_MAX / 2)
     .toString();
   return `${words}\n\nGit ${id.slice(0, 10)}: ${author}, ${date}`;
 }

@@ -1,21 +1,21 @@
 /** Checks, repairs and packs a repository: `wn fsck`, `wn reindex` and `wn gc`. */
 import { showId } from '../../core/model/ids.js';
 import { WnError } from '../../core/errors.js';
-import { SAVED_KEPT_MS } from '../../core/limits.js';
+import { OVERWRITTEN_FILES_KEPT_MS } from '../../core/limits.js';
 import { fsck, gc, type CompactionResult } from '../../repo/upkeep/checkAndRepair.js';
 import type { LogProblem } from '../../repo/log/check.js';
 import { Replica, type ReplicaPorts } from '../../repo/replica.js';
-import { checkFormat } from '../../repo/config/settings.js';
-import { beginAdoptingFiles, endAdoptingFiles } from '../../tree/commit/adoptFiles.js';
-import { removeTreeRecord, TreeState } from '../../tree/snapshot/state.js';
-import { closeSession, type Context } from '../workspace/context.js';
-import { findRepository, type Location } from '../workspace/location.js';
-import { openRepository, portsOf } from '../workspace/repository.js';
+import { checkRepositoryFormat } from '../../repo/config/configFiles.js';
+import { beginReconcilingFiles, endReconcilingFiles } from '../../tree/commit/adoptFiles.js';
+import { removeTreeState, TreeState } from '../../tree/snapshot/state.js';
+import { closeRepositorySession, type Context } from '../workspace/context.js';
+import { findRepository, type RepositoryLocation } from '../workspace/location.js';
+import { openCurrentRepository, createDiskPorts } from '../workspace/repository.js';
 import { checkLedger } from '../workspace/ledger.js';
 import { adoptedFilesResult, type AdoptedFilesResult } from '../results/adoptedFiles.js';
 import { repairFromRemotes, removeAbandonedRepair, type RepairResult } from './repair.js';
 
-export interface Checked extends RepairResult {
+export interface RepositoryCheckResult extends RepairResult {
   readonly ok: boolean;
   readonly logs: number;
   readonly commits: number;
@@ -32,7 +32,7 @@ export async function checkRepository(
   context: Context,
   options: { readonly full: boolean; readonly repair: boolean },
   progress: (commits: number) => void,
-): Promise<Checked> {
+): Promise<RepositoryCheckResult> {
   const location = findRepository(context.cwd, context.env);
   const first = await check(context, location, options.full, progress);
   if (first.ok || !options.repair) return { ...first, mended: [], failed: [] };
@@ -55,10 +55,10 @@ export async function checkRepository(
 
 async function check(
   context: Context,
-  location: Location,
+  location: RepositoryLocation,
   full: boolean,
   progress: (commits: number) => void,
-): Promise<Omit<Checked, keyof RepairResult>> {
+): Promise<Omit<RepositoryCheckResult, keyof RepairResult>> {
   const replica = await openDespiteDamage(context, location);
   try {
     const result = await fsck(replica, { full, progress });
@@ -92,7 +92,7 @@ async function strongProblems(
 }
 
 /** Opens a repository even if its logs are damaged, so that the check can report the damage. */
-async function openDespiteDamage(context: Context, location: Location): Promise<Replica> {
+async function openDespiteDamage(context: Context, location: RepositoryLocation): Promise<Replica> {
   const ports = await unlockedPorts(context, location);
   try {
     return await Replica.open(ports, context.lockTimeoutMs);
@@ -116,15 +116,18 @@ export async function rebuildIndex(context: Context): Promise<ReindexResult> {
   }
 }
 
-async function reindexAt(context: Context, location: Location): Promise<Replica> {
+async function reindexAt(context: Context, location: RepositoryLocation): Promise<Replica> {
   return Replica.reindex(await unlockedPorts(context, location), context.lockTimeoutMs);
 }
 
 /** In a batch, an earlier line may have left the repository open and locked. */
-async function unlockedPorts(context: Context, location: Location): Promise<ReplicaPorts> {
-  await closeSession(context);
-  const ports = portsOf(context, location);
-  await checkFormat(ports.storage);
+async function unlockedPorts(
+  context: Context,
+  location: RepositoryLocation,
+): Promise<ReplicaPorts> {
+  await closeRepositorySession(context);
+  const ports = createDiskPorts(context, location);
+  await checkRepositoryFormat(ports.storage);
   return ports;
 }
 
@@ -132,11 +135,11 @@ async function unlockedPorts(context: Context, location: Location): Promise<Repl
 const SEAL_BYTES_MIN = 16 * 1024;
 
 export async function packRepository(context: Context): Promise<CompactionResult> {
-  const repository = await openRepository(context);
+  const repository = await openCurrentRepository(context);
   const { replica, work } = repository;
   await removeAbandonedRepair(repository);
   await work.compact();
-  return gc(replica, SEAL_BYTES_MIN, SAVED_KEPT_MS);
+  return gc(replica, SEAL_BYTES_MIN, OVERWRITTEN_FILES_KEPT_MS);
 }
 
 /**
@@ -160,12 +163,12 @@ async function treeProblems({ ports, history }: Replica): Promise<readonly LogPr
 
 /** Rebuilds the tree state by comparing all files on disk with the workspace, as `wn join` does. */
 async function renewTreeRecord(context: Context): Promise<AdoptedFilesResult | null> {
-  const { replica, work } = await openRepository(context);
+  const { replica, work } = await openCurrentRepository(context);
   const { storage } = replica.ports;
   const { name } = replica.authority.deviceOf(replica.device);
-  await removeTreeRecord(storage);
-  await beginAdoptingFiles(storage, name ?? '');
+  await removeTreeState(storage);
+  await beginReconcilingFiles(storage, name ?? '');
   await work.updateFiles();
-  const takenIn = await endAdoptingFiles(storage);
+  const takenIn = await endReconcilingFiles(storage);
   return takenIn && adoptedFilesResult(work, takenIn);
 }

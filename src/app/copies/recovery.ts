@@ -3,18 +3,18 @@
  * if the device's own rights were revoked. `rights/revoke.ts` takes rights from others, and
  * `anchors/recover.ts` recovers the consensus group.
  */
-import { ALL_ACTS } from '../../caps/acts.js';
-import { covers, delegate } from '../../caps/attenuate.js';
+import { ALL_RIGHTS } from '../../caps/acts.js';
+import { capCovers, delegateCap } from '../../caps/attenuate.js';
 import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import { showDevice, showId } from '../../core/model/ids.js';
 import type { Context } from '../workspace/context.js';
 import { findRepository } from '../workspace/location.js';
-import { deviceKey, workingIn } from '../workspace/repository.js';
+import { deviceKey, withRepositoryAt } from '../workspace/repository.js';
 import { commitCapabilities } from './renewal.js';
 import { readRecoveryKey } from '../workspace/recoveryKey.js';
 
-export interface RecoveryResult {
+export interface RegainRightsResult {
   readonly workspace: string;
   readonly device: string;
   /** The device's name in this workspace. */
@@ -26,10 +26,10 @@ export interface RecoveryResult {
 /**
  * Works offline. Throws `denied` for another workspace's key, `exists` for another device's copy.
  */
-export async function regainRights(context: Context, file: string): Promise<RecoveryResult> {
+export async function regainRights(context: Context, file: string): Promise<RegainRightsResult> {
   const location = findRepository(context.cwd, context.env);
   const device = await deviceKey(context, location);
-  return workingIn(context, location, async (repository) => {
+  return withRepositoryAt(context, location, async (repository) => {
     const { replica } = repository;
     const { key, root } = readRecoveryKey(context, replica, file);
     const aud = toHex(device.publicKey);
@@ -41,12 +41,12 @@ export async function regainRights(context: Context, file: string): Promise<Reco
     // All rights from another source aren't enough: only a capability issued by the recovery key is
     // senior to all others.
     const regained = !replica.author.held.some(
-      ({ cap }) => cap.prf === root.id && cap.exp === null && covers(cap, root.cap),
+      ({ cap }) => cap.prf === root.id && cap.exp === null && capCovers(cap, root.cap),
     );
     if (regained) {
       const { scope } = root.cap;
-      const terms = { aud, scope, act: ALL_ACTS, nbf: null, exp: null, fields: null };
-      const caps = [delegate(root, terms, key, replica.ports.rng)];
+      const terms = { aud, scope, act: ALL_RIGHTS, nbf: null, exp: null, fields: null };
+      const caps = [delegateCap(root, terms, key, replica.ports.rng)];
       await commitCapabilities(
         repository,
         { deviceName: device.name, caps },

@@ -3,24 +3,37 @@
  * capability stay valid, and the next exchange sends them.
  */
 import { resolve } from 'node:path';
-import { showActs } from '../../caps/acts.js';
-import { covers } from '../../caps/attenuate.js';
+import { formatRights } from '../../caps/acts.js';
+import { capCovers } from '../../caps/attenuate.js';
 import type { SignedCap } from '../../caps/cap.js';
-import { redeem, type Ticket } from '../../caps/ticket.js';
+import { redeemTicket, type Ticket } from '../../caps/ticket.js';
 import { toHex } from '../../core/bytes.js';
 import { assert, WnError } from '../../core/errors.js';
 import { hlcFromMs, showTime } from '../../core/model/hlc.js';
 import { showId } from '../../core/model/ids.js';
-import { quotedIfNeeded } from '../../core/text/shellWord.js';
+import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import type { Replica } from '../../repo/replica.js';
-import { readConfig, writeJoining, type Joining } from '../../repo/config/settings.js';
+import {
+  readConfig,
+  writeJoinCredentials,
+  type JoinCredentials,
+} from '../../repo/config/configFiles.js';
 import type { Context } from '../workspace/context.js';
-import { findRepositoryOrNull, repositoryAt, type Location } from '../workspace/location.js';
-import { deviceKey, portsOf, workingIn, type Repository } from '../workspace/repository.js';
-import type { Refused } from '../../tree/paths/names.js';
+import {
+  findRepositoryOrNull,
+  repositoryLocationAt,
+  type RepositoryLocation,
+} from '../workspace/location.js';
+import {
+  deviceKey,
+  createDiskPorts,
+  withRepositoryAt,
+  type Repository,
+} from '../workspace/repository.js';
+import type { SkippedPath } from '../../tree/paths/names.js';
 import type { AdoptedFilesResult } from '../results/adoptedFiles.js';
 
-export interface Right {
+export interface RightSummary {
   readonly act: string;
   /**
    * The folder that it is limited to. Empty for the whole workspace, null for a folder that this
@@ -31,7 +44,7 @@ export interface Right {
 }
 
 /** The result of `wn join` and `wn clone`. */
-export interface Joined {
+export interface JoinResult {
   readonly workspace: string;
   readonly name: string;
   readonly path: string;
@@ -40,7 +53,7 @@ export interface Joined {
   /** Present if the folder had files before. */
   readonly folder?: AdoptedFilesResult;
   /** Present if the disk can't hold some paths. */
-  readonly unwritten?: readonly Refused[];
+  readonly unwritten?: readonly SkippedPath[];
   /** Warnings about the disk and about clocks. */
   readonly note?: string;
 }
@@ -49,11 +62,11 @@ export interface Joined {
  * The result of `wn join` in an existing copy. It describes the capability now in use: the
  * ticket's, or an earlier one that already covers it.
  */
-export interface Renewed extends Joined, Right {
+export interface MembershipRenewalResult extends JoinResult, RightSummary {
   /** False if an earlier capability covers the ticket's. The earlier one then stays in use. */
   readonly renewed: boolean;
   /** This copy's other capabilities. */
-  readonly besides: readonly Right[];
+  readonly besides: readonly RightSummary[];
 }
 
 /**
@@ -66,49 +79,49 @@ export async function findExistingCopy(
   { ws }: Ticket,
   dir: string | undefined,
   name: string,
-): Promise<Location | null> {
+): Promise<RepositoryLocation | null> {
   const around = dir === undefined ? findRepositoryOrNull(context.cwd, context.env) : null;
   if (around !== null && (await workspaceAt(context, around)) === ws) return around;
-  const there = repositoryAt(resolve(context.cwd, dir ?? name));
+  const there = repositoryLocationAt(resolve(context.cwd, dir ?? name));
   if (there === null || (await workspaceAt(context, there)) === ws) return there;
   throw new WnError('exists', `${there.root} is a copy of another workspace`, {
     hint: 'nothing was changed; to make a copy of your own, name a new folder: wn join TICKET DIR',
   });
 }
 
-async function workspaceAt(context: Context, location: Location): Promise<string> {
-  return (await readConfig(portsOf(context, location).storage)).workspace;
+async function workspaceAt(context: Context, location: RepositoryLocation): Promise<string> {
+  return (await readConfig(createDiskPorts(context, location).storage)).workspace;
 }
 
 /**
  * The user copied a whole folder, including its data, from another machine. The files are usable,
  * but the data belongs to the other device.
  */
-function copiedWithData({ root, data }: Location): WnError {
+function copiedWithData({ root, data }: RepositoryLocation): WnError {
   return new WnError('exists', `${root} is another device’s copy of this workspace`, {
     hint:
       'nothing was changed; if somebody copied the folder here, move the old data away and join again: ' +
-      `mv ${quotedIfNeeded(data)} ${quotedIfNeeded(`${root}.old-wn`)} && wn join TICKET ${quotedIfNeeded(root)}`,
+      `mv ${shellQuoteIfNeeded(data)} ${shellQuoteIfNeeded(`${root}.old-wn`)} && wn join TICKET ${shellQuoteIfNeeded(root)}`,
   });
 }
 
 /** Works offline. Throws `exists` for another device's copy, `denied` for a forged ticket. */
 export async function renewMembership(
   context: Context,
-  location: Location,
+  location: RepositoryLocation,
   ticket: Ticket,
-): Promise<Renewed> {
+): Promise<MembershipRenewalResult> {
   const key = await deviceKey(context, location);
   const device = toHex(key.publicKey);
-  return workingIn(context, location, async (repository) => {
+  return withRepositoryAt(context, location, async (repository) => {
     const { replica } = repository;
     if (replica.device !== device) throw copiedWithData(location);
-    const caps = redeem(ticket, device, context.clock.wallMs(), context.rng);
+    const caps = redeemTicket(ticket, device, context.clock.wallMs(), context.rng);
     await commitCapabilities(repository, { deviceName: key.name, caps }, context.lockTimeoutMs);
     const given = caps.at(-1);
     assert(given !== undefined, 'a ticket that gives nothing');
     const acting = [...replica.authority.actingCaps(device, context.clock.wallMs())];
-    const own = acting.find(({ cap }) => covers(cap, given.cap)) ?? given;
+    const own = acting.find(({ cap }) => capCovers(cap, given.cap)) ?? given;
     const besides = acting.filter((one) => one !== own && one.id !== given.id);
     return {
       workspace: showId(ticket.ws),
@@ -123,9 +136,9 @@ export async function renewMembership(
   });
 }
 
-function showRight({ view, root }: Replica, { cap }: SignedCap): Right {
+function showRight({ view, root }: Replica, { cap }: SignedCap): RightSummary {
   return {
-    act: showActs(cap.act),
+    act: formatRights(cap.act),
     below: view.pathOf(cap.scope.at(-1) ?? root),
     expires: cap.exp === null ? null : showTime(hlcFromMs(cap.exp)),
   };
@@ -134,13 +147,13 @@ function showRight({ view, root }: Replica, { cap }: SignedCap): Right {
 /** Commits capabilities that this copy's device received. From then on it acts under them. */
 export async function commitCapabilities(
   { replica, signer }: Repository,
-  taken: Joining,
+  taken: JoinCredentials,
   lockTimeoutMs: number,
 ): Promise<void> {
   await replica.transact(async () => {
     // If the first exchange was interrupted, there is no genesis commit yet to verify a ticket
     // with.
-    if (replica.genesis === null) return writeJoining(replica.ports.storage, taken);
+    if (replica.genesis === null) return writeJoinCredentials(replica.ports.storage, taken);
     // Earlier capabilities may allow more, and perhaps no commit carries them yet.
     for (const given of [replica.author.given, taken]) {
       if (given !== null) replica.author.commit(await replica.author.draft(null), given);

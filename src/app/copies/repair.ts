@@ -6,23 +6,23 @@
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { WnError } from '../../core/errors.js';
-import { createRoot } from '../../node/disk/trustedRoot.js';
-import { adoptWorkspace } from '../../repo/create.js';
-import { isRepairable, repairFrom } from '../../repo/upkeep/checkAndRepair.js';
-import { changedHere } from '../../repo/trustedCommands.js';
+import { createPrivateFolder } from '../../node/disk/trustedRoot.js';
+import { createEmptyReplica } from '../../repo/create.js';
+import { isRepairableFromPeer, repairFromPeer } from '../../repo/upkeep/checkAndRepair.js';
+import { applyTrustedConfigChange } from '../../repo/trustedCommands.js';
 import type { LogProblem } from '../../repo/log/check.js';
 import type { Replica } from '../../repo/replica.js';
-import type { Remote } from '../../repo/config/settings.js';
+import type { Remote } from '../../repo/config/configFiles.js';
 import type { Context } from '../workspace/context.js';
-import { repositoryAt, type Location } from '../workspace/location.js';
+import { repositoryLocationAt, type RepositoryLocation } from '../workspace/location.js';
 import { endpointOf } from '../remotes/endpoint.js';
 import { runSession } from '../remotes/exchangeOne.js';
 import { ExchangeContext } from '../remotes/exchangeContext.js';
 import {
   deviceKey,
-  portsOf,
-  repositoryOf,
-  workingIn,
+  createDiskPorts,
+  repositoryFromReplica,
+  withRepositoryAt,
   type Repository,
 } from '../workspace/repository.js';
 
@@ -39,7 +39,7 @@ export interface RepairResult {
  */
 export async function repairFromRemotes(
   context: Context,
-  location: Location,
+  location: RepositoryLocation,
   replica: Replica,
   problems: readonly LogProblem[],
 ): Promise<RepairResult> {
@@ -47,10 +47,12 @@ export async function repairFromRemotes(
   const failed: RepairResult['failed'][number][] = [];
   const damaged = { location, replica };
   for (const remote of replica.config.remotes) {
-    const remaining = problems.filter((each) => isRepairable(each) && !mended.has(each.file));
+    const remaining = problems.filter(
+      (each) => isRepairableFromPeer(each) && !mended.has(each.file),
+    );
     if (remaining.length === 0) break;
     try {
-      const repair = (peer: Replica) => repairFrom(replica, peer, remaining);
+      const repair = (peer: Replica) => repairFromPeer(replica, peer, remaining);
       const files = await withPeer(context, damaged, remote, repair);
       for (const file of files) mended.add(file);
       if (files.length === 0)
@@ -88,17 +90,17 @@ async function withPeer<T>(
     );
   }
   if (folder === null) return withTemporaryCopy(context, damaged, remote, work);
-  const peerLocation = repositoryAt(folder);
+  const peerLocation = repositoryLocationAt(folder);
   if (peerLocation === null) {
     throw new WnError('unreachable', `no wn repository at ${folder}`, {
       hint: 'is the disk there?',
     });
   }
-  return workingIn(context, peerLocation, ({ replica }) => work(replica));
+  return withRepositoryAt(context, peerLocation, ({ replica }) => work(replica));
 }
 
 const LOCK = 'mending.lock';
-const temporaryFolder = ({ data }: Location): string => join(data, 'mending');
+const temporaryFolder = ({ data }: RepositoryLocation): string => join(data, 'mending');
 
 /**
  * Removes the temporary copy of a repair that was killed. It can be as large as the whole
@@ -131,7 +133,7 @@ async function withTemporaryCopy<T>(
   };
   try {
     remove(); // left by a repair that was killed
-    await createRoot(folder);
+    await createPrivateFolder(folder);
     const copy = await emptyCopy(context, location, replica, folder);
     return await fetchAll(context, copy, remote)
       .then(() => work(copy.replica))
@@ -145,16 +147,20 @@ async function withTemporaryCopy<T>(
 /** Makes another copy for this device, as `wn clone` does, but without files on disk. */
 async function emptyCopy(
   context: Context,
-  location: Location,
+  location: RepositoryLocation,
   { config, author }: Replica,
   folder: string,
 ): Promise<Repository> {
   const temporary = { root: folder, data: folder };
-  const ports = portsOf(context, temporary);
+  const ports = createDiskPorts(context, temporary);
   const { name: deviceName } = await deviceKey(context, location);
-  const same = changedHere({ ...config, remotes: [], settings: {} }, ports, () => config);
+  const same = applyTrustedConfigChange(
+    { ...config, remotes: [], settings: {} },
+    ports,
+    () => config,
+  );
   const joining = author.given ?? { deviceName, caps: [] };
-  return repositoryOf(context, temporary, await adoptWorkspace(ports, same, joining));
+  return repositoryFromReplica(context, temporary, await createEmptyReplica(ports, same, joining));
 }
 
 /** Fetches commits and content. Writes no files, since only `Repository.work` does that. */

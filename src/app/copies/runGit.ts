@@ -7,7 +7,7 @@ const STDERR_CHARS_MAX = 500;
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-export interface GitRun {
+export interface RunGitOptions {
   readonly args: readonly string[];
   readonly env: Environment;
   /** Standard input. It is read only as fast as Git consumes it. */
@@ -62,7 +62,7 @@ export function startGit(args: readonly string[], env: Environment): GitProcess 
 }
 
 /** Returns Git's output. Throws `not_found` without a `git`, and `failed` if Git fails. */
-export async function runGit({ args, env, input }: GitRun): Promise<string> {
+export async function runGit({ args, env, input }: RunGitOptions): Promise<string> {
   const { child, ended } = startGit(args, env);
   let output = '';
   child.stdout.setEncoding('utf8').on('data', (text: string) => (output += text));

@@ -4,14 +4,14 @@ import type { WorkspaceId } from '../../core/model/ids.js';
 import type { StorageAddress } from '../../node/storage/openFileStorage.js';
 import { openStorage } from '../remotes/connect/openStorage.js';
 import type { Context } from '../workspace/context.js';
-import { openKeys, withGiven } from '../../sync/storage/keys.js';
-import { NOTHING_KNOWN, type StorageMemory } from '../../sync/storage/memory.js';
-import { folderOf, keyFilesIn } from '../../sync/storage/names.js';
+import { unsealKeysFile, withKeysFromFile } from '../../sync/storage/keys.js';
+import { EMPTY_STORAGE_STATE, type KnownStorageState } from '../../sync/storage/memory.js';
+import { workspaceFolderName, keyFilesIn } from '../../sync/storage/names.js';
 
-export interface Stored {
+export interface WorkspaceInStorage {
   readonly workspace: WorkspaceId;
   readonly name: string;
-  readonly memory: StorageMemory;
+  readonly memory: KnownStorageState;
 }
 
 /**
@@ -23,18 +23,18 @@ export async function findWorkspaceInStorage(
   address: StorageAddress,
   seed: Uint8Array,
   workspace: WorkspaceId | null,
-): Promise<Stored> {
+): Promise<WorkspaceInStorage> {
   const storage = openStorage(context, address);
-  const found = new Map<WorkspaceId, Stored>();
+  const found = new Map<WorkspaceId, WorkspaceInStorage>();
   try {
-    const files = await storage.list(workspace === null ? '' : folderOf(workspace));
+    const files = await storage.list(workspace === null ? '' : workspaceFolderName(workspace));
     for (const { name: file, writer, tag } of keyFilesIn(files)) {
       const bytes = await storage.get(file);
-      const given = bytes && openKeys(bytes, seed);
+      const given = bytes && unsealKeysFile(bytes, seed);
       if (given === null || (workspace ?? given.workspace) !== given.workspace) continue;
-      const { memory } = found.get(given.workspace) ?? { memory: NOTHING_KNOWN };
+      const { memory } = found.get(given.workspace) ?? { memory: EMPTY_STORAGE_STATE };
       const keyFiles = { ...memory.keyFiles, [writer]: tag };
-      const known = { ...memory, keyFiles, keys: withGiven(memory.keys, given) };
+      const known = { ...memory, keyFiles, keys: withKeysFromFile(memory.keys, given) };
       found.set(given.workspace, { workspace: given.workspace, name: given.name, memory: known });
     }
   } finally {

@@ -4,15 +4,15 @@
  * lengthening intervals, since a restarting member is soon back. `contacts.ts` selects the members.
  */
 import { WnError } from '../../core/errors.js';
-import { REDIAL } from '../../consensus/limits.js';
+import { REDIAL_BACK_OFF } from '../../consensus/limits.js';
 import type { Clock, Rng } from '../../core/ports.js';
 import { backOffMs, isDeviceRefused, isRetryable, sleep } from '../../core/retry.js';
 import type { DeciderConnection } from '../../consensus/driver/decider.js';
-import { IF_FORKED, isRefusedRecords } from '../../consensus/ledger/step.js';
+import { FORKED_LEDGER_HINT, isRefusedRecordsError } from '../../consensus/ledger/stagedAppend.js';
 import type { PooledConnection } from './pooledConnection.js';
-import { dialAll, type DialerTiers, type DialResult } from './connectMembers.js';
+import { dialStaggered, type DialerTiers, type DialResult } from './connectMembers.js';
 
-export interface AskOptions<T> {
+export interface AskMembersOptions<T> {
   readonly clock: Clock;
   readonly rng: Rng;
   readonly timeoutMs: number;
@@ -33,7 +33,7 @@ export interface AskOptions<T> {
  * Throws `no_quorum`, `unknown_outcome`, `denied` or `clock`, and at once any error for which
  * asking another member wouldn't help.
  */
-export async function askAnyone<T>(options: AskOptions<T>): Promise<T> {
+export async function askUntilAnswered<T>(options: AskMembersOptions<T>): Promise<T> {
   const { clock, rng, timeoutMs, contacts, storages = [] } = options;
   const untilMs = clock.monotonicMs() + timeoutMs;
   const failures = new Failures();
@@ -44,19 +44,20 @@ export async function askAnyone<T>(options: AskOptions<T>): Promise<T> {
   for (let rounds = 1; ; rounds++) {
     const known = await contacts();
     failures.isAnyoneKnown ||= known.some(({ length }) => length > 0);
-    for await (const result of dialAll(clock, known, untilMs - clock.monotonicMs())) {
+    for await (const result of dialStaggered(clock, known, untilMs - clock.monotonicMs())) {
       const answer = await askOne(options, result, untilMs, failures);
       if (answer !== null) return answer.answer;
     }
     const leftMs = untilMs - clock.monotonicMs();
-    if (!failures.isWorthRetrying || leftMs < REDIAL.firstMs) throw failures.toError(storages);
-    await sleep(clock, Math.min(backOffMs(REDIAL, rounds, rng), leftMs / 2));
+    if (!failures.isWorthRetrying || leftMs < REDIAL_BACK_OFF.firstMs)
+      throw failures.toError(storages);
+    await sleep(clock, Math.min(backOffMs(REDIAL_BACK_OFF, rounds, rng), leftMs / 2));
   }
 }
 
 /** Null if the next member should be asked. */
 async function askOne<T>(
-  { clock, ask, pool, onFailure }: AskOptions<T>,
+  { clock, ask, pool, onFailure }: AskMembersOptions<T>,
   result: DialResult,
   untilMs: number,
   failures: Failures,
@@ -133,7 +134,7 @@ function notAdmitted(cause: WnError): WnError {
 function unreachableGroup(cause: WnError | null): WnError {
   // A gateway's error already has this prefix. Strips it, so that it doesn't appear twice.
   const why = cause?.message.replace(UNREACHABLE, '') ?? 'no voter answered in time';
-  const last = cause !== null && isRefusedRecords(cause) ? IF_FORKED : IF_LOST;
+  const last = cause !== null && isRefusedRecordsError(cause) ? FORKED_LEDGER_HINT : IF_LOST;
   return new WnError('no_quorum', UNREACHABLE + why, {
     hint: `nothing was changed; try again later, and make ordinary commits meanwhile; ${last}`,
     ...(cause !== null && { cause }),

@@ -6,8 +6,8 @@ import type { GroupStatus } from '../../consensus/driver/decider.js';
 import type { Member } from '../../consensus/strong/types.js';
 import type { DialOptions } from '../../node/net/tcp.js';
 import type { Replica } from '../../repo/replica.js';
-import type { CallKind } from '../../sync/session/frames.js';
-import { callFor } from '../../sync/handover.js';
+import type { ChannelPurpose } from '../../sync/session/frames.js';
+import { greetForPurpose } from '../../sync/handover.js';
 import { ReplicaStore } from '../../sync/replicaStore.js';
 import type { Context } from '../workspace/context.js';
 import { endpointOf, endpointOrNull } from '../remotes/endpoint.js';
@@ -16,11 +16,11 @@ import { endpointOf, endpointOrNull } from '../remotes/endpoint.js';
 const GREETING_TIMEOUT_MS = 5_000;
 
 /** Throws `unreachable` or `denied`. */
-export async function callMember(
+export async function connectToMember(
   context: Context,
   replica: Replica,
   { address: url, device }: Pick<Member, 'address' | 'device'>,
-  purpose: CallKind,
+  purpose: ChannelPurpose,
   dialOptions?: DialOptions,
 ): Promise<SecureChannel> {
   const endpoint = endpointOf(url, context.cwd);
@@ -31,7 +31,7 @@ export async function callMember(
   const { channel } = await endpoint.open(context, replica.config, dialOptions);
   const options = { timeoutMs: GREETING_TIMEOUT_MS, expected: device };
   const store = new ReplicaStore(replica);
-  return (await callFor(purpose, store, channel, replica.ports, options)).channel;
+  return (await greetForPurpose(purpose, store, channel, replica.ports, options)).channel;
 }
 
 /**
@@ -39,7 +39,7 @@ export async function callMember(
  * first connection. If the member has moved, only a remote has the new address. A temporary voter
  * needs this, because it has no address at which the member could call it.
  */
-export async function callAnywhere(
+export async function connectAtAnyAddress(
   context: Context,
   replica: Replica,
   { address, device }: Pick<Member, 'address' | 'device'>,
@@ -49,7 +49,7 @@ export async function callAnywhere(
     return known?.device === device && known.mailbox === null;
   });
   const calls = [...new Set([address, ...remotes.map(({ url }) => url)])].map((url) =>
-    callMember(context, replica, { address: url, device }, 'member'),
+    connectToMember(context, replica, { address: url, device }, 'member'),
   );
   const first = await Promise.any(calls).catch(() => calls[0]!);
   for (const call of calls) {
@@ -61,14 +61,14 @@ export async function callAnywhere(
 }
 
 /** The group's status as this member sees it. Null if it can't be reached in time. */
-export async function statusFrom(
+export async function fetchStatusFromMember(
   ...asked: Parameters<typeof probeMember>
 ): Promise<GroupStatus | null> {
   const answer = await probeMember(...asked);
   return answer === 'voteless' ? null : answer;
 }
 
-/** Like `statusFrom`, but returns `voteless` if the member answers and doesn't vote. */
+/** Like `fetchStatusFromMember`, but returns `voteless` if the member answers and doesn't vote. */
 export async function probeMember(
   context: Context,
   replica: Replica,
@@ -78,7 +78,7 @@ export async function probeMember(
 ): Promise<GroupStatus | 'voteless' | null> {
   if (member.address === '') return null;
   try {
-    const channel = await callMember(context, replica, member, 'group', dialOptions);
+    const channel = await connectToMember(context, replica, member, 'group', dialOptions);
     const client = new RpcClient(channel, replica.ports.clock);
     try {
       return await client.status({ timeoutMs, hops: 0 });

@@ -5,15 +5,15 @@
  */
 import type { CallOptions, Decider, GroupStatus } from '../../consensus/driver/decider.js';
 import type { Ledger } from '../../consensus/ledger/ledger.js';
-import type { Settled } from '../../consensus/ledger/ledgerIndex.js';
+import type { SettledEntry } from '../../consensus/ledger/ledgerIndex.js';
 import { requestId } from '../../consensus/strong/request.js';
-import type { Attestation, Inquiry, SignedRequest } from '../../consensus/strong/types.js';
+import type { Attestation, FreshnessInquiry, SignedRequest } from '../../consensus/strong/types.js';
 import type { Context } from '../workspace/context.js';
-import { debug } from '../workspace/debugLog.js';
-import { toFailure } from '../workspace/failure.js';
+import { logDebug } from '../workspace/debugLog.js';
+import { toWnError } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
-import { HOPS_MAX } from './gateway.js';
-import { missingOutcome } from './remote.js';
+import { GATEWAY_HOPS_MAX } from './gateway.js';
+import { missingOutcomeError } from './remote.js';
 import { describeOutcome, describeRequest } from './requests/describe.js';
 import { routeOf, type Route, type RouteOptions } from './route.js';
 
@@ -42,11 +42,11 @@ export class ConsensusClient {
     requests: readonly SignedRequest[],
     timeoutMs: number,
     { ledgerOnly = false } = {},
-  ): Promise<readonly Settled[]> {
+  ): Promise<readonly SettledEntry[]> {
     const { context } = this;
     const startMs = context.clock.monotonicMs();
     const log = (signed: SignedRequest, result: () => string): void =>
-      debug(context, 'decision', () => {
+      logDebug(context, 'decision', () => {
         const ms = Math.round(context.clock.monotonicMs() - startMs);
         return `${describeRequest(this.repository.replica, signed)}: ${result()}, ${ms} ms`;
       });
@@ -55,12 +55,12 @@ export class ConsensusClient {
       const ledger = await this.route.copy.open();
       return requests.map((signed) => {
         const settled = outcomeIn(ledger, signed);
-        if (settled === null) throw missingOutcome();
+        if (settled === null) throw missingOutcomeError();
         log(signed, () => describeOutcome(settled));
         return settled;
       });
     } catch (error) {
-      for (const signed of requests) log(signed, () => `no decision: ${toFailure(error).message}`);
+      for (const signed of requests) log(signed, () => `no decision: ${toWnError(error).message}`);
       throw error;
     }
   }
@@ -81,7 +81,7 @@ export class ConsensusClient {
    * The outcome of an earlier request, or null if the ledger has none. Works even if the voters no
    * longer remember the request, or this device's right has ended since.
    */
-  async answered(signed: SignedRequest, timeoutMs: number): Promise<Settled | null> {
+  async answered(signed: SignedRequest, timeoutMs: number): Promise<SettledEntry | null> {
     await this.decider.refresh({ ...within(timeoutMs), withoutRight: true });
     return outcomeIn(await this.ledger(), signed);
   }
@@ -92,7 +92,7 @@ export class ConsensusClient {
   }
 
   /** Signatures by a majority whose ledgers agree with this repository's. Throws `no_quorum`. */
-  attest(inquiry: Inquiry, timeoutMs: number): Promise<readonly Attestation[]> {
+  attest(inquiry: FreshnessInquiry, timeoutMs: number): Promise<readonly Attestation[]> {
     return this.decider.attest(inquiry, within(timeoutMs));
   }
 
@@ -138,10 +138,10 @@ export class ConsensusClient {
 }
 
 function within(timeoutMs: number): CallOptions {
-  return { timeoutMs, hops: HOPS_MAX };
+  return { timeoutMs, hops: GATEWAY_HOPS_MAX };
 }
 
-function outcomeIn(ledger: Ledger, { bytes }: SignedRequest): Settled | null {
+function outcomeIn(ledger: Ledger, { bytes }: SignedRequest): SettledEntry | null {
   const index = ledger.find(requestId(bytes));
   return index === null ? null : ledger.settled(index);
 }

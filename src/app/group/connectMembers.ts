@@ -34,7 +34,7 @@ type Attempt = { readonly connection: DeciderConnection } | { readonly error: un
  * Yields each member as soon as it is reached or has failed. Ends if nobody is left, or the time is
  * over. Closes the connections that the caller didn't take.
  */
-export async function* dialAll(
+export async function* dialStaggered(
   clock: Clock,
   tiers: DialerTiers,
   timeoutMs: number,

@@ -11,12 +11,12 @@ import { RpcClient } from '../../consensus/driver/rpcClient.js';
 import type { DeciderConnection } from '../../consensus/driver/decider.js';
 import { isMajority } from '../../consensus/strong/configuration.js';
 import type { Ledger } from '../../consensus/ledger/ledger.js';
-import { callFor } from '../../sync/handover.js';
+import { greetForPurpose } from '../../sync/handover.js';
 import { ReplicaStore } from '../../sync/replicaStore.js';
 import type { Context } from '../workspace/context.js';
-import { openRemote } from '../remotes/overFolder.js';
+import { openFolderRemote } from '../remotes/overFolder.js';
 import { endpointOrNull, type Endpoint } from '../remotes/endpoint.js';
-import { repositoryAt } from '../workspace/location.js';
+import { repositoryLocationAt } from '../workspace/location.js';
 import type { Repository } from '../workspace/repository.js';
 import type { Dialer, DialerTiers } from './connectMembers.js';
 
@@ -33,7 +33,7 @@ export interface ContactOptions {
 }
 
 /** With `withLearners`, also lists members that can't decide but have the ledger. */
-export function contactsOf(
+export function dialersForGroup(
   options: ContactOptions,
   ledger: Ledger,
   withLearners = false,
@@ -60,9 +60,11 @@ export function contactsOf(
     if (endpoint === null || !endpoint.canDecide || skipped.has(remote.url)) continue;
     const { folder } = endpoint;
     if (folder !== null) {
-      const there = repositoryAt(folder);
+      const there = repositoryLocationAt(folder);
       if (there !== null && options.visited.includes(there.data)) continue;
-      folders.push(async () => connectFolder(await openRemote(context, here, remote, folder)));
+      folders.push(async () =>
+        connectFolder(await openFolderRemote(context, here, remote, folder)),
+      );
     } else remotes.push((signal) => connect(options, endpoint, signal));
   }
   const reachable = new Set(
@@ -91,7 +93,9 @@ async function connect(
   signal.addEventListener('abort', hangUp);
   try {
     const store = new ReplicaStore(replica);
-    const { channel } = await callFor('group', store, stream.channel, replica.ports, { timeoutMs });
+    const { channel } = await greetForPurpose('group', store, stream.channel, replica.ports, {
+      timeoutMs,
+    });
     return new RpcClient(channel, clock);
   } catch (error) {
     const wasCut = error instanceof WnError && error.code === 'unreachable' && !signal.aborted;

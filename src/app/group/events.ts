@@ -36,7 +36,7 @@ export interface FileEvent {
  * The events from accepted entries of the strong log, in order. Begins after the entry with index
  * `after`, and ends with the entry `last`.
  */
-export async function strongEvents(
+export async function fileEventsFromStrongLog(
   replica: Replica,
   after: number,
   last: number,
@@ -59,9 +59,9 @@ export async function strongEvents(
  * True if this device itself ended the claim that began at the entry with index `made`, by a
  * release or by deleting the task. False if the lease expired or another device ended the claim.
  */
-export async function endedByThisDevice(replica: Replica, made: number): Promise<boolean> {
+export async function wasClaimEndedByThisDevice(replica: Replica, made: number): Promise<boolean> {
   const ledger = await openLedger(replica);
-  const end = endOfClaim(ledger, made);
+  const end = findClaimEndEntry(ledger, made);
   return end?.author === replica.device && !hasExpired(ledger, end.index);
 }
 
@@ -69,7 +69,7 @@ export async function endedByThisDevice(replica: Replica, made: number): Promise
  * Finds the entry that ended a claim. `made` is the index of the entry that began the claim. Null
  * if the claim is in force.
  */
-export function endOfClaim(ledger: Ledger, made: number): ClaimEnd | null {
+export function findClaimEndEntry(ledger: Ledger, made: number): ClaimEnd | null {
   for (const { index, author, outcome } of ledger.effects(made)) {
     if (outcome.outcome !== 'accepted') continue;
     for (const effect of outcome.effects) {

@@ -9,18 +9,18 @@ import {
   type GroupStatus,
 } from '../../consensus/driver/decider.js';
 import type { Ledger } from '../../consensus/ledger/ledger.js';
-import type { Attestation, Inquiry, SignedRequest } from '../../consensus/strong/types.js';
+import type { Attestation, FreshnessInquiry, SignedRequest } from '../../consensus/strong/types.js';
 import { WnError } from '../../core/errors.js';
-import { receiveIn } from '../remotes/overFolder.js';
+import { updateFilesAfterReceive } from '../remotes/overFolder.js';
 import type { Repository } from '../workspace/repository.js';
-import { checkReceived, checkUnrevoked } from './requests/rights.js';
+import { checkReceivedRequests, checkRequestsNotRevoked } from './requests/rights.js';
 import type { RollbackGuard } from './rollback.js';
 
 /**
  * The most hops that a call may travel to a voter. This lets a laptop ask a desktop that asks an
  * anchor.
  */
-export const HOPS_MAX = 3;
+export const GATEWAY_HOPS_MAX = 3;
 
 export class Gateway extends DeciderWrapper {
   constructor(
@@ -45,12 +45,15 @@ export class Gateway extends DeciderWrapper {
     return this.next.status(passedOn(options)).catch(deniedToNoQuorum);
   }
 
-  override attest(inquiry: Inquiry, options: CallOptions): Promise<readonly Attestation[]> {
+  override attest(
+    inquiry: FreshnessInquiry,
+    options: CallOptions,
+  ): Promise<readonly Attestation[]> {
     return this.next.attest(inquiry, passedOn(options)).catch(deniedToNoQuorum);
   }
 
   protected check(ledger: Ledger, requests: readonly SignedRequest[]): void {
-    checkReceived(this.repository.replica, ledger, requests);
+    checkReceivedRequests(this.repository.replica, ledger, requests);
   }
 
   private async lastIndex(): Promise<number> {
@@ -63,7 +66,7 @@ export class FolderGateway extends Gateway implements DeciderConnection {
   override async submit(requests: readonly SignedRequest[], options: CallOptions): Promise<number> {
     const index = await super.submit(requests, options);
     // No server runs there that would write the changed files.
-    await receiveIn(this.repository);
+    await updateFilesAfterReceive(this.repository);
     return index;
   }
 
@@ -72,7 +75,7 @@ export class FolderGateway extends Gateway implements DeciderConnection {
    * requests that would waste room in the log.
    */
   protected override check(ledger: Ledger, requests: readonly SignedRequest[]): void {
-    checkUnrevoked(this.repository.replica, ledger, requests);
+    checkRequestsNotRevoked(this.repository.replica, ledger, requests);
   }
 
   close(): Promise<void> {
@@ -82,7 +85,7 @@ export class FolderGateway extends Gateway implements DeciderConnection {
 
 /** The options for forwarding a call. Keeps the caller's timeout, but caps its number of hops. */
 function passedOn({ timeoutMs, hops }: CallOptions): CallOptions {
-  return { timeoutMs, hops: Math.min(hops, HOPS_MAX - 1) };
+  return { timeoutMs, hops: Math.min(hops, GATEWAY_HOPS_MAX - 1) };
 }
 
 /**

@@ -5,8 +5,8 @@
 import type { Ledger } from '../../consensus/ledger/ledger.js';
 import { isWriteBlocked, sleep } from '../../core/retry.js';
 import type { Replica } from '../../repo/replica.js';
-import { changesAfter } from '../workspace/ledger.js';
-import type { RunWrite } from './ledgerCopy.js';
+import { ledgerChangesAfter } from '../workspace/ledger.js';
+import type { ExclusiveWriteRunner } from './ledgerCopy.js';
 
 const RETRY_MS = 1_000;
 
@@ -18,7 +18,7 @@ export class LedgerApplier {
 
   constructor(
     private readonly replica: Replica,
-    private readonly write: RunWrite,
+    private readonly write: ExclusiveWriteRunner,
     private readonly ledger: Ledger,
     private readonly failed: (error: unknown) => void,
   ) {}
@@ -48,7 +48,7 @@ export class LedgerApplier {
         await this.write(async () => {
           if (this.isCancelled) return;
           await replica.takeStrong(() =>
-            Promise.resolve(changesAfter(ledger, replica.strong.index)),
+            Promise.resolve(ledgerChangesAfter(ledger, replica.strong.index)),
           );
         });
       } catch (error) {

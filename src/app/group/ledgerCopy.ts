@@ -9,7 +9,7 @@ import { ledgerStoreOf, type LedgerStore } from '../workspace/ledger.js';
 import type { Repository } from '../workspace/repository.js';
 
 /** Runs a write to the replica or the files, once no other writer of this process is at work. */
-export type RunWrite = <T>(work: () => Promise<T>) => Promise<T>;
+export type ExclusiveWriteRunner = <T>(work: () => Promise<T>) => Promise<T>;
 
 export class LedgerCopy {
   readonly store: LedgerStore;
@@ -21,7 +21,7 @@ export class LedgerCopy {
      * Serialises writes to a replica that other tasks of this process share. Whoever passes it also
      * updates the files on disk. Null if the replica isn't shared.
      */
-    private readonly inTurn: RunWrite | null,
+    private readonly inTurn: ExclusiveWriteRunner | null,
   ) {
     this.store = ledgerStoreOf(repository.replica);
   }
@@ -32,7 +32,7 @@ export class LedgerCopy {
 
   /** The ledger as it is now. Throws `no_quorum` until the workspace's history has arrived. */
   async open(): Promise<Ledger> {
-    if (this.repository.replica.genesis === null) throw missingHistory();
+    if (this.repository.replica.genesis === null) throw missingHistoryError();
     return this.store.open();
   }
 
@@ -95,7 +95,7 @@ export class LedgerCopy {
 }
 
 /** The error for a copy that lacks the workspace's first commit. */
-export function missingHistory(): WnError {
+export function missingHistoryError(): WnError {
   return new WnError('no_quorum', 'the history of this workspace is not here yet', {
     hint: 'nothing was changed; fetch it first: wn pull',
   });

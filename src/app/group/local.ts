@@ -11,18 +11,18 @@ import {
   type RefreshOptions,
   type SubmitOptions,
 } from '../../consensus/driver/decider.js';
-import { isConfiguring } from '../../consensus/driver/proposals.js';
+import { isConfChangeRequest } from '../../consensus/driver/proposals.js';
 import { WriteAheadLog } from '../../consensus/driver/wal.js';
 import type { Ledger } from '../../consensus/ledger/ledger.js';
-import { decide, type LoneVoter } from '../../consensus/ledger/loneVoter.js';
-import { attest } from '../../consensus/strong/fresh.js';
-import { Leases } from '../../consensus/strong/leases.js';
-import type { Attestation, Inquiry, SignedRequest } from '../../consensus/strong/types.js';
+import { decideAsLoneVoter, type LoneVoter } from '../../consensus/ledger/loneVoter.js';
+import { attestLastChange } from '../../consensus/strong/fresh.js';
+import { LeaseDeadlines } from '../../consensus/strong/leases.js';
+import type { Attestation, FreshnessInquiry, SignedRequest } from '../../consensus/strong/types.js';
 import { key } from '../../repo/index/tables.js';
 import type { Replica } from '../../repo/replica.js';
-import { takeSeat } from '../../repo/seat.js';
+import { takeFounderSeat } from '../../repo/seat.js';
 import type { LedgerCopy } from './ledgerCopy.js';
-import { decidesAlone, loneVoter } from './membership.js';
+import { isOnlyGroupMember, ownMemberIfAlone } from './membership.js';
 import { expiryRequests } from './requests/requests.js';
 
 /**
@@ -47,7 +47,7 @@ export class LocalDecider extends DeciderWrapper {
     options: SubmitOptions,
   ): Promise<number> {
     // A change of membership needs Raft, even in a group of one.
-    const index = requests.some(isConfiguring) ? null : await this.decide(requests, options);
+    const index = requests.some(isConfChangeRequest) ? null : await this.decide(requests, options);
     return index ?? this.next.submit(requests, options);
   }
 
@@ -58,7 +58,7 @@ export class LocalDecider extends DeciderWrapper {
 
   override async status(options: CallOptions): Promise<GroupStatus> {
     const ledger = await this.copy.open();
-    const voter = await loneVoter(this.replica, ledger);
+    const voter = await ownMemberIfAlone(this.replica, ledger);
     if (voter === null) return this.next.status(options);
     const { device, address } = voter;
     const { group, term, index: commit } = ledger.state;
@@ -66,11 +66,14 @@ export class LocalDecider extends DeciderWrapper {
     return { group: group.id, term, leader: device, commit, members };
   }
 
-  override async attest(inquiry: Inquiry, options: CallOptions): Promise<readonly Attestation[]> {
+  override async attest(
+    inquiry: FreshnessInquiry,
+    options: CallOptions,
+  ): Promise<readonly Attestation[]> {
     const ledger = await this.copy.open();
-    const voter = await loneVoter(this.replica, ledger);
+    const voter = await ownMemberIfAlone(this.replica, ledger);
     if (voter === null) return this.next.attest(inquiry, options);
-    return [attest(ledger.state, voter.id, inquiry, await this.copy.repository.signer())];
+    return [attestLastChange(ledger.state, voter.id, inquiry, await this.copy.repository.signer())];
   }
 
   /** True if this repository is the only voter, and has no claim to end and no entry to apply. */
@@ -78,7 +81,7 @@ export class LocalDecider extends DeciderWrapper {
     const { replica } = this;
     const ledger = await this.copy.open();
     if (this.isVoterRunning || replica.strong.index < ledger.head().index) return false;
-    return (await loneVoter(replica, ledger)) !== null && areLeasesCurrent(replica, ledger);
+    return (await ownMemberIfAlone(replica, ledger)) !== null && areLeasesCurrent(replica, ledger);
   }
 
   /** A running voter holds the ledger's lock, so waiting for that lock would be in vain. */
@@ -99,11 +102,11 @@ export class LocalDecider extends DeciderWrapper {
     { ledgerOnly = false }: Pick<SubmitOptions, 'ledgerOnly'>,
   ): Promise<number | null> {
     const { replica, copy } = this;
-    if (this.isVoterRunning || !decidesAlone(replica, await copy.open())) return null;
+    if (this.isVoterRunning || !isOnlyGroupMember(replica, await copy.open())) return null;
     const underLock = async (ledger: Ledger): Promise<number | null> => {
       const voter = await this.voterFor(ledger);
       if (voter === null) return null;
-      if (ledgerOnly) await decide(ledger, voter, requests);
+      if (ledgerOnly) await decideAsLoneVoter(ledger, voter, requests);
       else await expireAndDecide(replica, ledger, voter, requests);
       return ledger.head().index;
     };
@@ -113,7 +116,7 @@ export class LocalDecider extends DeciderWrapper {
   /** Call this under the ledger's lock: until then, another process could add a member. */
   private async voterFor(ledger: Ledger): Promise<LoneVoter | null> {
     const { ports, genesis } = this.replica;
-    const member = await loneVoter(this.replica, ledger);
+    const member = await ownMemberIfAlone(this.replica, ledger);
     if (member === null || genesis === null) return null;
     const signer = await this.copy.repository.signer();
     if (signer.publicKey !== member.device) return null;
@@ -121,7 +124,7 @@ export class LocalDecider extends DeciderWrapper {
     // A killed voter has left entries in Raft's log. Those entries already have their indexes, so a
     // Raft voter must commit them before anything else is appended to the ledger.
     if (raft.hasEntries) return null;
-    await takeSeat(ports, genesis.header.epoch);
+    await takeFounderSeat(ports, genesis.header.epoch);
     const term = Math.max(ledger.state.term, raft.term + 1);
     return { member: member.id, signer, term, nowMs: ports.clock.wallMs() };
   }
@@ -136,10 +139,10 @@ async function expireAndDecide(
 ): Promise<void> {
   const { clock, bootId } = replica.ports;
   const stored = replica.tables.get(LEASES) ?? null;
-  const leases = Leases.restored(stored, ledger.state, bootId, clock.monotonicMs());
+  const leases = LeaseDeadlines.restored(stored, ledger.state, bootId, clock.monotonicMs());
   const expiries = expiryRequests(replica, ledger, voter.signer, leases.due(clock.monotonicMs()));
   const before = ledger.head().index;
-  await decide(ledger, voter, [...expiries, ...requests]);
+  await decideAsLoneVoter(ledger, voter, [...expiries, ...requests]);
   for (const { outcome } of ledger.effects(before)) {
     if (outcome.outcome === 'accepted') leases.observe(outcome.effects, clock.monotonicMs());
   }
@@ -150,6 +153,6 @@ async function expireAndDecide(
 function areLeasesCurrent({ ports, tables }: Replica, ledger: Ledger): boolean {
   const nowMs = ports.clock.monotonicMs();
   const stored = tables.get(LEASES) ?? null;
-  const leases = Leases.restored(stored, ledger.state, ports.bootId, nowMs);
+  const leases = LeaseDeadlines.restored(stored, ledger.state, ports.bootId, nowMs);
   return leases.due(nowMs).length === 0 && leases.isStoredIn(stored, ports.bootId);
 }

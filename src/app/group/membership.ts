@@ -1,7 +1,7 @@
 /** Finds out which member of its group a repository is, and checks which members may call it. */
-import { ACT } from '../../caps/acts.js';
+import { RIGHT_BITS } from '../../caps/acts.js';
 import type { MemberStatus } from '../../consensus/driver/decider.js';
-import type { MemberCall } from '../../consensus/driver/links.js';
+import type { IncomingMemberConnection } from '../../consensus/driver/links.js';
 import type { Ledger } from '../../consensus/ledger/ledger.js';
 import { isMajority, membersOf } from '../../consensus/strong/configuration.js';
 import { genesisOf } from '../../consensus/strong/group.js';
@@ -9,13 +9,13 @@ import type { StrongState } from '../../consensus/strong/state.js';
 import type { Configuration, Member, MemberId } from '../../consensus/strong/types.js';
 import type { Replica } from '../../repo/replica.js';
 import { readSeat, seatOf } from '../../repo/seat.js';
-import { grantsEverywhere } from './requests/rights.js';
+import { workspaceWideCapFilter } from './requests/rights.js';
 
 /**
  * This repository's entry in the group's configuration. Null if the repository isn't a member, or
  * if its folder was copied and so has no seat.
  */
-export async function memberHere(
+export async function ownGroupMember(
   { ports, device, genesis }: Replica,
   configuration: Configuration,
 ): Promise<Member | null> {
@@ -26,30 +26,33 @@ export async function memberHere(
 
 /**
  * True if this device is the group's only member. Also true in a copy of the repository, which may
- * not vote; `loneVoter` excludes copies.
+ * not vote; `ownMemberIfAlone` excludes copies.
  */
-export function decidesAlone({ device }: Replica, ledger: Ledger): boolean {
+export function isOnlyGroupMember({ device }: Replica, ledger: Ledger): boolean {
   const { voters, outgoing, learners } = ledger.state.configuration;
   const isAlone = voters.length + outgoing.length + learners.length === 1;
   return isAlone && voters[0]?.device === device;
 }
 
 /** This repository's entry in the configuration, if the group has no other member. Else null. */
-export async function loneVoter(replica: Replica, ledger: Ledger): Promise<Member | null> {
-  return decidesAlone(replica, ledger) ? memberHere(replica, ledger.state.configuration) : null;
+export async function ownMemberIfAlone(replica: Replica, ledger: Ledger): Promise<Member | null> {
+  return isOnlyGroupMember(replica, ledger)
+    ? ownGroupMember(replica, ledger.state.configuration)
+    : null;
 }
 
 /**
  * This repository's new identity in the group, as named in a member's call. The call is how a new
  * member learns that it was added. Null if the call names another seat, or the caller may not call.
  */
-export async function invitedBy(
-  { caller, id, seat }: MemberCall,
+export async function ownMemberFromCall(
+  { caller, id, seat }: IncomingMemberConnection,
   replica: Replica,
   { configuration, nextMember }: StrongState,
 ): Promise<Member | null> {
   const isSeated = (await readSeat(replica.ports)) === seat;
-  if (!isSeated || !mayCall(replica, membersOf(configuration), nextMember, caller)) return null;
+  if (!isSeated || !mayConnectAsMember(replica, membersOf(configuration), nextMember, caller))
+    return null;
   return { id, device: replica.device, seat, address: '' };
 }
 
@@ -57,7 +60,7 @@ export async function invitedBy(
  * True for a known member. Also true for an unknown device with the right to vote, which may belong
  * to a configuration that hasn't arrived here yet.
  */
-export function mayCall(
+export function mayConnectAsMember(
   replica: Replica,
   known: readonly Member[],
   nextMember: MemberId,
@@ -65,7 +68,7 @@ export function mayCall(
 ): boolean {
   const member = known.find((one) => one.id === id);
   if (member !== undefined) return member.device === device && member.seat === seat;
-  const mayVote = grantsEverywhere(replica, ACT.vote);
+  const mayVote = workspaceWideCapFilter(replica, RIGHT_BITS.vote);
   const cap = replica.authority.actingCap(device, replica.ports.clock.wallMs(), mayVote);
   return id >= nextMember && cap !== null && mayVote(cap.cap);
 }
@@ -73,13 +76,13 @@ export function mayCall(
 /**
  * Members whose right to vote was revoked or has expired. They vote until somebody removes them.
  */
-export function rightlessMembers(
+export function membersWithoutVoteRight(
   replica: Replica,
   configuration: Configuration,
 ): readonly Member[] {
   const { authority, ports } = replica;
   const nowMs = ports.clock.wallMs();
-  const mayVote = grantsEverywhere(replica, ACT.vote);
+  const mayVote = workspaceWideCapFilter(replica, RIGHT_BITS.vote);
   return membersOf(configuration).filter(({ device }) => {
     // The ledger may arrive before the capability does. Such a member isn't rightless.
     const given = authority.deviceOf(device).caps.map((id) => authority.signedCap(id));
@@ -90,7 +93,7 @@ export function rightlessMembers(
 }
 
 /** True if the voters that aren't in `gone` are too few for a majority, even to remove `gone`. */
-export function needsRecovery(
+export function lacksMajorityWithout(
   configuration: Configuration,
   gone: readonly Pick<Member, 'id'>[],
 ): boolean {

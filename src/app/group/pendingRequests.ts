@@ -12,17 +12,17 @@ import {
 import { assert, WnError } from '../../core/errors.js';
 import { hlcMs } from '../../core/model/hlc.js';
 import type { Storage } from '../../core/ports.js';
-import { unknownOutcome } from '../../consensus/driver/waiters.js';
-import type { Settled } from '../../consensus/ledger/ledgerIndex.js';
+import { unknownOutcomeError } from '../../consensus/driver/waiters.js';
+import type { SettledEntry } from '../../consensus/ledger/ledgerIndex.js';
 import {
   decodeRequest,
-  decodeSigned,
-  encodeSigned,
-  openRequest,
+  decodeSignedRequest,
+  encodeSignedRequest,
+  parseSignedRequest,
   requestId,
 } from '../../consensus/strong/request.js';
 import type { SignedRequest } from '../../consensus/strong/types.js';
-import { PENDING_FOLDER } from './summary.js';
+import { PENDING_REQUESTS_FOLDER } from './summary.js';
 import type { ConsensusClient } from './client.js';
 
 /** The kind of result to report once the request is settled. */
@@ -44,14 +44,14 @@ export interface PendingRequest {
  * Stores a request on disk, submits it, and deletes it once its outcome is known. If this throws
  * `unknown_outcome`, the request stays stored for `wn commit --resume`.
  */
-export async function settlePending(
+export async function storeAndSettleRequest(
   group: ConsensusClient,
   { purpose, signed, message, overrules = false }: PendingRequest,
   timeoutMs: number,
-): Promise<Settled> {
+): Promise<SettledEntry> {
   const { storage } = group.repository.replica.ports;
-  const path = `${PENDING_FOLDER}/${requestId(signed.bytes)}`;
-  const content: Canonical = [purpose, encodeSigned(signed), message, overrules];
+  const path = `${PENDING_REQUESTS_FOLDER}/${requestId(signed.bytes)}`;
+  const content: Canonical = [purpose, encodeSignedRequest(signed), message, overrules];
   const isNew = await storage.create(path, encodeCanonical(content));
   if (!isNew && (await wasForLostGroup(group, signed))) {
     await storage.remove(path);
@@ -62,7 +62,7 @@ export async function settlePending(
   const { clock } = group.repository.replica.ports;
   const untilMs = clock.monotonicMs() + timeoutMs;
   try {
-    const settled = await settleOne(group, signed, timeoutMs).catch((error: unknown) => {
+    const settled = await settleRequest(group, signed, timeoutMs).catch((error: unknown) => {
       if (isNew) throw error;
       return earlierOutcome(group, signed, error, untilMs - clock.monotonicMs());
     });
@@ -75,11 +75,11 @@ export async function settlePending(
   }
 }
 
-export async function settleOne(
+export async function settleRequest(
   group: ConsensusClient,
   signed: SignedRequest,
   timeoutMs: number,
-): Promise<Settled> {
+): Promise<SettledEntry> {
   const [settled] = await group.settle([signed], timeoutMs);
   assert(
     settled !== undefined,
@@ -98,11 +98,11 @@ async function earlierOutcome(
   signed: SignedRequest,
   error: unknown,
   timeoutMs: number,
-): Promise<Settled> {
+): Promise<SettledEntry> {
   if (!(error instanceof WnError)) throw error;
-  if (!FINAL_REFUSALS.has(error.code)) throw unknownOutcome(error);
+  if (!FINAL_REFUSALS.has(error.code)) throw unknownOutcomeError(error);
   const answer = await group.answered(signed, timeoutMs).catch((cause: unknown) => {
-    throw cause instanceof WnError ? unknownOutcome(cause) : cause;
+    throw cause instanceof WnError ? unknownOutcomeError(cause) : cause;
   });
   if (answer === null) throw error;
   return answer;
@@ -111,7 +111,7 @@ async function earlierOutcome(
 /** True if the request was for a group that was lost, and the recovered ledger lacks it. */
 async function wasForLostGroup(group: ConsensusClient, signed: SignedRequest): Promise<boolean> {
   const ledger = await group.ledger();
-  const { id, request } = openRequest(signed);
+  const { id, request } = parseSignedRequest(signed);
   return request?.group !== ledger.state.group.id && ledger.find(id) === null;
 }
 
@@ -121,7 +121,7 @@ const FINAL_REFUSALS: ReadonlySet<string> = new Set(['denied', 'clock', 'conflic
 /** Oldest first. */
 export async function pendingRequests(storage: Storage): Promise<readonly PendingRequest[]> {
   const pending: PendingRequest[] = [];
-  for (const path of await storage.list(PENDING_FOLDER)) {
+  for (const path of await storage.list(PENDING_REQUESTS_FOLDER)) {
     const bytes = await storage.read(path);
     if (bytes === null) continue;
     // Earlier versions stored fewer fields.
@@ -131,15 +131,15 @@ export async function pendingRequests(storage: Storage): Promise<readonly Pendin
     );
     pending.push({
       purpose: asText(purpose, 'purpose') as PendingKind,
-      signed: decodeSigned(signed),
+      signed: decodeSignedRequest(signed),
       message: message === null ? null : asText(message, 'message'),
       overrules: overrules === true,
     });
   }
-  return pending.sort((a, b) => madeAtMs(a) - madeAtMs(b));
+  return pending.sort((a, b) => requestCreatedAtMs(a) - requestCreatedAtMs(b));
 }
 
 /** The time in the request's own stamp. */
-export function madeAtMs({ signed }: PendingRequest): number {
+export function requestCreatedAtMs({ signed }: PendingRequest): number {
   return hlcMs(decodeRequest(signed.bytes).hlc);
 }

@@ -9,30 +9,30 @@ import type {
   GroupStatus,
   RefreshOptions,
 } from '../../consensus/driver/decider.js';
-import { unknownOutcome } from '../../consensus/driver/waiters.js';
-import { IF_FORKED, isRefusedRecords } from '../../consensus/ledger/step.js';
+import { unknownOutcomeError } from '../../consensus/driver/waiters.js';
+import { FORKED_LEDGER_HINT, isRefusedRecordsError } from '../../consensus/ledger/stagedAppend.js';
 import { isMajority } from '../../consensus/strong/configuration.js';
-import { lastEntryOn } from '../../consensus/strong/fresh.js';
+import { lastEntryChanging } from '../../consensus/strong/fresh.js';
 import type {
   Attestation,
-  Inquiry,
+  FreshnessInquiry,
   MemberId,
   SignedRequest,
 } from '../../consensus/strong/types.js';
 import { WnError } from '../../core/errors.js';
 import { isDeviceRefused } from '../../core/retry.js';
-import { storagesOf } from '../remotes/endpoint.js';
+import { storageRemotesOf } from '../remotes/endpoint.js';
 import type { Context } from '../workspace/context.js';
-import { debug } from '../workspace/debugLog.js';
+import { logDebug } from '../workspace/debugLog.js';
 import { recordsAfter } from '../workspace/ledger.js';
-import { askAnyone } from './askMembers.js';
-import { dialAll, type DialerTiers } from './connectMembers.js';
-import { contactsOf, type ContactOptions } from './contacts.js';
+import { askUntilAnswered } from './askMembers.js';
+import { dialStaggered, type DialerTiers } from './connectMembers.js';
+import { dialersForGroup, type ContactOptions } from './contacts.js';
 import type { LedgerCopy } from './ledgerCopy.js';
-import { decidesAlone, needsRecovery, rightlessMembers } from './membership.js';
+import { isOnlyGroupMember, lacksMajorityWithout, membersWithoutVoteRight } from './membership.js';
 import type { PooledConnection } from './pooledConnection.js';
-import { CLOCK_SKEW, GROUP_RECOVERED } from './requests/refusals.js';
-import { checkRight, hasRight } from './requests/rights.js';
+import { CLOCK_SKEW_REFUSAL, GROUP_RECOVERED_REFUSAL } from './requests/refusals.js';
+import { checkHoldsCapability, holdsAnyCapability } from './requests/rights.js';
 
 export interface RemoteDeciderOptions extends Pick<ContactOptions, 'visited' | 'connectFolder'> {
   readonly pool: PooledConnection | undefined;
@@ -58,7 +58,7 @@ export class RemoteDecider implements Decider {
   }
 
   async refresh(options: RefreshOptions): Promise<number> {
-    if (options.withoutRight !== true) checkRight(this.copy.repository.replica);
+    if (options.withoutRight !== true) checkHoldsCapability(this.copy.repository.replica);
     return this.ask(options, (member, limits) => this.catchUpWith(member, limits));
   }
 
@@ -67,7 +67,7 @@ export class RemoteDecider implements Decider {
   }
 
   async status(options: CallOptions): Promise<GroupStatus> {
-    checkRight(this.copy.repository.replica);
+    checkHoldsCapability(this.copy.repository.replica);
     return this.ask(options, (member, limits) => member.status(limits));
   }
 
@@ -76,7 +76,7 @@ export class RemoteDecider implements Decider {
    * of this repository's voter, if one runs.
    */
   async attest(
-    inquiry: Inquiry,
+    inquiry: FreshnessInquiry,
     options: CallOptions,
     own: readonly Attestation[] = [],
   ): Promise<readonly Attestation[]> {
@@ -88,13 +88,13 @@ export class RemoteDecider implements Decider {
       for (const [member, one] of signatures) {
         const agrees =
           one.configuration === configuration.index &&
-          one.last === (lastEntryOn({ nodes }, inquiry.node) ?? 0);
+          one.last === (lastEntryChanging({ nodes }, inquiry.node) ?? 0);
         if (!agrees) signatures.delete(member);
       }
       return isMajority(configuration, (id) => signatures.has(id));
     };
     if (await isMajorityWith(own)) return [...signatures.values()];
-    checkRight(this.copy.repository.replica);
+    checkHoldsCapability(this.copy.repository.replica);
     await this.ask(options, async (member, limits) => {
       // A running voter holds the ledger's lock, and gets new entries from its group.
       if (own.length === 0) await this.catchUpWith(member, limits);
@@ -109,7 +109,7 @@ export class RemoteDecider implements Decider {
    */
   async collect(timeoutMs: number): Promise<void> {
     const contacts = await this.contacts(timeoutMs, { withLearners: true });
-    for await (const result of dialAll(this.context.clock, contacts, timeoutMs)) {
+    for await (const result of dialStaggered(this.context.clock, contacts, timeoutMs)) {
       if ('error' in result) continue;
       try {
         await this.copy.fetchAll(result.connection, { timeoutMs, hops: 0 });
@@ -145,7 +145,7 @@ export class RemoteDecider implements Decider {
     }
     const isSameGroup = (await this.copy.open()).state.group.id === groupBefore;
     if (isSameGroup && error.code === 'denied') throw error;
-    const { code, text, hint } = isSameGroup ? CLOCK_SKEW : GROUP_RECOVERED;
+    const { code, text, hint } = isSameGroup ? CLOCK_SKEW_REFUSAL : GROUP_RECOVERED_REFUSAL;
     throw new WnError(code, text, { hint });
   }
 
@@ -156,16 +156,16 @@ export class RemoteDecider implements Decider {
   ): Promise<T> {
     const { context } = this;
     try {
-      return await askAnyone({
+      return await askUntilAnswered({
         clock: context.clock,
         rng: context.rng,
         timeoutMs,
         contacts: () => (hops === 0 ? Promise.resolve([]) : this.contacts(timeoutMs)),
         ask: (member, leftMs) => call(member, { timeoutMs: leftMs, hops: hops - 1 }),
-        storages: storagesOf(this.copy.repository).map(({ name }) => name),
+        storages: storageRemotesOf(this.copy.repository).map(({ name }) => name),
         pool: this.options.pool,
         onFailure: ({ message }) =>
-          debug(context, 'retry', () => `a contact of the group gave no answer: ${message}`),
+          logDebug(context, 'retry', () => `a contact of the group gave no answer: ${message}`),
       });
     } catch (error) {
       throw error instanceof WnError ? await this.explainSilence(error) : error;
@@ -176,22 +176,26 @@ export class RemoteDecider implements Decider {
   private async explainSilence(error: WnError): Promise<WnError> {
     const { replica } = this.copy.repository;
     // If this device has a right, `denied` may mean that the voter's own right has ended.
-    const isRefused = error.code === 'denied' && hasRight(replica);
+    const isRefused = error.code === 'denied' && holdsAnyCapability(replica);
     if (error.code !== 'no_quorum' && !isRefused) return error;
     const ledger = await this.copy.open();
     const { configuration } = ledger.state;
-    if (needsRecovery(configuration, rightlessMembers(replica, configuration))) {
+    if (lacksMajorityWithout(configuration, membersWithoutVoteRight(replica, configuration))) {
       return votersWithoutRight(error);
     }
     // The group's only voter never asks remotely. If the ledger names this device as that voter,
     // this folder must be a copy of the voter's folder, without its seat.
-    return !isRefused && decidesAlone(replica, ledger) ? onlyOriginalDecides(error) : error;
+    return !isRefused && isOnlyGroupMember(replica, ledger) ? onlyOriginalDecides(error) : error;
   }
 
   private async contacts(timeoutMs: number, { withLearners = false } = {}): Promise<DialerTiers> {
     const { context, options, copy } = this;
     const here = copy.repository;
-    return contactsOf({ ...options, context, here, timeoutMs }, await copy.open(), withLearners);
+    return dialersForGroup(
+      { ...options, context, here, timeoutMs },
+      await copy.open(),
+      withLearners,
+    );
   }
 }
 
@@ -200,12 +204,12 @@ export class RemoteDecider implements Decider {
  */
 function asUnknownOutcome(error: unknown): never {
   if (!(error instanceof WnError) || error.code === 'damage') throw error;
-  throw isRefusedRecords(error) ? missingOutcome(error) : unknownOutcome(error);
+  throw isRefusedRecordsError(error) ? missingOutcomeError(error) : unknownOutcomeError(error);
 }
 
-export function missingOutcome(cause?: WnError): WnError {
+export function missingOutcomeError(cause?: WnError): WnError {
   return new WnError('unknown_outcome', 'the group has answered, but its ledger lacks the answer', {
-    hint: `to find out, run: wn commit --resume; ${IF_FORKED}`,
+    hint: `to find out, run: wn commit --resume; ${FORKED_LEDGER_HINT}`,
     ...(cause !== undefined && { cause }),
   });
 }

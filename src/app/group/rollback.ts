@@ -13,13 +13,13 @@ import {
 import type { Ledger } from '../../consensus/ledger/ledger.js';
 import { recoverGroup, type RecoveryOptions } from '../../consensus/ledger/succession.js';
 import type { SignedRequest } from '../../consensus/strong/types.js';
-import { tokenAt } from '../../repo/fencingTokens.js';
+import { tokenLowerBoundAt } from '../../repo/fencingTokens.js';
 import type { Replica } from '../../repo/replica.js';
 import { giveUpSeat } from '../../repo/seat.js';
-import { strongLogOf, tokensOf } from '../../repo/writtenLogs.js';
+import { strongLogHighWaterKey, tokenHighWaterKey } from '../../repo/logHighWaterMarks.js';
 import type { LedgerCopy } from './ledgerCopy.js';
 import type { LocalDecider } from './local.js';
-import { decidesAlone, loneVoter } from './membership.js';
+import { isOnlyGroupMember, ownMemberIfAlone } from './membership.js';
 
 export class RollbackGuard extends DeciderWrapper {
   /** Stays set after success: a repository that has given up its seat still looks rolled back. */
@@ -79,7 +79,7 @@ export class RollbackGuard extends DeciderWrapper {
     const { replica, signer } = this.copy.repository;
     const { ports, genesis } = replica;
     await this.copy.grow(async (ledger) => {
-      const member = await loneVoter(replica, ledger);
+      const member = await ownMemberIfAlone(replica, ledger);
       if (member === null || !isRolledBack(replica, ledger)) return;
       const key = await signer();
       if (key.publicKey !== genesis?.header.dev || isBehindNote(replica, ledger, 'others')) {
@@ -106,11 +106,11 @@ export async function beginNewGroup(
   ledger: Ledger,
   options: RecoveryOptions,
 ): Promise<void> {
-  const lastToken = written?.last(tokensOf(ws)) ?? -1;
+  const lastToken = written?.last(tokenHighWaterKey(ws)) ?? -1;
   do await recoverGroup(ledger, options);
-  while (tokenAt(ledger.state.timeMs, ledger.state.successions.length) <= lastToken);
-  written?.note(strongLogOf(ws, 'alone'), ledger.head().index);
-  written?.note(strongLogOf(ws, 'others'), -1);
+  while (tokenLowerBoundAt(ledger.state.timeMs, ledger.state.successions.length) <= lastToken);
+  written?.note(strongLogHighWaterKey(ws, 'alone'), ledger.head().index);
+  written?.note(strongLogHighWaterKey(ws, 'others'), -1);
 }
 
 /**
@@ -119,11 +119,11 @@ export async function beginNewGroup(
  */
 function noteDecided(replica: Replica, ledger: Ledger): void {
   const { ports, ws, genesis, device } = replica;
-  const isAlone = decidesAlone(replica, ledger);
+  const isAlone = isOnlyGroupMember(replica, ledger);
   if (ports.written === undefined || (!isAlone && genesis?.header.dev !== device)) return;
   const notes = [
-    [strongLogOf(ws, isAlone ? 'alone' : 'others'), ledger.head().index],
-    [tokensOf(ws), replica.strong.lastToken],
+    [strongLogHighWaterKey(ws, isAlone ? 'alone' : 'others'), ledger.head().index],
+    [tokenHighWaterKey(ws), replica.strong.lastToken],
   ] as const;
   for (const [log, last] of notes) {
     if (ports.written.last(log) < last) ports.written.note(log, last);
@@ -132,12 +132,12 @@ function noteDecided(replica: Replica, ledger: Ledger): void {
 
 function isRolledBack(replica: Replica, ledger: Ledger): boolean {
   return (
-    decidesAlone(replica, ledger) &&
+    isOnlyGroupMember(replica, ledger) &&
     (isBehindNote(replica, ledger, 'alone') || isBehindNote(replica, ledger, 'others'))
   );
 }
 
 /** True if the home notes a later entry than the ledger has, decided alone or by other voters. */
 function isBehindNote({ ports, ws }: Replica, ledger: Ledger, by: 'alone' | 'others'): boolean {
-  return (ports.written?.last(strongLogOf(ws, by)) ?? -1) > ledger.head().index;
+  return (ports.written?.last(strongLogHighWaterKey(ws, by)) ?? -1) > ledger.head().index;
 }

@@ -13,10 +13,10 @@
 import type { Decider } from '../../consensus/driver/decider.js';
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import type { Context } from '../workspace/context.js';
-import { asThere, type Repository } from '../workspace/repository.js';
+import { contextAsDeviceOf, type Repository } from '../workspace/repository.js';
 import { FolderGateway, Gateway } from './gateway.js';
 import { GuestDecider } from './guest.js';
-import { LedgerCopy, type RunWrite } from './ledgerCopy.js';
+import { LedgerCopy, type ExclusiveWriteRunner } from './ledgerCopy.js';
 import { LocalDecider } from './local.js';
 import type { PooledConnection } from './pooledConnection.js';
 import { RemoteDecider } from './remote.js';
@@ -25,7 +25,7 @@ import { TemporaryVoter } from './temporaryVoter.js';
 
 export interface RouteOptions {
   /** Serialises writes. Set it if other tasks of this process share the replica. */
-  readonly write?: RunWrite;
+  readonly write?: ExclusiveWriteRunner;
   /** Set to keep the connection to a voter open between calls. */
   readonly pool?: PooledConnection | undefined;
   /** Data folders on this machine that the call has passed through. They aren't asked again. */
@@ -48,7 +48,7 @@ export function routeOf(caller: Context, repository: Repository, options: RouteO
   const context = { ...caller, env: { ...caller.env, WN_DIR: location.data } };
   const visited = [...(options.visited ?? []), location.data];
   const connectFolder = (there: Repository): FolderGateway => {
-    const { guard } = routeOf(asThere(context, there.location), there, { visited });
+    const { guard } = routeOf(contextAsDeviceOf(context, there.location), there, { visited });
     return new FolderGateway(there, guard);
   };
   const copy = new LedgerCopy(repository, context.lockTimeoutMs, options.write ?? null);
@@ -61,6 +61,10 @@ export function routeOf(caller: Context, repository: Repository, options: RouteO
 }
 
 /** The decider with which a server of this repository answers other devices. */
-export function gatewayTo(context: Context, repository: Repository, write: RunWrite): Decider {
+export function createGateway(
+  context: Context,
+  repository: Repository,
+  write: ExclusiveWriteRunner,
+): Decider {
   return new Gateway(repository, routeOf(context, repository, { write }).guard);
 }

@@ -2,22 +2,22 @@
  * Sends actions to the group, with the conditions under which they count. Keeps the request until
  * its outcome is known, because the group may accept it even if its answer gets lost.
  */
-import type { Settled } from '../../consensus/ledger/ledgerIndex.js';
+import type { SettledEntry } from '../../consensus/ledger/ledgerIndex.js';
 import type { Action, Effect, Expectation, SignedRequest } from '../../consensus/strong/types.js';
 import { WnError } from '../../core/errors.js';
 import type { ConsensusClient } from './client.js';
-import { settlePending, settleOne, type PendingRequest } from './pendingRequests.js';
-import { effectsOf } from './requests/refusals.js';
-import { newNonce, signedRequest } from './requests/requests.js';
+import { storeAndSettleRequest, settleRequest, type PendingRequest } from './pendingRequests.js';
+import { effectsOrThrow } from './requests/refusals.js';
+import { newNonce, signProposal } from './requests/requests.js';
 
-export interface SendOptions {
+export interface StrongRequestOptions {
   readonly actions: readonly Action[];
   /** The group refuses all actions if one of these is false. */
   readonly expects?: readonly Expectation[];
   /** The request's 16 random bytes, if the ids of new worknodes were already derived from them. */
   readonly nonce?: Uint8Array;
   /** What the request is about, such as a path. The error message of a rejection begins with it. */
-  readonly about: string | ((settled: Settled, signed: SignedRequest) => string);
+  readonly about: string | ((settled: SettledEntry, signed: SignedRequest) => string);
   /**
    * Stores the request on disk for `wn commit --resume`. Without this, the user repeats the
    * command, which must be harmless if the group has accepted it already.
@@ -27,25 +27,25 @@ export interface SendOptions {
 
 export interface AcceptedRequest {
   readonly signed: SignedRequest;
-  readonly settled: Settled;
+  readonly settled: SettledEntry;
   readonly effects: readonly Effect[];
 }
 
 /** Throws `conflict`, `fenced`, `denied`, `no_quorum` or `unknown_outcome`. */
-export async function send(
+export async function sendStrongRequest(
   group: ConsensusClient,
-  { actions, expects = [], nonce, about, stored }: SendOptions,
+  { actions, expects = [], nonce, about, stored }: StrongRequestOptions,
   timeoutMs: number,
 ): Promise<AcceptedRequest> {
   const { replica, signer } = group.repository;
   const options = { actions, expects, nonce: nonce ?? newNonce(replica) };
-  const signed = signedRequest(replica, await group.ledger(), await signer(), options);
+  const signed = signProposal(replica, await group.ledger(), await signer(), options);
   const settled =
     stored === undefined
-      ? await settleOne(group, signed, timeoutMs).catch(withRepeatHint)
-      : await settlePending(group, { ...stored, signed }, timeoutMs);
+      ? await settleRequest(group, signed, timeoutMs).catch(withRepeatHint)
+      : await storeAndSettleRequest(group, { ...stored, signed }, timeoutMs);
   const what = typeof about === 'string' ? about : about(settled, signed);
-  return { signed, settled, effects: effectsOf(replica, settled, what) };
+  return { signed, settled, effects: effectsOrThrow(replica, settled, what) };
 }
 
 function withRepeatHint(error: unknown): never {

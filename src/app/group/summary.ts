@@ -2,7 +2,7 @@
 import { showDevice } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
 
-export interface GroupBrief {
+export interface GroupSummary {
   /** The last entry in this copy's ledger. */
   readonly commit: number;
   readonly voters: number;
@@ -15,22 +15,22 @@ export interface GroupBrief {
 }
 
 /** Holds requests whose outcome isn't known yet (`pendingRequests.ts`). */
-export const PENDING_FOLDER = 'strong/pending';
+export const PENDING_REQUESTS_FOLDER = 'strong/pending';
 
 /** The number of requests that may still be accepted. */
-export async function countUnsettled({ ports }: Replica): Promise<number> {
-  return (await ports.storage.list(PENDING_FOLDER)).length;
+export async function countPendingRequests({ ports }: Replica): Promise<number> {
+  return (await ports.storage.list(PENDING_REQUESTS_FOLDER)).length;
 }
 
 /** Null until the workspace's history has arrived. */
-export async function groupBrief(replica: Replica): Promise<GroupBrief | null> {
+export async function localGroupSummary(replica: Replica): Promise<GroupSummary | null> {
   if (replica.history.find(replica.ws) === null) return null;
   // Most workspaces have no strong log. For them, its code isn't even loaded.
   if (replica.strong.index === 0) return { commit: 0, voters: 1, spare: 0 };
   const { state } = await (await import('../workspace/ledger.js')).openLedger(replica);
   const voters = state.configuration.voters.length;
-  const { rightlessMembers } = await import('./membership.js');
-  const rightless = rightlessMembers(replica, state.configuration);
+  const { membersWithoutVoteRight } = await import('./membership.js');
+  const rightless = membersWithoutVoteRight(replica, state.configuration);
   return {
     commit: state.index,
     voters,

@@ -5,14 +5,14 @@
 import { DeciderWrapper, type CallOptions } from '../../consensus/driver/decider.js';
 import { STRONG_HANDOVER_MS, STRONG_TICK_MS } from '../../consensus/limits.js';
 import { isJoint, membersOf } from '../../consensus/strong/configuration.js';
-import type { Attestation, Inquiry, SignedRequest } from '../../consensus/strong/types.js';
+import type { Attestation, FreshnessInquiry, SignedRequest } from '../../consensus/strong/types.js';
 import { WnError } from '../../core/errors.js';
 import { sleep } from '../../core/retry.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Context } from '../workspace/context.js';
-import { callAnywhere, probeMember } from './callMember.js';
+import { connectAtAnyAddress, probeMember } from './callMember.js';
 import type { LedgerCopy } from './ledgerCopy.js';
-import { memberHere } from './membership.js';
+import { ownGroupMember } from './membership.js';
 import type { RemoteDecider } from './remote.js';
 import { Voter } from './voter.js';
 
@@ -45,7 +45,10 @@ export class TemporaryVoter extends DeciderWrapper {
     );
   }
 
-  override attest(inquiry: Inquiry, options: CallOptions): Promise<readonly Attestation[]> {
+  override attest(
+    inquiry: FreshnessInquiry,
+    options: CallOptions,
+  ): Promise<readonly Attestation[]> {
     return this.withVoter(
       async (voter) => this.remote.attest(inquiry, options, await voter.attest(inquiry, options)),
       () => this.next.attest(inquiry, options),
@@ -80,7 +83,7 @@ export class TemporaryVoter extends DeciderWrapper {
     const { context, copy } = this;
     const { replica, signer } = copy.repository;
     const { configuration } = (await copy.open()).state;
-    if ((await memberHere(replica, configuration)) === null) return null;
+    if ((await ownGroupMember(replica, configuration)) === null) return null;
     const key = await signer();
     // Another user's folder may be open here without its key, and so can't sign votes.
     if (key.publicKey !== replica.device) return null;
@@ -90,7 +93,7 @@ export class TemporaryVoter extends DeciderWrapper {
       write: (work) => copy.write(work),
       signer: key,
       lockTimeoutMs: context.lockTimeoutMs,
-      dial: (to) => callAnywhere(context, replica, to),
+      dial: (to) => connectAtAnyAddress(context, replica, to),
       left: () => undefined,
       failed: (error) =>
         fail(error instanceof WnError ? error : new WnError('internal', String(error))),
@@ -103,7 +106,7 @@ export class TemporaryVoter extends DeciderWrapper {
     this.voter = voter;
     try {
       const result = await work(voter);
-      await linger(this.context, this.copy.repository.replica, voter, index);
+      await waitUntilMembersKnowChange(this.context, this.copy.repository.replica, voter, index);
       return result;
     } finally {
       this.voter = null;
@@ -116,7 +119,7 @@ export class TemporaryVoter extends DeciderWrapper {
  * this voter afterwards, and it may be the only one with the entries that they need. Doesn't wait
  * for members that can't be reached. `startIndex` is the index of the configuration at the start.
  */
-export async function linger(
+export async function waitUntilMembersKnowChange(
   context: Context,
   replica: Replica,
   voter: Voter,

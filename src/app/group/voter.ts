@@ -17,35 +17,35 @@ import type {
   MemberStatus,
   CallOptions,
 } from '../../consensus/driver/decider.js';
-import { Links, type MemberCall } from '../../consensus/driver/links.js';
+import { MemberLinks, type IncomingMemberConnection } from '../../consensus/driver/links.js';
 import type { Progress } from '../../consensus/raft/progress.js';
-import type { Settled } from '../../consensus/ledger/ledgerIndex.js';
+import type { SettledEntry } from '../../consensus/ledger/ledgerIndex.js';
 import { membersOf } from '../../consensus/strong/configuration.js';
-import { attest } from '../../consensus/strong/fresh.js';
+import { attestLastChange } from '../../consensus/strong/fresh.js';
 import { genesisOf } from '../../consensus/strong/group.js';
 import { Ledger } from '../../consensus/ledger/ledger.js';
 import type {
   Attestation,
   Configuration,
-  Inquiry,
+  FreshnessInquiry,
   Member as GroupMember,
   MemberId,
   SignedRequest,
 } from '../../consensus/strong/types.js';
 import { waitForLock } from '../../repo/lock.js';
 import type { Replica } from '../../repo/replica.js';
-import { takeSeat } from '../../repo/seat.js';
-import type { RunWrite } from './ledgerCopy.js';
+import { takeFounderSeat } from '../../repo/seat.js';
+import type { ExclusiveWriteRunner } from './ledgerCopy.js';
 import { LedgerApplier } from './ledgerApplier.js';
-import { ledgerStoreOf, recordsAfter, STRONG_LOCK } from '../workspace/ledger.js';
-import { invitedBy, mayCall, memberHere, roleOf } from './membership.js';
+import { ledgerStoreOf, recordsAfter, LEDGER_LOCK_PATH } from '../workspace/ledger.js';
+import { ownMemberFromCall, mayConnectAsMember, ownGroupMember, roleOf } from './membership.js';
 import { expiryRequests } from './requests/requests.js';
-import { checkReceived, isRevoked } from './requests/rights.js';
+import { checkReceivedRequests, usesRevokedCapability } from './requests/rights.js';
 
 export interface VoterOptions {
   readonly replica: Replica;
   /** Runs the writes that apply new entries to the replica. */
-  readonly write: RunWrite;
+  readonly write: ExclusiveWriteRunner;
   readonly signer: Signer;
   readonly lockTimeoutMs: number;
   /** Opens a channel to another member. Throws `WnError`. */
@@ -83,7 +83,7 @@ export class Voter implements Decider {
     private readonly options: VoterOptions,
     readonly ledger: Ledger,
     readonly self: GroupMember,
-    private readonly links: Links,
+    private readonly links: MemberLinks,
     private readonly release: () => void,
   ) {
     const { replica, write } = options;
@@ -95,17 +95,21 @@ export class Voter implements Decider {
    * Null if this repository isn't a member. `call` is a member's call, which can arrive before the
    * ledger that adds this repository. Throws `busy` or `damage`.
    */
-  static async start(options: VoterOptions, call: MemberCall | null = null): Promise<Voter | null> {
+  static async start(
+    options: VoterOptions,
+    call: IncomingMemberConnection | null = null,
+  ): Promise<Voter | null> {
     const { replica } = options;
     const { genesis, ports } = replica;
     if (genesis === null) return null;
-    const release = await waitForLock(ports, options.lockTimeoutMs, STRONG_LOCK);
+    const release = await waitForLock(ports, options.lockTimeoutMs, LEDGER_LOCK_PATH);
     try {
       const { storage } = ports;
       const ledger = await Ledger.open({ storage, genesis: genesisOf(genesis), writer: true });
-      const known = await memberHere(replica, ledger.state.configuration);
-      const self = known ?? (call === null ? null : await invitedBy(call, replica, ledger.state));
-      await takeSeat(ports, genesis.header.epoch);
+      const known = await ownGroupMember(replica, ledger.state.configuration);
+      const self =
+        known ?? (call === null ? null : await ownMemberFromCall(call, replica, ledger.state));
+      await takeFounderSeat(ports, genesis.header.epoch);
       if (self !== null) return await Voter.begin(options, ledger, self, release);
     } catch (error) {
       release();
@@ -124,7 +128,7 @@ export class Voter implements Decider {
     const { replica, signer, dial } = options;
     const { clock, rng } = replica.ports;
     const storage = withTimedAppends(replica.ports, options.synced);
-    const links = new Links({
+    const links = new MemberLinks({
       ...{ self, clock, rng, dial },
       isMember: (caller) => voter.isMember(caller),
       received: (frame, from) => voter.member?.receive(frame, from),
@@ -133,7 +137,7 @@ export class Voter implements Decider {
     voter.member = await RunningMember.start({
       ...{ id: self.id, ledger, storage, clock, rng, signer, tickMs: STRONG_TICK_MS },
       send: (to, frame) => links.send(to, frame),
-      admits: (signed) => !isRevoked(replica, ledger, signed),
+      admits: (signed) => !usesRevokedCapability(replica, ledger, signed),
       expire: (expired) => expiryRequests(replica, ledger, signer, expired),
       settled: (settled) => voter.settled(settled),
       failed: (error) => void voter.fail(error),
@@ -174,7 +178,7 @@ export class Voter implements Decider {
   private async decide(requests: readonly SignedRequest[], timeoutMs: number): Promise<number> {
     const { clock } = this.options.replica.ports;
     const untilMs = clock.monotonicMs() + timeoutMs;
-    const propose = (): Promise<readonly Settled[]> =>
+    const propose = (): Promise<readonly SettledEntry[]> =>
       Promise.all(this.running().submit(requests, untilMs - clock.monotonicMs()));
     const outcomes = propose();
     const cancel = every(clock, STRONG_RESUBMIT_MS, () => void propose().catch(() => undefined));
@@ -199,7 +203,7 @@ export class Voter implements Decider {
     const { replica } = this.options;
     const { clock } = replica.ports;
     const startMs = clock.monotonicMs();
-    checkReceived(replica, this.ledger, requests);
+    checkReceivedRequests(replica, this.ledger, requests);
     const index = await this.decide(requests, timeoutMs);
     this.promisedIndex = Math.max(this.promisedIndex, index);
     this.options.decided?.(clock.monotonicMs() - startMs);
@@ -229,11 +233,11 @@ export class Voter implements Decider {
 
   /** Signs only once this copy has everything that was committed when the inquiry came. */
   async attest(
-    inquiry: Inquiry,
+    inquiry: FreshnessInquiry,
     options: Pick<CallOptions, 'timeoutMs'>,
   ): Promise<readonly Attestation[]> {
     await this.refresh(options);
-    return [attest(this.ledger.state, this.self.id, inquiry, this.options.signer)];
+    return [attestLastChange(this.ledger.state, this.self.id, inquiry, this.options.signer)];
   }
 
   /** Figures for the anchor's metrics. `led` is true if any leader is known. */
@@ -279,7 +283,7 @@ export class Voter implements Decider {
   }
 
   /** Serves another member's connection until it ends. */
-  accept(call: MemberCall): Promise<void> {
+  accept(call: IncomingMemberConnection): Promise<void> {
     return this.links.accept(call);
   }
 
@@ -312,10 +316,10 @@ export class Voter implements Decider {
   private isMember(caller: GroupMember): boolean {
     const { configuration, nextMember } = this.ledger.state;
     const known = [this.configuration, configuration].flatMap(membersOf);
-    return mayCall(this.options.replica, known, nextMember, caller);
+    return mayConnectAsMember(this.options.replica, known, nextMember, caller);
   }
 
-  private settled(settled: readonly Settled[]): void {
+  private settled(settled: readonly SettledEntry[]): void {
     if (settled.length > 0) this.options.grown?.(this.ledger.bytes);
     for (const resolve of this.writeWaiters.splice(0)) resolve();
     if (settled.length === 0) return;

@@ -3,17 +3,17 @@
  * others are being decided get one signature together, and `batching.ts` submits them in one call.
  * The recorded steps of several jobs even share a request, with a transaction for each job.
  */
-import type { Settled } from '../../consensus/ledger/ledgerIndex.js';
+import type { SettledEntry } from '../../consensus/ledger/ledgerIndex.js';
 import type { SignedRequest } from '../../consensus/strong/types.js';
 import type { WnError } from '../../core/errors.js';
 import { semaphore } from '../../core/pool.js';
 import { isRetryable, retry, sleep, type BackOff } from '../../core/retry.js';
-import { debug } from '../workspace/debugLog.js';
+import { logDebug } from '../workspace/debugLog.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import { BatchingDecider } from './batching.js';
 import { ConsensusClient } from './client.js';
 import type { CreationStepCache } from './requests/creationChains.js';
-import { newNonce, signedTogether, type Proposal } from './requests/requests.js';
+import { newNonce, signProposalBatch, type Proposal } from './requests/requests.js';
 
 /**
  * The most jobs whose steps share one request. It is limited because reading one job's steps
@@ -38,11 +38,11 @@ interface Pending {
 
 interface Waiter {
   readonly pending: Pending;
-  readonly resolve: (settled: Settled) => void;
+  readonly resolve: (settled: SettledEntry) => void;
   readonly reject: (error: unknown) => void;
 }
 
-export class WorkerClient extends ConsensusClient {
+export class BatchingConsensusClient extends ConsensusClient {
   override readonly decider = new BatchingDecider(this.context.clock, this.route.decider);
   private readonly oneAtATime = semaphore(1);
   private readonly queue: Waiter[] = [];
@@ -53,7 +53,7 @@ export class WorkerClient extends ConsensusClient {
    * until the outcome is known. With `mustCount`, also retries while the group can't be reached at
    * all.
    */
-  decide(transaction: Transaction, timeoutMs: number, mustCount = false): Promise<Settled> {
+  decide(transaction: Transaction, timeoutMs: number, mustCount = false): Promise<SettledEntry> {
     return this.untilKnown({ transaction, isRecord: false, timeoutMs }, mustCount);
   }
 
@@ -61,7 +61,7 @@ export class WorkerClient extends ConsensusClient {
    * Like `decide` with `mustCount`, for the record of a job's steps. An accepted outcome may also
    * list the effects on other jobs.
    */
-  async record(transaction: Transaction, timeoutMs: number): Promise<Settled> {
+  async record(transaction: Transaction, timeoutMs: number): Promise<SettledEntry> {
     const pending: Pending = { transaction, isRecord: true, timeoutMs };
     const settled = await this.untilKnown(pending, true).catch((error: unknown) => {
       if (pending.position === undefined || rethrowIfBug(error).code !== 'denied') throw error;
@@ -76,7 +76,7 @@ export class WorkerClient extends ConsensusClient {
     return { ...settled, outcome: { outcome: 'rejected', reason, winner } };
   }
 
-  private untilKnown(pending: Pending, mustCount: boolean): Promise<Settled> {
+  private untilKnown(pending: Pending, mustCount: boolean): Promise<SettledEntry> {
     const { context } = this;
     let mustKnow = mustCount;
     const retryIf = (error: WnError): boolean => {
@@ -84,7 +84,7 @@ export class WorkerClient extends ConsensusClient {
       return mustKnow && isRetryable(error);
     };
     const onRetry = ({ message }: WnError, delayMs: number): void =>
-      debug(
+      logDebug(
         context,
         'retry',
         () => `sending a request again in ${Math.round(delayMs)} ms: ${message}`,
@@ -92,7 +92,7 @@ export class WorkerClient extends ConsensusClient {
     return retry(context, { backOff: RESUBMIT, retryIf, onRetry }, () => this.enqueue(pending));
   }
 
-  private enqueue(pending: Pending): Promise<Settled> {
+  private enqueue(pending: Pending): Promise<SettledEntry> {
     return new Promise((resolve, reject) => {
       this.queue.push({ pending, resolve, reject });
       if (this.queue.length === 1) void this.oneAtATime(() => this.flush());
@@ -141,7 +141,13 @@ export class WorkerClient extends ConsensusClient {
       nonce: newNonce(replica),
     }));
     const ledger = await this.ledger();
-    const results = signedTogether(replica, ledger, await signer(), proposals, this.creationSteps);
+    const results = signProposalBatch(
+      replica,
+      ledger,
+      await signer(),
+      proposals,
+      this.creationSteps,
+    );
     const halves = groups.flatMap((waiters, at) => {
       const result = results[at]!;
       const half = Math.floor(waiters.length / 2);

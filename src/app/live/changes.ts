@@ -1,52 +1,63 @@
 /** Finds out what has changed in a replica since an earlier position. */
 import { stampedOps } from '../../core/model/commit.js';
 import type { NodeId } from '../../core/model/ids.js';
-import { isControl, type Op } from '../../core/model/op.js';
-import { nodeOf } from '../../repo/fold/fold.js';
-import { beyond, frontierNow, liveAfter, type Frontier } from '../../repo/history/frontier.js';
+import { isControlOp, type Op } from '../../core/model/op.js';
+import { nodeAffectedByOp } from '../../repo/fold/fold.js';
+import {
+  commitsBeyond,
+  frontierNow,
+  liveCommitsAfter,
+  type Frontier,
+} from '../../repo/history/frontier.js';
 import type { Replica } from '../../repo/replica.js';
 import type { FileEventKind, FileEvent } from '../group/events.js';
 
 /** How far a replica has come, both in the commit logs and in the strong log. */
-export interface Position {
+export interface ReplicaPosition {
   readonly frontier: Frontier;
   /** The index of the last entry of the strong log. */
   readonly strong: number;
 }
 
-export function positionNow({ history, strong }: Replica): Position {
+export function currentReplicaPosition({ history, strong }: Replica): ReplicaPosition {
   return { frontier: frontierNow(history), strong: strong.index };
 }
 
 /** What commits and decisions of the group have done to files since then, unordered. */
 export async function eventsSince(
   replica: Replica,
-  { frontier, strong }: Position,
+  { frontier, strong }: ReplicaPosition,
 ): Promise<readonly FileEvent[]> {
-  const events = [...committedSince(replica, frontier)];
+  const events = [...commitEventsSince(replica, frontier)];
   const last = replica.strong.index;
   if (last <= strong) return events;
-  const { strongEvents } = await import('../group/events.js');
-  return [...events, ...(await strongEvents(replica, strong, last))];
+  const { fileEventsFromStrongLog } = await import('../group/events.js');
+  return [...events, ...(await fileEventsFromStrongLog(replica, strong, last))];
 }
 
 /** True if a commit since then was about devices and their rights. */
-export function hasNewRights({ history, fold }: Replica, { frontier }: Position): boolean {
-  for (const ref of beyond(history, frontierNow(history), frontier)) {
+export function rightsChangedSince(
+  { history, fold }: Replica,
+  { frontier }: ReplicaPosition,
+): boolean {
+  for (const ref of commitsBeyond(history, frontierNow(history), frontier)) {
     const commit = history.commit(ref);
     const ops = stampedOps(commit, fold.groups.of(commit));
     // `seen` is a control op too, but it only refers to a strong entry and changes no right.
-    if (ops.some(({ op }) => isControl(op) && op.op !== 'seen')) return true;
+    if (ops.some(({ op }) => isControlOp(op) && op.op !== 'seen')) return true;
   }
   return false;
 }
 
 /** The file events of ordinary commits after `before`. Excludes the group's decisions. */
-export function* committedSince({ history, fold }: Replica, before: Frontier): Iterable<FileEvent> {
-  for (const commit of liveAfter(history, before)) {
+export function* commitEventsSince(
+  { history, fold }: Replica,
+  before: Frontier,
+): Iterable<FileEvent> {
+  for (const commit of liveCommitsAfter(history, before)) {
     const changes = new Map<NodeId, FileEventKind>();
     for (const stamped of stampedOps(commit, fold.groups.of(commit))) {
-      const node = nodeOf(commit, stamped);
+      const node = nodeAffectedByOp(commit, stamped);
       const change = CHANGE_BY_OP[stamped.op.op];
       if (node === null || change === undefined) continue;
       if (!changes.has(node) || change === 'deleted') changes.set(node, change);

@@ -4,11 +4,11 @@
  */
 import { WnError } from '../../core/errors.js';
 import { sleep } from '../../core/retry.js';
-import type { Remote } from '../../repo/config/settings.js';
-import { forgetRemote } from '../remotes/remotes.js';
+import type { Remote } from '../../repo/config/configFiles.js';
+import { deleteRemoteState } from '../remotes/remotes.js';
 import type { Context } from '../workspace/context.js';
-import { rethrowIfBug, toFailure } from '../workspace/failure.js';
-import { Follower, type FollowReport } from './follower.js';
+import { rethrowIfBug, toWnError } from '../workspace/failure.js';
+import { RemoteFollower, type FollowReport } from './follower.js';
 import type { LiveWorkspace } from './liveWorkspace.js';
 
 /** Interval for reading the list of remotes again, and for saving their states. */
@@ -20,7 +20,7 @@ const REMOVED = 'this is no longer a remote, so wn has stopped syncing with it';
  * Runs until `context` is interrupted or all remotes have refused. `remotes` returns the remotes to
  * follow now. Throws `usage` or `denied`, and `partly` if it gave up some remotes.
  */
-export function follow(
+export function followRemotes(
   context: Context,
   live: LiveWorkspace,
   remotes: () => Promise<readonly Remote[]>,
@@ -30,7 +30,7 @@ export function follow(
 }
 
 class FollowerSet {
-  private readonly followers = new Map<string, Follower>();
+  private readonly followers = new Map<string, RemoteFollower>();
   /** Remotes that were given up, with the errors. */
   private readonly failures = new Map<string, WnError>();
   private readonly running: Promise<void>[] = [];
@@ -87,23 +87,23 @@ class FollowerSet {
       this.failures.delete(name);
       follower.stop();
       // The follower may have stored something after the remote was removed.
-      await forgetRemote(this.live.repository.replica, name);
+      await deleteRemoteState(this.live.repository.replica, name);
     }
     for (const remote of remotes) {
       if (this.followers.has(remote.name)) continue;
-      const follower = new Follower(this.context, this.live, remote, this.report);
+      const follower = new RemoteFollower(this.context, this.live, remote, this.report);
       this.followers.set(remote.name, follower);
       this.running.push(this.runFollower(follower));
     }
   }
 
-  private async runFollower(follower: Follower): Promise<void> {
+  private async runFollower(follower: RemoteFollower): Promise<void> {
     const { name } = follower.remote;
     try {
       await follower.run();
       if (!this.followers.has(name)) await follower.reportProblem(REMOVED);
     } catch (error) {
-      const failure = toFailure(error);
+      const failure = toWnError(error);
       this.failures.set(name, failure);
       if (this.allFailed) this.lastFailed.abort();
       // With a single remote, the command itself ends with this error.

@@ -5,25 +5,29 @@
 import { WnError } from '../../core/errors.js';
 import { BackgroundTask } from '../../core/backgroundTask.js';
 import { backOffMs, isWriteBlocked, sleep, type BackOff } from '../../core/retry.js';
-import type { Remote } from '../../repo/config/settings.js';
-import type { HaveEntry } from '../../repo/history/transfer.js';
+import type { Remote } from '../../repo/config/configFiles.js';
+import type { AdvertisedLogHead } from '../../repo/history/transfer.js';
 import { runSync } from '../../sync/driver.js';
-import { CheckpointStore, lastPeer } from '../../sync/checkpointStore.js';
-import { remoteFile } from '../../sync/remoteFiles.js';
-import { isUnavailable } from '../../sync/relay/client.js';
+import { CheckpointStore, lastDeviceAtRemote } from '../../sync/checkpointStore.js';
+import { remoteStatePath } from '../../sync/remoteFiles.js';
+import { isDeviceUnavailableError } from '../../sync/relay/client.js';
 import { countConflicts } from '../../tree/conflicts/conflicts.js';
 import { rethrowIfBug } from '../workspace/failure.js';
-import { takeUnreportedOverrides, type OverriddenResult } from '../results/overridden.js';
+import { takeUnreportedOverrides, type OverriddenChangeResult } from '../results/overridden.js';
 import type { Context } from '../workspace/context.js';
 import { endpointOf, type Endpoint } from '../remotes/endpoint.js';
-import { explainDenial, isRefusal } from '../remotes/refusals.js';
-import { MAILED, mailAfter, mailBefore } from '../remotes/mailbox.js';
-import { rememberMet, rememberRefusal, rememberRemote } from '../remotes/remotes.js';
+import { explainDenial, isRefusedByRemote } from '../remotes/refusals.js';
+import {
+  LEFT_IN_MAILBOX_TEXT,
+  leaveMailIfOffline,
+  collectMailBeforeSession,
+} from '../remotes/mailbox.js';
+import { saveRelayPeerVector, saveRefusedByRemote, saveRemoteState } from '../remotes/remotes.js';
 import { isRefusedLogin, loginPauseMs } from '../remotes/connect/logins.js';
-import type { Refused } from '../../tree/paths/names.js';
-import { debug } from '../workspace/debugLog.js';
+import type { SkippedPath } from '../../tree/paths/names.js';
+import { logDebug } from '../workspace/debugLog.js';
 import type { LiveWorkspace } from './liveWorkspace.js';
-import { ProblemFilter } from './problemFilter.js';
+import { ProblemDeduplicator } from './problemFilter.js';
 
 const RECONNECT: BackOff = { firstMs: 500, maxMs: 30_000 };
 /**
@@ -45,15 +49,15 @@ export interface FollowReport {
    * Paths that can't be written or removed on this machine, each with the reason. Absent if there
    * are none.
    */
-  readonly unwritten?: readonly Refused[];
+  readonly unwritten?: readonly SkippedPath[];
   /** This copy's deletes and renames that other people's work undid. Each is reported once. */
-  readonly overridden?: readonly OverriddenResult[];
+  readonly overridden?: readonly OverriddenChangeResult[];
 }
 
-export class Follower {
+export class RemoteFollower {
   private readonly checkpoints: CheckpointStore;
   private readonly stopping = new AbortController();
-  private readonly problems = new ProblemFilter();
+  private readonly problems = new ProblemDeduplicator();
   /** Writes received changes to disk and reports them. */
   private readonly reporter: BackgroundTask;
   private parsed: Endpoint | null = null;
@@ -66,7 +70,7 @@ export class Follower {
   private unreported = { sent: 0, received: 0 };
   /** The last time when both sides had the same commits. Null once `saveState` has stored it. */
   private inSyncMs: number | null = null;
-  private peerHolds: () => readonly HaveEntry[] = () => [];
+  private peerHolds: () => readonly AdvertisedLogHead[] = () => [];
 
   constructor(
     private readonly context: Context,
@@ -75,7 +79,9 @@ export class Follower {
     private readonly report: (report: FollowReport) => Promise<void>,
   ) {
     const { storage } = live.repository.replica.ports;
-    this.checkpoints = new CheckpointStore(storage, () => remoteFile(remote.name, 'checkpoint'));
+    this.checkpoints = new CheckpointStore(storage, () =>
+      remoteStatePath(remote.name, 'checkpoint'),
+    );
     this.reporter = new BackgroundTask(
       context.clock,
       () => this.writeAndReport(),
@@ -125,9 +131,9 @@ export class Follower {
     await this.checkpoints.save();
     const { repository } = this.live;
     const { ports } = repository.replica;
-    await rememberRemote(ports, this.remote.name, have, inSyncMs);
+    await saveRemoteState(ports, this.remote.name, have, inSyncMs);
     const device = this.endpoint.mailbox?.device;
-    if (device !== undefined) await rememberMet(ports.storage, device, have);
+    if (device !== undefined) await saveRelayPeerVector(ports.storage, device, have);
   }
 
   /** Reports why there is no connection: once, not at each attempt. */
@@ -151,11 +157,11 @@ export class Follower {
       this.refusedLogins > 0
         ? loginPauseMs(this.refusedLogins)
         : backOffMs(RECONNECT, this.failures, rng);
-    debug(context, 'retry', () => `following ${remote.name} again in ${Math.round(delayMs)} ms`);
+    logDebug(context, 'retry', () => `following ${remote.name} again in ${Math.round(delayMs)} ms`);
     const untilMs = clock.monotonicMs() + delayMs;
     for (let leftMs = delayMs; leftMs > 0 && !signal.aborted;) {
       await this.reportProblem(await this.leaveMail(error));
-      const unmailed = isUnavailable(error) ? [this.unmailed.signal] : [];
+      const unmailed = isDeviceUnavailableError(error) ? [this.unmailed.signal] : [];
       await sleep(clock, leftMs, AbortSignal.any([signal, ...unmailed]));
       if (unmailed.some(({ aborted }) => aborted)) await sleep(clock, MAIL_DELAY_MS, signal);
       leftMs = untilMs - clock.monotonicMs();
@@ -170,10 +176,13 @@ export class Follower {
     const { context } = this;
     const { repository: here, shared } = this.live;
     this.unmailed = new AbortController();
-    const mailed = await mailAfter({ context, here, shared }, this.endpoint, 'follow', error).catch(
-      rethrowIfBug,
-    );
-    if (mailed === true) return MAILED;
+    const mailed = await leaveMailIfOffline(
+      { context, here, shared },
+      this.endpoint,
+      'follow',
+      error,
+    ).catch(rethrowIfBug);
+    if (mailed === true) return LEFT_IN_MAILBOX_TEXT;
     const cause = mailed === false ? error : mailed;
     return cause?.message ?? 'the other side has closed the connection';
   }
@@ -183,7 +192,11 @@ export class Follower {
     const { context, live, remote } = this;
     const { repository: here, shared } = live;
     const { clock, rng, storage } = here.replica.ports;
-    const mailed = await mailBefore({ context, here, shared }, this.endpoint, 'follow');
+    const mailed = await collectMailBeforeSession(
+      { context, here, shared },
+      this.endpoint,
+      'follow',
+    );
     if (mailed > 0) this.countChanges(mailed, 0, 0);
     const connection = await this.endpoint.open(context, here.replica.config);
     const run = (): ReturnType<typeof runSync> =>
@@ -193,7 +206,7 @@ export class Follower {
         { clock, rng },
         {
           mode: 'follow',
-          likely: lastPeer(storage, remote.name),
+          likely: lastDeviceAtRemote(storage, remote.name),
           signal: this.stopping.signal,
           live: {
             listen: (listener) => live.subscribe(listener),
@@ -211,7 +224,7 @@ export class Follower {
         },
       );
     const { error } = await live.read(run);
-    if (isRefusal(error)) await rememberRefusal(here.replica.ports, remote.name);
+    if (isRefusedByRemote(error)) await saveRefusedByRemote(here.replica.ports, remote.name);
     const fault = error?.code === 'unreachable' ? await connection.fault() : null;
     return fault ?? explainDenial(here, remote, error);
   }

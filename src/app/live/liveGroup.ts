@@ -3,9 +3,9 @@
  * commands that only sync don't load the consensus code.
  */
 import type { BackgroundTask } from '../../core/backgroundTask.js';
-import { WATCH_GROUP_MS } from '../../core/limits.js';
+import { GROUP_POLL_INTERVAL_MS } from '../../core/limits.js';
 import type { PooledConnection } from '../group/pooledConnection.js';
-import { WorkerClient } from '../group/workerClient.js';
+import { BatchingConsensusClient } from '../group/workerClient.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import type { LiveWorkspace } from './liveWorkspace.js';
 
@@ -20,8 +20,11 @@ const FILES_INTERVAL_MS = 2_000;
 const FILES_DELAY_MS = 20;
 
 /** Returns a client that all users of `live` can share. The caller closes `pool`. */
-export function openGroup(live: LiveWorkspace, pool?: PooledConnection): WorkerClient {
-  return new WorkerClient(live.context, live.repository, {
+export function sharedConsensusClient(
+  live: LiveWorkspace,
+  pool?: PooledConnection,
+): BatchingConsensusClient {
+  return new BatchingConsensusClient(live.context, live.repository, {
     write: (work) => live.commit(work),
     pool,
   });
@@ -31,20 +34,23 @@ export function openGroup(live: LiveWorkspace, pool?: PooledConnection): WorkerC
  * Calls `refresh` now and once a second, until the workspace closes. `refresh` fetches the group's
  * decisions. Its failures are ignored, because decisions also arrive from remotes.
  */
-export function followGroup(live: LiveWorkspace, refresh: () => Promise<void>): BackgroundTask {
+export function pollGroupDecisions(
+  live: LiveWorkspace,
+  refresh: () => Promise<void>,
+): BackgroundTask {
   const { replica } = live.repository;
   return live.start(async () => {
     const before = replica.strong.index;
     await refresh().catch(rethrowIfBug);
     if (replica.strong.index !== before) {
       live.shared.announce();
-      scheduleDecidedFiles(live);
+      updateFilesAfterDecision(live);
     }
-    return WATCH_GROUP_MS;
+    return GROUP_POLL_INTERVAL_MS;
   });
 }
 
 /** Call this after the group has decided something, so that the files on disk follow. */
-export function scheduleDecidedFiles({ files }: LiveWorkspace): void {
+export function updateFilesAfterDecision({ files }: LiveWorkspace): void {
   files.schedule(Math.max(FILES_DELAY_MS, FILES_INTERVAL_MS - files.ageMs));
 }

@@ -12,11 +12,11 @@ import { WnError } from '../../core/errors.js';
 import type { FolderWatch } from '../../node/workDir/folderWatch.js';
 import { SharedReplica } from '../../sync/shared.js';
 import type { Context } from '../workspace/context.js';
-import { debug } from '../workspace/debugLog.js';
+import { logDebug } from '../workspace/debugLog.js';
 import { FileUpdater, type UpdateFiles } from '../workspace/fileUpdater.js';
 import type { Repository } from '../workspace/repository.js';
-import { positionNow, type Position } from './changes.js';
-import { WakeUp } from './wakeUp.js';
+import { currentReplicaPosition, type ReplicaPosition } from './changes.js';
+import { WakeableSleep } from './wakeUp.js';
 
 /**
  * Interval for checking the index for writes by other processes. Notifications are usually faster,
@@ -48,7 +48,7 @@ export interface ChangesOptions {
   /** Ends the iteration. */
   readonly signal?: AbortSignal;
   /** The position that the first call of `select` gets. Default: the current position. */
-  readonly since?: Position;
+  readonly since?: ReplicaPosition;
   /** The longest wait for a change, for callers whose result also depends on the time. */
   readonly maxWaitMs?: () => number;
 }
@@ -134,13 +134,13 @@ export class LiveWorkspace {
    * `read`, and gets the position of its previous call. So a slow caller misses nothing.
    */
   async *changes<T>(
-    select: (since: Position) => T,
+    select: (since: ReplicaPosition) => T,
     { signal = this.signal, since, maxWaitMs = () => Infinity }: ChangesOptions = {},
   ): AsyncGenerator<Awaited<T>> {
     const { clock } = this.context;
     const { replica } = this.repository;
     const ended = AbortSignal.any([signal, this.signal]);
-    const wakeUp = new WakeUp(clock);
+    const wakeUp = new WakeableSleep(clock);
     const wake = (): void => wakeUp.ring();
     let quietUntilMs = -Infinity;
     let cancelWake: (() => void) | undefined;
@@ -157,7 +157,7 @@ export class LiveWorkspace {
       while (!ended.aborted) {
         yield await this.read(() => {
           const previous = position;
-          position = positionNow(replica);
+          position = currentReplicaPosition(replica);
           return select(previous ?? position);
         });
         await wakeUp.sleep(Math.max(0, maxWaitMs()));
@@ -208,7 +208,11 @@ export class LiveWorkspace {
    */
   private retryFiles(error: unknown): void {
     if (!(error instanceof WnError) || this.options.onError !== undefined) return this.fail(error);
-    debug(this.context, 'retry', () => `updating files in ${FILES_RETRY_MS} ms: ${error.message}`);
+    logDebug(
+      this.context,
+      'retry',
+      () => `updating files in ${FILES_RETRY_MS} ms: ${error.message}`,
+    );
     this.files.schedule(FILES_RETRY_MS);
   }
 

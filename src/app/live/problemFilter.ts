@@ -2,7 +2,7 @@
  * Suppresses repeated reports of the same problem. Background work is retried every few seconds,
  * and would otherwise repeat the same message for as long as, say, a remote is down.
  */
-export class ProblemFilter {
+export class ProblemDeduplicator {
   /** The messages since the last success, by source. */
   private readonly reported = new Map<string, Set<string>>();
 

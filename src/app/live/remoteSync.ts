@@ -3,22 +3,22 @@
  * that wait for a job. Stays connected to remotes that allow it, and polls folders and storages.
  */
 import { WnError } from '../../core/errors.js';
-import type { Remote } from '../../repo/config/settings.js';
-import { isWholeLan } from '../remotes/connect/address.js';
-import { exchange } from '../remotes/exchangeAll.js';
-import { remotesNow } from '../remotes/remotes.js';
+import type { Remote } from '../../repo/config/configFiles.js';
+import { meansAllLanMembers } from '../remotes/connect/address.js';
+import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
+import { readConfiguredRemotes } from '../remotes/remotes.js';
 import { endpointOf } from '../remotes/endpoint.js';
-import { interruptedBy, type Context } from '../workspace/context.js';
+import { withInterruptSignal, type Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
-import { follow } from './follow.js';
+import { followRemotes } from './follow.js';
 import type { LiveWorkspace } from './liveWorkspace.js';
-import { ProblemFilter } from './problemFilter.js';
+import { ProblemDeduplicator } from './problemFilter.js';
 
 /** Interval of exchanges with folders and storages. */
 const POLL_REMOTES_MS = 2_000;
 
-export class RemoteSync {
-  private readonly problems = new ProblemFilter();
+export class BackgroundRemoteSync {
+  private readonly problems = new ProblemDeduplicator();
   private isFollowing = false;
 
   constructor(
@@ -33,7 +33,7 @@ export class RemoteSync {
    */
   start(): void {
     const { live } = this;
-    const context = interruptedBy(live.context, live.signal);
+    const context = withInterruptSignal(live.context, live.signal);
     live.start(async () => {
       // The configuration may be unreadable while somebody edits it.
       const remotes = await this.remotes().catch(rethrowIfBug);
@@ -52,7 +52,7 @@ export class RemoteSync {
    * Exchanges once with all remotes. Also works after Ctrl-C, and after the workspace has closed.
    */
   async exchangeOnce(mode: 'sync' | 'push'): Promise<void> {
-    const context = interruptedBy(this.live.context, new AbortController().signal);
+    const context = withInterruptSignal(this.live.context, new AbortController().signal);
     await this.exchangeWith(context, await this.remotes(), mode);
   }
 
@@ -60,7 +60,9 @@ export class RemoteSync {
     const remotes = async (): Promise<readonly Remote[]> =>
       (await this.remotes()).filter((remote) => this.canFollow(remote));
     try {
-      await follow(context, this.live, remotes, ({ remote, error }) => this.report(remote, error));
+      await followRemotes(context, this.live, remotes, ({ remote, error }) =>
+        this.report(remote, error),
+      );
     } catch (error) {
       await this.warn(`changes no longer arrive from remotes: ${rethrowIfBug(error).message}`);
     }
@@ -77,7 +79,7 @@ export class RemoteSync {
     const options = { shared, backOffAfterRefusedLogin: true };
     // A prompt for a password would come back every two seconds.
     const unattended = { ...context, interactive: false };
-    const result = await exchange(unattended, repository, remotes, mode, options).catch(
+    const result = await exchangeWithRemotes(unattended, repository, remotes, mode, options).catch(
       rethrowIfBug,
     );
     if (context.interruption.signal.aborted) return;
@@ -90,8 +92,8 @@ export class RemoteSync {
   }
 
   private async remotes(): Promise<readonly Remote[]> {
-    const all = await remotesNow(this.live.repository.replica);
-    return all.filter(({ url }) => !isWholeLan(url));
+    const all = await readConfiguredRemotes(this.live.repository.replica);
+    return all.filter(({ url }) => !meansAllLanMembers(url));
   }
 
   private canFollow(remote: Remote): boolean {

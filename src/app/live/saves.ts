@@ -4,11 +4,11 @@
 import { WnError } from '../../core/errors.js';
 import type { Replica } from '../../repo/replica.js';
 import type { FileEventKind } from '../group/events.js';
-import { commitOnBranch } from '../remotes/gitBranch.js';
+import { commitUnlessBranchSwitched } from '../remotes/gitBranch.js';
 import { rethrowIfBug } from '../workspace/failure.js';
-import { eventsSince, hasNewRights, type Position } from './changes.js';
+import { eventsSince, rightsChangedSince, type ReplicaPosition } from './changes.js';
 import type { LiveWorkspace } from './liveWorkspace.js';
-import { ProblemFilter } from './problemFilter.js';
+import { ProblemDeduplicator } from './problemFilter.js';
 
 /**
  * Time between a notification and the scan. Many editors save by renaming the old file away first,
@@ -26,10 +26,13 @@ const SCAN_UNWATCHED_MS = 1_000;
 const SCAN_PAUSE_FACTOR = 10;
 
 /** Runs until the workspace closes. `report` receives each reason for a failed commit once. */
-export function commitSaves(live: LiveWorkspace, report: (error: WnError) => Promise<void>): void {
+export function autoCommitSavedFiles(
+  live: LiveWorkspace,
+  report: (error: WnError) => Promise<void>,
+): void {
   const { context, repository } = live;
   const { replica, location } = repository;
-  const problems = new ProblemFilter();
+  const problems = new ProblemDeduplicator();
   const watch = context.watchFolders(location.root, () => scanning.schedule(SAVE_DELAY_MS));
   const scanning = live.start(async () => {
     const startMs = context.clock.monotonicMs();
@@ -62,7 +65,9 @@ async function commitChangedFiles(live: LiveWorkspace): Promise<WnError | null> 
   const { repository } = live;
   const options = { message: null, unattended: true };
   const result = await live
-    .write(() => commitOnBranch(repository, options, () => repository.own.commit(options)))
+    .write(() =>
+      commitUnlessBranchSwitched(repository, options, () => repository.own.commit(options)),
+    )
     .catch(rethrowIfBug);
   if (result instanceof WnError) return result;
   if (result.commit !== null) live.shared.announce();
@@ -71,9 +76,9 @@ async function commitChangedFiles(live: LiveWorkspace): Promise<WnError | null> 
 
 const TREE_CHANGES: ReadonlySet<FileEventKind> = new Set(['added', 'moved', 'deleted']);
 
-async function mayHaveNewFolders(replica: Replica, since: Position): Promise<boolean> {
+async function mayHaveNewFolders(replica: Replica, since: ReplicaPosition): Promise<boolean> {
   // A revocation can void old commits, and so undo their moves.
-  if (hasNewRights(replica, since)) return true;
+  if (rightsChangedSince(replica, since)) return true;
   return (await eventsSince(replica, since)).some(({ change }) => TREE_CHANGES.has(change));
 }
 

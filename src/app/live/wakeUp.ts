@@ -3,7 +3,7 @@
  */
 import type { Clock } from '../../core/ports.js';
 
-export class WakeUp {
+export class WakeableSleep {
   private isDue = false;
   private wake: (() => void) | null = null;
 

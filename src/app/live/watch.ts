@@ -3,26 +3,26 @@
  * changes of claims from the consensus group. With a query, reports files when they start to match.
  */
 import { WnError } from '../../core/errors.js';
-import { READY_ASK_MS_MAX, WATCH_GROUP_MS } from '../../core/limits.js';
+import { LIST_READY_TIMEOUT_MS, GROUP_POLL_INTERVAL_MS } from '../../core/limits.js';
 import { showTime } from '../../core/model/hlc.js';
 import { showId, type NodeId } from '../../core/model/ids.js';
 import type { Frontier } from '../../repo/history/frontier.js';
 import type { Replica } from '../../repo/replica.js';
-import { lastPath } from '../../tree/paths/lastPath.js';
-import { isUnder } from '../../tree/paths/names.js';
-import { asksForReady } from '../../tree/query/query.js';
+import { lastKnownPath } from '../../tree/paths/lastPath.js';
+import { matchesPathFilter } from '../../tree/paths/names.js';
+import { queryUsesReadiness } from '../../tree/query/query.js';
 import { fetchMissingFolder, warnOfMissingTasks, type Warn } from '../claims/findCurrent.js';
 import type { FileEventKind, FileEvent } from '../group/events.js';
 import { catchUpWithRemotes } from '../remotes/catchUp.js';
-import { deviceResult } from '../results/authorship.js';
-import { findItems, parseSelector, leadingPath } from '../results/findFiles.js';
+import { deviceIdAndName } from '../results/authorship.js';
+import { findItems, parsePathAndQuery, leadingPath } from '../results/findFiles.js';
 import type { Context } from '../workspace/context.js';
-import { interrupted } from '../workspace/failure.js';
+import { interruptedError } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
-import { eventsSince, positionNow, type Position } from './changes.js';
-import { followGroup, openGroup } from './liveGroup.js';
+import { eventsSince, currentReplicaPosition, type ReplicaPosition } from './changes.js';
+import { pollGroupDecisions, sharedConsensusClient } from './liveGroup.js';
 import { withLiveWorkspace, type LiveWorkspace } from './liveWorkspace.js';
-import { ProblemFilter } from './problemFilter.js';
+import { ProblemDeduplicator } from './problemFilter.js';
 
 /**
  * Interval at which a query is repeated without a change: leases end and dates pass by themselves.
@@ -57,7 +57,7 @@ export interface WatchOptions {
  * Calls `report` for each change until it returns false. Throws `condition_not_met` when the time
  * is over.
  */
-export async function watch(
+export async function watchWorkspace(
   context: Context,
   repository: Repository,
   { words, free, since, timeoutMs, warn = () => Promise.resolve() }: WatchOptions,
@@ -68,21 +68,22 @@ export async function watch(
   const { replica } = repository;
   const endMs = clock.monotonicMs() + (timeoutMs ?? Infinity);
   await fetchMissingFolder(context, repository, words, warn);
-  const { query } = parseSelector(repository, words);
-  const isForTasks = free || (query !== null && asksForReady(query));
-  const start = { ...positionNow(replica), ...(since && { frontier: since }) };
+  const { query } = parsePathAndQuery(repository, words);
+  const isForTasks = free || (query !== null && queryUsesReadiness(query));
+  const start = { ...currentReplicaPosition(replica), ...(since && { frontier: since }) };
   await withLiveWorkspace(context, repository, async (live) => {
-    const group = openGroup(live);
-    const refreshing = followGroup(live, () => group.refresh(WATCH_GROUP_MS));
+    const group = sharedConsensusClient(live);
+    const refreshing = pollGroupDecisions(live, () => group.refresh(GROUP_POLL_INTERVAL_MS));
     // Without the newest claims, the first result could offer a task that is taken.
     await refreshing.drain();
     const selector = new EventSelector(live, words, free);
-    const problems = new ProblemFilter();
+    const problems = new ProblemDeduplicator();
     let fetchMs = isForTasks ? 0 : Infinity;
     let decided = start.strong;
     const maxWaitMs = (): number =>
       Math.min(endMs - clock.monotonicMs(), selector.path() === null ? QUERY_REPEAT_MS : Infinity);
-    const select = (before: Position): Promise<readonly WatchEvent[]> => selector.since(before);
+    const select = (before: ReplicaPosition): Promise<readonly WatchEvent[]> =>
+      selector.since(before);
     for await (const events of live.changes(select, { signal, since: start, maxWaitMs })) {
       const isOver = clock.monotonicMs() >= endMs;
       if (events.length > 0 && replica.strong.index > decided) {
@@ -104,14 +105,18 @@ export async function watch(
         });
       }
     }
-    throw interrupted();
+    throw interruptedError();
   });
 }
 
-async function fetchTasks(live: LiveWorkspace, problems: ProblemFilter, warn: Warn): Promise<void> {
+async function fetchTasks(
+  live: LiveWorkspace,
+  problems: ProblemDeduplicator,
+  warn: Warn,
+): Promise<void> {
   const { context, repository, shared } = live;
-  const failures = await catchUpWithRemotes(context, repository, READY_ASK_MS_MAX, shared);
-  if (context.interruption.signal.aborted) throw interrupted();
+  const failures = await catchUpWithRemotes(context, repository, LIST_READY_TIMEOUT_MS, shared);
+  if (context.interruption.signal.aborted) throw interruptedError();
   shared.announce();
   if (failures.length === 0) problems.clear('fetch');
   await warnOfMissingTasks(
@@ -132,7 +137,7 @@ class EventSelector {
   ) {}
 
   /** The events since `before`, in the order of their times. */
-  async since(before: Position): Promise<readonly WatchEvent[]> {
+  async since(before: ReplicaPosition): Promise<readonly WatchEvent[]> {
     const { replica } = this.live.repository;
     const path = this.path();
     // Before the first `await`, so that matches and events come from the same state.
@@ -141,7 +146,9 @@ class EventSelector {
       .sort((a, b) => (a.hlc < b.hlc ? -1 : 1))
       .map((event) => toWatchEvent(replica, event));
     if (path !== null) {
-      return events.filter((event) => isUnder(event.path, path === '' ? undefined : [path]));
+      return events.filter((event) =>
+        matchesPathFilter(event.path, path === '' ? undefined : [path]),
+      );
     }
     return matches.map(({ path, id }) => {
       const cause = events.findLast((event) => event.id === id);
@@ -171,7 +178,7 @@ class EventSelector {
 }
 
 function toWatchEvent(replica: Replica, { node, change, by, hlc }: FileEvent): WatchEvent {
-  const { device, deviceName } = deviceResult(replica, by);
-  const path = lastPath(replica.view, node);
+  const { device, deviceName } = deviceIdAndName(replica, by);
+  const path = lastKnownPath(replica.view, node);
   return { path, id: showId(node), change, by: device, byName: deviceName, time: showTime(hlc) };
 }

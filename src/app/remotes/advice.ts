@@ -1,19 +1,22 @@
 /** Finds problems in an exchange that a user should know of, and puts them in one sentence. */
 import type { SyncReport } from '../../sync/driver.js';
-import { mayBeAnchor } from './connect/address.js';
+import { isWnUrl } from './connect/address.js';
 
 /** Null if nothing is wrong. */
 export function sessionProblem(report: SyncReport): string | null {
   const { error, rejected } = report;
   const [bad] = rejected;
-  return error?.message ?? (bad === undefined ? peerWarning(report) : `${bad.what}: ${bad.why}`);
+  return (
+    error?.message ??
+    (bad === undefined ? forkOrRollbackWarning(report) : `${bad.what}: ${bad.why}`)
+  );
 }
 
 /**
  * A warning if a session found a forked log, or a peer with fewer commits than before. Null
  * otherwise. Both suggest a cloned, restored or dishonest device. This copy loses no data.
  */
-export function peerWarning({ forks, forksProven, wentBack }: SyncReport): string | null {
+export function forkOrRollbackWarning({ forks, forksProven, wentBack }: SyncReport): string | null {
   if (forks.length + forksProven > 0) {
     return (
       'a device has two histories: its machine was cloned, or it is forging commits; to go on with ' +
@@ -29,7 +32,7 @@ export function peerWarning({ forks, forksProven, wentBack }: SyncReport): strin
  * workspace sends the same refusal, so the hint covers that case too.
  */
 export function newAnchorHint({ url }: { readonly url: string }): string {
-  return mayBeAnchor(url) ? `; if it is a new anchor, ${ALLOW_HOSTING_HINT}` : '';
+  return isWnUrl(url) ? `; if it is a new anchor, ${ALLOW_HOSTING_HINT}` : '';
 }
 
 export const ALLOW_HOSTING_HINT =

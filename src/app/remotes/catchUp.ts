@@ -4,13 +4,13 @@
  * without it.
  */
 import { WnError } from '../../core/errors.js';
-import { isWholeLan } from './connect/address.js';
-import { interruptedBy, type Context } from '../workspace/context.js';
+import { meansAllLanMembers } from './connect/address.js';
+import { withInterruptSignal, type Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import type { SharedReplica } from '../../sync/shared.js';
-import { exchange, type ExchangeOptions } from './exchangeAll.js';
-import { isUnsent, remotesNow, remoteStatuses } from './remotes.js';
+import { exchangeWithRemotes, type ExchangeOptions } from './exchangeAll.js';
+import { hasUnsentChanges, readConfiguredRemotes, remoteStatuses } from './remotes.js';
 
 /** Returns a line for each remote that failed: its name and the cause. */
 export function catchUpWithRemotes(
@@ -23,20 +23,20 @@ export function catchUpWithRemotes(
 }
 
 /** Returns true if a remote has all changes to this file, or if there is no remote. */
-export async function sendChangesTo(
+export async function pushChangesOfFile(
   context: Context,
   repository: Repository,
   path: string,
   withinMs: number,
 ): Promise<boolean> {
   const { replica } = repository;
-  if (!(await isUnsent(replica, path))) return true;
+  if (!(await hasUnsentChanges(replica, path))) return true;
   await exchangeWithAll(context, repository, 'push', withinMs);
-  return !(await isUnsent(replica, path));
+  return !(await hasUnsentChanges(replica, path));
 }
 
 /** Sends the commits that a remote still lacks, as far as is known. */
-export async function sendRest(
+export async function pushUnsentCommits(
   context: Context,
   repository: Repository,
   shared: SharedReplica,
@@ -54,8 +54,8 @@ async function exchangeWithAll(
   withinMs: number,
   more: Pick<ExchangeOptions, 'shared'> = {},
 ): Promise<readonly string[]> {
-  const all = await remotesNow(repository.replica);
-  const remotes = all.filter(({ url }) => !isWholeLan(url));
+  const all = await readConfiguredRemotes(repository.replica);
+  const remotes = all.filter(({ url }) => !meansAllLanMembers(url));
   if (remotes.length === 0) return [];
   const { signal } = context.interruption;
   const ending = new AbortController();
@@ -64,9 +64,11 @@ async function exchangeWithAll(
   // Only a new interruption aborts the exchange. A program that was already told to stop must still
   // push its remaining commits.
   signal.addEventListener('abort', end);
-  const unattended = { ...interruptedBy(context, ending.signal), interactive: false };
+  const unattended = { ...withInterruptSignal(context, ending.signal), interactive: false };
   const options = { backOffAfterRefusedLogin: true, connectMs: withinMs, ...more };
-  const done = await exchange(unattended, repository, remotes, mode, options).catch(rethrowIfBug);
+  const done = await exchangeWithRemotes(unattended, repository, remotes, mode, options).catch(
+    rethrowIfBug,
+  );
   signal.removeEventListener('abort', end);
   cancel();
   if (done instanceof WnError) return [done.message];

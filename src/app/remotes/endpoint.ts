@@ -8,11 +8,11 @@ import type { DeviceId, WorkspaceId } from '../../core/model/ids.js';
 import type { Connection } from '../../node/net/connection.js';
 import type { DialOptions } from '../../node/net/tcp.js';
 import type { StorageAddress } from '../../node/storage/openFileStorage.js';
-import type { Config, Remote } from '../../repo/config/settings.js';
+import type { Config, Remote } from '../../repo/config/configFiles.js';
 import type { SyncReport } from '../../sync/driver.js';
 import type { SyncMode } from '../../sync/session/frames.js';
 import type { Context } from '../workspace/context.js';
-import { debug } from '../workspace/debugLog.js';
+import { logDebug } from '../workspace/debugLog.js';
 import { deviceKey, type Repository } from '../workspace/repository.js';
 import { parseAddress, type Address, type RelayAddress } from './connect/address.js';
 import { dialSsh } from './connect/dialSsh.js';
@@ -159,12 +159,12 @@ interface StreamKind
 /** The record of a kind whose `open` leads to a `wn` on another machine. */
 function streamRecord(remote: Remote, { mayPrompt = false, ...kind }: StreamKind): KindRecord {
   const open: Endpoint['open'] = async (context, config, options) => {
-    debug(context, 'connection', () => `dialing ${remote.url}`);
+    logDebug(context, 'connection', () => `dialing ${remote.url}`);
     try {
       return await kind.open(context, config, options);
     } catch (error) {
       if (error instanceof WnError) {
-        debug(context, 'connection', () => `${remote.url} failed: ${error.message}`);
+        logDebug(context, 'connection', () => `${remote.url} failed: ${error.message}`);
       }
       throw error;
     }
@@ -210,6 +210,6 @@ export function endpointOrNull(target: Remote | string, cwd: string): Endpoint |
 }
 
 /** The remotes that only keep files. Leaves out invalid addresses. */
-export function storagesOf({ replica, location }: Repository): readonly Remote[] {
+export function storageRemotesOf({ replica, location }: Repository): readonly Remote[] {
   return replica.config.remotes.filter((remote) => endpointOrNull(remote, location.root)?.storage);
 }

@@ -5,36 +5,36 @@
  */
 import { WnError } from '../../core/errors.js';
 import { REMOTES_AT_ONCE_MAX } from '../../core/limits.js';
-import { have } from '../../repo/runs.js';
-import { introduce } from '../../repo/introduction.js';
-import type { Remote } from '../../repo/config/settings.js';
+import { advertisedLogHeads } from '../../repo/runs.js';
+import { commitDeviceIntroduction } from '../../repo/introduction.js';
+import type { Remote } from '../../repo/config/configFiles.js';
 import type { SyncMode } from '../../sync/session/frames.js';
 import { countConflicts } from '../../tree/conflicts/conflicts.js';
-import { endAdoptingFiles, type AdoptedFiles } from '../../tree/commit/adoptFiles.js';
+import { endReconcilingFiles, type AdoptedFiles } from '../../tree/commit/adoptFiles.js';
 import type { Context } from '../workspace/context.js';
-import { FileUpdater, type WrittenOut } from '../workspace/fileUpdater.js';
+import { FileUpdater, type FileUpdateTotals } from '../workspace/fileUpdater.js';
 import { exchangeWithLan, nameLanOutcomes, type LanOptions } from './lan.js';
 import { mapConcurrent } from '../../core/pool.js';
-import { countMissing } from './remotes.js';
+import { countMissingCommits } from './remotes.js';
 import {
-  addOutcomes,
+  sumRemoteOutcomes,
   ExchangeContext,
   NOTHING_EXCHANGED,
   type ExchangeSettings,
   type RemoteOutcome,
 } from './exchangeContext.js';
 import { exchangeOne } from './exchangeOne.js';
-import { storagesOf } from './endpoint.js';
+import { storageRemotesOf } from './endpoint.js';
 import type { Repository } from '../workspace/repository.js';
-import { futureCommitWarnings, waitingForTime } from '../results/clocks.js';
-import { quarantinedSince, quarantineText } from '../results/quarantined.js';
+import { futureCommitWarnings, commitsWaitingForTime } from '../results/clocks.js';
+import { quarantineCountIfGrown, quarantineText } from '../results/quarantined.js';
 
 /**
  * Files are written once, after all exchanges, unless a remote takes this much longer than another.
  */
 const SLOW_REMOTE_MS = 2_000;
 
-export interface ExchangeResult extends WrittenOut {
+export interface ExchangeResult extends FileUpdateTotals {
   /** In the order of the remotes. */
   readonly ends: readonly RemoteOutcome[];
   readonly conflicts: number;
@@ -53,7 +53,7 @@ export interface ExchangeOptions extends ExchangeSettings {
  * Runs `mode` with each remote, and at the same time with members in the local network. The results
  * list remotes first, then members. Never throws for a remote's failure.
  */
-export async function exchange(
+export async function exchangeWithRemotes(
   context: Context,
   here: Repository,
   remotes: readonly Remote[],
@@ -65,7 +65,7 @@ export async function exchange(
   const { shared, warnings } = state;
   // Commits the earlier lines of a batch first, so that the exchange sends them.
   await here.work.flushGroup();
-  if (mode !== 'pull') await shared.write(() => introduceFirst(context, here));
+  if (mode !== 'pull') await shared.write(() => tryIntroduceDevice(context, here));
   const { voided } = here.replica.history;
   await shared.settle();
   const { pending } = here.replica.view.waiting();
@@ -96,15 +96,15 @@ export async function exchange(
     lan === null ? forwarded : await nameLanOutcomes(state, lan, remotes.length, forwarded);
   const files = await updater.flush();
   const allSucceeded = ends.every(({ error }) => error === null);
-  const takenIn = allSucceeded ? await endAdoptingFiles(here.replica.ports.storage) : null;
+  const takenIn = allSucceeded ? await endReconcilingFiles(here.replica.ports.storage) : null;
   const conflicts = countConflicts(here.replica);
-  const lost = await quarantinedSince(here.replica, voided);
+  const lost = await quarantineCountIfGrown(here.replica, voided);
   const hasMore = here.replica.view.waiting().pending > pending;
   // Without its genesis commit a copy shows nothing, so each exchange says why.
   const isEmpty = here.replica.authority.genesis() === null;
   const early =
     hasMore || isEmpty
-      ? futureCommitWarnings(here.replica, waitingForTime(here.replica).early)
+      ? futureCommitWarnings(here.replica, commitsWaitingForTime(here.replica).early)
       : [];
   const notes = [
     ...state.lan.notes,
@@ -119,12 +119,12 @@ export async function exchange(
  * Commits this device's name and capability, if it hasn't done so yet. A device that can't commit
  * now still exchanges, and a later exchange introduces it.
  */
-export async function introduceFirst(
+export async function tryIntroduceDevice(
   { lockTimeoutMs }: Context,
   { replica, signer }: Repository,
 ): Promise<void> {
   try {
-    await introduce(replica, signer, lockTimeoutMs);
+    await commitDeviceIntroduction(replica, signer, lockTimeoutMs);
   } catch (error) {
     if (!(error instanceof WnError)) throw error;
   }
@@ -138,25 +138,27 @@ async function forwardToOthers(
 ): Promise<readonly RemoteOutcome[]> {
   if (remotes.length < 2 || ends.every(({ received }) => received === 0)) return ends;
   const { replica } = state.here;
-  const ours = have(replica.history);
+  const ours = advertisedLogHeads(replica.history);
   const lacking = remotes.filter((_, i) => {
     const { error, holds, mailbox } = ends[i] ?? NOTHING_EXCHANGED;
-    return mailbox || (error === null && holds !== null && countMissing(replica, ours, holds) > 0);
+    return (
+      mailbox || (error === null && holds !== null && countMissingCommits(replica, ours, holds) > 0)
+    );
   });
   const again = await mapConcurrent(REMOTES_AT_ONCE_MAX, lacking, (remote) =>
     exchangeOne(state, remote, 'push'),
   );
-  return addSecondRound(ends, again);
+  return mergeExchangeRounds(ends, again);
 }
 
 /** Combines the results of a second round with those of the first. */
-export function addSecondRound(
+export function mergeExchangeRounds(
   ends: readonly RemoteOutcome[],
   again: readonly RemoteOutcome[],
 ): readonly RemoteOutcome[] {
   return ends.map((end) => {
     const next = again.find(({ name }) => name === end.name);
-    return next === undefined ? end : addOutcomes(end, next);
+    return next === undefined ? end : sumRemoteOutcomes(end, next);
   });
 }
 
@@ -164,14 +166,14 @@ export function addSecondRound(
  * Gives a new ticket the keys to the storages among its `addresses`, by pushing there. Returns a
  * message for each storage that couldn't be reached.
  */
-export async function shareKeys(
+export async function pushStorageKeysForTicket(
   context: Context,
   repository: Repository,
   addresses: readonly string[],
 ): Promise<readonly string[]> {
-  const storages = storagesOf(repository).filter(({ url }) => addresses.includes(url));
+  const storages = storageRemotesOf(repository).filter(({ url }) => addresses.includes(url));
   if (storages.length === 0) return [];
-  const { ends } = await exchange(context, repository, storages, 'push');
+  const { ends } = await exchangeWithRemotes(context, repository, storages, 'push');
   return ends.flatMap(({ name, error }) =>
     error === null
       ? []

@@ -2,7 +2,7 @@
 import type { WnError } from '../../core/errors.js';
 import type { Connection } from '../../node/net/connection.js';
 import type { DialOptions } from '../../node/net/tcp.js';
-import type { HaveEntry } from '../../repo/history/transfer.js';
+import type { AdvertisedLogHead } from '../../repo/history/transfer.js';
 import { SharedReplica } from '../../sync/shared.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
@@ -78,7 +78,7 @@ export interface RemoteOutcome {
   /** The error that ended the exchange. Null if it succeeded. */
   readonly error: WnError | null;
   /** What the remote holds after the exchange. Null if unknown. */
-  readonly holds: readonly HaveEntry[] | null;
+  readonly holds: readonly AdvertisedLogHead[] | null;
   /** True if the device was offline and its mailbox has all that it is known to lack. */
   readonly mailbox: boolean;
 }
@@ -94,7 +94,7 @@ export const NOTHING_EXCHANGED: Omit<RemoteOutcome, 'name'> = {
 };
 
 /** Adds up the counts of two attempts. All other properties come from the later attempt. */
-export function addOutcomes(before: RemoteOutcome, after: RemoteOutcome): RemoteOutcome {
+export function sumRemoteOutcomes(before: RemoteOutcome, after: RemoteOutcome): RemoteOutcome {
   return {
     ...after,
     sent: before.sent + after.sent,

@@ -5,27 +5,27 @@
  */
 import type { WnError } from '../../core/errors.js';
 import { isTransient, retry, type RetryPolicy } from '../../core/retry.js';
-import type { Remote } from '../../repo/config/settings.js';
+import type { Remote } from '../../repo/config/configFiles.js';
 import type { SyncReport } from '../../sync/driver.js';
-import { isUnavailable } from '../../sync/relay/client.js';
+import { isDeviceUnavailableError } from '../../sync/relay/client.js';
 import type { SyncMode } from '../../sync/session/frames.js';
-import { counted } from '../results/counted.js';
-import { debug } from '../workspace/debugLog.js';
-import { interrupted, rethrowIfBug } from '../workspace/failure.js';
-import { peerWarning } from './advice.js';
+import { countWithNoun } from '../results/counted.js';
+import { logDebug } from '../workspace/debugLog.js';
+import { interruptedError, rethrowIfBug } from '../workspace/failure.js';
+import { forkOrRollbackWarning } from './advice.js';
 import { checkLoginPause, recordRefusedLogin } from './connect/logins.js';
 import { endpointOf, type Endpoint } from './endpoint.js';
 import {
-  addOutcomes,
+  sumRemoteOutcomes,
   NOTHING_EXCHANGED,
   type ExchangeContext,
   type RemoteOutcome,
 } from './exchangeContext.js';
-import { mailAfter, mailBefore } from './mailbox.js';
-import { explainDenial, isRefusal } from './refusals.js';
-import { rememberMet, rememberRefusal, rememberRemote } from './remotes.js';
+import { leaveMailIfOffline, collectMailBeforeSession } from './mailbox.js';
+import { explainDenial, isRefusedByRemote } from './refusals.js';
+import { saveRelayPeerVector, saveRefusedByRemote, saveRemoteState } from './remotes.js';
 
-export const EXCHANGE_RETRIES: RetryPolicy = {
+export const EXCHANGE_RETRY_POLICY: RetryPolicy = {
   backOff: { firstMs: 500, maxMs: 30_000 },
   retryIf: isTransient,
   retriesMax: 64,
@@ -46,7 +46,7 @@ export async function exchangeOne(
   let total: RemoteOutcome = { name, ...NOTHING_EXCHANGED };
   try {
     const endpoint = endpointOf(remote, here.location.root);
-    const mail = await mailBefore(exchange, endpoint, mode).catch(rethrowIfBug);
+    const mail = await collectMailBeforeSession(exchange, endpoint, mode).catch(rethrowIfBug);
     const mailed = typeof mail === 'number' ? mail : 0;
     total = { ...total, received: mailed };
     // If the relay didn't answer, a session would wait for it in vain, too. So that failure counts
@@ -57,8 +57,8 @@ export async function exchangeOne(
         ? failed(name, relayError)
         : await trySession(exchange, endpoint, mode);
       relayError = null;
-      total = addOutcomes(total, outcome);
-      debug(context, 'exchange', () => `${mode} with ${name}: ${describe(outcome)}`);
+      total = sumRemoteOutcomes(total, outcome);
+      logDebug(context, 'exchange', () => `${mode} with ${name}: ${describe(outcome)}`);
       return outcome.error;
     };
     if (settings.backOffAfterRefusedLogin === true) await checkLoginPause(storage, clock, name);
@@ -67,10 +67,10 @@ export async function exchangeOne(
       if (error !== null) throw error;
     }).catch(rethrowIfBug);
     await recordRefusedLogin(storage, clock, name, total.error);
-    const mailbox = await mailAfter(exchange, endpoint, mode, total.error);
+    const mailbox = await leaveMailIfOffline(exchange, endpoint, mode, total.error);
     // The device may have come online and emptied its mailbox just before our mail arrived.
     if (mailbox && (await attempt()) === null) return total;
-    const isDoneByMail = mailbox || (mailed > 0 && isUnavailable(total.error));
+    const isDoneByMail = mailbox || (mailed > 0 && isDeviceUnavailableError(total.error));
     return isDoneByMail ? { ...total, error: null, mailbox } : total;
   } catch (error) {
     return { ...total, error: rethrowIfBug(error) };
@@ -79,11 +79,11 @@ export async function exchangeOne(
 
 function retryPolicy({ context, settings }: ExchangeContext, name: string): RetryPolicy {
   return {
-    ...EXCHANGE_RETRIES,
+    ...EXCHANGE_RETRY_POLICY,
     forMs: settings.retryMs ?? 0,
     signal: context.interruption.signal,
     onRetry: ({ message }, delayMs) =>
-      debug(context, 'retry', () => `${name} in ${Math.round(delayMs)} ms, after: ${message}`),
+      logDebug(context, 'retry', () => `${name} in ${Math.round(delayMs)} ms, after: ${message}`),
   };
 }
 
@@ -92,7 +92,7 @@ function failed(name: string, error: WnError): RemoteOutcome {
 }
 
 function describe({ sent, received, bytes, ms, error }: RemoteOutcome): string {
-  const counts = `sent ${counted(sent, 'commit')}, received ${received}, ${bytes} bytes, ${ms} ms`;
+  const counts = `sent ${countWithNoun(sent, 'commit')}, received ${received}, ${bytes} bytes, ${ms} ms`;
   return error === null ? counts : `${counts}; failed: ${error.message}`;
 }
 
@@ -103,10 +103,10 @@ async function trySession(
 ): Promise<RemoteOutcome> {
   const { name } = endpoint.remote;
   try {
-    if (exchange.context.interruption.signal.aborted) throw interrupted();
+    if (exchange.context.interruption.signal.aborted) throw interruptedError();
     const report = await runSession(exchange, endpoint, mode);
     const { sent, received, bytes, ms, error, peerHave: holds } = report;
-    const warning = peerWarning(report);
+    const warning = forkOrRollbackWarning(report);
     if (warning !== null) exchange.warnings.push(`${name}: ${warning}`);
     return { name, sent, received, bytes, ms: Math.round(ms), error, holds, mailbox: false };
   } catch (error) {
@@ -128,9 +128,9 @@ export async function runSession(
   const report = await endpoint.exchange(exchange, mode);
   const have = report.peerHave ?? [];
   await Promise.all([
-    report.ok && rememberRemote(ports, remote.name, have),
-    checksRights && isRefusal(report.error) && rememberRefusal(ports, remote.name),
-    report.ok && mailbox !== null && rememberMet(ports.storage, mailbox.device, have),
+    report.ok && saveRemoteState(ports, remote.name, have),
+    checksRights && isRefusedByRemote(report.error) && saveRefusedByRemote(ports, remote.name),
+    report.ok && mailbox !== null && saveRelayPeerVector(ports.storage, mailbox.device, have),
   ]);
   return { ...report, error: explainDenial(exchange.here, remote, report.error) };
 }

@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { utf8 } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import { readText } from '../../node/disk/readFile.js';
-import { askGit, gitFolder, gitTop } from '../../node/workDir/gitCheckout.js';
-import type { Committed, CommitOptions } from '../../tree/commit/workCopy.js';
+import { gitOutputOrNull, gitFolder, gitWorkTreeRoot } from '../../node/workDir/gitCheckout.js';
+import type { CommitOutcome, CommitOptions } from '../../tree/commit/workCopy.js';
 import type { Repository } from '../workspace/repository.js';
 
 /** The file that stores Git's HEAD as it was at the last `wn` commit of the whole workspace. */
@@ -17,12 +17,12 @@ const NOTED = 'git-head';
  * Runs `commit`. If the commit is unattended and a switch of Git branches has changed files, throws
  * `mass_change` instead.
  */
-export async function commitOnBranch(
+export async function commitUnlessBranchSwitched(
   repository: Repository,
   { unattended, force, under }: Pick<CommitOptions, 'unattended' | 'force' | 'under'>,
-  commit: () => Promise<Committed>,
-): Promise<Committed> {
-  const top = gitTop(repository.location.root);
+  commit: () => Promise<CommitOutcome>,
+): Promise<CommitOutcome> {
+  const top = gitWorkTreeRoot(repository.location.root);
   const git = top === null ? null : gitFolder(top);
   if (top === null || git === null) return commit();
   const head = headOf(top, git);
@@ -44,9 +44,9 @@ const ELSEWHERE = 'ref: refs/heads/.invalid';
 function headOf(top: string, git: string): string {
   const head = readText(join(git, 'HEAD'))?.trim() ?? '';
   if (head !== ELSEWHERE) return head;
-  const branch = askGit(top, ['symbolic-ref', '--quiet', 'HEAD'])?.trim();
+  const branch = gitOutputOrNull(top, ['symbolic-ref', '--quiet', 'HEAD'])?.trim();
   if (branch !== undefined) return `ref: ${branch}`;
-  return askGit(top, ['rev-parse', 'HEAD'])?.trim() ?? head;
+  return gitOutputOrNull(top, ['rev-parse', 'HEAD'])?.trim() ?? head;
 }
 
 /** Whether `head` is the branch `noted` under a new name: Git renamed it since its last switch. */
@@ -54,8 +54,14 @@ function wasRenamed(top: string, noted: string, head: string): boolean {
   const [from, to] = [noted, head].map((text) => /^ref: (refs\/heads\/.+)$/.exec(text)?.[1]);
   if (from === undefined || to === undefined) return false;
   const log =
-    askGit(top, ['log', '--walk-reflogs', '--no-show-signature', '--format=%gs', 'HEAD', '--']) ??
-    '';
+    gitOutputOrNull(top, [
+      'log',
+      '--walk-reflogs',
+      '--no-show-signature',
+      '--format=%gs',
+      'HEAD',
+      '--',
+    ]) ?? '';
   const last = log
     .split('\n')
     .find(
@@ -71,7 +77,7 @@ function wasRenamed(top: string, noted: string, head: string): boolean {
 async function refuseSwitched({ work, location }: Repository, head: string): Promise<void> {
   const { changes } = await work.status();
   if (changes.length === 0) return;
-  const listed = askGit(location.root, ['ls-files', '-z']);
+  const listed = gitOutputOrNull(location.root, ['ls-files', '-z']);
   const gits = listed === null ? null : new Set(listed.split('\0'));
   const isGits = (path: string): boolean => gits === null || gits.has(path);
   const first = changes.find(

@@ -14,22 +14,22 @@ import {
   decodeCanonical,
   encodeCanonical,
 } from '../../core/encoding/canonical.js';
-import { idBytes, toHex, utf8 } from '../../core/bytes.js';
+import { cachedFromHex, toHex, utf8 } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import type { WorkspaceId } from '../../core/model/ids.js';
 import { CAP_DEPTH_MAX, NAME_BYTES_MAX, SYNC_UNPROVEN_FRAME_BYTES } from '../../core/limits.js';
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import type { Clock, SecureChannel } from '../../core/ports.js';
 import { decodeCap, encodeCap, type SignedCap } from '../../caps/cap.js';
-import { isSigned } from '../../caps/attenuate.js';
+import { isSignedByIssuer } from '../../caps/attenuate.js';
 import type { Seat } from '../../consensus/strong/types.js';
-import { decodeMessage, encodeMessage, type Hello } from '../../sync/session/frames.js';
-import { refuse, type Greeting } from '../../sync/session/readHello.js';
-import { notAdmitted } from '../../sync/session/hello.js';
-import { cutShort, refusedByPeer } from '../../sync/session/refusal.js';
+import { decodeMessage, encodeMessage, type HelloMessage } from '../../sync/session/frames.js';
+import { sendErrorAndClose, type Greeting } from '../../sync/session/readHello.js';
+import { notAdmittedError } from '../../sync/session/hello.js';
+import { connectionLostError, refusedByPeerError } from '../../sync/session/refusal.js';
 
 /** A workspace for an anchor to host, with the capability for it. */
-export interface HostRequest {
+export interface HostingRequest {
   readonly workspace: WorkspaceId;
   readonly name: string;
   /** The chain below the root, in order. The anchor's own capability is last. */
@@ -39,8 +39,8 @@ export interface HostRequest {
 /** Asks an anchor to host a workspace. Throws `denied` or `unreachable`. */
 export async function askToHost(
   channel: SecureChannel,
-  hello: Hello,
-  { name, caps }: HostRequest,
+  hello: HelloMessage,
+  { name, caps }: HostingRequest,
   clock: Pick<Clock, 'after'>,
 ): Promise<Seat> {
   const cancel = clock.after(STRONG_TIMEOUT_MS, () => void channel.close());
@@ -49,7 +49,7 @@ export async function askToHost(
     const chain = caps.map(({ cap, sig }) => [encodeCap(cap), sig ?? new Uint8Array()]);
     await channel.send(encodeCanonical([name, chain]));
     for await (const frame of channel.frames()) return decodeSeat(frame);
-    throw cutShort(null);
+    throw connectionLostError(null);
   } finally {
     cancel();
     await channel.close();
@@ -61,7 +61,7 @@ function decodeSeat(frame: Uint8Array): Seat {
   if (parts.length === 1) return toHex(asBytes(parts[0], 'seat', 8));
   const message = decodeMessage(frame, SYNC_UNPROVEN_FRAME_BYTES);
   if (message?.type === 'error' && message.code === 'denied') throw notOwner();
-  if (message?.type === 'error') throw refusedByPeer(message.code, message.text);
+  if (message?.type === 'error') throw refusedByPeerError(message.code, message.text);
   throw new WnError('invalid', 'an answer that doesn’t match the question');
 }
 
@@ -75,22 +75,22 @@ function notOwner(): WnError {
  * Answers a request to host a workspace with the seat that `host` returns. Refuses if `host`
  * returns null.
  */
-export async function answerHosting(
+export async function answerHostingRequest(
   { hello, rest }: Greeting,
   clock: Pick<Clock, 'after'>,
-  host: (brought: HostRequest) => Promise<Seat | null>,
+  host: (brought: HostingRequest) => Promise<Seat | null>,
 ): Promise<void> {
   const cancel = clock.after(STRONG_TIMEOUT_MS, () => void rest.close());
   try {
     for await (const frame of rest.frames()) {
       const seat = await host(decodeRequest(frame, hello.workspace));
-      if (seat === null) throw notAdmitted();
-      await rest.send(encodeCanonical([idBytes(seat)]));
+      if (seat === null) throw notAdmittedError();
+      await rest.send(encodeCanonical([cachedFromHex(seat)]));
       break;
     }
   } catch (error) {
     if (!(error instanceof WnError)) throw error;
-    await refuse(rest, error);
+    await sendErrorAndClose(rest, error);
     throw error;
   } finally {
     cancel();
@@ -99,7 +99,7 @@ export async function answerHosting(
 }
 
 /** Throws `invalid`. */
-function decodeRequest(frame: Uint8Array, workspace: WorkspaceId): HostRequest {
+function decodeRequest(frame: Uint8Array, workspace: WorkspaceId): HostingRequest {
   const [name, list] = asArray(decodeCanonical(frame, SYNC_UNPROVEN_FRAME_BYTES), 'workspace', 2);
   const chain = asArray(list, 'capabilities');
   const caps = chain.map((link) => {
@@ -110,7 +110,7 @@ function decodeRequest(frame: Uint8Array, workspace: WorkspaceId): HostRequest {
   });
   const text = asText(name, 'name');
   const fits = chain.length > 0 && chain.length <= CAP_DEPTH_MAX;
-  const good = caps.every((cap) => isSigned(cap) && cap.cap.ws === workspace);
+  const good = caps.every((cap) => isSignedByIssuer(cap) && cap.cap.ws === workspace);
   if (!fits || !good || utf8(text).byteLength > NAME_BYTES_MAX) {
     throw new WnError('invalid', 'no right to host a workspace under');
   }

@@ -1,5 +1,5 @@
 /** Describes how far this copy is ahead of or behind its remotes, without contacting them. */
-import { ago, counted } from '../results/counted.js';
+import { timeAgoText, countWithNoun } from '../results/counted.js';
 import { shortTime } from '../results/authorship.js';
 import type { RemoteStatus } from './remotes.js';
 import { newAnchorHint } from './advice.js';
@@ -13,7 +13,7 @@ export const MISSING_KEY_HINT =
   'ask for a new right: wn request';
 
 /** The time since the last successful exchange. Infinite for a remote that was never reached. */
-export function lagMs({ lastOkAt }: RemoteStatus, nowMs: number): number {
+export function msSinceLastExchange({ lastOkAt }: RemoteStatus, nowMs: number): number {
   return lastOkAt === null ? Infinity : nowMs - Date.parse(lastOkAt);
 }
 
@@ -22,38 +22,38 @@ export function lagMs({ lastOkAt }: RemoteStatus, nowMs: number): number {
  * the last successful exchange is older than that. Without it, the check fails if either side lacks
  * a commit.
  */
-export function complaint(
+export function remoteCheckFailure(
   remote: RemoteStatus,
   nowMs: number,
   maxLagMs: number | undefined,
 ): string | null {
   const { name, ahead, behind, lastOkAt, refusedAt, lockedAt } = remote;
   if (refusedAt !== undefined) return `${name} refuses this device`;
-  if (lockedAt !== undefined && !isTolerated(lockedAt, nowMs, maxLagMs ?? 0)) {
+  if (lockedAt !== undefined && !isMissingKeyTolerated(lockedAt, nowMs, maxLagMs ?? 0)) {
     return `this device can’t read part of ${name}`;
   }
   if (lastOkAt === null) return `${name} was never reached`;
-  const sinceMs = lagMs(remote, nowMs);
+  const sinceMs = msSinceLastExchange(remote, nowMs);
   if (maxLagMs === undefined) return ahead + behind > 0 ? distance(remote) : null;
-  return sinceMs > maxLagMs ? `${name} was last synced ${ago(sinceMs)}` : null;
+  return sinceMs > maxLagMs ? `${name} was last synced ${timeAgoText(sinceMs)}` : null;
 }
 
 /** Whether a key has been missing for less than `forMs`. */
-export function isTolerated(lockedAt: string, nowMs: number, forMs: number): boolean {
+export function isMissingKeyTolerated(lockedAt: string, nowMs: number, forMs: number): boolean {
   return Math.max(0, nowMs - Date.parse(lockedAt)) < forMs;
 }
 
 /** The missing commits and the time of the last exchange, for people. */
-export function showRemote(remote: RemoteStatus, nowMs: number): string {
+export function remoteStatusText(remote: RemoteStatus, nowMs: number): string {
   const { name, ahead, behind, lastOkAt, refusedAt, lockedAt } = remote;
   if (lockedAt !== undefined) {
-    return `${name}: this device can’t read part of it since ${shortTime(lockedAt)}, ${counted(ahead, 'commit')} to send; ${MISSING_KEY_HINT}`;
+    return `${name}: this device can’t read part of it since ${shortTime(lockedAt)}, ${countWithNoun(ahead, 'commit')} to send; ${MISSING_KEY_HINT}`;
   }
   if (refusedAt !== undefined) {
-    return `${name}: refuses this device since ${shortTime(refusedAt)}, ${counted(ahead, 'commit')} to send; ask for a new right: wn request${newAnchorHint(remote)}`;
+    return `${name}: refuses this device since ${shortTime(refusedAt)}, ${countWithNoun(ahead, 'commit')} to send; ask for a new right: wn request${newAnchorHint(remote)}`;
   }
-  if (lastOkAt === null) return `${name}: never reached, ${counted(ahead, 'commit')} to send`;
-  const since = ago(lagMs(remote, nowMs));
+  if (lastOkAt === null) return `${name}: never reached, ${countWithNoun(ahead, 'commit')} to send`;
+  const since = timeAgoText(msSinceLastExchange(remote, nowMs));
   return ahead + behind === 0
     ? `${name}: synced ${since}`
     : `${distance(remote)}; last synced ${since}`;

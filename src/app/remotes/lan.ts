@@ -4,10 +4,10 @@
  */
 import { WnError } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
-import type { Remote } from '../../repo/config/settings.js';
+import type { Remote } from '../../repo/config/configFiles.js';
 import { showLanAddress } from './connect/address.js';
 import type { LanDiscovery } from './connect/lanMembers.js';
-import { rememberRemote } from './remotes.js';
+import { saveRemoteState } from './remotes.js';
 import { NOTHING_EXCHANGED, type ExchangeContext, type RemoteOutcome } from './exchangeContext.js';
 
 /** Options for the search in the local network. */
@@ -69,7 +69,7 @@ export async function nameLanOutcomes(
     const device = /^lan-([0-9a-f]{64})$/.exec(end.name)?.[1];
     named.push(device === undefined ? end : { ...end, name: `${name}/${lan.nameOf(device)}` });
     if (remembered && end.error === null) {
-      await rememberRemote(here.replica.ports, name, end.holds ?? []);
+      await saveRemoteState(here.replica.ports, name, end.holds ?? []);
     }
   }
   return named;

@@ -3,24 +3,24 @@
  * the commits that others have left. Every exchange with a remote behind a relay uses the
  * mailboxes.
  */
-import { ACT, hasActs } from '../../caps/acts.js';
+import { RIGHT_BITS, hasRights } from '../../caps/acts.js';
 import { WnError } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
-import type { Remote } from '../../repo/config/settings.js';
+import type { Remote } from '../../repo/config/configFiles.js';
 import type { SyncMode } from '../../sync/session/frames.js';
-import { covers, vectorOf } from '../../sync/session/have.js';
-import { isUnavailable } from '../../sync/relay/client.js';
-import { collect } from '../../sync/relay/collect.js';
+import { vectorCovers, vectorOf } from '../../sync/session/have.js';
+import { isDeviceUnavailableError } from '../../sync/relay/client.js';
+import { importMailDeposits } from '../../sync/relay/collect.js';
 import {
-  deposit,
-  bundleBeyond,
+  depositMail,
+  bundleForMailbox,
   NOTHING_DEPOSITED,
   type DepositedItems,
-  type SenderMemory,
+  type MailSenderState,
 } from '../../sync/relay/deposit.js';
-import { openMailbox, type MailboxEnd } from '../../sync/relay/mailClient.js';
-import { mailboxOf, type Mailbox } from '../../sync/relay/seal.js';
+import { openMailbox, type MailboxSession } from '../../sync/relay/mailClient.js';
+import { deriveMailboxKeys, type MailboxKeys } from '../../sync/relay/seal.js';
 import type { SharedReplica } from '../../sync/shared.js';
 import type { RelayLocation } from '../../node/relay/relaySocket.js';
 import { showRelayLocation, type RelayAddress } from './connect/address.js';
@@ -28,16 +28,22 @@ import type { Context } from '../workspace/context.js';
 import { greetRelay } from './connect/dialRelay.js';
 import type { Endpoint } from './endpoint.js';
 import type { ExchangeContext } from './exchangeContext.js';
-import { rightIsOver } from './refusals.js';
-import { metDevices, recallMet, recallRemote, rememberMet, rememberRemote } from './remotes.js';
+import { remoteLacksRightError } from './refusals.js';
+import {
+  knownPeerDevices,
+  loadRelayPeerVector,
+  loadRemoteState,
+  saveRelayPeerVector,
+  saveRemoteState,
+} from './remotes.js';
 import { deviceKey } from '../workspace/repository.js';
-import { recall, remember, remoteFile } from '../../sync/remoteFiles.js';
+import { readJsonCache, writeJsonCache, remoteStatePath } from '../../sync/remoteFiles.js';
 
 /** The most senders whose mail this device checks for. Each sender has its own mailbox. */
 const MAILBOX_SENDERS_MAX = 256;
 
 /** The message after leaving mail for a remote. */
-export const MAILED = 'offline; the commits for it wait in its mailbox at the relay';
+export const LEFT_IN_MAILBOX_TEXT = 'offline; the commits for it wait in its mailbox at the relay';
 
 type MailContext = Pick<ExchangeContext, 'context' | 'here' | 'shared'>;
 
@@ -45,7 +51,7 @@ type MailContext = Pick<ExchangeContext, 'context' | 'here' | 'shared'>;
  * Messages that this process needn't read again, by mailbox. `--follow` looks into the same
  * mailboxes repeatedly.
  */
-const uselessIn = new Map<string, MailboxEnd['useless']>();
+const uselessIn = new Map<string, MailboxSession['useless']>();
 
 /**
  * Makes sure that the remote's mailbox has everything that it lacks. False if the device has no
@@ -57,32 +63,36 @@ async function leaveMail(
   address: RelayAddress,
 ): Promise<boolean> {
   const { storage, clock, rng } = replica.ports;
-  const remembered = await recallRemote(storage, remote.name);
+  const remembered = await loadRemoteState(storage, remote.name);
   // Without an earlier exchange through a relay, uses the remote's state from any other exchange.
-  const known = (await recallMet(storage, address.device)) ?? remembered?.have ?? [];
+  const known = (await loadRelayPeerVector(storage, address.device)) ?? remembered?.have ?? [];
   /** Stores the state that a receipt gives, as after an exchange with the remote. */
   const recordReceipt = (have: DepositedItems['have']): Promise<void> =>
-    rememberRemote(replica.ports, remote.name, have);
+    saveRemoteState(replica.ports, remote.name, have);
   // The state may come from an exchange under another name or address.
-  if (!covers(vectorOf(remembered?.have ?? []), vectorOf(known))) await recordReceipt(known);
+  if (!vectorCovers(vectorOf(remembered?.have ?? []), vectorOf(known))) await recordReceipt(known);
   const store = shared.store();
-  const stateFile = remoteFile(remote.name, 'mailbox');
+  const stateFile = remoteStatePath(remote.name, 'mailbox');
   const sending = {
     have: await shared.read(() => store.have()),
-    bundle: async (since: DepositedItems['have']) => shared.read(() => bundleBeyond(store, since)),
-    keep: async ({ known: confirmed, left: now }: SenderMemory) => {
-      await rememberMet(storage, address.device, confirmed);
+    bundle: async (since: DepositedItems['have']) =>
+      shared.read(() => bundleForMailbox(store, since)),
+    keep: async ({ known: confirmed, left: now }: MailSenderState) => {
+      await saveRelayPeerVector(storage, address.device, confirmed);
       if (confirmed !== known) await recordReceipt(confirmed);
-      await remember(storage, stateFile, now);
+      await writeJsonCache(storage, stateFile, now);
     },
     nowMs: clock.wallMs(),
     rng,
   };
   // What earlier deposits contained. If this record is lost, some commits are just mailed twice.
-  const left = { ...NOTHING_DEPOSITED, ...(await recall<DepositedItems>(storage, stateFile)) };
+  const left = {
+    ...NOTHING_DEPOSITED,
+    ...(await readJsonCache<DepositedItems>(storage, stateFile)),
+  };
   const ends = { from: replica.device, to: address.device };
   const deposited = await withMailbox(context, replica.ws, address, ends, (end) =>
-    deposit(end, { known, left }, sending),
+    depositMail(end, { known, left }, sending),
   );
   return deposited !== null;
 }
@@ -102,7 +112,7 @@ export async function collectMail(
   let added = 0;
   for (const from of await sendersTo(shared, named)) {
     const took = await withMailbox(context, ws, relay, { from, to: device }, (end) =>
-      collect(store, end, ports.rng),
+      importMailDeposits(store, end, ports.rng),
     );
     added += took ?? 0;
   }
@@ -119,7 +129,7 @@ async function sendersTo(
 ): Promise<readonly DeviceId[]> {
   const { device, ports } = shared.replica;
   const have = await shared.read(() => shared.store().have());
-  const met = await metDevices(ports.storage);
+  const met = await knownPeerDevices(ports.storage);
   const devices = new Set([...named, ...met, ...have.map(({ dev }) => dev)]);
   devices.delete(device);
   return [...devices].slice(0, MAILBOX_SENDERS_MAX);
@@ -130,11 +140,11 @@ async function withMailbox<T>(
   context: Context,
   workspace: string,
   relay: RelayLocation,
-  { from, to }: Pick<Mailbox, 'from' | 'to'>,
-  use: (end: MailboxEnd) => Promise<T>,
+  { from, to }: Pick<MailboxKeys, 'from' | 'to'>,
+  use: (end: MailboxSession) => Promise<T>,
 ): Promise<T | null> {
   const { seed } = await deviceKey(context);
-  const mailbox = mailboxOf(seed, from, to, workspace);
+  const mailbox = deriveMailboxKeys(seed, from, to, workspace);
   if (mailbox === null) return null;
   const name = `${showRelayLocation(relay)}/${mailbox.key.publicKey}`;
   const useless = uselessIn.get(name) ?? new Map<string, string>();
@@ -152,7 +162,7 @@ async function withMailbox<T>(
  * commits. Throws `unreachable` if the relay doesn't respond, so that the caller doesn't wait for
  * the same relay again.
  */
-export async function mailBefore(
+export async function collectMailBeforeSession(
   { context, shared }: MailContext,
   { mailbox: address }: Endpoint,
   mode: SyncMode,
@@ -174,16 +184,16 @@ const RELAY_SILENT: ReadonlySet<unknown> = new Set(['no_connection', 'no_tls', '
  * Leaves mail for an absent device that lacks something. False if mail can't reach it. Throws
  * `unreachable` if the mailbox is full, `denied` if the device's right has ended.
  */
-export async function mailAfter(
+export async function leaveMailIfOffline(
   mailContext: MailContext,
   { remote, mailbox: address }: Endpoint,
   mode: SyncMode,
   error: WnError | null,
 ): Promise<boolean> {
-  if (address === null || mode === 'pull' || !isUnavailable(error)) return false;
+  if (address === null || mode === 'pull' || !isDeviceUnavailableError(error)) return false;
   const { replica } = mailContext.here;
   if (hasLostReadRight(replica, address.device)) {
-    throw rightIsOver(replica, remote, address.device, error);
+    throw remoteLacksRightError(replica, remote, address.device, error);
   }
   try {
     return await leaveMail(mailContext, remote, address);
@@ -201,7 +211,7 @@ export async function mailAfter(
 function hasLostReadRight({ authority, ports }: Replica, device: DeviceId): boolean {
   const acting = [...authority.actingCaps(device, ports.clock.wallMs())];
   const isKnown = authority.deviceOf(device).caps.length > 0;
-  return isKnown && !acting.some(({ cap }) => hasActs(cap.act, ACT.read));
+  return isKnown && !acting.some(({ cap }) => hasRights(cap.act, RIGHT_BITS.read));
 }
 
 function mailboxFull(cause: WnError): WnError {

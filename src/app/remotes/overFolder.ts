@@ -3,25 +3,25 @@
  * runs both sides of the session, and updates the files there.
  */
 import { WnError } from '../../core/errors.js';
-import { quotedIfNeeded } from '../../core/text/shellWord.js';
+import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import { CLOCK_AHEAD_MAX_MS } from '../../core/limits.js';
 import { diskTimeMs } from '../../node/disk/probes.js';
-import { settleDue } from '../../repo/runs.js';
+import { foldReadyPendingCommits } from '../../repo/runs.js';
 import { settingOf } from '../../repo/config/setting.js';
-import type { Remote } from '../../repo/config/settings.js';
+import type { Remote } from '../../repo/config/configFiles.js';
 import type { SyncReport } from '../../sync/driver.js';
 import type { SyncMode } from '../../sync/session/frames.js';
 import { CheckpointStore, peerCheckpointPath } from '../../sync/checkpointStore.js';
-import { syncStores, takeFrom } from '../../sync/inProcess.js';
+import { syncStores, pullFromRevokedStore } from '../../sync/inProcess.js';
 import { ReplicaStore } from '../../sync/replicaStore.js';
 import { dropRestampedCommits } from '../../tree/commit/clockAhead.js';
 import type { Context } from '../workspace/context.js';
-import { isOrphaned, repositoryAt } from '../workspace/location.js';
-import { asThere, openAt, type Repository } from '../workspace/repository.js';
+import { isOrphanedWorktreeData, repositoryLocationAt } from '../workspace/location.js';
+import { contextAsDeviceOf, openRepositoryAt, type Repository } from '../workspace/repository.js';
 import { clockSkewWarning } from '../results/clocks.js';
-import { remoteFile } from '../../sync/remoteFiles.js';
+import { remoteStatePath } from '../../sync/remoteFiles.js';
 import type { ExchangeContext } from './exchangeContext.js';
-import { ITS_RIGHT_IS_OVER } from './refusals.js';
+import { REMOTE_LACKS_RIGHT_TEXT } from './refusals.js';
 
 export async function exchangeOverFolder(
   { context, here, shared, warnings }: ExchangeContext,
@@ -29,12 +29,12 @@ export async function exchangeOverFolder(
   folder: string,
   mode: SyncMode,
 ): Promise<SyncReport> {
-  const there = await asRemoteFault(remote, () => openRemote(context, here, remote, folder));
+  const there = await asRemoteFault(remote, () => openFolderRemote(context, here, remote, folder));
   try {
-    await settleDue(there.replica);
+    await foldReadyPendingCommits(there.replica);
     const { clock, rng, storage } = here.replica.ports;
     const nearCheckpoints = new CheckpointStore(storage, () =>
-      remoteFile(remote.name, 'checkpoint'),
+      remoteStatePath(remote.name, 'checkpoint'),
     );
     const farCheckpoints = new CheckpointStore(there.replica.ports.storage, peerCheckpointPath);
     const near = shared.store(nearCheckpoints);
@@ -42,8 +42,8 @@ export async function exchangeOverFolder(
     const { signal } = context.interruption;
     const hasFarLostRight = !near.admit(far.device, far.credential()).ok;
     if (hasFarLostRight && mode !== 'push' && far.admit(near.device, near.credential()).ok) {
-      warnings.push(`${remote.name}: ${ITS_RIGHT_IS_OVER}, so nothing was sent there`);
-      const taken = await shared.read(() => takeFrom(near, far, { clock }));
+      warnings.push(`${remote.name}: ${REMOTE_LACKS_RIGHT_TEXT}, so nothing was sent there`);
+      const taken = await shared.read(() => pullFromRevokedStore(near, far, { clock }));
       await nearCheckpoints.save();
       return taken;
     }
@@ -53,7 +53,7 @@ export async function exchangeOverFolder(
     if (mode !== 'pull') {
       await asRemoteFault(remote, async () => {
         await dropRestampedCommits(there.own);
-        await receiveIn(there);
+        await updateFilesAfterReceive(there);
       });
     }
     await Promise.all([nearCheckpoints.save(), farCheckpoints.save()]);
@@ -67,9 +67,13 @@ export async function exchangeOverFolder(
 }
 
 /** Updates the files of a copy that others push to, unless its owner has disabled that. */
-export async function receiveIn({ location, replica, work }: Repository): Promise<void> {
+export async function updateFilesAfterReceive({
+  location,
+  replica,
+  work,
+}: Repository): Promise<void> {
   // The data of a removed Git worktree takes commits, but has no files.
-  if (isOrphaned(location)) return;
+  if (isOrphanedWorktreeData(location)) return;
   if (settingOf(replica.config, 'receive.materialise')) await work.updateFiles();
 }
 
@@ -99,18 +103,18 @@ async function asRemoteFault<T>(remote: Remote, work: () => Promise<T>): Promise
 }
 
 /** Opens the copy in `folder`. Throws `unreachable` unless it is another copy of this workspace. */
-export async function openRemote(
+export async function openFolderRemote(
   context: Context,
   here: Repository,
   remote: Remote,
   folder: string,
 ): Promise<Repository> {
-  const location = repositoryAt(folder);
+  const location = repositoryLocationAt(folder);
   if (location === null) {
     throw new WnError('unreachable', `no wn repository at ${folder}`, {
       hint:
-        `nothing was exchanged; is the disk there? to make a first copy on it: wn clone . ${quotedIfNeeded(folder)}; ` +
-        `if another program carries the folder to other machines: wn remote add ${remote.name} ${quotedIfNeeded(`file:${folder}`)}`,
+        `nothing was exchanged; is the disk there? to make a first copy on it: wn clone . ${shellQuoteIfNeeded(folder)}; ` +
+        `if another program carries the folder to other machines: wn remote add ${remote.name} ${shellQuoteIfNeeded(`file:${folder}`)}`,
     });
   }
   if (location.data === here.location.data) {
@@ -118,7 +122,7 @@ export async function openRemote(
       hint: 'remove it: wn remote remove',
     });
   }
-  const there = await openAt(asThere(context, location), location);
+  const there = await openRepositoryAt(contextAsDeviceOf(context, location), location);
   if (there.replica.ws === here.replica.ws) return there;
   await there.close();
   throw new WnError('unreachable', `${folder} holds another workspace`, {

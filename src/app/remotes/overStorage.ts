@@ -6,19 +6,19 @@ import { signerFromSeed } from '../../core/model/crypto.js';
 import { WnError } from '../../core/errors.js';
 import type { FileStorage } from '../../core/ports.js';
 import type { StorageAddress } from '../../node/storage/openFileStorage.js';
-import type { Remote } from '../../repo/config/settings.js';
+import type { Remote } from '../../repo/config/configFiles.js';
 import type { SyncReport } from '../../sync/driver.js';
 import type { SyncMode } from '../../sync/session/frames.js';
-import { exchangeFiles, type UnusableFiles } from '../../sync/storage/exchangeFiles.js';
-import { cacheFile, recallStorage, rememberStorage } from '../../sync/storage/memory.js';
-import { readersOf } from '../../sync/storage/keyring.js';
-import { counted } from '../results/counted.js';
+import { syncWithStorage, type UnusableFileCounts } from '../../sync/storage/exchangeFiles.js';
+import { cacheFile, loadStorageState, saveStorageState } from '../../sync/storage/memory.js';
+import { devicesWithReadRight } from '../../sync/storage/keyring.js';
+import { countWithNoun } from '../results/counted.js';
 import { deviceKey } from '../workspace/repository.js';
 import type { ExchangeContext } from './exchangeContext.js';
 import { openStorage } from './connect/openStorage.js';
 import { MISSING_KEY_HINT } from './lag.js';
-import { rememberLocked } from './remotes.js';
-import { remoteFile } from '../../sync/remoteFiles.js';
+import { saveMissingKeyState } from './remotes.js';
+import { remoteStatePath } from '../../sync/remoteFiles.js';
 
 export async function exchangeOverStorage(
   { context, here, shared, warnings }: ExchangeContext,
@@ -39,18 +39,18 @@ export async function exchangeOverStorage(
     });
   }
   try {
-    const memory = await recallStorage(disk, remote.name);
+    const memory = await loadStorageState(disk, remote.name);
     const outcome = await shared.read(() =>
-      exchangeFiles(
+      syncWithStorage(
         {
           ...{ storage, clock, rng, deflate, memory, seed },
           store: shared.store(),
           mark: replica.ports.placeMark,
           name: () => replica.config.name,
-          readers: () => readersOf(replica),
+          readers: () => devicesWithReadRight(replica),
           signer: async () => signerFromSeed(await seed()),
-          own: cacheFile(disk, remoteFile(remote.name, 'segments')),
-          keep: (now) => rememberStorage(disk, remote.name, now),
+          own: cacheFile(disk, remoteStatePath(remote.name, 'segments')),
+          keep: (now) => saveStorageState(disk, remote.name, now),
           signal: context.interruption.signal,
         },
         mode === 'follow' ? 'sync' : mode,
@@ -62,7 +62,7 @@ export async function exchangeOverStorage(
     const isLocked = outcome.troubles.locked > 0;
     // An exchange that failed may have stopped before the segments whose key is missing. So only a
     // successful exchange clears the record of a missing key.
-    if (isLocked || error === null) await rememberLocked(replica.ports, remote.name, isLocked);
+    if (isLocked || error === null) await saveMissingKeyState(replica.ports, remote.name, isLocked);
     return {
       ...{ peer: null, error, sent, heldBack: 0, received: added, pending, rejected },
       ...{ blobsSent: 0, blobsReceived: chunks.size, blobsAbsent: 0, forksProven: forks },
@@ -98,9 +98,9 @@ function measured(storage: FileStorage, traffic: { bytes: number; requests: numb
 }
 
 /** Warnings about files in the storage that couldn't be used. They leave this copy as it is. */
-function warningsAbout({ gone, damaged, late, locked }: UnusableFiles): readonly string[] {
+function warningsAbout({ gone, damaged, late, locked }: UnusableFileCounts): readonly string[] {
   const of = (count: number, text: string): readonly string[] =>
-    count === 0 ? [] : [`${counted(count, 'file')} there ${text}`];
+    count === 0 ? [] : [`${countWithNoun(count, 'file')} there ${text}`];
   return [
     ...of(
       gone,

@@ -1,10 +1,10 @@
 /** Exchanges commits with a `wn` on another machine, over any connection that leads to it. */
 import { SSH_LOGIN_MS } from '../../core/limits.js';
 import type { Connection } from '../../node/net/connection.js';
-import type { Remote } from '../../repo/config/settings.js';
-import { CheckpointStore, lastPeer } from '../../sync/checkpointStore.js';
+import type { Remote } from '../../repo/config/configFiles.js';
+import { CheckpointStore, lastDeviceAtRemote } from '../../sync/checkpointStore.js';
 import { runSync, type SyncReport } from '../../sync/driver.js';
-import { remoteFile } from '../../sync/remoteFiles.js';
+import { remoteStatePath } from '../../sync/remoteFiles.js';
 import type { SyncMode } from '../../sync/session/frames.js';
 import { heldBackWarning } from '../results/clocks.js';
 import type { ExchangeContext, OpenedConnection } from './exchangeContext.js';
@@ -23,7 +23,9 @@ export async function exchangeOverStream(
 ): Promise<SyncReport> {
   const { context, here, shared, logins, warnings } = exchange;
   const { clock, rng, storage } = here.replica.ports;
-  const checkpoints = new CheckpointStore(storage, () => remoteFile(remote.name, 'checkpoint'));
+  const checkpoints = new CheckpointStore(storage, () =>
+    remoteStatePath(remote.name, 'checkpoint'),
+  );
   const store = shared.store(checkpoints);
   const { connection, report } = await logins.run(
     mayPrompt && context.interactive,
@@ -37,7 +39,7 @@ export async function exchangeOverStream(
           { clock, rng },
           {
             mode,
-            likely: lastPeer(storage, remote.name),
+            likely: lastDeviceAtRemote(storage, remote.name),
             ...(hello !== undefined && { hello }),
             // The user may be typing a passphrase, or a jump host may be slow.
             admissionMs: SSH_LOGIN_MS,

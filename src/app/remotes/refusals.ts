@@ -2,18 +2,18 @@
 import { WnError } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
-import type { Remote } from '../../repo/config/settings.js';
-import { lastPeer } from '../../sync/checkpointStore.js';
+import type { Remote } from '../../repo/config/configFiles.js';
+import { lastDeviceAtRemote } from '../../sync/checkpointStore.js';
 import type { Repository } from '../workspace/repository.js';
 import { widestCapOf } from '../results/capabilities.js';
 import { newAnchorHint } from './advice.js';
 
 /** True if the remote refused this device. Only that kind of `denied` comes with a hint. */
-export function isRefusal(error: WnError | null): boolean {
+export function isRefusedByRemote(error: WnError | null): boolean {
   return error?.code === 'denied' && error.hint !== undefined;
 }
 
-export const ITS_RIGHT_IS_OVER = 'its device has no valid right to this workspace';
+export const REMOTE_LACKS_RIGHT_TEXT = 'its device has no valid right to this workspace';
 
 /**
  * Adds a hint to a `denied` error. If this copy refused the remote, the session's error is vague on
@@ -26,31 +26,40 @@ export function explainDenial(
   error: WnError | null,
 ): WnError | null {
   if (error?.code !== 'denied') return error;
-  if (isRefusal(error)) {
+  if (isRefusedByRemote(error)) {
     const { message, hint = '', details } = error;
     return new WnError('denied', message, { hint: hint + newAnchorHint(remote), details });
   }
-  return rightIsOver(replica, remote, lastPeer(replica.ports.storage, remote.name), error);
+  return remoteLacksRightError(
+    replica,
+    remote,
+    lastDeviceAtRemote(replica.ports.storage, remote.name),
+    error,
+  );
 }
 
 /** The error for a remote whose right has ended. `device` is the remote's device, if known. */
-export function rightIsOver(
+export function remoteLacksRightError(
   replica: Replica,
   { name }: Remote,
   device: DeviceId | null,
   cause: WnError | null,
 ): WnError {
   const hint =
-    device !== null && wasRevoked(replica, device)
+    device !== null && wasDeviceRevoked(replica, device)
       ? `its right was revoked; to remove it: wn remote remove ${name}; to let it in again, run there ` +
         'wn request, and here wn cap grant LINE'
       : 'to fetch its earlier commits, run there wn bundle FILE, and here wn unbundle FILE; ' +
         'to renew its right, run here wn invite, and there wn join TICKET or wn anchor allow TICKET';
-  return new WnError('denied', ITS_RIGHT_IS_OVER, { hint, details: cause?.details ?? {}, cause });
+  return new WnError('denied', REMOTE_LACKS_RIGHT_TEXT, {
+    hint,
+    details: cause?.details ?? {},
+    cause,
+  });
 }
 
 /** True if the device's right was revoked. False if it is valid, has expired or never existed. */
-export function wasRevoked(replica: Replica, device: DeviceId): boolean {
+export function wasDeviceRevoked(replica: Replica, device: DeviceId): boolean {
   const { authority } = replica;
   const last = widestCapOf(replica, device);
   const chain = last && authority.chainOf(last.id);

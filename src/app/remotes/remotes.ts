@@ -6,17 +6,22 @@ import { WnError } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { Path, Storage } from '../../core/ports.js';
 import { utf8 } from '../../core/bytes.js';
-import { withTrustedCommands } from '../../repo/trustedCommands.js';
-import { have, frontierOf } from '../../repo/runs.js';
-import { touchesOf, type Touch } from '../../repo/index/touches.js';
+import { withoutUntrustedCommands } from '../../repo/trustedCommands.js';
+import { advertisedLogHeads, frontierOfLogHeads } from '../../repo/runs.js';
+import { opRefsOfNode, type NodeOpRef } from '../../repo/index/touches.js';
 import type { Replica } from '../../repo/replica.js';
-import { readConfig, type Remote } from '../../repo/config/settings.js';
-import type { HaveEntry } from '../../repo/history/transfer.js';
+import { readConfig, type Remote } from '../../repo/config/configFiles.js';
+import type { AdvertisedLogHead } from '../../repo/history/transfer.js';
 import { peerCheckpointPath } from '../../sync/checkpointStore.js';
-import { recall, remember, remoteFile, REMOTE_FILES } from '../../sync/remoteFiles.js';
-import { countBeyond, includes } from '../../repo/history/frontier.js';
+import {
+  readJsonCache,
+  writeJsonCache,
+  remoteStatePath,
+  REMOTE_STATE_EXTENSIONS,
+} from '../../sync/remoteFiles.js';
+import { countCommitsBeyond, includes } from '../../repo/history/frontier.js';
 import { hlcFromMs, showTime } from '../../core/model/hlc.js';
-import type { StatePorts } from '../../repo/replicaState.js';
+import type { ReplicaStatePorts } from '../../repo/replicaState.js';
 
 export interface RemoteStatus {
   readonly name: string;
@@ -37,18 +42,18 @@ export interface RemoteStatus {
 }
 
 /** A remote's state at the last exchange. */
-export interface RemoteMemory {
+export interface SavedRemoteState {
   readonly lastOkAt: string;
-  readonly have: readonly HaveEntry[];
+  readonly have: readonly AdvertisedLogHead[];
 }
 
 /** The currently configured remotes. Another process may have changed them. */
-export async function remotesNow({ ports }: Replica): Promise<readonly Remote[]> {
-  return withTrustedCommands(await readConfig(ports.storage), ports).remotes;
+export async function readConfiguredRemotes({ ports }: Replica): Promise<readonly Remote[]> {
+  return withoutUntrustedCommands(await readConfig(ports.storage), ports).remotes;
 }
 
-export function recallRemote(storage: Storage, name: string): Promise<RemoteMemory | null> {
-  return recall(storage, remoteFile(name, 'json'));
+export function loadRemoteState(storage: Storage, name: string): Promise<SavedRemoteState | null> {
+  return readJsonCache(storage, remoteStatePath(name, 'json'));
 }
 
 const MET = 'remotes/met/';
@@ -57,57 +62,63 @@ const MET = 'remotes/met/';
  * The version vector that a device last reported through a relay, whichever remote name led to it.
  * Null if the device never reported one.
  */
-export function recallMet(
+export function loadRelayPeerVector(
   storage: Storage,
   device: DeviceId,
-): Promise<readonly HaveEntry[] | null> {
-  return recall(storage, MET + device);
+): Promise<readonly AdvertisedLogHead[] | null> {
+  return readJsonCache(storage, MET + device);
 }
 
-export function rememberMet(
+export function saveRelayPeerVector(
   storage: Storage,
   device: DeviceId,
-  have: readonly HaveEntry[],
+  have: readonly AdvertisedLogHead[],
 ): Promise<void> {
-  return remember(storage, MET + device, have);
+  return writeJsonCache(storage, MET + device, have);
 }
 
 /** Devices that this copy has reached, and devices that have called it. */
-export async function metDevices(storage: Storage): Promise<readonly DeviceId[]> {
+export async function knownPeerDevices(storage: Storage): Promise<readonly DeviceId[]> {
   const folders = [MET, peerCheckpointPath('')];
   const paths = await Promise.all(folders.map((folder) => storage.list(folder.slice(0, -1))));
   return paths.flat().flatMap((path) => /[0-9a-f]{64}$/.exec(path) ?? []);
 }
 
-type Ports = Pick<StatePorts, 'storage' | 'clock'>;
+type Ports = Pick<ReplicaStatePorts, 'storage' | 'clock'>;
 
 /** Stores a remote's state. Without it, `wn status` knows less until the next exchange. */
-export async function rememberRemote(
+export async function saveRemoteState(
   { storage, clock }: Ports,
   name: string,
-  have: readonly HaveEntry[],
+  have: readonly AdvertisedLogHead[],
   lastOkMs = clock.wallMs(),
 ): Promise<void> {
-  const memory: RemoteMemory = { lastOkAt: showTime(hlcFromMs(lastOkMs)), have };
-  await remember(storage, remoteFile(name, 'json'), memory);
-  await storage.remove(remoteFile(name, 'refused'));
-  await storage.remove(remoteFile(name, 'logins'));
+  const memory: SavedRemoteState = { lastOkAt: showTime(hlcFromMs(lastOkMs)), have };
+  await writeJsonCache(storage, remoteStatePath(name, 'json'), memory);
+  await storage.remove(remoteStatePath(name, 'refused'));
+  await storage.remove(remoteStatePath(name, 'logins'));
 }
 
 /** Stores that a remote refuses this device, so that `wn status` can warn the user. */
-export function rememberRefusal(ports: Ports, name: string): Promise<void> {
-  return noteFirstTime(ports, remoteFile(name, 'refused'));
+export function saveRefusedByRemote(ports: Ports, name: string): Promise<void> {
+  return noteFirstTime(ports, remoteStatePath(name, 'refused'));
 }
 
 /** Stores whether this device lacks a key for part of a storage. */
-export async function rememberLocked(ports: Ports, name: string, isLocked: boolean): Promise<void> {
-  const file = remoteFile(name, 'locked');
+export async function saveMissingKeyState(
+  ports: Ports,
+  name: string,
+  isLocked: boolean,
+): Promise<void> {
+  const file = remoteStatePath(name, 'locked');
   await (isLocked ? noteFirstTime(ports, file) : ports.storage.remove(file));
 }
 
 /** Reads `RemoteStatus.lockedAt`. Null if it is absent, or was cut off by a power cut. */
-export async function recallLocked(storage: Storage, name: string): Promise<string | null> {
-  const time = Buffer.from((await storage.read(remoteFile(name, 'locked'))) ?? []).toString('utf8');
+export async function loadMissingKeySince(storage: Storage, name: string): Promise<string | null> {
+  const time = Buffer.from((await storage.read(remoteStatePath(name, 'locked'))) ?? []).toString(
+    'utf8',
+  );
   return Number.isNaN(Date.parse(time)) ? null : time;
 }
 
@@ -118,18 +129,18 @@ async function noteFirstTime({ storage, clock }: Ports, file: Path): Promise<voi
 
 export async function remoteStatuses(replica: Replica): Promise<readonly RemoteStatus[]> {
   if (replica.config.remotes.length === 0) return [];
-  const ours = have(replica.history);
+  const ours = advertisedLogHeads(replica.history);
   const statuses: RemoteStatus[] = [];
   for (const { name, url } of replica.config.remotes) {
-    const memory = await recallRemote(replica.ports.storage, name);
+    const memory = await loadRemoteState(replica.ports.storage, name);
     const theirs = memory?.have ?? [];
-    const refused = await replica.ports.storage.read(remoteFile(name, 'refused'));
-    const lockedAt = await recallLocked(replica.ports.storage, name);
+    const refused = await replica.ports.storage.read(remoteStatePath(name, 'refused'));
+    const lockedAt = await loadMissingKeySince(replica.ports.storage, name);
     statuses.push({
       name,
       url,
-      ahead: countMissing(replica, ours, theirs),
-      behind: countMissing(replica, theirs, ours),
+      ahead: countMissingCommits(replica, ours, theirs),
+      behind: countMissingCommits(replica, theirs, ours),
       lastOkAt: memory?.lastOkAt ?? null,
       ...(refused !== null && { refusedAt: Buffer.from(refused).toString('utf8') }),
       ...(lockedAt !== null && { lockedAt }),
@@ -142,14 +153,14 @@ export async function remoteStatuses(replica: Replica): Promise<readonly RemoteS
  * True if no remote has all commits that changed this file, as far as is known. False without
  * remotes.
  */
-export async function isUnsent(replica: Replica, path: string): Promise<boolean> {
+export async function hasUnsentChanges(replica: Replica, path: string): Promise<boolean> {
   const { ports, config, history, tables, view } = replica;
   const node = view.entry(path)?.node;
-  const touches = node === undefined ? [] : touchesOf(tables, node);
+  const touches = node === undefined ? [] : opRefsOfNode(tables, node);
   for (const { name } of config.remotes) {
-    const theirs = (await recallRemote(ports.storage, name))?.have ?? [];
-    const known = frontierOf(theirs);
-    const has = ({ log, seq }: Touch): boolean =>
+    const theirs = (await loadRemoteState(ports.storage, name))?.have ?? [];
+    const known = frontierOfLogHeads(theirs);
+    const has = ({ log, seq }: NodeOpRef): boolean =>
       includes(known, { log: history.logOfNumber(log), seq });
     if (touches.every(has)) return false;
   }
@@ -160,12 +171,12 @@ export async function isUnsent(replica: Replica, path: string): Promise<boolean>
  * Counts the commits in `a` that `b` lacks. It needs the history, because a continued log doesn't
  * start at number 0.
  */
-export function countMissing(
+export function countMissingCommits(
   replica: Replica,
-  a: readonly HaveEntry[],
-  b: readonly HaveEntry[],
+  a: readonly AdvertisedLogHead[],
+  b: readonly AdvertisedLogHead[],
 ): number {
-  return countBeyond(replica.history, frontierOf(a), frontierOf(b));
+  return countCommitsBeyond(replica.history, frontierOfLogHeads(a), frontierOfLogHeads(b));
 }
 
 const NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/;
@@ -181,7 +192,8 @@ export function checkRemoteName(name: string): void {
 /** Adds a remote, or changes the address of an existing one. */
 export async function putRemote(replica: Replica, remote: Remote): Promise<void> {
   const before = replica.config.remotes.find(({ name }) => name === remote.name);
-  if (before !== undefined && before.url !== remote.url) await forgetRemote(replica, remote.name);
+  if (before !== undefined && before.url !== remote.url)
+    await deleteRemoteState(replica, remote.name);
   await changeRemotes(replica, (remotes) => [
     ...remotes.filter((other) => other.name !== remote.name),
     remote,
@@ -195,12 +207,13 @@ export async function dropRemote(replica: Replica, name: string): Promise<void> 
     if (left.length < remotes.length) return left;
     throw new WnError('not_found', `no remote is named ${name}`, { hint: 'see: wn remote list' });
   });
-  await forgetRemote(replica, name);
+  await deleteRemoteState(replica, name);
 }
 
 /** Removes a remote's stored state, which doesn't apply to another address. */
-export async function forgetRemote({ ports }: Replica, name: string): Promise<void> {
-  for (const file of REMOTE_FILES) await ports.storage.remove(remoteFile(name, file));
+export async function deleteRemoteState({ ports }: Replica, name: string): Promise<void> {
+  for (const file of REMOTE_STATE_EXTENSIONS)
+    await ports.storage.remove(remoteStatePath(name, file));
 }
 
 async function changeRemotes(

@@ -1,5 +1,5 @@
 /** The result of joining a workspace from a folder that already held files. */
-import type { WorkFolder } from '../../tree/commit/edit.js';
+import type { WorkCopyWithoutCommit } from '../../tree/commit/edit.js';
 import { FormerPaths } from '../../tree/history/formerPath.js';
 import type { RenamedCopy, AdoptedFiles } from '../../tree/commit/adoptFiles.js';
 
@@ -21,7 +21,7 @@ interface FormerFile {
 }
 
 export async function adoptedFilesResult(
-  work: WorkFolder,
+  work: WorkCopyWithoutCommit,
   { equal, merged, newThere, apart }: AdoptedFiles,
 ): Promise<AdoptedFilesResult> {
   const { changes } = await work.status();

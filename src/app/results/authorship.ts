@@ -14,26 +14,26 @@ export interface Authorship {
 /** Pass `author` for strong commits: their stamps don't belong to a log of the author's. */
 export function authorship(replica: Replica, at: Stamp, author?: DeviceId): Authorship {
   const { device, deviceName } =
-    author === undefined ? authorOf(replica, stampLog(at)) : deviceResult(replica, author);
+    author === undefined ? authorOfLog(replica, stampLog(at)) : deviceIdAndName(replica, author);
   const time = stampTime(at);
   return { by: device, byName: deviceName, hlc: showHlc(time), time: showTime(time) };
 }
 
-export interface AuthorResult {
+export interface DeviceIdAndName {
   readonly device: string;
   readonly deviceName: string | null;
 }
 
-export function authorOf(replica: Replica, log: LogId): AuthorResult {
-  return deviceResult(replica, replica.history.log(log)?.dev ?? '');
+export function authorOfLog(replica: Replica, log: LogId): DeviceIdAndName {
+  return deviceIdAndName(replica, replica.history.log(log)?.dev ?? '');
 }
 
-export function deviceResult({ authority }: Replica, device: DeviceId): AuthorResult {
+export function deviceIdAndName({ authority }: Replica, device: DeviceId): DeviceIdAndName {
   return { device: showDevice(device), deviceName: authority.deviceOf(device).name };
 }
 
 /** A device's short name in a line of text: its name, or the last 8 characters of its key. */
-export function authorName(device: string, name: string | null): string {
+export function deviceNameOrShortKey(device: string, name: string | null): string {
   return name ?? device.slice(-8);
 }
 

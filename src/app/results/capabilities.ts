@@ -1,8 +1,8 @@
 /** Shows capabilities, for `--json` and for people. */
-import { ALL_ACTS, countActs, showActs } from '../../caps/acts.js';
-import { verifyChain, withCaps } from '../../caps/attenuate.js';
+import { ALL_RIGHTS, countRights, formatRights } from '../../caps/acts.js';
+import { verifyChain, withExtraCaps } from '../../caps/attenuate.js';
 import type { SignedCap } from '../../caps/cap.js';
-import { DENY, HELD, type CapRefusal } from '../../caps/reasons.js';
+import { DENY_MESSAGES, HELD_MESSAGES, type CapRefusal } from '../../caps/reasons.js';
 import { whyHolderMayNotUse } from '../../caps/verdict.js';
 import { hlcFromMs, showTime } from '../../core/model/hlc.js';
 import type { DeviceId } from '../../core/model/ids.js';
@@ -30,11 +30,11 @@ export function rightResult(replica: Replica, signed: SignedCap): RightResult {
   const { act, scope, nbf, exp, fields } = signed.cap;
   const why = whyNotInForce(replica, signed);
   return {
-    act: showActs(act).split(',').sort(),
+    act: formatRights(act).split(',').sort(),
     path: replica.view.pathOf(scope.at(-1) ?? replica.root),
     ...(fields !== null && { fields }),
-    from: showMs(nbf),
-    expires: showMs(exp),
+    from: showTimeOrNull(nbf),
+    expires: showTimeOrNull(exp),
     valid: why === null,
     ...(why !== null && { why }),
   };
@@ -48,7 +48,7 @@ export function capsEverGranted(
   { authority, author }: Replica,
   device: DeviceId,
 ): readonly SignedCap[] {
-  const view = withCaps(authority, author.carried);
+  const view = withExtraCaps(authority, author.carried);
   return authority.deviceOf(device).caps.flatMap((id) => {
     const signed = authority.signedCap(id);
     return signed !== null && verifyChain(signed, view).ok ? [signed] : [];
@@ -72,23 +72,23 @@ export function widestCapOf(replica: Replica, device: DeviceId): SignedCap | nul
 export function whyNotInForce(replica: Replica, signed: SignedCap): string | null {
   const { authority, author, ports } = replica;
   const fault = whyHolderMayNotUse(signed, signed.cap.aud, ports.clock.wallMs());
-  const verdict = fault ?? verifyChain(signed, withCaps(authority, author.carried));
-  if (!verdict.ok) return reasonOf(verdict);
-  return authority.isRevoked(verdict.chain, null) ? DENY.revoked : null;
+  const verdict = fault ?? verifyChain(signed, withExtraCaps(authority, author.carried));
+  if (!verdict.ok) return capRefusalText(verdict);
+  return authority.isRevoked(verdict.chain, null) ? DENY_MESSAGES.revoked : null;
 }
 
 /**
  * The text that explains why a capability was refused. Leaves out details, which are internal ids.
  */
-export function reasonOf(refusal: CapRefusal): string {
-  return refusal.held ? HELD[refusal.why] : DENY[refusal.why];
+export function capRefusalText(refusal: CapRefusal): string {
+  return refusal.held ? HELD_MESSAGES[refusal.why] : DENY_MESSAGES[refusal.why];
 }
 
 /**
  * Formats a capability's start or end time. Returns null, meaning no limit, for null and for times
  * beyond the range of `Date`.
  */
-export function showMs(ms: number | null): string | null {
+export function showTimeOrNull(ms: number | null): string | null {
   return ms === null || ms > 8.64e15 ? null : showTime(hlcFromMs(ms));
 }
 
@@ -98,21 +98,21 @@ export function rightText({ act, path, fields, expires, valid, why }: RightResul
     path === null ? ' in a folder that is deleted' : path === '' ? '' : ` below ${path}`;
   const only = fields === undefined ? '' : `, only the fields ${fields.join(', ')}`;
   const until = expires === null ? '' : ` until ${shortTime(expires)}`;
-  const ended = valid ? '' : ` (${endText(why)})`;
+  const ended = valid ? '' : ` (${whyInvalidText(why)})`;
   return `${actsText(act)}${below}${only}${until}${ended}`;
 }
 
 /** Says briefly why a capability is invalid: `revoked`, `expired`, or `void:` with the reason. */
-export function endText(why = ''): string {
-  if (why === DENY.revoked) return 'revoked';
-  return why === DENY.expired ? 'expired' : `void: ${why}`;
+export function whyInvalidText(why = ''): string {
+  if (why === DENY_MESSAGES.revoked) return 'revoked';
+  return why === DENY_MESSAGES.expired ? 'expired' : `void: ${why}`;
 }
 
 const WRITER = ['create', 'delete', 'read', 'write'];
 
 /** Uses the words of `--act`, where `write` includes `read`, `create` and `delete`. */
 function actsText(act: readonly string[]): string {
-  if (act.length === countActs(ALL_ACTS)) return 'everything';
+  if (act.length === countRights(ALL_RIGHTS)) return 'everything';
   const isWriter = WRITER.every((right) => act.includes(right));
   const rest = isWriter ? act.filter((right) => !WRITER.includes(right)) : act;
   return [...(isWriter ? ['write'] : []), ...rest].join(',');

@@ -6,11 +6,11 @@ import { hlcMs } from '../../core/model/hlc.js';
 import { showDevice, type DeviceId } from '../../core/model/ids.js';
 import { CLOCK_AHEAD_MAX_MS } from '../../core/limits.js';
 import type { CommitRef } from '../../repo/history/history.js';
-import { wasRemade } from '../../repo/upkeep/remake.js';
+import { wasRestamped } from '../../repo/upkeep/restamp.js';
 import type { Replica } from '../../repo/replica.js';
 import { futureGenesisWarning } from '../../repo/futureGenesis.js';
-import { authorName, shortTime } from './authorship.js';
-import { counted } from './counted.js';
+import { deviceNameOrShortKey, shortTime } from './authorship.js';
+import { countWithNoun } from './counted.js';
 
 /** Commits of one device whose time is still in the future. Until then they have no effect. */
 export interface FutureCommitsOfDevice {
@@ -22,7 +22,7 @@ export interface FutureCommitsOfDevice {
   readonly untilMs: number;
 }
 
-export interface EarlyCommits {
+export interface FutureCommitsReport {
   readonly early: readonly FutureCommitsOfDevice[];
   /**
    * The number of waiting commits that their device has since replaced by copies with the right
@@ -31,7 +31,7 @@ export interface EarlyCommits {
   readonly remade: number;
 }
 
-export function waitingForTime(replica: Replica): EarlyCommits {
+export function commitsWaitingForTime(replica: Replica): FutureCommitsReport {
   const { history, ports } = replica;
   const latestMs = ports.clock.wallMs() + CLOCK_AHEAD_MAX_MS;
   const early = new Map<DeviceId, FutureCommitsOfDevice>();
@@ -41,7 +41,7 @@ export function waitingForTime(replica: Replica): EarlyCommits {
     const first = { log: history.logIdOf(record), seq: folded + 1 };
     if (folded >= stored.seq || hlcMs(history.record(first)?.hlc ?? 0n) <= latestMs) continue;
     const count = stored.seq - folded;
-    if (wasRemade(replica, first)) remade += count;
+    if (wasRestamped(replica, first)) remade += count;
     else {
       const { commits = 0, untilMs = 0 } = early.get(dev) ?? {};
       const lastMs = hlcMs(stored.lastTime) - CLOCK_AHEAD_MAX_MS;
@@ -69,8 +69,8 @@ export function futureCommitWarnings(
   return early.map(({ device, name, commits, untilMs }) => {
     const until = timeText(untilMs);
     return device === replica.device
-      ? `${counted(commits, 'commit')} made here while the clock was ahead would count only from ${until} on; to send them now: ${AGAIN}`
-      : `${counted(commits, 'commit')} of ${name} will count only from ${until} on, by this clock (${now}); ` +
+      ? `${countWithNoun(commits, 'commit')} made here while the clock was ahead would count only from ${until} on; to send them now: ${AGAIN}`
+      : `${countWithNoun(commits, 'commit')} of ${name} will count only from ${until} on, by this clock (${now}); ` +
           `if the clock there is ahead, correct it, then run there: ${AGAIN}`;
   });
 }
@@ -84,13 +84,13 @@ const AGAIN = 'wn commit && wn sync';
 function nameOf({ authority, history, fold }: Replica, device: DeviceId, first: CommitRef): string {
   const ops = fold.groups.of(history.commit(first)).flatMap((group) => group?.ops ?? []);
   const publishedName = ops.find((op) => op.op === 'device')?.name ?? null;
-  return authorName(showDevice(device), authority.deviceOf(device).name ?? publishedName);
+  return deviceNameOrShortKey(showDevice(device), authority.deviceOf(device).name ?? publishedName);
 }
 
 /** Warns a user whose commits the remote holds back. The protocol doesn't say for which reason. */
 export function heldBackWarning(remote: string, commits: number, nowMs: number): string {
   return (
-    `${remote} holds back ${counted(commits, 'commit')} from here: their time hasn’t come there, earlier commits are missing, or it refused them. ` +
+    `${remote} holds back ${countWithNoun(commits, 'commit')} from here: their time hasn’t come there, earlier commits are missing, or it refused them. ` +
     `If this clock is ahead (${timeText(nowMs)}), correct it, then run here: ${AGAIN}`
   );
 }
@@ -117,5 +117,5 @@ const UNITS = [
 
 function duration(ms: number): string {
   const [name, unitMs] = UNITS.find((unit) => ms >= unit[1]) ?? UNITS[2];
-  return counted(Math.round(ms / unitMs), name);
+  return countWithNoun(Math.round(ms / unitMs), name);
 }

@@ -3,10 +3,10 @@ import { showHlc, showTime } from '../../core/model/hlc.js';
 import { showId, type CommitId } from '../../core/model/ids.js';
 import type { CommitRef } from '../../repo/history/history.js';
 import type { Replica } from '../../repo/replica.js';
-import { authorOf, type AuthorResult } from './authorship.js';
+import { authorOfLog, type DeviceIdAndName } from './authorship.js';
 import { opResults, type OpResult } from './operations.js';
 
-interface Common extends AuthorResult {
+interface Common extends DeviceIdAndName {
   readonly commit: string;
   readonly seq: number;
   readonly hlc: string;
@@ -19,22 +19,22 @@ interface Common extends AuthorResult {
   readonly part?: true;
 }
 
-export interface CommitLine extends Common {
+export interface CommitSummary extends Common {
   /** The number of its operations. */
   readonly ops: number;
 }
 
-export interface CommitJson extends Common {
+export interface CommitDetails extends Common {
   readonly ops: readonly OpResult[];
   /** Heads of other logs that its author had received since the previous commit. */
   readonly deps: readonly string[];
 }
 
-export function commitLine(replica: Replica, ref: CommitRef): CommitLine {
+export function commitSummary(replica: Replica, ref: CommitRef): CommitSummary {
   return { ...common(replica, ref), ops: replica.history.record(ref)?.ops ?? 0 };
 }
 
-export function commitResult(replica: Replica, ref: CommitRef): CommitJson {
+export function commitDetails(replica: Replica, ref: CommitRef): CommitDetails {
   const commit = replica.history.commit(ref);
   return {
     ...common(replica, ref),
@@ -48,7 +48,7 @@ function common(replica: Replica, ref: CommitRef): Common {
   const record = replica.history.record(ref);
   return {
     commit: showId(commit.id),
-    ...authorOf(replica, ref.log),
+    ...authorOfLog(replica, ref.log),
     seq: ref.seq,
     hlc: showHlc(commit.header.hlc),
     time: showTime(commit.header.hlc),

@@ -2,24 +2,24 @@
 import { EXIT } from '../../core/errors.js';
 import { showHlc } from '../../core/model/hlc.js';
 import { showId } from '../../core/model/ids.js';
-import type { Committed, StrongPart } from '../../tree/commit/workCopy.js';
-import { counted } from './counted.js';
-import { type OverriddenResult } from './overridden.js';
-import { Outcome } from '../workspace/outcome.js';
+import type { CommitOutcome, StrongCommitInfo } from '../../tree/commit/workCopy.js';
+import { countWithNoun } from './counted.js';
+import { type OverriddenChangeResult } from './overridden.js';
+import { ResultWithExitCode } from '../workspace/outcome.js';
 import type { InvalidFile } from '../../tree/text/invalid.js';
-import type { Refused } from '../../tree/paths/names.js';
-import type { NotUndone } from '../../tree/history/inverse.js';
-import type { UndoCommit } from '../../tree/history/undo.js';
+import type { SkippedPath } from '../../tree/paths/names.js';
+import type { NotUndonePart } from '../../tree/history/inverse.js';
+import type { UndoOutcome } from '../../tree/history/undo.js';
 import { fieldName } from './operations.js';
 
-export interface CommittedResult {
+export interface CommitCommandResult {
   /** Null if there was nothing to commit. */
   readonly commit: string | null;
   readonly hlc: string | null;
   readonly ops: number;
   readonly level: 'local' | 'strong';
   /** Paths that weren't committed, each with the reason. */
-  readonly refused: readonly Refused[];
+  readonly refused: readonly SkippedPath[];
   /**
    * Files that an editor saved over changes that had arrived meanwhile. The commit kept those
    * changes.
@@ -30,11 +30,11 @@ export interface CommittedResult {
   /** The number of commits from a time when the clock was ahead, made again with the right time. */
   readonly remade?: number;
   /** Paths that can't be written or removed on this machine yet, each with the reason. */
-  readonly unwritten?: readonly Refused[];
+  readonly unwritten?: readonly SkippedPath[];
   /** Files with overlapping edits by somebody else. `wn conflicts` shows both versions. */
   readonly clashing?: readonly string[];
   /** This copy's deletes and renames that other people's work undid. Each is reported once. */
-  readonly overridden?: readonly OverriddenResult[];
+  readonly overridden?: readonly OverriddenChangeResult[];
   /** Strong commits only: the log entry, its term, and the receipt for `wn verify`. */
   readonly index?: number;
   readonly term?: number;
@@ -43,16 +43,16 @@ export interface CommittedResult {
 }
 
 /** Side effects that the result reports together with the commit. */
-type CommitNotices = Pick<CommittedResult, 'clashing' | 'overridden'>;
+type CommitNotices = Pick<CommitCommandResult, 'clashing' | 'overridden'>;
 
 /**
  * Builds the result of a command that commits. The exit code is 3 if paths were left out or can't
  * be written yet.
  */
-export function committedResult(
-  committed: Committed,
+export function commitCommandResult(
+  committed: CommitOutcome,
   { clashing = [], overridden = [] }: CommitNotices = {},
-): CommittedResult | Outcome<CommittedResult> {
+): CommitCommandResult | ResultWithExitCode<CommitCommandResult> {
   const {
     commit,
     ops,
@@ -66,7 +66,7 @@ export function committedResult(
   const unwritten = materialised?.unwritten ?? [];
   const id = commit?.id ?? strong?.request ?? null;
   const hlc = commit?.header.hlc ?? strong?.hlc ?? null;
-  const result: CommittedResult = {
+  const result: CommitCommandResult = {
     commit: id === null ? null : showId(id),
     hlc: hlc === null ? null : showHlc(hlc),
     ops,
@@ -80,49 +80,61 @@ export function committedResult(
     ...(overridden.length > 0 && { overridden }),
     ...(strong && strongPartResult(strong)),
   };
-  const partly = leftOutMessage(refused, unwritten);
-  return partly === null ? result : new Outcome(result, EXIT.partly, partly);
+  const partly = skippedPathsMessage(refused, unwritten);
+  return partly === null ? result : new ResultWithExitCode(result, EXIT.partly, partly);
 }
 
-function strongPartResult({ index, term, receipt }: StrongPart): Partial<CommittedResult> {
+function strongPartResult({
+  index,
+  term,
+  receipt,
+}: StrongCommitInfo): Partial<CommitCommandResult> {
   return { index, term, outcome: 'accepted', ...(receipt !== null && { receipt }) };
 }
 
 /** A message that counts the paths that weren't committed or written. Null if there are none. */
-export function leftOutMessage(
-  { length }: readonly Refused[],
-  { length: waiting }: readonly Refused[],
+export function skippedPathsMessage(
+  { length }: readonly SkippedPath[],
+  { length: waiting }: readonly SkippedPath[],
 ): string | null {
   const parts = [
-    length > 0 ? `${counted(length, 'path')} ${length === 1 ? 'was' : 'were'} left out` : null,
-    waiting > 0 ? `${counted(waiting, 'path')} can’t be written out here yet` : null,
+    length > 0
+      ? `${countWithNoun(length, 'path')} ${length === 1 ? 'was' : 'were'} left out`
+      : null,
+    waiting > 0 ? `${countWithNoun(waiting, 'path')} can’t be written out here yet` : null,
   ].filter((part) => part !== null);
   return parts.length === 0 ? null : `${parts.join(', ')}; the rest is done`;
 }
 
-export interface UndoneResult extends CommittedResult {
+export interface UndoCommandResult extends CommitCommandResult {
   /** The commit that was undone. For a change that was split over several commits, the last one. */
   readonly undone: string;
-  readonly notUndone: readonly NotUndoneResult[];
+  readonly notUndone: readonly SkippedUndoResult[];
 }
 
-export type NotUndoneResult = Omit<NotUndone, 'field'> & { readonly field?: string };
+export type SkippedUndoResult = Omit<NotUndonePart, 'field'> & { readonly field?: string };
 
 /** Exit code 3 if some changes couldn't be undone. */
-export function undoneResult(undone: UndoCommit): UndoneResult | Outcome<UndoneResult> {
-  const answered = committedResult(undone);
-  const committed = answered instanceof Outcome ? answered.result : answered;
-  const result: UndoneResult = {
+export function undoCommandResult(
+  undone: UndoOutcome,
+): UndoCommandResult | ResultWithExitCode<UndoCommandResult> {
+  const answered = commitCommandResult(undone);
+  const committed = answered instanceof ResultWithExitCode ? answered.result : answered;
+  const result: UndoCommandResult = {
     ...committed,
     undone: showId(undone.undone),
-    notUndone: undone.notUndone.map(notUndoneResult),
+    notUndone: undone.notUndone.map(skippedUndoResult),
   };
   if (result.notUndone.length === 0) return result;
   const message = 'some of it has changed since that commit, and stays as it is';
   const next = 'to take back an older commit, name it: wn undo COMMIT; see wn log';
-  return new Outcome(result, EXIT.partly, result.commit === null ? `${message}; ${next}` : message);
+  return new ResultWithExitCode(
+    result,
+    EXIT.partly,
+    result.commit === null ? `${message}; ${next}` : message,
+  );
 }
 
-export function notUndoneResult({ path, field, why }: NotUndone): NotUndoneResult {
+export function skippedUndoResult({ path, field, why }: NotUndonePart): SkippedUndoResult {
   return { path, ...(field && { field: fieldName(field) }), why };
 }

@@ -3,17 +3,17 @@ import { utf8 } from '../../core/bytes.js';
 import { stamp, type Stamp } from '../../core/model/hlc.js';
 import { showId } from '../../core/model/ids.js';
 import type { Value } from '../../crdt/value.js';
-import { commitOf } from '../../repo/history/frontier.js';
+import { commitOfStamp } from '../../repo/history/frontier.js';
 import type { CommitRef } from '../../repo/history/history.js';
 import type { Replica } from '../../repo/replica.js';
 import { chooseSide } from '../../tree/conflicts/chooseSide.js';
 import type { Conflict } from '../../tree/conflicts/conflicts.js';
-import { mayBeText } from '../../tree/conflicts/contentSides.js';
-import { lastPath } from '../../tree/paths/lastPath.js';
+import { isFileWithoutStrongState } from '../../tree/conflicts/contentSides.js';
+import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { joinPath } from '../../tree/paths/names.js';
-import { versionOf } from '../../tree/conflicts/textClashes.js';
+import { chosenClashText } from '../../tree/conflicts/textClashes.js';
 import { authorship, type Authorship } from './authorship.js';
-import { fieldName, valueResult } from './operations.js';
+import { fieldName, fieldValueForJson } from './operations.js';
 
 export interface LosingValue extends Authorship {
   /**
@@ -39,10 +39,10 @@ export interface ConflictResult {
   readonly theirs: unknown;
   readonly lost: readonly LosingValue[];
   /** For overlapping edits of a text: their position, and the author of the version that shows. */
-  readonly place?: PlaceResult;
+  readonly place?: TextConflictLocation;
 }
 
-export interface PlaceResult {
+export interface TextConflictLocation {
   readonly line: number;
   /** The lines around it. Null at the start or end of the text. */
   readonly before: string | null;
@@ -75,7 +75,8 @@ function sides(replica: Replica, conflict: Conflict): Sides {
     case 'type':
     case 'body': {
       const { value, at, losers } = conflict.field;
-      const isContent = conflict.kind === 'body' && mayBeText(replica, conflict.node);
+      const isContent =
+        conflict.kind === 'body' && isFileWithoutStrongState(replica, conflict.node);
       // Shows a text by its size and hash, like other contents.
       const show = (side: Value | undefined): unknown =>
         jsonValue(isContent && typeof side === 'string' ? utf8(side) : side);
@@ -93,8 +94,8 @@ function sides(replica: Replica, conflict: Conflict): Sides {
       const { value: _, ...keptBy } = lostSide(replica, kept, stampOf(replica, clash.keptBy));
       return {
         kept,
-        mine: versionOf(replica, conflict.node, conflict.place, 'mine'),
-        theirs: versionOf(replica, conflict.node, conflict.place, 'theirs'),
+        mine: chosenClashText(replica, conflict.node, conflict.place, 'mine'),
+        theirs: chosenClashText(replica, conflict.node, conflict.place, 'theirs'),
         lost: [lostSide(replica, clash.lost, stampOf(replica, clash.lostBy))],
         place: { line, before, after, keptBy },
       };
@@ -113,7 +114,7 @@ function sides(replica: Replica, conflict: Conflict): Sides {
     }
     case 'move': {
       const lost = conflict.moves.map(({ parent, name, at }) =>
-        lostSide(replica, joinPath(lastPath(view, parent), name), at),
+        lostSide(replica, joinPath(lastKnownPath(view, parent), name), at),
       );
       return sidesWithoutValues(conflict.path, lost);
     }
@@ -126,7 +127,7 @@ function sidesWithoutValues(kept: string, lost: readonly LosingValue[]): Sides {
 }
 
 function jsonValue(value: Value | undefined): unknown {
-  return value === undefined ? null : valueResult(value);
+  return value === undefined ? null : fieldValueForJson(value);
 }
 
 function lostSide(replica: Replica, value: unknown, at: Stamp): LosingValue {
@@ -134,7 +135,7 @@ function lostSide(replica: Replica, value: unknown, at: Stamp): LosingValue {
 }
 
 function commitIdOf({ history }: Replica, at: Stamp): string | null {
-  const ref = commitOf(history, at);
+  const ref = commitOfStamp(history, at);
   const commit = ref === null ? undefined : history.record(ref)?.id;
   return commit === undefined ? null : showId(commit);
 }

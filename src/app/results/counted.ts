@@ -1,7 +1,7 @@
 /** Counts and ages in words. */
 
 /** `1 file`, `2 files`. */
-export function counted(count: number, noun: string, plural = `${noun}s`): string {
+export function countWithNoun(count: number, noun: string, plural = `${noun}s`): string {
   return `${count} ${count === 1 ? noun : plural}`;
 }
 
@@ -13,7 +13,7 @@ const UNITS = [
 ] as const;
 
 /** `3d ago`, `12m ago`. A time in the future (the clock was put back) gives `just now`. */
-export function ago(ms: number): string {
+export function timeAgoText(ms: number): string {
   for (const [unit, unitMs] of UNITS) {
     if (ms >= unitMs) return `${Math.floor(ms / unitMs)}${unit} ago`;
   }

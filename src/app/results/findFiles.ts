@@ -3,25 +3,25 @@
  * status=todo`. Without words it finds all files.
  */
 import { orNull, WnError } from '../../core/errors.js';
-import type { Entry } from '../../repo/view.js';
-import { parseDate, parseDateRoughly } from '../../tree/fields/dates.js';
+import type { ViewEntry } from '../../repo/view.js';
+import { parseDate, parseDateIgnoringZoneName } from '../../tree/fields/dates.js';
 import { parseSchema } from '../../tree/fields/parseSchema.js';
-import { isUnder } from '../../tree/paths/names.js';
+import { matchesPathFilter } from '../../tree/paths/names.js';
 import {
-  asksForFields,
+  queryUsesFields,
   fieldsComparedToTime,
   isComparableToTime,
-  matches,
+  matchesQuery,
   parseQuery,
   type Query,
 } from '../../tree/query/query.js';
-import { Readiness } from '../../tree/query/readiness.js';
-import { invalidFields, type InvalidFile } from '../../tree/text/invalid.js';
-import { readField } from '../../tree/text/unclaimed.js';
-import { ListedItem } from './listing.js';
+import { TaskReadiness } from '../../tree/query/readiness.js';
+import { filesWithInvalidFields, type InvalidFile } from '../../tree/text/invalid.js';
+import { readField } from '../../tree/text/readFields.js';
+import { QueryableFile } from './listing.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
-import { schemaForReading } from './worknode.js';
+import { schemaOrEmpty } from './worknode.js';
 
 /**
  * Returns the files that match `words`, sorted by path. Pass `all` if the workspace's files are
@@ -31,21 +31,21 @@ export function findItems(
   repository: Repository,
   words: readonly string[],
   nowMs: number,
-  all: () => Iterable<Entry> = () => entriesBelow(repository, ''),
-): readonly ListedItem[] {
+  all: () => Iterable<ViewEntry> = () => entriesBelow(repository, ''),
+): readonly QueryableFile[] {
   const { replica, work } = repository;
-  const { top, query } = parseSelector(repository, words);
-  const schema = schemaForReading(work);
-  const readiness = new Readiness(replica, schema);
-  const found: ListedItem[] = [];
+  const { top, query } = parsePathAndQuery(repository, words);
+  const schema = schemaOrEmpty(work);
+  const readiness = new TaskReadiness(replica, schema);
+  const found: QueryableFile[] = [];
   for (const entry of top ? entriesBelow(repository, top) : all()) {
-    const item = new ListedItem(replica, schema, readiness, entry);
-    if (query === null || matches(query, item, nowMs)) found.push(item);
+    const item = new QueryableFile(replica, schema, readiness, entry);
+    if (query === null || matchesQuery(query, item, nowMs)) found.push(item);
   }
   return found;
 }
 
-export interface UnreadableTime {
+export interface UnparsableTimeField {
   readonly path: string;
   readonly field: string;
   readonly value: string;
@@ -54,18 +54,18 @@ export interface UnreadableTime {
 }
 
 /** Finds field values that the query compares with a time, but that aren't valid times. */
-export function unreadableTimes(
+export function findUnparsableTimes(
   repository: Repository,
   words: readonly string[],
-): readonly UnreadableTime[] {
-  const { top, query } = parseSelector(repository, words);
+): readonly UnparsableTimeField[] {
+  const { top, query } = parsePathAndQuery(repository, words);
   const fields = query === null ? [] : fieldsComparedToTime(query);
   if (fields.length === 0) return [];
   return [...entriesBelow(repository, top ?? '')].flatMap(({ node, path }) =>
     fields.flatMap((field) => {
       const value = readField(repository.replica, node, path, field);
       if (typeof value !== 'string' || parseDate(value) !== null) return [];
-      const isRough = parseDateRoughly(value) !== null;
+      const isRough = parseDateIgnoringZoneName(value) !== null;
       return isRough || !isComparableToTime(value) ? [{ path, field, value, isRough }] : [];
     }),
   );
@@ -75,34 +75,38 @@ export function unreadableTimes(
  * Lists the files whose front matter can't be parsed, because a query on fields may miss them.
  * Empty if the query tests no field.
  */
-export async function unreadableFiles(
+export async function filesWithBadFrontMatter(
   repository: Repository,
   words: readonly string[],
 ): Promise<readonly InvalidFile[]> {
-  const { top, query } = parseSelector(repository, words);
-  if (query === null || !asksForFields(query)) return [];
+  const { top, query } = parsePathAndQuery(repository, words);
+  if (query === null || !queryUsesFields(query)) return [];
   // `wn list` must work even if the snapshot of the working directory is damaged.
   const state = await repository.work.treeState().catch(rethrowIfBug);
   if (state instanceof WnError) return [];
-  const paths = state.entries.invalidPaths().filter((path) => !top || isUnder(path, [top]));
+  const paths = state.entries
+    .invalidPaths()
+    .filter((path) => !top || matchesPathFilter(path, [top]));
   // A value that parses but breaks the schema can still be queried.
   const none = parseSchema('');
   return paths
     .sort()
-    .flatMap((path) => orNull(() => invalidFields(repository.work.dir, [path], none)) ?? []);
+    .flatMap(
+      (path) => orNull(() => filesWithInvalidFields(repository.work.dir, [path], none)) ?? [],
+    );
 }
 
 /** Wraps one entry of the view for queries, as `findItems` does for each file. */
-export function itemAt({ replica, work }: Repository, entry: Entry): ListedItem {
-  const schema = schemaForReading(work);
-  return new ListedItem(replica, schema, new Readiness(replica, schema), entry);
+export function queryableFileOf({ replica, work }: Repository, entry: ViewEntry): QueryableFile {
+  const schema = schemaOrEmpty(work);
+  return new QueryableFile(replica, schema, new TaskReadiness(replica, schema), entry);
 }
 
 /**
  * Splits a query string into the arguments that a shell would pass to `wn list`. Only a folder that
  * ends in a slash may have spaces.
  */
-export function wordsOf(query: string): readonly string[] {
+export function splitQueryWords(query: string): readonly string[] {
   const text = query.trim();
   const [, folder, rest] = /^([^=<>!~"()]*\/)(?: (.*))?$/.exec(text) ?? [];
   if (folder !== undefined) return rest === undefined ? [folder] : [folder, rest];
@@ -111,7 +115,7 @@ export function wordsOf(query: string): readonly string[] {
 
 /** True if this copy knows that the task at a path is done. */
 export function isTaskDone({ replica, work }: Repository, path: string): boolean {
-  return new Readiness(replica, schemaForReading(work)).isDone(replica.view.entry(path));
+  return new TaskReadiness(replica, schemaOrEmpty(work)).isDone(replica.view.entry(path));
 }
 
 interface ItemSelector {
@@ -121,7 +125,7 @@ interface ItemSelector {
   readonly query: Query | null;
 }
 
-export function parseSelector(repository: Repository, words: readonly string[]): ItemSelector {
+export function parsePathAndQuery(repository: Repository, words: readonly string[]): ItemSelector {
   const top = leadingPath(repository, words);
   const text = (top === null ? words : words.slice(1)).join(' ').trim();
   return { top, query: text === '' ? null : parseQuery(text) };
@@ -150,7 +154,7 @@ function isQuery(text: string): boolean {
   }
 }
 
-function* entriesBelow({ replica }: Repository, top: string): Iterable<Entry> {
+function* entriesBelow({ replica }: Repository, top: string): Iterable<ViewEntry> {
   const entry = top === '' ? null : replica.view.entry(top);
   if (entry !== null && entry.type !== 'folder') yield entry;
   else for (const below of replica.view.walk(top)) if (below.type !== 'folder') yield below;

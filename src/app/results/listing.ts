@@ -1,23 +1,23 @@
 /** A file as queries of `wn list` see it. Computes each property only when the query reads it. */
-import { showTime, stampTime, timeDigits, type Stamp } from '../../core/model/hlc.js';
+import { showTime, stampTime, hlcToHex, type Stamp } from '../../core/model/hlc.js';
 import { showId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
-import type { Entry } from '../../repo/view.js';
-import { isConflicted } from '../../tree/conflicts/conflicts.js';
-import { parseDateRoughly } from '../../tree/fields/dates.js';
+import type { ViewEntry } from '../../repo/view.js';
+import { hasConflictOrSharedName } from '../../tree/conflicts/conflicts.js';
+import { parseDateIgnoringZoneName } from '../../tree/fields/dates.js';
 import { type FieldValue, toJson } from '../../tree/fields/field.js';
-import { bodyText, fileOf } from '../../tree/text/readFile.js';
+import { bodyText, fileContentOf } from '../../tree/text/readFile.js';
 import type { QueryItem } from '../../tree/query/query.js';
-import { isFree, type Readiness } from '../../tree/query/readiness.js';
+import { isClaimable, type TaskReadiness } from '../../tree/query/readiness.js';
 import type { Schema } from '../../tree/fields/schema.js';
-import { readField, readFields } from '../../tree/text/unclaimed.js';
+import { readField, readFields } from '../../tree/text/readFields.js';
 
-export class ListedItem implements QueryItem {
+export class QueryableFile implements QueryItem {
   constructor(
     private readonly replica: Replica,
     private readonly schema: Schema,
-    private readonly readiness: Readiness,
-    readonly entry: Entry,
+    private readonly readiness: TaskReadiness,
+    readonly entry: ViewEntry,
   ) {}
 
   get path(): string {
@@ -50,7 +50,7 @@ export class ListedItem implements QueryItem {
 
   /** Null if the content isn't text. */
   body(): string | null {
-    const text = fileOf(this.replica, this.entry.node, this.path)?.text ?? null;
+    const text = fileContentOf(this.replica, this.entry.node, this.path)?.text ?? null;
     return text === null ? null : bodyText(this.path, text);
   }
 
@@ -59,7 +59,7 @@ export class ListedItem implements QueryItem {
   }
 
   get free(): boolean {
-    return isFree(this.replica, this.entry.node);
+    return isClaimable(this.replica, this.entry.node);
   }
 
   get blocked(): boolean {
@@ -67,7 +67,7 @@ export class ListedItem implements QueryItem {
   }
 
   get conflicted(): boolean {
-    return isConflicted(this.replica, this.entry);
+    return hasConflictOrSharedName(this.replica, this.entry);
   }
 
   /**
@@ -96,17 +96,17 @@ export class ListedItem implements QueryItem {
 
 /** Writes all dates in one format, so that they sort by time. */
 function sortable(value: FieldValue): FieldValue {
-  const ms = typeof value === 'string' ? parseDateRoughly(value) : null;
+  const ms = typeof value === 'string' ? parseDateIgnoringZoneName(value) : null;
   return ms === null ? value : new Date(ms).toISOString();
 }
 
 /** Sorts together with dates. The counter orders stamps of the same millisecond. */
 function sortableStamp(at: Stamp): string {
   const time = stampTime(at);
-  return `${showTime(time)} ${timeDigits(time)}`;
+  return `${showTime(time)} ${hlcToHex(time)}`;
 }
 
-export interface ListItem {
+export interface ListItemResult {
   readonly id: string;
   readonly path: string;
   readonly fields: Readonly<Record<string, unknown>>;
@@ -115,7 +115,10 @@ export interface ListItem {
 }
 
 /** Makes one result of `wn list`. It has the fields in `names`, or all fields without `names`. */
-export function listItem(item: ListedItem, names: readonly string[] | undefined): ListItem {
+export function listItemResult(
+  item: QueryableFile,
+  names: readonly string[] | undefined,
+): ListItemResult {
   const shown = [...item.fields].filter(([name]) => names === undefined || names.includes(name));
   return {
     id: item.id,

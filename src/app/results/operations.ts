@@ -6,15 +6,15 @@ import { showId } from '../../core/model/ids.js';
 import { ATTRIBUTE, type FieldPath, type Op } from '../../core/model/op.js';
 import { counter } from '../../crdt/counter.js';
 import { register } from '../../crdt/register.js';
-import { fieldType } from '../../crdt/registry.js';
+import { fieldTypeByNumber } from '../../crdt/registry.js';
 import { set } from '../../crdt/set.js';
 import { countCodePoints } from '../../crdt/diff/codepoints.js';
 import type { Value } from '../../crdt/value.js';
 import { decodeBlobRef } from '../../repo/blobs/blobs.js';
-import { nodeOf } from '../../repo/fold/fold.js';
+import { nodeAffectedByOp } from '../../repo/fold/fold.js';
 import type { Replica } from '../../repo/replica.js';
-import { fromValue, toJson } from '../../tree/fields/field.js';
-import { lastPath } from '../../tree/paths/lastPath.js';
+import { toFieldValue, toJson } from '../../tree/fields/field.js';
+import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { joinPath } from '../../tree/paths/names.js';
 import { fileHash } from '../../tree/text/renderFile.js';
 
@@ -37,12 +37,12 @@ export function opResults(replica: Replica, commit: Commit): readonly OpResult[]
 
 function opResult({ view }: Replica, commit: Commit, stamped: StampedOp): OpResult {
   const { op } = stamped;
-  const node = nodeOf(commit, stamped);
-  const place = node === null ? {} : { id: showId(node), path: lastPath(view, node) };
+  const node = nodeAffectedByOp(commit, stamped);
+  const place = node === null ? {} : { id: showId(node), path: lastKnownPath(view, node) };
   switch (op.op) {
     case 'create':
     case 'place': {
-      const path = joinPath(lastPath(view, op.parent), op.name);
+      const path = joinPath(lastKnownPath(view, op.parent), op.name);
       return { op: op.op, ...place, path, ...(op.op === 'create' && { type: op.type }) };
     }
     case 'field':
@@ -77,7 +77,7 @@ export function fieldName(path: FieldPath): string {
 }
 
 function fieldFacts(op: Extract<Op, { op: 'field' }>, own: string): Record<string, unknown> {
-  const type = fieldType(op.type);
+  const type = fieldTypeByNumber(op.type);
   const field = fieldName(op.path);
   if (type === undefined) return { field, type: op.type };
   try {
@@ -91,20 +91,23 @@ function fieldFacts(op: Extract<Op, { op: 'field' }>, own: string): Record<strin
 function argFacts(type: number, arg: Canonical, own: string): Record<string, unknown> {
   if (type === register.number) {
     const { value } = register.decode(arg, own);
-    return value === undefined ? { unset: true } : { value: valueResult(value) };
+    return value === undefined ? { unset: true } : { value: fieldValueForJson(value) };
   }
   if (type === set.number) {
     const { adds, removes } = set.decode(arg, own);
-    return { adds: adds.map(valueResult), removes: removes.map(({ value }) => valueResult(value)) };
+    return {
+      adds: adds.map(fieldValueForJson),
+      removes: removes.map(({ value }) => fieldValueForJson(value)),
+    };
   }
   return { delta: counter.decode(arg, own) };
 }
 
 /** A value for JSON. File contents are shown by size and hash. */
-export function valueResult(value: Value): unknown {
+export function fieldValueForJson(value: Value): unknown {
   if (value instanceof Uint8Array) return { size: value.byteLength, hash: fileHash(value) };
   const blob = decodeBlobRef(value);
-  return blob === null ? toJson(fromValue(value)) : { size: blob.size, hash: blob.hash };
+  return blob === null ? toJson(toFieldValue(value)) : { size: blob.size, hash: blob.hash };
 }
 
 function textFacts({ runs }: Extract<Op, { op: 'text' }>): Record<string, unknown> {

@@ -7,15 +7,15 @@ import { asArray, decodeCanonical, encodeCanonical } from '../../core/encoding/c
 import { encodeRecord, readRecord } from '../../core/model/frame.js';
 import { TREE_RECORD_BYTES_MAX } from '../../core/limits.js';
 import type { Storage } from '../../core/ports.js';
-import { pathWord } from '../../core/text/shellWord.js';
-import { overriddenHere, type Overridden } from '../../tree/conflicts/overridden.js';
+import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { overriddenOwnChanges, type OverriddenChange } from '../../tree/conflicts/overridden.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import { authorship } from './authorship.js';
 
-export interface OverriddenResult {
+export interface OverriddenChangeResult {
   readonly path: string;
-  readonly kind: Overridden['kind'];
+  readonly kind: OverriddenChange['kind'];
   /** The path that this copy deleted, or the new path that it chose. */
   readonly wanted: string;
   /** The author of the work that prevailed. */
@@ -33,9 +33,9 @@ const TOLD = 'tree/told';
 export async function takeUnreportedOverrides(
   context: Context,
   repository: Repository,
-): Promise<readonly OverriddenResult[]> {
+): Promise<readonly OverriddenChangeResult[]> {
   const { storage } = repository.replica.ports;
-  const all = overriddenHere(repository.replica);
+  const all = overriddenOwnChanges(repository.replica);
   if (all.length === 0) return [];
   const reported = await readReported(storage);
   const fresh = all.filter((each) => !reported.has(nameOf(each)));
@@ -45,16 +45,16 @@ export async function takeUnreportedOverrides(
 }
 
 /** All overridden deletes and renames that are unresolved, whether reported or not. */
-export function listOverridden(
+export function listOverriddenChanges(
   context: Context,
   repository: Repository,
-): readonly OverriddenResult[] {
-  return overriddenHere(repository.replica).map((each) =>
+): readonly OverriddenChangeResult[] {
+  return overriddenOwnChanges(repository.replica).map((each) =>
     overriddenResult(context, repository, each),
   );
 }
 
-function nameOf({ node, at }: Overridden): string {
+function nameOf({ node, at }: OverriddenChange): string {
   return `${node} ${at}`;
 }
 
@@ -69,9 +69,10 @@ async function readReported(storage: Storage): Promise<ReadonlySet<string>> {
 function overriddenResult(
   context: Context,
   { location, replica }: Repository,
-  { kind, path, wanted, by }: Overridden,
-): OverriddenResult {
-  const here = (at: string): string => pathWord(relative(context.cwd, join(location.root, at)));
+  { kind, path, wanted, by }: OverriddenChange,
+): OverriddenChangeResult {
+  const here = (at: string): string =>
+    pathAsShellArgument(relative(context.cwd, join(location.root, at)));
   const hint =
     kind === 'delete'
       ? `wn rm ${here(path)}`

@@ -5,14 +5,14 @@
  */
 import { WnError } from '../../core/errors.js';
 import { hlcFromMs, type Hlc } from '../../core/model/hlc.js';
-import { frontierAt, frontierNow, newestFirst } from '../../repo/history/frontier.js';
+import { frontierAtTime, frontierNow, commitsNewestFirst } from '../../repo/history/frontier.js';
 import type { CommitRef, History } from '../../repo/history/history.js';
-import { commitByPrefix, isIdPrefix } from '../../repo/prefix.js';
+import { commitByPrefix, isIdPrefix } from '../../repo/idPrefix.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Moment } from '../../repo/strongPast.js';
-import { parseDate, parseSpan } from '../../tree/fields/dates.js';
+import { parseDate, parseRelativeTimeMs } from '../../tree/fields/dates.js';
 import type { StrongCommit } from './strongCommits.js';
-import { counted } from './counted.js';
+import { countWithNoun } from './counted.js';
 
 export interface Revision extends Moment {
   /** The named commit, or null for a time. For `@`, this device's newest commit. */
@@ -50,7 +50,7 @@ export async function resolveRevision(
   if (!isIdPrefix(text)) throw new WnError('usage', `not a revision: ${text}`, { hint: HINT });
   const commit = commitByPrefix(history, text);
   if (commit !== null) return atCommit(history, commit);
-  const strong = await strongNamed(replica, text);
+  const strong = await findStrongCommitById(replica, text);
   if (strong !== null) return { ...atTime(history, strong.hlc), strong };
   throw new WnError('not_found', `no commit here begins with ${text}`, {
     hint: 'see wn log; to fetch commits made elsewhere, run: wn sync',
@@ -58,14 +58,17 @@ export async function resolveRevision(
 }
 
 /** Finds a strong commit by the id that `wn log` prints. Reads the strong log only if needed. */
-export async function strongNamed(replica: Replica, word: string): Promise<StrongCommit | null> {
+export async function findStrongCommitById(
+  replica: Replica,
+  word: string,
+): Promise<StrongCommit | null> {
   if (replica.strong.index === 0 || !isIdPrefix(word)) return null;
-  const { strongByPrefix, strongCommits } = await import('./strongCommits.js');
-  return strongByPrefix(await strongCommits(replica), word);
+  const { strongCommitByPrefix, strongCommits } = await import('./strongCommits.js');
+  return strongCommitByPrefix(await strongCommits(replica), word);
 }
 
 function atTime(history: History, time: Hlc): Revision {
-  return { frontier: frontierAt(history, time), commit: null, time, strong: null };
+  return { frontier: frontierAtTime(history, time), commit: null, time, strong: null };
 }
 
 function atCommit(history: History, commit: CommitRef): Revision {
@@ -83,7 +86,7 @@ function ownRevision(replica: Replica, steps: string | undefined): Revision {
   if (found !== null) return atCommit(history, found);
   throw new WnError(
     'not_found',
-    `this device has no ${counted(Number(steps), 'commit')} before its newest`,
+    `this device has no ${countWithNoun(Number(steps), 'commit')} before its newest`,
     {
       hint: 'see wn log',
     },
@@ -95,7 +98,7 @@ function ownCommit({ history, device }: Replica, steps: number): CommitRef | nul
   const now = frontierNow(history);
   const own = [...now].filter(([log]) => history.log(log)?.dev === device);
   let left = steps;
-  for (const { log, seq, record } of newestFirst(history, new Map(own))) {
+  for (const { log, seq, record } of commitsNewestFirst(history, new Map(own))) {
     if (record.part) continue;
     if (left === 0) return { log, seq };
     left -= 1;
@@ -113,7 +116,7 @@ function timeOf(text: string, nowMs: number): Hlc | null {
   if (text === 'yesterday') return timeOf('1d ago', nowMs);
   const spelt = WORDS_AGO.exec(text);
   const ago = spelt === null ? text : `${spelt[1]}${spelt[2]?.[0]} ago`;
-  const span = ago.endsWith(' ago') ? parseSpan(ago) : null;
+  const span = ago.endsWith(' ago') ? parseRelativeTimeMs(ago) : null;
   if (span !== null) return endOf(nowMs + span);
   const ms = parseDate(text);
   if (ms !== null) return endOf(ms);

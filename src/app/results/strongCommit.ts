@@ -4,19 +4,19 @@
  */
 import { showHlc, showTime } from '../../core/model/hlc.js';
 import { showId, type DeviceId } from '../../core/model/ids.js';
-import { fieldType } from '../../crdt/registry.js';
+import { fieldTypeByNumber } from '../../crdt/registry.js';
 import type { Value } from '../../crdt/value.js';
 import type { CommitRef } from '../../repo/history/history.js';
-import { strongNotes } from '../../repo/fold/seen.js';
+import { strongMessageCommits } from '../../repo/fold/seen.js';
 import type { Replica } from '../../repo/replica.js';
-import { lastPath } from '../../tree/paths/lastPath.js';
+import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { joinPath } from '../../tree/paths/names.js';
 import type { StrongCommit, WriteEffect } from './strongCommits.js';
-import { deviceResult, type AuthorResult } from './authorship.js';
+import { deviceIdAndName, type DeviceIdAndName } from './authorship.js';
 import { messageOf } from './commit.js';
-import { fieldName, valueResult, type OpResult } from './operations.js';
+import { fieldName, fieldValueForJson, type OpResult } from './operations.js';
 
-export interface StrongResult extends AuthorResult {
+export interface StrongCommitDetails extends DeviceIdAndName {
   /** The id of its request. */
   readonly commit: string;
   /** Its index in the strong log, which the whole group shares. */
@@ -30,7 +30,7 @@ export interface StrongResult extends AuthorResult {
   readonly ops: readonly OpResult[];
 }
 
-export interface StrongLine extends Omit<StrongResult, 'ops'> {
+export interface StrongCommitSummary extends Omit<StrongCommitDetails, 'ops'> {
   /** The number of its operations. */
   readonly ops: number;
   /** The first few of them, with long values shortened. */
@@ -50,7 +50,7 @@ export async function loadStrongCommits(replica: Replica): Promise<readonly Stro
  * The messages of strong commits. The strong log stores none, so the author writes each message in
  * an otherwise empty ordinary commit.
  */
-export class StrongMessages {
+export class StrongCommitMessages {
   private readonly byCommit = new Map<string, CommitRef>();
 
   constructor(
@@ -59,7 +59,9 @@ export class StrongMessages {
   ) {
     const known = new Set(commits.map(({ author, index }) => keyOf(author, index)));
     const { history, tables } = replica;
-    for (const { ref, device, index } of known.size === 0 ? [] : strongNotes(tables, history)) {
+    for (const { ref, device, index } of known.size === 0
+      ? []
+      : strongMessageCommits(tables, history)) {
       if (known.has(keyOf(device, index))) this.byCommit.set(keyOf(device, index), ref);
     }
   }
@@ -79,26 +81,30 @@ function keyOf(device: DeviceId, index: number): string {
   return `${device}/${index}`;
 }
 
-export function strongLine(
+export function strongCommitSummary(
   replica: Replica,
   commit: StrongCommit,
-  messages: StrongMessages,
-): StrongLine {
-  const { ops: _ops, ...common } = strongResult(replica, { ...commit, writes: [] }, messages);
+  messages: StrongCommitMessages,
+): StrongCommitSummary {
+  const { ops: _ops, ...common } = strongCommitDetails(
+    replica,
+    { ...commit, writes: [] },
+    messages,
+  );
   const { writes } = commit;
   const wrote = writes.slice(0, WROTE_MAX).map((write) => abbreviate(writeResult(replica, write)));
   return { ...common, ops: writes.length, wrote };
 }
 
-export function strongResult(
+export function strongCommitDetails(
   replica: Replica,
   commit: StrongCommit,
-  messages: StrongMessages,
-): StrongResult {
+  messages: StrongCommitMessages,
+): StrongCommitDetails {
   const { request, author, index, hlc, writes } = commit;
   return {
     commit: showId(request),
-    ...deviceResult(replica, author),
+    ...deviceIdAndName(replica, author),
     seq: index,
     index,
     hlc: showHlc(hlc),
@@ -117,10 +123,10 @@ function abbreviate(shown: OpResult): OpResult {
 }
 
 function writeResult({ view }: Replica, write: WriteEffect): OpResult {
-  const place = { id: showId(write.node), path: lastPath(view, write.node) };
+  const place = { id: showId(write.node), path: lastKnownPath(view, write.node) };
   switch (write.effect) {
     case 'created': {
-      const path = joinPath(lastPath(view, write.parent), write.name);
+      const path = joinPath(lastKnownPath(view, write.parent), write.name);
       return { op: 'create', ...place, path, type: write.type };
     }
     case 'deleted':
@@ -129,12 +135,13 @@ function writeResult({ view }: Replica, write: WriteEffect): OpResult {
       return { op: 'release', ...place, field: fieldName(write.path) };
     case 'set': {
       const { path, type, value } = write;
-      const shown = value === undefined ? { unset: true } : { value: valueResult(value as Value) };
+      const shown =
+        value === undefined ? { unset: true } : { value: fieldValueForJson(value as Value) };
       return {
         op: 'field',
         ...place,
         field: fieldName(path),
-        type: fieldType(type)?.name,
+        type: fieldTypeByNumber(type)?.name,
         ...shown,
       };
     }

@@ -6,9 +6,9 @@ import { stamp, type Hlc, type Stamp } from '../../core/model/hlc.js';
 import { showId, type DeviceId } from '../../core/model/ids.js';
 import { ATTRIBUTE } from '../../core/model/op.js';
 import { isNameReservation, type StrongEffect } from '../../core/model/strong.js';
-import type { Settled } from '../../consensus/ledger/ledgerIndex.js';
+import type { SettledEntry } from '../../consensus/ledger/ledgerIndex.js';
 import type { Effect, RequestId } from '../../consensus/strong/types.js';
-import { onlyOne } from '../../repo/prefix.js';
+import { requireUnambiguousMatch } from '../../repo/idPrefix.js';
 import type { Replica } from '../../repo/replica.js';
 import { openLedger } from '../workspace/ledger.js';
 
@@ -47,17 +47,24 @@ export async function strongCommits(replica: Replica): Promise<readonly StrongCo
  * Finds a strong commit by the beginning of its printed id. Null if none matches; throws `invalid`
  * if several do.
  */
-export function strongByPrefix(
+export function strongCommitByPrefix(
   commits: readonly StrongCommit[],
   word: string,
 ): StrongCommit | null {
   const found = commits
     .map((commit) => ({ commit, id: showId(commit.request) }))
     .filter(({ id }) => id.startsWith(word));
-  return onlyOne(word, 'strong commits', found)?.commit ?? null;
+  return requireUnambiguousMatch(word, 'strong commits', found)?.commit ?? null;
 }
 
-function commitIn({ index, request, author, hlc, timeMs, outcome }: Settled): StrongCommit | null {
+function commitIn({
+  index,
+  request,
+  author,
+  hlc,
+  timeMs,
+  outcome,
+}: SettledEntry): StrongCommit | null {
   if (outcome.outcome !== 'accepted' || request === null || author === null || hlc === null) {
     return null;
   }

@@ -7,21 +7,21 @@ import { WnError } from '../../core/errors.js';
 import { stamp, stampLog, stampTime, type Stamp } from '../../core/model/hlc.js';
 import { showDevice, type DeviceId, type LogId, type NodeId } from '../../core/model/ids.js';
 import {
-  countBeyond,
+  countCommitsBeyond,
   frontierNow,
   includes,
-  newestFirst,
-  seqAt,
+  commitsNewestFirst,
+  lastSeqAtTime,
   type Frontier,
 } from '../../repo/history/frontier.js';
 import type { CommitRef, History } from '../../repo/history/history.js';
 import { decodeNode } from '../../repo/fold/node.js';
 import { key } from '../../repo/index/tables.js';
-import { touchesOf } from '../../repo/index/touches.js';
+import { opRefsOfNode } from '../../repo/index/touches.js';
 import type { Replica } from '../../repo/replica.js';
 import { FormerPaths } from '../../tree/history/formerPath.js';
-import { lastPath } from '../../tree/paths/lastPath.js';
-import type { StrongMessages } from './strongCommit.js';
+import { lastKnownPath } from '../../tree/paths/lastPath.js';
+import type { StrongCommitMessages } from './strongCommit.js';
 import type { StrongCommit } from './strongCommits.js';
 import { decodeCursor, encodeCursor, type Page } from './paging.js';
 import type { Revision } from './revision.js';
@@ -49,7 +49,7 @@ const isStamp = (value: unknown): value is Stamp =>
  */
 export function timeline(
   replica: Replica,
-  messages: StrongMessages,
+  messages: StrongCommitMessages,
   options: TimelineOptions,
 ): Page<TimelineCommit> {
   const { history } = replica;
@@ -68,8 +68,8 @@ export function timeline(
   if (nodes === null) {
     const from = after === null ? now : before(history, now, after);
     const notes = [...messages.notes].filter((ref) => includes(now, ref) && !includes(since, ref));
-    const total = countBeyond(history, now, since) - notes.length + strong.length;
-    return { ...page(without(notes, newestFirst(history, from, since))), total };
+    const total = countCommitsBeyond(history, now, since) - notes.length + strong.length;
+    return { ...page(without(notes, commitsNewestFirst(history, from, since))), total };
   }
   const commits = touching(replica, nodes, now, since);
   const left = after === null ? commits : commits.filter((ref) => stampOf(history, ref) < after);
@@ -137,7 +137,7 @@ function before(history: History, frontier: Frontier, at: Stamp): Frontier {
   const older = new Map<LogId, number>();
   for (const [log, seq] of frontier) {
     const time = stampTime(at) - (log < stampLog(at) ? 0n : 1n);
-    const last = Math.min(seq, seqAt(history, log, time));
+    const last = Math.min(seq, lastSeqAtTime(history, log, time));
     if (last >= (history.log(log)?.firstSeq ?? 0)) older.set(log, last);
   }
   return older;
@@ -184,7 +184,7 @@ function touching(
   const { history, tables } = replica;
   const found = new Map<string, CommitRef>();
   for (const node of nodes) {
-    for (const { log, seq } of touchesOf(tables, node)) {
+    for (const { log, seq } of opRefsOfNode(tables, node)) {
       const ref = { log: history.logOfNumber(log), seq };
       if (includes(now, ref) && !includes(since, ref)) found.set(`${ref.log}/${ref.seq}`, ref);
     }
@@ -212,7 +212,7 @@ function nodesUnder(replica: Replica, path: string): readonly NodeId[] {
   };
   if (path === '') return below([view.root]);
   if (entry !== null) return below(entry.united);
-  const gone = nodes.filter((node) => isPathOrBelow(lastPath(view, node), path));
+  const gone = nodes.filter((node) => isPathOrBelow(lastKnownPath(view, node), path));
   return gone.length > 0 ? gone : below(new FormerPaths(replica).at(path));
 }
 

@@ -4,20 +4,20 @@ import { hlcFromMs, showTime, type Stamp } from '../../core/model/hlc.js';
 import { showId, type NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, type NodeType } from '../../core/model/op.js';
 import { strongAuthor, type StrongNode } from '../../repo/fold/strong.js';
-import type { Folded } from '../../repo/past.js';
+import type { FoldedState } from '../../repo/past.js';
 import type { Replica } from '../../repo/replica.js';
 import { hasConflict } from '../../tree/conflicts/conflicts.js';
 import { toJson } from '../../tree/fields/field.js';
-import { bodyText, fileOf } from '../../tree/text/readFile.js';
-import { lastPath } from '../../tree/paths/lastPath.js';
+import { bodyText, fileContentOf } from '../../tree/text/readFile.js';
+import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { joinPath } from '../../tree/paths/names.js';
 import { Schema } from '../../tree/fields/schema.js';
-import { readFields } from '../../tree/text/unclaimed.js';
-import type { WorkFolder } from '../../tree/commit/edit.js';
-import { authorship, deviceResult, type Authorship } from './authorship.js';
+import { readFields } from '../../tree/text/readFields.js';
+import type { WorkCopyWithoutCommit } from '../../tree/commit/edit.js';
+import { authorship, deviceIdAndName, type Authorship } from './authorship.js';
 import { fieldName } from './operations.js';
 
-export interface WorknodeResult extends Partial<Authorship>, StrongFacts {
+export interface WorknodeResult extends Partial<Authorship>, ClaimAndOwnedFields {
   readonly id: string;
   /** Its path, or its last one if it is deleted. */
   readonly path: string;
@@ -47,13 +47,13 @@ export interface WorknodeResult extends Partial<Authorship>, StrongFacts {
 /** Shows the worknode at the revision of `folded`, with today's names of authors. */
 export function worknodeResult(
   replica: Replica,
-  folded: Folded,
+  folded: FoldedState,
   node: NodeId,
   schema: Schema,
 ): WorknodeResult {
   const { view } = folded;
   const shownAt = view.pathOf(node);
-  const path = shownAt ?? lastPath(view, node);
+  const path = shownAt ?? lastKnownPath(view, node);
   const record = view.record(node);
   const type = view.typeOf(node);
   const isContested = view === replica.view ? hasConflict(replica, node) : record.conflict;
@@ -66,7 +66,7 @@ export function worknodeResult(
     declared: schema.typeOf(path)?.name ?? null,
     ...(type === 'folder' ? folderFacts(folded, path) : fileFacts(folded, node, path)),
     ...(record.updated !== null && by(record.updated)),
-    ...strongFacts(replica, record.strong),
+    ...claimAndOwnedFields(replica, record.strong),
     created: record.created === null ? null : by(record.created.at),
     ...(shownAt === null && { deleted: true as const }),
     ...(isContested && { conflict: true as const }),
@@ -78,7 +78,7 @@ type Facts = Pick<
   'fields' | 'body' | 'size' | 'hash' | 'executable' | 'missing' | 'children'
 >;
 
-function folderFacts(folded: Folded, path: string): Facts {
+function folderFacts(folded: FoldedState, path: string): Facts {
   const readme = folded.view.entry(joinPath(path, 'README.md'));
   return {
     fields: readme === null ? {} : fieldsJson(folded, readme.node, readme.path),
@@ -87,8 +87,8 @@ function folderFacts(folded: Folded, path: string): Facts {
   };
 }
 
-function fileFacts(folded: Folded, node: NodeId, path: string): Facts {
-  const file = fileOf(folded, node, path);
+function fileFacts(folded: FoldedState, node: NodeId, path: string): Facts {
+  const file = fileContentOf(folded, node, path);
   const executable = folded.view.attribute(node, ATTRIBUTE.executable) === true;
   return {
     fields: fieldsJson(folded, node, path),
@@ -100,7 +100,7 @@ function fileFacts(folded: Folded, node: NodeId, path: string): Facts {
 }
 
 /** Returns an empty schema if `wn.yaml` is broken, so that reading still works. */
-export function schemaForReading(work: WorkFolder): Schema {
+export function schemaOrEmpty(work: WorkCopyWithoutCommit): Schema {
   try {
     return work.schema();
   } catch (error) {
@@ -110,12 +110,12 @@ export function schemaForReading(work: WorkFolder): Schema {
 }
 
 /** Nested fields have their path as name. */
-function fieldsJson(folded: Folded, node: NodeId, path: string): Record<string, unknown> {
+function fieldsJson(folded: FoldedState, node: NodeId, path: string): Record<string, unknown> {
   const fields = [...readFields(folded, node, path)];
   return Object.fromEntries(fields.map(([name, value]) => [name, toJson(value)]));
 }
 
-export interface StrongFacts {
+export interface ClaimAndOwnedFields {
   /**
    * Fields that only strong commits may write, each with the index of the entry that wrote it last.
    */
@@ -129,7 +129,10 @@ export interface StrongFacts {
 }
 
 /** Empty for a worknode without strong state. */
-export function strongFacts(replica: Replica, strong: StrongNode | null): StrongFacts {
+export function claimAndOwnedFields(
+  replica: Replica,
+  strong: StrongNode | null,
+): ClaimAndOwnedFields {
   if (strong === null) return {};
   const owned = [...strong.fields.values()].filter(({ released }) => released === null);
   const { claim } = strong;
@@ -148,6 +151,6 @@ export function strongFacts(replica: Replica, strong: StrongNode | null): Strong
 }
 
 function ownerOf(replica: Replica, owner: string): { owner: string; ownerName: string | null } {
-  const { device, deviceName } = deviceResult(replica, owner);
+  const { device, deviceName } = deviceIdAndName(replica, owner);
   return { owner: device, ownerName: deviceName };
 }

@@ -4,12 +4,12 @@
  */
 import { capId, type SignedCap } from '../../caps/cap.js';
 import { stampedOps } from '../../core/model/commit.js';
-import { showTime, stampTime, timeDigits, type Hlc } from '../../core/model/hlc.js';
+import { showTime, stampTime, hlcToHex, type Hlc } from '../../core/model/hlc.js';
 import { showId, type CapId } from '../../core/model/ids.js';
-import { frontierNow, newestFirst } from '../../repo/history/frontier.js';
+import { frontierNow, commitsNewestFirst } from '../../repo/history/frontier.js';
 import type { CommitRef } from '../../repo/history/history.js';
 import type { Replica } from '../../repo/replica.js';
-import { authorOf } from '../results/authorship.js';
+import { authorOfLog } from '../results/authorship.js';
 import { messageOf } from '../results/commit.js';
 import {
   compareKeys,
@@ -20,9 +20,9 @@ import {
   type SortKey,
 } from '../results/paging.js';
 import { allCaps, capResult, type CapResult } from './chains.js';
-import { Holders } from './holders.js';
+import { CapHolderLookup } from './holders.js';
 
-export interface AuditEvent {
+export interface AuditEventBase {
   /** The commit itself. For a grant, the first commit that carries the capability. */
   readonly commit: string;
   readonly time: string;
@@ -31,18 +31,18 @@ export interface AuditEvent {
   readonly msg: string | null;
 }
 
-export interface GrantEvent extends AuditEvent {
+export interface GrantEvent extends AuditEventBase {
   readonly what: 'given';
   readonly right: CapResult;
 }
 
 /** A revocation. Commits that the device made earlier under the capability still count. */
-export interface RevocationEvent extends AuditEvent {
+export interface RevocationEvent extends AuditEventBase {
   readonly what: 'ended';
   readonly right: CapResult;
 }
 
-export interface VoidCommitEvent extends AuditEvent {
+export interface VoidCommitEvent extends AuditEventBase {
   /**
    * `dead`: without effect for good. `held`: a newer version of wn, or commits that haven't arrived
    * yet, may give it effect.
@@ -63,11 +63,11 @@ interface Found {
 }
 
 /** Newest first. */
-export function audit(replica: Replica, options: PageOptions): Page<AuditItem> {
+export function listAuditEvents(replica: Replica, options: PageOptions): Page<AuditItem> {
   const newest = (a: SortKey, b: SortKey): number => compareKeys(b, a);
   const found = [...findAll(replica)].sort((a, b) => newest(a.key, b.key));
   const page = pageOf(found, ({ key }) => key, newest, isSortKey, options);
-  const holders = new Holders(replica);
+  const holders = new CapHolderLookup(replica);
   const items = page.items.map(({ ref, cap, isEnded }) => {
     if (cap === null) return voidCommitEvent(replica, ref);
     const make = isEnded === true ? revocationEvent : grantEvent;
@@ -85,12 +85,12 @@ function findAll(replica: Replica): Iterable<Found> {
     const cap = caps.get(id);
     // Several commits can carry one capability, since each new member commits its whole chain. The
     // loop below goes back in time, so the oldest commit is the one that is kept.
-    if (cap !== undefined) carried.set(id, { key: [timeDigits(time), id], ref, cap });
+    if (cap !== undefined) carried.set(id, { key: [hlcToHex(time), id], ref, cap });
   };
-  for (const { log, seq, record } of newestFirst(history, frontierNow(history))) {
+  for (const { log, seq, record } of commitsNewestFirst(history, frontierNow(history))) {
     const ref = { log, seq };
     if (record.state !== 'live') {
-      found.push({ key: [timeDigits(record.hlc), record.id], ref, cap: null });
+      found.push({ key: [hlcToHex(record.hlc), record.id], ref, cap: null });
     }
     const commit = history.commit(ref);
     if (commit.id === ws) for (const { id } of authority.roots) carry(ref, record.hlc, id);
@@ -99,7 +99,7 @@ function findAll(replica: Replica): Iterable<Found> {
       if (op.op === 'grant') carry(ref, stampTime(at), capId(op.cap));
       const cap = op.op === 'revoke' && record.state === 'live' ? caps.get(op.cap) : undefined;
       if (cap !== undefined) {
-        found.push({ key: [timeDigits(stampTime(at)), cap.id], ref, cap, isEnded: true });
+        found.push({ key: [hlcToHex(stampTime(at)), cap.id], ref, cap, isEnded: true });
       }
     }
   }
@@ -108,12 +108,12 @@ function findAll(replica: Replica): Iterable<Found> {
 
 function grantEvent(
   replica: Replica,
-  holders: Holders,
+  holders: CapHolderLookup,
   ref: CommitRef,
   cap: SignedCap,
 ): GrantEvent {
   const right = capResult(replica, holders, cap);
-  const event = eventOf(replica, ref);
+  const event = auditEventOf(replica, ref);
   // The workspace's first capability has no granting device, so this shows the commit's author.
   const { by, byName } = right.by === null ? event : { ...right, by: right.by };
   return { what: 'given', ...event, by, byName, right };
@@ -121,11 +121,11 @@ function grantEvent(
 
 function revocationEvent(
   replica: Replica,
-  holders: Holders,
+  holders: CapHolderLookup,
   ref: CommitRef,
   cap: SignedCap,
 ): RevocationEvent {
-  return { what: 'ended', ...eventOf(replica, ref), right: capResult(replica, holders, cap) };
+  return { what: 'ended', ...auditEventOf(replica, ref), right: capResult(replica, holders, cap) };
 }
 
 function voidCommitEvent(replica: Replica, ref: CommitRef): VoidCommitEvent {
@@ -135,16 +135,16 @@ function voidCommitEvent(replica: Replica, ref: CommitRef): VoidCommitEvent {
   const why = 'why' in judgement ? judgement.why : '';
   return {
     what: history.record(ref)?.state === 'held' ? 'held' : 'dead',
-    ...eventOf(replica, ref),
+    ...auditEventOf(replica, ref),
     // Prints ids in their usual form.
     why: why.replace(/\b[0-9a-f]{64}\b/g, showId),
     ops: history.record(ref)?.ops ?? 0,
   };
 }
 
-export function eventOf(replica: Replica, ref: CommitRef): AuditEvent {
+export function auditEventOf(replica: Replica, ref: CommitRef): AuditEventBase {
   const record = replica.history.record(ref);
-  const { device, deviceName } = authorOf(replica, ref.log);
+  const { device, deviceName } = authorOfLog(replica, ref.log);
   return {
     commit: showId(record?.id ?? ''),
     time: showTime(record?.hlc ?? 0n),

@@ -4,7 +4,7 @@ import { WnError } from '../../core/errors.js';
 import { showId } from '../../core/model/ids.js';
 import { CAP_DEPTH_MAX } from '../../core/limits.js';
 import { key } from '../../repo/index/tables.js';
-import { isIdPrefix, onlyOne } from '../../repo/prefix.js';
+import { isIdPrefix, requireUnambiguousMatch } from '../../repo/idPrefix.js';
 import type { Replica } from '../../repo/replica.js';
 import {
   compareKeys,
@@ -15,9 +15,9 @@ import {
   type SortKey,
 } from '../results/paging.js';
 import { rightResult, widestCapOf, type RightResult } from '../results/capabilities.js';
-import { Holders, type Holder } from './holders.js';
+import { CapHolderLookup, type CapHolder } from './holders.js';
 
-export interface CapResult extends Holder, RightResult {
+export interface CapResult extends CapHolder, RightResult {
   readonly cap: string;
   /**
    * The device that granted it. If it came by a ticket, the ticket's maker. Null for the
@@ -34,7 +34,11 @@ export interface CapWithChain extends CapResult {
   readonly chain: readonly CapResult[];
 }
 
-export function capResult(replica: Replica, holders: Holders, signed: SignedCap): CapResult {
+export function capResult(
+  replica: Replica,
+  holders: CapHolderLookup,
+  signed: SignedCap,
+): CapResult {
   const giver = holders.giverOf(signed);
   const by = giver === null ? null : holders.show(giver);
   return {
@@ -48,7 +52,7 @@ export function capResult(replica: Replica, holders: Holders, signed: SignedCap)
 
 /** Valid capabilities first, then by holder. */
 export function listCaps(replica: Replica, options: PageOptions): Page<CapResult> {
-  const holders = new Holders(replica);
+  const holders = new CapHolderLookup(replica);
   const shown = allCaps(replica).map((signed) => capResult(replica, holders, signed));
   shown.sort((a, b) => compareKeys(keyOf(a), keyOf(b)));
   return pageOf(shown, keyOf, compareKeys, isSortKey, options);
@@ -82,7 +86,7 @@ export function explainCap(replica: Replica, word: string | null): CapWithChain 
       hint: 'nothing was changed; get newer commits with wn pull, or see who has one: wn cap list',
     });
   }
-  const holders = new Holders(replica);
+  const holders = new CapHolderLookup(replica);
   const chain = linksOf(replica, signed).map((link) => capResult(replica, holders, link));
   return { ...capResult(replica, holders, signed), chain };
 }
@@ -91,7 +95,7 @@ export function capByPrefix(replica: Replica, word: string): SignedCap {
   const found = allCaps(replica)
     .map((signed) => ({ signed, id: showId(signed.id) }))
     .filter(({ id }) => isIdPrefix(word) && id.startsWith(word));
-  const one = onlyOne(word, 'capabilities', found);
+  const one = requireUnambiguousMatch(word, 'capabilities', found);
   if (one !== undefined) return one.signed;
   throw new WnError('not_found', `no capability here has an id that begins with ${word}`, {
     hint: 'nothing was changed; their ids: wn cap list',

@@ -1,17 +1,17 @@
 /** Finds the capability from which this device can grant a new one, and the new one's terms. */
-import { ACT, hasActs, parseActs } from '../../caps/acts.js';
+import { RIGHT_BITS, hasRights, parseRights } from '../../caps/acts.js';
 import {
-  isWithin,
+  isWithinScope,
   verifyChain,
-  withCaps,
-  type Chain,
+  withExtraCaps,
+  type CapChain,
   type CapTerms,
 } from '../../caps/attenuate.js';
 import { WnError } from '../../core/errors.js';
 import type { Replica } from '../../repo/replica.js';
 import { nodeAt } from '../../tree/commit/workCopy.js';
 
-export interface RightOptions {
+export interface DelegationOptions {
   /** The value of `--act`. */
   readonly act: string;
   /**
@@ -22,26 +22,28 @@ export interface RightOptions {
   readonly expiresMs: number | null;
 }
 
-export interface Delegation {
+export interface DelegationPlan {
   /** The chain of the capability that grants the new one. */
-  readonly chain: Chain;
+  readonly chain: CapChain;
   readonly terms: Omit<CapTerms, 'aud'>;
 }
 
 /** Throws `denied` if this device has no right, `usage` for unknown acts, or `not_found`. */
-export function planDelegation(replica: Replica, options: RightOptions): Delegation {
+export function planDelegation(replica: Replica, options: DelegationOptions): DelegationPlan {
   const { authority, author, ports } = replica;
   const nowMs = ports.clock.wallMs();
-  const act = parseActs(options.act);
+  const act = parseRights(options.act);
   const asked =
     options.path === null ? null : authority.creationChainOf(nodeAt(replica, options.path));
   const { held } = author;
   const serving = held.find(
     ({ cap }) =>
-      hasActs(cap.act, act | ACT.delegate) && (asked === null || isWithin(asked, cap.scope)),
+      hasRights(cap.act, act | RIGHT_BITS.delegate) &&
+      (asked === null || isWithinScope(asked, cap.scope)),
   );
-  const own = serving ?? held.find(({ cap }) => hasActs(cap.act, ACT.delegate)) ?? held[0];
-  const chain = own === undefined ? null : verifyChain(own, withCaps(authority, author.carried));
+  const own = serving ?? held.find(({ cap }) => hasRights(cap.act, RIGHT_BITS.delegate)) ?? held[0];
+  const chain =
+    own === undefined ? null : verifyChain(own, withExtraCaps(authority, author.carried));
   if (own === undefined || chain?.ok !== true) {
     throw new WnError('denied', 'this device has no valid right here', {
       hint: 'ask another member for a ticket (wn invite) and use it here: wn join TICKET',

@@ -23,7 +23,7 @@ import {
   type RightResult,
 } from '../results/capabilities.js';
 import { allCaps } from './chains.js';
-import { Holders, RECOVERY_KEY } from './holders.js';
+import { CapHolderLookup, RECOVERY_KEY_NAME } from './holders.js';
 
 export interface DeviceResult {
   readonly device: string;
@@ -40,7 +40,7 @@ export interface DeviceResult {
 
 /** This device first, then by name. */
 export function listDevices(replica: Replica, options: PageOptions): Page<DeviceResult> {
-  const holders = new Holders(replica);
+  const holders = new CapHolderLookup(replica);
   const written = lastWrites(replica);
   const devices = new Set([replica.device, ...written.keys(), ...named(replica)]);
   const shown = [...devices]
@@ -71,7 +71,7 @@ function lastWrites({ history }: Replica): ReadonlyMap<DeviceId, bigint> {
 
 function deviceResult(
   replica: Replica,
-  holders: Holders,
+  holders: CapHolderLookup,
   device: DeviceId,
   written: bigint | undefined,
 ): DeviceResult {
@@ -89,7 +89,7 @@ function deviceResult(
   };
 }
 
-export interface RenameResult {
+export interface RenameDeviceResult {
   readonly device: string;
   readonly name: string;
   /** Its previous name. */
@@ -103,10 +103,10 @@ export interface RenameResult {
 export async function renameDevice(
   { replica, own }: Repository,
   to: string,
-): Promise<RenameResult> {
+): Promise<RenameDeviceResult> {
   const name = to.trim();
   checkName(name);
-  const holders = new Holders(replica);
+  const holders = new CapHolderLookup(replica);
   const holder = holders.show(replica.device);
   const renamed = { device: holder.device, name, before: holder.deviceName };
   if (name === holder.deviceName) return renamed;
@@ -123,7 +123,7 @@ export async function renameDevice(
 }
 
 function checkName(name: string): void {
-  if (name === RECOVERY_KEY) {
+  if (name === RECOVERY_KEY_NAME) {
     throw new WnError('invalid', `${name} is a reserved name`, {
       hint: 'nothing was changed; take another name',
     });

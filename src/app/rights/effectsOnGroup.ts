@@ -6,26 +6,26 @@ import { WnError } from '../../core/errors.js';
 import { hlcMs, showTime, type Hlc } from '../../core/model/hlc.js';
 import { showDevice, showId, type DeviceId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
-import { giveUpSeat, seatOf, takeSeat } from '../../repo/seat.js';
-import { lastPath } from '../../tree/paths/lastPath.js';
+import { giveUpSeat, seatOf, takeFounderSeat } from '../../repo/seat.js';
+import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import type { Context } from '../workspace/context.js';
-import { claimsHere } from '../group/requests/claimsHere.js';
+import { activeClaims } from '../group/requests/claimsHere.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 
-export interface RemainingStrongCommit {
+export interface StrongCommitOfRevokedDevice {
   readonly commit: string;
   readonly time: string;
   readonly paths: readonly string[];
 }
 
-export interface RemainingClaim {
+export interface ClaimOfRevokedDevice {
   readonly path: string;
   readonly token: number;
 }
 
 /** Advice for the user if a revocation would leave the group without a majority. */
-export interface LostMajority {
+export interface LostMajorityAdvice {
   /** The steps that keep a majority. */
   readonly steps: string;
   /** The consequence of `--force`. */
@@ -36,11 +36,11 @@ export interface LostMajority {
  * Returns advice if a revocation would cost the group its majority, else null. `before` and `after`
  * are the devices with a valid right before and after the revocation.
  */
-export async function lostMajorityAfter(
+export async function adviceIfMajorityLost(
   replica: Replica,
   before: ReadonlySet<DeviceId>,
   after: ReadonlySet<DeviceId>,
-): Promise<LostMajority | null> {
+): Promise<LostMajorityAdvice | null> {
   const founder = replica.genesis?.header.dev;
   const isLeaving = founder === replica.device && !after.has(founder);
   // Most workspaces have no strong log. Their founder is the only voter, and no code is loaded
@@ -75,11 +75,11 @@ function consequenceOfForce({ authority }: Replica, founderStays: boolean): stri
 }
 
 /** Strong commits by these devices after a time. No revocation undoes them. */
-export async function strongAfter(
+export async function strongCommitsByDevicesSince(
   replica: Replica,
   devices: ReadonlySet<DeviceId>,
   time: Hlc,
-): Promise<readonly RemainingStrongCommit[]> {
+): Promise<readonly StrongCommitOfRevokedDevice[]> {
   if (replica.strong.index === 0) return [];
   const commits = await (await import('../results/strongCommits.js')).strongCommits(replica);
   return commits
@@ -87,21 +87,21 @@ export async function strongAfter(
     .map(({ request, hlc, writes }) => ({
       commit: showId(request),
       time: showTime(hlc),
-      paths: [...new Set(writes.map(({ node }) => lastPath(replica.view, node)))],
+      paths: [...new Set(writes.map(({ node }) => lastKnownPath(replica.view, node)))],
     }));
 }
 
 /** The claims of these devices, as far as this copy knows. */
-export function claimsOf(
+export function claimsOfDevices(
   replica: Replica,
   devices: ReadonlySet<DeviceId>,
-): readonly RemainingClaim[] {
-  return [...claimsHere(replica)]
+): readonly ClaimOfRevokedDevice[] {
+  return [...activeClaims(replica)]
     .filter(({ claim }) => devices.has(claim.owner))
-    .map(({ node, claim }) => ({ path: lastPath(replica.view, node), token: claim.token }));
+    .map(({ node, claim }) => ({ path: lastKnownPath(replica.view, node), token: claim.token }));
 }
 
-export interface VoterResult {
+export interface VoterRemovalResult {
   /** `did:key:…` */
   readonly device: string;
   readonly votes: boolean;
@@ -114,19 +114,21 @@ export async function removeVoters(
   context: Context,
   repository: Repository,
   devices: ReadonlySet<DeviceId>,
-): Promise<readonly VoterResult[]> {
+): Promise<readonly VoterRemovalResult[]> {
   const { replica } = repository;
   if (replica.strong.index === 0) return [];
-  const [{ openLedger }, { rightlessMembers }] = await Promise.all([
+  const [{ openLedger }, { membersWithoutVoteRight }] = await Promise.all([
     import('../workspace/ledger.js'),
     import('../group/membership.js'),
   ]);
   const { configuration } = (await openLedger(replica)).state;
-  const members = rightlessMembers(replica, configuration).filter((one) => devices.has(one.device));
+  const members = membersWithoutVoteRight(replica, configuration).filter((one) =>
+    devices.has(one.device),
+  );
   if (members.length === 0) return [];
   const [{ removeAnchor }, { ConsensusClient }, { STRONG_TIMEOUT_MS }] = await groupChanges();
   const group = new ConsensusClient(context, repository);
-  const left: VoterResult[] = [];
+  const left: VoterRemovalResult[] = [];
   for (const member of members) {
     const device = showDevice(member.device);
     const removed = await removeAnchor(context, group, device, STRONG_TIMEOUT_MS).catch(
@@ -142,9 +144,9 @@ export async function removeVoters(
  * can't release now last until their lease ends.
  */
 export async function releaseOwnClaims(context: Context, repository: Repository): Promise<void> {
-  const claims = claimsOf(repository.replica, new Set([repository.replica.device]));
+  const claims = claimsOfDevices(repository.replica, new Set([repository.replica.device]));
   if (claims.length === 0) return;
-  const [{ release }, { ConsensusClient }, { STRONG_TIMEOUT_MS }] = await Promise.all([
+  const [{ releaseClaim }, { ConsensusClient }, { STRONG_TIMEOUT_MS }] = await Promise.all([
     import('../claims/claims.js'),
     import('../group/client.js'),
     import('../../consensus/limits.js'),
@@ -152,7 +154,7 @@ export async function releaseOwnClaims(context: Context, repository: Repository)
   const group = new ConsensusClient(context, repository);
   for (const { token } of claims) {
     try {
-      await release(group, token, STRONG_TIMEOUT_MS);
+      await releaseClaim(group, token, STRONG_TIMEOUT_MS);
     } catch (error) {
       // A claim that has ended needs no release. If the group can't be reached, the other claims
       // would fail, too.
@@ -182,7 +184,7 @@ export async function leaveGroup(context: Context, repository: Repository): Prom
 export async function stopVoting({ ports, genesis }: Replica): Promise<void> {
   const epoch = genesis?.header.epoch;
   if (epoch === undefined || (await seatOf(ports, epoch)) === null) return;
-  await takeSeat(ports, epoch);
+  await takeFounderSeat(ports, epoch);
   await giveUpSeat(ports);
 }
 

@@ -3,19 +3,19 @@
  * capability travels as an operation in this device's log. Every member that has it admits the new
  * device, so no ticket is needed.
  */
-import { delegate } from '../../caps/attenuate.js';
-import { carried } from '../../caps/cap.js';
-import { decodeRequest } from '../../caps/request.js';
+import { delegateCap } from '../../caps/attenuate.js';
+import { encodeSignedCap } from '../../caps/cap.js';
+import { decodeCapRequest } from '../../caps/request.js';
 import { WnError } from '../../core/errors.js';
 import { showDevice, showId } from '../../core/model/ids.js';
 import { CAP_DEPTH_MAX } from '../../core/limits.js';
-import { quotedIfNeeded } from '../../core/text/shellWord.js';
-import { warningsFor } from './tickets.js';
+import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { grantWarnings } from './tickets.js';
 import type { Repository } from '../workspace/repository.js';
 import { rightResult, type RightResult } from '../results/capabilities.js';
-import { planDelegation, type RightOptions } from './delegation.js';
+import { planDelegation, type DelegationOptions } from './delegation.js';
 
-export interface GrantOptions extends RightOptions {
+export interface GrantOptions extends DelegationOptions {
   /** Addresses from which the workspace can be fetched. If empty, this folder. */
   readonly via: readonly string[];
 }
@@ -31,13 +31,13 @@ export interface GrantResult extends RightResult {
 }
 
 /** Commits the grant. Throws `denied`, or `invalid` if the text isn't a request. */
-export async function grantRequest(
+export async function grantRequestedRights(
   repository: Repository,
   text: string,
   options: GrantOptions,
 ): Promise<GrantResult> {
   const { replica, location } = repository;
-  const { device, name } = decodeRequest(text);
+  const { device, name } = decodeCapRequest(text);
   if (device === replica.device) {
     throw new WnError('usage', 'this device made that request itself', {
       hint: 'nothing was changed; give the line to somebody who may invite others: wn cap grant LINE',
@@ -55,11 +55,11 @@ export async function grantRequest(
     );
   }
   const signer = await repository.signer();
-  const given = delegate(parent, { ...terms, aud: device }, signer, replica.ports.rng);
+  const given = delegateCap(parent, { ...terms, aud: device }, signer, replica.ports.rng);
   const known = replica.authority.deviceOf(device).name;
   const deviceName = known ?? name;
   await repository.own.change(`rights for ${deviceName}`, (draft) => {
-    draft.add({ op: 'grant', ...carried(given) });
+    draft.add({ op: 'grant', ...encodeSignedCap(given) });
   });
   const addresses = options.via.length > 0 ? options.via : [location.root];
   const isGuessed = options.via.length === 0;
@@ -70,7 +70,7 @@ export async function grantRequest(
     ...rightResult(replica, given),
     addresses,
     // A known device has a copy already, so it only needs to sync.
-    next: known === null ? `wn clone ${quotedIfNeeded(addresses[0] ?? '')}` : 'wn sync',
-    warnings: known === null ? warningsFor(terms, addresses, isGuessed) : [],
+    next: known === null ? `wn clone ${shellQuoteIfNeeded(addresses[0] ?? '')}` : 'wn sync',
+    warnings: known === null ? grantWarnings(terms, addresses, isGuessed) : [],
   };
 }

@@ -2,27 +2,27 @@
  * Identifies the holder of a capability: a device, the recovery key, or a ticket. Uses local data
  * only.
  */
-import { ACT, hasActs } from '../../caps/acts.js';
+import { RIGHT_BITS, hasRights } from '../../caps/acts.js';
 import type { SignedCap } from '../../caps/cap.js';
 import { showDevice, type DeviceId } from '../../core/model/ids.js';
 import { CAP_DEPTH_MAX } from '../../core/limits.js';
 import type { Replica } from '../../repo/replica.js';
-import { authorName } from '../results/authorship.js';
+import { deviceNameOrShortKey } from '../results/authorship.js';
 import { capsEverGranted } from '../results/capabilities.js';
 
 /** The recovery key's name. No device can take it. */
-export const RECOVERY_KEY = 'recovery key';
+export const RECOVERY_KEY_NAME = 'recovery key';
 
 export type HolderKind = 'device' | 'ticket' | 'recovery';
 
-export interface Holder {
+export interface CapHolder {
   /** `did:key:…` */
   readonly device: string;
   readonly deviceName: string | null;
   readonly kind: HolderKind;
 }
 
-export class Holders {
+export class CapHolderLookup {
   private readonly writers: ReadonlySet<DeviceId>;
   private readonly kinds = new Map<DeviceId, HolderKind>();
 
@@ -46,7 +46,7 @@ export class Holders {
     const { name } = authority.deviceOf(key);
     if (key === device || name !== null || this.writers.has(key)) return 'device';
     const mayInvite = capsEverGranted(this.replica, key).some(({ cap }) =>
-      hasActs(cap.act, ACT.delegate),
+      hasRights(cap.act, RIGHT_BITS.delegate),
     );
     return mayInvite ? 'ticket' : 'device';
   }
@@ -54,15 +54,15 @@ export class Holders {
   /** For this device, also finds the name that its first commit will publish. */
   nameOf(key: DeviceId): string | null {
     const { authority, author, device } = this.replica;
-    if (key === authority.genesis()?.recovery) return RECOVERY_KEY;
+    if (key === authority.genesis()?.recovery) return RECOVERY_KEY_NAME;
     const own = key === device ? (author.joining?.deviceName ?? null) : null;
     const name = authority.deviceOf(key).name ?? own;
     // A device can publish any name. Ignores the recovery key's name, so that no device poses as
     // it.
-    return name === RECOVERY_KEY ? null : name;
+    return name === RECOVERY_KEY_NAME ? null : name;
   }
 
-  show(key: DeviceId): Holder {
+  show(key: DeviceId): CapHolder {
     return { device: showDevice(key), deviceName: this.nameOf(key), kind: this.kindOf(key) };
   }
 
@@ -83,6 +83,8 @@ export class Holders {
 }
 
 /** A holder in a line of text. */
-export function holderText({ device, deviceName, kind }: Holder): string {
-  return kind === 'ticket' ? `ticket ${device.slice(-8)}` : authorName(device, deviceName);
+export function holderText({ device, deviceName, kind }: CapHolder): string {
+  return kind === 'ticket'
+    ? `ticket ${device.slice(-8)}`
+    : deviceNameOrShortKey(device, deviceName);
 }

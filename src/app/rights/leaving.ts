@@ -3,20 +3,20 @@
  * remotes know.
  */
 import type { Context } from '../workspace/context.js';
-import type { Outcome } from '../workspace/outcome.js';
+import type { ResultWithExitCode } from '../workspace/outcome.js';
 import { remoteStatuses } from '../remotes/remotes.js';
 import { synchronise, type SyncResult } from '../sync/synchronise.js';
-import { openRepository } from '../workspace/repository.js';
+import { openCurrentRepository } from '../workspace/repository.js';
 import { countConflicts } from '../../tree/conflicts/conflicts.js';
-import { retire } from './revoke.js';
+import { retireOwnDevice } from './revoke.js';
 
-export async function leave(
+export async function leaveWorkspace(
   context: Context,
   force: boolean,
-): Promise<SyncResult | Outcome<SyncResult>> {
-  const repository = await openRepository(context);
+): Promise<SyncResult | ResultWithExitCode<SyncResult>> {
+  const repository = await openCurrentRepository(context);
   const { replica } = repository;
-  if (replica.author.held.length > 0) await retire(context, repository, force);
+  if (replica.author.held.length > 0) await retireOwnDevice(context, repository, force);
   // A remote that already knows refuses this device, so it isn't asked again.
   const remotes = await remoteStatuses(replica);
   const unaware = remotes.filter(({ ahead }) => ahead > 0);

@@ -3,23 +3,23 @@
  * revoked.
  */
 import { EXIT, WnError } from '../../core/errors.js';
-import { timeDigits } from '../../core/model/hlc.js';
+import { hlcToHex } from '../../core/model/hlc.js';
 import { showId, type DeviceId } from '../../core/model/ids.js';
 import type { CommitRef } from '../../repo/history/history.js';
-import { presentIf, touches } from '../../repo/past.js';
-import { commitsOf, type RevokedChange } from '../../repo/upkeep/quarantine.js';
+import { stateWithVerdicts, nodeOpsInCommits } from '../../repo/past.js';
+import { commitsOfRevokedChange, type RevokedChange } from '../../repo/upkeep/quarantine.js';
 import type { Replica } from '../../repo/replica.js';
-import { adopt, type Adopted } from '../../tree/history/adopt.js';
+import { adoptRevokedChanges, type AdoptionOutcome } from '../../tree/history/adopt.js';
 import { quarantineOf, type Quarantine } from '../../tree/history/adoptions.js';
 import { compareViews } from '../../tree/history/changes.js';
-import { lastPath } from '../../tree/paths/lastPath.js';
+import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import type { WorkCopy } from '../../tree/commit/workCopy.js';
-import { Outcome } from '../workspace/outcome.js';
+import { ResultWithExitCode } from '../workspace/outcome.js';
 import {
-  committedResult,
-  notUndoneResult,
-  type CommittedResult,
-  type NotUndoneResult,
+  commitCommandResult,
+  skippedUndoResult,
+  type CommitCommandResult,
+  type SkippedUndoResult,
 } from '../results/committed.js';
 import { fileDiffResult, type FileDiffResult } from '../results/fileDiff.js';
 import {
@@ -30,26 +30,28 @@ import {
   type PageOptions,
   type SortKey,
 } from '../results/paging.js';
-import { eventOf, type AuditEvent } from './audit.js';
+import { auditEventOf, type AuditEventBase } from './audit.js';
 
-export interface QuarantineItem extends AuditEvent {
+export interface QuarantineItem extends AuditEventBase {
   /** Current or last paths of the changed files. */
   readonly paths: readonly string[];
 }
 
 /** Newest first. */
 export function listQuarantine(replica: Replica, options: PageOptions): Page<QuarantineItem> {
-  const keyOf = ({ hlc, id }: RevokedChange): SortKey => [timeDigits(hlc), id];
+  const keyOf = ({ hlc, id }: RevokedChange): SortKey => [hlcToHex(hlc), id];
   const newest = (a: SortKey, b: SortKey): number => compareKeys(b, a);
   const page = pageOf(quarantineOf(replica).waiting, keyOf, newest, isSortKey, options);
   return { ...page, items: page.items.map((change) => quarantineItem(replica, change)) };
 }
 
 function quarantineItem(replica: Replica, change: RevokedChange): QuarantineItem {
-  const nodes = new Set([...touches(replica, commitsOf(change))].map(({ node }) => node));
-  const paths = [...nodes].map((node) => lastPath(replica.view, node));
+  const nodes = new Set(
+    [...nodeOpsInCommits(replica, commitsOfRevokedChange(change))].map(({ node }) => node),
+  );
+  const paths = [...nodes].map((node) => lastKnownPath(replica.view, node));
   return {
-    ...eventOf(replica, { log: change.log, seq: change.last }),
+    ...auditEventOf(replica, { log: change.log, seq: change.last }),
     paths: [...new Set(paths)].sort(),
   };
 }
@@ -69,15 +71,15 @@ export function quarantinedDiff(replica: Replica, ref: CommitRef): QuarantinedDi
   const all = [...waiting, ...adopted];
   const change = all.find((each) => holds(each, ref));
   if (change === undefined) return null;
-  const own = commitsOf(change);
+  const own = commitsOfRevokedChange(change);
   const seen = all
     .filter(
       (each) => each !== change && replica.history.inPast({ log: each.log, seq: each.last }, ref),
     )
-    .flatMap(commitsOf);
-  const before = presentIf(replica, seen, standIns);
-  const after = presentIf(replica, [...seen, ...own], standIns);
-  const touched = new Set([...touches(replica, own)].map(({ node }) => node));
+    .flatMap(commitsOfRevokedChange);
+  const before = stateWithVerdicts(replica, seen, standIns);
+  const after = stateWithVerdicts(replica, [...seen, ...own], standIns);
+  const touched = new Set([...nodeOpsInCommits(replica, own)].map(({ node }) => node));
   const files = compareViews(before, after, touched, undefined).map(fileDiffResult);
   return { files, adopted: adopted.includes(change) };
 }
@@ -90,10 +92,10 @@ function holds({ log, first, last }: RevokedChange, ref: CommitRef): boolean {
 export type AdoptSelection =
   { readonly commits: readonly CommitRef[] } | { readonly device: DeviceId | null };
 
-export interface AdoptedResult extends CommittedResult {
+export interface AdoptCommandResult extends CommitCommandResult {
   readonly adopted: readonly string[];
   /** Parts that others have changed since. Their version stays. */
-  readonly notAdopted: readonly NotUndoneResult[];
+  readonly notAdopted: readonly SkippedUndoResult[];
   /** Commits that can't be adopted here. */
   readonly left: readonly { readonly commit: string; readonly why: string }[];
 }
@@ -102,9 +104,9 @@ export interface AdoptedResult extends CommittedResult {
 export async function adoptSelected(
   work: WorkCopy,
   wanted: AdoptSelection,
-): Promise<AdoptedResult | Outcome<AdoptedResult>> {
+): Promise<AdoptCommandResult | ResultWithExitCode<AdoptCommandResult>> {
   const { replica } = work;
-  const done = await adopt(work, (quarantine) => chosen(replica, quarantine, wanted));
+  const done = await adoptRevokedChanges(work, (quarantine) => chosen(replica, quarantine, wanted));
   return adoptedResult(done);
 }
 
@@ -144,19 +146,23 @@ function changeOf(
   });
 }
 
-function adoptedResult(done: Adopted): AdoptedResult | Outcome<AdoptedResult> {
-  const answered = committedResult(done);
+function adoptedResult(
+  done: AdoptionOutcome,
+): AdoptCommandResult | ResultWithExitCode<AdoptCommandResult> {
+  const answered = commitCommandResult(done);
   const [committed, partly] =
-    answered instanceof Outcome ? [answered.result, answered.message] : [answered, undefined];
+    answered instanceof ResultWithExitCode
+      ? [answered.result, answered.message]
+      : [answered, undefined];
   const result = {
     ...committed,
     adopted: done.adopted.map(({ id }) => showId(id)),
-    notAdopted: done.notAdopted.map(notUndoneResult),
+    notAdopted: done.notAdopted.map(skippedUndoResult),
     left: done.left.map(({ change, why }) => ({ commit: showId(change.id), why })),
   };
   const isAll = result.notAdopted.length + result.left.length === 0;
   if (isAll && partly === undefined) return result;
-  return new Outcome(
+  return new ResultWithExitCode(
     result,
     EXIT.partly,
     isAll ? partly : 'some changes were not adopted; the rest were',

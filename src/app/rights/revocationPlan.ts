@@ -4,30 +4,30 @@
  * with a stolen device must not be able to remove others. `revoke.ts` checks that the result is
  * safe, and commits it.
  */
-import { leafOf, verifyChain, withCaps, type Chain } from '../../caps/attenuate.js';
+import { leafOf, verifyChain, withExtraCaps, type CapChain } from '../../caps/attenuate.js';
 import type { SignedCap } from '../../caps/cap.js';
-import { DENY } from '../../caps/reasons.js';
-import { ends, whyMayNotRevoke } from '../../caps/revocation.js';
+import { DENY_MESSAGES } from '../../caps/reasons.js';
+import { revokesChain, whyMayNotRevoke } from '../../caps/revocation.js';
 import type { CapId, DeviceId } from '../../core/model/ids.js';
-import type { CutEntry } from '../../core/model/op.js';
+import type { LogPosition } from '../../core/model/op.js';
 import type { Draft } from '../../repo/draft.js';
 import type { Frontier } from '../../repo/history/frontier.js';
 import type { Replica } from '../../repo/replica.js';
 import type { RevokeOp } from '../../repo/rights/revocations.js';
 import { whyNotInForce } from '../results/capabilities.js';
 import { allCaps } from './chains.js';
-import type { Holders } from './holders.js';
+import type { CapHolderLookup } from './holders.js';
 
 export class RevocationPlan {
   private readonly made: RevokeOp[] = [];
   private readonly all: readonly SignedCap[];
   private readonly givenBy = new Map<CapId, SignedCap[]>();
   private readonly named: ReadonlySet<CapId>;
-  private readonly cut: readonly CutEntry[] | null;
+  private readonly cut: readonly LogPosition[] | null;
 
   constructor(
     private readonly replica: Replica,
-    private readonly holders: Holders,
+    private readonly holders: CapHolderLookup,
     caps: readonly SignedCap[],
     private readonly since: Frontier | null,
   ) {
@@ -88,7 +88,7 @@ export class RevocationPlan {
     const op = { op: 'revoke', cap, cut, spared: spared.map(({ id }) => id).sort() } as const;
     const isNew = this.all.some((one) => {
       const chain = this.chainOf(one);
-      return ends(op, chain) && !this.replica.authority.isRevoked(chain, null);
+      return revokesChain(op, chain) && !this.replica.authority.isRevoked(chain, null);
     });
     if (isNew || this.replica.authority.revocations.wouldVoid(op)) this.made.push(op);
   }
@@ -99,7 +99,7 @@ export class RevocationPlan {
     return this.all.filter((one) => {
       if (!tickets.has(one.id) || !this.isTicket(one) || !this.mayEnd(one)) return false;
       const why = whyNotInForce(this.replica, one);
-      return why === null || why === DENY.revoked;
+      return why === null || why === DENY_MESSAGES.revoked;
     });
   }
 
@@ -116,7 +116,7 @@ export class RevocationPlan {
   /** True if these operations end a capability. */
   ends(signed: SignedCap): boolean {
     const chain = this.chainOf(signed);
-    return this.made.some((op) => ends(op, chain));
+    return this.made.some((op) => revokesChain(op, chain));
   }
 
   /** The capabilities that the operations end. Only valid before they are committed. */
@@ -167,7 +167,7 @@ export class RevocationPlan {
    */
   private isInForceOtherwise(signed: SignedCap): boolean {
     const why = whyNotInForce(this.replica, signed);
-    if (why !== DENY.revoked) return why === null;
+    if (why !== DENY_MESSAGES.revoked) return why === null;
     const { revocations } = this.replica.authority;
     const others = revocations.of(
       this.chainOf(signed),
@@ -178,11 +178,11 @@ export class RevocationPlan {
   }
 
   /** Includes chains that no commit carries yet. Empty if the chain is invalid. */
-  private chainOf(signed: SignedCap): Chain {
+  private chainOf(signed: SignedCap): CapChain {
     const { authority, author } = this.replica;
     const known = authority.chainOf(signed.id);
     if (known !== null) return known;
-    const verified = verifyChain(signed, withCaps(authority, author.carried));
+    const verified = verifyChain(signed, withExtraCaps(authority, author.carried));
     return verified.ok ? verified.chain : [];
   }
 }

@@ -3,43 +3,43 @@
  * holder made end, too, because the holder could rejoin with one. Devices that it invited keep
  * their rights by default.
  */
-import { ACT, ALL_ACTS, hasActs, showActs, WRITE_ACTS } from '../../caps/acts.js';
+import { RIGHT_BITS, ALL_RIGHTS, hasRights, formatRights, WRITE_RIGHTS } from '../../caps/acts.js';
 import type { SignedCap } from '../../caps/cap.js';
-import { DENY } from '../../caps/reasons.js';
+import { DENY_MESSAGES } from '../../caps/reasons.js';
 import { WnError } from '../../core/errors.js';
 import { showHlc, type Hlc } from '../../core/model/hlc.js';
 import { showDevice, showId, type DeviceId } from '../../core/model/ids.js';
 import type { Frontier } from '../../repo/history/frontier.js';
-import { onlyOne } from '../../repo/prefix.js';
+import { requireUnambiguousMatch } from '../../repo/idPrefix.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
-import { counted } from '../results/counted.js';
-import { quarantinedSince } from '../results/quarantined.js';
-import { endText, whyNotInForce, widestCapOf } from '../results/capabilities.js';
+import { countWithNoun } from '../results/counted.js';
+import { quarantineCountIfGrown } from '../results/quarantined.js';
+import { whyInvalidText, whyNotInForce, widestCapOf } from '../results/capabilities.js';
 import { allCaps, capResult, type CapResult } from './chains.js';
 import {
-  claimsOf,
+  claimsOfDevices,
   leaveGroup,
   releaseOwnClaims,
   removeVoters,
   stopVoting,
-  strongAfter,
-  lostMajorityAfter,
-  type RemainingClaim,
-  type RemainingStrongCommit,
-  type LostMajority,
-  type VoterResult,
+  strongCommitsByDevicesSince,
+  adviceIfMajorityLost,
+  type ClaimOfRevokedDevice,
+  type StrongCommitOfRevokedDevice,
+  type LostMajorityAdvice,
+  type VoterRemovalResult,
 } from './effectsOnGroup.js';
 import { RevocationPlan } from './revocationPlan.js';
-import { Holders, holderText, type Holder } from './holders.js';
+import { CapHolderLookup, holderText, type CapHolder } from './holders.js';
 
 export interface RevokeOptions {
   /**
    * Commits under the revoked rights count up to this point; later ones are void. Null keeps all
    * commits that this copy has.
    */
-  readonly since: Since | null;
+  readonly since: RevocationCutoff | null;
   /** Also revoke the rights of devices that the holders invited. */
   readonly withInvited: boolean;
   /** Also revoke the tickets with which the holders joined, so that they can't join again. */
@@ -51,7 +51,7 @@ export interface RevokeOptions {
 /**
  * One point in history, as log positions and as a time. Strong commits are compared by the time.
  */
-export interface Since {
+export interface RevocationCutoff {
   readonly frontier: Frontier;
   readonly time: Hlc;
 }
@@ -66,7 +66,7 @@ export interface RevokeResult {
   /** The revoked capabilities, including those that depended on them. */
   readonly revoked: readonly CapResult[];
   /** Devices that the holders invited, directly or indirectly, and that keep a right. */
-  readonly kept: readonly Holder[];
+  readonly kept: readonly CapHolder[];
   /**
    * Expired capabilities that this device may not revoke. Their holder can still make commits that
    * are backdated to before the expiry.
@@ -75,11 +75,11 @@ export interface RevokeResult {
   /** Number of all changes in quarantine. Absent if this revocation added none. */
   readonly quarantined?: number;
   /** Strong commits by the devices after `since`. They stay valid. */
-  readonly strong?: readonly RemainingStrongCommit[];
+  readonly strong?: readonly StrongCommitOfRevokedDevice[];
   /** Claims that the devices still hold. */
-  readonly claims?: readonly RemainingClaim[];
+  readonly claims?: readonly ClaimOfRevokedDevice[];
   /** The revoked devices that were voters, and whether they still are. */
-  readonly voters?: readonly VoterResult[];
+  readonly voters?: readonly VoterRemovalResult[];
   /** False if there is no remote to tell. */
   readonly hasRemotes: boolean;
 }
@@ -113,7 +113,7 @@ async function plan(
 ): Promise<RevocationPlan> {
   const ending = new RevocationPlan(
     replica,
-    new Holders(replica),
+    new CapHolderLookup(replica),
     caps,
     options.since?.frontier ?? null,
   );
@@ -134,7 +134,7 @@ async function plan(
   if (barred !== undefined) throw notAllowed(replica, ending, barred, what);
   if (options.force) return ending;
   const staying = withRight(replica, (signed) => !ending.ends(signed));
-  const undecided = await lostMajorityAfter(replica, withRight(replica), staying);
+  const undecided = await adviceIfMajorityLost(replica, withRight(replica), staying);
   checkAdminRemains(replica, ending, undecided);
   if (undecided === null) return ending;
   // Scripts must be able to leave a workspace that has never had a claim or a strong commit, so
@@ -159,7 +159,7 @@ function unrevocableExpired(
   caps: readonly SignedCap[],
 ): readonly SignedCap[] {
   return caps.filter(
-    (signed) => whyNotInForce(replica, signed) === DENY.expired && !ending.mayEnd(signed),
+    (signed) => whyNotInForce(replica, signed) === DENY_MESSAGES.expired && !ending.mayEnd(signed),
   );
 }
 
@@ -179,20 +179,21 @@ async function applyRevocation(
   what: string,
   { since }: RevokeOptions,
 ): Promise<RevokeResult> {
-  const holders = new Holders(replica);
+  const holders = new CapHolderLookup(replica);
   const { ended } = ending;
   const revoked = ended.map((signed) => capResult(replica, holders, signed));
   const { voided } = replica.history;
   const { commit } = await own.change(`revoke ${what}`, (draft) => {
     ending.fill(draft);
   });
-  const quarantined = await quarantinedSince(replica, voided);
+  const quarantined = await quarantineCountIfGrown(replica, voided);
   const { kept } = ending;
   const left = unrevocableExpired(replica, ending, caps);
   const devices = [...caps, ...ended].map(({ cap }) => cap.aud).filter((one) => !kept.has(one));
-  const strong = since === null ? [] : await strongAfter(replica, new Set(devices), since.time);
+  const strong =
+    since === null ? [] : await strongCommitsByDevicesSince(replica, new Set(devices), since.time);
   const able = withRight(replica);
-  const claims = claimsOf(replica, new Set(devices.filter((device) => !able.has(device))));
+  const claims = claimsOfDevices(replica, new Set(devices.filter((device) => !able.has(device))));
   return {
     commit: showId(commit?.id ?? ''),
     hlc: showHlc(commit?.header.hlc ?? 0n),
@@ -211,7 +212,7 @@ async function applyRevocation(
  * `invalid` if there are uncommitted changes, because this device could never commit them
  * afterwards.
  */
-export async function retire(
+export async function retireOwnDevice(
   context: Context,
   repository: Repository,
   force: boolean,
@@ -221,13 +222,17 @@ export async function retire(
   // Changes that this device may not commit anyway don't count.
   const left = changes.length - denied.length;
   if (left > 0) {
-    throw new WnError('invalid', `${counted(left, 'change')} would stay uncommitted for ever`, {
-      hint: 'nothing was changed; commit first (wn commit), or add --force to leave them as files',
-    });
+    throw new WnError(
+      'invalid',
+      `${countWithNoun(left, 'change')} would stay uncommitted for ever`,
+      {
+        hint: 'nothing was changed; commit first (wn commit), or add --force to leave them as files',
+      },
+    );
   }
   const options = { since: null, withInvited: false, withTickets: false, force };
   // A device can't revoke its own expired capabilities.
-  const caps = rightsOf(replica, replica.device).filter(
+  const caps = allCapsOfDevice(replica, replica.device).filter(
     (signed) => whyNotInForce(replica, signed) === null,
   );
   const ending = await plan(context, replica, caps, 'this device', options);
@@ -245,7 +250,7 @@ function notAllowed(
   signed: SignedCap,
   what: string,
 ): WnError {
-  const holders = new Holders(replica);
+  const holders = new CapHolderLookup(replica);
   const able = allCaps(replica).filter(
     (by) =>
       by.cap.aud !== signed.cap.aud &&
@@ -271,12 +276,12 @@ function notAllowed(
 function checkAdminRemains(
   replica: Replica,
   ending: RevocationPlan,
-  undecided: LostMajority | null,
+  undecided: LostMajorityAdvice | null,
 ): void {
   const recovery = replica.authority.genesis()?.recovery;
   const administrators = allCaps(replica).filter(
     (signed) =>
-      hasActs(signed.cap.act, ACT.admin) &&
+      hasRights(signed.cap.act, RIGHT_BITS.admin) &&
       signed.cap.scope.length === 1 &&
       signed.cap.aud !== recovery &&
       whyNotInForce(replica, signed) === null,
@@ -300,15 +305,17 @@ function checkAdminRemains(
  * because nobody could grant a missing right later.
  */
 function rightsOfSuccessor(last: SignedCap | undefined): string {
-  const act = last?.cap.act ?? ALL_ACTS;
-  return hasActs(act, WRITE_ACTS) ? `write,${showActs(act & ~WRITE_ACTS)}` : showActs(act);
+  const act = last?.cap.act ?? ALL_RIGHTS;
+  return hasRights(act, WRITE_RIGHTS)
+    ? `write,${formatRights(act & ~WRITE_RIGHTS)}`
+    : formatRights(act);
 }
 
 /**
  * Every capability that a device was ever granted, even if it was revoked or has expired. Expired
  * capabilities must be revoked too, because the device could backdate commits to before the expiry.
  */
-export function rightsOf(replica: Replica, device: DeviceId): readonly SignedCap[] {
+export function allCapsOfDevice(replica: Replica, device: DeviceId): readonly SignedCap[] {
   const { authority, author } = replica;
   const given = authority.deviceOf(device).caps.flatMap((id) => authority.signedCap(id) ?? []);
   // The capability from this device's ticket, which no commit carries yet.
@@ -320,9 +327,9 @@ export function rightsOf(replica: Replica, device: DeviceId): readonly SignedCap
  * Finds a device by its name or the beginning of its id. Throws `not_found`, or `invalid` for
  * several.
  */
-export function deviceNamed(replica: Replica, word: string): DeviceId {
+export function findDeviceByNameOrId(replica: Replica, word: string): DeviceId {
   const known = new Set(allCaps(replica).map(({ cap }) => cap.aud));
-  const holders = new Holders(replica);
+  const holders = new CapHolderLookup(replica);
   const devices = [...known].map((device) => ({ device, id: showDevice(device) }));
   const called = devices.filter(({ device }) => holders.nameOf(device) === word);
   // A new machine often has the name of the one that it replaces. So devices with a right come
@@ -336,14 +343,14 @@ export function deviceNamed(replica: Replica, word: string): DeviceId {
   if (named.length > 1) {
     const which = named.map(({ device, id }) => {
       const why = whyNot(device);
-      return why === null ? id : `${id} (${endText(why)})`;
+      return why === null ? id : `${id} (${whyInvalidText(why)})`;
     });
     throw new WnError('invalid', `several devices are called ${word}`, {
       hint: `nothing was changed; say which: ${which.join(', ')}`,
     });
   }
   const begun = devices.filter(({ id }) => id.startsWith(word) && word.length >= ID_CHARS_MIN);
-  const one = named[0] ?? onlyOne(word, 'devices', begun);
+  const one = named[0] ?? requireUnambiguousMatch(word, 'devices', begun);
   if (one !== undefined) return one.device;
   throw new WnError('not_found', `no device here is called ${word}`, {
     hint: 'nothing was changed; give a name or an id as they stand in wn device list; wn pull fetches newer ones',

@@ -1,29 +1,29 @@
 /** Issues tickets, and reads them from command arguments. */
 import { rmSync } from 'node:fs';
-import { ACT, hasActs } from '../../caps/acts.js';
-import { leafOf, verifyChain, withCaps } from '../../caps/attenuate.js';
-import { carried } from '../../caps/cap.js';
-import { decodeTicket, encodeTicket, invite, type Ticket } from '../../caps/ticket.js';
+import { RIGHT_BITS, hasRights } from '../../caps/acts.js';
+import { leafOf, verifyChain, withExtraCaps } from '../../caps/attenuate.js';
+import { encodeSignedCap } from '../../caps/cap.js';
+import { decodeTicket, encodeTicket, createTicket, type Ticket } from '../../caps/ticket.js';
 import { orNull, WnError } from '../../core/errors.js';
 import { showId, type CapId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Context } from '../workspace/context.js';
-import { workingIn, type Repository } from '../workspace/repository.js';
+import { withRepositoryAt, type Repository } from '../workspace/repository.js';
 import { writeSecretFile } from '../workspace/secretFile.js';
 import { readTextArgument, type TextArgument } from '../workspace/input.js';
-import { showMs } from '../results/capabilities.js';
-import { planDelegation, type Delegation, type RightOptions } from './delegation.js';
-import { toFailure } from '../workspace/failure.js';
-import type { Location } from '../workspace/location.js';
+import { showTimeOrNull } from '../results/capabilities.js';
+import { planDelegation, type DelegationPlan, type DelegationOptions } from './delegation.js';
+import { toWnError } from '../workspace/failure.js';
+import type { RepositoryLocation } from '../workspace/location.js';
 
 export { encodeTicket };
 
 /** The default lifetime of a ticket. */
-export const TICKET_EXPIRES_MS = 7 * 86_400_000;
+export const DEFAULT_TICKET_LIFETIME_MS = 7 * 86_400_000;
 
 const OTHER_FILE = 'nothing was changed; name another file: wn invite --out FILE';
 
-export interface TicketOptions extends RightOptions {
+export interface TicketOptions extends DelegationOptions {
   readonly via: readonly string[];
   readonly name: string | null;
 }
@@ -42,16 +42,18 @@ export async function makeTicket(repository: Repository, options: TicketOptions)
   const { chain, terms } = planDelegation(replica, options);
   const addresses = options.via.length > 0 ? options.via : [location.root];
   const invitation = { ...terms, name: options.name ?? replica.config.name, addresses };
-  return invite(chain, invitation, await repository.signer(), replica.ports.rng);
+  return createTicket(chain, invitation, await repository.signer(), replica.ports.rng);
 }
 
 /** Commits a ticket's capability, so that every member's lists show it. */
-export async function grantTicket({ own }: Repository, ticket: Ticket): Promise<void> {
-  await own.change(null, (draft) => draft.add({ op: 'grant', ...carried(leafOf(ticket.caps)) }));
+export async function commitTicketCap({ own }: Repository, ticket: Ticket): Promise<void> {
+  await own.change(null, (draft) =>
+    draft.add({ op: 'grant', ...encodeSignedCap(leafOf(ticket.caps)) }),
+  );
 }
 
-/** The capability that `grantTicket` commits. */
-export function capOf(ticket: Ticket): CapId {
+/** The capability that `commitTicketCap` commits. */
+export function ticketCapId(ticket: Ticket): CapId {
   return leafOf(ticket.caps).id;
 }
 
@@ -61,9 +63,9 @@ export function readBrowserTicket(text: string, nowMs: number): Ticket | null {
 }
 
 /** Whether the members would let in a device that has this ticket. */
-export function wouldAdmit({ authority, ws }: Replica, ticket: Ticket): boolean {
+export function wouldAdmitTicket({ authority, ws }: Replica, ticket: Ticket): boolean {
   const carried = ticket.caps.map((cap) => ({ known: true, ...cap }) as const);
-  const verified = verifyChain(leafOf(ticket.caps), withCaps(authority, carried));
+  const verified = verifyChain(leafOf(ticket.caps), withExtraCaps(authority, carried));
   return ticket.ws === ws && verified.ok && !authority.isRevoked(verified.chain, null);
 }
 
@@ -79,7 +81,7 @@ export async function issueTicket(
   // ticket would be useless.
   if (file !== null) await writeSecretFile(file, `${line}\n`, OTHER_FILE);
   try {
-    await grantTicket(repository, ticket);
+    await commitTicketCap(repository, ticket);
   } catch (error) {
     if (file !== null) rmSync(file, { force: true });
     throw error;
@@ -90,18 +92,18 @@ export async function issueTicket(
     ticket: line,
     cap: id,
     addresses,
-    expires: showMs(cap.exp),
-    warnings: warningsFor({ ...cap, act: ticket.act }, addresses, options.via.length === 0),
+    expires: showTimeOrNull(cap.exp),
+    warnings: grantWarnings({ ...cap, act: ticket.act }, addresses, options.via.length === 0),
   };
 }
 
 /** Warnings about a grant's terms and addresses. */
-export function warningsFor(
-  { scope, act }: Delegation['terms'],
+export function grantWarnings(
+  { scope, act }: DelegationPlan['terms'],
   addresses: readonly string[],
   guessed: boolean,
 ): readonly string[] {
-  const readsAll = scope.length > 1 && hasActs(act, ACT.read) ? [READS_ALL] : [];
+  const readsAll = scope.length > 1 && hasRights(act, RIGHT_BITS.read) ? [READS_ALL] : [];
   if (guessed) return [ONLY_HERE, ...readsAll];
   const isLocal = addresses.every((one) => one.startsWith('/') || one.startsWith('file://'));
   return isLocal ? [ONLY_PATHS, ...readsAll] : readsAll;
@@ -125,14 +127,18 @@ const ALONE = { since: null, withInvited: false, withTickets: false, force: true
 /**
  * Notes a committed ticket that the command is about to print. If printing fails, wn revokes it.
  */
-export function revokeUnlessPrinted(context: Context, location: Location, cap: CapId): void {
+export function revokeUnlessPrinted(
+  context: Context,
+  location: RepositoryLocation,
+  cap: CapId,
+): void {
   context.shared.unprinted ??= [];
   context.shared.unprinted.push({ revoke: (why) => revokeLost(context, location, cap, why) });
 }
 
 async function revokeLost(
   context: Context,
-  location: Location,
+  location: RepositoryLocation,
   cap: CapId,
   failure: WnError,
 ): Promise<WnError> {
@@ -141,11 +147,11 @@ async function revokeLost(
   try {
     const { capByPrefix } = await import('./chains.js');
     const { revoke } = await import('./revoke.js');
-    await workingIn({ ...context, inBatch: false }, location, (repository) =>
+    await withRepositoryAt({ ...context, inBatch: false }, location, (repository) =>
       revoke(context, repository, [capByPrefix(repository.replica, id)], 'a lost ticket', ALONE),
     );
   } catch (error) {
-    const why = toFailure(error).message;
+    const why = toWnError(error).message;
     hint = `nobody got the ticket, but its right is still listed (${why}); to end it: wn cap revoke ${id}`;
   }
   return new WnError(failure.code, failure.message, { hint, cause: failure });

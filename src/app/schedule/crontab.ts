@@ -11,7 +11,7 @@ import { splitWords } from '../../core/text/shellWords.js';
 import {
   findProgram,
   showDuration,
-  type Plan,
+  type SchedulePlan,
   type ScheduleEntry,
   type SchedulerProgram,
 } from './plan.js';
@@ -26,7 +26,7 @@ const DAY_MS = 24 * HOUR_MS;
 
 type Env = Context['env'];
 
-export const CRON: SchedulerProgram = {
+export const CRON_SCHEDULER: SchedulerProgram = {
   isHere: hasCrontab,
   entry: cronEntry,
   ids: cronIds,
@@ -58,7 +58,7 @@ function cronIds(env: Env, folder: string): readonly string[] {
 }
 
 /** Throws `usage` if cron can't express the interval or accept a path. */
-function installCron(env: Env, plan: Plan): void {
+function installCron(env: Env, plan: SchedulePlan): void {
   const line = cronLine(plan);
   const before = readTable(env);
   const others = withoutLine(before, plan.id);
@@ -73,7 +73,7 @@ function removeCron(env: Env, id: string): boolean {
 }
 
 /** The line as cron passes it to /bin/sh. */
-export function cronLine(plan: Plan): string {
+export function cronLine(plan: SchedulePlan): string {
   const env = Object.entries(plan.env).map(([name, value]) => `${name}=${quoted(value)}`);
   const jitter = plan.jitterMs === 0 ? [] : ['--jitter', showDuration(plan.jitterMs)];
   const command = [...env, ...[...plan.words, ...jitter].map(quoted)].join(' ');
@@ -101,7 +101,7 @@ export function cronLine(plan: Plan): string {
  * The five time fields of the crontab line. Each workspace has an offset of its own, so that they
  * don't all start on the full hour.
  */
-function fieldsOf({ id, everyMs }: Plan): string {
+function fieldsOf({ id, everyMs }: SchedulePlan): string {
   const offset = parseInt(id.slice(0, 8), 16);
   const minute = offset % 60;
   if (everyMs === MINUTE_MS) return '* * * * *';

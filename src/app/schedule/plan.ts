@@ -8,12 +8,12 @@ import { statSync } from 'node:fs';
 import { delimiter, dirname, isAbsolute, join, resolve } from 'node:path';
 import { WnError } from '../../core/errors.js';
 import { SCHEDULE_EVERY_MS_MAX, SCHEDULE_EVERY_MS_MIN } from '../../core/limits.js';
-import { homeFolder } from '../../node/home.js';
+import { deviceHomeFolder } from '../../node/home.js';
 import { placeMark } from '../../node/disk/copyIdentity.js';
 import type { Context } from '../workspace/context.js';
-import type { Location } from '../workspace/location.js';
+import type { RepositoryLocation } from '../workspace/location.js';
 
-export interface Plan {
+export interface SchedulePlan {
   /** Identifies the workspace's folder, even after it was renamed. 16 hex digits. */
   readonly id: string;
   readonly folder: string;
@@ -35,7 +35,7 @@ export interface SchedulerProgram {
    * the same path.
    */
   ids(env: Context['env'], folder: string): readonly string[];
-  install(env: Context['env'], plan: Plan): void | Promise<void>;
+  install(env: Context['env'], plan: SchedulePlan): void | Promise<void>;
   /** Returns false if there was none. */
   remove(env: Context['env'], id: string): boolean;
 }
@@ -53,7 +53,7 @@ export interface ScheduleEntry {
   readonly words: readonly string[];
 }
 
-export interface PlanOptions {
+export interface SchedulePlanOptions {
   readonly everyMs: number;
   /** Null for a tenth of the interval. */
   readonly jitterMs: number | null;
@@ -71,7 +71,11 @@ const PROXIES = ['HTTPS_PROXY', 'HTTP_PROXY', 'ALL_PROXY', 'NO_PROXY'];
 const KEPT = ['WN_SSH_COMMAND', ...PROXIES, ...PROXIES.map((name) => name.toLowerCase())];
 
 /** Throws `usage`. */
-export function planFor(context: Context, location: Location, options: PlanOptions): Plan {
+export function buildSchedulePlan(
+  context: Context,
+  location: RepositoryLocation,
+  options: SchedulePlanOptions,
+): SchedulePlan {
   const { everyMs, jitterMs } = checked(options);
   const { execPath, argv } = process;
   const program = [execPath, resolve(argv[1] ?? '')];
@@ -90,12 +94,15 @@ export function planFor(context: Context, location: Location, options: PlanOptio
   return { id: scheduleId(location), folder: location.root, everyMs, jitterMs, words, env };
 }
 
-export function scheduleId({ data }: Location): string {
+export function scheduleId({ data }: RepositoryLocation): string {
   const mark = placeMark(data);
   return createHash('sha256').update(`wn/schedule/2\0${mark}`).digest('hex').slice(0, 16);
 }
 
-function checked({ everyMs, jitterMs }: PlanOptions): Pick<Plan, 'everyMs' | 'jitterMs'> {
+function checked({
+  everyMs,
+  jitterMs,
+}: SchedulePlanOptions): Pick<SchedulePlan, 'everyMs' | 'jitterMs'> {
   const wholeSeconds = everyMs % 1_000 === 0;
   if (everyMs < SCHEDULE_EVERY_MS_MIN || everyMs > SCHEDULE_EVERY_MS_MAX || !wholeSeconds) {
     throw new WnError('usage', 'that is no interval for a schedule', {
@@ -111,7 +118,7 @@ function checked({ everyMs, jitterMs }: PlanOptions): Pick<Plan, 'everyMs' | 'ji
   return { everyMs, jitterMs: Math.floor(jitter / 1_000) * 1_000 };
 }
 
-function environment({ cwd, env }: Context, { data }: Location): Record<string, string> {
+function environment({ cwd, env }: Context, { data }: RepositoryLocation): Record<string, string> {
   const ssh = findProgram('ssh', env);
   const folders = [dirname(process.execPath), ...(ssh === null ? [] : [dirname(ssh)])];
   const kept = [...FILE_VARIABLES, ...KEPT].flatMap((name) => {
@@ -119,7 +126,7 @@ function environment({ cwd, env }: Context, { data }: Location): Record<string, 
     return value ? [[name, FILE_VARIABLES.includes(name) ? resolve(value) : value] as const] : [];
   });
   return {
-    WN_HOME: resolve(cwd, homeFolder(env)),
+    WN_HOME: resolve(cwd, deviceHomeFolder(env)),
     ...(env['WN_DIR'] && { WN_DIR: data }),
     ...Object.fromEntries(kept),
     PATH: [...new Set([...folders, ...SYSTEM_PATH])].join(delimiter),

@@ -4,17 +4,22 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { WnError } from '../../core/errors.js';
 import type { Context } from '../workspace/context.js';
-import { findRepository, type Location } from '../workspace/location.js';
-import { CRON } from './crontab.js';
-import { planFor, scheduleId, type PlanOptions, type ScheduleEntry } from './plan.js';
-import { SYSTEMD } from './timer.js';
+import { findRepository, type RepositoryLocation } from '../workspace/location.js';
+import { CRON_SCHEDULER } from './crontab.js';
+import {
+  buildSchedulePlan,
+  scheduleId,
+  type SchedulePlanOptions,
+  type ScheduleEntry,
+} from './plan.js';
+import { SYSTEMD_SCHEDULER } from './timer.js';
 
-const SCHEDULERS = { cron: CRON, systemd: SYSTEMD } as const;
-export type Scheduler = keyof typeof SCHEDULERS;
-const NAMES = Object.keys(SCHEDULERS) as readonly Scheduler[];
+const SCHEDULERS = { cron: CRON_SCHEDULER, systemd: SYSTEMD_SCHEDULER } as const;
+export type SchedulerName = keyof typeof SCHEDULERS;
+const NAMES = Object.keys(SCHEDULERS) as readonly SchedulerName[];
 
-export interface Scheduled extends Omit<ScheduleEntry, 'words'> {
-  readonly using: Scheduler;
+export interface InstalledSchedule extends Omit<ScheduleEntry, 'words'> {
+  readonly using: SchedulerName;
   /** The folder that it syncs. Null if somebody has edited the command. */
   readonly folder: string | null;
   /** True if `folder` is this workspace's folder. False if the workspace was moved afterwards. */
@@ -22,8 +27,8 @@ export interface Scheduled extends Omit<ScheduleEntry, 'words'> {
   readonly commit: boolean;
 }
 
-export interface Schedules {
-  readonly items: readonly Scheduled[];
+export interface ScheduleListResult {
+  readonly items: readonly InstalledSchedule[];
   readonly total: number;
   readonly next: null;
   readonly removed: number;
@@ -32,25 +37,25 @@ export interface Schedules {
 /** Replaces the previous schedule. Throws `usage`, `no_repository` or `failed`. */
 export async function scheduleSync(
   context: Context,
-  using: Scheduler | null,
-  options: PlanOptions,
-): Promise<Schedules> {
+  using: SchedulerName | null,
+  options: SchedulePlanOptions,
+): Promise<ScheduleListResult> {
   const { env } = context;
   const location = findRepository(context.cwd, env);
   const chosen = using ?? schedulerHere(context);
-  const plan = planFor(context, location, options);
+  const plan = buildSchedulePlan(context, location, options);
   await SCHEDULERS[chosen].install(env, plan);
   const others = idsOf(context, location).filter((id) => id !== plan.id);
   const removed = removeFrom(env, [plan.id], (name) => name !== chosen) + removeFrom(env, others);
   return { ...list(context, location, [plan.id]), removed };
 }
 
-export function listSchedules(context: Context): Schedules {
+export function listSchedules(context: Context): ScheduleListResult {
   const location = findRepository(context.cwd, context.env);
   return list(context, location, idsOf(context, location));
 }
 
-export function removeSchedules(context: Context): Schedules {
+export function removeSchedules(context: Context): ScheduleListResult {
   const location = findRepository(context.cwd, context.env);
   const ids = idsOf(context, location);
   const removed = removeFrom(context.env, ids);
@@ -61,7 +66,7 @@ export function removeSchedules(context: Context): Schedules {
  * The ids of this workspace's schedules. Includes those of earlier workspaces at the same path,
  * because they now sync this one.
  */
-function idsOf({ env }: Context, location: Location): readonly string[] {
+function idsOf({ env }: Context, location: RepositoryLocation): readonly string[] {
   const { root } = location;
   const ids = NAMES.flatMap((name) => SCHEDULERS[name].ids(env, root));
   return [...new Set([scheduleId(location), ...ids])];
@@ -70,15 +75,19 @@ function idsOf({ env }: Context, location: Location): readonly string[] {
 function removeFrom(
   env: Context['env'],
   ids: readonly string[],
-  which: (name: Scheduler) => boolean = () => true,
+  which: (name: SchedulerName) => boolean = () => true,
 ): number {
   const programs = NAMES.filter(which).map((name) => SCHEDULERS[name]);
   return ids.flatMap((id) => programs.filter((program) => program.remove(env, id))).length;
 }
 
-function list({ env }: Context, { root }: Location, ids: readonly string[]): Schedules {
+function list(
+  { env }: Context,
+  { root }: RepositoryLocation,
+  ids: readonly string[],
+): ScheduleListResult {
   const items = ids.flatMap((id) =>
-    NAMES.flatMap((using): readonly Scheduled[] => {
+    NAMES.flatMap((using): readonly InstalledSchedule[] => {
       const entry = SCHEDULERS[using].entry(env, id);
       if (entry === null) return [];
       const { every, jitter, at, active, words } = entry;
@@ -95,14 +104,14 @@ function list({ env }: Context, { root }: Location, ids: readonly string[]): Sch
 function ranBy(
   words: readonly string[],
   root: string,
-): Pick<Scheduled, 'folder' | 'here' | 'commit'> {
+): Pick<InstalledSchedule, 'folder' | 'here' | 'commit'> {
   const at = words.indexOf('-C');
   const folder = (at === -1 ? undefined : words[at + 1]) ?? null;
   const here = folder !== null && existsSync(folder) && realpathSync(folder) === realpathSync(root);
   return { folder, here, commit: words.includes('--commit') };
 }
 
-function schedulerHere({ env }: Context): Scheduler {
+function schedulerHere({ env }: Context): SchedulerName {
   const found = NAMES.find((name) => SCHEDULERS[name].isHere(env));
   if (found !== undefined) return found;
   throw new WnError('failed', 'neither crontab nor systemctl is on this machine', {

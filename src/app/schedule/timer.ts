@@ -6,14 +6,14 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { utf8 } from '../../core/bytes.js';
-import { ensureFolder, replaceFile } from '../../node/disk/durable.js';
-import { worldFault } from '../../node/disk/faults.js';
-import { configFolder } from '../../node/home.js';
+import { ensureFolder, replaceFileAtomically } from '../../node/disk/durable.js';
+import { toFileError } from '../../node/disk/faults.js';
+import { userConfigDir } from '../../node/home.js';
 import type { Context } from '../workspace/context.js';
 import {
   findProgram,
   showDuration,
-  type Plan,
+  type SchedulePlan,
   type ScheduleEntry,
   type SchedulerProgram,
 } from './plan.js';
@@ -23,7 +23,7 @@ const SPAN = /^# wn-schedule every=(\S+) jitter=(\S+)$/m;
 
 type Env = Context['env'];
 
-export const SYSTEMD: SchedulerProgram = {
+export const SYSTEMD_SCHEDULER: SchedulerProgram = {
   isHere: hasSystemctl,
   entry: timerEntry,
   ids: timerIds,
@@ -56,14 +56,14 @@ function timerIds(env: Env, folder: string): readonly string[] {
 }
 
 /** Writes the units. Starts the timer if systemd is running. */
-async function installTimer(env: Env, plan: Plan): Promise<void> {
+async function installTimer(env: Env, plan: SchedulePlan): Promise<void> {
   const { folder, service, timer } = filesOf(env, plan.id);
   try {
     ensureFolder(folder);
-    await replaceFile(service, utf8(serviceUnit(plan)));
-    await replaceFile(timer, utf8(timerUnit(plan)));
+    await replaceFileAtomically(service, utf8(serviceUnit(plan)));
+    await replaceFileAtomically(timer, utf8(timerUnit(plan)));
   } catch (error) {
-    throw worldFault(error, folder);
+    throw toFileError(error, folder);
   }
   if (!systemctl(env, 'daemon-reload')) return;
   systemctl(env, 'enable', `wn-sync-${plan.id}.timer`);
@@ -80,7 +80,7 @@ function removeTimer(env: Env, id: string): boolean {
   return true;
 }
 
-export function serviceUnit({ folder, words, env }: Plan): string {
+export function serviceUnit({ folder, words, env }: SchedulePlan): string {
   const environment = Object.entries(env).map(([name, value]) => quoted(`${name}=${value}`));
   return [
     '[Unit]',
@@ -95,7 +95,7 @@ export function serviceUnit({ folder, words, env }: Plan): string {
   ].join('\n');
 }
 
-export function timerUnit({ folder, everyMs, jitterMs }: Plan): string {
+export function timerUnit({ folder, everyMs, jitterMs }: SchedulePlan): string {
   return [
     `# wn-schedule every=${showDuration(everyMs)} jitter=${showDuration(jitterMs)}`,
     '[Unit]',
@@ -115,7 +115,7 @@ export function timerUnit({ folder, everyMs, jitterMs }: Plan): string {
 }
 
 function filesOf(env: Env, id: string) {
-  const folder = join(configFolder(env), 'systemd/user');
+  const folder = join(userConfigDir(env), 'systemd/user');
   const file = (kind: string): string => join(folder, `wn-sync-${id}.${kind}`);
   return { folder, service: file('service'), timer: file('timer') };
 }

@@ -4,24 +4,24 @@
  */
 import { utf8 } from '../../core/bytes.js';
 import { EXIT, WnError } from '../../core/errors.js';
-import { SCHEDULE_RUN_MS } from '../../core/limits.js';
+import { SCHEDULE_RUN_OVERDUE_MS } from '../../core/limits.js';
 import type { Clock, Storage } from '../../core/ports.js';
 import { randomBelow, sleep } from '../../core/retry.js';
 import type { Context } from '../workspace/context.js';
-import { interrupted } from '../workspace/failure.js';
+import { interruptedError } from '../workspace/failure.js';
 import { findRepository } from '../workspace/location.js';
-import { Outcome } from '../workspace/outcome.js';
-import { portsOf } from '../workspace/repository.js';
-import { ago } from '../results/counted.js';
+import { ResultWithExitCode } from '../workspace/outcome.js';
+import { createDiskPorts } from '../workspace/repository.js';
+import { timeAgoText } from '../results/counted.js';
 import { synchronise, type SyncResult, type SynchroniseOptions } from '../sync/synchronise.js';
-import { isTolerated } from '../remotes/lag.js';
-import { recallLocked } from '../remotes/remotes.js';
+import { isMissingKeyTolerated } from '../remotes/lag.js';
+import { loadMissingKeySince } from '../remotes/remotes.js';
 
 const LOCK_PATH = 'schedule.lock';
 /** The file with the start time of the run that holds the lock. */
 const BEGUN_PATH = 'schedule.begun';
 
-export interface UnattendedOptions {
+export interface ScheduledSyncOptions {
   readonly jitterMs: number;
   readonly commit: boolean;
   /**
@@ -32,16 +32,16 @@ export interface UnattendedOptions {
 }
 
 /** The result if the previous run is still running. */
-export interface Skipped {
+export interface SkippedSyncResult {
   readonly skipped: true;
 }
 
 /** If the only remote fails, throws its error. Throws `busy` if the previous run seems to hang. */
-export async function runUnattended(
+export async function runScheduledSync(
   context: Context,
-  { jitterMs, commit, tolerateMs }: UnattendedOptions,
-): Promise<SyncResult | Skipped | Outcome<SyncResult>> {
-  const { storage } = portsOf(context, findRepository(context.cwd, context.env));
+  { jitterMs, commit, tolerateMs }: ScheduledSyncOptions,
+): Promise<SyncResult | SkippedSyncResult | ResultWithExitCode<SyncResult>> {
+  const { storage } = createDiskPorts(context, findRepository(context.cwd, context.env));
   const release = await storage.lock(LOCK_PATH);
   if (release === null) {
     await checkBegun(storage, context.clock);
@@ -52,7 +52,7 @@ export async function runUnattended(
     await storage.replace(BEGUN_PATH, utf8(`${context.clock.wallMs() + waitMs}\n`), false);
     const { signal } = context.interruption;
     if (waitMs > 0) await sleep(context.clock, waitMs, signal);
-    if (signal.aborted) throw interrupted();
+    if (signal.aborted) throw interruptedError();
     const options: SynchroniseOptions = {
       mode: 'sync',
       remotes: null,
@@ -64,7 +64,7 @@ export async function runUnattended(
       backOffAfterRefusedLogin: true,
     };
     const result = await synchronise({ ...context, interactive: false }, options);
-    if (result instanceof Outcome) return result;
+    if (result instanceof ResultWithExitCode) return result;
     return await checkReadable(storage, context.clock, result, tolerateMs);
   } finally {
     release();
@@ -80,11 +80,11 @@ async function checkReadable(
   clock: Clock,
   result: SyncResult,
   tolerateMs: number,
-): Promise<SyncResult | Outcome<SyncResult>> {
+): Promise<SyncResult | ResultWithExitCode<SyncResult>> {
   for (const { name, ok } of result.remotes) {
-    const lockedAt = ok ? await recallLocked(storage, name) : null;
-    if (lockedAt === null || isTolerated(lockedAt, clock.wallMs(), tolerateMs)) continue;
-    return new Outcome(
+    const lockedAt = ok ? await loadMissingKeySince(storage, name) : null;
+    if (lockedAt === null || isMissingKeyTolerated(lockedAt, clock.wallMs(), tolerateMs)) continue;
+    return new ResultWithExitCode(
       result,
       EXIT.partly,
       `this device can’t read part of ${name}; the rest is done`,
@@ -100,13 +100,15 @@ async function checkReadable(
 async function checkBegun(storage: Storage, clock: Clock): Promise<void> {
   const begun = await storage.read(BEGUN_PATH);
   const workedMs = begun === null ? 0 : clock.wallMs() - Number(Buffer.from(begun).toString());
-  if (!(workedMs > SCHEDULE_RUN_MS)) return;
-  throw new WnError('busy', `the run that started ${ago(workedMs)} is still running`, {
+  if (!(workedMs > SCHEDULE_RUN_OVERDUE_MS)) return;
+  throw new WnError('busy', `the run that started ${timeAgoText(workedMs)} is still running`, {
     hint: "nothing was done; if it hangs, end its process; to find it: pgrep -af 'schedule run'",
   });
 }
 
 /** True if there is nothing to report. */
-export function isUneventful(result: SyncResult | Skipped | Outcome<SyncResult>): boolean {
-  return !(result instanceof Outcome) || result.exit === EXIT.done;
+export function hasNothingToReport(
+  result: SyncResult | SkippedSyncResult | ResultWithExitCode<SyncResult>,
+): boolean {
+  return !(result instanceof ResultWithExitCode) || result.exit === EXIT.done;
 }

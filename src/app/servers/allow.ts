@@ -5,7 +5,7 @@
  */
 import { closeSync, openSync, statSync, type Stats } from 'node:fs';
 import { resolve } from 'node:path';
-import { decodeTicket, redeem, type Ticket } from '../../caps/ticket.js';
+import { decodeTicket, redeemTicket, type Ticket } from '../../caps/ticket.js';
 import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import { hlcFromMs, showTime } from '../../core/model/hlc.js';
@@ -84,7 +84,7 @@ async function addByTicket(
 ): Promise<AllowResult> {
   const key = await folder.loadKey(context);
   const device = toHex(key.publicKey);
-  const caps = redeem(ticket, device, context.clock.wallMs(), context.rng);
+  const caps = redeemTicket(ticket, device, context.clock.wallMs(), context.rng);
   const exp = caps.at(-1)?.cap.exp ?? null;
   const { ws: workspace, name } = ticket;
   const { renewed } = await folder.add(context, key, { workspace, name, caps });

@@ -5,7 +5,7 @@
 import { resolve } from 'node:path';
 import { toHex } from '../../core/bytes.js';
 import { showDevice, type DeviceId } from '../../core/model/ids.js';
-import { anchorMetrics, type AnchorMetrics } from '../../node/net/metrics.js';
+import { createAnchorMetrics, type AnchorMetrics } from '../../node/net/metrics.js';
 import type { StatusResponse } from '../../node/net/statusServer.js';
 import type { HostPort } from '../../node/net/tcp.js';
 import {
@@ -45,7 +45,7 @@ export interface RunningBoard {
 }
 
 /** The output once the anchor accepts connections. */
-export interface AnchorReady {
+export interface AnchorReadyResult {
   readonly ready: true;
   /** The anchor's address. Add `/WORKSPACE` for a workspace. */
   readonly address: string;
@@ -59,14 +59,14 @@ type AnchorState = 'starting' | 'ready' | 'draining';
 export async function runAnchor(
   context: Context,
   options: AnchorOptions,
-  onReady: (ready: AnchorReady) => Promise<void>,
+  onReady: (ready: AnchorReadyResult) => Promise<void>,
 ): Promise<void> {
   const folder = new AnchorFolder(resolve(context.cwd, options.root));
   const key = await folder.loadKey(context);
   const config = readAnchorConfig(folder.root, context.clock);
   const unlock = await folder.lock();
   const asAnchor = { ...context, env: { ...context.env, WN_HOME: folder.home } };
-  const metrics = await anchorMetrics({
+  const metrics = await createAnchorMetrics({
     connections: () => host.callers.size,
     following: () => host.callers.followers,
     workspaces: () => host.workspaces.pool.size,

@@ -17,18 +17,18 @@ import {
   ANCHOR_DEVICES_MAX,
   ANCHOR_SIGNATURES_BURST,
   ANCHOR_SIGNATURES_PER_SECOND,
-  ANCHOR_SIGNATURES_SHARE,
+  ANCHOR_SIGNATURES_CPU_SHARE,
   ANCHOR_UNPROVEN_MAX,
 } from '../../core/limits.js';
 import { signerFromSeed, verify } from '../../core/model/crypto.js';
 import type { Clock } from '../../core/ports.js';
-import type { Bounds } from '../../node/net/tcp.js';
+import type { TcpConnectionLimits } from '../../node/net/tcp.js';
 import type { Rate } from '../../sync/tokenBucket.js';
 
 export interface AnchorConfig {
   /** The public `HOST:PORT`, if it differs from the one that the anchor listens on. */
   readonly address: string | null;
-  readonly bounds: Bounds;
+  readonly bounds: TcpConnectionLimits;
   readonly bytes: Rate;
   readonly signatures: Rate;
   /** Devices that are always refused, whatever rights they have. */
@@ -99,7 +99,7 @@ function signatureRate(clock: Clock): number {
     return clock.monotonicMs() - startMs;
   });
   // Uses the fastest sample, which other processes have disturbed least.
-  const perSecond = (1_000 * ANCHOR_SIGNATURES_SHARE) / Math.min(...times);
+  const perSecond = (1_000 * ANCHOR_SIGNATURES_CPU_SHARE) / Math.min(...times);
   return Math.min(ANCHOR_SIGNATURES_PER_SECOND, Math.ceil(perSecond));
 }
 

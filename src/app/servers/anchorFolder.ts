@@ -20,18 +20,18 @@ import {
   type DeviceId,
   type WorkspaceId,
 } from '../../core/model/ids.js';
-import { createFile, replaceFile } from '../../node/disk/durable.js';
-import { worldFault } from '../../node/disk/faults.js';
+import { createFileIfAbsent, replaceFileAtomically } from '../../node/disk/durable.js';
+import { toFileError } from '../../node/disk/faults.js';
 import { tryLock } from '../../node/disk/lock.js';
 import { readText } from '../../node/disk/readFile.js';
-import { createRoot } from '../../node/disk/trustedRoot.js';
-import type { DeviceKey } from '../../node/home.js';
-import { adoptWorkspace } from '../../repo/create.js';
-import { writeJoining } from '../../repo/config/settings.js';
-import type { HostRequest } from '../remotes/hostRequest.js';
+import { createPrivateFolder } from '../../node/disk/trustedRoot.js';
+import type { NamedDeviceKey } from '../../node/home.js';
+import { createEmptyReplica } from '../../repo/create.js';
+import { writeJoinCredentials } from '../../repo/config/configFiles.js';
+import type { HostingRequest } from '../remotes/hostRequest.js';
 import type { Context } from '../workspace/context.js';
-import type { Location } from '../workspace/location.js';
-import { deviceKeyIn, portsOf } from '../workspace/repository.js';
+import type { RepositoryLocation } from '../workspace/location.js';
+import { deviceKeyIn, createDiskPorts } from '../workspace/repository.js';
 
 export class AnchorFolder {
   constructor(readonly root: string) {}
@@ -42,7 +42,7 @@ export class AnchorFolder {
   }
 
   /** Creates the key, and the folder, at first use. */
-  loadKey(context: Context): Promise<DeviceKey> {
+  loadKey(context: Context): Promise<NamedDeviceKey> {
     return deviceKeyIn(context, this.home);
   }
 
@@ -50,7 +50,7 @@ export class AnchorFolder {
   async lock(): Promise<() => void> {
     const file = join(this.root, 'lock');
     const unlock = await tryLock(file).catch((error: unknown) => {
-      throw worldFault(error, file);
+      throw toFileError(error, file);
     });
     if (unlock !== null) return unlock;
     throw new WnError('busy', `another wn anchor runs with ${this.root}`, {
@@ -64,7 +64,7 @@ export class AnchorFolder {
   }
 
   async writeAddress(address: string): Promise<void> {
-    await replaceFile(join(this.root, 'address'), utf8(`${address}\n`));
+    await replaceFileAtomically(join(this.root, 'address'), utf8(`${address}\n`));
   }
 
   /**
@@ -74,18 +74,18 @@ export class AnchorFolder {
   async claimOwnership(device: DeviceId): Promise<boolean> {
     const file = join(this.root, 'owner');
     const isEmpty = this.hosted().length === 0;
-    if (isEmpty && (await createFile(file, utf8(`${showDevice(device)}\n`)))) return true;
+    if (isEmpty && (await createFileIfAbsent(file, utf8(`${showDevice(device)}\n`)))) return true;
     return existsSync(file) && parseDevice(readFileSync(file, 'utf8').trimEnd()) === device;
   }
 
   /** Where a workspace is, or would be. */
-  locate(workspace: WorkspaceId): Location {
+  locate(workspace: WorkspaceId): RepositoryLocation {
     const root = join(this.root, showId(workspace));
     return { root, data: join(root, '.wn') };
   }
 
   /** The reverse of `locate`. */
-  workspaceAt({ root }: Location): WorkspaceId {
+  workspaceAt({ root }: RepositoryLocation): WorkspaceId {
     return parseId(basename(root));
   }
 
@@ -110,23 +110,23 @@ export class AnchorFolder {
    */
   async add(
     context: Context,
-    key: DeviceKey,
-    { workspace, name, caps }: HostRequest,
+    key: NamedDeviceKey,
+    { workspace, name, caps }: HostingRequest,
   ): Promise<{ readonly renewed: boolean }> {
     const location = this.locate(workspace);
     const joining = { deviceName: key.name, caps };
     if (this.isHosted(workspace)) {
-      await writeJoining(portsOf(context, location).storage, joining);
+      await writeJoinCredentials(createDiskPorts(context, location).storage, joining);
       return { renewed: true };
     }
     // An interrupted attempt may have left a part of a copy.
     rmSync(location.data, { recursive: true, force: true });
     mkdirSync(location.root, { recursive: true, mode: 0o700 });
-    await createRoot(location.data);
+    await createPrivateFolder(location.data);
     const device = toHex(key.publicKey);
     const settings = { 'receive.materialise': false };
     const config = { workspace, name, device, remotes: [], settings };
-    const replica = await adoptWorkspace(portsOf(context, location), config, joining);
+    const replica = await createEmptyReplica(createDiskPorts(context, location), config, joining);
     await replica.close();
     return { renewed: false };
   }

@@ -8,46 +8,46 @@ import type { Seat, SignedRequest } from '../../consensus/strong/types.js';
 import { toHex } from '../../core/bytes.js';
 import { assert, WnError } from '../../core/errors.js';
 import {
-  ANCHOR_ASKED_BYTES_PER_SIGNATURE,
-  ANCHOR_SIGNATURES_PER_ASKED,
+  ANCHOR_REQUEST_BYTES_PER_SIGNATURE,
+  ANCHOR_SIGNATURES_PER_REQUEST,
 } from '../../core/limits.js';
 import { signerFromSeed, type Signer } from '../../core/model/crypto.js';
 import { showDevice, showId, type DeviceId, type WorkspaceId } from '../../core/model/ids.js';
 import type { SecureChannel } from '../../core/ports.js';
-import type { DeviceKey } from '../../node/home.js';
+import type { NamedDeviceKey } from '../../node/home.js';
 import type { AnchorMetrics } from '../../node/net/metrics.js';
-import { introduce, isUnintroduced } from '../../repo/introduction.js';
+import { commitDeviceIntroduction, needsIntroductionCommit } from '../../repo/introduction.js';
 import { readSeat, SEAT_BYTES, writeAnchorSeat } from '../../repo/seat.js';
 import type { SyncReport } from '../../sync/driver.js';
 import { ANY_WORKSPACE } from '../../sync/session/frames.js';
-import { refuseCaller, type Greeting } from '../../sync/session/readHello.js';
+import { denyAndClose, type Greeting } from '../../sync/session/readHello.js';
 import { ALLOW_HOSTING_HINT, sessionProblem } from '../remotes/advice.js';
-import { answerHosting, type HostRequest } from '../remotes/hostRequest.js';
+import { answerHostingRequest, type HostingRequest } from '../remotes/hostRequest.js';
 import type { Context } from '../workspace/context.js';
-import { portsOf } from '../workspace/repository.js';
+import { createDiskPorts } from '../workspace/repository.js';
 import type { AnchorConfig } from './anchorConfig.js';
 import type { AnchorFolder } from './anchorFolder.js';
 import { AnchorWorkspaces, type HostedWorkspace } from './anchorWorkspaces.js';
-import { Callers } from './callers.js';
-import { describeError, LineLimiter, ServerLog, type LogFields } from './log.js';
+import { CallerLimits } from './callers.js';
+import { describeError, LogRateLimiter, ServerLog, type LogFields } from './log.js';
 import {
   SessionServer,
   type Caller,
   type SessionHost,
   type SessionResult,
 } from './sessionServer.js';
-import { Voters } from './voters.js';
+import { AnchorVoters } from './voters.js';
 
 /** The label `reason` in the log and the metrics. */
 type RefusalReason = 'connection' | 'device' | 'greeting' | 'workspace' | 'denied';
 
 export class AnchorHost implements SessionHost<HostedWorkspace> {
   readonly log: ServerLog;
-  readonly callers: Callers;
+  readonly callers: CallerLimits;
   readonly workspaces: AnchorWorkspaces;
-  readonly voters: Voters;
+  readonly voters: AnchorVoters;
   private readonly server: SessionServer<HostedWorkspace>;
-  private readonly refusalLines: LineLimiter;
+  private readonly refusalLines: LogRateLimiter;
   private readonly quotas = new RequestQuotas();
   private readonly signer: Signer;
 
@@ -55,17 +55,17 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
     /** A context whose `WN_HOME` is the folder with the anchor's own key. */
     private readonly context: Context,
     private readonly folder: AnchorFolder,
-    private readonly key: DeviceKey,
+    private readonly key: NamedDeviceKey,
     public config: AnchorConfig,
     private readonly metrics: AnchorMetrics,
   ) {
     this.log = new ServerLog(context);
-    this.refusalLines = new LineLimiter(context.clock);
-    this.callers = new Callers(context.clock, config);
+    this.refusalLines = new LogRateLimiter(context.clock);
+    this.callers = new CallerLimits(context.clock, config);
     this.workspaces = new AnchorWorkspaces(context, folder, this.onError);
     this.signer = signerFromSeed(key.seed);
     const { workspaces, log, signer } = this;
-    this.voters = new Voters({ context, workspaces, log, metrics, signer });
+    this.voters = new AnchorVoters({ context, workspaces, log, metrics, signer });
     this.server = new SessionServer(context, this);
   }
 
@@ -75,7 +75,7 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
     const who = { from, device: showDevice(device) };
     if (this.config.refuse.has(device)) {
       this.logRefusal('device', who);
-      await refuseCaller(channel);
+      await denyAndClose(channel);
       return;
     }
     const caller = this.callers.add(device, from, (bytes) => this.metrics.bytes(bytes));
@@ -127,7 +127,7 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
    * the anchor's seat.
    */
   readonly acceptHosting = (greeting: Greeting): Promise<void> =>
-    answerHosting(greeting, this.context.clock, async (request) => {
+    answerHostingRequest(greeting, this.context.clock, async (request) => {
       const device = provenDevice(greeting.channel);
       const { workspace, credential } = greeting.hello;
       const hosted = await this.workspaces.acquire(workspace);
@@ -152,9 +152,10 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
    */
   readonly afterExchange = async ({ shared }: HostedWorkspace): Promise<void> => {
     try {
-      if (!(await shared.read(() => isUnintroduced(shared.replica)))) return;
+      if (!(await shared.read(() => needsIntroductionCommit(shared.replica)))) return;
       const signer = (): Promise<Signer> => Promise.resolve(this.signer);
-      if (await shared.write(() => introduce(shared.replica, signer))) shared.announce();
+      if (await shared.write(() => commitDeviceIntroduction(shared.replica, signer)))
+        shared.announce();
     } catch (error) {
       this.onError(error);
     }
@@ -174,13 +175,13 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
     this.log.warn('refused', { reason, ...fields, unwritten: dropped.get('refused') });
   }
 
-  private async seatFor(request: HostRequest, isOwner: boolean): Promise<Seat> {
+  private async seatFor(request: HostingRequest, isOwner: boolean): Promise<Seat> {
     const { context, folder, key } = this;
     if (request.caps.at(-1)?.cap.aud !== toHex(key.publicKey)) {
       throw new WnError('invalid', 'the capability was issued to another device than this anchor');
     }
     if (isOwner) await folder.add(context, key, request);
-    const ports = portsOf(context, folder.locate(request.workspace));
+    const ports = createDiskPorts(context, folder.locate(request.workspace));
     const known = await readSeat(ports);
     if (known !== null) return known;
     const seat = toHex(ports.rng.bytes(SEAT_BYTES));
@@ -242,5 +243,7 @@ const NOT_A_VOTER = refusingDecider(() => new WnError('no_quorum', 'this anchor 
 
 function costInSignatures(requests: readonly SignedRequest[]): number {
   const size = requests.reduce((sum, { bytes }) => sum + bytes.byteLength, 0);
-  return requests.length * ANCHOR_SIGNATURES_PER_ASKED + size / ANCHOR_ASKED_BYTES_PER_SIGNATURE;
+  return (
+    requests.length * ANCHOR_SIGNATURES_PER_REQUEST + size / ANCHOR_REQUEST_BYTES_PER_SIGNATURE
+  );
 }

@@ -1,19 +1,19 @@
 /** Opens an anchor's workspaces for its sessions, its voters and its board. Checks no rights. */
 import type { WorkspaceId } from '../../core/model/ids.js';
-import { checkFormat } from '../../repo/config/settings.js';
+import { checkRepositoryFormat } from '../../repo/config/configFiles.js';
 import { Replica } from '../../repo/replica.js';
-import { giveUpIfRolledBack } from '../../repo/seat.js';
+import { giveUpSeatIfRolledBack } from '../../repo/seat.js';
 import { SharedReplica } from '../../sync/shared.js';
 import type { Context } from '../workspace/context.js';
-import type { Location } from '../workspace/location.js';
-import { portsOf } from '../workspace/repository.js';
+import type { RepositoryLocation } from '../workspace/location.js';
+import { createDiskPorts } from '../workspace/repository.js';
 import type { AnchorFolder } from './anchorFolder.js';
-import { WorkspacePool, type Acquired, type PooledWorkspace } from './workspacePool.js';
+import { WorkspacePool, type AcquiredWorkspace, type PooledWorkspace } from './workspacePool.js';
 
 /** The most workspaces that stay open while nothing uses them. */
 const IDLE_OPEN_MAX = 32;
 
-export type HostedWorkspace = Acquired<PooledWorkspace>;
+export type HostedWorkspace = AcquiredWorkspace<PooledWorkspace>;
 
 export class AnchorWorkspaces {
   readonly pool: WorkspacePool<PooledWorkspace>;
@@ -23,7 +23,8 @@ export class AnchorWorkspaces {
     readonly folder: AnchorFolder,
     onError: (error: unknown) => void,
   ) {
-    const open = (location: Location): Promise<PooledWorkspace> => openReplica(context, location);
+    const open = (location: RepositoryLocation): Promise<PooledWorkspace> =>
+      openReplica(context, location);
     this.pool = new WorkspacePool({ open, idleMax: IDLE_OPEN_MAX, onError });
   }
 
@@ -49,10 +50,13 @@ export class AnchorWorkspaces {
   }
 }
 
-async function openReplica(context: Context, location: Location): Promise<PooledWorkspace> {
-  const ports = portsOf(context, location);
-  await checkFormat(ports.storage);
-  await giveUpIfRolledBack(ports);
+async function openReplica(
+  context: Context,
+  location: RepositoryLocation,
+): Promise<PooledWorkspace> {
+  const ports = createDiskPorts(context, location);
+  await checkRepositoryFormat(ports.storage);
+  await giveUpSeatIfRolledBack(ports);
   const replica = await Replica.open(ports, context.lockTimeoutMs);
   const shared = new SharedReplica(replica, context.clock);
   return { shared, close: () => shared.write(() => replica.close()) };

@@ -20,7 +20,7 @@ interface CallerState {
   readonly controller: AbortController;
 }
 
-export class Callers {
+export class CallerLimits {
   private readonly connected = new Map<Caller, CallerState>();
   private readonly limits = new Map<DeviceId, DeviceLimits>();
 

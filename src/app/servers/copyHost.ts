@@ -7,17 +7,17 @@ import { WnError } from '../../core/errors.js';
 import type { SecureChannel } from '../../core/ports.js';
 import type { RelayLocation } from '../../node/relay/relaySocket.js';
 import type { SharedReplica } from '../../sync/shared.js';
-import { notAdmitted } from '../../sync/session/hello.js';
+import { notAdmittedError } from '../../sync/session/hello.js';
 import { LiveWorkspace } from '../live/liveWorkspace.js';
 import { sessionProblem } from '../remotes/advice.js';
-import { receiveIn } from '../remotes/overFolder.js';
+import { updateFilesAfterReceive } from '../remotes/overFolder.js';
 import { collectMail } from '../remotes/mailbox.js';
 import type { Context } from '../workspace/context.js';
-import type { Location } from '../workspace/location.js';
-import { openAt } from '../workspace/repository.js';
-import { errorReporter, type ReportError } from './log.js';
+import type { RepositoryLocation } from '../workspace/location.js';
+import { openRepositoryAt } from '../workspace/repository.js';
+import { errorReporter, type ErrorReporter } from './log.js';
 import { SessionServer, type SessionHost, type SessionResult } from './sessionServer.js';
-import { WorkspacePool, type Acquired } from './workspacePool.js';
+import { WorkspacePool, type AcquiredWorkspace } from './workspacePool.js';
 
 interface OpenCopy {
   readonly shared: SharedReplica;
@@ -25,18 +25,18 @@ interface OpenCopy {
   readonly close: () => Promise<void>;
 }
 
-export class CopyHost implements SessionHost<Acquired<OpenCopy>> {
+export class WorkingCopyHost implements SessionHost<AcquiredWorkspace<OpenCopy>> {
   private readonly pool: WorkspacePool<OpenCopy>;
-  private readonly server: SessionServer<Acquired<OpenCopy>>;
+  private readonly server: SessionServer<AcquiredWorkspace<OpenCopy>>;
 
   constructor(
     private readonly context: Context,
-    readonly location: Location,
+    readonly location: RepositoryLocation,
     /**
      * Receives problems that aren't reported to any caller: files that couldn't be written, and
      * suspicious data.
      */
-    readonly onError: ReportError = errorReporter(context),
+    readonly onError: ErrorReporter = errorReporter(context),
   ) {
     this.pool = new WorkspacePool({ open: () => this.open(), idleMax: 0, onError });
     this.server = new SessionServer(context, this);
@@ -72,7 +72,7 @@ export class CopyHost implements SessionHost<Acquired<OpenCopy>> {
   }
 
   /** Ignores which workspace the caller names. The session refuses any other than this one. */
-  async acquire(): Promise<Acquired<OpenCopy>> {
+  async acquire(): Promise<AcquiredWorkspace<OpenCopy>> {
     const copy = await this.pool.acquire(this.location);
     try {
       await copy.live.poll();
@@ -85,10 +85,10 @@ export class CopyHost implements SessionHost<Acquired<OpenCopy>> {
   }
 
   /** This copy decides, or passes the requests on to a member that does. */
-  async deciderFor({ live }: Acquired<OpenCopy>): Promise<Decider> {
-    const { gatewayTo } = await import('../group/route.js');
+  async deciderFor({ live }: AcquiredWorkspace<OpenCopy>): Promise<Decider> {
+    const { createGateway } = await import('../group/route.js');
     const { replica } = live.repository;
-    return gatewayTo(this.context, live.repository, async (work) => {
+    return createGateway(this.context, live.repository, async (work) => {
       const before = replica.strong.index;
       const result = await live.write(work);
       if (replica.strong.index !== before) onReceived(live);
@@ -98,8 +98,8 @@ export class CopyHost implements SessionHost<Acquired<OpenCopy>> {
 
   private async open(): Promise<OpenCopy> {
     const { context, onError } = this;
-    const repository = await openAt(context, this.location);
-    const updateFiles = (): Promise<void> => receiveIn(repository);
+    const repository = await openRepositoryAt(context, this.location);
+    const updateFiles = (): Promise<void> => updateFilesAfterReceive(repository);
     const live = new LiveWorkspace(context, repository, { updateFiles, onError });
     const close = (): Promise<void> =>
       live.close().finally(() => live.write(() => repository.close()));
@@ -108,7 +108,7 @@ export class CopyHost implements SessionHost<Acquired<OpenCopy>> {
 
   private errorOf(result: SessionResult): WnError | null {
     if (result.kind === 'cannot_open') throw result.error;
-    if (result.kind === 'unknown_workspace') return notAdmitted();
+    if (result.kind === 'unknown_workspace') return notAdmittedError();
     if (result.kind !== 'exchange') return result.error;
     const { report } = result;
     const warning = report.error === null ? sessionProblem(report) : null;

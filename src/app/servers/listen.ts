@@ -1,6 +1,6 @@
 /** What all commands that listen on a port have in common. */
 import { WnError } from '../../core/errors.js';
-import { EVERYWHERE, isIpv6 } from '../../node/net/listen.js';
+import { ALL_INTERFACES_HOST, isIpv6 } from '../../node/net/listen.js';
 import type { HostPort } from '../../node/net/tcp.js';
 import type { Context } from '../workspace/context.js';
 
@@ -10,7 +10,7 @@ export function parseListenAddress(text: string): HostPort {
   const host = bracketed ?? plain;
   const isValidHost = bracketed === undefined ? !host.startsWith('-') : isIpv6(bracketed);
   if (port !== undefined && Number(port) < 65_536 && isValidHost) {
-    return { host: host === '' ? EVERYWHERE : host, port: Number(port) };
+    return { host: host === '' ? ALL_INTERFACES_HOST : host, port: Number(port) };
   }
   throw new WnError('usage', `not an address to listen on: ${text}`, {
     hint: 'give HOST:PORT, as 127.0.0.1:5000, or :5000 for every address of this machine',

@@ -45,7 +45,7 @@ export class ServerLog {
 }
 
 /** Limits the lines that callers cause. A flood of one kind doesn't hide lines of other kinds. */
-export class LineLimiter {
+export class LogRateLimiter {
   private readonly buckets = new Map<string, TokenBucket>();
   private dropped = new Map<string, number>();
   private forgottenAtMs = -Infinity;
@@ -82,11 +82,11 @@ export class LineLimiter {
 }
 
 /** A callback that reports an error or a message to the server's operator. */
-export type ReportError = (error: unknown) => void;
+export type ErrorReporter = (error: unknown) => void;
 
 /** Reports errors as plain lines, for a server that a person runs in a terminal. */
-export function errorReporter(context: LogContext): ReportError {
-  const limiter = new LineLimiter(context.clock);
+export function errorReporter(context: LogContext): ErrorReporter {
+  const limiter = new LogRateLimiter(context.clock);
   return (error) => {
     if (limiter.admit() === null) return;
     writeLine(context, safeText(error instanceof WnError ? error.message : String(error)));

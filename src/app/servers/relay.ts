@@ -5,16 +5,16 @@ import { WnError } from '../../core/errors.js';
 import { RELAY_DRAIN_MS } from '../../core/limits.js';
 import { every } from '../../core/retry.js';
 import { ensureFolder } from '../../node/disk/durable.js';
-import { worldFault } from '../../node/disk/faults.js';
-import { homeFolder } from '../../node/home.js';
-import { openStorage } from '../../node/disk/storage.js';
-import { loadCertificate } from '../../node/net/tls.js';
+import { toFileError } from '../../node/disk/faults.js';
+import { deviceHomeFolder } from '../../node/home.js';
+import { openDiskStorage } from '../../node/disk/storage.js';
+import { loadTlsContext } from '../../node/net/tls.js';
 import { MailboxStore, type MailAnswer } from '../../sync/relay/boxes.js';
 import { RelayHub } from '../../sync/relay/hub.js';
 import { showRelayLocation } from '../remotes/connect/address.js';
 import type { Context } from '../workspace/context.js';
 import { parseListenAddress, untilStopped } from './listen.js';
-import { LineLimiter, ServerLog, type LogFields } from './log.js';
+import { LogRateLimiter, ServerLog, type LogFields } from './log.js';
 
 const DAY_MS = 24 * 3_600_000;
 
@@ -34,11 +34,11 @@ export async function runRelay(
 ): Promise<void> {
   const load = (): SecureContext | null => {
     if (files === null) return null;
-    return loadCertificate(resolve(context.cwd, files.cert), resolve(context.cwd, files.key));
+    return loadTlsContext(resolve(context.cwd, files.cert), resolve(context.cwd, files.key));
   };
   let tls = load();
   const log = new ServerLog(context);
-  const logLimited = limitedLog(log, new LineLimiter(context.clock));
+  const logLimited = limitedLog(log, new LogRateLimiter(context.clock));
   const boxes = await openBoxes(context, root);
   const server = await context.network.startRelay({
     place: parseListenAddress(listen),
@@ -74,13 +74,13 @@ export async function runRelay(
 }
 
 async function openBoxes(context: Context, root: string | undefined): Promise<MailboxStore> {
-  const folder = resolve(context.cwd, root ?? join(homeFolder(context.env), 'relay'));
+  const folder = resolve(context.cwd, root ?? join(deviceHomeFolder(context.env), 'relay'));
   try {
     ensureFolder(folder);
   } catch (error) {
-    throw worldFault(error, folder);
+    throw toFileError(error, folder);
   }
-  const storage = openStorage(folder);
+  const storage = openDiskStorage(folder);
   // Two relays in one folder would each count only their own mailboxes.
   const unlock = await storage.lock('lock');
   if (unlock === null) {
@@ -95,7 +95,7 @@ async function openBoxes(context: Context, root: string | undefined): Promise<Ma
 }
 
 /** Logs the events that callers cause. A line `left_out` counts the dropped lines of a kind. */
-function limitedLog(log: ServerLog, limiter: LineLimiter) {
+function limitedLog(log: ServerLog, limiter: LogRateLimiter) {
   return (level: 'info' | 'warn' | 'error', event: string, fields: LogFields): void => {
     const { why } = fields;
     const dropped = limiter.admit(why === undefined ? event : `${event}: ${why}`);

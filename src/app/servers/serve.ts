@@ -5,17 +5,17 @@ import { WnError } from '../../core/errors.js';
 import { SERVE_DRAIN_MS } from '../../core/limits.js';
 import { FramedChannel } from '../../node/net/framing.js';
 import type { ListenOptions } from '../../node/net/tcp.js';
-import { readConfig } from '../../repo/config/settings.js';
+import { readConfig } from '../../repo/config/configFiles.js';
 import { showWnAddress } from '../remotes/connect/address.js';
 import type { Context } from '../workspace/context.js';
-import { findRepository, repositoryAt } from '../workspace/location.js';
-import { deviceKey, portsOf } from '../workspace/repository.js';
-import { CopyHost } from './copyHost.js';
+import { findRepository, repositoryLocationAt } from '../workspace/location.js';
+import { deviceKey, createDiskPorts } from '../workspace/repository.js';
+import { WorkingCopyHost } from './copyHost.js';
 import { parseListenAddress, untilStopped } from './listen.js';
 
 /** Throws the error that ended the session. */
 export async function serveStdio(context: Context, folder: string | undefined): Promise<void> {
-  const host = hostCopy(context, folder);
+  const host = createCopyHost(context, folder);
   const duplex = { readable: process.stdin, writable: process.stdout };
   const error = await host.answer(new FramedChannel(duplex, { peer: null }), 'standard input');
   process.stdin.destroy();
@@ -23,14 +23,14 @@ export async function serveStdio(context: Context, folder: string | undefined): 
 }
 
 /** Answers callers until it is interrupted. `ready` receives the address for them. */
-export async function serveListen(
+export async function serveOnPort(
   context: Context,
   folder: string | undefined,
   listen: string,
   ready: (address: string) => Promise<void>,
 ): Promise<void> {
-  const host = hostCopy(context, folder);
-  const { workspace } = await readConfig(portsOf(context, host.location).storage);
+  const host = createCopyHost(context, folder);
+  const { workspace } = await readConfig(createDiskPorts(context, host.location).storage);
   const { seed, publicKey } = await deviceKey(context);
   const listener = await context.network.listen({
     place: parseListenAddress(listen),
@@ -47,10 +47,11 @@ export async function serveListen(
 /**
  * Hosts the copy in `folder`, by default the one around the current folder. Throws `no_repository`.
  */
-export function hostCopy(context: Context, folder: string | undefined): CopyHost {
-  if (folder === undefined) return new CopyHost(context, findRepository(context.cwd, context.env));
-  const location = repositoryAt(resolve(context.cwd, folder));
-  if (location !== null) return new CopyHost(context, location);
+export function createCopyHost(context: Context, folder: string | undefined): WorkingCopyHost {
+  if (folder === undefined)
+    return new WorkingCopyHost(context, findRepository(context.cwd, context.env));
+  const location = repositoryLocationAt(resolve(context.cwd, folder));
+  if (location !== null) return new WorkingCopyHost(context, location);
   throw new WnError('no_repository', `no wn repository at ${folder}`, {
     hint: 'correct the path in the address: wn remote add NAME ADDRESS',
   });
@@ -58,7 +59,7 @@ export function hostCopy(context: Context, folder: string | undefined): CopyHost
 
 /** Serves all callers, and reports refused ones with the reason. */
 export function listenerCallbacks(
-  host: CopyHost,
+  host: WorkingCopyHost,
 ): Pick<ListenOptions, 'serve' | 'failed' | 'refused'> {
   const refused = (from: string, why: string): void => host.onError(`refused ${from}: ${why}`);
   return {

@@ -2,13 +2,13 @@
 import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import { SERVE_DRAIN_MS } from '../../core/limits.js';
-import { announcementOf, lanHandshakeKey, lanKeyOf } from '../../sync/lan/announcement.js';
+import { createAnnouncement, lanHandshakeKey, lanKeyOf } from '../../sync/lan/announcement.js';
 import { showLanAddress } from '../remotes/connect/address.js';
 import type { Context } from '../workspace/context.js';
-import type { Location } from '../workspace/location.js';
-import { deviceKey, workingIn } from '../workspace/repository.js';
+import type { RepositoryLocation } from '../workspace/location.js';
+import { deviceKey, withRepositoryAt } from '../workspace/repository.js';
 import { parseListenAddress, untilStopped } from './listen.js';
-import { hostCopy, listenerCallbacks } from './serve.js';
+import { createCopyHost, listenerCallbacks } from './serve.js';
 
 const LOOPBACK = /^(127\.|::1$|localhost$)/;
 
@@ -25,7 +25,7 @@ export async function serveLan(
       hint: 'nothing is served; give --listen an address of a network, or :PORT',
     });
   }
-  const host = hostCopy(context, folder);
+  const host = createCopyHost(context, folder);
   const key = await readLanKey(context, host.location);
   const { seed, publicKey } = await deviceKey(context);
   const device = toHex(publicKey);
@@ -38,7 +38,7 @@ export async function serveLan(
   const { port } = listener.place;
   try {
     const lan = await context.network.lan();
-    const stop = await lan.announce(() => announcementOf(key, device, port, context.rng));
+    const stop = await lan.announce(() => createAnnouncement(key, device, port, context.rng));
     await ready(showLanAddress(device));
     await untilStopped(context);
     await stop();
@@ -47,8 +47,8 @@ export async function serveLan(
   }
 }
 
-async function readLanKey(context: Context, location: Location): Promise<Uint8Array> {
-  const key = await workingIn(context, location, async ({ replica }) => lanKeyOf(replica));
+async function readLanKey(context: Context, location: RepositoryLocation): Promise<Uint8Array> {
+  const key = await withRepositoryAt(context, location, async ({ replica }) => lanKeyOf(replica));
   if (key !== null) return key;
   throw new WnError('unreachable', 'this copy has no history yet', {
     hint: 'members recognise each other by shared history; first fetch it: wn pull',

@@ -12,11 +12,16 @@ import {
 } from '../../core/limits.js';
 import { backOffMs, every, sleep, waitAtMost, type BackOff } from '../../core/retry.js';
 import type { RelaySocket } from '../../node/relay/relaySocket.js';
-import { acceptSecure } from '../../node/ssh/secureSsh.js';
+import { acceptSshChannel } from '../../node/ssh/secureSsh.js';
 import { wrapTlsPsk } from '../../node/relay/tlsPsk.js';
-import { readConfig } from '../../repo/config/settings.js';
-import { join, listen, nextOffer, ping } from '../../sync/relay/client.js';
-import { listenerKey, handshakeKey } from '../../sync/relay/proof.js';
+import { readConfig } from '../../repo/config/configFiles.js';
+import {
+  joinPipe,
+  registerAsListener,
+  waitForIncomingCall,
+  pingRelay,
+} from '../../sync/relay/client.js';
+import { listenerKey, relayHandshakeKey } from '../../sync/relay/proof.js';
 import type { RelayLocation } from '../../node/relay/relaySocket.js';
 import {
   parseRelayLocation,
@@ -24,10 +29,10 @@ import {
   showRelayLocation,
 } from '../remotes/connect/address.js';
 import type { Context } from '../workspace/context.js';
-import { greetRelay, overRelay } from '../remotes/connect/dialRelay.js';
-import { debug } from '../workspace/debugLog.js';
-import { deviceKey, portsOf } from '../workspace/repository.js';
-import { hostCopy } from './serve.js';
+import { greetRelay, openRelayPipe } from '../remotes/connect/dialRelay.js';
+import { logDebug } from '../workspace/debugLog.js';
+import { deviceKey, createDiskPorts } from '../workspace/repository.js';
+import { createCopyHost } from './serve.js';
 
 /**
  * Interval of a listener's pings, well below the time after which the relay drops idle listeners.
@@ -44,18 +49,18 @@ export async function serveRelayed(
   ready: (address: string) => Promise<void>,
 ): Promise<void> {
   const place = parseRelayLocation(relay);
-  const host = hostCopy(context, folder);
-  const { workspace } = await readConfig(portsOf(context, host.location).storage);
+  const host = createCopyHost(context, folder);
+  const { workspace } = await readConfig(createDiskPorts(context, host.location).storage);
   const { seed, publicKey } = await deviceKey(context);
   const device = toHex(publicKey);
   const key = listenerKey(device, workspace);
   const running = new Set<Promise<void>>();
   const answerCall = async (token: Uint8Array): Promise<void> => {
-    const pipe = await overRelay(context.network, place, ({ connection }) =>
-      join(connection, token),
+    const pipe = await openRelayPipe(context.network, place, ({ connection }) =>
+      joinPipe(connection, token),
     );
-    const stream = await wrapTlsPsk(pipe, handshakeKey(device, workspace), false);
-    const error = await host.answer(await acceptSecure(stream, { seed }), 'the relay');
+    const stream = await wrapTlsPsk(pipe, relayHandshakeKey(device, workspace), false);
+    const error = await host.answer(await acceptSshChannel(stream, { seed }), 'the relay');
     if (error !== null) throw error;
   };
   // Callers that disconnect or fail to authenticate aren't worth a report.
@@ -83,11 +88,11 @@ export async function serveRelayed(
 }
 
 async function register(context: Context, place: RelayLocation, key: Signer): Promise<RelaySocket> {
-  debug(context, 'connection', () => `registering at the relay ${showRelayLocation(place)}`);
+  logDebug(context, 'connection', () => `registering at the relay ${showRelayLocation(place)}`);
   const greeted = await greetRelay(context.network, place);
   const { connection } = greeted;
   try {
-    await listen(greeted, key);
+    await registerAsListener(greeted, key);
     connection.readTimeoutMs = RELAY_IDLE_MS;
     return connection;
   } catch (error) {
@@ -138,9 +143,9 @@ async function receiveOffers(
 ): Promise<void> {
   const stop = (): void => connection.close();
   signal.addEventListener('abort', stop);
-  const endPings = every(clock, RELAY_PING_MS, () => ping(connection));
+  const endPings = every(clock, RELAY_PING_MS, () => pingRelay(connection));
   try {
-    while (!signal.aborted) onOffer(await nextOffer(connection));
+    while (!signal.aborted) onOffer(await waitForIncomingCall(connection));
   } finally {
     endPings();
     signal.removeEventListener('abort', stop);

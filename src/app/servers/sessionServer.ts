@@ -12,12 +12,12 @@ import { showDevice, type WorkspaceId } from '../../core/model/ids.js';
 import type { SecureChannel } from '../../core/ports.js';
 import { CheckpointStore, peerCheckpointPath } from '../../sync/checkpointStore.js';
 import { runSync, type FollowHooks, type SyncReport } from '../../sync/driver.js';
-import { answerFor } from '../../sync/handover.js';
-import { refuseCaller, readGreeting, type Greeting } from '../../sync/session/readHello.js';
+import { admitAndAnswerGreeting } from '../../sync/handover.js';
+import { denyAndClose, readGreeting, type Greeting } from '../../sync/session/readHello.js';
 import type { RateLimiter, SharedReplica } from '../../sync/shared.js';
 import type { LiveWorkspace } from '../live/liveWorkspace.js';
 import type { Context } from '../workspace/context.js';
-import { debug } from '../workspace/debugLog.js';
+import { logDebug } from '../workspace/debugLog.js';
 
 /** An open workspace, for the length of one session. */
 export interface ServedWorkspace {
@@ -84,14 +84,18 @@ export class SessionServer<Workspace extends ServedWorkspace> {
     const { context } = this;
     const greeting = await readGreeting(channel, context.clock, caller.signal);
     if ('fault' in greeting) {
-      debug(context, 'connection', () => `from ${caller.from}: ${greeting.fault.message}`);
+      logDebug(context, 'connection', () => `from ${caller.from}: ${greeting.fault.message}`);
       return { kind: 'no_greeting', error: greeting.fault };
     }
     const { workspace, device, mode } = greeting.hello;
-    debug(context, 'connection', () => `from ${caller.from}: ${showDevice(device)} wants ${mode}`);
+    logDebug(
+      context,
+      'connection',
+      () => `from ${caller.from}: ${showDevice(device)} wants ${mode}`,
+    );
     const result = await this.dispatch(greeting, caller);
     const topic = result.kind === 'exchange' ? 'exchange' : 'connection';
-    debug(context, topic, () => `from ${caller.from}: ${describeResult(result)}`);
+    logDebug(context, topic, () => `from ${caller.from}: ${describeResult(result)}`);
     return { ...result, workspace };
   }
 
@@ -107,7 +111,7 @@ export class SessionServer<Workspace extends ServedWorkspace> {
       return { kind: 'cannot_open', error };
     }
     if (workspace === null) {
-      await refuseCaller(greeting.channel);
+      await denyAndClose(greeting.channel);
       return { kind: 'unknown_workspace' };
     }
     try {
@@ -204,7 +208,9 @@ async function whileAdmitted(
   serve: (channel: SecureChannel) => Promise<void>,
 ): Promise<void> {
   const { ports } = shared.replica;
-  const { channel } = await shared.read(() => answerFor(shared.store(), greeting, ports));
+  const { channel } = await shared.read(() =>
+    admitAndAnswerGreeting(shared.store(), greeting, ports),
+  );
   const hangUp = (): void => void channel.close();
   signal.addEventListener('abort', hangUp);
   try {

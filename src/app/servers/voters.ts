@@ -13,12 +13,12 @@ import type { Replica } from '../../repo/replica.js';
 import { membersOf } from '../../consensus/strong/configuration.js';
 import type { Member } from '../../consensus/strong/types.js';
 import type { Context } from '../workspace/context.js';
-import { callMember } from '../group/callMember.js';
-import { readCall, type MemberCall } from '../../consensus/driver/links.js';
-import { toVoteAgain } from '../anchors/groupStatus.js';
+import { connectToMember } from '../group/callMember.js';
+import { readMemberGreeting, type IncomingMemberConnection } from '../../consensus/driver/links.js';
+import { rejoinGroupHint } from '../anchors/groupStatus.js';
 import { openLedger } from '../workspace/ledger.js';
 import { giveUpSeat, noteLedgerSize, readSeat, writeAnchorSeat } from '../../repo/seat.js';
-import { rightlessMembers } from '../group/membership.js';
+import { membersWithoutVoteRight } from '../group/membership.js';
 import { Voter, type VoterOptions } from '../group/voter.js';
 import type { AnchorWorkspaces, HostedWorkspace } from './anchorWorkspaces.js';
 import type { ServerLog } from './log.js';
@@ -26,7 +26,7 @@ import type { ServerLog } from './log.js';
 /** Time that a removed member still answers others that may not know of its removal. */
 const LINGER_MS = 10_000;
 
-export interface VotersOptions {
+export interface AnchorVotersOptions {
   /** A context whose `WN_HOME` is the folder with the anchor's own key. */
   readonly context: Context;
   readonly workspaces: AnchorWorkspaces;
@@ -35,7 +35,7 @@ export interface VotersOptions {
   readonly metrics: Pick<AnchorMetrics, 'decided' | 'synced'>;
 }
 
-export class Voters {
+export class AnchorVoters {
   /** Voters that run or are starting. */
   private readonly voters = new Map<WorkspaceId, Promise<Voter | null>>();
   private readonly running = new Map<WorkspaceId, Voter>();
@@ -47,7 +47,7 @@ export class Voters {
   private readonly lingering = new Map<WorkspaceId, AbortController>();
   private isStopping = false;
 
-  constructor(private readonly options: VotersOptions) {}
+  constructor(private readonly options: AnchorVotersOptions) {}
 
   /** Null if this anchor isn't a voter there, or not yet. */
   async of(workspace: WorkspaceId): Promise<Voter | null> {
@@ -72,7 +72,7 @@ export class Voters {
    * Starts a voter if the workspace's ledger has this anchor as a member by now, or if a member
    * calls it.
    */
-  async look(workspace: WorkspaceId, call: MemberCall | null = null): Promise<void> {
+  async look(workspace: WorkspaceId, call: IncomingMemberConnection | null = null): Promise<void> {
     if (this.isStopping || this.voters.has(workspace) || this.failedForGood.has(workspace)) return;
     const starting = this.start(workspace, call).catch((error: unknown) => {
       this.failed(workspace, error);
@@ -82,7 +82,10 @@ export class Voters {
     if ((await starting) === null) this.voters.delete(workspace);
   }
 
-  private async start(workspace: WorkspaceId, call: MemberCall | null): Promise<Voter | null> {
+  private async start(
+    workspace: WorkspaceId,
+    call: IncomingMemberConnection | null,
+  ): Promise<Voter | null> {
     const { context, workspaces, signer, log, metrics } = this.options;
     const hosted = await workspaces.acquire(workspace);
     if (hosted === null) return null;
@@ -140,13 +143,13 @@ export class Voters {
     this.options.log.error('cannot_vote', {
       workspace: showId(ws),
       why: 'its data was copied, restored or made anew after it began to vote, so it may have forgotten its votes',
-      next: `on a member: ${toVoteAgain(configuration, device)}`,
+      next: `on a member: ${rejoinGroupHint(configuration, device)}`,
     });
   }
 
   private async call(replica: Replica, to: Member): Promise<SecureChannel> {
     try {
-      return await callMember(this.options.context, replica, to, 'member');
+      return await connectToMember(this.options.context, replica, to, 'member');
     } catch (error) {
       // The replica may be closed already if the anchor is stopping.
       if (!this.isStopping) throw error;
@@ -187,7 +190,7 @@ export class Voters {
       // have sent it, this anchor keeps its seat: a stolen member must not end others' votes for
       // good.
       const { configuration } = (await openLedger(replica)).state;
-      if (rightlessMembers(replica, configuration).length > 0) throw error;
+      if (membersWithoutVoteRight(replica, configuration).length > 0) throw error;
       await giveUpSeat(replica.ports);
       await this.reportMissingSeat(replica);
     } catch (fault) {
@@ -215,7 +218,7 @@ export class Voters {
 
   /** Serves another member's connection until it ends. */
   async accept(workspace: WorkspaceId, channel: SecureChannel): Promise<void> {
-    const call = await readCall(channel, this.options.context.clock);
+    const call = await readMemberGreeting(channel, this.options.context.clock);
     if (call === null) return;
     await this.look(workspace, call);
     const voter = await this.of(workspace);

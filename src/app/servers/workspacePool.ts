@@ -3,7 +3,7 @@
  * process can't open an index twice. Checks no rights.
  */
 import type { SharedReplica } from '../../sync/shared.js';
-import type { Location } from '../workspace/location.js';
+import type { RepositoryLocation } from '../workspace/location.js';
 
 export interface PooledWorkspace {
   readonly shared: SharedReplica;
@@ -14,10 +14,12 @@ export interface PooledWorkspace {
  * A workspace that stays open at least until `release` is called. Calling `release` again does
  * nothing.
  */
-export type Acquired<Workspace> = Omit<Workspace, 'close'> & { readonly release: () => void };
+export type AcquiredWorkspace<Workspace> = Omit<Workspace, 'close'> & {
+  readonly release: () => void;
+};
 
 export interface PoolOptions<Workspace> {
-  readonly open: (location: Location) => Promise<Workspace>;
+  readonly open: (location: RepositoryLocation) => Promise<Workspace>;
   /** How many workspaces stay open without users. */
   readonly idleMax: number;
   /** Receives the errors of closing, which happens after the last user has left. */
@@ -25,7 +27,7 @@ export interface PoolOptions<Workspace> {
 }
 
 interface Slot<Workspace> {
-  readonly location: Location;
+  readonly location: RepositoryLocation;
   readonly workspace: Promise<Workspace>;
   users: number;
 }
@@ -45,13 +47,13 @@ export class WorkspacePool<Workspace extends PooledWorkspace> {
   }
 
   /** The open workspace that was used longest ago. Null if none is open. */
-  get oldest(): Location | null {
+  get oldest(): RepositoryLocation | null {
     const [slot] = this.slots.values();
     return slot?.location ?? null;
   }
 
   /** Opens the workspace unless it is open. Throws if that fails. */
-  async acquire(location: Location): Promise<Acquired<Workspace>> {
+  async acquire(location: RepositoryLocation): Promise<AcquiredWorkspace<Workspace>> {
     const key = location.data;
     const slot = this.slots.get(key) ?? { location, workspace: this.open(location), users: 0 };
     slot.users += 1;
@@ -89,7 +91,7 @@ export class WorkspacePool<Workspace extends PooledWorkspace> {
     await Promise.all(this.closing.values());
   }
 
-  private async open(location: Location): Promise<Workspace> {
+  private async open(location: RepositoryLocation): Promise<Workspace> {
     await this.closing.get(location.data);
     return this.options.open(location);
   }

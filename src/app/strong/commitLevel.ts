@@ -4,15 +4,15 @@
  */
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { WnError } from '../../core/errors.js';
-import type { Committed, CommitOptions, WorkCopy } from '../../tree/commit/workCopy.js';
+import type { CommitOutcome, CommitOptions, WorkCopy } from '../../tree/commit/workCopy.js';
 import type { ChangeCommitter } from '../../tree/commit/edit.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
-import type { StrongOptions } from './strongCommit.js';
+import type { StrongCommitOptions } from './strongCommit.js';
 import type { FencedCommitter } from './fencing.js';
-import { tokenOf } from '../claims/token.js';
+import { tokenFromFlagOrEnv } from '../claims/token.js';
 
-export interface Level {
+export interface CommitLevelFlags {
   readonly strong?: boolean;
   readonly token: number | undefined;
   readonly timeout?: number;
@@ -20,17 +20,22 @@ export interface Level {
 }
 
 /** Commits either the edits that a command makes (`change`) or the changes on disk (`commit`). */
-export interface Committer extends ChangeCommitter<Committed> {
-  commit(options: CommitOptions): Promise<Committed>;
+export interface Committer extends ChangeCommitter<CommitOutcome> {
+  commit(options: CommitOptions): Promise<CommitOutcome>;
 }
 
 /** Loads the group's code only if it is needed. Throws `usage`. */
 export function committerOf(
   context: Context,
   repository: Repository,
-  { strong = false, token: flag, timeout: timeoutMs = STRONG_TIMEOUT_MS, expect = [] }: Level,
+  {
+    strong = false,
+    token: flag,
+    timeout: timeoutMs = STRONG_TIMEOUT_MS,
+    expect = [],
+  }: CommitLevelFlags,
 ): Committer | Promise<Committer> {
-  const token = tokenOf(context, flag);
+  const token = tokenFromFlagOrEnv(context, flag);
   if (!strong && expect.length > 0) {
     throw new WnError('usage', '--expect works only with --strong', {
       hint: 'add --strong, so that the group compares and writes in one step',
@@ -46,12 +51,12 @@ export function committerOf(
  * The working copy, for commands such as undo that only make ordinary commits. If the user named a
  * claim, the group confirms it first. Throws `usage` or `fenced`.
  */
-export async function ownCommits(
+export async function workCopyAfterClaimCheck(
   context: Context,
   repository: Repository,
-  { token: flag, timeout = STRONG_TIMEOUT_MS }: Pick<Level, 'token' | 'timeout'>,
+  { token: flag, timeout = STRONG_TIMEOUT_MS }: Pick<CommitLevelFlags, 'token' | 'timeout'>,
 ): Promise<WorkCopy> {
-  const token = tokenOf(context, flag);
+  const token = tokenFromFlagOrEnv(context, flag);
   if (token !== undefined)
     await (await fencedCommitter(context, repository, token, timeout)).confirm();
   return repository.own;
@@ -60,7 +65,7 @@ export async function ownCommits(
 async function strongCommitter(
   context: Context,
   repository: Repository,
-  options: StrongOptions,
+  options: StrongCommitOptions,
 ): Promise<Committer> {
   const { ConsensusClient } = await import('../group/client.js');
   const { StrongCommitter } = await import('./strongCommit.js');

@@ -7,19 +7,19 @@ import { WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { FieldPath } from '../../core/model/op.js';
 import type { StrongWrite } from '../../core/model/strong.js';
-import type { Settled } from '../../consensus/ledger/ledgerIndex.js';
+import type { SettledEntry } from '../../consensus/ledger/ledgerIndex.js';
 import { decodeRequest } from '../../consensus/strong/request.js';
-import type { Expectation, Reason, SignedRequest } from '../../consensus/strong/types.js';
+import type { Expectation, RejectionReason, SignedRequest } from '../../consensus/strong/types.js';
 import { pathKey } from '../../crdt/registry.js';
 import { asValue, sameValue, type Value } from '../../crdt/value.js';
 import type { StrongField } from '../../repo/fold/strong.js';
 import type { Replica } from '../../repo/replica.js';
 import { parseAssignment, applyAssignments } from '../../tree/fields/assignments.js';
-import { lastPath } from '../../tree/paths/lastPath.js';
+import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { nodeAt } from '../../tree/commit/workCopy.js';
 import type { Repository } from '../workspace/repository.js';
-import { fieldName, valueResult } from '../results/operations.js';
-import { schemaForReading } from '../results/worknode.js';
+import { fieldName, fieldValueForJson } from '../results/operations.js';
+import { schemaOrEmpty } from '../results/worknode.js';
 
 /**
  * Parses `PATH#FIELD=VALUE` or `PATH#FIELD@INDEX`. Throws `usage`, or `conflict` if it is already
@@ -35,7 +35,7 @@ export function parseExpectation(repository: Repository, text: string): Expectat
   if (!/^[^=]+[^=+-]=/.test(rest) && !/^[^=+-]=/.test(rest)) throw notAnExpectation(text);
   const assignment = parseAssignment(rest);
   const { key } = assignment;
-  const schema = schemaForReading(repository.work);
+  const schema = schemaOrEmpty(repository.work);
   const value = applyAssignments([assignment], new Map(), schema, path, null).set.get(key)?.value;
   return expectValue(repository.replica, node, [key], value ?? undefined, text);
 }
@@ -69,7 +69,7 @@ function notAnExpectation(text: string): WnError {
 }
 
 /** Expects that nobody has written these fields since this copy saw them. */
-export function expectAsSeen(
+export function expectFieldsUnchanged(
   replica: Replica,
   writes: readonly StrongWrite[],
   isNew: (node: NodeId) => boolean,
@@ -104,7 +104,7 @@ export function mergeExpectations(
   return [...given, ...seen.filter((one) => !named.has(keyOf(one)))];
 }
 
-const FAILED: Partial<Record<Reason, Expectation['expect']>> = {
+const FAILED: Partial<Record<RejectionReason, Expectation['expect']>> = {
   index: 'index',
   value: 'value',
   owned: 'unowned',
@@ -114,10 +114,10 @@ const FAILED: Partial<Record<Reason, Expectation['expect']>> = {
  * The field whose expectation failed, with its current value. Null if the rejection has another
  * reason.
  */
-export function failedOn(
+export function failedExpectationText(
   replica: Replica,
   { bytes }: SignedRequest,
-  { outcome }: Settled,
+  { outcome }: SettledEntry,
 ): string | null {
   if (outcome.outcome !== 'rejected') return null;
   const kind = FAILED[outcome.reason];
@@ -126,7 +126,7 @@ export function failedOn(
   );
   if (failed === undefined || failed.expect === 'token') return null;
   const { node, path } = failed;
-  const shown = `${lastPath(replica.view, node)}#${fieldName(path)}`;
+  const shown = `${lastKnownPath(replica.view, node)}#${fieldName(path)}`;
   if (typeof path[0] !== 'string') return shown;
   return `${shown} is ${currentValueText(replica, node, path)}`;
 }
@@ -147,5 +147,5 @@ function currentValue({ view }: Replica, node: NodeId, path: FieldPath): Value |
 
 function currentValueText(replica: Replica, node: NodeId, path: FieldPath): string {
   const value = currentValue(replica, node, path);
-  return value === undefined ? 'unset' : JSON.stringify(valueResult(value));
+  return value === undefined ? 'unset' : JSON.stringify(fieldValueForJson(value));
 }

@@ -7,21 +7,25 @@
 import { assert } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { StrongWrite } from '../../core/model/strong.js';
-import { Draft, type Edits } from '../../repo/draft.js';
+import { Draft, type OpSink } from '../../repo/draft.js';
 import type { ChangeCommitter } from '../../tree/commit/edit.js';
-import { declaredStrong } from '../../tree/fields/owned.js';
+import { firstStrongOnlyField } from '../../tree/fields/owned.js';
 import { StrongDraft } from '../../tree/commit/strongDraft.js';
-import type { Committed, CommitOptions, StrongPart } from '../../tree/commit/workCopy.js';
-import { schemaForReading } from '../results/worknode.js';
-import { ownNode } from '../claims/claims.js';
+import type { CommitOutcome, CommitOptions, StrongCommitInfo } from '../../tree/commit/workCopy.js';
+import { schemaOrEmpty } from '../results/worknode.js';
+import { requireOwnClaimedNode } from '../claims/claims.js';
 import { claimOn } from '../group/requests/claimsHere.js';
-import { commitLater, noteMessage, strongPart } from './strongCommit.js';
+import {
+  commitDeferredEdits,
+  recordStrongCommitMessage,
+  acceptedRequestReport,
+} from './strongCommit.js';
 import type { ConsensusClient } from '../group/client.js';
 import { newNonce } from '../group/requests/requests.js';
-import { send } from '../group/send.js';
-import { isUnder } from '../../tree/paths/names.js';
+import { sendStrongRequest } from '../group/send.js';
+import { matchesPathFilter } from '../../tree/paths/names.js';
 
-export class FencedCommitter implements ChangeCommitter<Committed> {
+export class FencedCommitter implements ChangeCommitter<CommitOutcome> {
   constructor(
     private readonly group: ConsensusClient,
     private readonly token: number,
@@ -29,9 +33,9 @@ export class FencedCommitter implements ChangeCommitter<Committed> {
   ) {}
 
   /** Throws `fenced`. */
-  async change(message: string | null, fill: (draft: Edits) => void): Promise<Committed> {
+  async change(message: string | null, fill: (draft: OpSink) => void): Promise<CommitOutcome> {
     const { own: work, replica } = this.group.repository;
-    const probe: Draft & Edits = new Draft(replica.device, replica.ports.rng, null);
+    const probe: Draft & OpSink = new Draft(replica.device, replica.ports.rng, null);
     // The probe ignores deferred edits. They go into a later ordinary commit, so they don't prevent
     // the fields from being written by the strong request.
     probe.afterwards = () => undefined;
@@ -49,18 +53,18 @@ export class FencedCommitter implements ChangeCommitter<Committed> {
     const writtenMessage = writes.length === 0 ? null : message;
     const strong = await this.confirm(writes, writtenMessage);
     await work.updateFiles();
-    await noteMessage(work, writtenMessage, strong.index);
-    await commitLater(work, draft);
+    await recordStrongCommitMessage(work, writtenMessage, strong.index);
+    await commitDeferredEdits(work, draft);
     return { commit: null, ops: writes.length, refused: [], materialised: null, strong };
   }
 
   /** Commits changes on disk. Throws `fenced`. */
-  async commit(options: CommitOptions): Promise<Committed> {
+  async commit(options: CommitOptions): Promise<CommitOutcome> {
     const { own: work, replica } = this.group.repository;
-    const node = await ownNode(this.group, this.token, this.timeoutMs);
+    const node = await requireOwnClaimedNode(this.group, this.token, this.timeoutMs);
     const draft = new StrongDraft(replica, newNonce(replica));
     const path = replica.view.pathOf(node);
-    const under = path !== null && isUnder(path, options.under) ? [path] : [];
+    const under = path !== null && matchesPathFilter(path, options.under) ? [path] : [];
     await work.plan(draft, { message: null, under, force: true });
     const fields = draft.writes.filter((write) => isFieldOf(write, node));
     if (fields.length === 0) {
@@ -71,7 +75,7 @@ export class FencedCommitter implements ChangeCommitter<Committed> {
     const strong = await this.confirm(fields, message);
     await work.updateFiles();
     const committed = await work.commit(options);
-    if (committed.commit === null) await noteMessage(work, message, strong.index);
+    if (committed.commit === null) await recordStrongCommitMessage(work, message, strong.index);
     return { ...committed, ops: committed.ops + fields.length, strong };
   }
 
@@ -82,18 +86,22 @@ export class FencedCommitter implements ChangeCommitter<Committed> {
   async confirm(
     writes: readonly StrongWrite[] = [],
     message: string | null = null,
-  ): Promise<StrongPart> {
+  ): Promise<StrongCommitInfo> {
     const { group, token, timeoutMs } = this;
     const { replica } = group.repository;
-    const node = await ownNode(group, token, timeoutMs);
+    const node = await requireOwnClaimedNode(group, token, timeoutMs);
     const held = claimOn(replica, node);
     assert(held !== null, () => `token ${token} was found on ${node}, which has no claim`);
     const renewal = { action: 'renew', node, token, leaseMs: held.leaseMs } as const;
     const actions = [renewal, ...writes, ...this.releasesFor(writes)];
     const about = replica.view.pathOf(node) ?? 'it';
     const stored = { purpose: 'commit', message } as const;
-    const { settled, signed } = await send(group, { actions, about, stored }, timeoutMs);
-    return strongPart(group, settled, signed);
+    const { settled, signed } = await sendStrongRequest(
+      group,
+      { actions, about, stored },
+      timeoutMs,
+    );
+    return acceptedRequestReport(group, settled, signed);
   }
 
   /**
@@ -102,11 +110,11 @@ export class FencedCommitter implements ChangeCommitter<Committed> {
    */
   private releasesFor(writes: readonly StrongWrite[]): readonly StrongWrite[] {
     const { replica, work } = this.group.repository;
-    const schema = schemaForReading(work);
+    const schema = schemaOrEmpty(work);
     return writes.flatMap((write) => {
       if (write.action !== 'set') return [];
       const { node, path } = write;
-      const stays = declaredStrong(schema, replica.view.pathOf(node) ?? '', path) !== null;
+      const stays = firstStrongOnlyField(schema, replica.view.pathOf(node) ?? '', path) !== null;
       return stays ? [] : [{ action: 'release', node, path } as const];
     });
   }

@@ -2,10 +2,10 @@
 import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
-import { lastEntryOn } from '../../consensus/strong/fresh.js';
+import { lastEntryChanging } from '../../consensus/strong/fresh.js';
 import { encodeReceipt } from '../../consensus/strong/receiptText.js';
-import { stepsBetween } from '../../consensus/strong/recovery.js';
-import type { Freshness, Proof } from '../../consensus/strong/types.js';
+import { confChangeIndexesBetween } from '../../consensus/strong/recovery.js';
+import type { FreshnessProof, Proof } from '../../consensus/strong/types.js';
 import type { ConsensusClient } from '../group/client.js';
 
 export interface ReceiptOptions {
@@ -27,7 +27,7 @@ export async function receiptOf(
   node: NodeId,
   { fresh }: ReceiptOptions,
 ): Promise<string> {
-  const before = lastEntryOn((await group.ledger()).state, node);
+  const before = lastEntryChanging((await group.ledger()).state, node);
   if (before === null) {
     throw new WnError('not_found', 'no strong commit has written that', {
       hint: 'make one: wn commit --strong, or wn set PATH K=V --strong',
@@ -41,7 +41,7 @@ export async function receiptOf(
 
 async function freshReceipt(
   group: ConsensusClient,
-  inquiry: Freshness['inquiry'],
+  inquiry: FreshnessProof['inquiry'],
   timeoutMs: number,
 ): ReturnType<Awaited<ReturnType<ConsensusClient['ledger']>>['receipt']> {
   const signatures = await group.attest(inquiry, timeoutMs);
@@ -49,7 +49,7 @@ async function freshReceipt(
   const receipt = await ledger.receipt(signatures[0]?.last ?? 0);
   const history: Proof[] = [];
   const { configuration } = receipt.proof.certificate;
-  for (const made of stepsBetween(ledger.state, configuration, ledger.state.index)) {
+  for (const made of confChangeIndexesBetween(ledger.state, configuration, ledger.state.index)) {
     history.push((await ledger.receipt(made)).proof);
   }
   const byMember = [...signatures].sort((a, b) => a.member - b.member);

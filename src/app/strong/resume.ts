@@ -1,29 +1,29 @@
 /** `wn commit --resume`: settles requests whose outcome is still unknown. */
-import { ERROR_EXIT, EXIT, WnError } from '../../core/errors.js';
-import { unknownOutcome } from '../../consensus/driver/waiters.js';
+import { EXIT_BY_ERROR_CODE, EXIT, WnError } from '../../core/errors.js';
+import { unknownOutcomeError } from '../../consensus/driver/waiters.js';
 import {
-  documentOf,
+  jsonDocumentOf,
   endingOf,
   endingOfError,
   type CommandEnding,
-  type Outcome,
+  type ResultWithExitCode,
 } from '../workspace/outcome.js';
-import { committedResult, type CommittedResult } from '../results/committed.js';
+import { commitCommandResult, type CommitCommandResult } from '../results/committed.js';
 import { claimResult, type ClaimResult } from '../claims/claims.js';
-import { claimMadeBy } from '../group/requests/claimsHere.js';
-import { noteMessage, strongPart } from './strongCommit.js';
-import { failedOn } from './expectations.js';
+import { claimFromOutcome } from '../group/requests/claimsHere.js';
+import { recordStrongCommitMessage, acceptedRequestReport } from './strongCommit.js';
+import { failedExpectationText } from './expectations.js';
 import type { ConsensusClient } from '../group/client.js';
 import {
   pendingRequests,
-  madeAtMs,
-  settlePending,
+  requestCreatedAtMs,
+  storeAndSettleRequest,
   type PendingRequest,
 } from '../group/pendingRequests.js';
-import { effectsOf } from '../group/requests/refusals.js';
+import { effectsOrThrow } from '../group/requests/refusals.js';
 
 /** The result of one request, in the form of its own command. */
-type RequestResult = CommittedResult | ClaimResult;
+type RequestResult = CommitCommandResult | ClaimResult;
 
 /** The results of several requests, oldest first, in the form of `--json`. */
 export interface ResumeResult {
@@ -39,13 +39,13 @@ export interface ResumeResult {
  * what its own command would have. For several, reports each one and exits with the worst code.
  * Requests without an outcome stay stored.
  */
-export async function resume(
+export async function resumePendingRequests(
   group: ConsensusClient,
   timeoutMs: number,
-): Promise<RequestResult | Outcome<CommittedResult> | ResumeResult> {
+): Promise<RequestResult | ResultWithExitCode<CommitCommandResult> | ResumeResult> {
   const all = await pendingRequests(group.repository.replica.ports.storage);
   const [only] = all;
-  if (only === undefined) return committedResult(NOTHING);
+  if (only === undefined) return commitCommandResult(NOTHING);
   if (all.length === 1) return settleOne(group, only, timeoutMs);
   const { clock } = group.repository.replica.ports;
   const untilMs = clock.monotonicMs() + timeoutMs;
@@ -54,11 +54,13 @@ export async function resume(
     const leftMs = untilMs - clock.monotonicMs();
     // If nobody answered for the last request, nobody will answer for this one.
     const isHopeless = leftMs <= 0 || endings.at(-1)?.exit === EXIT.noQuorum;
-    const one = isHopeless ? Promise.reject(unknownOutcome()) : settleOne(group, pending, leftMs);
+    const one = isHopeless
+      ? Promise.reject(unknownOutcomeError())
+      : settleOne(group, pending, leftMs);
     endings.push(await one.then(endingOf<unknown>, asEnding));
   }
   const failures = endings.flatMap(({ failure }) => failure ?? []);
-  const result: ResumeResult = { settled: endings.map(documentOf) };
+  const result: ResumeResult = { settled: endings.map(jsonDocumentOf) };
   if (failures.length > 0) throw summary(failures, result);
   return result;
 }
@@ -84,7 +86,7 @@ const STILL_PENDING =
 
 /** Ranks damage as the worst, then an unknown outcome. */
 function severity({ code }: WnError): number {
-  const exit = ERROR_EXIT[code];
+  const exit = EXIT_BY_ERROR_CODE[code];
   return exit === EXIT.noQuorum ? EXIT.damage - 0.5 : exit;
 }
 
@@ -99,19 +101,19 @@ async function settleOne(
   group: ConsensusClient,
   pending: PendingRequest,
   timeoutMs: number,
-): Promise<RequestResult | Outcome<CommittedResult>> {
+): Promise<RequestResult | ResultWithExitCode<CommitCommandResult>> {
   const { replica, own: work } = group.repository;
-  const settled = await settlePending(group, pending, timeoutMs);
-  const what = failedOn(replica, pending.signed, settled) ?? 'what was asked for';
-  const ops = effectsOf(replica, settled, what).length;
+  const settled = await storeAndSettleRequest(group, pending, timeoutMs);
+  const what = failedExpectationText(replica, pending.signed, settled) ?? 'what was asked for';
+  const ops = effectsOrThrow(replica, settled, what).length;
   await work.updateFiles();
   if (pending.purpose === 'commit') {
-    const strong = await strongPart(group, settled, pending.signed);
-    await noteMessage(work, pending.message, settled.index, pending.overrules);
-    return committedResult({ ...NOTHING, ops, strong });
+    const strong = await acceptedRequestReport(group, settled, pending.signed);
+    await recordStrongCommitMessage(work, pending.message, settled.index, pending.overrules);
+    return commitCommandResult({ ...NOTHING, ops, strong });
   }
-  const claim = claimMadeBy(replica, settled);
+  const claim = claimFromOutcome(replica, settled);
   // The claim may date from the first attempt, so its lease counts from there.
-  const sinceMs = Math.min(replica.ports.clock.wallMs(), madeAtMs(pending));
+  const sinceMs = Math.min(replica.ports.clock.wallMs(), requestCreatedAtMs(pending));
   return claimResult(replica, claim, sinceMs);
 }

@@ -2,34 +2,39 @@
  * Makes strong commits. Plans the writes under the lock, lets the group decide without any lock,
  * then updates the files. A rejected commit changes nothing, and keeps the user's edits.
  */
-import type { Settled } from '../../consensus/ledger/ledgerIndex.js';
+import type { SettledEntry } from '../../consensus/ledger/ledgerIndex.js';
 import { encodeReceipt } from '../../consensus/strong/receiptText.js';
-import { openRequest, requestId } from '../../consensus/strong/request.js';
+import { parseSignedRequest, requestId } from '../../consensus/strong/request.js';
 import type { SignedRequest, Expectation } from '../../consensus/strong/types.js';
 import { orNull } from '../../core/errors.js';
 import { isDeviceRefused } from '../../core/retry.js';
 import type { NodeId } from '../../core/model/ids.js';
-import { type FieldPath, BODY } from '../../core/model/op.js';
+import { type FieldPath, BODY_FIELD_PATH } from '../../core/model/op.js';
 import { namePlaceholderId, type StrongWrite } from '../../core/model/strong.js';
 import { pathKey } from '../../crdt/registry.js';
-import type { Edits } from '../../repo/draft.js';
+import type { OpSink } from '../../repo/draft.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ChangeCommitter } from '../../tree/commit/edit.js';
 import { StrongDraft } from '../../tree/commit/strongDraft.js';
 import {
   nodeAt,
-  type Committed,
+  type CommitOutcome,
   type CommitOptions,
-  type StrongPart,
+  type StrongCommitInfo,
   type WorkCopy,
 } from '../../tree/commit/workCopy.js';
-import { expectAsSeen, failedOn, parseExpectation, mergeExpectations } from './expectations.js';
+import {
+  expectFieldsUnchanged,
+  failedExpectationText,
+  parseExpectation,
+  mergeExpectations,
+} from './expectations.js';
 import type { ConsensusClient } from '../group/client.js';
 import { newNonce } from '../group/requests/requests.js';
-import { ownNode } from '../claims/claims.js';
-import { send, type SendOptions } from '../group/send.js';
+import { requireOwnClaimedNode } from '../claims/claims.js';
+import { sendStrongRequest, type StrongRequestOptions } from '../group/send.js';
 
-export interface StrongOptions {
+export interface StrongCommitOptions {
   /** The values of `--expect`. */
   readonly expect: readonly string[];
   /** The token of a claim that must be in force. */
@@ -37,26 +42,26 @@ export interface StrongOptions {
   readonly timeoutMs: number;
 }
 
-export class StrongCommitter implements ChangeCommitter<Committed> {
+export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
   constructor(
     private readonly group: ConsensusClient,
-    private readonly options: StrongOptions,
+    private readonly options: StrongCommitOptions,
   ) {}
 
   /** Throws `conflict`, `fenced`, `denied`, `no_quorum` or `unknown_outcome`. */
-  change(message: string | null, fill: (draft: Edits) => void): Promise<Committed> {
+  change(message: string | null, fill: (draft: OpSink) => void): Promise<CommitOutcome> {
     return this.put(message, fill);
   }
 
   /** Commits changes on disk. Throws the same errors. */
-  commit(options: CommitOptions): Promise<Committed> {
+  commit(options: CommitOptions): Promise<CommitOutcome> {
     return this.put(options.message, options);
   }
 
   private async put(
     message: string | null,
-    change: CommitOptions | ((draft: Edits) => void),
-  ): Promise<Committed> {
+    change: CommitOptions | ((draft: OpSink) => void),
+  ): Promise<CommitOutcome> {
     const { own, replica } = this.group.repository;
     // Expectations refer to the group's current state, which this copy may not have yet.
     if (this.options.expect.length > 0) await this.group.refresh(this.options.timeoutMs);
@@ -64,25 +69,25 @@ export class StrongCommitter implements ChangeCommitter<Committed> {
     const refused = await this.group.write(() => own.plan(draft, change));
     const { writes } = draft;
     if (writes.length === 0) {
-      await this.group.write(() => commitLater(own, draft));
+      await this.group.write(() => commitDeferredEdits(own, draft));
       return { commit: null, ops: 0, refused, materialised: null };
     }
     const given = this.options.expect.map((text) => parseExpectation(this.group.repository, text));
-    const seen = expectAsSeen(replica, writes, (node) => draft.isMade(node));
+    const seen = expectFieldsUnchanged(replica, writes, (node) => draft.isMade(node));
     const overrules = writes.some((write) => mayOverrule(replica, write));
     const proposal = {
       ...{ actions: writes, expects: [...(await this.claim()), ...mergeExpectations(given, seen)] },
       nonce: draft.nonce,
-      about: (settled: Settled, signed: SignedRequest) =>
+      about: (settled: SettledEntry, signed: SignedRequest) =>
         lostName(replica, settled, signed) ??
-        failedOn(replica, signed, settled) ??
+        failedExpectationText(replica, signed, settled) ??
         'the strong commit',
       stored: { purpose: 'commit', message, overrules } as const,
     };
     const { strong, ops } = await commitStrong(this.group, proposal, this.options.timeoutMs);
     await this.group.write(async () => {
-      await noteMessage(own, message, strong.index, overrules);
-      await commitLater(own, draft);
+      await recordStrongCommitMessage(own, message, strong.index, overrules);
+      await commitDeferredEdits(own, draft);
     });
     return { commit: null, ops, refused, materialised: null, strong };
   }
@@ -90,26 +95,32 @@ export class StrongCommitter implements ChangeCommitter<Committed> {
   private async claim(): Promise<readonly Expectation[]> {
     const { token, timeoutMs } = this.options;
     if (token === undefined) return [];
-    return [{ expect: 'token', node: await ownNode(this.group, token, timeoutMs), token }];
+    return [
+      { expect: 'token', node: await requireOwnClaimedNode(this.group, token, timeoutMs), token },
+    ];
   }
 }
 
 /** Sends a strong commit and updates the files. */
 async function commitStrong(
   group: ConsensusClient,
-  proposal: SendOptions,
+  proposal: StrongRequestOptions,
   timeoutMs: number,
-): Promise<{ readonly strong: StrongPart; readonly ops: number }> {
-  const { signed, settled, effects } = await send(group, proposal, timeoutMs);
+): Promise<{ readonly strong: StrongCommitInfo; readonly ops: number }> {
+  const { signed, settled, effects } = await sendStrongRequest(group, proposal, timeoutMs);
   await group.updateFiles();
-  return { strong: await strongPart(group, settled, signed), ops: effects.length };
+  return { strong: await acceptedRequestReport(group, settled, signed), ops: effects.length };
 }
 
 /** If the request was rejected because somebody else took a name first, returns that name. */
-function lostName({ view }: Replica, { outcome }: Settled, signed: SignedRequest): string | null {
+function lostName(
+  { view }: Replica,
+  { outcome }: SettledEntry,
+  signed: SignedRequest,
+): string | null {
   const winner = outcome.outcome === 'rejected' ? outcome.winner?.index : undefined;
   if (winner === undefined) return null;
-  for (const action of openRequest(signed).request?.actions ?? []) {
+  for (const action of parseSignedRequest(signed).request?.actions ?? []) {
     if (action.action !== 'create') continue;
     const holder = view.record(namePlaceholderId(action.parent, action.name)).strong;
     if ([...(holder?.fields.values() ?? [])].some(({ index }) => index === winner))
@@ -127,7 +138,9 @@ function mayOverrule({ view }: Replica, write: StrongWrite): boolean {
   const { fields, document, strong } = view.record(write.node);
   const owned = strong?.fields.get(pathKey(write.path));
   if (owned?.released === null) return owned.ignored;
-  return fields.has(pathKey(write.path)) || (write.path[0] === BODY[0] && document !== null);
+  return (
+    fields.has(pathKey(write.path)) || (write.path[0] === BODY_FIELD_PATH[0] && document !== null)
+  );
 }
 
 /**
@@ -135,7 +148,7 @@ function mayOverrule({ view }: Replica, write: StrongWrite): boolean {
  * The new commit's past also records what the author had seen. So if the write overrules others,
  * the commit is needed even without a message.
  */
-export async function noteMessage(
+export async function recordStrongCommitMessage(
   work: WorkCopy,
   message: string | null,
   index: number,
@@ -146,14 +159,14 @@ export async function noteMessage(
 }
 
 /** Commits the edits that a strong draft has left to an ordinary commit. */
-export async function commitLater(work: WorkCopy, { later }: StrongDraft): Promise<void> {
+export async function commitDeferredEdits(work: WorkCopy, { later }: StrongDraft): Promise<void> {
   for (const fill of later) await commitAfter(work, null, fill);
 }
 
 async function commitAfter(
   work: WorkCopy,
   message: string | null,
-  fill: (draft: Edits) => void,
+  fill: (draft: OpSink) => void,
 ): Promise<void> {
   try {
     await work.change(message, fill);
@@ -166,11 +179,11 @@ async function commitAfter(
 }
 
 /** The facts to report about an accepted request, with its receipt. */
-export async function strongPart(
+export async function acceptedRequestReport(
   group: ConsensusClient,
-  { index, hlc }: Settled,
+  { index, hlc }: SettledEntry,
   { bytes }: SignedRequest,
-): Promise<StrongPart> {
+): Promise<StrongCommitInfo> {
   const ledger = await group.ledger();
   const receipt = await ledger.receipt(index);
   const { term } = receipt.proof.entry;
@@ -190,8 +203,13 @@ export async function strongPart(
  */
 function contentPaths({ view }: Replica, node: NodeId): readonly FieldPath[] {
   const fields = [...(view.record(node).strong?.fields.values() ?? [])];
-  const owned = fields.filter(({ path, released }) => released === null && path[0] !== BODY[0]);
-  return [BODY, ...owned.map(({ path }) => path).filter(([name]) => typeof name === 'number')];
+  const owned = fields.filter(
+    ({ path, released }) => released === null && path[0] !== BODY_FIELD_PATH[0],
+  );
+  return [
+    BODY_FIELD_PATH,
+    ...owned.map(({ path }) => path).filter(([name]) => typeof name === 'number'),
+  ];
 }
 
 /**
@@ -202,12 +220,12 @@ export async function releaseField(
   path: string,
   field: string,
   timeoutMs: number,
-): Promise<Committed> {
+): Promise<CommitOutcome> {
   const { replica } = group.repository;
   const node = nodeAt(replica, path);
   const paths = field === 'body' ? contentPaths(replica, node) : [field.split('.')];
   const actions = paths.map((each) => ({ action: 'release', node, path: each }) as const);
-  const expects = expectAsSeen(replica, actions, () => false).filter(
+  const expects = expectFieldsUnchanged(replica, actions, () => false).filter(
     ({ expect }) => expect === 'index',
   );
   const stored = { purpose: 'commit', message: null } as const;

@@ -5,13 +5,13 @@
 import { WnError } from '../../core/errors.js';
 import { showHlc } from '../../core/model/hlc.js';
 import { showId, type NodeId } from '../../core/model/ids.js';
-import { pathWord, quotedIfNeeded } from '../../core/text/shellWord.js';
-import { frontierAt } from '../../repo/history/frontier.js';
-import { pastAt, type Folded } from '../../repo/past.js';
+import { pathAsShellArgument, shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { frontierAtTime } from '../../repo/history/frontier.js';
+import { stateAtMoment, type FoldedState } from '../../repo/past.js';
 import { equalValues, isScalar } from '../../tree/fields/field.js';
-import { lastPath } from '../../tree/paths/lastPath.js';
+import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { fieldShown } from '../../tree/text/renderFile.js';
-import { newestChange } from '../../tree/history/undo.js';
+import { newestUndoableChange } from '../../tree/history/undo.js';
 import { parseValue } from '../../tree/fields/assignments.js';
 import type { Repository } from '../workspace/repository.js';
 import { strongCommits, type StrongCommit, type WriteEffect } from '../results/strongCommits.js';
@@ -21,17 +21,17 @@ const NAME_CHARS = 10;
 const COMMANDS_MAX = 3;
 
 /** Throws `invalid` if this device's newest change is a strong commit. */
-export async function refuseNewestStrong(repository: Repository): Promise<void> {
+export async function refuseUndoIfNewestIsStrong(repository: Repository): Promise<void> {
   const { replica } = repository;
   const strong = (await strongCommits(replica)).find(({ author }) => author === replica.device);
-  const ordinary = newestChange(replica);
+  const ordinary = newestUndoableChange(replica);
   if (strong === undefined || (ordinary !== null && ordinary.record.hlc > strong.hlc)) return;
   const older = ordinary === null ? '' : `; the change before it: wn undo ${name(ordinary.record)}`;
-  await refuseStrong(repository, strong, older);
+  await refuseUndoOfStrongCommit(repository, strong, older);
 }
 
 /** Always throws `invalid`, with the commands that revert the strong commit as its hint. */
-export async function refuseStrong(
+export async function refuseUndoOfStrongCommit(
   repository: Repository,
   commit: StrongCommit,
   further = '',
@@ -57,10 +57,10 @@ async function undoCommands(repository: Repository, commit: StrongCommit): Promi
     return `wn restore PATH --at ${showHlc(time)}, ${all}`;
   }
   await repository.flush();
-  const frontier = frontierAt(replica.history, time);
-  const before = await pastAt(replica, { frontier, time, strong: { index: index - 1 } });
+  const frontier = frontierAtTime(replica.history, time);
+  const before = await stateAtMoment(replica, { frontier, time, strong: { index: index - 1 } });
   const undoCommand = (node: NodeId): string => {
-    const path = pathWord(lastPath(replica.view, node));
+    const path = pathAsShellArgument(lastKnownPath(replica.view, node));
     const own = writes.filter((write) => write.node === node);
     return commandFor(path, own, before, showHlc(time));
   };
@@ -70,7 +70,7 @@ async function undoCommands(repository: Repository, commit: StrongCommit): Promi
 function commandFor(
   path: string,
   writes: readonly WriteEffect[],
-  before: Folded,
+  before: FoldedState,
   time: string,
 ): string {
   const did = new Set(writes.map(({ effect }) => effect));
@@ -84,12 +84,12 @@ function commandFor(
 }
 
 /** The assignment that restores a field's former value. Null if no assignment can express it. */
-function assignmentOf(write: WriteEffect, before: Folded): string | null {
+function assignmentOf(write: WriteEffect, before: FoldedState): string | null {
   const [key, ...nested] = 'path' in write ? write.path : [];
   if (typeof key !== 'string' || nested.length > 0) return null;
   const field = fieldShown(before, write.node, key);
-  if (field === undefined || field === 'unset') return quotedIfNeeded(`${key}=`);
+  if (field === undefined || field === 'unset') return shellQuoteIfNeeded(`${key}=`);
   const { value } = field;
   const text = isScalar(value) ? String(value) : '';
-  return equalValues(parseValue(text), value) ? quotedIfNeeded(`${key}=${text}`) : null;
+  return equalValues(parseValue(text), value) ? shellQuoteIfNeeded(`${key}=${text}`) : null;
 }

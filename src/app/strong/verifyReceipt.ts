@@ -11,7 +11,7 @@ import type { Effect, MemberId, Receipt } from '../../consensus/strong/types.js'
 import type { Value } from '../../core/encoding/value.js';
 import type { Context } from '../workspace/context.js';
 import { findRepositoryOrNull } from '../workspace/location.js';
-import { fieldName, valueResult } from '../results/operations.js';
+import { fieldName, fieldValueForJson } from '../results/operations.js';
 import { readTextArgument } from '../workspace/input.js';
 
 export interface EffectResult {
@@ -22,7 +22,7 @@ export interface EffectResult {
   readonly [fact: string]: unknown;
 }
 
-export interface VerifiedReceipt {
+export interface ReceiptCheckResult {
   readonly valid: boolean;
   /** The reason why it isn't valid. */
   readonly why?: string;
@@ -94,7 +94,7 @@ export function checkReceipt(
   context: Context,
   receipt: Receipt,
   { workspace: expected, nonce }: ReceiptExpectations,
-): VerifiedReceipt {
+): ReceiptCheckResult {
   const claimed = hashHex('wn/commit/1', receipt.genesis);
   const ws = expected === undefined ? (workspaceAround(context) ?? claimed) : parseId(expected);
   const verdict = verifyReceipt(receipt, { from: 'workspace', ws });
@@ -139,7 +139,8 @@ function effectResult(effect: Effect): EffectResult {
   switch (effect.effect) {
     case 'set': {
       const { path, value } = effect;
-      const shown = value === undefined ? { unset: true } : { value: valueResult(value as Value) };
+      const shown =
+        value === undefined ? { unset: true } : { value: fieldValueForJson(value as Value) };
       return { effect: effect.effect, id, field: fieldName(path), ...shown };
     }
     case 'released':

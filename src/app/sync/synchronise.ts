@@ -6,36 +6,36 @@ import { EXIT, WnError } from '../../core/errors.js';
 import { isRetryable } from '../../core/retry.js';
 import type { CapId } from '../../core/model/ids.js';
 import { settingOf } from '../../repo/config/setting.js';
-import type { Remote } from '../../repo/config/settings.js';
+import type { Remote } from '../../repo/config/configFiles.js';
 import type { SyncMode } from '../../sync/session/frames.js';
-import type { Committed } from '../../tree/commit/workCopy.js';
-import { leftOutMessage } from '../results/committed.js';
-import { takeUnreportedOverrides, type OverriddenResult } from '../results/overridden.js';
+import type { CommitOutcome } from '../../tree/commit/workCopy.js';
+import { skippedPathsMessage } from '../results/committed.js';
+import { takeUnreportedOverrides, type OverriddenChangeResult } from '../results/overridden.js';
 import { adoptedFilesResult, type AdoptedFilesResult } from '../results/adoptedFiles.js';
 import type { Context } from '../workspace/context.js';
-import { counted } from '../results/counted.js';
-import { isWholeLan } from '../remotes/connect/address.js';
+import { countWithNoun } from '../results/counted.js';
+import { meansAllLanMembers } from '../remotes/connect/address.js';
 import {
-  exchange,
-  introduceFirst,
-  addSecondRound,
+  exchangeWithRemotes,
+  tryIntroduceDevice,
+  mergeExchangeRounds,
   type ExchangeResult,
 } from '../remotes/exchangeAll.js';
-import { commitOnBranch } from '../remotes/gitBranch.js';
-import { follow } from '../live/follow.js';
+import { commitUnlessBranchSwitched } from '../remotes/gitBranch.js';
+import { followRemotes } from '../live/follow.js';
 import { withLiveWorkspace } from '../live/liveWorkspace.js';
 import type { FollowReport } from '../live/follower.js';
 import type { LanOptions } from '../remotes/lan.js';
-import { Outcome } from '../workspace/outcome.js';
+import { ResultWithExitCode } from '../workspace/outcome.js';
 import type { RemoteOutcome } from '../remotes/exchangeContext.js';
-import { recallRemote, remotesNow } from '../remotes/remotes.js';
-import { openRepository, type Repository } from '../workspace/repository.js';
+import { loadRemoteState, readConfiguredRemotes } from '../remotes/remotes.js';
+import { openCurrentRepository, type Repository } from '../workspace/repository.js';
 import { committerOf } from '../strong/commitLevel.js';
 import { discardHint } from '../../tree/commit/forbidden.js';
-import { parentPath, type Refused } from '../../tree/paths/names.js';
-import { pathWord } from '../../core/text/shellWord.js';
-import { CHANGING } from '../../repo/author.js';
-import type { WrittenOut } from '../workspace/fileUpdater.js';
+import { parentPath, type SkippedPath } from '../../tree/paths/names.js';
+import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { FILE_CHANGE_RIGHTS } from '../../repo/author.js';
+import type { FileUpdateTotals } from '../workspace/fileUpdater.js';
 
 export interface RemoteResult extends Pick<
   RemoteOutcome,
@@ -55,11 +55,11 @@ export interface RemoteResult extends Pick<
   readonly toleratedMs?: number;
 }
 
-export interface SyncResult extends WrittenOut {
+export interface SyncResult extends FileUpdateTotals {
   readonly remotes: readonly RemoteResult[];
   readonly conflicts: number;
   /** Paths that the commit before the exchange left out, so that other members don't get them. */
-  readonly refused: readonly Refused[];
+  readonly refused: readonly SkippedPath[];
   /**
    * Files that an editor saved over changes that had arrived meanwhile. The commit kept those
    * changes.
@@ -68,7 +68,7 @@ export interface SyncResult extends WrittenOut {
   /** Paths of `waiting` that are blocked by a local change which this device may not commit. */
   readonly blocked?: readonly { readonly path: string; readonly hint: string }[];
   /** This copy's deletes and renames that other people's work undid. Each is reported once. */
-  readonly overridden?: readonly OverriddenResult[];
+  readonly overridden?: readonly OverriddenChangeResult[];
   /** Present if this sync completes an interrupted join of a folder with files. */
   readonly folder?: AdoptedFilesResult;
   readonly note?: string;
@@ -103,11 +103,11 @@ const NO_REMOTE = 'no remote is configured; add one: wn remote add NAME ADDRESS'
 export async function synchronise(
   context: Context,
   options: SynchroniseOptions,
-): Promise<SyncResult | Outcome<SyncResult>> {
+): Promise<SyncResult | ResultWithExitCode<SyncResult>> {
   const start = await begin(context, options);
   const { repository, remotes, lan, waits } = start;
   const { mode, retryMs = 0, tolerateMs = 0, backOffAfterRefusedLogin = false } = options;
-  const first = await exchange(context, repository, remotes, mode, {
+  const first = await exchangeWithRemotes(context, repository, remotes, mode, {
     retryMs,
     lan,
     backOffAfterRefusedLogin,
@@ -133,18 +133,19 @@ export async function synchronise(
   };
   const failed = results.filter(({ ok, toleratedMs }) => !ok && toleratedMs === undefined);
   const partly =
-    leftOutMessage(refused, rest.unwritten) ?? (waits && 'the commit waits; the rest is done');
+    skippedPathsMessage(refused, rest.unwritten) ?? (waits && 'the commit waits; the rest is done');
   const [only] = ends;
   if (failed.length > 0 && ends.length === 1 && only?.error) {
     // The error must include local results, such as paths that weren't committed.
     const hasLocalResults = partly !== null || overridden.length > 0;
     throw withNotes(only.error, notes, hasLocalResults ? result : undefined);
   }
-  if (failed.length > 0) return new Outcome(result, EXIT.partly, describeFailures(failed, results));
-  if (partly !== null) return new Outcome(result, EXIT.partly, partly);
+  if (failed.length > 0)
+    return new ResultWithExitCode(result, EXIT.partly, describeFailures(failed, results));
+  if (partly !== null) return new ResultWithExitCode(result, EXIT.partly, partly);
   if (options.failOnConflict && result.conflicts > 0) {
-    const open = `${counted(result.conflicts, 'conflict')} open: see wn conflicts`;
-    return new Outcome(result, EXIT.conditionNotMet, `${open}; the rest is done`);
+    const open = `${countWithNoun(result.conflicts, 'conflict')} open: see wn conflicts`;
+    return new ResultWithExitCode(result, EXIT.conditionNotMet, `${open}; the rest is done`);
   }
   return result;
 }
@@ -154,7 +155,7 @@ async function blockedAmong(
   { replica, work }: Repository,
   waiting: readonly string[],
 ): Promise<NonNullable<SyncResult['blocked']>> {
-  if (waiting.length === 0 || replica.author.may(CHANGING, [replica.root])) return [];
+  if (waiting.length === 0 || replica.author.may(FILE_CHANGE_RIGHTS, [replica.root])) return [];
   const { changes, denied } = await work.status();
   const edited = new Set(
     changes.filter(({ change }) => change === 'modified').map(({ path }) => path),
@@ -168,7 +169,7 @@ async function blockedAmong(
     if (at === undefined) return [];
     const hint = edited.has(at)
       ? discardHint(at, false)
-      : `move ${pathWord(at)} away, then run wn pull`;
+      : `move ${pathAsShellArgument(at)} away, then run wn pull`;
     return [{ path, hint }];
   });
 }
@@ -187,19 +188,19 @@ export async function stayInSync(
   const { repository, remotes, waits } = await begin(context, options);
   if (waits !== null) await context.stderr.write(`${waits}\n`);
   if (remotes.length === 0) throw new WnError('usage', 'nothing to follow', { hint: NO_REMOTE });
-  await introduceFirst(context, repository);
+  await tryIntroduceDevice(context, repository);
   const now = async (): Promise<readonly Remote[]> =>
-    (await remotesNow(repository.replica)).filter(
-      ({ name, url }) => !isWholeLan(url) && options.remotes?.includes(name) !== false,
+    (await readConfiguredRemotes(repository.replica)).filter(
+      ({ name, url }) => !meansAllLanMembers(url) && options.remotes?.includes(name) !== false,
     );
-  await withLiveWorkspace(context, repository, (live) => follow(context, live, now, told));
+  await withLiveWorkspace(context, repository, (live) => followRemotes(context, live, now, told));
 }
 
 interface SyncStart {
   readonly repository: Repository;
   readonly remotes: readonly Remote[];
   readonly lan: LanOptions | null;
-  readonly refused: readonly Refused[];
+  readonly refused: readonly SkippedPath[];
   readonly late: readonly string[];
   /** The reason why the first commit must wait. Null if it was made or not wanted. */
   readonly waits: string | null;
@@ -208,7 +209,7 @@ interface SyncStart {
 }
 
 async function begin(context: Context, options: SynchroniseOptions): Promise<SyncStart> {
-  const repository = await openRepository(context);
+  const repository = await openCurrentRepository(context);
   let waits: string | null = null;
   const committing = options.commit && commitAll(context, repository, options.commit);
   const committed = await committing?.catch((error: unknown) => {
@@ -216,7 +217,7 @@ async function begin(context: Context, options: SynchroniseOptions): Promise<Syn
     return null;
   });
   const all = chosen(repository, options.remotes);
-  const remotes = all.filter(({ url }) => !isWholeLan(url));
+  const remotes = all.filter(({ url }) => !meansAllLanMembers(url));
   const lan = lanOptions(repository, options, all);
   const { refused = [], late = [] } = committed ?? {};
   const rights = rightsHere(repository);
@@ -250,8 +251,8 @@ async function pushLateCommit(
   first: ExchangeResult,
 ): Promise<ExchangeResult> {
   if (mode === 'pull') return first;
-  const { ends } = await exchange(context, repository, remotes, 'push');
-  return { ...first, ends: addSecondRound(first.ends, ends) };
+  const { ends } = await exchangeWithRemotes(context, repository, remotes, 'push');
+  return { ...first, ends: mergeExchangeRounds(first.ends, ends) };
 }
 
 /**
@@ -267,10 +268,12 @@ async function commitAll(
   context: Context,
   repository: Repository,
   { message, token }: NonNullable<SynchroniseOptions['commit']>,
-): Promise<Committed> {
+): Promise<CommitOutcome> {
   const commitOptions = { message, unattended: !context.interactive, leavesAll: true };
   const committer = await committerOf(context, repository, { token });
-  return commitOnBranch(repository, commitOptions, () => committer.commit(commitOptions));
+  return commitUnlessBranchSwitched(repository, commitOptions, () =>
+    committer.commit(commitOptions),
+  );
 }
 
 /**
@@ -283,7 +286,7 @@ function lanOptions(
   { lan, remotes }: SynchroniseOptions,
   chosen: readonly Remote[],
 ): LanOptions | null {
-  const named = chosen.find(({ url }) => isWholeLan(url));
+  const named = chosen.find(({ url }) => meansAllLanMembers(url));
   if (named !== undefined) return { name: named.name, remembered: true, required: true };
   if (lan) return { name: 'lan', remembered: false, required: true };
   const looks = remotes === null && settingOf(replica.config, 'discovery.lan');
@@ -322,7 +325,7 @@ async function resultOf(
 /** The time since the last successful exchange. Null if there was none. */
 async function msSinceLastSync({ replica }: Repository, name: string): Promise<number | null> {
   const { storage, clock } = replica.ports;
-  const memory = await recallRemote(storage, name);
+  const memory = await loadRemoteState(storage, name);
   return memory === null ? null : clock.wallMs() - Date.parse(memory.lastOkAt);
 }
 

@@ -3,14 +3,14 @@
  * that it leaves open for the next one. Independent of the terminal, except for `stderr`.
  */
 import type { WnError } from '../../core/errors.js';
-import type { EarlyLogin } from '../../node/ssh/sshProcess.js';
+import type { PrestartedSsh } from '../../node/ssh/sshProcess.js';
 import type { World } from '../../node/world/world.js';
 
 /**
  * An open repository. A single command closes it at its end. A batch keeps it open, and holds back
  * its answers until a common `flush` has made them durable.
  */
-export interface Session {
+export interface RepositorySession {
   /**
    * A hint for a user in a subfolder who typed a path relative to the workspace's root. Else null.
    */
@@ -33,7 +33,7 @@ export interface Session {
 
 /** The only state that commands of one process share. */
 export interface ProcessState {
-  session: Session | undefined;
+  session: RepositorySession | undefined;
   /** Committed tickets whose only copy has yet to be written to standard output. */
   unprinted?: UnprintedTicket[];
 }
@@ -47,10 +47,10 @@ export interface UnprintedTicket {
 export interface Prompter {
   /** Hides what the user types. */
   secret(context: Context, text: string): Promise<string>;
-  confirm(context: Context, question: Confirmation): Promise<boolean>;
+  confirm(context: Context, question: ConfirmationQuestion): Promise<boolean>;
 }
 
-export interface Confirmation {
+export interface ConfirmationQuestion {
   /** Without a question mark at the end: `Push to 3 remotes`. */
   readonly text: string;
   /** The flag that answers in advance: `--yes`. */
@@ -74,19 +74,19 @@ export interface Context extends World {
   readonly inBatch: boolean;
   /** The time to wait for another process's lock. */
   readonly lockTimeoutMs: number;
-  readonly stderr: Sink;
+  readonly stderr: OutputSink;
   /** True if there is a user at a terminal. Always false with `--json` or `CI=true`. */
   readonly interactive: boolean;
   readonly prompter: Prompter;
   /** Aborted by Ctrl-C, SIGTERM and SIGHUP, and when the reader of standard output goes away. */
   readonly interruption: Interruption;
   /** The login that `connect/earlyLogin.ts` started before the program was loaded. */
-  readonly earlyLogin?: EarlyLogin | null;
+  readonly earlyLogin?: PrestartedSsh | null;
   readonly shared: ProcessState;
 }
 
 /** Flushes and closes the open repository. Can be called twice. */
-export async function closeSession(context: Context): Promise<void> {
+export async function closeRepositorySession(context: Context): Promise<void> {
   const { session } = context.shared;
   context.shared.session = undefined;
   await session?.close();
@@ -96,7 +96,7 @@ export async function closeSession(context: Context): Promise<void> {
  * Returns a context that `signal` interrupts. Clean-ups stay registered with the program's
  * interruption.
  */
-export function interruptedBy(context: Context, signal: AbortSignal): Context {
+export function withInterruptSignal(context: Context, signal: AbortSignal): Context {
   const interruption = {
     signal,
     reason: undefined,
@@ -107,7 +107,7 @@ export function interruptedBy(context: Context, signal: AbortSignal): Context {
 }
 
 /** A stream for text that a person or a program reads. */
-export interface Sink {
+export interface OutputSink {
   readonly isTty: boolean;
   /** The terminal's width in characters, or 80 without a terminal. */
   readonly columns: number;

@@ -25,7 +25,7 @@ export function isDebugging({ env }: Pick<Context, 'env'>): boolean {
  * Calls `message` only if the log is on. The message may contain addresses and text from other
  * devices. It must not contain keys or file contents, which the masking can't recognise.
  */
-export function debug(context: DebugContext, topic: DebugTopic, message: () => string): void {
+export function logDebug(context: DebugContext, topic: DebugTopic, message: () => string): void {
   if (!isDebugging(context)) return;
   const time = new Date(context.clock.wallMs()).toISOString();
   // Masking comes first: a URL that was cut before its `@` would show its password.

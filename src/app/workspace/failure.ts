@@ -3,18 +3,18 @@
  * are bugs in wn: they become `internal`, with a hint on how to report them.
  */
 import { WnError } from '../../core/errors.js';
-import { worldFault } from '../../node/disk/faults.js';
+import { toFileError } from '../../node/disk/faults.js';
 
 /** Codes that always come from a disk. Others may also come from the network. */
 const DISK_CODES: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT', 'EROFS']);
 const DENIED: ReadonlySet<string> = new Set(['EACCES', 'EPERM']);
 
-export function toFailure(error: unknown): WnError {
+export function toWnError(error: unknown): WnError {
   if (error instanceof WnError) return error;
   if (error instanceof Error) {
-    if (error.name === 'AbortError') return interrupted();
+    if (error.name === 'AbortError') return interruptedError();
     const { code, syscall, path = 'a file' } = error as NodeJS.ErrnoException;
-    if (code !== undefined && DISK_CODES.has(code)) return toFailure(worldFault(error, path));
+    if (code !== undefined && DISK_CODES.has(code)) return toWnError(toFileError(error, path));
     if (code !== undefined && syscall !== undefined) {
       const known = DENIED.has(code) ? 'unreadable' : 'failed';
       return new WnError(known, error.message, { cause: error });
@@ -36,6 +36,6 @@ export function rethrowIfBug(error: unknown): WnError {
   throw error;
 }
 
-export function interrupted(): WnError {
+export function interruptedError(): WnError {
   return new WnError('interrupted', 'interrupted');
 }

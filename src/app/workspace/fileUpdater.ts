@@ -6,11 +6,11 @@
 import { BackgroundTask } from '../../core/backgroundTask.js';
 import type { Clock } from '../../core/ports.js';
 import type { SharedReplica } from '../../sync/shared.js';
-import type { Refused } from '../../tree/paths/names.js';
-import type { Materialised } from '../../tree/write/materialise.js';
-import type { Crossing } from '../../tree/write/plan.js';
+import type { SkippedPath } from '../../tree/paths/names.js';
+import type { MaterialiseResult } from '../../tree/write/materialise.js';
+import type { BlockedIncomingChange } from '../../tree/write/plan.js';
 
-export interface WrittenOut {
+export interface FileUpdateTotals {
   /** The number of files written or removed here. */
   readonly applied: number;
   /** Paths with uncommitted edits that were merged with remote changes. */
@@ -24,16 +24,16 @@ export interface WrittenOut {
    * The files in `waiting` that have both uncommitted edits and incoming changes. Absent if there
    * are none.
    */
-  readonly crossings?: readonly Crossing[];
+  readonly crossings?: readonly BlockedIncomingChange[];
   /** Paths that can't be written or removed on this machine, each with the reason. */
-  readonly unwritten: readonly Refused[];
+  readonly unwritten: readonly SkippedPath[];
 }
 
 /**
  * A function that writes the view to the files on disk. It returns nothing if this copy keeps no
  * files, or its owner has turned their updates off.
  */
-export type UpdateFiles = () => Promise<Materialised | void>;
+export type UpdateFiles = () => Promise<MaterialiseResult | void>;
 
 export class FileUpdater {
   private readonly task: BackgroundTask;
@@ -67,7 +67,7 @@ export class FileUpdater {
   }
 
   /** Updates the files now. Returns the totals of all updates since the last call. */
-  async flush(): Promise<WrittenOut> {
+  async flush(): Promise<FileUpdateTotals> {
     await this.task.cancel();
     const { waiting = [], crossings = [], unwritten = [] } = (await this.update()) ?? {};
     const totals = { applied: this.applied, merged: [...this.merged], waiting, unwritten };
@@ -82,7 +82,7 @@ export class FileUpdater {
     await this.task.stop();
   }
 
-  private async update(): Promise<Materialised | null> {
+  private async update(): Promise<MaterialiseResult | null> {
     this.lastUpdateMs = this.clock.monotonicMs();
     const result = await this.shared.write(this.updateFiles);
     if (!result) return null;

@@ -8,23 +8,23 @@
  */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { redeem, type Ticket } from '../../caps/ticket.js';
+import { redeemTicket, type Ticket } from '../../caps/ticket.js';
 import type { Decider } from '../../consensus/driver/decider.js';
 import { toHex } from '../../core/bytes.js';
 import { signerFromSeed } from '../../core/model/crypto.js';
 import { mappedStorage } from '../../core/mappedStorage.js';
 import type { Path, Storage } from '../../core/ports.js';
-import { homeFolder } from '../../node/home.js';
+import { deviceHomeFolder } from '../../node/home.js';
 import { openWorkDir } from '../../node/workDir/workDir.js';
 import { settingOf } from '../../repo/config/setting.js';
-import { writeConfig, writeJoining } from '../../repo/config/settings.js';
-import { introduce } from '../../repo/introduction.js';
+import { writeConfig, writeJoinCredentials } from '../../repo/config/configFiles.js';
+import { commitDeviceIntroduction } from '../../repo/introduction.js';
 import { Replica } from '../../repo/replica.js';
 import { FilelessCopy } from '../../tree/commit/filelessCopy.js';
 import { WorkCopy } from '../../tree/commit/workCopy.js';
 import type { Context } from './context.js';
-import type { Location } from './location.js';
-import { deviceKeyIn, portsOf, Repository } from './repository.js';
+import type { RepositoryLocation } from './location.js';
+import { deviceKeyIn, createDiskPorts, Repository } from './repository.js';
 
 const GUESTS = 'guests';
 /** Files that say which device a repository belongs to. */
@@ -39,27 +39,27 @@ export async function guestsOf(storage: Storage): Promise<readonly string[]> {
 /** Makes a guest, and introduces it to the other members. `ticket` sets its rights. */
 export async function addGuest(
   context: Context,
-  location: Location,
+  location: RepositoryLocation,
   id: string,
   name: string,
   ticket: Ticket,
 ): Promise<void> {
-  const { storage, clock, rng } = portsOf(context, location);
+  const { storage, clock, rng } = createDiskPorts(context, location);
   const key = await deviceKeyIn(context, keyFolder(location, id), name);
   const device = toHex(key.publicKey);
   const own = guestStorage(storage, id);
   try {
     const { ws: workspace } = ticket;
     await writeConfig(own, { workspace, name: ticket.name, device, remotes: [], settings: {} });
-    const caps = redeem(ticket, device, clock.wallMs(), rng);
-    await writeJoining(own, { deviceName: name, caps });
+    const caps = redeemTicket(ticket, device, clock.wallMs(), rng);
+    await writeJoinCredentials(own, { deviceName: name, caps });
   } catch (error) {
     removeGuest(location, id);
     throw error;
   }
 }
 
-export function removeGuest({ data }: Location, id: string): void {
+export function removeGuest({ data }: RepositoryLocation, id: string): void {
   rmSync(join(data, GUESTS, id), { recursive: true, force: true });
 }
 
@@ -70,12 +70,12 @@ export function removeGuest({ data }: Location, id: string): void {
  */
 export async function openGuest(
   context: Context,
-  location: Location,
+  location: RepositoryLocation,
   host: Replica,
   hostDecider: Decider,
   id: string,
 ): Promise<Repository> {
-  const ports = portsOf(context, location, () => homeFolder(context.env));
+  const ports = createDiskPorts(context, location, () => deviceHomeFolder(context.env));
   const storage = guestStorage(ports.storage, id);
   const { placeMark, isOthers } = ports;
   const own = { ...ports, storage, placeMark, ...(isOthers !== undefined && { isOthers }) };
@@ -85,11 +85,11 @@ export async function openGuest(
   const dir = openWorkDir(location.root, { savedRoot: location.data });
   const Copy = settingOf(host.config, 'receive.materialise') ? WorkCopy : FilelessCopy;
   const work = new Copy(replica, dir, signer, context.lockTimeoutMs);
-  await introduce(replica, signer, context.lockTimeoutMs);
+  await commitDeviceIntroduction(replica, signer, context.lockTimeoutMs);
   return new Repository(location, replica, work, context, signer, hostDecider);
 }
 
-function keyFolder({ data }: Location, id: string): string {
+function keyFolder({ data }: RepositoryLocation, id: string): string {
   return join(data, GUESTS, id, 'device');
 }
 

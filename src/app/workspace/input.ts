@@ -7,7 +7,7 @@ import { extractPastedWord } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import type { Context } from './context.js';
 import { STDIN_BYTES_MAX } from '../../core/limits.js';
-import { interrupted } from './failure.js';
+import { interruptedError } from './failure.js';
 
 export interface TextArgument {
   readonly text: string;
@@ -85,7 +85,7 @@ export async function readStdin(
     }
     chunks.push(chunk);
   }
-  if (context.interruption.signal.aborted) throw interrupted();
+  if (context.interruption.signal.aborted) throw interruptedError();
   return Buffer.concat(chunks);
 }
 

@@ -4,31 +4,34 @@
  */
 import { assert, WnError } from '../../core/errors.js';
 import type { Commit } from '../../core/model/commit.js';
-import { STRONG_RECORDS_BYTES, STRONG_REPLAYED_MAX } from '../../consensus/limits.js';
+import { STRONG_RECORDS_BATCH_BYTES, STRONG_REPLAY_ON_OPEN_MAX } from '../../consensus/limits.js';
 import { mappedStorage } from '../../core/mappedStorage.js';
 import { semaphore } from '../../core/pool.js';
 import type { Storage } from '../../core/ports.js';
 import type { StrongChange, StrongEffect } from '../../core/model/strong.js';
-import type { Settled } from '../../consensus/ledger/ledgerIndex.js';
-import { FORGOTTEN } from '../../consensus/raft/log.js';
-import { certificateFault } from '../../consensus/strong/certificate.js';
+import type { SettledEntry } from '../../consensus/ledger/ledgerIndex.js';
+import { LOST_ENTRIES_ERROR_DETAILS } from '../../consensus/raft/log.js';
+import { whyInvalidCertificate } from '../../consensus/strong/certificate.js';
 import { membersOf } from '../../consensus/strong/configuration.js';
 import { genesisOf } from '../../consensus/strong/group.js';
 import { Ledger } from '../../consensus/ledger/ledger.js';
-import { decodeLedgerRecord, LOG } from '../../consensus/ledger/records.js';
-import { configurationBehind } from '../../consensus/ledger/step.js';
-import { bringsRecovery, successorIn } from '../../consensus/ledger/succession.js';
+import { decodeLedgerRecord, LEDGER_LOG_PATH } from '../../consensus/ledger/records.js';
+import { configurationAfterRecords } from '../../consensus/ledger/stagedAppend.js';
+import {
+  containsNewRecovery,
+  prepareReplacementLedger,
+} from '../../consensus/ledger/succession.js';
 import type { Configuration, Effect, MemberId } from '../../consensus/strong/types.js';
 import type { LogProblem } from '../../repo/log/check.js';
 import { waitForLock } from '../../repo/lock.js';
-import type { Replica, StrongRecords } from '../../repo/replica.js';
-import { giveUpSeat, keepingSeat } from '../../repo/seat.js';
-import type { StrongBatch, StrongTaken } from '../../repo/strongLog.js';
+import type { Replica, StrongLogSyncPort } from '../../repo/replica.js';
+import { giveUpSeat, keepSeatWhileReplacingLedger } from '../../repo/seat.js';
+import type { StrongRecordBatch, StrongLogUpdate } from '../../repo/strongLog.js';
 
 /**
  * The lock for writing to the ledger. A command holds it for a moment, a voter as long as it runs.
  */
-export const STRONG_LOCK = 'strong/lock';
+export const LEDGER_LOCK_PATH = 'strong/lock';
 /** A sync waits this long for the ledger's lock. Then it leaves the records to a later sync. */
 const SYNC_LOCK_TIMEOUT_MS = 500;
 /**
@@ -50,7 +53,7 @@ export interface AttachedVoter {
   readonly supersede: (why: string, details?: WnError['details']) => Promise<void>;
 }
 
-type TakeResult = Awaited<ReturnType<StrongRecords['take']>>;
+type TakeResult = Awaited<ReturnType<StrongLogSyncPort['take']>>;
 
 const NOTHING_TAKEN: TakeResult = { count: 0, upTo: 0 };
 
@@ -93,14 +96,14 @@ export class LedgerStore {
     const { replica } = this;
     let result!: T;
     let isReplaced = false;
-    const underLocks = async (ledger: Ledger): Promise<StrongTaken> => {
+    const underLocks = async (ledger: Ledger): Promise<StrongLogUpdate> => {
       const wasMovedAway = ledger.head().index === 0 && replica.strong.index > 0;
       result = await work(ledger);
       isReplaced = wasMovedAway && ledger.head().index > 0;
       const items = ledger.state.nodes.size + ledger.state.answered.size;
-      if (ledger.unsaved > Math.max(STRONG_REPLAYED_MAX, REPLAYED_SHARE * items))
+      if (ledger.unsaved > Math.max(STRONG_REPLAY_ON_OPEN_MAX, REPLAYED_SHARE * items))
         await ledger.checkpoint();
-      return changesAfter(ledger, replica.strong.index);
+      return ledgerChangesAfter(ledger, replica.strong.index);
     };
     await replica.takeStrong(() => this.append(lockTimeoutMs, underLocks), lockTimeoutMs);
     // The replica still has the effects of the earlier ledger, which may have had other entries.
@@ -113,7 +116,7 @@ export class LedgerStore {
    * until the next `grow`.
    */
   async append<T>(lockTimeoutMs: number, work: (ledger: Ledger) => Promise<T>): Promise<T> {
-    const release = await waitForLock(this.replica.ports, lockTimeoutMs, STRONG_LOCK);
+    const release = await waitForLock(this.replica.ports, lockTimeoutMs, LEDGER_LOCK_PATH);
     try {
       return await work(await this.load(true));
     } finally {
@@ -126,7 +129,7 @@ export class LedgerStore {
    * The records that a sync sends. Leaves out entries that the replica lacks: another process may
    * be writing them, and a power cut could still undo that.
    */
-  async recordsForSync(after: number): Promise<StrongBatch> {
+  async recordsForSync(after: number): Promise<StrongRecordBatch> {
     const durable = this.voter === null ? this.replica.strong.index : Infinity;
     const records = await recordsAfter(await this.open(), after, durable);
     const last = records.at(-1);
@@ -143,7 +146,7 @@ export class LedgerStore {
     const ledger = await this.open();
     const mayDiverge =
       voter !== null || after < Math.max(ledger.head().index, replica.strong.index);
-    if (mayDiverge && bringsRecovery(ledger, { after, records })) {
+    if (mayDiverge && containsNewRecovery(ledger, { after, records })) {
       return this.takeRecovery(after, records);
     }
     // Checks for a restored backup first. `wasRemoved` would throw if the restored voter has since
@@ -152,7 +155,7 @@ export class LedgerStore {
       await giveUpSeat(replica.ports);
       await voter.supersede(
         'its data is older than what it has signed: a backup was restored',
-        FORGOTTEN,
+        LOST_ENTRIES_ERROR_DETAILS,
       );
     } else if (voter !== null && wasRemoved(voter, after, records)) {
       await voter.supersede('this member was removed');
@@ -171,17 +174,17 @@ export class LedgerStore {
     const offered = { storage: ports.storage, genesis: genesisOf(genesis), after, records };
     if (voter !== null) {
       // Forged records must not stop a voter.
-      if ((await successorIn(offered)) === null) return NOTHING_TAKEN;
+      if ((await prepareReplacementLedger(offered)) === null) return NOTHING_TAKEN;
       await voter.supersede('the group was recovered without this member');
     }
     return replica.transact(async () => {
-      const release = await waitForLock(ports, SYNC_LOCK_TIMEOUT_MS, STRONG_LOCK);
+      const release = await waitForLock(ports, SYNC_LOCK_TIMEOUT_MS, LEDGER_LOCK_PATH);
       try {
-        const successor = await successorIn(offered);
+        const successor = await prepareReplacementLedger(offered);
         if (successor === null) return NOTHING_TAKEN;
         const before = replica.strong.index;
         const { index, loses } = successor;
-        const put = (): Promise<void> => keepingSeat(ports, successor.put);
+        const put = (): Promise<void> => keepSeatWhileReplacingLedger(ports, successor.put);
         // Rebuilds the replica if it has effects of entries that the new ledger may lack. That
         // includes a ledger file that was moved away, for which `loses` is false.
         if (loses || after < before) await replica.renew(put);
@@ -222,7 +225,7 @@ export function recordsAfter(
   after: number,
   upTo?: number,
 ): Promise<readonly Uint8Array[]> {
-  return ledger.records(after, STRONG_RECORDS_BYTES, upTo);
+  return ledger.records(after, STRONG_RECORDS_BATCH_BYTES, upTo);
 }
 
 /**
@@ -237,7 +240,7 @@ function wasRemoved(
   const isIn = (configuration: Configuration): boolean =>
     membersOf(configuration).some(({ id }) => id === self);
   // A member that was just added isn't in its own configuration yet.
-  return isIn(state.configuration) && !isIn(configurationBehind(state, after, records));
+  return isIn(state.configuration) && !isIn(configurationAfterRecords(state, after, records));
 }
 
 /**
@@ -254,27 +257,27 @@ function hasForgotten(
     const { certificate } = record;
     if (certificate.index <= lastIndex()) return false;
     const isOwn = certificate.signatures.some(({ member }) => member === self);
-    return isOwn && certificateFault(group.id, configuration, certificate) === null;
+    return isOwn && whyInvalidCertificate(group.id, configuration, certificate) === null;
   });
 }
 
 /** The effects of the ledger in `storage` after an entry. */
-export async function strongAfter(
+export async function readStrongChangesAfter(
   storage: Storage,
   after: number,
   genesis: Commit,
-): Promise<StrongTaken> {
+): Promise<StrongLogUpdate> {
   const ledger = await Ledger.open({ storage, genesis: genesisOf(genesis), writer: false });
-  return changesAfter(ledger, after);
+  return ledgerChangesAfter(ledger, after);
 }
 
 /** What the entries after `after` change in the replica. */
-export function changesAfter(ledger: Ledger, after: number): StrongTaken {
+export function ledgerChangesAfter(ledger: Ledger, after: number): StrongLogUpdate {
   const { index, successions } = ledger.state;
   return { index, changes: changesOf(ledger.effects(after)), successions };
 }
 
-function changesOf(settled: Iterable<Settled>): readonly StrongChange[] {
+function changesOf(settled: Iterable<SettledEntry>): readonly StrongChange[] {
   const changes: StrongChange[] = [];
   for (const { index, request, author, timeMs, hlc, outcome } of settled) {
     if (outcome.outcome !== 'accepted' || request === null) continue;
@@ -296,7 +299,7 @@ function isOfWorknode(effect: Effect): effect is StrongEffect {
 export async function checkLedger(replica: Replica, full: boolean): Promise<readonly LogProblem[]> {
   const { storage } = replica.ports;
   const { genesis } = replica;
-  if (genesis === null || (await storage.size(LOG)) === null) return [];
+  if (genesis === null || (await storage.size(LEDGER_LOG_PATH)) === null) return [];
   try {
     const checked = full ? withoutCheckpoint(storage) : storage;
     await Ledger.open({ storage: checked, genesis: genesisOf(genesis), writer: false });
@@ -307,7 +310,9 @@ export async function checkLedger(replica: Replica, full: boolean): Promise<read
   } catch (error) {
     if (!(error instanceof WnError) || error.code !== 'damage') throw error;
     const offset = Number(error.details['offset'] ?? 0);
-    return [{ file: LOG, offset, what: error.message, remedy: error.hint ?? 'wn sync' }];
+    return [
+      { file: LEDGER_LOG_PATH, offset, what: error.message, remedy: error.hint ?? 'wn sync' },
+    ];
   }
 }
 

@@ -13,14 +13,14 @@
 import { existsSync, readdirSync, readFileSync, realpathSync, renameSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { WnError } from '../../core/errors.js';
-import { gitFolder, gitTop, sharedGitFolder } from '../../node/workDir/gitCheckout.js';
-import { quotedIfNeeded } from '../../core/text/shellWord.js';
+import { gitFolder, gitWorkTreeRoot, sharedGitFolder } from '../../node/workDir/gitCheckout.js';
+import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import { utf8 } from '../../core/bytes.js';
-import { ensureFolder, replaceFile, syncFolder } from '../../node/disk/durable.js';
+import { ensureFolder, replaceFileAtomically, fsyncFolder } from '../../node/disk/durable.js';
 import { readText } from '../../node/disk/readFile.js';
 import { tryLock } from '../../node/disk/lock.js';
 
-export interface Location {
+export interface RepositoryLocation {
   /** The tracked folder, absolute. */
   readonly root: string;
   /** The repository's data folder, absolute. */
@@ -34,7 +34,7 @@ export interface Location {
 export function findRepository(
   cwd: string,
   env: Readonly<Record<string, string | undefined>>,
-): Location {
+): RepositoryLocation {
   const found = findRepositoryOrNull(cwd, env);
   if (found !== null) return found;
   if (env['WN_DIR']) {
@@ -47,7 +47,7 @@ export function findRepository(
     hint:
       left === undefined
         ? 'to make one here: wn init; to join one: wn join TICKET'
-        : `a removed Git worktree has left its workspace behind; to get its files: wn clone ${quotedIfNeeded(left)} FOLDER`,
+        : `a removed Git worktree has left its workspace behind; to get its files: wn clone ${shellQuoteIfNeeded(left)} FOLDER`,
   });
 }
 
@@ -55,21 +55,24 @@ export function findRepository(
 export function findRepositoryOrNull(
   cwd: string,
   env: Readonly<Record<string, string | undefined>>,
-): Location | null {
+): RepositoryLocation | null {
   if (!env['WN_DIR']) return search(cwd);
   const named = resolve(cwd, env['WN_DIR']);
-  return repositoryAt(named) ?? (existsSync(join(named, 'format')) ? locationOfData(named) : null);
+  return (
+    repositoryLocationAt(named) ??
+    (existsSync(join(named, 'format')) ? locationOfData(named) : null)
+  );
 }
 
 /** The repository whose tracked folder or data folder is `folder`. Null if there is none. */
-export function repositoryAt(folder: string): Location | null {
+export function repositoryLocationAt(folder: string): RepositoryLocation | null {
   if (existsSync(join(folder, '.wn'))) return { root: folder, data: join(folder, '.wn') };
   if (['format', 'config', 'root'].every((name) => existsSync(join(folder, name))))
     return locationOfData(folder);
   for (let top = folder; ; top = dirname(top)) {
     const git = gitFolder(top);
     if (git !== null) {
-      const found = inGitFolder(top, git);
+      const found = locationInGitFolder(top, git);
       return found?.root === folder ? found : null;
     }
     if (dirname(top) === top) return null;
@@ -77,22 +80,22 @@ export function repositoryAt(folder: string): Location | null {
 }
 
 /** The repository of a Git work tree. */
-export function inGitFolder(top: string, git: string): Location | null {
+export function locationInGitFolder(top: string, git: string): RepositoryLocation | null {
   return linkedData(top, git) ?? locationOfData(join(git, 'wn'));
 }
 
-function locationOfData(data: string): Location | null {
+function locationOfData(data: string): RepositoryLocation | null {
   if (!existsSync(data)) return null;
   const marker = join(data, 'root');
   if (!existsSync(marker)) return { root: dirname(data), data };
   return { root: resolve(data, readFileSync(marker, 'utf8').trimEnd()), data };
 }
 
-function search(cwd: string): Location | null {
+function search(cwd: string): RepositoryLocation | null {
   for (let folder = cwd; ; folder = dirname(folder)) {
     if (existsSync(join(folder, '.wn'))) return { root: folder, data: join(folder, '.wn') };
     const git = gitFolder(folder);
-    const inGit = git === null ? null : inGitFolder(folder, git);
+    const inGit = git === null ? null : locationInGitFolder(folder, git);
     if (inGit !== null && !relative(inGit.root, cwd).startsWith('..')) return inGit;
     if (dirname(folder) === folder) return null;
   }
@@ -102,7 +105,7 @@ const POINTER_FILE = 'wn-data';
 const DATA_FOLDER = 'wn-worktrees';
 
 /** The location that a work tree's Git folder names. Null if nothing is there. */
-function linkedData(top: string, git: string): Location | null {
+function linkedData(top: string, git: string): RepositoryLocation | null {
   const [named, folder = ''] = (readText(join(git, POINTER_FILE)) ?? '').split('\n');
   if (named === undefined || named === '') return null;
   const data = resolve(git, named);
@@ -111,13 +114,13 @@ function linkedData(top: string, git: string): Location | null {
 
 /** The linked worktree around a folder. Null in a main work tree, which Git can't remove. */
 function linkedWorktree(folder: string): { readonly top: string; readonly git: string } | null {
-  const top = gitTop(folder);
+  const top = gitWorkTreeRoot(folder);
   const git = top === null ? null : gitFolder(top);
   return top === null || git === null || sharedGitFolder(git) === git ? null : { top, git };
 }
 
 /** Chooses the data folder for `root` and stores its name. Null outside of linked worktrees. */
-export async function placeInWorktree(root: string): Promise<string | null> {
+export async function assignWorktreeDataFolder(root: string): Promise<string | null> {
   const tree = linkedWorktree(root);
   if (tree === null) return null;
   const { top, git } = tree;
@@ -126,7 +129,7 @@ export async function placeInWorktree(root: string): Promise<string | null> {
   let data = join(kept, basename(git));
   for (let count = 2; existsSync(data); count++) data = join(kept, `${basename(git)}-${count}`);
   const lines = `${relative(git, data)}\n${relative(top, root)}\n`;
-  await replaceFile(join(git, POINTER_FILE), utf8(lines));
+  await replaceFileAtomically(join(git, POINTER_FILE), utf8(lines));
   return data;
 }
 
@@ -134,7 +137,9 @@ export async function placeInWorktree(root: string): Promise<string | null> {
  * Moves data out of a worktree's own Git folder, where earlier versions put it. An interruption
  * leaves the data in one of the two places. Leaves the data there if another process is writing.
  */
-export async function migrateOutOfWorktree(location: Location): Promise<Location> {
+export async function migrateOutOfWorktree(
+  location: RepositoryLocation,
+): Promise<RepositoryLocation> {
   const { root, data } = location;
   const tree = basename(data) === 'wn' ? linkedWorktree(root) : null;
   if (tree === null || data !== join(tree.git, 'wn')) return location;
@@ -146,11 +151,11 @@ export async function migrateOutOfWorktree(location: Location): Promise<Location
       if (release === null) return location;
       locks.push(release);
     }
-    const to = await placeInWorktree(root);
+    const to = await assignWorktreeDataFolder(root);
     if (to === null) return location;
-    await replaceFile(join(data, 'root'), utf8(`${root}\n`));
+    await replaceFileAtomically(join(data, 'root'), utf8(`${root}\n`));
     renameSync(data, to);
-    await Promise.all([syncFolder(dirname(to)), syncFolder(tree.git)]);
+    await Promise.all([fsyncFolder(dirname(to)), fsyncFolder(tree.git)]);
     return { root, data: to };
   } catch (error) {
     if (error instanceof WnError || (error as NodeJS.ErrnoException).code !== undefined) {
@@ -166,7 +171,7 @@ export async function migrateOutOfWorktree(location: Location): Promise<Location
  * True for data that no worktree uses any more. Its tracked folder is gone, or belongs to another
  * workspace now.
  */
-export function isOrphaned({ root, data }: Location): boolean {
+export function isOrphanedWorktreeData({ root, data }: RepositoryLocation): boolean {
   if (basename(dirname(data)) !== DATA_FOLDER) return false;
   const tree = linkedWorktree(root);
   const used = tree === null ? null : linkedData(tree.top, tree.git);
@@ -175,7 +180,7 @@ export function isOrphaned({ root, data }: Location): boolean {
 
 /** Data folders of workspaces whose worktree was removed. */
 function orphanedDataFolders(folder: string): readonly string[] {
-  const top = gitTop(folder);
+  const top = gitWorkTreeRoot(folder);
   const git = top === null ? null : gitFolder(top);
   const kept = git === null ? null : join(sharedGitFolder(git), DATA_FOLDER);
   if (kept === null || !existsSync(kept)) return [];

@@ -2,14 +2,20 @@
  * The result of a command, as an exit code and a JSON document. The command's `render` makes the
  * text for people. Prints nothing.
  */
-import { ERROR_EXIT, EXIT, WnError, type ErrorCode, type ExitCode } from '../../core/errors.js';
+import {
+  EXIT_BY_ERROR_CODE,
+  EXIT,
+  WnError,
+  type ErrorCode,
+  type ExitCode,
+} from '../../core/errors.js';
 
 /**
  * A result other than plain success: `return new Outcome(result, EXIT.partly, 'one of two remotes
  * failed')`. The text is rendered as usual, and the message goes to stderr. Without a result, only
  * the exit code counts, since the command has already printed everything.
  */
-export class Outcome<Result> {
+export class ResultWithExitCode<Result> {
   constructor(
     readonly result: Result,
     readonly exit: ExitCode,
@@ -33,12 +39,14 @@ const DEFAULT_MESSAGES: Partial<Record<ExitCode, string>> = {
 
 /** The first error code in the table with that exit code: 3 gives `partly`, 16 `damage`. */
 function codeOf(exit: ExitCode): ErrorCode {
-  const entry = Object.entries(ERROR_EXIT).find(([, codeExit]) => codeExit === exit);
+  const entry = Object.entries(EXIT_BY_ERROR_CODE).find(([, codeExit]) => codeExit === exit);
   return (entry?.[0] ?? 'failed') as ErrorCode;
 }
 
-export function endingOf<Result>(returned: Result | Outcome<Result>): CommandEnding<Result> {
-  if (!(returned instanceof Outcome)) return { result: returned, exit: EXIT.done };
+export function endingOf<Result>(
+  returned: Result | ResultWithExitCode<Result>,
+): CommandEnding<Result> {
+  if (!(returned instanceof ResultWithExitCode)) return { result: returned, exit: EXIT.done };
   const { result, exit, code } = returned;
   if (result === undefined) return { exit };
   if (exit === EXIT.done) return { result, exit };
@@ -90,7 +98,7 @@ export function encodeJson(value: unknown): string {
 }
 
 /** `{"ok":true,"result":…}` or `{"ok":false,"error":{code,message,hint?,…},"result"?:…}`. */
-export function documentOf(ending: CommandEnding): Record<string, unknown> {
+export function jsonDocumentOf(ending: CommandEnding): Record<string, unknown> {
   const { failure, result } = ending;
   if (failure === undefined) return { ok: true, result: result ?? {} };
   const { code, message, hint, details } = failure;

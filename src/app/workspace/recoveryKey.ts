@@ -10,14 +10,18 @@ import { decodeSettingsFile } from '../../core/text/textForm.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Context } from './context.js';
 
-export interface RecoveryRight {
+export interface RecoveryKeyWithCap {
   readonly key: Signer;
   /** The capability that the genesis commit gives the key. */
   readonly root: SignedCap;
 }
 
 /** Throws `not_found`, `invalid`, or `denied` if the key belongs to another workspace. */
-export function readRecoveryKey(context: Context, replica: Replica, file: string): RecoveryRight {
+export function readRecoveryKey(
+  context: Context,
+  replica: Replica,
+  file: string,
+): RecoveryKeyWithCap {
   const { ws, seed } = parseRecoveryKey(readText(resolve(context.cwd, file)));
   const key = signerFromSeed(seed);
   const genesis = replica.authority.genesis();

@@ -9,50 +9,50 @@ import type { Decider } from '../../consensus/driver/decider.js';
 import { utf8 } from '../../core/bytes.js';
 import { signerFromSeed, type Signer } from '../../core/model/crypto.js';
 import { WnError } from '../../core/errors.js';
-import { pathWord } from '../../core/text/shellWord.js';
+import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import type { DiamondTypes } from '../../crdt/text/diamond.js';
 import { nodeDeflate } from '../../node/deflate.js';
 import { readText } from '../../node/disk/readFile.js';
-import { gitIgnoresCase, gitRulesAbove } from '../../node/workDir/gitRules.js';
+import { gitIgnoresCase, outerGitIgnoreRules } from '../../node/workDir/gitRules.js';
 import {
   hasDeviceKey,
-  homeFolder,
+  deviceHomeFolder,
   loadOrCreateDeviceKey,
-  type DeviceKey,
+  type NamedDeviceKey,
 } from '../../node/home.js';
-import { isLockless } from '../../node/disk/lock.js';
+import { isNoLocksError } from '../../node/disk/lock.js';
 import { openKeyValue, wipeKeyValue } from '../../node/disk/keyValue.js';
 import { bootId, inodeMark, placeMark } from '../../node/disk/copyIdentity.js';
-import { checkRoot, isOthers } from '../../node/disk/trustedRoot.js';
-import { openStorage, type NodeStorage } from '../../node/disk/storage.js';
-import { writtenLogsIn } from '../../node/disk/writtenLogs.js';
-import { namedCountersIn } from '../../node/disk/namedCounters.js';
+import { checkPrivateFolder, mayBelongToOtherUser } from '../../node/disk/trustedRoot.js';
+import { openDiskStorage, type NodeStorage } from '../../node/disk/storage.js';
+import { openLastWrittenSeqs } from '../../node/disk/writtenLogs.js';
+import { openFileNameCounters } from '../../node/disk/namedCounters.js';
 import { openWorkDir } from '../../node/workDir/workDir.js';
 import { Replica, type ReplicaPorts } from '../../repo/replica.js';
-import { checkFormat } from '../../repo/config/settings.js';
-import { NO_STRONG_LOG } from '../../repo/strongLog.js';
-import { encodeOwn } from '../../repo/writer.js';
+import { checkRepositoryFormat } from '../../repo/config/configFiles.js';
+import { EMPTY_STRONG_LOG_UPDATE } from '../../repo/strongLog.js';
+import { signAndBufferOwnCommits } from '../../repo/writer.js';
 import { chunkBoundaries } from '../../tree/text/chunker.js';
-import type { WorkFolder } from '../../tree/commit/edit.js';
+import type { WorkCopyWithoutCommit } from '../../tree/commit/edit.js';
 import { WorkCopy } from '../../tree/commit/workCopy.js';
-import type { Context, Session } from './context.js';
+import type { Context, RepositorySession } from './context.js';
 import type { LedgerStore } from './ledger.js';
 import { openForReading } from './readOnly.js';
 import {
   findRepository,
   findRepositoryOrNull,
   migrateOutOfWorktree,
-  type Location,
+  type RepositoryLocation,
 } from './location.js';
 
 const PATHS_CACHED_MAX = 1_000;
 
-export class Repository implements Session {
+export class Repository implements RepositorySession {
   /** A cache, because the lines of a batch repeat their arguments. */
   private readonly paths = new Map<string, string>();
 
   constructor(
-    readonly location: Location,
+    readonly location: RepositoryLocation,
     readonly replica: Replica,
     /**
      * Commits without checking claims. Commands should get a committer from
@@ -65,7 +65,7 @@ export class Repository implements Session {
     readonly hostDecider: Decider | null = null,
   ) {}
 
-  get work(): WorkFolder {
+  get work(): WorkCopyWithoutCommit {
     return this.own;
   }
 
@@ -106,7 +106,7 @@ export class Repository implements Session {
     });
     if (fromTop === undefined) return null;
     const meant = relative(this.context.cwd, join(this.location.root, fromTop)) || '.';
-    return `paths begin at the current folder, so write ${pathWord(meant)}`;
+    return `paths begin at the current folder, so write ${pathAsShellArgument(meant)}`;
   }
 
   /** Like `under`, but throws `not_found` if a path is neither in the workspace nor on disk. */
@@ -131,7 +131,7 @@ export class Repository implements Session {
   async encode(): Promise<void> {
     if (this.replica.history.unwritten.length === 0) return;
     try {
-      await encodeOwn(this.replica, await this.signer());
+      await signAndBufferOwnCommits(this.replica, await this.signer());
     } catch (error) {
       // `sync` fails in the same way, and reports it for all lines.
       if (!(error instanceof WnError)) throw error;
@@ -165,7 +165,7 @@ function toSlashes(path: string): string {
  * Opens the repository around the current folder, unless it is open. Throws `no_repository` and
  * other errors.
  */
-export function openRepository(context: Context): Repository | Promise<Repository> {
+export function openCurrentRepository(context: Context): Repository | Promise<Repository> {
   const { session } = context.shared;
   if (!(session instanceof Repository)) return openHere(context);
   session.replica.catchUp(); // other processes may have written since the batch's last line
@@ -174,7 +174,7 @@ export function openRepository(context: Context): Repository | Promise<Repositor
 }
 
 async function openHere(context: Context): Promise<Repository> {
-  const repository = await openAt(
+  const repository = await openRepositoryAt(
     context,
     await migrateOutOfWorktree(findRepository(context.cwd, context.env)),
   );
@@ -183,24 +183,27 @@ async function openHere(context: Context): Promise<Repository> {
 }
 
 /** Opens a repository at a known location. The caller closes it. */
-export async function openAt(context: Context, location: Location): Promise<Repository> {
-  const ports = portsOf(context, location, () => homeFolder(context.env));
-  await checkFormat(ports.storage);
+export async function openRepositoryAt(
+  context: Context,
+  location: RepositoryLocation,
+): Promise<Repository> {
+  const ports = createDiskPorts(context, location, () => deviceHomeFolder(context.env));
+  await checkRepositoryFormat(ports.storage);
   const replica = await Replica.open(ports, context.lockTimeoutMs).catch((error: unknown) => {
     const isReadOnly = error instanceof WnError && error.code === 'read_only';
-    if (isReadOnly || isLockless(error)) return openForReading(ports, error as WnError);
+    if (isReadOnly || isNoLocksError(error)) return openForReading(ports, error as WnError);
     throw error;
   });
-  return repositoryOf(context, location, replica);
+  return repositoryFromReplica(context, location, replica);
 }
 
 /** Opens another repository for `work`, also from a line of a batch, and closes it. */
-export async function workingIn<T>(
+export async function withRepositoryAt<T>(
   context: Context,
-  location: Location,
+  location: RepositoryLocation,
   work: (repository: Repository) => Promise<T>,
 ): Promise<T> {
-  const repository = await openAt({ ...context, inBatch: false }, location);
+  const repository = await openRepositoryAt({ ...context, inBatch: false }, location);
   try {
     return await work(repository);
   } finally {
@@ -208,10 +211,14 @@ export async function workingIn<T>(
   }
 }
 
-export function repositoryOf(context: Context, location: Location, replica: Replica): Repository {
+export function repositoryFromReplica(
+  context: Context,
+  location: RepositoryLocation,
+  replica: Replica,
+): Repository {
   const dir = openWorkDir(location.root, {
     savedRoot: location.data,
-    outerRules: () => gitRulesAbove(location.root, context.env),
+    outerRules: () => outerGitIgnoreRules(location.root, context.env),
     rulesIgnoreCase: (onDisk) => gitIgnoresCase(location.root, context.env, onDisk),
     wasExecutable: (path) => work.wasExecutable(path),
   });
@@ -225,14 +232,14 @@ export interface DiskPorts extends ReplicaPorts {
 }
 
 /** `home` is the device's home, for copies that write logs of their own. */
-export function portsOf(
+export function createDiskPorts(
   { clock, rng }: Pick<Context, 'clock' | 'rng'>,
-  { data }: Location,
+  { data }: RepositoryLocation,
   home?: () => string,
 ): DiskPorts {
-  checkRoot(data);
+  checkPrivateFolder(data);
   const index = join(data, 'index');
-  const storage = openStorage(data);
+  const storage = openDiskStorage(data);
   let mark: string | undefined;
   const place = (): string => (mark ??= placeMark(data));
   return {
@@ -246,19 +253,21 @@ export function portsOf(
       return openKeyValue(index);
     },
     bootId: bootId(data),
-    ...(home !== undefined && { written: writtenLogsIn(() => join(home(), 'written', place())) }),
+    ...(home !== undefined && {
+      written: openLastWrittenSeqs(() => join(home(), 'written', place())),
+    }),
     get placeMark() {
       return place();
     },
     get isOthers() {
-      return isOthers(data);
+      return mayBelongToOtherUser(data);
     },
     seatMarks: () => ({ folder: inodeMark(data), ledger: inodeMark(join(data, 'strong/log')) }),
-    reached: namedCountersIn(join(data, 'strong/reached')),
+    reached: openFileNameCounters(join(data, 'strong/reached')),
     chunks: chunkBoundaries,
     strong: async (after, genesis) => {
-      if ((await storage.size('strong/log')) === null) return NO_STRONG_LOG;
-      return (await import('./ledger.js')).strongAfter(storage, after, genesis);
+      if ((await storage.size('strong/log')) === null) return EMPTY_STRONG_LOG_UPDATE;
+      return (await import('./ledger.js')).readStrongChangesAfter(storage, after, genesis);
     },
     strongRecords: {
       isHeld: () => storage.readSync('strong/log', 0, 1) !== null,
@@ -281,7 +290,10 @@ function diamondTypes(): DiamondTypes {
  * Returns a function that gives the signer of a repository's device. It loads the key at first use,
  * because most commands never sign.
  */
-export function deviceSigner(context: Context, location: Location): () => Promise<Signer> {
+export function deviceSigner(
+  context: Context,
+  location: RepositoryLocation,
+): () => Promise<Signer> {
   let signer: Promise<Signer> | undefined;
   return () => (signer ??= deviceKey(context, location).then((key) => signerFromSeed(key.seed)));
 }
@@ -290,7 +302,7 @@ export function deviceSigner(context: Context, location: Location): () => Promis
  * The key folder of a repository with a device of its own (`wn clone --as`). All other repositories
  * use the user's device.
  */
-export function ownDeviceFolder({ data }: Location): string {
+export function ownDeviceFolder({ data }: RepositoryLocation): string {
   return join(data, 'device');
 }
 
@@ -301,15 +313,15 @@ const HOME_FILE = 'home';
  * Records the path of the device's home in the repository. Other processes on this machine that can
  * read the key may then act as this device.
  */
-export async function noteHome({ env }: Context, { storage }: ReplicaPorts): Promise<void> {
-  await storage.replace(HOME_FILE, utf8(`${homeFolder(env)}\n`));
+export async function recordDeviceHome({ env }: Context, { storage }: ReplicaPorts): Promise<void> {
+  await storage.replace(HOME_FILE, utf8(`${deviceHomeFolder(env)}\n`));
 }
 
 /**
  * Returns a context that acts as the device of another repository on this machine. If that device's
  * key isn't readable, the context keeps this user's device.
  */
-export function asThere(context: Context, { data }: Location): Context {
+export function contextAsDeviceOf(context: Context, { data }: RepositoryLocation): Context {
   const home = readText(join(data, HOME_FILE))?.trimEnd();
   const there = { ...context, inBatch: false };
   if (home === undefined || !hasDeviceKey(home)) return there;
@@ -322,14 +334,21 @@ export function asThere(context: Context, { data }: Location): Context {
  */
 export function deviceKey(
   context: Context,
-  location: Location | null = findRepositoryOrNull(context.cwd, context.env),
-): Promise<DeviceKey> {
+  location: RepositoryLocation | null = findRepositoryOrNull(context.cwd, context.env),
+): Promise<NamedDeviceKey> {
   const own = location === null ? null : ownDeviceFolder(location);
-  return deviceKeyIn(context, own !== null && existsSync(own) ? own : homeFolder(context.env));
+  return deviceKeyIn(
+    context,
+    own !== null && existsSync(own) ? own : deviceHomeFolder(context.env),
+  );
 }
 
 /** Creates the key at first use, with `name` as the device's name. */
-export function deviceKeyIn(context: Context, home: string, name?: string): Promise<DeviceKey> {
+export function deviceKeyIn(
+  context: Context,
+  home: string,
+  name?: string,
+): Promise<NamedDeviceKey> {
   const passphraseFile = context.env['WN_PASSPHRASE_FILE'];
   return loadOrCreateDeviceKey(home, {
     rng: context.rng,

@@ -1,16 +1,16 @@
 /** Writes files with secrets, such as tickets and recovery keys. */
 import { utf8 } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
-import { createFile } from '../../node/disk/durable.js';
-import { worldFault } from '../../node/disk/faults.js';
+import { createFileIfAbsent } from '../../node/disk/durable.js';
+import { toFileError } from '../../node/disk/faults.js';
 
 /** Writes a new file atomically, readable by its owner only. Throws `exists` or another error. */
 export async function writeSecretFile(file: string, text: string, hint: string): Promise<void> {
   let isNew: boolean;
   try {
-    isNew = await createFile(file, utf8(text));
+    isNew = await createFileIfAbsent(file, utf8(text));
   } catch (error) {
-    throw worldFault(error, file, { hint });
+    throw toFileError(error, file, { hint });
   }
   if (!isNew) throw new WnError('exists', `${file} exists already`, { hint });
 }

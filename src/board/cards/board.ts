@@ -1,20 +1,20 @@
 /** Sorts files into columns by the value of a field. */
 import { supportsFields } from '../../tree/text/renderFields.js';
 import { findItems } from '../../app/results/findFiles.js';
-import { schemaForReading } from '../../app/results/worknode.js';
+import { schemaOrEmpty } from '../../app/results/worknode.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import { declaredFields } from './fieldInfo.js';
 import type { Board, CardSummary, Json } from './types.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
-import type { Entry } from '../../repo/view.js';
+import type { ViewEntry } from '../../repo/view.js';
 import { listConflicts } from '../../tree/conflicts/conflicts.js';
-import type { ListedItem } from '../../app/results/listing.js';
+import type { QueryableFile } from '../../app/results/listing.js';
 import {
-  committedSince,
-  hasNewRights,
-  positionNow,
-  type Position,
+  commitEventsSince,
+  rightsChangedSince,
+  currentReplicaPosition,
+  type ReplicaPosition,
 } from '../../app/live/changes.js';
 import { summariseCard } from './cardSummary.js';
 
@@ -30,7 +30,7 @@ export function loadBoard(
   cardCache: CardCache,
 ): Board {
   cardCache.refresh();
-  const schema = schemaForReading(repository.work);
+  const schema = schemaOrEmpty(repository.work);
   const columns = new Map<string, { readonly value: Json; readonly cards: CardSummary[] }>();
   const cardsIn = (value: Json): CardSummary[] => {
     const name = JSON.stringify(value);
@@ -55,22 +55,23 @@ export function loadBoard(
 /** Caches cards between requests, because reading thousands of files takes seconds. */
 export class CardCache {
   private readonly known = new Map<NodeId, CardSummary>();
-  private all: readonly Entry[] | null = null;
-  private position: Position;
+  private all: readonly ViewEntry[] | null = null;
+  private position: ReplicaPosition;
   private conflicted: ReadonlySet<NodeId> = new Set();
 
   constructor(private readonly replica: Replica) {
-    this.position = positionNow(replica);
+    this.position = currentReplicaPosition(replica);
   }
 
   /** Forgets the cards that have changed. Call this at the start of each request. */
   refresh(): void {
     const { replica, position: before } = this;
-    this.position = positionNow(replica);
+    this.position = currentReplicaPosition(replica);
     // A revocation or a new entry of the strong log can change any card, so both clear the cache.
-    if (this.position.strong !== before.strong || hasNewRights(replica, before)) this.forget();
+    if (this.position.strong !== before.strong || rightsChangedSince(replica, before))
+      this.forget();
     else {
-      for (const { node, change } of committedSince(replica, before.frontier)) {
+      for (const { node, change } of commitEventsSince(replica, before.frontier)) {
         this.known.delete(node);
         if (change !== 'modified') this.all = null;
       }
@@ -82,7 +83,7 @@ export class CardCache {
   }
 
   /** All files, sorted by path. */
-  get entries(): readonly Entry[] {
+  get entries(): readonly ViewEntry[] {
     return (this.all ??= [...this.replica.view.walk('')].filter(({ type }) => type !== 'folder'));
   }
 
@@ -91,7 +92,7 @@ export class CardCache {
     this.all = null;
   }
 
-  summarise(item: ListedItem): CardSummary {
+  summarise(item: QueryableFile): CardSummary {
     const { node, path } = item.entry;
     const known = this.known.get(node);
     const summary = known?.path === path ? known : summariseCard(this.replica, item);

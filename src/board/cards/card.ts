@@ -3,26 +3,26 @@ import { isDeepStrictEqual } from 'node:util';
 import { WnError } from '../../core/errors.js';
 import { stampedOps } from '../../core/model/commit.js';
 import { parseId, showId, type NodeId } from '../../core/model/ids.js';
-import { nodeOf } from '../../repo/fold/fold.js';
+import { nodeAffectedByOp } from '../../repo/fold/fold.js';
 import { commitsOfChange } from '../../repo/history/change.js';
 import type { CommitRef } from '../../repo/history/history.js';
 import type { Replica } from '../../repo/replica.js';
-import type { Entry } from '../../repo/view.js';
+import type { ViewEntry } from '../../repo/view.js';
 import { listConflicts, type Conflict } from '../../tree/conflicts/conflicts.js';
 import { packBase } from '../../tree/snapshot/entry.js';
 import { currentBase } from '../../tree/text/renderFile.js';
 import { authorship } from '../../app/results/authorship.js';
-import { commitResult } from '../../app/results/commit.js';
+import { commitDetails } from '../../app/results/commit.js';
 import { conflictFieldName, conflictResult, type LosingValue } from '../../app/results/conflict.js';
-import { itemAt } from '../../app/results/findFiles.js';
+import { queryableFileOf } from '../../app/results/findFiles.js';
 import { opText, type OpResult } from '../../app/results/operations.js';
-import { StrongMessages, strongResult } from '../../app/results/strongCommit.js';
+import { StrongCommitMessages, strongCommitDetails } from '../../app/results/strongCommit.js';
 import type { StrongCommit } from '../../app/results/strongCommits.js';
 import { timeline } from '../../app/results/timeline.js';
-import { schemaForReading } from '../../app/results/worknode.js';
+import { schemaOrEmpty } from '../../app/results/worknode.js';
 import type { Repository } from '../../app/workspace/repository.js';
-import { summariseCard, cardClaim } from './cardSummary.js';
-import { asJson, formFields } from './fieldInfo.js';
+import { summariseCard, claimOnCard } from './cardSummary.js';
+import { fieldValueAsJson, formFields } from './fieldInfo.js';
 import type { Card, HistoryEntry, CardConflict, Json, CardConflictSide } from './types.js';
 
 const CHANGES_MAX = 50;
@@ -30,7 +30,7 @@ const CHANGES_MAX = 50;
 /**
  * Finds a card's file by its id. Throws `not_found` if the id is unknown or the file is deleted.
  */
-export function cardEntry({ replica }: Repository, id: string): Entry {
+export function cardFileById({ replica }: Repository, id: string): ViewEntry {
   const entry = /^[0-9a-hjkmnp-tv-z]{26}$/.test(id) ? replica.view.entryOf(parseId(id)) : null;
   if (entry !== null && entry.type === 'file') return entry;
   throw new WnError('not_found', 'this card is no longer here', {
@@ -45,12 +45,12 @@ export function loadCard(
   strong: readonly StrongCommit[],
 ): Card {
   const { replica, work } = repository;
-  const entry = cardEntry(repository, id);
+  const entry = cardFileById(repository, id);
   const { node, path } = entry;
-  const item = itemAt(repository, entry);
+  const item = queryableFileOf(repository, entry);
   const isText = replica.view.content(node).kind === 'text';
   const conflicts = listConflicts(replica, [path]).map((found) => toCardConflict(replica, found));
-  const fields = [...item.fields].map(([name, value]) => [name, asJson(value)] as const);
+  const fields = [...item.fields].map(([name, value]) => [name, fieldValueAsJson(value)] as const);
   return {
     ...summariseCard(replica, item),
     ...(item.blocked && { blocked: true as const }),
@@ -58,8 +58,8 @@ export function loadCard(
     fields: Object.fromEntries(fields),
     version: isText ? Buffer.from(packBase(currentBase(replica, node))).toString('base64url') : '',
     body: isText ? item.body() : null,
-    form: formFields(schemaForReading(work), path, item.fields),
-    claim: cardClaim(repository, entry),
+    form: formFields(schemaOrEmpty(work), path, item.fields),
+    claim: claimOnCard(repository, entry),
     history: loadHistory(replica, entry, strong),
     conflicts,
   };
@@ -67,20 +67,22 @@ export function loadCard(
 
 function loadHistory(
   replica: Replica,
-  { node, path }: Entry,
+  { node, path }: ViewEntry,
   strong: readonly StrongCommit[],
 ): readonly HistoryEntry[] {
-  const messages = new StrongMessages(replica, strong);
+  const messages = new StrongCommitMessages(replica, strong);
   const { items } = timeline(replica, messages, { path, limit: CHANGES_MAX });
   return items.map((listed): HistoryEntry => {
     const shown =
-      'at' in listed ? strongResult(replica, listed, messages) : commitResult(replica, listed);
+      'at' in listed
+        ? strongCommitDetails(replica, listed, messages)
+        : commitDetails(replica, listed);
     const { commit, device, deviceName: name, time, msg: message, ops, valid } = shown;
     return {
       ...{ commit, by: { device, name }, time, message },
       what: ops.filter((op) => op['id'] === showId(node)).map(opText),
       files: new Set(ops.flatMap(fileOf)).size,
-      undoable: !('at' in listed) && valid && changesOnly(replica, listed, node),
+      undoable: !('at' in listed) && valid && affectsOnlyCard(replica, listed, node),
     };
   });
 }
@@ -90,13 +92,13 @@ function loadHistory(
  * such changes, because a person who looks at one card doesn't see the others. New folders don't
  * count: an undo removes a folder only if it is empty.
  */
-export function changesOnly({ history, fold }: Replica, ref: CommitRef, card: NodeId): boolean {
+export function affectsOnlyCard({ history, fold }: Replica, ref: CommitRef, card: NodeId): boolean {
   return commitsOfChange(history, ref).every((part) => {
     const commit = history.commit(part);
     return stampedOps(commit, fold.groups.of(commit)).every((stamped) => {
       const { op } = stamped;
       if (op.op === 'create' && op.type === 'folder') return true;
-      return (nodeOf(commit, stamped) ?? card) === card;
+      return (nodeAffectedByOp(commit, stamped) ?? card) === card;
     });
   });
 }

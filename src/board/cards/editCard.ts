@@ -6,27 +6,27 @@ import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { WnError } from '../../core/errors.js';
 import { showId } from '../../core/model/ids.js';
 import { createWorknode, type ChangeCommitter } from '../../tree/commit/edit.js';
-import { editBody, knownBase } from '../../tree/commit/editBody.js';
+import { editBody, unpackKnownBase } from '../../tree/commit/editBody.js';
 import { setFields } from '../../tree/commit/setFields.js';
-import type { Committed } from '../../tree/commit/workCopy.js';
+import type { CommitOutcome } from '../../tree/commit/workCopy.js';
 import { resolveConflicts } from '../../tree/conflicts/resolve.js';
 import { parseValue, type Assignment } from '../../tree/fields/assignments.js';
-import { isFieldKey } from '../../tree/fields/field.js';
-import { declaredStrong, whyWriteIgnored } from '../../tree/fields/owned.js';
+import { isValidFieldKey } from '../../tree/fields/field.js';
+import { firstStrongOnlyField, whyWriteIgnored } from '../../tree/fields/owned.js';
 import { undo } from '../../tree/history/undo.js';
 import { joinPath, parentPath } from '../../tree/paths/names.js';
-import { notUndoneResult } from '../../app/results/committed.js';
+import { skippedUndoResult } from '../../app/results/committed.js';
 import { resolveRevision } from '../../app/results/revision.js';
-import { schemaForReading } from '../../app/results/worknode.js';
+import { schemaOrEmpty } from '../../app/results/worknode.js';
 import { StrongCommitter } from '../../app/strong/strongCommit.js';
 import type { BoardSession } from './session.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import { loadBoard, type CardCache } from './board.js';
-import { changesOnly, cardEntry, conflictKey } from './card.js';
-import { STATUS } from './fieldInfo.js';
-import type { Edit, Json, NewCard, Resolution } from './types.js';
+import { affectsOnlyCard, cardFileById, conflictKey } from './card.js';
+import { STATUS_FIELD } from './fieldInfo.js';
+import type { CardEdit, Json, NewCard, ResolveConflictRequest } from './types.js';
 
-export async function editCard(session: BoardSession, id: string, edit: Edit): Promise<void> {
+export async function editCard(session: BoardSession, id: string, edit: CardEdit): Promise<void> {
   const { repository, group, live } = session;
   if (await live.read(() => needsGroup(repository, id, edit))) {
     // Runs outside `live.commit`, so that other requests needn't wait for the consensus group.
@@ -36,24 +36,24 @@ export async function editCard(session: BoardSession, id: string, edit: Edit): P
 }
 
 /** True if the edit sets a field that only the consensus group may change. */
-function needsGroup(repository: Repository, id: string, edit: Edit): boolean {
+function needsGroup(repository: Repository, id: string, edit: CardEdit): boolean {
   if ('body' in edit) return false;
-  const { node, path } = cardEntry(repository, id);
+  const { node, path } = cardFileById(repository, id);
   const names = Object.keys(edit.set);
   const { strong } = repository.replica.view.record(node);
   const isOwned = names.some((name) => whyWriteIgnored(strong, [[name]]) !== null);
-  return isOwned || declaredStrong(schemaForReading(repository.work), path, names) !== null;
+  return isOwned || firstStrongOnlyField(schemaOrEmpty(repository.work), path, names) !== null;
 }
 
 async function change(
   repository: Repository,
   id: string,
-  edit: Edit,
-  by: ChangeCommitter<Committed>,
+  edit: CardEdit,
+  by: ChangeCommitter<CommitOutcome>,
 ): Promise<void> {
-  const entry = cardEntry(repository, id);
+  const entry = cardFileById(repository, id);
   const { replica, work } = repository;
-  const base = knownBase(replica, entry.node, Buffer.from(edit.version, 'base64url'));
+  const base = unpackKnownBase(replica, entry.node, Buffer.from(edit.version, 'base64url'));
   if ('body' in edit) {
     await editBody(work, { entry, base, body: edit.body, message: null }, by);
     return;
@@ -66,7 +66,7 @@ async function change(
 /** Converts the JSON values of an edit to assignments like those of `wn set`. */
 function toAssignments(set: Readonly<Record<string, Json>>): readonly Assignment[] {
   return Object.entries(set).map(([key, value]) => {
-    if (!isFieldKey(key) || key.trim() !== key) {
+    if (!isValidFieldKey(key) || key.trim() !== key) {
       throw new WnError('invalid', `a field can’t be called ${JSON.stringify(key)}`, {
         hint: 'nothing was changed; choose another name',
       });
@@ -104,7 +104,7 @@ export async function createCard(
 /** The folder with most cards. */
 function usualFolder(repository: Repository, nowMs: number, cardCache: CardCache): string {
   const counts = new Map<string, number>();
-  for (const { cards } of loadBoard(repository, STATUS, [], nowMs, cardCache).columns) {
+  for (const { cards } of loadBoard(repository, STATUS_FIELD, [], nowMs, cardCache).columns) {
     for (const { path } of cards) {
       counts.set(parentPath(path), (counts.get(parentPath(path)) ?? 0) + 1);
     }
@@ -127,28 +127,28 @@ function freePath({ replica, work }: Repository, folder: string, title: string):
  * Undoes a change of the card `id`. Returns the parts that stay, because somebody changed them
  * since. Throws `invalid` for a change that also affects other files.
  */
-export async function undoChange(
+export async function undoCardChange(
   repository: Repository,
   id: string,
   commit: string,
   nowMs: number,
 ): Promise<readonly string[]> {
   const { replica, own } = repository;
-  const { node } = cardEntry(repository, id);
+  const { node } = cardFileById(repository, id);
   const found = await resolveRevision(replica, commit, nowMs);
   if (found.commit === null) {
     throw new WnError('invalid', 'a decision of the consensus group can’t be undone here', {
       hint: `nothing was changed; to see how: wn undo ${commit.slice(0, 10)}`,
     });
   }
-  if (!changesOnly(replica, found.commit, node)) {
+  if (!affectsOnlyCard(replica, found.commit, node)) {
     throw new WnError('invalid', 'this change affects other files, so the board doesn’t undo it', {
       hint: `nothing was changed; to undo it in all files: wn undo ${commit.slice(0, 10)}`,
     });
   }
   const { notUndone } = await undo(own, found.commit);
   return notUndone.map((part) => {
-    const { path, field, why } = notUndoneResult(part);
+    const { path, field, why } = skippedUndoResult(part);
     return `${path}${field === undefined ? '' : ` (${field})`}: ${why}`;
   });
 }
@@ -156,10 +156,10 @@ export async function undoChange(
 export async function resolveConflict(
   repository: Repository,
   id: string,
-  { key, keep }: Resolution,
+  { key, keep }: ResolveConflictRequest,
 ): Promise<void> {
   const { work, own } = repository;
-  const { path } = cardEntry(repository, id);
+  const { path } = cardFileById(repository, id);
   const options = {
     path,
     matches: (found: Parameters<typeof conflictKey>[0]) => conflictKey(found) === key,

@@ -4,7 +4,7 @@ import type { FieldSpec } from '../../tree/fields/fieldSpec.js';
 import type { Schema } from '../../tree/fields/schema.js';
 import type { FieldInfo, Json } from './types.js';
 
-export const STATUS = 'status';
+export const STATUS_FIELD = 'status';
 /** The columns of a workspace whose `wn.yaml` declares no `status`. */
 const STATUSES = ['todo', 'doing', 'done'];
 
@@ -16,19 +16,19 @@ export function declaredFields({ types }: Schema): readonly FieldInfo[] {
       if (!fields.has(name)) fields.set(name, fieldInfo(name, spec));
     }
   }
-  if (!fields.has(STATUS)) {
-    return [{ name: STATUS, kind: 'register', values: STATUSES }, ...fields.values()];
+  if (!fields.has(STATUS_FIELD)) {
+    return [{ name: STATUS_FIELD, kind: 'register', values: STATUSES }, ...fields.values()];
   }
   return [...fields.values()];
 }
 
 /** The names of fields with a fixed list of values, `status` first. */
-export function columnFields(fields: readonly FieldInfo[]): readonly string[] {
+export function groupableFieldNames(fields: readonly FieldInfo[]): readonly string[] {
   const able = fields.filter(
     ({ kind, values }) => values !== null && kind !== 'set' && kind !== 'refs',
   );
-  const names = able.map(({ name }) => name).filter((name) => name !== STATUS);
-  return [STATUS, ...names];
+  const names = able.map(({ name }) => name).filter((name) => name !== STATUS_FIELD);
+  return [STATUS_FIELD, ...names];
 }
 
 /** The declared fields of a file, then those that only the file has. */
@@ -45,7 +45,7 @@ export function formFields(
     .filter(([name]) => !names.has(name))
     .map(([name, value]): FieldInfo => {
       const kind = schema.kindOf(path, null, name) ?? kindOf(value);
-      return { name, kind, values: name === STATUS ? STATUSES : null };
+      return { name, kind, values: name === STATUS_FIELD ? STATUSES : null };
     });
   return [...declared, ...others];
 }
@@ -57,9 +57,9 @@ function kindOf(value: FieldValue): FieldInfo['kind'] {
 }
 
 function fieldInfo(name: string, { kind, values }: FieldSpec): FieldInfo {
-  return { name, kind, values: values === null ? null : values.map(asJson) };
+  return { name, kind, values: values === null ? null : values.map(fieldValueAsJson) };
 }
 
-export function asJson(value: FieldValue): Json {
+export function fieldValueAsJson(value: FieldValue): Json {
   return toJson(value) as Json;
 }

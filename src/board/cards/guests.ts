@@ -1,27 +1,27 @@
 /** The guests of a live workspace: phones and other browsers that have rights of their own. */
 import { toHex, utf8 } from '../../core/bytes.js';
-import { ACT, hasActs } from '../../caps/acts.js';
+import { RIGHT_BITS, hasRights } from '../../caps/acts.js';
 import type { Cap } from '../../caps/cap.js';
 import type { Ticket } from '../../caps/ticket.js';
 import { refusingDecider, type Decider } from '../../consensus/driver/decider.js';
 import { WnError } from '../../core/errors.js';
 import { LiveWorkspace } from '../../app/live/liveWorkspace.js';
-import { wouldAdmit } from '../../app/rights/tickets.js';
-import { Holders } from '../../app/rights/holders.js';
+import { wouldAdmitTicket } from '../../app/rights/tickets.js';
+import { CapHolderLookup } from '../../app/rights/holders.js';
 import { allCaps } from '../../app/rights/chains.js';
 import { whyNotInForce } from '../../app/results/capabilities.js';
 import { addGuest, guestsOf, openGuest, removeGuest } from '../../app/workspace/guest.js';
 import { BoardSession, type EventFeed } from './session.js';
 
 /** Refuses each request to the consensus group, which an anchor's board has no way to reach. */
-export const NO_GROUP = refusingDecider(
+export const GROUP_UNAVAILABLE_DECIDER = refusingDecider(
   () =>
     new WnError('no_quorum', 'the board of an anchor can’t ask the consensus group', {
       hint: 'nothing was changed; use wn claim or wn set --strong on a device of yours',
     }),
 );
 
-export class Guests {
+export class GuestSessions {
   private readonly open = new Map<string, BoardSession>();
 
   constructor(
@@ -54,7 +54,7 @@ export class Guests {
    */
   async add(ticket: Ticket, name: string, session: string): Promise<BoardSession | null> {
     const { context, repository } = this.live;
-    if (!wouldAdmit(repository.replica, ticket)) return null;
+    if (!wouldAdmitTicket(repository.replica, ticket)) return null;
     const id = toHex(context.rng.bytes(8));
     await this.live.write(async () => {
       await addGuest(context, repository.location, id, this.freeName(name), ticket);
@@ -96,7 +96,7 @@ export class Guests {
 
   private freeName(name: string): string {
     const { replica } = this.live.repository;
-    const holders = new Holders(replica);
+    const holders = new CapHolderLookup(replica);
     const inForce = allCaps(replica).filter((signed) => whyNotInForce(replica, signed) === null);
     const taken = new Set(inForce.map(({ cap }) => holders.nameOf(cap.aud)));
     for (let number = 1; ; number++) {
@@ -107,5 +107,5 @@ export class Guests {
 }
 
 function mayRead({ act }: Cap): boolean {
-  return hasActs(act, ACT.read);
+  return hasRights(act, RIGHT_BITS.read);
 }

@@ -2,18 +2,23 @@
 import type { SignedCap } from '../../caps/cap.js';
 import { parseDevice, showId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
-import { rightResult, rightText, showMs, whyNotInForce } from '../../app/results/capabilities.js';
+import {
+  rightResult,
+  rightText,
+  showTimeOrNull,
+  whyNotInForce,
+} from '../../app/results/capabilities.js';
 import { allCaps, capByPrefix } from '../../app/rights/chains.js';
 import { listDevices } from '../../app/rights/devices.js';
 import { RevocationPlan } from '../../app/rights/revocationPlan.js';
-import { Holders } from '../../app/rights/holders.js';
-import { revoke, rightsOf } from '../../app/rights/revoke.js';
+import { CapHolderLookup } from '../../app/rights/holders.js';
+import { revoke, allCapsOfDevice } from '../../app/rights/revoke.js';
 import type { Context } from '../../app/workspace/context.js';
 import type { Repository } from '../../app/workspace/repository.js';
-import type { Invitation, People } from './types.js';
+import type { Invitation, DevicesAndInvitations } from './types.js';
 
-export function loadPeople(replica: Replica): People {
-  const holders = new Holders(replica);
+export function loadPeople(replica: Replica): DevicesAndInvitations {
+  const holders = new CapHolderLookup(replica);
   const { items } = listDevices(replica, { limit: 0, after: undefined });
   const devices = items.map(({ device, name, self, right, by, byName, lastWriteAt }) => ({
     ...{ device, name, you: self },
@@ -22,13 +27,15 @@ export function loadPeople(replica: Replica): People {
     invitedBy: by === null ? null : { device: by, name: byName },
     lastWrite: lastWriteAt,
     revocable:
-      !self && right?.valid === true && mayEnd(replica, rightsOf(replica, parseDevice(device))),
+      !self &&
+      right?.valid === true &&
+      mayEnd(replica, allCapsOfDevice(replica, parseDevice(device))),
   }));
   return { devices, pending: pendingIn(replica, holders) };
 }
 
 /** Tickets that are valid, and that nobody has joined with yet. */
-function pendingIn(replica: Replica, holders: Holders): readonly Invitation[] {
+function pendingIn(replica: Replica, holders: CapHolderLookup): readonly Invitation[] {
   const all = allCaps(replica);
   const used = new Set(all.map(({ cap }) => cap.prf));
   return all
@@ -41,26 +48,26 @@ function pendingIn(replica: Replica, holders: Holders): readonly Invitation[] {
         id: showId(signed.id),
         right: rightText({ ...rightResult(replica, signed), expires: null }),
         invitedBy: by && { device: by.device, name: by.deviceName },
-        until: showMs(signed.cap.exp),
+        until: showTimeOrNull(signed.cap.exp),
         revocable: mayEnd(replica, [signed]),
       };
     });
 }
 
 function mayEnd(replica: Replica, caps: readonly SignedCap[]): boolean {
-  const ending = new RevocationPlan(replica, new Holders(replica), caps, null);
+  const ending = new RevocationPlan(replica, new CapHolderLookup(replica), caps, null);
   return caps.some((signed) => ending.mayEnd(signed));
 }
 
 /** Ends the rights of a device (`did:key:…`), or an invitation. Throws `denied` or `invalid`. */
-export async function revokeRight(
+export async function revokeDeviceOrInvitation(
   context: Context,
   repository: Repository,
   id: string,
 ): Promise<void> {
   const { replica } = repository;
   const isDevice = id.startsWith('did:key:');
-  const caps = isDevice ? rightsOf(replica, parseDevice(id)) : [capByPrefix(replica, id)];
+  const caps = isDevice ? allCapsOfDevice(replica, parseDevice(id)) : [capByPrefix(replica, id)];
   const options = { since: null, withInvited: false, withTickets: isDevice, force: false };
   await revoke(context, repository, caps, isDevice ? id : 'this invitation', options);
 }

@@ -3,11 +3,11 @@
  */
 import { showId } from '../../core/model/ids.js';
 import { JOBS_FOLDER } from '../../jobs/model/job.js';
-import { lastPath } from '../../tree/paths/lastPath.js';
-import { isUnder } from '../../tree/paths/names.js';
+import { lastKnownPath } from '../../tree/paths/lastPath.js';
+import { matchesPathFilter } from '../../tree/paths/names.js';
 import type { FileEventKind } from '../../app/group/events.js';
-import { eventsSince, hasNewRights, type Position } from '../../app/live/changes.js';
-import { openGroup } from '../../app/live/liveGroup.js';
+import { eventsSince, rightsChangedSince, type ReplicaPosition } from '../../app/live/changes.js';
+import { sharedConsensusClient } from '../../app/live/liveGroup.js';
 import type { LiveWorkspace } from '../../app/live/liveWorkspace.js';
 import type { Context } from '../../app/workspace/context.js';
 import type { Repository } from '../../app/workspace/repository.js';
@@ -20,7 +20,7 @@ type Listener = (news: BoardEvent) => void;
 export class BoardSession {
   readonly context: Context;
   readonly repository: Repository;
-  readonly group: ReturnType<typeof openGroup>;
+  readonly group: ReturnType<typeof sharedConsensusClient>;
   /** The ids of new cards by idempotency key (`once`), so that a retry creates no second card. */
   readonly createdCards = new Map<string, Promise<string>>();
   readonly cardCache: CardCache;
@@ -33,7 +33,7 @@ export class BoardSession {
   ) {
     this.context = live.context;
     this.repository = live.repository;
-    this.group = openGroup(live);
+    this.group = sharedConsensusClient(live);
     this.cardCache = new CardCache(live.repository.replica);
   }
 }
@@ -72,14 +72,15 @@ export class EventFeed {
     }
   }
 
-  private async newsSince(since: Position): Promise<readonly BoardEvent[]> {
+  private async newsSince(since: ReplicaPosition): Promise<readonly BoardEvent[]> {
     const { replica } = this.live.repository;
-    const people = hasNewRights(replica, since);
+    const people = rightsChangedSince(replica, since);
     const events = await eventsSince(replica, since);
     const cards = [...new Set(events.map(({ node }) => showId(node)))];
     const work = events.some(
       ({ node, change }) =>
-        CLAIM_CHANGES.has(change) || isUnder(lastPath(replica.view, node), [JOBS_FOLDER]),
+        CLAIM_CHANGES.has(change) ||
+        matchesPathFilter(lastKnownPath(replica.view, node), [JOBS_FOLDER]),
     );
     return [
       ...(cards.length > 0 ? [{ cards }] : []),

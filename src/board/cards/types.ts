@@ -20,14 +20,14 @@ export interface WorkspaceInfo {
   readonly name: string;
   /** The device in whose name this browser makes its changes. */
   readonly you: Author;
-  readonly rights: Rights;
+  readonly rights: BoardPermissions;
   /** Fields of `wn.yaml`, in its order, each name once. */
   readonly fields: readonly FieldInfo[];
   /** The fields by which the board can group cards into columns. `status` comes first. */
   readonly columns: readonly string[];
 }
 
-export interface Rights {
+export interface BoardPermissions {
   /** May change files, at least in some folder. */
   readonly write: boolean;
   /** May claim tasks. */
@@ -92,7 +92,7 @@ export interface Card extends CardSummary {
 }
 
 /** An edit of the card as it was at `version`. */
-export type Edit =
+export type CardEdit =
   | {
       readonly version: string;
       /** New values. Null removes the field. */
@@ -122,7 +122,7 @@ export interface HistoryEntry {
   readonly undoable: boolean;
 }
 
-export interface Undo {
+export interface UndoCardRequest {
   /** The commit to undo, from the card's history. It may itself be an undo. */
   readonly commit: string;
 }
@@ -135,7 +135,7 @@ export interface UndoResult {
 }
 
 export interface CardConflict {
-  /** Names the conflict in a `Resolution`. */
+  /** Names the conflict in a `ResolveConflictRequest`. */
   readonly key: string;
   readonly kind: 'field' | 'type' | 'body' | 'text' | 'delete' | 'name' | 'move';
   /** Such as `status`, `line 12` or `name`. */
@@ -153,14 +153,14 @@ export interface CardConflictSide {
   readonly time: string | null;
 }
 
-export interface Resolution {
+export interface ResolveConflictRequest {
   readonly key: string;
   readonly keep: CardConflictSide['keep'];
 }
 
 // Work
 
-export interface WorkOverview {
+export interface ClaimsAndJobs {
   readonly claims: readonly CardClaim[];
   /** Newest first. */
   readonly jobs: readonly JobSummary[];
@@ -197,7 +197,7 @@ export interface JobSummary {
   readonly question: string | null;
 }
 
-export interface JobLog {
+export interface JobOutputPart {
   readonly attempt: number;
   /** The output from character `from` on. */
   readonly text: string;
@@ -205,13 +205,13 @@ export interface JobLog {
   readonly next: number;
 }
 
-export interface AnswerRequest {
+export interface AnswerJobRequest {
   readonly answer: string;
 }
 
 // People
 
-export interface People {
+export interface DevicesAndInvitations {
   /** This browser's device first. */
   readonly devices: readonly Device[];
   /** Invitations that nobody has used yet. */

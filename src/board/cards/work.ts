@@ -1,20 +1,20 @@
 /** Lists claims and jobs for the board, and claims or releases cards for its users. */
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
-import { claimPath, release, renew } from '../../app/claims/claims.js';
+import { claimPath, releaseClaim, renewClaim } from '../../app/claims/claims.js';
 import { claimOn } from '../../app/group/requests/claimsHere.js';
 import type { ConsensusClient } from '../../app/group/client.js';
 import { readOutput } from '../../jobs/client/logs.js';
-import { findJob, jobNamed } from '../../jobs/client/load.js';
+import { findJob, findJobOrThrow } from '../../jobs/client/load.js';
 import { listJobs } from '../../jobs/client/control.js';
 import type { Repository } from '../../app/workspace/repository.js';
-import { cardEntry } from './card.js';
-import { cardClaims } from './cardSummary.js';
-import type { JobSummary, JobLog, WorkOverview } from './types.js';
+import { cardFileById } from './card.js';
+import { listCardClaims } from './cardSummary.js';
+import type { JobSummary, JobOutputPart, ClaimsAndJobs } from './types.js';
 
 /** How long a claim lasts that somebody makes on the board. */
 const CARD_LEASE_MS = 60 * 60_000;
 
-export function loadWork(repository: Repository, nowMs: number): WorkOverview {
+export function loadClaimsAndJobs(repository: Repository, nowMs: number): ClaimsAndJobs {
   const { replica } = repository;
   const jobs = listJobs(replica, nowMs).map((shown): JobSummary => {
     const { job: name, state, waits = null, command, attempt } = shown;
@@ -22,12 +22,16 @@ export function loadWork(repository: Repository, nowMs: number): WorkOverview {
     const question = wake === null || woken ? null : wake.question;
     return { name, state, waits, command, attempt, question };
   });
-  return { claims: cardClaims(repository), jobs };
+  return { claims: listCardClaims(repository), jobs };
 }
 
 /** The output of a job's last attempt, starting at the character offset `from`. */
-export function jobLog({ replica }: Repository, name: string, from: number): JobLog {
-  const { job } = jobNamed(replica, name);
+export function readJobOutputFrom(
+  { replica }: Repository,
+  name: string,
+  from: number,
+): JobOutputPart {
+  const { job } = findJobOrThrow(replica, name);
   const output = readOutput(replica, job.name, job.attempt);
   return { attempt: job.attempt, text: output.slice(from), next: output.length };
 }
@@ -35,16 +39,16 @@ export function jobLog({ replica }: Repository, name: string, from: number): Job
 /** Claims a card, or renews this device's claim on it. */
 export async function claimCard(group: ConsensusClient, id: string): Promise<void> {
   const { repository } = group;
-  const { node, path } = cardEntry(repository, id);
+  const { node, path } = cardFileById(repository, id);
   const options = { leaseMs: CARD_LEASE_MS, timeoutMs: STRONG_TIMEOUT_MS };
   const held = claimOn(repository.replica, node);
-  if (held?.owner === repository.replica.device) await renew(group, held.token, options);
+  if (held?.owner === repository.replica.device) await renewClaim(group, held.token, options);
   else await claimPath(group, path, options);
 }
 
 /** Throws `fenced` if this device has no claim on the card. */
 export async function releaseCard(group: ConsensusClient, id: string): Promise<void> {
   const { replica } = group.repository;
-  const held = claimOn(replica, cardEntry(group.repository, id).node);
-  await release(group, held?.owner === replica.device ? held.token : 0, STRONG_TIMEOUT_MS);
+  const held = claimOn(replica, cardFileById(group.repository, id).node);
+  await releaseClaim(group, held?.owner === replica.device ? held.token : 0, STRONG_TIMEOUT_MS);
 }

@@ -4,17 +4,17 @@ import { useEffect } from 'preact/hooks';
 import type { WorkspaceInfo } from '../api.js';
 import { BoardView } from './board/boardView.js';
 import { CardPanel } from './card/cardPanel.js';
-import { addressOf, followLink, pageState, type ViewName } from './data/address.js';
-import { connection } from './data/connection.js';
+import { urlWithPageState, followLink, pageState, type ViewName } from './data/address.js';
+import { connectionStateStore } from './data/connection.js';
 import { pendingEdits } from './data/edits.js';
 import { useQuery } from './data/query.js';
 import { useStore } from './data/store.js';
 import { Icon } from './parts/icons.js';
 import { Menu } from './parts/menu.js';
 import { NoticeList } from './parts/noticeList.js';
-import { count } from './data/format.js';
+import { pluralWithCount } from './data/format.js';
 import { PeopleView } from './people/peopleView.js';
-import { WorkView } from './work/workView.js';
+import { ClaimsAndJobsView } from './work/workView.js';
 
 const TABS: readonly (readonly [ViewName, string])[] = [
   ['board', 'Board'],
@@ -25,7 +25,7 @@ const TABS: readonly (readonly [ViewName, string])[] = [
 export function App() {
   const { data: info } = useQuery<WorkspaceInfo>('workspace', (event) => 'people' in event);
   const shown = useStore(pageState);
-  const state = useStore(connection);
+  const state = useStore(connectionStateStore);
   useEffect(() => {
     if (info !== undefined) document.title = info.name;
   }, [info]);
@@ -39,7 +39,7 @@ export function App() {
         <nav aria-label="Views">
           {TABS.map(([view, label]) => (
             <a
-              href={addressOf({ view, card: '' })}
+              href={urlWithPageState({ view, card: '' })}
               aria-current={shown.view === view ? 'page' : undefined}
               onClick={(event) => followLink(event, { view, card: '' })}
             >
@@ -52,7 +52,7 @@ export function App() {
       </header>
       <div class={shown.card === '' ? 'views' : 'views has-panel'}>
         {shown.view === 'board' && <BoardView pageState={shown} info={info} />}
-        {shown.view === 'work' && <WorkView info={info} />}
+        {shown.view === 'work' && <ClaimsAndJobsView info={info} />}
         {shown.view === 'people' && <PeopleView />}
         {shown.card !== '' && <CardPanel key={shown.card} id={shown.card} info={info} />}
       </div>
@@ -69,7 +69,7 @@ function Offline() {
       Offline.{' '}
       {waiting === 0
         ? 'What you type is kept here.'
-        : `${count(waiting, 'change')} kept here and sent later.`}
+        : `${pluralWithCount(waiting, 'change')} kept here and sent later.`}
     </span>
   );
 }

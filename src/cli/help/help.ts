@@ -1,7 +1,7 @@
 /** Help as plain text. `wn X --help`, `wn help X` and the manual page show the same parts. */
 import type { ArgDescription, CommandDescription, FlagDescription } from './describe.js';
-import { GLOBAL_GROUP } from '../flags.js';
-import { byPurpose } from '../purposes.js';
+import { GLOBAL_FLAGS_HELP_GROUP } from '../flags.js';
+import { groupByPurpose } from '../purposes.js';
 
 const WIDTH = 80;
 
@@ -31,14 +31,18 @@ export function usageLine(command: CommandDescription): string {
     ...command.args.map(argLabel),
     ...required.map((flag) => `--${flag.name} ${flagValue(flag)}`),
   ];
-  if (command.flags.some((flag) => flag.helpGroup !== GLOBAL_GROUP && flag.required !== true)) {
+  if (
+    command.flags.some(
+      (flag) => flag.helpGroup !== GLOBAL_FLAGS_HELP_GROUP && flag.required !== true,
+    )
+  ) {
     parts.push('[flags]');
   }
   if (command.trailing !== undefined) parts.push(`[-- ${command.trailing}…]`);
   return parts.join(' ');
 }
 
-export function flagText(flag: FlagDescription): string {
+export function flagHelpText(flag: FlagDescription): string {
   const notes: string[] = [];
   if (flag.options !== undefined && flag.helpValue !== undefined) {
     notes.push(`One of ${flag.options.join(', ')}.`);
@@ -47,24 +51,24 @@ export function flagText(flag: FlagDescription): string {
   return [flag.description ?? '', ...notes].join(' ').trim();
 }
 
-export function argText(arg: ArgDescription): string {
+export function argHelpText(arg: ArgDescription): string {
   const values = arg.options === undefined ? '' : ` One of ${arg.options.join(', ')}.`;
   return `${arg.description ?? ''}${values}`.trim();
 }
 
-export function isGlobal(flag: FlagDescription): boolean {
-  return flag.helpGroup === GLOBAL_GROUP;
+export function isGlobalFlag(flag: FlagDescription): boolean {
+  return flag.helpGroup === GLOBAL_FLAGS_HELP_GROUP;
 }
 
 export function commandHelp(command: CommandDescription): string {
   const sections = [
     `wn ${command.id} - ${command.summary}`,
     section('USAGE', `  ${usageLine(command)}`),
-    section('DESCRIPTION', command.description && wrap(command.description, 2)),
-    section('ARGUMENTS', list(command.args.map((arg) => [argLabel(arg), argText(arg)]))),
-    section('FLAGS', flagList(command.flags.filter((flag) => !isGlobal(flag)))),
-    section('GLOBAL FLAGS', flagList(command.flags.filter(isGlobal))),
-    section('RESULT OF --json', command.result && wrap(command.result, 2)),
+    section('DESCRIPTION', command.description && wrapParagraphs(command.description, 2)),
+    section('ARGUMENTS', list(command.args.map((arg) => [argLabel(arg), argHelpText(arg)]))),
+    section('FLAGS', flagList(command.flags.filter((flag) => !isGlobalFlag(flag)))),
+    section('GLOBAL FLAGS', flagList(command.flags.filter(isGlobalFlag))),
+    section('RESULT OF --json', command.result && wrapParagraphs(command.result, 2)),
     section('EXAMPLES', command.examples.map((example) => `  $ ${example}`).join('\n')),
   ];
   return `${sections.filter((text) => text !== '').join('\n\n')}\n`;
@@ -92,7 +96,7 @@ export function shortOverview(commands: readonly CommandDescription[], version: 
 
 /** The text of `wn help --all`. */
 export function overview(commands: readonly CommandDescription[], version: string): string {
-  const groups = byPurpose(commands).map((group) => {
+  const groups = groupByPurpose(commands).map((group) => {
     const rows = group.commands.map(({ id, summary }): [string, string] => [id, summary]);
     return section(group.title.toUpperCase(), list(rows, COMMAND_CHARS_MAX));
   });
@@ -119,7 +123,7 @@ function flagList(flags: readonly FlagDescription[]): string {
   return list(
     flags.map((flag) => [
       flag.char === undefined ? `    ${flagLabel(flag)}` : flagLabel(flag),
-      flagText(flag),
+      flagHelpText(flag),
     ]),
   );
 }
@@ -137,7 +141,7 @@ function list(rows: readonly (readonly [label: string, text: string])[], labelCh
   const column = Math.max(labelChars, ...fitting) + 4;
   return rows
     .map(([label, text]) => {
-      const wrapped = wrap(text, column);
+      const wrapped = wrapParagraphs(text, column);
       if (text === '') return `  ${label}`;
       return label.length + 4 > column
         ? `  ${label}\n${wrapped}`
@@ -151,24 +155,24 @@ export function paragraphsOf(text: string): readonly string[] {
 }
 
 /** A paragraph with indented lines is a list, whose lines stay as they are. */
-export function isList(paragraph: string): boolean {
+export function isListParagraph(paragraph: string): boolean {
   return /^ /m.test(paragraph);
 }
 
 /** Wraps paragraphs to the page's width. Keeps lists as they are. */
-export function wrap(text: string, indent: number): string {
+export function wrapParagraphs(text: string, indent: number): string {
   const margin = ' '.repeat(indent);
   return paragraphsOf(text)
     .map((paragraph) =>
-      isList(paragraph)
+      isListParagraph(paragraph)
         ? paragraph.replace(/^/gm, margin)
-        : fill(paragraph.split(/\s+/), WIDTH - indent).replace(/^/gm, margin),
+        : wrapWords(paragraph.split(/\s+/), WIDTH - indent).replace(/^/gm, margin),
     )
     .join('\n\n');
 }
 
 /** Fills lines with at most `width` characters, except for longer words. */
-export function fill(words: readonly string[], width: number): string {
+export function wrapWords(words: readonly string[], width: number): string {
   const lines: string[] = [];
   let line = '';
   for (const word of words) {

@@ -47,7 +47,7 @@ export function packageRoot(): string {
 }
 
 /** All commands. Loads the classes if there is no manifest yet. */
-export async function readDescriptions(
+export async function readCommandDescriptions(
   table: CommandTable,
 ): Promise<readonly CommandDescription[]> {
   const path = join(packageRoot(), 'oclif.manifest.json');

@@ -1,8 +1,8 @@
 /** The base and the flags of commands that make a commit. */
-import type { CommittedResult } from '../../app/results/committed.js';
-import { Flags, WnCommand, type Declared, type TextOutput } from '../command.js';
+import type { CommitCommandResult } from '../../app/results/committed.js';
+import { Flags, WnCommand, type DeclaredArgsAndFlags, type TextOutput } from '../command.js';
 import { renderCommitted } from '../render/committed.js';
-import { levelFlags } from './groupFlags.js';
+import { strongCommitFlags } from './groupFlags.js';
 
 export const commitFlags = {
   message: Flags.string({
@@ -10,17 +10,17 @@ export const commitFlags = {
     helpValue: 'TEXT',
     description: 'Describe the change for the history.',
   }),
-  ...levelFlags,
+  ...strongCommitFlags,
 };
 
-export abstract class CommitCommand<Class extends Declared> extends WnCommand<
+export abstract class CommitCommand<Class extends DeclaredArgsAndFlags> extends WnCommand<
   Class,
-  CommittedResult
+  CommitCommandResult
 > {
   static override readonly reports = true;
   static override readonly result: string = '{commit, hlc, ops, level}';
 
-  protected render(result: CommittedResult, out: TextOutput): void {
+  protected render(result: CommitCommandResult, out: TextOutput): void {
     renderCommitted(result, out);
   }
 }

@@ -1,7 +1,7 @@
 /** The arguments and flags of push, pull and sync. `synchronise` does the work. */
 import type { InferredFlags } from '@oclif/core/interfaces';
 import type { SyncMode } from '../../sync/session/frames.js';
-import { Args, Flags, WnCommand, type Outcome, type TextOutput } from '../command.js';
+import { Args, Flags, WnCommand, type ResultWithExitCode, type TextOutput } from '../command.js';
 import { tokenFlag } from './groupFlags.js';
 import {
   synchronise,
@@ -40,7 +40,7 @@ export const exchangeFlags = {
   }),
 };
 
-export function optionsOf(
+export function syncOptionsFromFlags(
   mode: SyncMode,
   remotes: readonly string[] | undefined,
   {
@@ -79,8 +79,8 @@ export abstract class ExchangeCommand extends WnCommand<
 
   protected abstract readonly mode: SyncMode;
 
-  protected async execute(): Promise<SyncResult | Outcome<SyncResult>> {
-    return synchronise(this.context, optionsOf(this.mode, this.args.remote, this.flags));
+  protected async execute(): Promise<SyncResult | ResultWithExitCode<SyncResult>> {
+    return synchronise(this.context, syncOptionsFromFlags(this.mode, this.args.remote, this.flags));
   }
 
   protected render(result: SyncResult, out: TextOutput): void {

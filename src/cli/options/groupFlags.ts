@@ -16,12 +16,12 @@ export const timeoutFlag = Flags.duration({
 
 export const leaseFlag = Flags.duration({
   default: STRONG_LEASE_MS_DEFAULT,
-  parse: (text) => Promise.resolve(leaseOf(text)),
+  parse: (text) => Promise.resolve(parseLeaseMs(text)),
   description: 'How long the claim lasts unless you renew it (10m); at most 24h.',
 });
 
 /** Throws `usage`. */
-export function leaseOf(text: string): number {
+export function parseLeaseMs(text: string): number {
   const leaseMs = parseDuration(text);
   if (leaseMs >= STRONG_LEASE_MS_MIN && leaseMs <= STRONG_LEASE_MS_MAX) return leaseMs;
   throw new WnError('usage', `no claim can last ${text}`, {
@@ -35,7 +35,7 @@ export const tokenFlag = Flags.integer({
   description: 'The fencing token of your claim. Default: WN_TOKEN.',
 });
 
-export const levelFlags = {
+export const strongCommitFlags = {
   strong: Flags.boolean({
     description: 'Let the consensus group decide. If several devices write at once, one wins.',
   }),

@@ -2,8 +2,8 @@
 import { Args, WnCommand, type TextOutput } from '../command.js';
 import { timeoutFlag } from './groupFlags.js';
 import { ConsensusClient } from '../../app/group/client.js';
-import { ownCommits } from '../../app/strong/commitLevel.js';
-import { describeJob, type cancelJob, type JobResult } from '../../jobs/client/control.js';
+import { workCopyAfterClaimCheck } from '../../app/strong/commitLevel.js';
+import { jobStatusByName, type cancelJob, type JobStatus } from '../../jobs/client/control.js';
 
 const steerArgs = {
   job: Args.string({ required: true, description: 'The job’s name, or the path of its file.' }),
@@ -12,7 +12,7 @@ const steerFlags = { timeout: timeoutFlag };
 
 export abstract class JobControlCommand extends WnCommand<
   { args: typeof steerArgs; flags: typeof steerFlags },
-  JobResult
+  JobStatus
 > {
   static override readonly args = steerArgs;
   static override readonly flags = steerFlags;
@@ -21,16 +21,16 @@ export abstract class JobControlCommand extends WnCommand<
 
   protected abstract readonly steer: typeof cancelJob;
 
-  protected async execute(): Promise<JobResult> {
+  protected async execute(): Promise<JobStatus> {
     const repository = await this.repository();
     // A running job may use these commands, but not after another worker has claimed it.
-    await ownCommits(this.context, repository, { token: undefined });
+    await workCopyAfterClaimCheck(this.context, repository, { token: undefined });
     const group = new ConsensusClient(this.context, repository);
     const { job } = await this.steer(group, this.args.job, this.flags.timeout);
-    return describeJob(repository.replica, job.name, this.context.clock.wallMs());
+    return jobStatusByName(repository.replica, job.name, this.context.clock.wallMs());
   }
 
-  protected render({ job, state }: JobResult, out: TextOutput): void {
+  protected render({ job, state }: JobStatus, out: TextOutput): void {
     out.line`${out.style.bold(job)}: ${state}`;
   }
 }

@@ -3,17 +3,23 @@ import type { InferredFlags } from '@oclif/core/interfaces';
 import type { SignedCap } from '../../caps/cap.js';
 import { hlcMs, type Hlc } from '../../core/model/hlc.js';
 import type { LogId } from '../../core/model/ids.js';
-import { arrivedBy } from '../../repo/arrivals.js';
-import { frontierAt, type Frontier } from '../../repo/history/frontier.js';
+import { frontierArrivedBy } from '../../repo/arrivals.js';
+import { frontierAtTime, type Frontier } from '../../repo/history/frontier.js';
 import type { Replica } from '../../repo/replica.js';
-import { Flags, WnCommand, WnError, type Declared, type TextOutput } from '../command.js';
+import {
+  Flags,
+  WnCommand,
+  WnError,
+  type DeclaredArgsAndFlags,
+  type TextOutput,
+} from '../command.js';
 import type { Context } from '../../app/workspace/context.js';
-import { counted } from '../../app/results/counted.js';
+import { countWithNoun } from '../../app/results/counted.js';
 import { quarantineText } from '../../app/results/quarantined.js';
 import { resolveRevision } from '../../app/results/revision.js';
 import { capsEverGranted, rightText } from '../../app/results/capabilities.js';
 import { holderText } from '../../app/rights/holders.js';
-import { revoke, type RevokeResult, type Since } from '../../app/rights/revoke.js';
+import { revoke, type RevokeResult, type RevocationCutoff } from '../../app/rights/revoke.js';
 import type { Repository } from '../../app/workspace/repository.js';
 
 export const revokeFlags = {
@@ -36,7 +42,7 @@ type RevokeCommandResult = RevokeResult & { readonly needsRecovery?: true };
  * Revokes `rights` as the flags say; shared by all commands that revoke. `what` names the
  * capabilities in messages.
  */
-export async function revokeBy(
+export async function runRevokeCommand(
   flags: InferredFlags<typeof revokeFlags>,
   context: Context,
   repository: Repository,
@@ -48,8 +54,8 @@ export async function revokeBy(
   const options = { since, withInvited, withTickets, force };
   const revoked = await revoke(context, repository, rights, what, options);
   if (revoked.voters?.some(({ votes }) => votes) !== true) return revoked;
-  const { lacksRightfulMajority } = await import('../../app/anchors/groupStatus.js');
-  const isLost = await lacksRightfulMajority(repository.replica);
+  const { lacksAuthorisedMajority } = await import('../../app/anchors/groupStatus.js');
+  const isLost = await lacksAuthorisedMajority(repository.replica);
   return isLost ? { ...revoked, needsRecovery: true } : revoked;
 }
 
@@ -58,7 +64,7 @@ async function sinceOf(
   replica: Replica,
   rev: string,
   rights: readonly SignedCap[],
-): Promise<Since> {
+): Promise<RevocationCutoff> {
   const { commit, frontier, time } = await resolveRevision(replica, rev, clock.wallMs());
   return { frontier: commit === null ? await seenBy(replica, time, rights) : frontier, time };
 }
@@ -80,8 +86,8 @@ async function seenBy(
     const chains = capsEverGranted(replica, dev).map(({ id }) => authority.chainOf(id) ?? []);
     return dev === device || !chains.flat().some(({ id }) => ending.has(id));
   };
-  const seen = new Map(await arrivedBy(replica, hlcMs(time)));
-  for (const [log, seq] of frontierAt(history, time)) {
+  const seen = new Map(await frontierArrivedBy(replica, hlcMs(time)));
+  for (const [log, seq] of frontierAtTime(history, time)) {
     if (!isBelieved(log)) continue;
     for (const [other, last] of history.frontierOf({ log, seq })) {
       seen.set(other, Math.max(last, seen.get(other) ?? 0));
@@ -102,7 +108,7 @@ function renderRevoked(result: RevokeCommandResult, out: TextOutput, isOwn: bool
   }
   if (kept.length > 0) {
     const names = kept.map(holderText).join(', ');
-    out.line`${counted(kept.length, 'device')} that it invited ${kept.length === 1 ? 'stays' : 'stay'}: ${names}`;
+    out.line`${countWithNoun(kept.length, 'device')} that it invited ${kept.length === 1 ? 'stays' : 'stay'}: ${names}`;
     if (!isOwn) out.line(SAME_OWNER_HINT);
   }
   if (quarantined !== undefined) out.line(quarantineText(quarantined));
@@ -127,7 +133,10 @@ function renderRevoked(result: RevokeCommandResult, out: TextOutput, isOwn: bool
 const SAME_OWNER_HINT =
   'if the same person has those, such as agents on its disk, run this again with --with-invited';
 
-export abstract class RevokeCommand<Class extends Declared> extends WnCommand<Class, RevokeResult> {
+export abstract class RevokeCommand<Class extends DeclaredArgsAndFlags> extends WnCommand<
+  Class,
+  RevokeResult
+> {
   static override readonly reports = true;
   static override readonly result =
     '{commit, hlc, revoked: [as in wn cap list], kept: [{device, deviceName, kind}], left?: [as in wn cap list], quarantined?, strong?: [{commit, time, paths}], claims?: [{path, token}], voters?: [{device, votes}], needsRecovery?, hasRemotes}';

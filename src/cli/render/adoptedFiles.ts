@@ -1,15 +1,15 @@
 /** Shows what happened to files that were in a folder before it joined. */
 import type { TextOutput } from '../output.js';
-import { counted } from '../../app/results/counted.js';
+import { countWithNoun } from '../../app/results/counted.js';
 import type { AdoptedFilesResult } from '../../app/results/adoptedFiles.js';
 
 export function renderAdoptedFiles(shown: AdoptedFilesResult, out: TextOutput): void {
   const { equal, merged, newHere, newThere, differ, former = [] } = shown;
-  out.line`${counted(equal, 'file')} equal`;
-  out.line`${counted(merged.length, 'file')} merged${listed(merged)}`;
-  out.line`${counted(newHere, 'file')} new here`;
-  out.line`${counted(newThere, 'file')} new from the workspace`;
-  out.line`${counted(differ.length, 'file')} ${differ.length === 1 ? 'differs' : 'differ'}`;
+  out.line`${countWithNoun(equal, 'file')} equal`;
+  out.line`${countWithNoun(merged.length, 'file')} merged${listed(merged)}`;
+  out.line`${countWithNoun(newHere, 'file')} new here`;
+  out.line`${countWithNoun(newThere, 'file')} new from the workspace`;
+  out.line`${countWithNoun(differ.length, 'file')} ${differ.length === 1 ? 'differs' : 'differ'}`;
   for (const { path, kept } of differ.slice(0, PATHS_SHOWN)) {
     out.line`${out.style.yellow('!')} ${path} is theirs; yours is ${kept}`;
   }

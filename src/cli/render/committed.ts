@@ -1,67 +1,74 @@
 /** Shows the result of a commit, an undo or a redo to people. */
-import { pathWord } from '../../core/text/shellWord.js';
-import { counted } from '../../app/results/counted.js';
+import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { countWithNoun } from '../../app/results/counted.js';
 import type { TextOutput } from '../output.js';
-import type { Refused } from '../../tree/paths/names.js';
+import type { SkippedPath } from '../../tree/paths/names.js';
 import type { InvalidFile } from '../../tree/text/invalid.js';
 import type {
-  CommittedResult,
-  NotUndoneResult,
-  UndoneResult,
+  CommitCommandResult,
+  SkippedUndoResult,
+  UndoCommandResult,
 } from '../../app/results/committed.js';
-import { authorName } from '../../app/results/authorship.js';
-import type { OverriddenResult } from '../../app/results/overridden.js';
+import { deviceNameOrShortKey } from '../../app/results/authorship.js';
+import type { OverriddenChangeResult } from '../../app/results/overridden.js';
 
-export function renderCommitted(result: CommittedResult, out: TextOutput): void {
+export function renderCommitted(result: CommitCommandResult, out: TextOutput): void {
   const { style } = out;
   if (result.commit === null) out.line('nothing to commit');
-  else out.line`${style.yellow(result.commit.slice(0, 10))} ${counted(result.ops, 'operation')}`;
+  else
+    out.line`${style.yellow(result.commit.slice(0, 10))} ${countWithNoun(result.ops, 'operation')}`;
   if (result.index !== undefined) out.line`strong entry ${result.index}, term ${result.term}`;
   if (result.remade !== undefined) {
-    out.line`${counted(result.remade, 'commit')} made again with the right time, because the clock had been ahead`;
+    out.line`${countWithNoun(result.remade, 'commit')} made again with the right time, because the clock had been ahead`;
   }
-  renderLate(result.late, out);
-  renderRefused(result.refused, out);
-  renderUnwritten(result.unwritten, out);
-  renderInvalid(result.invalid, out);
+  renderStaleSaves(result.late, out);
+  renderSkippedPaths(result.refused, out);
+  renderUnwrittenPaths(result.unwritten, out);
+  renderInvalidFiles(result.invalid, out);
   for (const path of result.clashing ?? []) {
-    out.line`${style.yellow('!')} somebody else changed the same place of ${path}; see both versions: wn conflicts ${pathWord(path)}`;
+    out.line`${style.yellow('!')} somebody else changed the same place of ${path}; see both versions: wn conflicts ${pathAsShellArgument(path)}`;
   }
-  renderOverridden(result.overridden, out);
+  renderOverriddenChanges(result.overridden, out);
 }
 
-export function renderUnwritten(paths: readonly Refused[] | undefined, out: TextOutput): void {
+export function renderUnwrittenPaths(
+  paths: readonly SkippedPath[] | undefined,
+  out: TextOutput,
+): void {
   for (const { path, why } of paths ?? []) {
     out.line`${out.style.yellow('!')} ${path} can’t be updated yet: ${why}; each commit or pull tries again`;
   }
 }
 
-export function renderInvalid(files: readonly InvalidFile[] | undefined, out: TextOutput): void {
+export function renderInvalidFiles(
+  files: readonly InvalidFile[] | undefined,
+  out: TextOutput,
+): void {
   for (const { path, code, why } of files ?? []) {
     out.line`${out.style.yellow('!')} ${path}: ${code}: ${why}`;
   }
 }
 
-export function renderLate(late: readonly string[] | undefined, out: TextOutput): void {
+export function renderStaleSaves(late: readonly string[] | undefined, out: TextOutput): void {
   for (const path of late ?? []) {
     out.line`${path} was saved without changes that had arrived meanwhile; it has both now`;
   }
 }
 
-export function renderRefused(refused: readonly Refused[], out: TextOutput): void {
+export function renderSkippedPaths(refused: readonly SkippedPath[], out: TextOutput): void {
   for (const { path, why } of refused) {
     out.line`${out.style.yellow('left out')} ${path}: ${why}`;
   }
 }
 
 /** Shows deletes and renames that other people's work undid. */
-export function renderOverridden(
-  all: readonly OverriddenResult[] | undefined,
+export function renderOverriddenChanges(
+  all: readonly OverriddenChangeResult[] | undefined,
   out: TextOutput,
 ): void {
   const { yellow } = out.style;
   for (const { path, kind, wanted, by, byName, hint } of (all ?? []).slice(0, SHOWN_MAX)) {
-    const who = authorName(by, byName);
+    const who = deviceNameOrShortKey(by, byName);
     if (kind === 'delete') {
       const isMoved = wanted !== path;
       const what = isMoved ? `${wanted} stays, as ${path}` : `${path} stays`;
@@ -79,7 +86,11 @@ export function renderOverridden(
 
 const SHOWN_MAX = 10;
 
-export function renderUndone(result: UndoneResult, out: TextOutput, done = 'undone'): void {
+export function renderUndoResult(
+  result: UndoCommandResult,
+  out: TextOutput,
+  done = 'undone',
+): void {
   const { style } = out;
   if (result.commit === null) out.line`nothing to change for ${result.undone.slice(0, 10)}`;
   else renderCommitted(result, out);
@@ -87,7 +98,7 @@ export function renderUndone(result: UndoneResult, out: TextOutput, done = 'undo
   renderNotUndone(result.notUndone, out);
 }
 
-export function renderNotUndone(all: readonly NotUndoneResult[], out: TextOutput): void {
+export function renderNotUndone(all: readonly SkippedUndoResult[], out: TextOutput): void {
   const { style } = out;
   for (const { path, field, why } of all) {
     out.line`${style.yellow('!')} ${path}${field === undefined ? '' : ` ${field}`}: ${why}`;

@@ -1,9 +1,9 @@
 /** Shows the differences in one file as a unified diff. */
 import type { Hunk } from '../../crdt/diff/diff.js';
 import type { AttributeChange } from '../../tree/history/compare.js';
-import { Styled, type TextOutput } from '../output.js';
-import { escapeBlock } from '../../core/text/escapeTerminal.js';
-import { counted } from '../../app/results/counted.js';
+import { StyledText, type TextOutput } from '../output.js';
+import { escapeTerminalMultiline } from '../../core/text/escapeTerminal.js';
+import { countWithNoun } from '../../app/results/counted.js';
 import type { FileDiffResult } from '../../app/results/fileDiff.js';
 
 /** Programs that apply patches ignore the lines above the hunks. */
@@ -16,7 +16,7 @@ export function renderFileDiff(file: FileDiffResult, out: TextOutput): void {
   for (const change of file.attributes) out.line(attributeText(change));
   if (file.binary !== undefined) {
     const { from, to } = file.binary;
-    out.line`binary: ${from === null ? 'none' : counted(from.size, 'byte')} -> ${to === null ? 'none' : counted(to.size, 'byte')}`;
+    out.line`binary: ${from === null ? 'none' : countWithNoun(from.size, 'byte')} -> ${to === null ? 'none' : countWithNoun(to.size, 'byte')}`;
   }
   if (file.hunks.length === 0) return;
   out.line`${style.bold(file.change === 'added' ? '--- /dev/null' : `--- a/${file.from ?? file.path}`)}`;
@@ -32,7 +32,7 @@ function renderHunk(
   out.line`${style.cyan(`@@ -${rangeText(oldStart, oldLines)} +${rangeText(newStart, newLines)} @@`)}`;
   for (const line of lines) {
     // Escaped here, because a diff keeps its tabs.
-    const safe = new Styled(escapeBlock(line), line.length);
+    const safe = new StyledText(escapeTerminalMultiline(line), line.length);
     if (line.startsWith('+')) out.line`${style.green(safe)}`;
     else if (line.startsWith('-')) out.line`${style.red(safe)}`;
     else out.line`${safe}`;

@@ -19,7 +19,7 @@ export const pageFlags = {
 };
 
 /** Adds the last line of a list's text if there is more. */
-export function renderMore({ items, total, next }: Page<unknown>, out: TextOutput): void {
+export function renderNextPageHint({ items, total, next }: Page<unknown>, out: TextOutput): void {
   if (next === null) return;
   out.line`${out.style.dim(`${items.length} of ${total}; more: --after ${next}`)}`;
 }

@@ -4,7 +4,7 @@ import type { TextOutput } from '../output.js';
 
 const CHARS_MAX = 60;
 
-export function renderSteps(steps: readonly JobStepResult[], out: TextOutput): void {
+export function renderJobSteps(steps: readonly JobStepResult[], out: TextOutput): void {
   const { style } = out;
   out.table(
     steps.map(({ step, call, args, ms, result, error }) => [

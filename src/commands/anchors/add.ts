@@ -1,10 +1,10 @@
 /** Makes an anchor a voter on strong commits. */
 import { Args, Flags, WnCommand, type TextOutput } from '../../cli/command.js';
 import { timeoutFlag } from '../../cli/options/groupFlags.js';
-import { addAnchor, type AddedAnchor } from '../../app/anchors/addAndRemove.js';
+import { addAnchor, type AddAnchorResult } from '../../app/anchors/addAndRemove.js';
 import { ConsensusClient } from '../../app/group/client.js';
 
-export default class AnchorsAdd extends WnCommand<typeof AnchorsAdd, AddedAnchor> {
+export default class AnchorsAdd extends WnCommand<typeof AnchorsAdd, AddAnchorResult> {
   static override readonly summary = 'Let an anchor vote on strong commits';
   static override readonly purpose = 'decisions';
   static override readonly description =
@@ -34,13 +34,13 @@ export default class AnchorsAdd extends WnCommand<typeof AnchorsAdd, AddedAnchor
   static override readonly reports = true;
   static override readonly result = '{device, address, remote, voters, founderLeft}';
 
-  protected async execute(): Promise<AddedAnchor> {
+  protected async execute(): Promise<AddAnchorResult> {
     const group = new ConsensusClient(this.context, await this.repository());
     const { timeout, 'keep-founder': keepFounder } = this.flags;
     return addAnchor(this.context, group, { url: this.args.url, keepFounder, timeoutMs: timeout });
   }
 
-  protected render({ remote, voters, founderLeft }: AddedAnchor, out: TextOutput): void {
+  protected render({ remote, voters, founderLeft }: AddAnchorResult, out: TextOutput): void {
     out.line`${out.style.bold(remote)} votes; voters: ${voters}`;
     if (voters === 1)
       out.line`while it is away, nobody can claim or make strong commits: add two more anchors`;

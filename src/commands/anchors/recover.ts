@@ -2,9 +2,9 @@
 import { Flags, WnCommand, type TextOutput } from '../../cli/command.js';
 import { timeoutFlag } from '../../cli/options/groupFlags.js';
 import { ConsensusClient } from '../../app/group/client.js';
-import { recover, type RecoveredResult } from '../../app/anchors/recover.js';
+import { recoverLostGroup, type GroupRecoveryResult } from '../../app/anchors/recover.js';
 
-export default class AnchorsRecover extends WnCommand<typeof AnchorsRecover, RecoveredResult> {
+export default class AnchorsRecover extends WnCommand<typeof AnchorsRecover, GroupRecoveryResult> {
   static override readonly summary = 'Replace a consensus group that has lost most anchors';
   static override readonly purpose = 'decisions';
   static override readonly description =
@@ -29,13 +29,13 @@ export default class AnchorsRecover extends WnCommand<typeof AnchorsRecover, Rec
   static override readonly reports = true;
   static override readonly result = '{group, predecessor, upTo, without}';
 
-  protected async execute(): Promise<RecoveredResult> {
+  protected async execute(): Promise<GroupRecoveryResult> {
     const group = new ConsensusClient(this.context, await this.repository());
     const { key, timeout: timeoutMs } = this.flags;
-    return recover(this.context, group, { key, timeoutMs });
+    return recoverLostGroup(this.context, group, { key, timeoutMs });
   }
 
-  protected render({ upTo }: RecoveredResult, out: TextOutput): void {
+  protected render({ upTo }: GroupRecoveryResult, out: TextOutput): void {
     out.line`the group goes on from entry ${upTo}; this repository decides alone`;
     out.line('next: wn anchors add URL, for each anchor; wn sync tells the others');
   }

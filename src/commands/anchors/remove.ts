@@ -2,9 +2,9 @@
 import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
 import { timeoutFlag } from '../../cli/options/groupFlags.js';
 import { ConsensusClient } from '../../app/group/client.js';
-import { removeAnchor, type RemovedAnchor } from '../../app/anchors/addAndRemove.js';
+import { removeAnchor, type RemoveAnchorResult } from '../../app/anchors/addAndRemove.js';
 
-export default class AnchorsRemove extends WnCommand<typeof AnchorsRemove, RemovedAnchor> {
+export default class AnchorsRemove extends WnCommand<typeof AnchorsRemove, RemoveAnchorResult> {
   static override readonly summary = 'End the vote of an anchor';
   static override readonly purpose = 'decisions';
   static override readonly description =
@@ -22,12 +22,12 @@ export default class AnchorsRemove extends WnCommand<typeof AnchorsRemove, Remov
   static override readonly reports = true;
   static override readonly result = '{device, voters}';
 
-  protected async execute(): Promise<RemovedAnchor> {
+  protected async execute(): Promise<RemoveAnchorResult> {
     const group = new ConsensusClient(this.context, await this.repository());
     return removeAnchor(this.context, group, this.args.device, this.flags.timeout);
   }
 
-  protected render({ voters }: RemovedAnchor, out: TextOutput): void {
+  protected render({ voters }: RemoveAnchorResult, out: TextOutput): void {
     out.line`it no longer votes; voters: ${voters}`;
   }
 }

@@ -1,9 +1,9 @@
 /** Shows the members of the consensus group, and which of them are reachable. */
 import { WnCommand, type TextOutput } from '../../cli/command.js';
 import { timeoutFlag } from '../../cli/options/groupFlags.js';
-import { groupResult, type GroupResult } from '../../app/anchors/groupStatus.js';
+import { fetchGroupStatus, type GroupStatusResult } from '../../app/anchors/groupStatus.js';
 
-export default class AnchorsStatus extends WnCommand<typeof AnchorsStatus, GroupResult> {
+export default class AnchorsStatus extends WnCommand<typeof AnchorsStatus, GroupStatusResult> {
   static override readonly summary = 'Show who votes, and who answers';
   static override readonly purpose = 'decisions';
   static override readonly description =
@@ -14,12 +14,12 @@ export default class AnchorsStatus extends WnCommand<typeof AnchorsStatus, Group
   static override readonly result =
     '{group, term, leader, commit, members: [{device, address, role, state, hint?, rightless?}], lost: [{file, from, entries}], needsRecovery?}';
 
-  protected async execute(): Promise<GroupResult> {
+  protected async execute(): Promise<GroupStatusResult> {
     const repository = await this.repository();
-    return groupResult(this.context, repository, this.flags.timeout);
+    return fetchGroupStatus(this.context, repository, this.flags.timeout);
   }
 
-  protected render(shown: GroupResult, out: TextOutput): void {
+  protected render(shown: GroupStatusResult, out: TextOutput): void {
     const { members, leader, commit, lost, needsRecovery = false } = shown;
     for (const { device, name, address, role, state } of members) {
       const where = address === '' ? 'a repository without an address' : address;

@@ -1,11 +1,11 @@
 /** Answers a device's request with a capability. */
 import { Args, Flags, WnCommand, type TextOutput } from '../../cli/command.js';
 import { readTextArgument } from '../../app/workspace/input.js';
-import { showFetchAddresses } from '../../app/remotes/connect/address.js';
+import { normaliseFetchAddresses } from '../../app/remotes/connect/address.js';
 import { rightText } from '../../app/results/capabilities.js';
-import { grantRequest, type GrantResult } from '../../app/rights/grant.js';
+import { grantRequestedRights, type GrantResult } from '../../app/rights/grant.js';
 import { rightFlags } from '../../cli/options/rightFlags.js';
-import { TICKET_EXPIRES_MS } from '../../app/rights/tickets.js';
+import { DEFAULT_TICKET_LIFETIME_MS } from '../../app/rights/tickets.js';
 
 export default class CapGrant extends WnCommand<typeof CapGrant, GrantResult> {
   static override readonly summary = 'Grant a right to a device that asked';
@@ -28,7 +28,7 @@ export default class CapGrant extends WnCommand<typeof CapGrant, GrantResult> {
   static override readonly flags = {
     ...rightFlags,
     expires: Flags.duration({
-      default: TICKET_EXPIRES_MS,
+      default: DEFAULT_TICKET_LIFETIME_MS,
       description: 'How long the right is valid (7d); 0 means for ever.',
     }),
     via: Flags.string({
@@ -50,11 +50,11 @@ export default class CapGrant extends WnCommand<typeof CapGrant, GrantResult> {
     const { text } = await readTextArgument(this.context, request, 'wn-request-', hint);
     const repository = await this.repository();
     const { act, path, expires, via } = this.flags;
-    const granted = await grantRequest(repository, text, {
+    const granted = await grantRequestedRights(repository, text, {
       act,
       path: path === undefined ? null : repository.path(path),
       expiresMs: expires === 0 ? null : expires,
-      via: showFetchAddresses(via, repository.replica.ws, this.context.cwd),
+      via: normaliseFetchAddresses(via, repository.replica.ws, this.context.cwd),
     });
     for (const warning of granted.warnings) await this.notice(warning);
     return granted;

@@ -3,9 +3,9 @@ import { WnCommand, type TextOutput } from '../../cli/command.js';
 import { rightText } from '../../app/results/capabilities.js';
 import { listCaps, type CapResult } from '../../app/rights/chains.js';
 import { holderText } from '../../app/rights/holders.js';
-import { authorName } from '../../app/results/authorship.js';
+import { deviceNameOrShortKey } from '../../app/results/authorship.js';
 import { type Page } from '../../app/results/paging.js';
-import { pageFlags, renderMore } from '../../cli/render/pages.js';
+import { pageFlags, renderNextPageHint } from '../../cli/render/pages.js';
 
 export default class CapList extends WnCommand<typeof CapList, Page<CapResult>> {
   static override readonly summary = 'List who may do what';
@@ -31,9 +31,9 @@ export default class CapList extends WnCommand<typeof CapList, Page<CapResult>> 
         out.style.yellow(item.cap.slice(0, 10)),
         out.style.bold(holderText(item)),
         rightText(item),
-        item.by === null ? '' : out.style.dim(`by ${authorName(item.by, item.byName)}`),
+        item.by === null ? '' : out.style.dim(`by ${deviceNameOrShortKey(item.by, item.byName)}`),
       ]),
     );
-    renderMore(page, out);
+    renderNextPageHint(page, out);
   }
 }

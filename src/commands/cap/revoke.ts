@@ -1,7 +1,7 @@
 /** Revokes one capability. */
 import { Args } from '../../cli/command.js';
 import { capByPrefix } from '../../app/rights/chains.js';
-import { RevokeCommand, revokeBy, revokeFlags } from '../../cli/options/revokeCommand.js';
+import { RevokeCommand, runRevokeCommand, revokeFlags } from '../../cli/options/revokeCommand.js';
 import type { RevokeResult } from '../../app/rights/revoke.js';
 
 export default class CapRevoke extends RevokeCommand<typeof CapRevoke> {
@@ -28,6 +28,6 @@ export default class CapRevoke extends RevokeCommand<typeof CapRevoke> {
     const { capability } = this.args;
     const rights = [capByPrefix(repository.replica, capability)];
     const target = { what: capability, withTickets: false };
-    return revokeBy(this.flags, this.context, repository, rights, target);
+    return runRevokeCommand(this.flags, this.context, repository, rights, target);
   }
 }

@@ -3,7 +3,7 @@ import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
 import { rightText } from '../../app/results/capabilities.js';
 import { explainCap, type CapWithChain } from '../../app/rights/chains.js';
 import { holderText } from '../../app/rights/holders.js';
-import { authorName } from '../../app/results/authorship.js';
+import { deviceNameOrShortKey } from '../../app/results/authorship.js';
 
 export default class CapShow extends WnCommand<typeof CapShow, CapWithChain> {
   static override readonly summary = 'Show a capability and who granted it';
@@ -28,7 +28,7 @@ export default class CapShow extends WnCommand<typeof CapShow, CapWithChain> {
     out.line`${out.style.yellow(cap)}`;
     out.line`held by ${out.style.bold(holderText(result))} ${device}`;
     out.line`may ${rightText(result)}`;
-    if (by !== null) out.line`given by ${authorName(by, byName)} ${by}`;
+    if (by !== null) out.line`given by ${deviceNameOrShortKey(by, byName)} ${by}`;
     for (const link of chain.slice(0, -1).reverse()) {
       out.line`rests on ${out.style.yellow(link.cap.slice(0, 10))} ${holderText(link)}: ${rightText(link)}`;
     }

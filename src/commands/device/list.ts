@@ -2,9 +2,9 @@
 import { WnCommand, type TextOutput } from '../../cli/command.js';
 import { rightText } from '../../app/results/capabilities.js';
 import { listDevices, type DeviceResult } from '../../app/rights/devices.js';
-import { authorName, shortTime } from '../../app/results/authorship.js';
+import { deviceNameOrShortKey, shortTime } from '../../app/results/authorship.js';
 import { type Page } from '../../app/results/paging.js';
-import { pageFlags, renderMore } from '../../cli/render/pages.js';
+import { pageFlags, renderNextPageHint } from '../../cli/render/pages.js';
 
 export default class DeviceList extends WnCommand<typeof DeviceList, Page<DeviceResult>> {
   static override readonly summary = 'List devices and their rights';
@@ -36,11 +36,11 @@ export default class DeviceList extends WnCommand<typeof DeviceList, Page<Device
         style.dim(item.device),
       ]),
     );
-    renderMore(page, out);
+    renderNextPageHint(page, out);
   }
 }
 
 function grantedByText({ by, byName, right }: DeviceResult): string {
-  if (by !== null) return `let in by ${authorName(by, byName)}`;
+  if (by !== null) return `let in by ${deviceNameOrShortKey(by, byName)}`;
   return right === null ? '' : 'made the workspace';
 }

@@ -1,8 +1,8 @@
 /** Renames this device. */
 import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
-import { renameDevice, type RenameResult } from '../../app/rights/devices.js';
+import { renameDevice, type RenameDeviceResult } from '../../app/rights/devices.js';
 
-export default class DeviceRename extends WnCommand<typeof DeviceRename, RenameResult> {
+export default class DeviceRename extends WnCommand<typeof DeviceRename, RenameDeviceResult> {
   static override readonly summary = 'Rename this device';
   static override readonly purpose = 'people';
   static override readonly description =
@@ -15,11 +15,11 @@ export default class DeviceRename extends WnCommand<typeof DeviceRename, RenameR
   static override readonly reports = true;
   static override readonly result = '{device, name, before}';
 
-  protected async execute(): Promise<RenameResult> {
+  protected async execute(): Promise<RenameDeviceResult> {
     return renameDevice(await this.repository(), this.args.name);
   }
 
-  protected render({ name, before }: RenameResult, out: TextOutput): void {
+  protected render({ name, before }: RenameDeviceResult, out: TextOutput): void {
     if (before === name) out.line`this device is called ${out.style.bold(name)} already`;
     else out.line`${before ?? 'this device'} is called ${out.style.bold(name)} now`;
   }

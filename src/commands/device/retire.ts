@@ -1,7 +1,7 @@
 /** Revokes this device's own rights. */
 import { Flags } from '../../cli/command.js';
 import { RevokeCommand } from '../../cli/options/revokeCommand.js';
-import { retire, type RevokeResult } from '../../app/rights/revoke.js';
+import { retireOwnDevice, type RevokeResult } from '../../app/rights/revoke.js';
 
 export default class DeviceRetire extends RevokeCommand<typeof DeviceRetire> {
   static override readonly summary = 'Give up this device’s rights';
@@ -23,6 +23,6 @@ export default class DeviceRetire extends RevokeCommand<typeof DeviceRetire> {
   protected override readonly isOwn = true;
 
   protected async execute(): Promise<RevokeResult> {
-    return retire(this.context, await this.repository(), this.flags.force);
+    return retireOwnDevice(this.context, await this.repository(), this.flags.force);
   }
 }

@@ -1,7 +1,11 @@
 /** Revokes the rights of a device. */
 import { Args } from '../../cli/command.js';
-import { RevokeCommand, revokeBy, revokeFlags } from '../../cli/options/revokeCommand.js';
-import { deviceNamed, rightsOf, type RevokeResult } from '../../app/rights/revoke.js';
+import { RevokeCommand, runRevokeCommand, revokeFlags } from '../../cli/options/revokeCommand.js';
+import {
+  findDeviceByNameOrId,
+  allCapsOfDevice,
+  type RevokeResult,
+} from '../../app/rights/revoke.js';
 
 export default class DeviceRevoke extends RevokeCommand<typeof DeviceRevoke> {
   static override readonly summary = 'End the rights of a lost or untrusted device';
@@ -27,8 +31,8 @@ export default class DeviceRevoke extends RevokeCommand<typeof DeviceRevoke> {
   protected async execute(): Promise<RevokeResult> {
     const repository = await this.repository();
     const { replica } = repository;
-    const rights = rightsOf(replica, deviceNamed(replica, this.args.device));
+    const rights = allCapsOfDevice(replica, findDeviceByNameOrId(replica, this.args.device));
     const target = { what: this.args.device, withTickets: true };
-    return revokeBy(this.flags, this.context, repository, rights, target);
+    return runRevokeCommand(this.flags, this.context, repository, rights, target);
   }
 }

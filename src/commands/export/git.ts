@@ -1,6 +1,6 @@
 /** Writes the files with their history to a new Git repository. */
 import { exportGit, type GitExportResult } from '../../app/copies/exportGit.js';
-import { counted } from '../../app/results/counted.js';
+import { countWithNoun } from '../../app/results/counted.js';
 import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
 
 export default class ExportGit extends WnCommand<typeof ExportGit, GitExportResult> {
@@ -27,6 +27,6 @@ export default class ExportGit extends WnCommand<typeof ExportGit, GitExportResu
   }
 
   protected render({ folder, commits }: GitExportResult, out: TextOutput): void {
-    out.line`${folder}: ${counted(commits, 'commit')}`;
+    out.line`${folder}: ${countWithNoun(commits, 'commit')}`;
   }
 }

@@ -1,6 +1,6 @@
 /** Makes a workspace of a Git repository's files and their history. */
 import { basename, resolve } from 'node:path';
-import { counted } from '../../app/results/counted.js';
+import { countWithNoun } from '../../app/results/counted.js';
 import { importGit, type GitImportResult } from '../../app/copies/importGit.js';
 import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
 
@@ -45,7 +45,7 @@ export default class ImportGit extends WnCommand<typeof ImportGit, GitImportResu
 
   protected render(result: GitImportResult, out: TextOutput): void {
     const { path, commits, refused, warnings, recoveryKey } = result;
-    out.line`${path}: ${counted(commits, 'commit')}`;
+    out.line`${path}: ${countWithNoun(commits, 'commit')}`;
     if (recoveryKey !== null) out.line`recovery key: ${recoveryKey} (keep it somewhere else)`;
     for (const { path: left, why } of refused) out.line`  left out: ${left} (${why})`;
     for (const { path: file, why } of warnings) out.line`  warning: ${file}: ${why}`;

@@ -1,8 +1,8 @@
 /** Answers a job's question. */
 import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
-import { answerJob, type AnswerResult } from '../../jobs/client/control.js';
+import { answerJob, type AnswerJobResult } from '../../jobs/client/control.js';
 
-export default class JobAnswer extends WnCommand<typeof JobAnswer, AnswerResult> {
+export default class JobAnswer extends WnCommand<typeof JobAnswer, AnswerJobResult> {
   static override readonly summary = 'Answer a job’s question';
   static override readonly purpose = 'tasks';
   static override readonly description =
@@ -17,12 +17,12 @@ export default class JobAnswer extends WnCommand<typeof JobAnswer, AnswerResult>
   static override readonly examples = ['wn job answer release yes'];
   static override readonly result = '{job, path, question, answer}';
 
-  protected async execute(): Promise<AnswerResult> {
+  protected async execute(): Promise<AnswerJobResult> {
     const repository = await this.repository();
     return answerJob(this.context, repository, this.args.job, this.args.answer);
   }
 
-  protected render({ job, question, answer }: AnswerResult, out: TextOutput): void {
+  protected render({ job, question, answer }: AnswerJobResult, out: TextOutput): void {
     out.line`${out.style.bold(job)}: ${question} ${answer}`;
   }
 }

@@ -1,11 +1,11 @@
 /** Lists jobs. */
 import { Flags, WnCommand, type TextOutput } from '../../cli/command.js';
-import { listJobs, type JobResult } from '../../jobs/client/control.js';
+import { listJobs, type JobStatus } from '../../jobs/client/control.js';
 import { pageOf, type Page } from '../../app/results/paging.js';
 import { JOB_STATES } from '../../jobs/model/job.js';
-import { pageFlags, renderMore } from '../../cli/render/pages.js';
+import { pageFlags, renderNextPageHint } from '../../cli/render/pages.js';
 
-export default class JobList extends WnCommand<typeof JobList, Page<JobResult>> {
+export default class JobList extends WnCommand<typeof JobList, Page<JobStatus>> {
   static override readonly summary = 'List jobs, newest first';
   static override readonly purpose = 'tasks';
   static override readonly description =
@@ -24,7 +24,7 @@ export default class JobList extends WnCommand<typeof JobList, Page<JobResult>> 
   static override readonly result =
     '{items: [{job, path, state, waits?, attempt, command, queue, priority}], total, next}';
 
-  protected async execute(): Promise<Page<JobResult>> {
+  protected async execute(): Promise<Page<JobStatus>> {
     const { replica } = await this.repository();
     const { state } = this.flags;
     const all = listJobs(replica, this.context.clock.wallMs());
@@ -36,7 +36,7 @@ export default class JobList extends WnCommand<typeof JobList, Page<JobResult>> 
     return pageOf(jobs, ({ job }) => job, compare, isName, this.flags);
   }
 
-  protected render(page: Page<JobResult>, out: TextOutput): void {
+  protected render(page: Page<JobStatus>, out: TextOutput): void {
     const { style } = out;
     out.table(
       page.items.map(({ job, state, waits, attempt, command }) => [
@@ -47,6 +47,6 @@ export default class JobList extends WnCommand<typeof JobList, Page<JobResult>> 
       ]),
     );
     if (page.items.length === 0) out.line('no jobs');
-    else renderMore(page, out);
+    else renderNextPageHint(page, out);
   }
 }

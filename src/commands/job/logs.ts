@@ -1,7 +1,14 @@
 /** Shows the output of a job. */
-import { Args, EXIT, Flags, Outcome, WnCommand, type TextOutput } from '../../cli/command.js';
+import {
+  Args,
+  EXIT,
+  Flags,
+  ResultWithExitCode,
+  WnCommand,
+  type TextOutput,
+} from '../../cli/command.js';
 import { isOutputIncomplete, afterCommonPrefix, readOutput } from '../../jobs/client/logs.js';
-import { jobNamed } from '../../jobs/client/load.js';
+import { findJobOrThrow } from '../../jobs/client/load.js';
 import { waitForOutput, watchJob } from '../../jobs/client/wait.js';
 import { isFinished } from '../../jobs/model/job.js';
 
@@ -37,10 +44,10 @@ export default class JobLogs extends WnCommand<typeof JobLogs, LogsResult> {
   static override readonly result =
     '{job, attempt, text}; with -f a line each time, of what is new';
 
-  protected async execute(): Promise<LogsResult | Outcome<LogsResult> | void> {
+  protected async execute(): Promise<LogsResult | ResultWithExitCode<LogsResult> | void> {
     const repository = await this.repository();
     const { replica } = repository;
-    const { job } = jobNamed(replica, this.args.job);
+    const { job } = findJobOrThrow(replica, this.args.job);
     const { attempt: asked, follow } = this.flags;
     const { name } = job;
     const attempt = asked ?? job.attempt;
@@ -50,7 +57,7 @@ export default class JobLogs extends WnCommand<typeof JobLogs, LogsResult> {
       const logged = { job: name, attempt, text: readOutput(replica, name, attempt) };
       if (isWhole) return logged;
       const missing = 'not all of its output is here; its worker has yet to send the rest';
-      return new Outcome(logged, EXIT.unreachable, missing);
+      return new ResultWithExitCode(logged, EXIT.unreachable, missing);
     }
     let [shown, told] = [attempt, ''];
     await watchJob(this.context, repository, name, note, async (found) => {

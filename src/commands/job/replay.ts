@@ -1,11 +1,11 @@
 /** Replays a job's script with the recorded results of its steps, without carrying out any step. */
 import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
-import { embeddedEngine } from '../../jobs/engineServer/chooseEngine.js';
+import { childProcessEngine } from '../../jobs/engineServer/chooseEngine.js';
 import { ConsensusClient } from '../../app/group/client.js';
-import { jobNamed } from '../../jobs/client/load.js';
+import { findJobOrThrow } from '../../jobs/client/load.js';
 import { packProgram } from '../../jobs/client/program.js';
 import { replayJob, type ReplayResult } from '../../jobs/client/replay.js';
-import { renderSteps } from '../../cli/render/steps.js';
+import { renderJobSteps } from '../../cli/render/steps.js';
 
 export default class JobReplay extends WnCommand<typeof JobReplay, ReplayResult> {
   static override readonly summary = 'Run a script again on its recorded results';
@@ -27,10 +27,10 @@ export default class JobReplay extends WnCommand<typeof JobReplay, ReplayResult>
     const repository = await this.repository();
     const group = new ConsensusClient(this.context, repository);
     const { job, script } = this.args;
-    const found = jobNamed(repository.replica, job);
+    const found = findJobOrThrow(repository.replica, job);
     const { root } = repository.location;
     const edited = script === undefined ? null : await packProgram(root, repository.path(script));
-    const engine = embeddedEngine(this.context);
+    const engine = childProcessEngine(this.context);
     try {
       return await replayJob(group, engine, found, edited);
     } finally {
@@ -39,7 +39,7 @@ export default class JobReplay extends WnCommand<typeof JobReplay, ReplayResult>
   }
 
   protected render({ steps, turn }: ReplayResult, out: TextOutput): void {
-    renderSteps(steps, out);
+    renderJobSteps(steps, out);
     switch (turn.state) {
       case 'waits': {
         const next = turn.steps.map(({ step, call }) => `step ${step}, job.${call}`);

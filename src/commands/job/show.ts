@@ -2,7 +2,7 @@
 import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
 import { jobDetails, type JobDetails } from '../../jobs/client/details.js';
 import { ConsensusClient } from '../../app/group/client.js';
-import { renderSteps } from '../../cli/render/steps.js';
+import { renderJobSteps } from '../../cli/render/steps.js';
 
 export default class JobShow extends WnCommand<typeof JobShow, JobDetails> {
   static override readonly summary = 'Show a job’s state and result';
@@ -34,7 +34,7 @@ export default class JobShow extends WnCommand<typeof JobShow, JobDetails> {
     out.line`${style.bold(job)}: ${state}`;
     const rows = Object.entries(rest).filter(([, value]) => !isEmpty(value));
     out.table(rows.map(([key, value]) => [style.dim(key), text(value)]));
-    renderSteps(steps, out);
+    renderJobSteps(steps, out);
     for (const { path } of outputs) out.line`${style.dim('output')} ${path}`;
   }
 }

@@ -1,23 +1,30 @@
 /** Submits a command or a script as a job. */
-import { Args, Flags, Outcome, WnCommand, WnError, type TextOutput } from '../../cli/command.js';
-import { DEFAULT_QUEUE } from '../../jobs/client/load.js';
-import { describeJob, type JobResult } from '../../jobs/client/control.js';
-import { isProgram, packProgram, type PackedProgram } from '../../jobs/client/program.js';
 import {
-  checkMayRun,
+  Args,
+  Flags,
+  ResultWithExitCode,
+  WnCommand,
+  WnError,
+  type TextOutput,
+} from '../../cli/command.js';
+import { DEFAULT_QUEUE } from '../../jobs/client/load.js';
+import { jobStatusByName, type JobStatus } from '../../jobs/client/control.js';
+import { isScriptOrWasmPath, packProgram, type PackedProgram } from '../../jobs/client/program.js';
+import {
+  checkExecuteRight,
   randomJobName,
-  runValue,
-  scriptValue,
-  submit,
-  parseVariable,
+  commandJobSpec,
+  scriptJobSpec,
+  submitJobFile,
+  parseEnvAssignment,
 } from '../../jobs/client/submit.js';
-import { isUnsent } from '../../app/remotes/remotes.js';
+import { hasUnsentChanges } from '../../app/remotes/remotes.js';
 import { waitForJob } from '../../jobs/client/wait.js';
-import { isModule } from '../../jobs/engine/engine.js';
+import { isWasmPath } from '../../jobs/engine/engine.js';
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
-import { quotedIfNeeded } from '../../core/text/shellWord.js';
+import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 
-interface SubmitResult extends JobResult {
+interface SubmitResult extends JobStatus {
   /** False if a job with this key existed already. */
   readonly created: boolean;
 }
@@ -104,13 +111,13 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
   static override readonly result =
     '{job, path, state, waits?, attempt, command, queue, priority, created}';
 
-  protected async execute(): Promise<SubmitResult | Outcome<SubmitResult>> {
+  protected async execute(): Promise<SubmitResult | ResultWithExitCode<SubmitResult>> {
     const [script, ...words] = this.args.program ?? [];
     const command = script === undefined ? this.trailing : [script];
     this.checkLine(command);
     const repository = await this.repository();
     const { replica, location } = repository;
-    checkMayRun(replica);
+    checkExecuteRight(replica);
     const {
       key,
       name = key ?? randomJobName(replica, command),
@@ -118,21 +125,21 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
       input: inputs = [],
     } = this.flags;
     let program: PackedProgram | null = null;
-    let run = runValue(replica, command, this.flags);
+    let run = commandJobSpec(replica, command, this.flags);
     if (script !== undefined) {
       const path = repository.path(script);
       const args = [...words, ...this.trailing];
-      const input = isModule(path) ? args : Object.fromEntries(inputs.map(parseVariable));
+      const input = isWasmPath(path) ? args : Object.fromEntries(inputs.map(parseEnvAssignment));
       program = await packProgram(location.root, path, args);
-      run = scriptValue(replica, path, program, input, this.flags);
+      run = scriptJobSpec(replica, path, program, input, this.flags);
     }
     const options = { name, isKey: key !== undefined, run, program, timeoutMs: STRONG_TIMEOUT_MS };
-    const created = await submit(this.context, repository, options);
+    const created = await submitJobFile(this.context, repository, options);
     const shown = (): SubmitResult => {
-      return { ...describeJob(replica, name, this.context.clock.wallMs()), created };
+      return { ...jobStatusByName(replica, name, this.context.clock.wallMs()), created };
     };
     if (!wait) {
-      const isHereOnly = await isUnsent(replica, shown().path);
+      const isHereOnly = await hasUnsentChanges(replica, shown().path);
       if (isHereOnly) await this.notice('workers elsewhere get it with the next wn sync');
       return shown();
     }
@@ -140,7 +147,7 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
     const { exit, message } = await waitForJob(this.context, repository, name, (text) =>
       this.notice(text),
     );
-    return new Outcome(shown(), exit, message, 'failed');
+    return new ResultWithExitCode(shown(), exit, message, 'failed');
   }
 
   private checkLine(command: readonly string[]): void {
@@ -151,15 +158,15 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
         hint: 'nothing was submitted; write it after --: wn job submit -- make test',
       });
     }
-    if (script !== undefined && !isProgram(script)) {
+    if (script !== undefined && !isScriptOrWasmPath(script)) {
       throw new WnError('usage', `${script} isn't a script (.js, .mjs) or a module (.wasm)`, {
-        hint: `nothing was submitted; write a command after --: wn job submit -- ${quotedIfNeeded(script)}`,
+        hint: `nothing was submitted; write a command after --: wn job submit -- ${shellQuoteIfNeeded(script)}`,
       });
     }
-    const isScript = script !== undefined && !isModule(script);
+    const isScript = script !== undefined && !isWasmPath(script);
     if (isScript && words.length + this.trailing.length > 0) {
       throw new WnError('usage', 'a script gets its values by name', {
-        hint: `nothing was submitted; write wn job submit ${quotedIfNeeded(script)} --input NAME=VALUE`,
+        hint: `nothing was submitted; write wn job submit ${shellQuoteIfNeeded(script)} --input NAME=VALUE`,
       });
     }
     if (!isScript && this.flags.input !== undefined) {

@@ -4,24 +4,24 @@ import {
   Flags,
   WnCommand,
   WnError,
-  type Outcome,
+  type ResultWithExitCode,
   type TextOutput,
 } from '../../cli/command.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import {
   adoptSelected,
-  type AdoptedResult,
+  type AdoptCommandResult,
   type AdoptSelection,
 } from '../../app/rights/quarantine.js';
-import { deviceNamed } from '../../app/rights/revoke.js';
-import { counted } from '../../app/results/counted.js';
+import { findDeviceByNameOrId } from '../../app/rights/revoke.js';
+import { countWithNoun } from '../../app/results/counted.js';
 import { resolveRevision } from '../../app/results/revision.js';
 import { tokenFlag } from '../../cli/options/groupFlags.js';
-import { ownCommits } from '../../app/strong/commitLevel.js';
+import { workCopyAfterClaimCheck } from '../../app/strong/commitLevel.js';
 import type { CommitRef } from '../../repo/history/history.js';
 import { renderCommitted, renderNotUndone } from '../../cli/render/committed.js';
 
-export default class QuarantineAdopt extends WnCommand<typeof QuarantineAdopt, AdoptedResult> {
+export default class QuarantineAdopt extends WnCommand<typeof QuarantineAdopt, AdoptCommandResult> {
   static override readonly summary = 'Bring back work that a revocation made void';
   static override readonly purpose = 'people';
   static override readonly description =
@@ -50,11 +50,14 @@ export default class QuarantineAdopt extends WnCommand<typeof QuarantineAdopt, A
   static override readonly result =
     '{commit, hlc, ops, level, adopted: [commit], notAdopted: [{path, field?, why}], left: [{commit, why}]}';
 
-  protected async execute(): Promise<AdoptedResult | Outcome<AdoptedResult>> {
+  protected async execute(): Promise<AdoptCommandResult | ResultWithExitCode<AdoptCommandResult>> {
     const repository = await this.repository();
     await repository.flush();
     const wanted = await this.wanted(repository);
-    return adoptSelected(await ownCommits(this.context, repository, this.flags), wanted);
+    return adoptSelected(
+      await workCopyAfterClaimCheck(this.context, repository, this.flags),
+      wanted,
+    );
   }
 
   private async wanted({ replica }: Repository): Promise<AdoptSelection> {
@@ -65,7 +68,7 @@ export default class QuarantineAdopt extends WnCommand<typeof QuarantineAdopt, A
         hint: 'nothing was changed; name commits of wn quarantine list, or add --device NAME or --all',
       });
     }
-    if (device !== undefined) return { device: deviceNamed(replica, device) };
+    if (device !== undefined) return { device: findDeviceByNameOrId(replica, device) };
     if (all) return { device: null };
     const commits: CommitRef[] = [];
     for (const word of words) {
@@ -78,7 +81,7 @@ export default class QuarantineAdopt extends WnCommand<typeof QuarantineAdopt, A
     return { commits };
   }
 
-  protected render(result: AdoptedResult, out: TextOutput): void {
+  protected render(result: AdoptCommandResult, out: TextOutput): void {
     const { style } = out;
     const { commit, adopted, notAdopted, left } = result;
     if (adopted.length === 0) out.line('nothing is in quarantine');
@@ -86,7 +89,7 @@ export default class QuarantineAdopt extends WnCommand<typeof QuarantineAdopt, A
       out.line('nothing to change: others have done the same, or more, since');
     else {
       renderCommitted(result, out);
-      out.line`adopted: ${counted(adopted.length, 'change')}`;
+      out.line`adopted: ${countWithNoun(adopted.length, 'change')}`;
     }
     renderNotUndone(notAdopted, out);
     for (const each of left) {

@@ -1,9 +1,9 @@
 /** Lists work in quarantine: commits without effect because a right was revoked. */
 import { WnCommand, type TextOutput } from '../../cli/command.js';
 import { listQuarantine, type QuarantineItem } from '../../app/rights/quarantine.js';
-import { authorName, shortTime } from '../../app/results/authorship.js';
+import { deviceNameOrShortKey, shortTime } from '../../app/results/authorship.js';
 import { type Page } from '../../app/results/paging.js';
-import { pageFlags, renderMore } from '../../cli/render/pages.js';
+import { pageFlags, renderNextPageHint } from '../../cli/render/pages.js';
 
 export default class QuarantineList extends WnCommand<typeof QuarantineList, Page<QuarantineItem>> {
   static override readonly summary = 'List work that a revocation made void';
@@ -30,13 +30,13 @@ export default class QuarantineList extends WnCommand<typeof QuarantineList, Pag
       page.items.map(({ commit, time, by, byName, msg, paths }) => [
         style.yellow(commit.slice(0, 10)),
         style.dim(shortTime(time)),
-        style.cyan(authorName(by, byName)),
+        style.cyan(deviceNameOrShortKey(by, byName)),
         [msg?.split('\n', 1)[0] ?? '', pathsText(paths)].filter((text) => text !== '').join(': '),
       ]),
     );
     if (page.items.length === 0) out.line('nothing is in quarantine');
     else {
-      renderMore(page, out);
+      renderNextPageHint(page, out);
       out.line('next: wn show COMMIT, to see what it did; wn quarantine adopt COMMIT, or --all');
     }
   }

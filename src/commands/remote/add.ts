@@ -1,10 +1,14 @@
 /** Adds a remote. */
-import { checkCallable, withWorkspace, showAddress } from '../../app/remotes/connect/address.js';
+import {
+  checkNotWildcardAddress,
+  appendWorkspaceId,
+  normaliseAddress,
+} from '../../app/remotes/connect/address.js';
 import { Args, Flags, WnCommand, type TextOutput } from '../../cli/command.js';
 import { checkServeCommand } from '../../app/remotes/connect/dialSsh.js';
 import { checkRemoteName, putRemote } from '../../app/remotes/remotes.js';
 import { endpointOf } from '../../app/remotes/endpoint.js';
-import { withEndpoint } from '../../app/remotes/connect/storageAddress.js';
+import { withConfiguredS3Endpoint } from '../../app/remotes/connect/storageAddress.js';
 
 interface RemoteAddResult {
   readonly name: string;
@@ -51,11 +55,11 @@ export default class RemoteAdd extends WnCommand<typeof RemoteAdd, RemoteAddResu
     const { name } = this.args;
     checkRemoteName(name);
     const { cwd, env } = this.context;
-    const url = withEndpoint(
-      showAddress(withWorkspace(this.args.url, repository.replica.ws), cwd),
+    const url = withConfiguredS3Endpoint(
+      normaliseAddress(appendWorkspaceId(this.args.url, repository.replica.ws), cwd),
       env,
     );
-    checkCallable(url);
+    checkNotWildcardAddress(url);
     const servePath = checkServeCommand(this.flags['serve-command'], url);
     endpointOf(url, cwd).prepare();
     await putRemote(repository.replica, { name, url, ...servePath });

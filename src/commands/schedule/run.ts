@@ -1,10 +1,17 @@
 /** Runs one scheduled sync. Cron or the systemd timer calls this command. */
-import { Flags, WnCommand, type Outcome, type TextOutput } from '../../cli/command.js';
-import { isUneventful, runUnattended, type Skipped } from '../../app/schedule/unattended.js';
+import { Flags, WnCommand, type ResultWithExitCode, type TextOutput } from '../../cli/command.js';
+import {
+  hasNothingToReport,
+  runScheduledSync,
+  type SkippedSyncResult,
+} from '../../app/schedule/unattended.js';
 import { type SyncResult } from '../../app/sync/synchronise.js';
 import { renderSync } from '../../cli/render/sync.js';
 
-export default class ScheduleRun extends WnCommand<typeof ScheduleRun, SyncResult | Skipped> {
+export default class ScheduleRun extends WnCommand<
+  typeof ScheduleRun,
+  SyncResult | SkippedSyncResult
+> {
   static override readonly summary = 'Sync once, as wn schedule does';
   static override readonly purpose = 'sync';
   static override readonly description =
@@ -28,15 +35,15 @@ export default class ScheduleRun extends WnCommand<typeof ScheduleRun, SyncResul
     '{remotes: [{name, ok, sent, received, bytes, ms, error?}], applied, conflicts, refused} or {skipped}';
 
   protected async execute(): Promise<
-    SyncResult | Skipped | Outcome<SyncResult | Skipped> | undefined
+    SyncResult | SkippedSyncResult | ResultWithExitCode<SyncResult | SkippedSyncResult> | undefined
   > {
     const { jitter: jitterMs, commit, tolerate: tolerateMs } = this.flags;
-    const result = await runUnattended(this.context, { jitterMs, commit, tolerateMs });
+    const result = await runScheduledSync(this.context, { jitterMs, commit, tolerateMs });
     const { quiet, json } = this.context;
-    return quiet && !json && isUneventful(result) ? undefined : result;
+    return quiet && !json && hasNothingToReport(result) ? undefined : result;
   }
 
-  protected render(result: SyncResult | Skipped, out: TextOutput): void {
+  protected render(result: SyncResult | SkippedSyncResult, out: TextOutput): void {
     if ('skipped' in result) out.line('the previous run is still working; nothing was done');
     else renderSync(result, out);
   }

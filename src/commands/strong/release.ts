@@ -1,6 +1,6 @@
 /** Releases a field that only strong commits may change, so that ordinary commits can again. */
-import { Args, type Outcome } from '../../cli/command.js';
-import { committedResult, type CommittedResult } from '../../app/results/committed.js';
+import { Args, type ResultWithExitCode } from '../../cli/command.js';
+import { commitCommandResult, type CommitCommandResult } from '../../app/results/committed.js';
 import { releaseField } from '../../app/strong/strongCommit.js';
 import { CommitCommand } from '../../cli/options/commitCommand.js';
 import { timeoutFlag } from '../../cli/options/groupFlags.js';
@@ -21,11 +21,13 @@ export default class StrongRelease extends CommitCommand<typeof StrongRelease> {
   static override readonly examples = ['wn strong release tasks/7.md status'];
   static override readonly result = '{commit, hlc, ops, level, index, term, outcome, receipt}';
 
-  protected async execute(): Promise<CommittedResult | Outcome<CommittedResult>> {
+  protected async execute(): Promise<
+    CommitCommandResult | ResultWithExitCode<CommitCommandResult>
+  > {
     const repository = await this.repository();
     const { path, field } = this.args;
     const group = new ConsensusClient(this.context, repository);
-    return committedResult(
+    return commitCommandResult(
       await releaseField(group, repository.path(path), field, this.flags.timeout),
     );
   }

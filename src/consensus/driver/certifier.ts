@@ -4,17 +4,21 @@
  * from the leader. `member.ts` decides when a vote may be sent.
  */
 import { WnError } from '../../core/errors.js';
-import { RAFT_ELECTION_TICKS, STRONG_WRITE_DELAY_MS, STRONG_RECORDS_BYTES } from '../limits.js';
+import {
+  RAFT_ELECTION_TICKS,
+  LEDGER_WRITE_DELAY_MS,
+  STRONG_RECORDS_BATCH_BYTES,
+} from '../limits.js';
 import type { Index } from '../raft/types.js';
-import type { Settled } from '../ledger/ledgerIndex.js';
-import type { CertifiedRun } from '../ledger/step.js';
+import type { SettledEntry } from '../ledger/ledgerIndex.js';
+import type { CertifiedRun } from '../ledger/stagedAppend.js';
 import type { Certificate, Effect, Member, Vote } from '../strong/types.js';
 import type { MemberOptions } from './options.js';
 import type { EvaluatedEntry, Overlay } from './overlay.js';
 import type { PendingReads } from './reads.js';
 import type { VoteSigner } from './voteSigner.js';
-import type { Waiters } from './waiters.js';
-import type { Frame } from './wire.js';
+import type { OutcomeWaiters } from './waiters.js';
+import type { MemberFrame } from './wire.js';
 
 /** Limit on stored certificates that arrived before the entries that they cover. */
 const CERTIFICATES_WAITING_MAX = 256;
@@ -31,9 +35,9 @@ export interface CertifierOptions extends Pick<
 > {
   readonly overlay: Overlay;
   readonly voting: VoteSigner;
-  readonly waiters: Waiters;
+  readonly waiters: OutcomeWaiters;
   readonly reads: PendingReads;
-  readonly send: (to: Member, frame: Frame) => void;
+  readonly send: (to: Member, frame: MemberFrame) => void;
   /** The group's members except this one. */
   readonly others: () => readonly Member[];
   /** The leader; null if there is none or this member leads. */
@@ -58,7 +62,7 @@ export class Certifier {
   private settledTo: Index = 0;
   private silentTicks = 0;
   private turn = 0;
-  private records: Extract<Frame, { frame: 'records' }> | null = null;
+  private records: Extract<MemberFrame, { frame: 'records' }> | null = null;
   private readonly writer: DelayedWriter;
 
   constructor(private readonly options: CertifierOptions) {
@@ -154,7 +158,7 @@ export class Certifier {
   }
 
   /** Tells waiting callers the outcomes of newly certified entries. */
-  private answerWaiters(settled: readonly Settled[]): void {
+  private answerWaiters(settled: readonly SettledEntry[]): void {
     const { waiters, observe } = this.options;
     for (const one of settled) {
       const { request, outcome } = one;
@@ -166,7 +170,7 @@ export class Certifier {
   }
 
   /** Called once these entries are in the ledger. */
-  private written(settled: readonly Settled[]): void {
+  private written(settled: readonly SettledEntry[]): void {
     const { ledger, waiters, reads } = this.options;
     const { index } = ledger.head();
     waiters.inLedger(index, (first) => ledger.settled(first));
@@ -221,13 +225,13 @@ export class Certifier {
   sendRecords(after: Index, to: Member): void {
     this.writeSettled();
     this.writer.queue(async () => {
-      const records = await this.options.ledger.records(after, STRONG_RECORDS_BYTES);
+      const records = await this.options.ledger.records(after, STRONG_RECORDS_BATCH_BYTES);
       if (records.length > 0) this.options.send(to, { frame: 'records', after, records });
     });
   }
 
   /** Stores ledger records from another member until the batch loop calls `takeOffered`. */
-  offer(records: Extract<Frame, { frame: 'records' }>): void {
+  offer(records: Extract<MemberFrame, { frame: 'records' }>): void {
     this.records = records;
   }
 
@@ -253,12 +257,15 @@ export class Certifier {
 /**
  * Turns an `invalid` error into "no new entries", so a peer's bad records can't stop this member.
  */
-function ignoreInvalid(error: unknown): readonly Settled[] {
+function ignoreInvalid(error: unknown): readonly SettledEntry[] {
   if (error instanceof WnError && error.code === 'invalid') return [];
   throw error;
 }
 
-function settledOf({ entry, evaluation }: Pick<EvaluatedEntry, 'entry' | 'evaluation'>): Settled {
+function settledOf({
+  entry,
+  evaluation,
+}: Pick<EvaluatedEntry, 'entry' | 'evaluation'>): SettledEntry {
   const { asked, outcome, state } = evaluation;
   return {
     index: entry.index,
@@ -295,7 +302,7 @@ class DelayedWriter {
     } else {
       this.unwritten.push(run);
     }
-    this.cancelWrite ??= this.options.clock.after(STRONG_WRITE_DELAY_MS, () => this.write());
+    this.cancelWrite ??= this.options.clock.after(LEDGER_WRITE_DELAY_MS, () => this.write());
   }
 
   /** Writes to the ledger now, for a caller that is about to read it. */

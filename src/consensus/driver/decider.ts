@@ -3,7 +3,7 @@
  * one: a connection, another folder, or a wrapper that batches or limits calls.
  */
 import type { WnError } from '../../core/errors.js';
-import type { Attestation, Inquiry, SignedRequest } from '../strong/types.js';
+import type { Attestation, FreshnessInquiry, SignedRequest } from '../strong/types.js';
 import type { GroupStatus, MemberStatus } from './rpcMessages.js';
 
 export type { GroupStatus, MemberStatus };
@@ -56,7 +56,7 @@ export interface Decider {
    * Collects voters' signed statements of which entry last changed a worknode. The result may have
    * fewer than a majority.
    */
-  attest(inquiry: Inquiry, options: CallOptions): Promise<readonly Attestation[]>;
+  attest(inquiry: FreshnessInquiry, options: CallOptions): Promise<readonly Attestation[]>;
 }
 
 /** A decider on another device or in another folder. The caller closes it. */
@@ -84,7 +84,7 @@ export abstract class DeciderWrapper implements Decider {
     return this.next.status(options);
   }
 
-  attest(inquiry: Inquiry, options: CallOptions): Promise<readonly Attestation[]> {
+  attest(inquiry: FreshnessInquiry, options: CallOptions): Promise<readonly Attestation[]> {
     return this.next.attest(inquiry, options);
   }
 }

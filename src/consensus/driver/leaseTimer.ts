@@ -1,11 +1,11 @@
 /** Finds expired claims while this member leads. */
 import type { Clock } from '../../core/ports.js';
-import { Leases, type Expired } from '../strong/leases.js';
+import { LeaseDeadlines, type ExpiredClaim } from '../strong/leases.js';
 import type { Effect } from '../strong/types.js';
 import type { Overlay } from './overlay.js';
 
 export class LeaseTimer {
-  private leases: Leases | null = null;
+  private leases: LeaseDeadlines | null = null;
 
   constructor(
     private readonly clock: Pick<Clock, 'monotonicMs'>,
@@ -18,7 +18,7 @@ export class LeaseTimer {
    */
   lead(leads: boolean): void {
     if (!leads) this.leases = null;
-    else this.leases ??= Leases.restarted(this.overlay.last, this.clock.monotonicMs());
+    else this.leases ??= LeaseDeadlines.restarted(this.overlay.last, this.clock.monotonicMs());
   }
 
   observe(effects: readonly Effect[]): void {
@@ -26,7 +26,7 @@ export class LeaseTimer {
   }
 
   /** Returns expired claims, except those that an entry in the log already ends or renews. */
-  due(): readonly Expired[] {
+  due(): readonly ExpiredClaim[] {
     const { nodes } = this.overlay.last;
     const over = this.leases?.due(this.clock.monotonicMs()) ?? [];
     return over.filter(({ node, token, renewal }) => {

@@ -9,15 +9,15 @@ import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.
 import { id, record, uint } from '../../core/encoding/codec.js';
 import { WnError } from '../../core/errors.js';
 import { SYNC_ADMISSION_MS } from '../../core/limits.js';
-import { REDIAL } from '../limits.js';
+import { REDIAL_BACK_OFF } from '../limits.js';
 import type { Clock, Rng, SecureChannel } from '../../core/ports.js';
 import { backOffMs } from '../../core/retry.js';
-import { MEMBER } from '../strong/configuration.js';
+import { MEMBER_CODEC } from '../strong/configuration.js';
 import type { Member, MemberId, Seat } from '../strong/types.js';
 import { MemberConnection } from './memberConnection.js';
-import { inPieces } from './pieces.js';
+import { withFragmentation } from './pieces.js';
 
-export interface LinksOptions {
+export interface MemberLinksOptions {
   readonly self: Member;
   readonly clock: Clock;
   readonly rng: Rng;
@@ -29,11 +29,11 @@ export interface LinksOptions {
   readonly received: (frame: Uint8Array, from: Member) => void;
 }
 
-export class Links {
+export class MemberLinks {
   private readonly links = new Map<MemberId, Link>();
   private closed = false;
 
-  constructor(private readonly options: LinksOptions) {}
+  constructor(private readonly options: MemberLinksOptions) {}
 
   /** Connects to these members and drops connections to all others. */
   setMembers(members: readonly Member[]): void {
@@ -54,7 +54,7 @@ export class Links {
   }
 
   /** Serves a connection that another member opened, until it ends. */
-  async accept({ caller, id, seat, channel, frames }: MemberCall): Promise<void> {
+  async accept({ caller, id, seat, channel, frames }: IncomingMemberConnection): Promise<void> {
     const { self, isMember } = this.options;
     const isMeant = id === self.id && seat === self.seat;
     try {
@@ -89,7 +89,7 @@ class Link {
 
   constructor(
     private member: Member,
-    private readonly options: LinksOptions,
+    private readonly options: MemberLinksOptions,
   ) {}
 
   send(frame: Uint8Array): void {
@@ -111,7 +111,9 @@ class Link {
   }
 
   private pauseMs(): number {
-    return this.failures === 0 ? 0 : backOffMs(REDIAL, this.failures + 1, this.options.rng);
+    return this.failures === 0
+      ? 0
+      : backOffMs(REDIAL_BACK_OFF, this.failures + 1, this.options.rng);
   }
 
   private async dial(): Promise<void> {
@@ -119,7 +121,7 @@ class Link {
     this.failures += 1;
     const { dial, self } = this.options;
     try {
-      const channel = inPieces(await dial(this.member));
+      const channel = withFragmentation(await dial(this.member));
       const { id, seat } = this.member;
       await channel.send(encodeCanonical(GREETING.encode({ caller: self, id, seat })));
       void this.take(channel, channel.frames(), true).catch(ignoreUnlessBug);
@@ -171,13 +173,13 @@ class Link {
 
 /** The dialler, and the member that it wants to reach. */
 const GREETING = record('greeting', {
-  caller: MEMBER,
+  caller: MEMBER_CODEC,
   id: uint('id of a member'),
   seat: id('seat', 8),
 });
 
 /** A connection opened by another member, after its greeting. */
-export interface MemberCall {
+export interface IncomingMemberConnection {
   readonly caller: Member;
   /** The member that the caller wants to reach. */
   readonly id: MemberId;
@@ -190,11 +192,11 @@ export interface MemberCall {
  * Reads the greeting of an incoming connection. Returns null and closes the channel if the caller's
  * device isn't the one that the greeting names, or if no greeting arrives in time.
  */
-export async function readCall(
+export async function readMemberGreeting(
   opened: SecureChannel,
   clock: Pick<Clock, 'after'>,
-): Promise<MemberCall | null> {
-  const channel = inPieces(opened);
+): Promise<IncomingMemberConnection | null> {
+  const channel = withFragmentation(opened);
   const cancel = clock.after(SYNC_ADMISSION_MS, () => void channel.close());
   const frames = channel.frames()[Symbol.asyncIterator]();
   try {

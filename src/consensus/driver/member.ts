@@ -6,15 +6,15 @@
  */
 import { WnError } from '../../core/errors.js';
 import { sleep } from '../../core/retry.js';
-import { RAFT_ELECTION_TICKS, RAFT_HEARTBEAT_TICKS, STRONG_WAITING_MAX } from '../limits.js';
+import { RAFT_ELECTION_TICKS, RAFT_HEARTBEAT_TICKS, STRONG_OPEN_REQUESTS_MAX } from '../limits.js';
 import { mayPrecedePersistence, newMessage } from '../raft/messages.js';
 import { RaftNode } from '../raft/node.js';
 import type { Progress } from '../raft/progress.js';
 import type { RaftEntry, Index, Message, Ready } from '../raft/types.js';
-import { configurationMade } from '../strong/receipt.js';
+import { configurationCreatedBy } from '../strong/receipt.js';
 import { membersOf, raftConfState } from '../strong/configuration.js';
-import { openRequest } from '../strong/request.js';
-import type { Settled } from '../ledger/ledgerIndex.js';
+import { parseSignedRequest } from '../strong/request.js';
+import type { SettledEntry } from '../ledger/ledgerIndex.js';
 import type {
   Configuration,
   Member as GroupMember,
@@ -27,23 +27,23 @@ import type { MemberOptions } from './options.js';
 import { LeaseTimer } from './leaseTimer.js';
 import { Outbox } from './outbox.js';
 import { Overlay } from './overlay.js';
-import { Peers } from './peers.js';
-import { isTooFarAhead } from './proposals.js';
+import { MemberDirectory } from './peers.js';
+import { isLeaderClockTooFarAhead } from './proposals.js';
 import { Proposer } from './proposer.js';
-import { noQuorum, PendingReads } from './reads.js';
-import { confChangeIn } from './translate.js';
+import { noQuorumError, PendingReads } from './reads.js';
+import { confChangeToApply } from './translate.js';
 import { VoteSigner } from './voteSigner.js';
 import { WriteAheadLog, type WalBatch } from './wal.js';
-import { tooManyRequests, Waiters } from './waiters.js';
-import { decodeFrames, type Frame } from './wire.js';
+import { tooManyRequestsError, OutcomeWaiters } from './waiters.js';
+import { decodeFrames, type MemberFrame } from './wire.js';
 
 export class RunningMember {
   private readonly raft: RaftNode;
   private readonly overlay: Overlay;
   private readonly voting: VoteSigner;
-  private readonly waiters = new Waiters();
+  private readonly waiters = new OutcomeWaiters();
   private readonly reads: PendingReads;
-  private readonly peers: Peers;
+  private readonly peers: MemberDirectory;
   private readonly certifier: Certifier;
   private readonly inbox: Message[] = [];
   private readonly proposer: Proposer;
@@ -69,7 +69,7 @@ export class RunningMember {
     this.voting = new VoteSigner(id, signer, this.overlay);
     this.outbox = new Outbox(options.clock, send, this.voting);
     this.reads = new PendingReads(rng);
-    this.peers = new Peers(id, this.overlay);
+    this.peers = new MemberDirectory(id, this.overlay);
     this.certifier = this.newCertifier();
     this.raft = new RaftNode({
       id,
@@ -157,17 +157,18 @@ export class RunningMember {
    * Submits requests. A promise resolves with the outcome once the entry is certified, so durable
    * at a majority. Rejects with `unknown_outcome` if there is no answer within `timeoutMs`.
    */
-  submit(requests: readonly SignedRequest[], timeoutMs: number): readonly Promise<Settled>[] {
+  submit(requests: readonly SignedRequest[], timeoutMs: number): readonly Promise<SettledEntry>[] {
     const answers = requests.map((signed) => this.put(signed, timeoutMs));
     this.kick();
     return answers;
   }
 
-  private put(signed: SignedRequest, timeoutMs: number): Promise<Settled> {
+  private put(signed: SignedRequest, timeoutMs: number): Promise<SettledEntry> {
     const known = this.options.ledger.answered(signed);
     if (known !== null) return Promise.resolve(known);
-    if (this.waiters.size >= STRONG_WAITING_MAX) return Promise.reject(tooManyRequests());
-    const { id } = openRequest(signed);
+    if (this.waiters.size >= STRONG_OPEN_REQUESTS_MAX)
+      return Promise.reject(tooManyRequestsError());
+    const { id } = parseSignedRequest(signed);
     const answer = this.waiters.wait(id, this.options.clock, timeoutMs);
     const first = this.overlay.last.answered.get(id)?.index ?? Infinity;
     // The request's entry is certified but not written to the ledger yet: answer after the write.
@@ -199,12 +200,18 @@ export class RunningMember {
     for (const frame of decodeFrames(message)) this.take(frame, from);
   }
 
-  private take(read: Frame, from: GroupMember): void {
+  private take(read: MemberFrame, from: GroupMember): void {
     this.outbox.heard(read, from.id);
     switch (read.frame) {
       case 'raft':
         if (read.message.from !== from.id || read.message.to !== this.options.id) return;
-        if (isTooFarAhead(read.message, this.options.clock.wallMs(), this.overlay.last.timeMs)) {
+        if (
+          isLeaderClockTooFarAhead(
+            read.message,
+            this.options.clock.wallMs(),
+            this.overlay.last.timeMs,
+          )
+        ) {
           return;
         }
         this.peers.met(from);
@@ -342,7 +349,7 @@ export class RunningMember {
       this.raft.step(message);
     }
     for (const context of this.reads.due(this.leader, ticks)) {
-      if (this.raft.readIndex(context) !== 'ok') this.reads.fail(context, noQuorum());
+      if (this.raft.readIndex(context) !== 'ok') this.reads.fail(context, noQuorumError());
     }
   }
 
@@ -400,7 +407,8 @@ export class RunningMember {
     const outcome =
       this.overlay.at(entry.index)?.evaluation.outcome ??
       this.options.ledger.settled(entry.index).outcome;
-    if (configurationMade(outcome) !== null) this.raft.applyConfChange(confChangeIn(entry));
+    if (configurationCreatedBy(outcome) !== null)
+      this.raft.applyConfChange(confChangeToApply(entry));
   }
 
   private sendRaft(message: Message): void {
@@ -408,7 +416,7 @@ export class RunningMember {
   }
 
   /** Queues a frame until the end of the batch. Frames for unknown members are dropped. */
-  private send(to: GroupMember | null, frame: Frame): void {
+  private send(to: GroupMember | null, frame: MemberFrame): void {
     if (to !== null) this.outbox.add(to, frame);
     if (this.running === null) this.outbox.flush();
   }

@@ -2,7 +2,11 @@
  * Connection to another member of the group. Frames queue up to a limit and are dropped beyond it;
  * Raft sends again whatever matters. The connection closes after a long silence.
  */
-import { STRONG_QUEUE_BYTES_MAX, STRONG_KEEPALIVE_MS, STRONG_SILENT_MS } from '../limits.js';
+import {
+  STRONG_SEND_QUEUE_BYTES_MAX,
+  STRONG_KEEPALIVE_MS,
+  STRONG_SILENCE_TIMEOUT_MS,
+} from '../limits.js';
 import type { Clock, SecureChannel } from '../../core/ports.js';
 
 const KEEPALIVE = new Uint8Array();
@@ -31,7 +35,7 @@ export class MemberConnection {
 
   /** Never throws; if the connection breaks, `listen` ends. */
   send(frame: Uint8Array): void {
-    if (this.closed || this.queuedBytes + frame.byteLength > STRONG_QUEUE_BYTES_MAX) return;
+    if (this.closed || this.queuedBytes + frame.byteLength > STRONG_SEND_QUEUE_BYTES_MAX) return;
     this.queue.push(frame);
     this.queuedBytes += frame.byteLength;
     if (!this.sending) void this.drain();
@@ -77,7 +81,7 @@ export class MemberConnection {
   private watch(): void {
     this.cancelWatch = this.clock.after(STRONG_KEEPALIVE_MS, () => {
       const nowMs = this.clock.monotonicMs();
-      if (nowMs - this.heardMs > STRONG_SILENT_MS) return this.close();
+      if (nowMs - this.heardMs > STRONG_SILENCE_TIMEOUT_MS) return this.close();
       if (nowMs - this.sentMs >= STRONG_KEEPALIVE_MS && !this.sending) this.send(KEEPALIVE);
       this.watch();
     });

@@ -2,8 +2,8 @@
 import type { Signer } from '../../core/model/crypto.js';
 import type { Clock, Rng, Storage } from '../../core/ports.js';
 import type { RaftConfig } from '../raft/types.js';
-import type { Settled } from '../ledger/ledgerIndex.js';
-import type { Expired } from '../strong/leases.js';
+import type { SettledEntry } from '../ledger/ledgerIndex.js';
+import type { ExpiredClaim } from '../strong/leases.js';
 import type { Ledger } from '../ledger/ledger.js';
 import type { Member, MemberId, SignedRequest } from '../strong/types.js';
 
@@ -20,11 +20,11 @@ export interface MemberOptions {
   /** Sends a frame to another member, or drops it. Never throws. */
   readonly send: (to: Member, frame: Uint8Array) => void;
   /** Leader only: creates signed requests that end these expired claims. */
-  readonly expire: (expired: readonly Expired[]) => readonly SignedRequest[];
+  readonly expire: (expired: readonly ExpiredClaim[]) => readonly SignedRequest[];
   /** Leader only: decides whether to propose a request forwarded by another member. */
   readonly admits: (signed: SignedRequest) => boolean;
   /** Called with settled entries in log order, once they are in the ledger. */
-  readonly settled: (settled: readonly Settled[]) => void;
+  readonly settled: (settled: readonly SettledEntry[]) => void;
   /**
    * Called when the member stops for good, because the disk failed or the group contradicts the
    * ledger.

@@ -8,15 +8,15 @@ import { STRONG_RESUBMIT_MS, STRONG_PIGGYBACK_MS } from '../limits.js';
 import type { Clock } from '../../core/ports.js';
 import type { Member, MemberId } from '../strong/types.js';
 import type { VoteSigner } from './voteSigner.js';
-import { encodeFrames, type Frame } from './wire.js';
+import { encodeFrames, type MemberFrame } from './wire.js';
 
 interface PendingFrames {
   readonly to: Member;
-  readonly frames: Frame[];
+  readonly frames: MemberFrame[];
   readonly sinceMs: number;
   isUrgent: boolean;
   /** By `replaceableKind`: the newest delayed frame, which a later frame of its kind replaces. */
-  readonly replaceable: Map<string, Frame>;
+  readonly replaceable: Map<string, MemberFrame>;
 }
 
 export class Outbox {
@@ -35,14 +35,14 @@ export class Outbox {
   ) {}
 
   /** Records that a member passed on a request, so that it gets its answer without delay. */
-  heard(frame: Frame, from: MemberId): void {
+  heard(frame: MemberFrame, from: MemberId): void {
     const isAsking =
       frame.frame === 'forward' ||
       (frame.frame === 'raft' && frame.message.type === 'MsgReadIndex');
     if (isAsking) this.asking.set(from, this.clock.monotonicMs() + STRONG_RESUBMIT_MS);
   }
 
-  add(to: Member, frame: Frame): void {
+  add(to: Member, frame: MemberFrame): void {
     const waiting = this.waiting.get(to.id) ?? newPendingFrames(to, this.clock.monotonicMs());
     this.waiting.set(to.id, waiting);
     const kind = replaceableKind(frame);
@@ -57,7 +57,7 @@ export class Outbox {
     }
   }
 
-  private mustArrive(frame: Frame): boolean {
+  private mustArrive(frame: MemberFrame): boolean {
     return frame.frame === 'certificate' && this.voting.settlesChange(frame.certificate);
   }
 
@@ -65,7 +65,7 @@ export class Outbox {
    * Returns true if the frame appends entries at a voter that isn't needed for a majority. Such
    * frames are delayed, so that the voter stores several batches at once.
    */
-  private isForSpareVoter(frame: Frame, to: MemberId): boolean {
+  private isForSpareVoter(frame: MemberFrame, to: MemberId): boolean {
     return replaceableKind(frame) === 'committed' && this.voting.isSpare(to);
   }
 
@@ -116,13 +116,13 @@ function newPendingFrames(to: Member, sinceMs: number): PendingFrames {
  * Returns a key for frames that a later frame of the same kind makes obsolete: commit indexes, and
  * certificates in one configuration. Returns null for all other frames.
  */
-function replaceableKind(frame: Frame): string | null {
+function replaceableKind(frame: MemberFrame): string | null {
   if (frame.frame === 'certificate') return `certified ${frame.certificate.configuration}`;
   return frame.frame === 'raft' && frame.message.type === 'MsgApp' ? 'committed' : null;
 }
 
 /** Returns true if the frame carries only a certificate or a commit index. */
-function isProgressOnly(frame: Frame): boolean {
+function isProgressOnly(frame: MemberFrame): boolean {
   if (frame.frame === 'certificate') return true;
   return (
     frame.frame === 'raft' && frame.message.type === 'MsgApp' && frame.message.entries.length === 0

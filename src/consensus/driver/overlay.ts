@@ -7,7 +7,7 @@ import type { RaftEntry, Index } from '../raft/types.js';
 import { evaluate, type Evaluation } from '../strong/evaluate.js';
 import type { StrongState } from '../strong/state.js';
 import type { Configuration, StrongEntry } from '../strong/types.js';
-import { toStrong } from './translate.js';
+import { toStrongEntry } from './translate.js';
 
 export interface EvaluatedEntry {
   readonly entry: StrongEntry;
@@ -32,7 +32,7 @@ export class Overlay {
         before.index === entry.index - 1,
         () => `entry ${entry.index} doesn’t follow entry ${before.index}`,
       );
-      const strong = toStrong(entry);
+      const strong = toStrongEntry(entry);
       this.evaluated.push({ entry: strong, before, evaluation: evaluate(before, strong) });
     }
   }

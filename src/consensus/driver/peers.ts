@@ -4,7 +4,7 @@ import { membersOf } from '../strong/configuration.js';
 import type { Member, MemberId } from '../strong/types.js';
 import type { Overlay } from './overlay.js';
 
-export class Peers {
+export class MemberDirectory {
   /**
    * Members that recently sent us a Raft message. If our log lags, our configuration may not list
    * them yet, but we must be able to reply.

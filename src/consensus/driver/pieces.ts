@@ -13,7 +13,7 @@ const [MORE, LAST] = [Uint8Array.of(0), Uint8Array.of(1)];
 const PIECE_BYTES_MAX = SYNC_FRAME_BYTES_MAX - 1;
 
 /** Wraps a channel for messages of up to `STRONG_FRAME_BYTES_MAX`. Send one message at a time. */
-export function inPieces(channel: SecureChannel): SecureChannel {
+export function withFragmentation(channel: SecureChannel): SecureChannel {
   return overrideChannel(channel, {
     frames: () => whole(channel.frames()),
     async send(message) {

@@ -1,10 +1,10 @@
 /** Decides which requests, and which entries of a leader, may enter the log. */
 import { WnError } from '../../core/errors.js';
-import { STRONG_LEADER_AHEAD_MS } from '../limits.js';
+import { LEADER_CLOCK_AHEAD_MAX_MS } from '../limits.js';
 import type { RaftEntry, Message } from '../raft/types.js';
 import { decodeEntryData } from '../strong/entry.js';
-import { inadmissible } from '../strong/evaluate.js';
-import { configures, openRequest, readOrNull } from '../strong/request.js';
+import { whyInadmissible } from '../strong/evaluate.js';
+import { changesConfiguration, parseSignedRequest, nullIfInvalid } from '../strong/request.js';
 import type { StrongState } from '../strong/state.js';
 import type { SignedRequest } from '../strong/types.js';
 
@@ -12,9 +12,9 @@ import type { SignedRequest } from '../strong/types.js';
  * Returns true for a configuration change. An unreadable request counts as an ordinary one; its
  * evaluation rejects it.
  */
-export function isConfiguring(signed: SignedRequest): boolean {
-  const { request } = openRequest(signed);
-  return request !== null && configures(request);
+export function isConfChangeRequest(signed: SignedRequest): boolean {
+  const { request } = parseSignedRequest(signed);
+  return request !== null && changesConfiguration(request);
 }
 
 /**
@@ -22,12 +22,12 @@ export function isConfiguring(signed: SignedRequest): boolean {
  * requests stale. Committed entries, and times that the log has already reached, are always
  * accepted.
  */
-export function isTooFarAhead(
+export function isLeaderClockTooFarAhead(
   { entries, commit }: Message,
   nowMs: number,
   reachedMs: number,
 ): boolean {
-  let latestMs = Math.max(nowMs + STRONG_LEADER_AHEAD_MS, reachedMs);
+  let latestMs = Math.max(nowMs + LEADER_CLOCK_AHEAD_MAX_MS, reachedMs);
   for (const entry of entries) {
     const timeMs = timeOf(entry);
     if (entry.index <= commit) latestMs = Math.max(latestMs, timeMs);
@@ -39,7 +39,7 @@ export function isTooFarAhead(
 /** Returns an entry's time, or 0 if its data is unreadable; the evaluation judges such entries. */
 function timeOf({ type, data }: RaftEntry): number {
   if (type !== 'normal' || data.byteLength === 0) return 0;
-  return readOrNull(() => decodeEntryData(data))?.timeMs ?? 0;
+  return nullIfInvalid(() => decodeEntryData(data))?.timeMs ?? 0;
 }
 
 /**
@@ -52,8 +52,8 @@ function timeOf({ type, data }: RaftEntry): number {
  */
 export function checkAdmissible(state: StrongState, signed: SignedRequest, nowMs: number): void {
   const timeMs = Math.max(nowMs, state.timeMs);
-  const type = isConfiguring(signed) ? 'confChange' : 'normal';
-  const reason = inadmissible(state, type, timeMs, signed);
+  const type = isConfChangeRequest(signed) ? 'confChange' : 'normal';
+  const reason = whyInadmissible(state, type, timeMs, signed);
   if (reason === null) return;
   const ofClock = reason === 'stale' || reason === 'ahead';
   throw new WnError(ofClock ? 'clock' : 'denied', `the group would refuse that (${reason})`, {

@@ -3,18 +3,18 @@
  * the leader. A configuration change is proposed only after the previous one is certified.
  * `waiters.ts` tracks the callers.
  */
-import { STRONG_FORWARDED_TOGETHER_MAX, STRONG_WAITING_MAX } from '../limits.js';
+import { STRONG_FORWARDED_TOGETHER_MAX, STRONG_OPEN_REQUESTS_MAX } from '../limits.js';
 import { LEAVE_JOINT } from '../raft/confCodec.js';
 import type { RaftNode } from '../raft/node.js';
 import type { RaftId } from '../raft/types.js';
 import { isJoint } from '../strong/configuration.js';
 import { encodeEntryData } from '../strong/entry.js';
-import { openRequest } from '../strong/request.js';
+import { parseSignedRequest } from '../strong/request.js';
 import type { SignedRequest } from '../strong/types.js';
 import type { MemberOptions } from './options.js';
 import type { Overlay } from './overlay.js';
-import { isConfiguring } from './proposals.js';
-import { confChangeOf } from './translate.js';
+import { isConfChangeRequest } from './proposals.js';
+import { wrapAsConfChange } from './translate.js';
 
 /**
  * Longest time that the leader collects new requests into one batch while earlier entries are still
@@ -64,8 +64,8 @@ export class Proposer {
         this.options.forward(lead, this.queue.slice(at, at + STRONG_FORWARDED_TOGETHER_MAX));
       }
       this.queue = [];
-    } else if (this.queue.length > STRONG_WAITING_MAX) {
-      this.queue = this.queue.slice(-STRONG_WAITING_MAX);
+    } else if (this.queue.length > STRONG_OPEN_REQUESTS_MAX) {
+      this.queue = this.queue.slice(-STRONG_OPEN_REQUESTS_MAX);
     }
   }
 
@@ -93,17 +93,17 @@ export class Proposer {
     const timeMs = Math.max(clock.wallMs(), overlay.last.timeMs);
     // Callers submit again after a long wait, so a queued request may already be in the log.
     const queue = this.queue.filter(
-      (signed) => overlay.last.answered.get(openRequest(signed).id) === undefined,
+      (signed) => overlay.last.answered.get(parseSignedRequest(signed).id) === undefined,
     );
-    const changes = queue.filter(isConfiguring);
-    const requests = queue.filter((signed) => !isConfiguring(signed));
+    const changes = queue.filter(isConfChangeRequest);
+    const requests = queue.filter((signed) => !isConfChangeRequest(signed));
     const data = requests.map((signed) => encodeEntryData(timeMs, signed));
     if (data.length > 0 && raft.propose(...data) !== 'ok') return;
     // One at a time; the others stay queued.
     const change = this.isSettled && raft.admitsConfChange ? changes.shift() : undefined;
     this.queue = changes;
     if (change === undefined) return;
-    const result = raft.proposeConfChange(confChangeOf(encodeEntryData(timeMs, change)));
+    const result = raft.proposeConfChange(wrapAsConfChange(encodeEntryData(timeMs, change)));
     if (result !== 'ok') this.queue.unshift(change);
   }
 

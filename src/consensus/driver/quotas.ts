@@ -1,9 +1,9 @@
 /** Limits each device's open requests, so that one device can't take a voter's whole queue. */
 import type { DeviceId } from '../../core/model/ids.js';
-import { STRONG_WAITING_PER_DEVICE_MAX } from '../limits.js';
+import { STRONG_OPEN_REQUESTS_PER_DEVICE_MAX } from '../limits.js';
 import type { SignedRequest } from '../strong/types.js';
 import type { Decider } from './decider.js';
-import { tooManyRequests } from './waiters.js';
+import { tooManyRequestsError } from './waiters.js';
 
 export class RequestQuotas {
   private readonly openRequests = new Map<DeviceId, number>();
@@ -24,7 +24,8 @@ export class RequestQuotas {
       attest: (inquiry, options) => decider.attest(inquiry, options),
       submit: async (requests, options) => {
         const before = this.openRequests.get(device) ?? 0;
-        if (before + requests.length > STRONG_WAITING_PER_DEVICE_MAX) throw tooManyRequests();
+        if (before + requests.length > STRONG_OPEN_REQUESTS_PER_DEVICE_MAX)
+          throw tooManyRequestsError();
         this.openRequests.set(device, before + requests.length);
         try {
           await throttle(requests);

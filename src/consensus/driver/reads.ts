@@ -32,7 +32,7 @@ export class PendingReads {
     const key = toHex(this.rng.bytes(CONTEXT_BYTES));
     this.fresh.push(key);
     return new Promise<void>((resolve, reject) => {
-      const cancel = clock.after(timeoutMs, () => this.end(key)?.reject(noQuorum()));
+      const cancel = clock.after(timeoutMs, () => this.end(key)?.reject(noQuorumError()));
       this.open.set(key, { resolve, reject, cancel, index: null });
     });
   }
@@ -84,7 +84,7 @@ export class PendingReads {
   }
 }
 
-export function noQuorum(): WnError {
+export function noQuorumError(): WnError {
   return new WnError('no_quorum', 'no majority of the group can be reached', {
     hint: 'you can still read this copy and make ordinary commits; try again later',
   });

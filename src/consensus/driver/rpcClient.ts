@@ -5,14 +5,14 @@
  */
 import { batches } from '../../core/collections.js';
 import { WnError, type ErrorCode } from '../../core/errors.js';
-import { STRONG_TAKEN_BYTES_MAX } from '../../core/limits.js';
-import { STRONG_FORWARDED_TOGETHER_MAX, STRONG_RECORDS_BYTES } from '../limits.js';
+import { STRONG_RECEIVED_BYTES_MAX } from '../../core/limits.js';
+import { STRONG_FORWARDED_TOGETHER_MAX, STRONG_RECORDS_BATCH_BYTES } from '../limits.js';
 import type { Clock, SecureChannel } from '../../core/ports.js';
-import type { Attestation, Inquiry, SignedRequest } from '../strong/types.js';
+import type { Attestation, FreshnessInquiry, SignedRequest } from '../strong/types.js';
 import type { DeciderConnection, GroupStatus, CallOptions } from './decider.js';
-import { inPieces } from './pieces.js';
+import { withFragmentation } from './pieces.js';
 import { decodeReply, encodeCall, type RpcReply, type RpcCall } from './rpcMessages.js';
-import { unknownOutcome } from './waiters.js';
+import { unknownOutcomeError } from './waiters.js';
 
 /** Fraction of our timeout that the callee gets, so that its reply arrives before we give up. */
 const ANSWER_SHARE = 0.9;
@@ -28,7 +28,7 @@ export class RpcClient implements DeciderConnection {
     channel: SecureChannel,
     private readonly clock: Pick<Clock, 'after' | 'monotonicMs'>,
   ) {
-    this.channel = inPieces(channel);
+    this.channel = withFragmentation(channel);
     this.frames = this.channel.frames()[Symbol.asyncIterator]();
   }
 
@@ -36,7 +36,7 @@ export class RpcClient implements DeciderConnection {
     const untilMs = this.clock.monotonicMs() + options.timeoutMs;
     let reached = 0;
     const sizeOf = ({ bytes }: SignedRequest): number => bytes.byteLength;
-    const [bytesMax, countMax] = [STRONG_RECORDS_BYTES, STRONG_FORWARDED_TOGETHER_MAX];
+    const [bytesMax, countMax] = [STRONG_RECORDS_BATCH_BYTES, STRONG_FORWARDED_TOGETHER_MAX];
     for (const batch of batches(requests, sizeOf, bytesMax, countMax)) {
       const leftMs = untilMs - this.clock.monotonicMs();
       const limits = forCallee({ ...options, timeoutMs: leftMs });
@@ -46,7 +46,7 @@ export class RpcClient implements DeciderConnection {
       } catch (error) {
         // An earlier batch may have been accepted already, so the outcome as a whole is unknown.
         const hadNoEffect = error instanceof NoEffect && reached === 0;
-        throw error instanceof WnError && !hadNoEffect ? unknownOutcome(error) : error;
+        throw error instanceof WnError && !hadNoEffect ? unknownOutcomeError(error) : error;
       }
     }
     return reached;
@@ -63,7 +63,8 @@ export class RpcClient implements DeciderConnection {
     await this.call({ ask: 'after', index: after }, 'records', timeoutMs, (reply) => {
       records.push(...reply.records);
       bytes += reply.records.reduce((sum, { byteLength }) => sum + byteLength, 0);
-      if (bytes > STRONG_TAKEN_BYTES_MAX) throw new WnError('invalid', 'too many records at once');
+      if (bytes > STRONG_RECEIVED_BYTES_MAX)
+        throw new WnError('invalid', 'too many records at once');
       return reply.last;
     });
     return records;
@@ -75,7 +76,7 @@ export class RpcClient implements DeciderConnection {
     return status;
   }
 
-  async attest(inquiry: Inquiry, options: CallOptions): Promise<readonly Attestation[]> {
+  async attest(inquiry: FreshnessInquiry, options: CallOptions): Promise<readonly Attestation[]> {
     const call = { ask: 'attest', ...forCallee(options), ...inquiry } as const;
     return (await this.call(call, 'attested', options.timeoutMs)).attestations;
   }

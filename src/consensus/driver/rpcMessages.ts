@@ -14,7 +14,7 @@
  */
 import {
   asText,
-  boundItems,
+  checkCborItemCount,
   decodeCanonical,
   encodeCanonical,
   type Canonical,
@@ -24,9 +24,9 @@ import {
   flag,
   id,
   list,
-  named,
+  enumByName,
   nullable,
-  plain,
+  identityCodec,
   record,
   text,
   uint,
@@ -39,11 +39,11 @@ import { SYNC_REASON_CHARS_MAX } from '../../core/limits.js';
 import {
   STRONG_FORWARDED_TOGETHER_MAX,
   STRONG_FRAME_BYTES_MAX,
-  STRONG_RPC_ITEMS_MAX,
+  STRONG_RPC_CBOR_ITEMS_MAX,
   STRONG_MEMBERS_MAX,
 } from '../limits.js';
-import { SIGNED } from '../strong/entry.js';
-import { ATTESTATIONS, INQUIRY } from '../strong/fresh.js';
+import { SIGNED_REQUEST_CODEC } from '../strong/entry.js';
+import { ATTESTATIONS_CODEC, INQUIRY_FIELD_CODECS } from '../strong/fresh.js';
 
 const CALL_OPTIONS = {
   timeoutMs: { ...uint('time-out'), encode: (ms: number) => Math.ceil(ms) },
@@ -51,26 +51,29 @@ const CALL_OPTIONS = {
 };
 
 const CALL = union('question', 'ask', {
-  submit: { ...CALL_OPTIONS, requests: list('requests', SIGNED, STRONG_FORWARDED_TOGETHER_MAX, 1) },
+  submit: {
+    ...CALL_OPTIONS,
+    requests: list('requests', SIGNED_REQUEST_CODEC, STRONG_FORWARDED_TOGETHER_MAX, 1),
+  },
   refresh: CALL_OPTIONS,
   after: { index: uint('index') },
   status: CALL_OPTIONS,
-  attest: { ...CALL_OPTIONS, ...INQUIRY },
+  attest: { ...CALL_OPTIONS, ...INQUIRY_FIELD_CODECS },
 });
 export type RpcCall = Decoded<typeof CALL>;
 
 /** Text for people. Control characters, which could steer a terminal, are removed. */
 function printable(what: string, charsMax = Infinity): Codec<string> {
-  return plain((value) => asText(value, what).slice(0, charsMax).replace(/\p{C}/gu, ' '));
+  return identityCodec((value) => asText(value, what).slice(0, charsMax).replace(/\p{C}/gu, ' '));
 }
 
 const MEMBER = record('member', {
   device: id('device'),
   address: printable('address'),
   /** `outgoing` members vote until the current configuration change has ended. */
-  role: named('role', ['voter', 'outgoing', 'learner']),
+  role: enumByName('role', ['voter', 'outgoing', 'learner']),
   /** Only the leader knows whether another member is `behind` or `away`. */
-  state: named('state', ['leads', 'follows', 'behind', 'away', 'unknown']),
+  state: enumByName('state', ['leads', 'follows', 'behind', 'away', 'unknown']),
 });
 export type MemberStatus = Decoded<typeof MEMBER>;
 
@@ -95,7 +98,7 @@ const REPLY = union(
     records: { last: flag, records: list('records', bytes('record')) },
     state: STATUS,
     refused: { code: text('code'), text: printable('reason', SYNC_REASON_CHARS_MAX) },
-    attested: { attestations: ATTESTATIONS },
+    attested: { attestations: ATTESTATIONS_CODEC },
   },
   8,
 );
@@ -120,6 +123,6 @@ export function decodeReply(bytes: Uint8Array): RpcReply {
 }
 
 function bounded(bytes: Uint8Array): Canonical {
-  boundItems(bytes, STRONG_RPC_ITEMS_MAX);
+  checkCborItemCount(bytes, STRONG_RPC_CBOR_ITEMS_MAX);
   return decodeCanonical(bytes, STRONG_FRAME_BYTES_MAX);
 }

@@ -1,10 +1,14 @@
 /** Serves a decider to another device over a channel, one call at a time (`rpcMessages.ts`). */
 import { batches } from '../../core/collections.js';
 import { WnError, type ErrorCode } from '../../core/errors.js';
-import { STRONG_RPC_TIMEOUT_MS_MAX, STRONG_RPC_IDLE_MS, STRONG_RECORDS_BYTES } from '../limits.js';
+import {
+  STRONG_RPC_TIMEOUT_MS_MAX,
+  STRONG_RPC_IDLE_MS,
+  STRONG_RECORDS_BATCH_BYTES,
+} from '../limits.js';
 import type { Clock, SecureChannel } from '../../core/ports.js';
 import type { Decider } from './decider.js';
-import { inPieces } from './pieces.js';
+import { withFragmentation } from './pieces.js';
 import { decodeCall, encodeReply, type RpcReply, type RpcCall } from './rpcMessages.js';
 
 /** Entries and certificates in one message. */
@@ -21,7 +25,7 @@ export async function serveRpc(
   clock: Pick<Clock, 'after'>,
   mayAsk: () => Promise<boolean>,
 ): Promise<void> {
-  const channel = inPieces(opened);
+  const channel = withFragmentation(opened);
   const hangUpLater = (): (() => void) =>
     clock.after(STRONG_RPC_IDLE_MS, () => void channel.close());
   let cancel = hangUpLater();
@@ -78,7 +82,7 @@ async function replyTo(
  */
 function recordsIn(records: readonly Uint8Array[]): readonly RpcReply[] {
   const sizeOf = ({ byteLength }: Uint8Array): number => byteLength;
-  const [bytesMax, countMax] = [STRONG_RECORDS_BYTES, RECORDS_PER_MESSAGE];
+  const [bytesMax, countMax] = [STRONG_RECORDS_BATCH_BYTES, RECORDS_PER_MESSAGE];
   const messages = [...batches(records, sizeOf, bytesMax, countMax)];
   const last = messages.pop() ?? [];
   return [

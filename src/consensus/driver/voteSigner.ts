@@ -7,11 +7,11 @@
 import type { Signer } from '../../core/model/crypto.js';
 import { equalBytes } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
-import { REPLACE_VOTER } from '../raft/log.js';
+import { REPLACE_VOTER_HINT } from '../raft/log.js';
 import type { RaftEntry, Index, Term } from '../raft/types.js';
-import { castVote, certificateFault, mayVoteFor, type Ballot } from '../strong/certificate.js';
-import { sameConfiguration, voterOf } from '../strong/configuration.js';
-import type { Evidence } from '../ledger/evidence.js';
+import { signVote, whyInvalidCertificate, mayVoteFor, type Ballot } from '../strong/certificate.js';
+import { sameConfiguration, findVoter } from '../strong/configuration.js';
+import type { EquivocationEvidence } from '../ledger/evidence.js';
 import { rootOf } from '../strong/merkle.js';
 import { Tally } from '../ledger/tally.js';
 import type { Certificate, GroupId, MemberId, Vote } from '../strong/types.js';
@@ -61,7 +61,7 @@ export class VoteSigner {
   isSpare(member: MemberId): boolean {
     const { made } = this;
     const { configuration, term } = this.overlay.last;
-    if (made?.term !== term || voterOf(configuration, member) === null) return false;
+    if (made?.term !== term || findVoter(configuration, member) === null) return false;
     return !made.signatures.some((signature) => signature.member === member);
   }
 
@@ -102,7 +102,7 @@ export class VoteSigner {
     const evaluated = this.overlay.at(index);
     if (evaluated === undefined) return null;
     const { configuration } = evaluated.before;
-    if (voterOf(configuration, this.member) === null) return null;
+    if (findVoter(configuration, this.member) === null) return null;
     const root = rootOf(evaluated.evaluation.state.tree);
     return { configuration: configuration.index, term: evaluated.entry.term, index, root };
   }
@@ -112,7 +112,7 @@ export class VoteSigner {
     const evaluated = this.overlay.at(ballot.index);
     if (evaluated === undefined) return null;
     const { configuration } = evaluated.before;
-    return castVote(this.group, configuration, this.member, ballot, this.signer);
+    return signVote(this.group, configuration, this.member, ballot, this.signer);
   }
 
   /** Records a vote that is about to be sent. */
@@ -129,7 +129,7 @@ export class VoteSigner {
    * Counts a vote. Returns a certificate once there is a majority, evidence if the voter
    * contradicts itself, and null otherwise.
    */
-  take(vote: Vote): Certificate | Evidence | null {
+  take(vote: Vote): Certificate | EquivocationEvidence | null {
     const evaluated = this.overlay.at(vote.index);
     if (evaluated === undefined) return null;
     const { configuration } = evaluated.before;
@@ -157,7 +157,7 @@ export class VoteSigner {
     const { configuration } = evaluated.before;
     const isGood =
       certificate === this.made ||
-      certificateFault(this.group, configuration, certificate, this.last) === null;
+      whyInvalidCertificate(this.group, configuration, certificate, this.last) === null;
     if (!isGood) return false;
     if (!agrees(evaluated, certificate)) throw disagreement(certificate.index);
     return true;
@@ -173,7 +173,7 @@ function disagreement(index: Index): WnError {
     'damage',
     `a majority has certified another outcome than this voter computed, up to entry ${index}; this voter has stopped`,
     {
-      hint: `run the same version of wn on all voters; if they already do, ${REPLACE_VOTER}`,
+      hint: `run the same version of wn on all voters; if they already do, ${REPLACE_VOTER_HINT}`,
       details: { index },
     },
   );

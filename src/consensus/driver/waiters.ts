@@ -2,16 +2,16 @@
 import { WnError } from '../../core/errors.js';
 import type { Clock } from '../../core/ports.js';
 import type { Index } from '../raft/types.js';
-import type { Settled } from '../ledger/ledgerIndex.js';
+import type { SettledEntry } from '../ledger/ledgerIndex.js';
 import type { RequestId } from '../strong/types.js';
 
 interface Waiter {
-  readonly resolve: (settled: Settled) => void;
+  readonly resolve: (settled: SettledEntry) => void;
   readonly reject: (error: WnError) => void;
   readonly cancel: () => void;
 }
 
-export class Waiters {
+export class OutcomeWaiters {
   private readonly waiting = new Map<RequestId, Waiter[]>();
   /** Requests answered by an earlier entry that the ledger doesn't hold yet. */
   private repeats: { readonly request: RequestId; readonly first: Index }[] = [];
@@ -22,11 +22,11 @@ export class Waiters {
   }
 
   /** Rejects with `unknown_outcome` after `timeoutMs`. */
-  wait(request: RequestId, clock: Pick<Clock, 'after'>, timeoutMs: number): Promise<Settled> {
+  wait(request: RequestId, clock: Pick<Clock, 'after'>, timeoutMs: number): Promise<SettledEntry> {
     return new Promise((resolve, reject) => {
       const cancel = clock.after(timeoutMs, () => {
         this.drop(request, waiter);
-        reject(unknownOutcome());
+        reject(unknownOutcomeError());
       });
       const waiter: Waiter = { resolve, reject, cancel };
       this.waiting.set(request, [...(this.waiting.get(request) ?? []), waiter]);
@@ -34,7 +34,7 @@ export class Waiters {
     });
   }
 
-  answer(request: RequestId, settled: Settled): void {
+  answer(request: RequestId, settled: SettledEntry): void {
     const waiters = this.waiting.get(request);
     if (waiters === undefined) return;
     this.waiting.delete(request);
@@ -51,7 +51,7 @@ export class Waiters {
   }
 
   /** Answers repeated requests after the ledger reached `index`. */
-  inLedger(index: Index, read: (index: Index) => Settled): void {
+  inLedger(index: Index, read: (index: Index) => SettledEntry): void {
     const { repeats } = this;
     this.repeats = repeats.filter(({ first }) => first > index);
     for (const { request, first } of repeats) {
@@ -64,7 +64,7 @@ export class Waiters {
     for (const waiters of this.waiting.values()) {
       for (const { reject, cancel } of waiters) {
         cancel();
-        reject(unknownOutcome());
+        reject(unknownOutcomeError());
       }
     }
     this.waiting.clear();
@@ -79,14 +79,14 @@ export class Waiters {
   }
 }
 
-export function unknownOutcome(cause?: unknown): WnError {
+export function unknownOutcomeError(cause?: unknown): WnError {
   return new WnError('unknown_outcome', 'no majority has answered in time', {
     hint: 'the request may still be accepted; to find out, run: wn commit --resume',
     ...(cause !== undefined && { cause }),
   });
 }
 
-export function tooManyRequests(): WnError {
+export function tooManyRequestsError(): WnError {
   return new WnError('busy', 'too many requests wait for an answer here', {
     hint: 'nothing was asked; try again in a moment',
   });

@@ -21,22 +21,22 @@ import {
   type Canonical,
 } from '../../core/encoding/canonical.js';
 import { record } from '../../core/encoding/codec.js';
-import { concat, equalBytes, idBytes, toHex, utf8 } from '../../core/bytes.js';
+import { concat, equalBytes, cachedFromHex, toHex, utf8 } from '../../core/bytes.js';
 import { assert, WnError } from '../../core/errors.js';
 import { encodeRecord, readRecord } from '../../core/model/frame.js';
 import { RAFT_RECORD_BYTES_MAX } from '../limits.js';
 import type { Path } from '../../core/ports.js';
-import { isUnfinished } from '../../core/model/tornTail.js';
+import { isInterruptedAppend } from '../../core/model/tornTail.js';
 import { limitSize } from '../raft/entries.js';
-import { REPLACE_VOTER } from '../raft/log.js';
+import { REPLACE_VOTER_HINT } from '../raft/log.js';
 import type { ConfState, RaftEntry, HardState, Index, LogStorage, Term } from '../raft/types.js';
 import { raftConfState } from '../strong/configuration.js';
-import { RAFT_ENTRY, typeNumber } from '../strong/entry.js';
+import { RAFT_ENTRY_FIELD_CODECS, typeNumber } from '../strong/entry.js';
 import { groupId } from '../strong/group.js';
 import type { Ledger } from '../ledger/ledger.js';
 import type { GroupId } from '../strong/types.js';
 import type { MemberOptions } from './options.js';
-import { toRaft } from './translate.js';
+import { toRaftEntry } from './translate.js';
 
 /** At this size, the write-ahead log is rewritten without entries that the ledger holds. */
 const WAL_BYTES_TARGET = 16 * 1024 * 1024;
@@ -46,7 +46,7 @@ const TAIL_ENTRIES = 4_096;
 
 const PATH: Path = 'strong/raft';
 const MAGIC = utf8('wnraft-1\n');
-const ENTRY = record('entry', RAFT_ENTRY);
+const ENTRY = record('entry', RAFT_ENTRY_FIELD_CODECS);
 
 /** The data that one batch makes durable. */
 export interface WalBatch {
@@ -116,7 +116,7 @@ export class WriteAheadLog implements LogStorage {
       if (entry !== null && !placed(entries, entry)) throw damaged(at);
       at = read.next;
     }
-    if (at < bytes.byteLength && !isUnfinished(bytes.subarray(at), at)) throw damaged(at);
+    if (at < bytes.byteLength && !isInterruptedAppend(bytes.subarray(at), at)) throw damaged(at);
     if (this.group === this.ledger.state.group.id) return this.follow(entries);
     this.hard = { term: 0, vote: 0, commit: 0 };
   }
@@ -201,7 +201,7 @@ export class WriteAheadLog implements LogStorage {
     const held = this.ledger.head().index;
     const records: Canonical[] = [hardRecord(this.hard)];
     const { group, successions } = this.ledger.state;
-    if (successions.length > 0) records.push([3, idBytes(group.id)]);
+    if (successions.length > 0) records.push([3, cachedFromHex(group.id)]);
     records.push(...this.tail.filter(({ index }) => index > held).map(entryRecord));
     const frames = records.map((record) => encodeRecord(encodeCanonical(record)));
     const bytes = concat([MAGIC, ...frames]);
@@ -248,7 +248,7 @@ export class WriteAheadLog implements LogStorage {
       return limitSize(stored, maxBytes);
     }
     const older = this.ledger.entries(lo, Math.min(hi, this.base + 1), maxBytes);
-    return limitSize(older.map(toRaft), maxBytes);
+    return limitSize(older.map(toRaftEntry), maxBytes);
   }
 
   snapshot(): null {
@@ -281,7 +281,7 @@ function entryRecord({ index, term, type, data }: RaftEntry): Canonical {
 
 function damaged(at: number): WnError {
   return new WnError('damage', `${PATH} is damaged at byte ${at}; nothing was changed`, {
-    hint: `this voter has stopped; ${REPLACE_VOTER}`,
+    hint: `this voter has stopped; ${REPLACE_VOTER_HINT}`,
     details: { file: PATH, offset: at },
   });
 }

@@ -12,24 +12,29 @@
  *   6 RECORDS  after, [record…]
  *   7 SEVERAL  [frame bytes…]           of the kinds above, in order
  */
-import { asArray, asBytes, encodeCanonical, viewCanonical } from '../../core/encoding/canonical.js';
+import {
+  asArray,
+  asBytes,
+  encodeCanonical,
+  decodeCanonicalNoCopy,
+} from '../../core/encoding/canonical.js';
 import type { Canonical } from '../../core/encoding/canonical.js';
-import { bytes, flag, list, record, uint, union, word } from '../../core/encoding/codec.js';
+import { bytes, flag, list, record, uint, union, enumByIndex } from '../../core/encoding/codec.js';
 import type { Decoded } from '../../core/encoding/codec.js';
 import { batches } from '../../core/collections.js';
 import { STRONG_FRAME_BYTES_MAX } from '../limits.js';
 import { newMessage } from '../raft/messages.js';
 import type { Message, MessageType } from '../raft/types.js';
-import { CERTIFICATE, VOTE } from '../strong/certificate.js';
-import { RAFT_ENTRY, SIGNED } from '../strong/entry.js';
+import { CERTIFICATE_CODEC, VOTE_CODEC } from '../strong/certificate.js';
+import { RAFT_ENTRY_FIELD_CODECS, SIGNED_REQUEST_CODEC } from '../strong/entry.js';
 
-const { index: _index, term: _term, ...BODY } = RAFT_ENTRY;
+const { index: _index, term: _term, ...BODY } = RAFT_ENTRY_FIELD_CODECS;
 
 /** The position of a message's type, and of a frame below, is its number on the wire. */
 const RAFT_MESSAGE = record('message of Raft', {
   from: uint('member'),
   to: uint('member'),
-  type: word<MessageType>('type of message', [
+  type: enumByIndex<MessageType>('type of message', [
     'MsgApp',
     'MsgAppResp',
     'MsgVote',
@@ -60,9 +65,9 @@ const OTHERS = union(
   'frame',
   'frame',
   {
-    vote: { vote: VOTE },
-    certificate: { certificate: CERTIFICATE },
-    forward: { requests: list('requests', SIGNED) },
+    vote: { vote: VOTE_CODEC },
+    certificate: { certificate: CERTIFICATE_CODEC },
+    forward: { requests: list('requests', SIGNED_REQUEST_CODEC) },
     ballot: { index: uint('index') },
     ask: { after: uint('index') },
     records: { after: uint('index'), records: list('records', bytes('record')) },
@@ -70,7 +75,8 @@ const OTHERS = union(
   RAFT + 1,
 );
 
-export type Frame = { readonly frame: 'raft'; readonly message: Message } | Decoded<typeof OTHERS>;
+export type MemberFrame =
+  { readonly frame: 'raft'; readonly message: Message } | Decoded<typeof OTHERS>;
 
 /** Upper bound of the encoding overhead for each frame in a message. */
 const FRAME_HEAD_BYTES = 16;
@@ -78,28 +84,28 @@ const FRAME_HEAD_BYTES = 16;
 /**
  * Packs frames, in order, into as few messages as possible, because each message has a fixed cost.
  */
-export function encodeFrames(frames: readonly Frame[]): readonly Uint8Array[] {
+export function encodeFrames(frames: readonly MemberFrame[]): readonly Uint8Array[] {
   const sizeOf = (frame: Uint8Array): number => frame.byteLength + FRAME_HEAD_BYTES;
   const messages = batches(frames.map(encodeFrame), sizeOf, STRONG_FRAME_BYTES_MAX);
   return [...messages].map((all) => (all.length === 1 ? all[0]! : encodeCanonical([SEVERAL, all])));
 }
 
-function encodeFrame(frame: Frame): Uint8Array {
+function encodeFrame(frame: MemberFrame): Uint8Array {
   return encodeCanonical(
     frame.frame === 'raft' ? [RAFT, ...RAFT_MESSAGE.encode(frame.message)] : OTHERS.encode(frame),
   );
 }
 
 /** Decodes a message. The result refers to `bytes` without copying. Throws `invalid`. */
-export function decodeFrames(bytes: Uint8Array): readonly Frame[] {
-  const parts = asArray(viewCanonical(bytes, STRONG_FRAME_BYTES_MAX), 'frame');
+export function decodeFrames(bytes: Uint8Array): readonly MemberFrame[] {
+  const parts = asArray(decodeCanonicalNoCopy(bytes, STRONG_FRAME_BYTES_MAX), 'frame');
   if (parts[0] !== SEVERAL) return [frameOf(parts)];
   return asArray(parts[1], 'frames').map((frame) =>
-    frameOf(asArray(viewCanonical(asBytes(frame, 'frame')), 'frame')),
+    frameOf(asArray(decodeCanonicalNoCopy(asBytes(frame, 'frame')), 'frame')),
   );
 }
 
-function frameOf(parts: readonly Canonical[]): Frame {
+function frameOf(parts: readonly Canonical[]): MemberFrame {
   if (parts[0] !== RAFT) return OTHERS.decode(parts);
   const fields = RAFT_MESSAGE.decode(parts.slice(1));
   return { frame: 'raft', message: newMessage(fields.type, fields) };

@@ -6,12 +6,12 @@
  *   ["certificates", group, [configuration, configuration], [certificate, certificate]]
  */
 import { encodeCanonical } from '../../core/encoding/canonical.js';
-import { idBytes } from '../../core/bytes.js';
-import { CERTIFICATE, VOTE } from '../strong/certificate.js';
-import { CONFIGURATION } from '../strong/configuration.js';
+import { cachedFromHex } from '../../core/bytes.js';
+import { CERTIFICATE_CODEC, VOTE_CODEC } from '../strong/certificate.js';
+import { CONFIGURATION_CODEC } from '../strong/configuration.js';
 import type { Certificate, Configuration, GroupId, Vote } from '../strong/types.js';
 
-export type Evidence =
+export type EquivocationEvidence =
   | {
       readonly evidence: 'votes';
       readonly group: GroupId;
@@ -26,11 +26,11 @@ export type Evidence =
       readonly certificates: readonly [Certificate, Certificate];
     };
 
-export function encodeEvidence(evidence: Evidence): Uint8Array {
+export function encodeEvidence(evidence: EquivocationEvidence): Uint8Array {
   const [configurations, pair] =
     evidence.evidence === 'votes'
-      ? [[evidence.configuration], evidence.votes.map(VOTE.encode)]
-      : [evidence.configurations, evidence.certificates.map(CERTIFICATE.encode)];
-  const made = configurations.map(CONFIGURATION.encode);
-  return encodeCanonical([evidence.evidence, idBytes(evidence.group), made, pair]);
+      ? [[evidence.configuration], evidence.votes.map(VOTE_CODEC.encode)]
+      : [evidence.configurations, evidence.certificates.map(CERTIFICATE_CODEC.encode)];
+  const made = configurations.map(CONFIGURATION_CODEC.encode);
+  return encodeCanonical([evidence.evidence, cachedFromHex(evidence.group), made, pair]);
 }

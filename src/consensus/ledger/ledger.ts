@@ -7,29 +7,34 @@ import { concat, equalBytes } from '../../core/bytes.js';
 import { encodeRecord } from '../../core/model/frame.js';
 import { hashHex } from '../../core/model/crypto.js';
 import { assert, WnError } from '../../core/errors.js';
-import { STRONG_TAKEN_BYTES_MAX } from '../../core/limits.js';
+import { STRONG_RECEIVED_BYTES_MAX } from '../../core/limits.js';
 import { STRONG_CHECKPOINT_ENTRIES } from '../limits.js';
 import { hlcMs } from '../../core/model/hlc.js';
 import type { Storage } from '../../core/ports.js';
-import { LedgerIndex, type LedgerHead, type Settled } from './ledgerIndex.js';
-import { certificateFault } from '../strong/certificate.js';
-import { encodeEvidence, type Evidence } from './evidence.js';
-import { groupOf } from '../strong/group.js';
+import { LedgerIndex, type LedgerHead, type SettledEntry } from './ledgerIndex.js';
+import { whyInvalidCertificate } from '../strong/certificate.js';
+import { encodeEvidence, type EquivocationEvidence } from './evidence.js';
+import { groupFromGenesis } from '../strong/group.js';
 import { frontierOf, rootOf } from '../strong/merkle.js';
-import { configurationMade } from '../strong/receipt.js';
-import { isBeyondMemory } from '../strong/answered.js';
+import { configurationCreatedBy } from '../strong/receipt.js';
+import { mayBeEvictedOrExpired } from '../strong/answered.js';
 import type { Evaluation } from '../strong/evaluate.js';
-import { groupCertifying, stepsBetween } from '../strong/recovery.js';
-import { openRequest } from '../strong/request.js';
+import { groupIdAtConfiguration, confChangeIndexesBetween } from '../strong/recovery.js';
+import { parseSignedRequest } from '../strong/request.js';
 import {
   encodeLedgerRecord,
-  hasAt,
-  LOG,
-  ledgerDamage,
+  hasCertificateEndingAt,
+  LEDGER_LOG_PATH,
+  ledgerDamageError,
   readRecordAt,
   readRecords,
 } from './records.js';
-import { IF_FORKED, refused, LedgerStep, type CertifiedRun } from './step.js';
+import {
+  FORKED_LEDGER_HINT,
+  refusedRecordsError,
+  StagedLedgerAppend,
+  type CertifiedRun,
+} from './stagedAppend.js';
 import type { StrongState } from '../strong/state.js';
 import type {
   Certificate,
@@ -79,7 +84,7 @@ export class Ledger {
 
   /** Throws `damage` if the log is damaged before its end or doesn't match its certificates. */
   static async open(options: LedgerOptions): Promise<Ledger> {
-    const group = groupOf(options.genesis);
+    const group = groupFromGenesis(options.genesis);
     const { ledgerIndex, state, head } = await LedgerIndex.open(options.storage, group);
     const ledger = new Ledger(options, group, ledgerIndex, state, head, state.index);
     if (options.writer) await ledger.syncLog();
@@ -97,8 +102,9 @@ export class Ledger {
   async catchUp(writer: boolean): Promise<boolean> {
     const { storage } = this.options;
     const { certificate, logEnd } = this.certified;
-    if (certificate === null || !(await hasAt(storage, certificate, logEnd))) return false;
-    const hasMore = (await storage.size(LOG)) !== logEnd;
+    if (certificate === null || !(await hasCertificateEndingAt(storage, certificate, logEnd)))
+      return false;
+    const hasMore = (await storage.size(LEDGER_LOG_PATH)) !== logEnd;
     if (hasMore) {
       if (await this.ledgerIndex.isOutdated()) return false;
       this.isClean = false;
@@ -107,7 +113,7 @@ export class Ledger {
     if (!writer || this.isClean) return true;
     if (await this.ledgerIndex.isOutdated()) return false;
     // Syncs the log, and cuts off what a killed process left after the last certificate.
-    await storage.truncate(LOG, this.certified.logEnd);
+    await storage.truncate(LEDGER_LOG_PATH, this.certified.logEnd);
     this.isClean = true;
     this.options = { ...this.options, writer };
     return true;
@@ -158,12 +164,13 @@ export class Ledger {
    * no honest peer sends, and `damage` if a certificate contradicts the ledger. In both cases
    * nothing has changed.
    */
-  async take(after: number, payloads: readonly Uint8Array[]): Promise<readonly Settled[]> {
+  async take(after: number, payloads: readonly Uint8Array[]): Promise<readonly SettledEntry[]> {
     assert(this.options.writer, 'a ledger that was opened for reading can’t be written');
-    if (after > this.current.index) throw refused('the records before them are missing');
+    if (after > this.current.index)
+      throw refusedRecordsError('the records before them are missing');
     const size = payloads.reduce((sum, { byteLength }) => sum + byteLength, 0);
-    if (size > STRONG_TAKEN_BYTES_MAX) throw refused('there are too many at once');
-    const step = new LedgerStep(this.current, this.certified.logEnd, after);
+    if (size > STRONG_RECEIVED_BYTES_MAX) throw refusedRecordsError('there are too many at once');
+    const step = new StagedLedgerAppend(this.current, this.certified.logEnd, after);
     for (const payload of payloads) {
       const certificate = step.take(payload);
       if (certificate !== null) await this.checkAgainst(certificate);
@@ -190,7 +197,7 @@ export class Ledger {
       write({ record: 'certificate', certificate });
       return { certificate, evaluated: placed, logEnd: at };
     });
-    await this.options.storage.append(LOG, concat(frames));
+    await this.options.storage.append(LEDGER_LOG_PATH, concat(frames));
     for (const run of adopted) this.adopt(run, run.logEnd);
     await this.checkpointIfDue();
   }
@@ -221,7 +228,7 @@ export class Ledger {
   }
 
   /** Stores evidence against a voter and returns its path. */
-  async keep(evidence: Evidence): Promise<string> {
+  async keep(evidence: EquivocationEvidence): Promise<string> {
     const bytes = encodeEvidence(evidence);
     const path = `strong/evidence/${hashHex('wn/blob/1', bytes)}`;
     if (this.options.writer) await this.options.storage.create(path, bytes);
@@ -238,11 +245,11 @@ export class Ledger {
     if (equalBytes(root, certificate.root)) return;
     const theirs = this.configurationAt(certificate.configuration);
     const group = this.groupOf(certificate);
-    if (theirs === null || certificateFault(group, theirs, certificate) !== null) {
-      throw refused('a certificate among them is forged');
+    if (theirs === null || whyInvalidCertificate(group, theirs, certificate) !== null) {
+      throw refusedRecordsError('a certificate among them is forged');
     }
     if (group !== this.groupOf({ configuration: index })) {
-      throw refused('the group that certified them was recovered without them');
+      throw refusedRecordsError('the group that certified them was recovered without them');
     }
     const ours = await this.certificateOf(index);
     const configuration = this.configurationAt(ours.configuration);
@@ -259,12 +266,12 @@ export class Ledger {
   }
 
   /** Yields the results of all entries after `after`, in order, for building an index. */
-  *effects(after: number): Generator<Settled, void, undefined> {
+  *effects(after: number): Generator<SettledEntry, void, undefined> {
     const { index } = this.current;
     for (let at = after + 1; at <= index; at++) yield this.settled(at);
   }
 
-  settled(index: number): Settled {
+  settled(index: number): SettledEntry {
     const { leaf: _leaf, ...settled } = this.ledgerIndex.settled(index);
     return settled;
   }
@@ -278,10 +285,10 @@ export class Ledger {
    * Returns the request's settled entry, or null if it has none. Searches the whole log only if the
    * request is too old for the state to remember it.
    */
-  answered(signed: SignedRequest): Settled | null {
-    const { id, request } = openRequest(signed);
+  answered(signed: SignedRequest): SettledEntry | null {
+    const { id, request } = parseSignedRequest(signed);
     const isOld =
-      request === null || isBeyondMemory(this.current, request.author, hlcMs(request.hlc));
+      request === null || mayBeEvictedOrExpired(this.current, request.author, hlcMs(request.hlc));
     const index = isOld ? this.find(id) : (this.current.answered.get(id)?.index ?? null);
     return index === null ? null : this.settled(index);
   }
@@ -290,7 +297,7 @@ export class Ledger {
   async receipt(index: number): Promise<Receipt> {
     const proof = await this.proof(index);
     const history: Proof[] = [];
-    for (const made of stepsBetween(this.current, 0, proof.certificate.configuration)) {
+    for (const made of confChangeIndexesBetween(this.current, 0, proof.certificate.configuration)) {
       history.push(await this.proof(made));
     }
     const group = this.groupOf(proof.certificate);
@@ -326,7 +333,7 @@ export class Ledger {
     let step = this.stepHere();
     for await (const read of readRecords(this.options.storage, this.certified.logEnd)) {
       if (!step.replay(read.record, read.payload)) {
-        throw ledgerDamage(read.at, 'the certificate is for other entries');
+        throw ledgerDamageError(read.at, 'the certificate is for other entries');
       }
       if (read.record.record === 'entry') continue;
       this.adopt(step.result(), read.next);
@@ -335,8 +342,8 @@ export class Ledger {
     }
   }
 
-  private stepHere(): LedgerStep {
-    return new LedgerStep(this.current, this.certified.logEnd, this.current.index);
+  private stepHere(): StagedLedgerAppend {
+    return new StagedLedgerAppend(this.current, this.certified.logEnd, this.current.index);
   }
 
   /**
@@ -345,22 +352,23 @@ export class Ledger {
    */
   private async syncLog(): Promise<void> {
     const { storage } = this.options;
-    const size = (await storage.size(LOG)) ?? 0;
-    if (size > this.certified.logEnd) await storage.truncate(LOG, size);
+    const size = (await storage.size(LEDGER_LOG_PATH)) ?? 0;
+    if (size > this.certified.logEnd) await storage.truncate(LEDGER_LOG_PATH, size);
   }
 
   private async cutTail(): Promise<void> {
     const { storage } = this.options;
-    const size = (await storage.size(LOG)) ?? 0;
-    if (size > this.certified.logEnd) await storage.truncate(LOG, this.certified.logEnd);
+    const size = (await storage.size(LEDGER_LOG_PATH)) ?? 0;
+    if (size > this.certified.logEnd)
+      await storage.truncate(LEDGER_LOG_PATH, this.certified.logEnd);
   }
 
-  private async append(step: LedgerStep): Promise<readonly Settled[]> {
+  private async append(step: StagedLedgerAppend): Promise<readonly SettledEntry[]> {
     const result = step.result();
     if (result === null) return [];
     const from = this.current.index;
     const { logEnd } = this.certified;
-    await this.options.storage.append(LOG, result.frames);
+    await this.options.storage.append(LEDGER_LOG_PATH, result.frames);
     this.adopt(result, logEnd + result.frames.byteLength);
     const settled = [...this.effects(from)];
     await this.checkpointIfDue();
@@ -396,14 +404,14 @@ export class Ledger {
   }
 
   private groupOf({ configuration }: Pick<Certificate, 'configuration'>): GroupId {
-    return groupCertifying(this.current.successions, this.group.id, configuration);
+    return groupIdAtConfiguration(this.current.successions, this.group.id, configuration);
   }
 
   /** Returns null if no configuration was made at this index. */
   private configurationAt(index: number): Configuration | null {
     if (index === 0) return this.group.first;
     if (!this.current.configurations.includes(index)) return null;
-    return configurationMade(this.ledgerIndex.settled(index).outcome);
+    return configurationCreatedBy(this.ledgerIndex.settled(index).outcome);
   }
 
   /** Returns the first certificate that covers entry `index`. */
@@ -411,7 +419,10 @@ export class Ledger {
     for await (const { record } of this.readFrom(index)) {
       if (record.record === 'certificate') return record.certificate;
     }
-    throw ledgerDamage(this.ledgerIndex.logOffset(index), 'the certificate after it is missing');
+    throw ledgerDamageError(
+      this.ledgerIndex.logOffset(index),
+      'the certificate after it is missing',
+    );
   }
 
   private async proof(index: number): Promise<Proof> {
@@ -429,16 +440,19 @@ export class Ledger {
       const prev = this.ledgerIndex.entryHash(index - 1);
       return { entry, prev, outcome, leaf, siblings, certificate };
     }
-    throw ledgerDamage(this.ledgerIndex.logOffset(index), 'the certificate after it is missing');
+    throw ledgerDamageError(
+      this.ledgerIndex.logOffset(index),
+      'the certificate after it is missing',
+    );
   }
 
-  private async reportFork(evidence: Evidence): Promise<never> {
+  private async reportFork(evidence: EquivocationEvidence): Promise<never> {
     const path = await this.keep(evidence);
     throw new WnError(
       'damage',
       'voters have signed two different strong logs: the one here and the one that was received; nothing was changed',
       {
-        hint: `stop strong commits, and keep both certificates: .wn/${path}; see who votes: wn anchors status; ${IF_FORKED}`,
+        hint: `stop strong commits, and keep both certificates: .wn/${path}; see who votes: wn anchors status; ${FORKED_LEDGER_HINT}`,
         details: { evidence: path },
       },
     );

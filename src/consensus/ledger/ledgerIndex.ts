@@ -11,19 +11,19 @@ import {
   encodeCanonical,
   fromUint64,
 } from '../../core/encoding/canonical.js';
-import { concat, equalBytes, fromHex, idBytes, toHex } from '../../core/bytes.js';
-import { hlcOf } from '../../core/model/commit.js';
+import { concat, equalBytes, fromHex, cachedFromHex, toHex } from '../../core/bytes.js';
+import { decodeHlc } from '../../core/model/commit.js';
 import { assert, WnError } from '../../core/errors.js';
 import { encodeRecord, readRecord } from '../../core/model/frame.js';
 import type { Hlc } from '../../core/model/hlc.js';
 import { FRAME_BYTES_MAX } from '../../core/limits.js';
 import type { Path, Storage } from '../../core/ports.js';
 import { decodeCertificate, encodeCertificate } from '../strong/certificate.js';
-import { firstHash, type Leaf } from '../strong/entry.js';
+import { initialChainHash, type Leaf } from '../strong/entry.js';
 import { initialState, type Evaluation } from '../strong/evaluate.js';
-import { frontierOf, HASH_BYTES, hashCount, inclusionPath } from '../strong/merkle.js';
+import { frontierOf, HASH_BYTES, storedHashCount, inclusionPath } from '../strong/merkle.js';
 import { decodeOutcome, encodeOutcome } from '../strong/outcome.js';
-import { SideFile } from './sideFile.js';
+import { BufferedIndexFile } from './sideFile.js';
 import { decodeState, encodeState } from './snapshot.js';
 import type { StrongState } from '../strong/state.js';
 import type { Certificate, GroupIdentity, EntryOutcome, RequestId } from '../strong/types.js';
@@ -40,7 +40,7 @@ const ID_HEAD_BYTES = 8;
 const SEARCHED_PLACES = 1_024;
 
 /** The result of a certified entry. */
-export interface Settled {
+export interface SettledEntry {
   readonly index: number;
   readonly timeMs: number;
   /** Null if the entry has no request or the signature is invalid. */
@@ -57,7 +57,7 @@ export interface LedgerHead {
   readonly logEnd: number;
 }
 
-interface IndexedEntry extends Settled {
+interface IndexedEntry extends SettledEntry {
   readonly leaf: Leaf;
 }
 
@@ -68,9 +68,9 @@ export class LedgerIndex {
   private constructor(
     private readonly storage: Storage,
     private readonly group: GroupIdentity,
-    private readonly places: SideFile,
-    private readonly hashes: SideFile,
-    private readonly outcomes: SideFile,
+    private readonly places: BufferedIndexFile,
+    private readonly hashes: BufferedIndexFile,
+    private readonly outcomes: BufferedIndexFile,
   ) {}
 
   /** Loads the last checkpoint, or starts empty if there is none that matches the files. */
@@ -87,13 +87,13 @@ export class LedgerIndex {
       new LedgerIndex(
         storage,
         group,
-        new SideFile(storage, PLACES, places),
-        new SideFile(storage, HASHES, hashes),
-        new SideFile(storage, OUTCOMES, outcomes),
+        new BufferedIndexFile(storage, PLACES, places),
+        new BufferedIndexFile(storage, HASHES, hashes),
+        new BufferedIndexFile(storage, OUTCOMES, outcomes),
       );
     if (saved !== null) {
       const { index } = saved.state;
-      const hashBytes = hashCount(index) * HASH_BYTES;
+      const hashBytes = storedHashCount(index) * HASH_BYTES;
       const ledgerIndex = files(index * PLACE_BYTES, hashBytes, saved.outcomeBytes);
       if (await ledgerIndex.fits(saved.state))
         return { ledgerIndex, state: saved.state, head: saved.head };
@@ -151,7 +151,7 @@ export class LedgerIndex {
     const value = [
       timeMs,
       asked === null ? null : fromHex(asked.request),
-      asked === null ? null : idBytes(asked.author),
+      asked === null ? null : cachedFromHex(asked.author),
       asked === null || asked.hlc === null ? null : fromUint64(asked.hlc),
       leaf.outcome,
       encodeOutcome(outcome),
@@ -201,7 +201,7 @@ export class LedgerIndex {
 
   /** Returns an entry's hash; for index 0, the value that starts the chain. */
   entryHash(index: number): Uint8Array {
-    if (index === 0) return firstHash(this.group.id);
+    if (index === 0) return initialChainHash(this.group.id);
     return Uint8Array.from(this.place(index).subarray(16, 16 + HASH_BYTES));
   }
 
@@ -227,7 +227,7 @@ export class LedgerIndex {
       timeMs: asUint(time, 'time'),
       request: request === null ? null : toHex(asBytes(request, 'request', 32)),
       author: author === null ? null : toHex(asBytes(author, 'author', 32)),
-      hlc: hlc === null ? null : hlcOf(hlc),
+      hlc: hlc === null ? null : decodeHlc(hlc),
       outcome: decodeOutcome(outcome),
       leaf: {
         entry: this.entryHash(index),

@@ -3,13 +3,13 @@
  * straight into the ledger, with one write. Raft is needed only to change the configuration.
  */
 import type { Signer } from '../../core/model/crypto.js';
-import { castVote } from '../strong/certificate.js';
+import { signVote } from '../strong/certificate.js';
 import { encodeEntryData } from '../strong/entry.js';
 import { evaluate, type Evaluation } from '../strong/evaluate.js';
-import type { Settled } from './ledgerIndex.js';
+import type { SettledEntry } from './ledgerIndex.js';
 import type { Ledger } from './ledger.js';
 import { rootOf } from '../strong/merkle.js';
-import { openRequest } from '../strong/request.js';
+import { parseSignedRequest } from '../strong/request.js';
 import type { MemberId, SignedRequest, StrongEntry } from '../strong/types.js';
 
 export interface LoneVoter {
@@ -21,16 +21,16 @@ export interface LoneVoter {
 }
 
 /** Returns the outcomes in the order of the requests. Durable when resolved. */
-export async function decide(
+export async function decideAsLoneVoter(
   ledger: Ledger,
   { member, signer, term, nowMs }: LoneVoter,
   requests: readonly SignedRequest[],
-): Promise<readonly Settled[]> {
+): Promise<readonly SettledEntry[]> {
   const { configuration, group } = ledger.state;
   const evaluated: { readonly entry: StrongEntry; readonly evaluation: Evaluation }[] = [];
   let state = ledger.state;
   const indexes = requests.map((signed) => {
-    const known = ledger.answered(signed) ?? state.answered.get(openRequest(signed).id);
+    const known = ledger.answered(signed) ?? state.answered.get(parseSignedRequest(signed).id);
     if (known !== undefined) return known.index;
     const data = encodeEntryData(Math.max(nowMs, state.timeMs), signed);
     const entry = { index: state.index + 1, term, type: 'normal', data } as const;
@@ -42,7 +42,7 @@ export async function decide(
   if (evaluated.length > 0) {
     const { index, tree } = state;
     const ballot = { configuration: configuration.index, term, index, root: rootOf(tree) };
-    const { sig } = castVote(group.id, configuration, member, ballot, signer);
+    const { sig } = signVote(group.id, configuration, member, ballot, signer);
     const certificate = { ...ballot, signatures: [{ member, sig }] };
     await ledger.extend([{ evaluated, certificate }]);
   }

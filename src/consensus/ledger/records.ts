@@ -13,10 +13,10 @@ import {
 } from '../../core/encoding/canonical.js';
 import { WnError } from '../../core/errors.js';
 import { encodeRecord, readRecord, RECORD_HEAD_BYTES } from '../../core/model/frame.js';
-import { RESYNC_BYTES_MAX } from '../../core/limits.js';
+import { DAMAGE_SCAN_BYTES_MAX } from '../../core/limits.js';
 import { STRONG_ENTRY_BYTES_MAX } from '../limits.js';
 import type { Path, Storage } from '../../core/ports.js';
-import { isUnfinished } from '../../core/model/tornTail.js';
+import { isInterruptedAppend } from '../../core/model/tornTail.js';
 import { decodeCertificate, encodeCertificate } from '../strong/certificate.js';
 import { asEntryType, typeNumber } from '../strong/entry.js';
 import type { Certificate, StrongEntryType, LedgerRecord } from '../strong/types.js';
@@ -24,10 +24,10 @@ import type { Certificate, StrongEntryType, LedgerRecord } from '../strong/types
 /** Bytes read from the log at a time. Larger than any record. */
 const LEDGER_WINDOW_BYTES = 1024 * 1024;
 
-export const LOG: Path = 'strong/log';
+export const LEDGER_LOG_PATH: Path = 'strong/log';
 
 /** A stored record. An entry's index follows from its position. */
-export type PlacedRecord =
+export type StoredLedgerRecord =
   | {
       readonly record: 'entry';
       readonly term: number;
@@ -48,7 +48,7 @@ export function encodeLedgerRecord(record: LedgerRecord): Uint8Array {
 const PAYLOAD_BYTES_MAX = STRONG_ENTRY_BYTES_MAX + 64;
 
 /** Throws `invalid`. */
-export function decodeLedgerRecord(payload: Uint8Array): PlacedRecord {
+export function decodeLedgerRecord(payload: Uint8Array): StoredLedgerRecord {
   const parts = asArray(decodeCanonical(payload, PAYLOAD_BYTES_MAX), 'record of the ledger');
   if (parts[0] === 1) {
     const [, certificate] = asArray(parts, 'certificate', 2);
@@ -64,21 +64,21 @@ export function decodeLedgerRecord(payload: Uint8Array): PlacedRecord {
   };
 }
 
-export interface ReadRecord {
+export interface LedgerRecordWithOffsets {
   /** Offsets of this record's frame and of the next one. */
   readonly at: number;
   readonly next: number;
   readonly payload: Uint8Array;
-  readonly record: PlacedRecord;
+  readonly record: StoredLedgerRecord;
 }
 
 /** Reads records from byte `from` on and stops at a torn end. Throws `damage`. */
 export async function* readRecords(
   storage: Storage,
   from: number,
-): AsyncGenerator<ReadRecord, void, undefined> {
+): AsyncGenerator<LedgerRecordWithOffsets, void, undefined> {
   for (let start = from; ;) {
-    const window = await storage.read(LOG, start, start + LEDGER_WINDOW_BYTES);
+    const window = await storage.read(LEDGER_LOG_PATH, start, start + LEDGER_WINDOW_BYTES);
     if (window === null || window.byteLength === 0) return;
     let at = 0;
     for (;;) {
@@ -96,12 +96,12 @@ export async function* readRecords(
   }
 }
 
-function decoded(payload: Uint8Array, at: number): PlacedRecord {
+function decoded(payload: Uint8Array, at: number): StoredLedgerRecord {
   try {
     return decodeLedgerRecord(payload);
   } catch (cause) {
     if (!(cause instanceof WnError)) throw cause;
-    throw ledgerDamage(at, 'a record is neither an entry nor a certificate', cause);
+    throw ledgerDamageError(at, 'a record is neither an entry nor a certificate', cause);
   }
 }
 
@@ -110,41 +110,45 @@ function decoded(payload: Uint8Array, at: number): PlacedRecord {
  * still writing it. Returns false if an interrupted append left it; otherwise throws `damage`.
  */
 async function isAppended(storage: Storage, at: number): Promise<boolean> {
-  const rest = await storage.read(LOG, at, at + RESYNC_BYTES_MAX + RECORD_HEAD_BYTES);
+  const rest = await storage.read(
+    LEDGER_LOG_PATH,
+    at,
+    at + DAMAGE_SCAN_BYTES_MAX + RECORD_HEAD_BYTES,
+  );
   if (rest === null || rest.byteLength === 0) return false;
   if (readRecord(rest, 0, PAYLOAD_BYTES_MAX).ok) return true;
-  if (rest.byteLength > RESYNC_BYTES_MAX || !isUnfinished(rest, at)) {
-    throw ledgerDamage(at, 'a record is damaged');
+  if (rest.byteLength > DAMAGE_SCAN_BYTES_MAX || !isInterruptedAppend(rest, at)) {
+    throw ledgerDamageError(at, 'a record is damaged');
   }
   return false;
 }
 
 /** Reads the record at a known offset. */
-export function readRecordAt(storage: Storage, at: number): PlacedRecord {
-  const head = storage.readSync(LOG, at, at + RECORD_HEAD_BYTES);
+export function readRecordAt(storage: Storage, at: number): StoredLedgerRecord {
+  const head = storage.readSync(LEDGER_LOG_PATH, at, at + RECORD_HEAD_BYTES);
   const length = head === null ? 0 : Buffer.from(head).readUInt32LE(0);
-  const bytes = storage.readSync(LOG, at, at + RECORD_HEAD_BYTES + length);
+  const bytes = storage.readSync(LEDGER_LOG_PATH, at, at + RECORD_HEAD_BYTES + length);
   const read = bytes === null ? null : readRecord(bytes, 0, STRONG_ENTRY_BYTES_MAX);
-  if (read?.ok !== true) throw ledgerDamage(at, 'a record can’t be read');
+  if (read?.ok !== true) throw ledgerDamageError(at, 'a record can’t be read');
   return decodeLedgerRecord(read.payload);
 }
 
 /** Returns true if the log's first `size` bytes end with this certificate. */
-export async function hasAt(
+export async function hasCertificateEndingAt(
   storage: Storage,
   certificate: Certificate,
   size: number,
 ): Promise<boolean> {
   const end = encodeRecord(encodeLedgerRecord({ record: 'certificate', certificate }));
-  const found = await storage.read(LOG, size - end.byteLength, size);
+  const found = await storage.read(LEDGER_LOG_PATH, size - end.byteLength, size);
   return found !== null && equalBytes(found, end);
 }
 
-export function ledgerDamage(at: number, what: string, cause?: unknown): WnError {
-  const message = `${LOG} at byte ${at}: ${what}; nothing was changed`;
+export function ledgerDamageError(at: number, what: string, cause?: unknown): WnError {
+  const message = `${LEDGER_LOG_PATH} at byte ${at}: ${what}; nothing was changed`;
   return new WnError('damage', message, {
     hint: 'move the folder .wn/strong away, then run wn sync, which fetches the ledger again',
-    details: { file: LOG, offset: at },
+    details: { file: LEDGER_LOG_PATH, offset: at },
     cause,
   });
 }

@@ -6,7 +6,7 @@ import { concat } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import type { Path, Storage } from '../../core/ports.js';
 
-export class SideFile {
+export class BufferedIndexFile {
   private tail: Uint8Array[] = [];
   private tailBytes = 0;
 

@@ -10,13 +10,13 @@ import { WnError } from '../../core/errors.js';
 import { encodeRecord, readRecord } from '../../core/model/frame.js';
 import { FRAME_BYTES_MAX } from '../../core/limits.js';
 import { decodeSuccessions, encodeSuccessions } from '../../core/model/successions.js';
-import { ANSWER_KEY_AT, Answers } from '../strong/answered.js';
-import { CONFIGURATION } from '../strong/configuration.js';
+import { ANSWER_KEY_OFFSET, AnsweredRequests } from '../strong/answered.js';
+import { CONFIGURATION_CODEC } from '../strong/configuration.js';
 import { groupId } from '../strong/group.js';
 import { HASH_BYTES } from '../strong/merkle.js';
-import { NODE_KEY_AT, Nodes } from '../strong/nodes.js';
+import { NODE_KEY_OFFSET, NodeStates } from '../strong/nodes.js';
 import type { StrongState } from '../strong/state.js';
-import { cutShort, StoredRecords } from '../strong/storedRecords.js';
+import { damagedStateError, CheckpointRecords } from '../strong/storedRecords.js';
 import { Trie } from '../strong/trie.js';
 import type { GroupIdentity } from '../strong/types.js';
 
@@ -30,7 +30,7 @@ const HEADER = record('state', {
   entryHash: bytes('hash of the last entry', HASH_BYTES),
   timeMs: uint('time'),
   peaks: list('subtrees', bytes('subtree', HASH_BYTES)),
-  configuration: CONFIGURATION,
+  configuration: CONFIGURATION_CODEC,
   configurations: list('configurations', uint('index')),
   nextMember: uint('id of the next member'),
   counts: record('counts', {
@@ -66,15 +66,15 @@ export function encodeState(
 /** Throws `invalid` unless the bytes are a complete state of this group. Keeps them in memory. */
 export function decodeState(bytes: Uint8Array, group: GroupIdentity): StrongState {
   const first = readRecord(bytes, 0);
-  if (!first.ok) throw cutShort();
+  if (!first.ok) throw damagedStateError();
   const header = HEADER.decode(decodeCanonical(first.payload, FRAME_BYTES_MAX));
   const { version, group: founded, peaks, counts, successions = [], ...head } = header;
   if (version !== VERSION || founded !== group.id) {
     throw new WnError('invalid', 'a state of another version or group');
   }
-  const nodes = StoredRecords.read(bytes, first.next, counts.nodes, NODE_KEY_AT);
-  const answered = StoredRecords.read(bytes, nodes.end, counts.answered, ANSWER_KEY_AT);
-  const authors = StoredRecords.read(bytes, answered.end, counts.floors, 0);
+  const nodes = CheckpointRecords.read(bytes, first.next, counts.nodes, NODE_KEY_OFFSET);
+  const answered = CheckpointRecords.read(bytes, nodes.end, counts.answered, ANSWER_KEY_OFFSET);
+  const authors = CheckpointRecords.read(bytes, answered.end, counts.floors, 0);
   if (authors.end !== bytes.byteLength) throw new WnError('invalid', 'bytes after a state');
   let floors = Trie.empty<number>();
   for (let place = 0; place < authors.count; place++) {
@@ -86,8 +86,8 @@ export function decodeState(bytes: Uint8Array, group: GroupIdentity): StrongStat
     group: { ...group, id: successions.at(-1)?.group ?? group.id },
     successions,
     tree: { size: head.index, peaks: checkedPeaks(peaks, head.index) },
-    nodes: Nodes.stored(nodes),
-    answered: Answers.stored(answered),
+    nodes: NodeStates.stored(nodes),
+    answered: AnsweredRequests.stored(answered),
     floors,
   };
 }

@@ -10,22 +10,22 @@ import { encodeRecord, readRecord } from '../../core/model/frame.js';
 import { mappedStorage } from '../../core/mappedStorage.js';
 import type { Path, Storage } from '../../core/ports.js';
 import { compareSuccessions } from '../../core/model/successions.js';
-import { castVote } from '../strong/certificate.js';
+import { signVote } from '../strong/certificate.js';
 import { entryHash } from '../strong/entry.js';
 import { evaluate } from '../strong/evaluate.js';
 import { groupId } from '../strong/group.js';
 import { Ledger } from './ledger.js';
 import { rootOf } from '../strong/merkle.js';
-import { decodeLedgerRecord, LOG, readRecords } from './records.js';
+import { decodeLedgerRecord, LEDGER_LOG_PATH, readRecords } from './records.js';
 import {
   decodeRecovery,
   encodeRecovery,
-  groupCertifying,
-  isRightful,
+  groupIdAtConfiguration,
+  isAuthorizedRecovery,
   type Recovery,
 } from '../strong/recovery.js';
-import { readOrNull } from '../strong/request.js';
-import { refused } from './step.js';
+import { nullIfInvalid } from '../strong/request.js';
+import { refusedRecordsError } from './stagedAppend.js';
 import type { Genesis, Member, StrongEntry } from '../strong/types.js';
 
 export interface RecoveryOptions {
@@ -62,7 +62,7 @@ export async function recoverGroup(ledger: Ledger, options: RecoveryOptions): Pr
   );
   const { group, configuration, term, tree } = evaluation.state;
   const ballot = { configuration: index, term, index, root: rootOf(tree) };
-  const { member, sig } = castVote(group.id, configuration, recovery.member.id, ballot, signer);
+  const { member, sig } = signVote(group.id, configuration, recovery.member.id, ballot, signer);
   const certificate = { ...ballot, signatures: [{ member, sig }] };
   await ledger.extend([{ evaluated: [{ entry, evaluation }], certificate }]);
 }
@@ -79,13 +79,13 @@ export interface OfferedRecords {
  * Returns true if the records contain a valid recovery that the ledger lacks. Only then is it worth
  * evaluating the whole ledger again.
  */
-export function bringsRecovery(
+export function containsNewRecovery(
   ledger: Ledger,
   { after, records }: Omit<OfferedRecords, 'storage' | 'genesis'>,
 ): boolean {
   const { group, successions, index: head } = ledger.state;
   if (after > head) return false;
-  let id = groupCertifying(successions, groupId(group.ws), after);
+  let id = groupIdAtConfiguration(successions, groupId(group.ws), after);
   let [index, prev] = [after, ledger.entryHash(after)];
   for (const payload of records) {
     const record = decodeLedgerRecord(payload);
@@ -93,8 +93,8 @@ export function bringsRecovery(
     index += 1;
     const hash = entryHash(id, { ...record, index }, prev);
     const recovery =
-      record.type === 'recovery' ? readOrNull(() => decodeRecovery(record.data)) : null;
-    if (recovery !== null && isRightful(group, { ws: group.ws, index, prev }, recovery)) {
+      record.type === 'recovery' ? nullIfInvalid(() => decodeRecovery(record.data)) : null;
+    if (recovery !== null && isAuthorizedRecovery(group, { ws: group.ws, index, prev }, recovery)) {
       id = toHex(hash);
       if (!successions.some((one) => one.group === id)) return true;
     }
@@ -106,7 +106,7 @@ export function bringsRecovery(
 const BESIDE = 'strong/next/';
 
 /** Another version of the ledger that takes precedence. */
-export interface Successor {
+export interface ReplacementLedger {
   /** Index of its last entry. */
   readonly index: number;
   /** True if it lacks entries of the current ledger. */
@@ -119,20 +119,20 @@ export interface Successor {
  * Evaluates the offered version. Returns null and changes nothing if the current ledger takes
  * precedence. Throws `invalid`.
  */
-export async function successorIn({
+export async function prepareReplacementLedger({
   storage,
   genesis,
   after,
   records,
-}: OfferedRecords): Promise<Successor | null> {
+}: OfferedRecords): Promise<ReplacementLedger | null> {
   const next = nextStorage(storage);
   await clear(next);
   const { ledger: ours, log, tail } = await splitLog(storage, genesis, after);
-  if (log.byteLength > 0) await next.append(LOG, log);
+  if (log.byteLength > 0) await next.append(LEDGER_LOG_PATH, log);
   const other = await Ledger.open({ storage: next, genesis, writer: true });
   await other.take(other.head().index, [...tail.between, ...records]);
   const { successions, index } = other.state;
-  const bytes = await next.read(LOG);
+  const bytes = await next.read(LEDGER_LOG_PATH);
   await clear(next);
   if (compareSuccessions(successions, ours.state.successions).counts !== 'ours') return null;
   const put = async (): Promise<void> => {
@@ -141,7 +141,7 @@ export async function successorIn({
     if (tail.lost.byteLength > 0) await storage.create(LOST + name, tail.lost);
     // Without this file, the index files are rebuilt.
     await storage.remove('strong/state');
-    await storage.replace(LOG, bytes);
+    await storage.replace(LEDGER_LOG_PATH, bytes);
   };
   return { index, loses: tail.lost.byteLength > 0, put };
 }
@@ -152,7 +152,7 @@ export async function successorIn({
  */
 const LOST = 'strong/lost/';
 
-export interface LostEntries {
+export interface LostEntriesFile {
   readonly file: Path;
   /** Index of the first entry. */
   readonly from: number;
@@ -160,8 +160,8 @@ export interface LostEntries {
 }
 
 /** Lists the files with entries that recoveries dropped. */
-export async function lostEntries(storage: Storage): Promise<readonly LostEntries[]> {
-  const lost: LostEntries[] = [];
+export async function listLostEntries(storage: Storage): Promise<readonly LostEntriesFile[]> {
+  const lost: LostEntriesFile[] = [];
   for (const file of await storage.list(LOST.slice(0, -1))) {
     const bytes = (await storage.read(file)) ?? new Uint8Array();
     let entries = 0;
@@ -179,7 +179,7 @@ export async function lostEntries(storage: Storage): Promise<readonly LostEntrie
  */
 async function splitLog(storage: Storage, genesis: Genesis, after: number) {
   const ledger = await Ledger.open({ storage, genesis, writer: false });
-  if (after > ledger.head().index) throw refused('the records before them are missing');
+  if (after > ledger.head().index) throw refusedRecordsError('the records before them are missing');
   let [index, end] = [0, 0];
   let between: Uint8Array[] = [];
   const lost: Uint8Array[] = [];
@@ -194,7 +194,7 @@ async function splitLog(storage: Storage, genesis: Genesis, after: number) {
       end = next;
     }
   }
-  const log = (end === 0 ? null : await storage.read(LOG, 0, end)) ?? new Uint8Array();
+  const log = (end === 0 ? null : await storage.read(LEDGER_LOG_PATH, 0, end)) ?? new Uint8Array();
   return { ledger, log, tail: { between, lost: concat(lost) } };
 }
 

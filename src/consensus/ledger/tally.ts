@@ -6,8 +6,8 @@
 import { equalBytes } from '../../core/bytes.js';
 import { verify } from '../../core/model/crypto.js';
 import { ballotHash, isSameBallot } from '../strong/certificate.js';
-import { isMajority, voterOf } from '../strong/configuration.js';
-import type { Evidence } from './evidence.js';
+import { isMajority, findVoter } from '../strong/configuration.js';
+import type { EquivocationEvidence } from './evidence.js';
 import type { Certificate, Configuration, GroupId, MemberId, Vote } from '../strong/types.js';
 
 /** Limit on one voter's stored votes that have no majority yet. */
@@ -20,7 +20,7 @@ export type TallyResult =
   /** The vote is known already, or a certificate covers its entry. */
   | { readonly taken: 'late' }
   | { readonly taken: 'refused'; readonly why: 'not_a_voter' | 'configuration' | 'signature' }
-  | { readonly taken: 'evidence'; readonly evidence: Evidence };
+  | { readonly taken: 'evidence'; readonly evidence: EquivocationEvidence };
 
 export class Tally {
   /** By voter, oldest first. */
@@ -37,7 +37,7 @@ export class Tally {
     if (vote.configuration !== this.configuration.index) {
       return { taken: 'refused', why: 'configuration' };
     }
-    const voter = voterOf(this.configuration, vote.member);
+    const voter = findVoter(this.configuration, vote.member);
     if (voter === null) return { taken: 'refused', why: 'not_a_voter' };
     const kept = this.votes.get(vote.member) ?? [];
     const same = kept.find(({ term, index }) => term === vote.term && index === vote.index);

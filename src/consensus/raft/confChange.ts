@@ -53,13 +53,16 @@ export function leavesJoint(change: ConfChange): boolean {
 export function changeConf(conf: ConfState, change: ConfChange): ChangedConf {
   if (leavesJoint(change)) return leaveJoint(conf);
   if (change.transition === 'auto' && change.changes.length === 1) {
-    return changeSimply(conf, change.changes);
+    return changeWithoutJoint(conf, change.changes);
   }
   return enterJoint(conf, change.changes, change.transition !== 'explicit');
 }
 
 /** Changes at most one voter, and any number of learners, without a joint configuration. */
-export function changeSimply(conf: ConfState, changes: readonly ConfChangeSingle[]): ChangedConf {
+export function changeWithoutJoint(
+  conf: ConfState,
+  changes: readonly ConfChangeSingle[],
+): ChangedConf {
   if (isJoint(conf))
     throw invalid('a simple change must wait until the joint configuration has ended');
   const changed = apply(conf, [], changes);

@@ -2,18 +2,18 @@
  * Encoding of configuration changes in log entries: CBOR `[transition, [[type, id]…], context]`.
  */
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
-import { bytes, list, record, uint, word, type Codec } from '../../core/encoding/codec.js';
+import { bytes, list, record, uint, enumByIndex, type Codec } from '../../core/encoding/codec.js';
 import { WnError } from '../../core/errors.js';
 import { RAFT_CONF_CHANGES_MAX } from '../limits.js';
 import { NO_BYTES } from './messages.js';
 import type { ConfChange } from './types.js';
 
 const CHANGE: Codec<ConfChange> = record('a change', {
-  transition: word('transition', ['auto', 'implicit', 'explicit']),
+  transition: enumByIndex('transition', ['auto', 'implicit', 'explicit']),
   changes: list(
     'changes of a configuration',
     record('a change of one member', {
-      type: word('kind of change', ['voter', 'learner', 'remove', 'update']),
+      type: enumByIndex('kind of change', ['voter', 'learner', 'remove', 'update']),
       id: uint('a member'),
     }),
     RAFT_CONF_CHANGES_MAX,

@@ -8,12 +8,12 @@ import {
   RAFT_UNCOMMITTED_BYTES_MAX,
 } from '../limits.js';
 import { checkConfState } from './confChange.js';
-import { RaftLog, REPLACE_VOTER } from './log.js';
-import { Reads } from './reads.js';
-import { startFrom } from './reconfigure.js';
+import { RaftLog, REPLACE_VOTER_HINT } from './log.js';
+import { ReadIndexQueue } from './reads.js';
+import { resetToConf } from './reconfigure.js';
 import { becomeFollower } from './roles.js';
 import type { Raft, Settings } from './state.js';
-import { Tracker } from './tracker.js';
+import { ProgressTracker } from './tracker.js';
 import { APPLY_THREAD, NONE, type RaftConfig, type HardState } from './types.js';
 
 /**
@@ -33,7 +33,7 @@ export function createRaft(config: RaftConfig): Raft {
     role: 'follower',
     lead: NONE,
     isLearner: false,
-    tracker: new Tracker(settings.maxInflightMsgs, settings.maxInflightBytes),
+    tracker: new ProgressTracker(settings.maxInflightMsgs, settings.maxInflightBytes),
     messages: [],
     messagesAfterAppend: [],
     readStates: [],
@@ -43,10 +43,10 @@ export function createRaft(config: RaftConfig): Raft {
     leadTransferee: NONE,
     pendingConfIndex: 0,
     uncommittedSize: 0,
-    reads: new Reads(),
+    reads: new ReadIndexQueue(),
     earlyReads: [],
   };
-  startFrom(r, confState);
+  resetToConf(r, confState);
   loadHardState(r, hardState);
   if (config.applied !== undefined && config.applied > 0) {
     // The entry was committed. The hard state may not say so, because commit indexes aren't synced.
@@ -92,7 +92,7 @@ function loadHardState(r: Raft, { term, vote, commit }: HardState): void {
       'damage',
       `the log goes from ${committed} to ${r.log.lastIndex()}, and entry ${commit} was committed; ` +
         'nothing was changed',
-      { hint: REPLACE_VOTER },
+      { hint: REPLACE_VOTER_HINT },
     );
   }
   r.log.committed = commit;

@@ -7,12 +7,12 @@ import { votersOf } from './confChange.js';
 import type { Message } from './types.js';
 
 /** `transfer` means that the leader asked for the election, so leader leases don't block it. */
-export type Campaign = 'preElection' | 'election' | 'transfer';
+export type CampaignType = 'preElection' | 'election' | 'transfer';
 
 /**
  * Starts an election, unless this member leads, can't win or has an unapplied configuration change.
  */
-export function hup(r: Raft, campaignType: Campaign): void {
+export function hup(r: Raft, campaignType: CampaignType): void {
   if (r.role === 'leader') return;
   if (!isPromotable(r)) {
     r.settings.onNotice({ kind: 'unpromotable' });
@@ -39,7 +39,7 @@ function hasUnappliedConfChange({ log, settings }: Raft): boolean {
   return false;
 }
 
-export function campaign(r: Raft, campaignType: Campaign): void {
+export function campaign(r: Raft, campaignType: CampaignType): void {
   const pre = campaignType === 'preElection';
   if (pre) becomePreCandidate(r);
   else becomeCandidate(r);
@@ -62,7 +62,7 @@ export function campaign(r: Raft, campaignType: Campaign): void {
  * Returns true if a vote request must be ignored because this member heard from a leader within the
  * election timeout. So a member that was cut off can't depose a working leader (thesis §4.2.3).
  */
-export function holdsLease(r: Raft, { transfer }: Message): boolean {
+export function isInLeaderLease(r: Raft, { transfer }: Message): boolean {
   const inLease = r.lead !== 0 && r.electionElapsed < r.settings.electionTick;
   return r.settings.checkQuorum && inLease && !transfer;
 }

@@ -2,7 +2,7 @@
  * A follower's message handling: stores the leader's entries and forwards requests to the leader.
  */
 import { hup } from './election.js';
-import { restore } from './reconfigure.js';
+import { restoreFromSnapshot } from './reconfigure.js';
 import { send } from './send.js';
 import type { Raft } from './state.js';
 import { NONE, type RaftId, type Message, type StepResult } from './types.js';
@@ -78,6 +78,6 @@ function handleHeartbeat(r: Raft, m: Message): void {
 }
 
 function handleSnapshot(r: Raft, m: Message): void {
-  const restored = m.snapshot !== null && restore(r, m.snapshot);
+  const restored = m.snapshot !== null && restoreFromSnapshot(r, m.snapshot);
   send(r, 'MsgAppResp', m.from, { index: restored ? r.log.lastIndex() : r.log.committed });
 }

@@ -11,11 +11,11 @@ import { Unstable } from './unstable.js';
  * Hint for errors about a voter's damaged data. It asks for a new data folder, because the damaged
  * one never votes again, even if the anchor is added again.
  */
-export const REPLACE_VOTER =
+export const REPLACE_VOTER_HINT =
   'replace this voter by an anchor with a new --root: wn anchors remove, then wn anchors add';
 
 /** Details of an error that says that a voter has lost entries which it had confirmed. */
-export const FORGOTTEN = { forgotten: true } as const;
+export const LOST_ENTRIES_ERROR_DETAILS = { forgotten: true } as const;
 
 export class RaftLog {
   readonly #storage: LogStorage;
@@ -166,8 +166,8 @@ export class RaftLog {
       throw damaged(
         `entry ${index} is committed, but this member, which had confirmed it, has lost all after ` +
           `${this.lastIndex()}`,
-        `the others have these entries; ${REPLACE_VOTER}`,
-        FORGOTTEN,
+        `the others have these entries; ${REPLACE_VOTER_HINT}`,
+        LOST_ENTRIES_ERROR_DETAILS,
       );
     }
     this.committed = index;

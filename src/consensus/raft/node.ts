@@ -14,7 +14,7 @@ import { encodeConfChange } from './confCodec.js';
 import { isLocal, isResponse, isStorageThread, newMessage } from './messages.js';
 import { storageAppend, storageAppendResponse, storageApply } from './threads.js';
 import { storageApplyResponse } from './threads.js';
-import { isSettled } from './propose.js';
+import { canProposeConfChange } from './propose.js';
 import { applyConfChange } from './reconfigure.js';
 import { hardStateOf, softStateOf, type Raft } from './state.js';
 import { step, tick } from './step.js';
@@ -56,7 +56,7 @@ export class RaftNode {
 
   /** Leader only: true if a configuration change can be proposed now. */
   get admitsConfChange(): boolean {
-    return isSettled(this.raft);
+    return canProposeConfChange(this.raft);
   }
 
   /** Leader only: true if a joint configuration can be left now. */

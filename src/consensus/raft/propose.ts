@@ -53,7 +53,7 @@ function admitsChange(r: Raft, change: ConfChange, at: number): boolean {
 }
 
 /** Returns true if a configuration change can be proposed now, because no other is in progress. */
-export function isSettled(r: Raft): boolean {
+export function canProposeConfChange(r: Raft): boolean {
   return r.pendingConfIndex <= r.log.applied && !isJoint(r.tracker.conf);
 }
 

@@ -6,7 +6,7 @@ import type { Index, RaftId } from './types.js';
 
 type Voters = readonly RaftId[];
 /** Returns the last index that a member has acknowledged; undefined if unknown. */
-export type Acked = (id: RaftId) => Index | undefined;
+export type AckedIndexLookup = (id: RaftId) => Index | undefined;
 
 /** Incoming and outgoing voters. The outgoing list is empty unless the configuration is joint. */
 export interface Quorum {
@@ -17,14 +17,17 @@ export interface Quorum {
 export type VoteResult = 'pending' | 'lost' | 'won';
 
 /** Returns the largest index acknowledged by a majority; infinity without voters. */
-export function majorityCommitted(voters: Voters, acked: Acked): Index {
+export function majorityCommitted(voters: Voters, acked: AckedIndexLookup): Index {
   if (voters.length === 0) return Infinity;
   const indexes = voters.map((id) => acked(id) ?? 0).sort((a, b) => a - b);
   return indexes[Math.floor((voters.length - 1) / 2)] ?? 0;
 }
 
 /** Returns the largest index acknowledged by both majorities. */
-export function quorumCommitted({ voters, votersOutgoing }: Quorum, acked: Acked): Index {
+export function quorumCommitted(
+  { voters, votersOutgoing }: Quorum,
+  acked: AckedIndexLookup,
+): Index {
   return Math.min(majorityCommitted(voters, acked), majorityCommitted(votersOutgoing, acked));
 }
 

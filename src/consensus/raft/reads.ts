@@ -21,7 +21,7 @@ export interface WaitingRead {
  * last number, and an answer confirms all reads up to it. So the next answer makes up for a lost
  * one.
  */
-export class Reads {
+export class ReadIndexQueue {
   readonly #acks = new Map<RaftId, number>();
   #waiting: WaitingRead[] = [];
   #confirmed = 0;

@@ -5,7 +5,7 @@ import { broadcastAppend, maybeCommit, sendAppend } from './replicate.js';
 import { becomeFollower } from './roles.js';
 import type { Raft } from './state.js';
 import { releaseEarlyReads } from './reads.js';
-import { Tracker } from './tracker.js';
+import { ProgressTracker } from './tracker.js';
 import { NONE, type ConfChange, type ConfState, type RaftId, type Snapshot } from './types.js';
 
 /** Throws `WnError('invalid')` if the active configuration doesn't allow the change. */
@@ -19,7 +19,7 @@ export function applyConfChange(r: Raft, change: ConfChange): ConfState {
  * Restores the log from a leader's snapshot. Returns false if the snapshot isn't useful here. The
  * driver must still store and apply the data.
  */
-export function restore(r: Raft, snapshot: Snapshot): boolean {
+export function restoreFromSnapshot(r: Raft, snapshot: Snapshot): boolean {
   const { index, term, confState } = snapshot.metadata;
   if (index <= r.log.committed) return false;
   assert(r.role === 'follower', `a ${r.role} was to restore a snapshot`);
@@ -34,14 +34,14 @@ export function restore(r: Raft, snapshot: Snapshot): boolean {
   }
   checkConfState(confState);
   r.log.restore(snapshot);
-  startFrom(r, confState);
+  resetToConf(r, confState);
   return true;
 }
 
 /** Activates `conf` and resets the progress of all members. */
-export function startFrom(r: Raft, conf: ConfState): void {
+export function resetToConf(r: Raft, conf: ConfState): void {
   const { maxInflightMsgs, maxInflightBytes } = r.settings;
-  r.tracker = new Tracker(maxInflightMsgs, maxInflightBytes);
+  r.tracker = new ProgressTracker(maxInflightMsgs, maxInflightBytes);
   switchTo(r, conf, new Set());
 }
 

@@ -2,7 +2,7 @@
 import { assert } from '../../core/errors.js';
 import { NO_BYTES } from './messages.js';
 import { appendEntries } from './propose.js';
-import { Reads } from './reads.js';
+import { ReadIndexQueue } from './reads.js';
 import type { Raft } from './state.js';
 import { NONE, type RaftId, type Term } from './types.js';
 
@@ -65,6 +65,6 @@ function reset(r: Raft, term: Term): void {
   }
   r.pendingConfIndex = 0;
   r.uncommittedSize = 0;
-  r.reads = new Reads();
+  r.reads = new ReadIndexQueue();
   r.earlyReads = [];
 }

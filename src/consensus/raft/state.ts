@@ -3,8 +3,8 @@
  * them. Code outside the folder only reads it.
  */
 import type { RaftLog } from './log.js';
-import type { Reads } from './reads.js';
-import type { Tracker } from './tracker.js';
+import type { ReadIndexQueue } from './reads.js';
+import type { ProgressTracker } from './tracker.js';
 import type { RaftConfig, HardState, Index, LogStorage, RaftId, Message } from './types.js';
 import type { ReadState, Role, SoftState, Term } from './types.js';
 
@@ -22,7 +22,7 @@ export interface Raft {
   role: Role;
   lead: RaftId;
   isLearner: boolean;
-  tracker: Tracker;
+  tracker: ProgressTracker;
 
   /** Messages to other members, sent with the next `Ready` (but see `mayPrecedePersistence`). */
   messages: Message[];
@@ -48,7 +48,7 @@ export interface Raft {
   pendingConfIndex: Index;
   /** Leader only: payload size of the uncommitted entries, as a lower bound. */
   uncommittedSize: number;
-  reads: Reads;
+  reads: ReadIndexQueue;
   /** Leader only: read requests received before the first commit of its term. */
   earlyReads: Message[];
 }

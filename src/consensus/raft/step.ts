@@ -3,7 +3,7 @@
  */
 import { entriesSize } from './entries.js';
 import { stepCandidate } from './candidate.js';
-import { handleVoteRequest, holdsLease, hup } from './election.js';
+import { handleVoteRequest, isInLeaderLease, hup } from './election.js';
 import { stepFollower } from './follower.js';
 import { stepLeader } from './leader.js';
 import { newMessage, NO_BYTES } from './messages.js';
@@ -83,7 +83,7 @@ function stepRole(r: Raft, m: Message): StepResult {
  */
 function stepUp(r: Raft, m: Message): boolean {
   const isVote = m.type === 'MsgVote' || m.type === 'MsgPreVote';
-  if (isVote && holdsLease(r, m)) return false;
+  if (isVote && isInLeaderLease(r, m)) return false;
   // A pre-vote and its approval carry a term that no member has entered yet.
   if (m.type === 'MsgPreVote' || (m.type === 'MsgPreVoteResp' && !m.reject)) return true;
   const isLeaders = m.type === 'MsgApp' || m.type === 'MsgHeartbeat' || m.type === 'MsgSnap';

@@ -7,7 +7,7 @@ import { Inflights, Progress } from './progress.js';
 import { quorumCommitted, quorumVote, type VoteResult } from './quorum.js';
 import type { ConfState, Index, RaftId } from './types.js';
 
-export class Tracker {
+export class ProgressTracker {
   conf: ConfState = EMPTY_CONF;
   /** Progress of every member, ascending by id. */
   progress: ReadonlyMap<RaftId, Progress> = new Map();

@@ -265,7 +265,7 @@ export interface RaftConfig {
   /** Receives events that may interest an operator. */
   readonly onNotice?: (notice: RaftNotice) => void;
   /** Receives each step of the machine, for tests that compare it with a specification. */
-  readonly onStep?: (raft: Raft, step: RaftStep) => void;
+  readonly onStep?: (raft: Raft, step: RaftTraceEvent) => void;
 }
 
 /** An unusual event that isn't the caller's error. */
@@ -284,7 +284,7 @@ export type StepResult = 'ok' | DropReason | 'localMessage' | 'unknownMember';
 export type DropReason =
   'noLeader' | 'notForwarded' | 'notMember' | 'transferring' | 'uncommittedFull' | 'tooManyReads';
 
-export type RaftStep =
+export type RaftTraceEvent =
   | 'InitState'
   | 'BecomeCandidate'
   | 'BecomeFollower'

@@ -3,37 +3,49 @@
  * depend on the state. The position in a table is the number in the format, so tables only grow at
  * their end.
  */
-import { CARRIED } from '../../caps/cap.js';
+import { ENCODED_CAP_CODEC } from '../../caps/cap.js';
 import type { Canonical } from '../../core/encoding/canonical.js';
-import { id, list, plain, uint, union, where, word } from '../../core/encoding/codec.js';
+import {
+  id,
+  list,
+  identityCodec,
+  uint,
+  union,
+  validated,
+  enumByIndex,
+} from '../../core/encoding/codec.js';
 import type { Codec, Decoded } from '../../core/encoding/codec.js';
 import { utf8 } from '../../core/bytes.js';
 import { CAP_DEPTH_MAX } from '../../core/limits.js';
 import {
-  STRONG_CANDIDATES_MAX,
+  CLAIM_CANDIDATES_MAX,
   STRONG_LEASE_MS_MAX,
   STRONG_LEASE_MS_MIN,
   STRONG_MEMBERS_MAX,
-  STRONG_PATH_BYTES_MAX,
+  STRONG_FIELD_PATH_BYTES_MAX,
 } from '../limits.js';
 import { asFieldPath, asName, NODE_TYPES, type FieldPath } from '../../core/model/op.js';
 import { asValue } from '../../core/encoding/value.js';
-import { MEMBER } from './configuration.js';
+import { MEMBER_CODEC } from './configuration.js';
 
-export const NODE = id('worknode', 16);
-export const NAME = plain(asName);
-export const NODE_TYPE = word('type of worknode', NODE_TYPES);
+export const NODE_ID_CODEC = id('worknode', 16);
+export const NODE_NAME_CODEC = identityCodec(asName);
+export const NODE_TYPE_CODEC = enumByIndex('type of worknode', NODE_TYPES);
 /** A field's path. Its size is limited because the evaluation state keeps it. */
-export const PATH = where(plain(asFieldPath), isShort, 'a field path that is too long');
+export const FIELD_PATH_CODEC = validated(
+  identityCodec(asFieldPath),
+  isShort,
+  'a field path that is too long',
+);
 /** A field's new value; none unsets the field. */
-export const VALUE: Codec<Canonical | undefined> = {
+export const FIELD_VALUE_CODEC: Codec<Canonical | undefined> = {
   encode: (value) => value ?? null,
   decode: asValue,
   absent: 'undefined',
 };
 const FIELD_TYPE = uint('type of field');
 const TOKEN = uint('token');
-const LEASE = where(
+const LEASE = validated(
   uint('lease'),
   (leaseMs) => leaseMs >= STRONG_LEASE_MS_MIN && leaseMs <= STRONG_LEASE_MS_MAX,
   'a lease that is too short or too long',
@@ -43,34 +55,34 @@ function isShort(path: FieldPath): boolean {
   let units = 0;
   for (const part of path) units += typeof part === 'string' ? part.length : 0;
   // A UTF-16 unit has at most three bytes in UTF-8, so short paths don't need the exact count.
-  if (units * 3 <= STRONG_PATH_BYTES_MAX) return true;
+  if (units * 3 <= STRONG_FIELD_PATH_BYTES_MAX) return true;
   const lengths = path.map((part) => (typeof part === 'string' ? utf8(part).byteLength : 0));
-  return lengths.reduce((sum, length) => sum + length, 0) <= STRONG_PATH_BYTES_MAX;
+  return lengths.reduce((sum, length) => sum + length, 0) <= STRONG_FIELD_PATH_BYTES_MAX;
 }
 
 /** A capability chain without its root. The capabilities stay encoded. */
-const CAPS = list('capabilities', CARRIED, CAP_DEPTH_MAX);
+const CAPS = list('capabilities', ENCODED_CAP_CODEC, CAP_DEPTH_MAX);
 export const { encode: encodeCaps, decode: decodeCaps } = CAPS;
 
 const CHANGE = union('change of the configuration', 'change', {
   /** The last capability gives the member's device `vote` at the root worknode. */
-  add: { member: MEMBER, caps: CAPS },
+  add: { member: MEMBER_CODEC, caps: CAPS },
   promote: { id: uint('id of a member') },
   remove: { id: uint('id of a member') },
 });
 export type MembershipChange = Decoded<typeof CHANGE>;
 
 const ACTION = union('action', 'action', {
-  set: { node: NODE, path: PATH, type: FIELD_TYPE, value: VALUE },
-  create: { parent: NODE, name: NAME, type: NODE_TYPE },
-  delete: { node: NODE },
-  release: { node: NODE, path: PATH },
+  set: { node: NODE_ID_CODEC, path: FIELD_PATH_CODEC, type: FIELD_TYPE, value: FIELD_VALUE_CODEC },
+  create: { parent: NODE_ID_CODEC, name: NODE_NAME_CODEC, type: NODE_TYPE_CODEC },
+  delete: { node: NODE_ID_CODEC },
+  release: { node: NODE_ID_CODEC, path: FIELD_PATH_CODEC },
   /** Claims the first free worknode of `nodes`. */
-  claim: { nodes: list('candidates', NODE, STRONG_CANDIDATES_MAX, 1), leaseMs: LEASE },
-  renew: { node: NODE, token: TOKEN, leaseMs: LEASE },
-  unclaim: { node: NODE, token: TOKEN },
+  claim: { nodes: list('candidates', NODE_ID_CODEC, CLAIM_CANDIDATES_MAX, 1), leaseMs: LEASE },
+  renew: { node: NODE_ID_CODEC, token: TOKEN, leaseMs: LEASE },
+  unclaim: { node: NODE_ID_CODEC, token: TOKEN },
   /** Has no effect unless the claim was renewed exactly `renewal` times. */
-  expire: { node: NODE, token: TOKEN, renewal: uint('count of renewals') },
+  expire: { node: NODE_ID_CODEC, token: TOKEN, renewal: uint('count of renewals') },
   /** Must be the only action of its request, in a `confChange` entry. */
   configure: { changes: list('changes', CHANGE, 2 * STRONG_MEMBERS_MAX, 1) },
 });
@@ -79,13 +91,13 @@ export const { encode: encodeAction, decode: decodeAction } = ACTION;
 
 const EXPECTATION = union('expectation', 'expect', {
   /** The field is owned, and entry `index` made its last accepted write. */
-  index: { node: NODE, path: PATH, index: uint('index') },
+  index: { node: NODE_ID_CODEC, path: FIELD_PATH_CODEC, index: uint('index') },
   /** The field is owned and has this value. */
-  value: { node: NODE, path: PATH, value: VALUE },
+  value: { node: NODE_ID_CODEC, path: FIELD_PATH_CODEC, value: FIELD_VALUE_CODEC },
   /** The field was never owned, or was released. */
-  unowned: { node: NODE, path: PATH },
+  unowned: { node: NODE_ID_CODEC, path: FIELD_PATH_CODEC },
   /** The worknode's claim has this token. */
-  token: { node: NODE, token: TOKEN },
+  token: { node: NODE_ID_CODEC, token: TOKEN },
 });
 export type Expectation = Decoded<typeof EXPECTATION>;
 export const { encode: encodeExpectation, decode: decodeExpectation } = EXPECTATION;

@@ -10,16 +10,16 @@ import { assert } from '../../core/errors.js';
 import { encodeRecord } from '../../core/model/frame.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import { CLOCK_AHEAD_MAX_MS } from '../../core/limits.js';
-import { STRONG_ANSWERED_MAX, STRONG_STAMP_AGE_MAX_MS } from '../limits.js';
+import { STRONG_REMEMBERED_REQUESTS_MAX, STRONG_STAMP_AGE_MAX_MS } from '../limits.js';
 import type { StrongState } from './state.js';
-import type { StoredRecords } from './storedRecords.js';
+import type { CheckpointRecords } from './storedRecords.js';
 import { Trie } from './trie.js';
 import type { RequestId } from './types.js';
 
 /** How long an answer is remembered. After this time, a repeat is rejected as `stale` anyway. */
 const REMEMBERED_MS = STRONG_STAMP_AGE_MAX_MS + CLOCK_AHEAD_MAX_MS;
 
-export type Memory = Pick<StrongState, 'answered' | 'floors'>;
+export type DedupState = Pick<StrongState, 'answered' | 'floors'>;
 
 /** An answered request, kept to recognize repeats. */
 const ANSWERED = record('answer', {
@@ -33,7 +33,7 @@ const ANSWERED = record('answer', {
 export type AnsweredRequest = Decoded<typeof ANSWERED>;
 
 /** The offset of the request's id in a record, after the CBOR headers of the array and the id. */
-export const ANSWER_KEY_AT = 3;
+export const ANSWER_KEY_OFFSET = 3;
 
 /** A persistent queue (Okasaki 1998, §5.2); `back` has the newest item first. */
 interface Queue {
@@ -50,19 +50,24 @@ interface Cell {
  * An immutable collection of answered requests, oldest first: those stored in the last checkpoint,
  * then those added since.
  */
-export class Answers {
-  static readonly none = new Answers(null, 0, Trie.empty(), { front: null, back: null });
+export class AnsweredRequests {
+  static readonly none = new AnsweredRequests(null, 0, Trie.empty(), { front: null, back: null });
 
   private constructor(
-    private readonly stored: StoredRecords | null,
+    private readonly stored: CheckpointRecords | null,
     /** The number of stored answers that were dropped. */
     private readonly dropped: number,
     private readonly later: Trie<AnsweredRequest>,
     private readonly queue: Queue,
   ) {}
 
-  static stored(records: StoredRecords): Answers {
-    return new Answers(records, 0, Answers.none.later, Answers.none.queue);
+  static stored(records: CheckpointRecords): AnsweredRequests {
+    return new AnsweredRequests(
+      records,
+      0,
+      AnsweredRequests.none.later,
+      AnsweredRequests.none.queue,
+    );
   }
 
   get size(): number {
@@ -84,16 +89,16 @@ export class Answers {
     return this.left > 0 ? this.decoded(this.dropped) : this.queue.front?.item;
   }
 
-  with(item: AnsweredRequest): Answers {
+  with(item: AnsweredRequest): AnsweredRequests {
     const { stored, dropped, later, queue } = this;
-    return new Answers(stored, dropped, later.with(item.key, item), pushed(queue, item));
+    return new AnsweredRequests(stored, dropped, later.with(item.key, item), pushed(queue, item));
   }
 
-  withoutOldest(): Answers {
+  withoutOldest(): AnsweredRequests {
     const { stored, dropped, later, queue, oldest } = this;
     if (oldest === undefined) return this;
-    if (this.left > 0) return new Answers(stored, dropped + 1, later, queue);
-    return new Answers(null, 0, later.without(oldest.key), shifted(queue));
+    if (this.left > 0) return new AnsweredRequests(stored, dropped + 1, later, queue);
+    return new AnsweredRequests(null, 0, later.without(oldest.key), shifted(queue));
   }
 
   *[Symbol.iterator](): Generator<AnsweredRequest> {
@@ -123,11 +128,11 @@ export class Answers {
 }
 
 /** Adds an answer to `memory` and drops answers that are too old or too many. */
-export function remember(
-  memory: Memory,
+export function rememberAnswer(
+  memory: DedupState,
   item: AnsweredRequest,
-  most = STRONG_ANSWERED_MAX,
-): Memory {
+  most = STRONG_REMEMBERED_REQUESTS_MAX,
+): DedupState {
   let answered = memory.answered.with(item);
   let { floors } = memory;
   for (let { oldest } = answered; oldest !== undefined; { oldest } = answered) {
@@ -140,8 +145,8 @@ export function remember(
 }
 
 /** Returns true if the answer to such a request may have been dropped for lack of space. */
-export function isForgotten(
-  { floors }: Pick<Memory, 'floors'>,
+export function mayBeEvicted(
+  { floors }: Pick<DedupState, 'floors'>,
   author: DeviceId,
   hlcMs: number,
 ): boolean {
@@ -151,12 +156,12 @@ export function isForgotten(
 /**
  * Returns true if such a request may have been answered by an entry that is no longer remembered.
  */
-export function isBeyondMemory(
+export function mayBeEvictedOrExpired(
   state: Pick<StrongState, 'timeMs' | 'floors'>,
   author: DeviceId,
   hlcMs: number,
 ): boolean {
-  return hlcMs < state.timeMs - STRONG_STAMP_AGE_MAX_MS || isForgotten(state, author, hlcMs);
+  return hlcMs < state.timeMs - STRONG_STAMP_AGE_MAX_MS || mayBeEvicted(state, author, hlcMs);
 }
 
 function raised(floors: Trie<number>, author: DeviceId, hlcMs: number): Trie<number> {

@@ -3,22 +3,28 @@
  * worknodes and carries the author's chain of capabilities. The result depends only on the request
  * and the group, so all voters and later verifiers agree. `claims.ts` checks a claim's owner.
  */
-import { ACT, hasActs, type Act } from '../../caps/acts.js';
-import { findCap, isWithin, verifyChain, withCaps, type CapView } from '../../caps/attenuate.js';
-import { decodeCap, type Cap, type CarriedCap, type SignedCap } from '../../caps/cap.js';
-import { requireRight, whyHolderMayNotUse } from '../../caps/verdict.js';
+import { RIGHT_BITS, hasRights, type RightName } from '../../caps/acts.js';
+import {
+  findCap,
+  isWithinScope,
+  verifyChain,
+  withExtraCaps,
+  type CapLookup,
+} from '../../caps/attenuate.js';
+import { decodeCap, type Cap, type ReceivedCap, type SignedCap } from '../../caps/cap.js';
+import { whyRightMissing, whyHolderMayNotUse } from '../../caps/verdict.js';
 import { equalBytes } from '../../core/bytes.js';
 import { orNull } from '../../core/errors.js';
 import { nodeId, type CapId, type DeviceId, type NodeId } from '../../core/model/ids.js';
 import { CREATION_CHAIN_IDS_MAX } from '../../core/limits.js';
-import { createdId } from './request.js';
+import { createdNodeId } from './request.js';
 import type {
   Action,
-  CarriedBytes,
+  EncodedSignedCap,
   MembershipChange,
   GroupIdentity,
   CreationStep,
-  Reason,
+  RejectionReason,
   Request,
 } from './types.js';
 
@@ -32,7 +38,7 @@ const CHAINS_CACHED_MAX = 1_024;
 export type CreationChains = ReadonlyMap<NodeId, readonly NodeId[]>;
 
 /** A request whose capability isn't chosen yet. */
-export type Unsigned = Omit<Request, 'cap' | 'caps'>;
+export type RequestWithoutCaps = Omit<Request, 'cap' | 'caps'>;
 
 /** The author's capability, and the locations of the worknodes in the request. */
 export interface RequestRights {
@@ -41,11 +47,11 @@ export interface RequestRights {
 }
 
 /** Returns the capability if `device` holds it at the given time, else null. */
-export function heldCap(
+export function validCapOfDevice(
   group: GroupIdentity,
   device: DeviceId,
   id: CapId,
-  caps: readonly CarriedBytes[],
+  caps: readonly EncodedSignedCap[],
   timeMs: number,
 ): Cap | null {
   const leaf = chainLeaf(group, id, caps);
@@ -54,7 +60,7 @@ export function heldCap(
 
 interface Checked {
   readonly group: GroupIdentity;
-  readonly caps: readonly CarriedBytes[];
+  readonly caps: readonly EncodedSignedCap[];
   readonly leaf: SignedCap | null;
 }
 
@@ -67,7 +73,7 @@ const checked = new Map<CapId, Checked>();
 function chainLeaf(
   group: GroupIdentity,
   id: CapId,
-  caps: readonly CarriedBytes[],
+  caps: readonly EncodedSignedCap[],
 ): SignedCap | null {
   const known = checked.get(id);
   if (known?.group === group && sameCaps(known.caps, caps)) return known.leaf;
@@ -77,7 +83,7 @@ function chainLeaf(
   return leaf;
 }
 
-function sameCaps(a: readonly CarriedBytes[], b: readonly CarriedBytes[]): boolean {
+function sameCaps(a: readonly EncodedSignedCap[], b: readonly EncodedSignedCap[]): boolean {
   return (
     a.length === b.length &&
     a.every(({ cap, sig }, at) => {
@@ -90,25 +96,28 @@ function sameCaps(a: readonly CarriedBytes[], b: readonly CarriedBytes[]): boole
 function checkChain(
   group: GroupIdentity,
   id: CapId,
-  caps: readonly CarriedBytes[],
+  caps: readonly EncodedSignedCap[],
 ): SignedCap | null {
-  const carried = readCaps(caps);
+  const carried = decodeCapsOrNull(caps);
   if (carried === null) return null;
-  const none: CapView = { ws: group.ws, roots: group.roots, capOf: () => null };
-  const view = withCaps(none, carried);
+  const none: CapLookup = { ws: group.ws, roots: group.roots, capOf: () => null };
+  const view = withExtraCaps(none, carried);
   const leaf = findCap(id, view);
   return leaf?.known === true && verifyChain(leaf, view).ok ? leaf : null;
 }
 
 /** Returns null if any capability is malformed. */
-export function readCaps(caps: readonly CarriedBytes[]): readonly CarriedCap[] | null {
+export function decodeCapsOrNull(caps: readonly EncodedSignedCap[]): readonly ReceivedCap[] | null {
   return orNull(() => caps.map(({ cap, sig }) => decodeCap(cap, sig)));
 }
 
 /**
  * Returns the locations that a request proves, including those of the worknodes that it creates.
  */
-export function provenCreationChains(group: GroupIdentity, request: Unsigned): CreationChains {
+export function provenCreationChains(
+  group: GroupIdentity,
+  request: RequestWithoutCaps,
+): CreationChains {
   const creationChains = new Map<NodeId, readonly NodeId[]>([[group.root, [group.root]]]);
   for (const proven of request.creationSteps) {
     const creationChain = [group.root];
@@ -123,7 +132,7 @@ export function provenCreationChains(group: GroupIdentity, request: Unsigned): C
     if (action.action !== 'create') return;
     const above = creationChains.get(action.parent);
     if (above === undefined || above.length >= CREATION_CHAIN_IDS_MAX) return;
-    const id = createdId(request, index, action.parent);
+    const id = createdNodeId(request, index, action.parent);
     creationChains.set(id, [...above, id]);
   });
   return creationChains;
@@ -149,11 +158,11 @@ function stepDown(step: CreationStep, parent: NodeId): NodeId {
 }
 
 /** Returns the reason why the author may not do this, or null. */
-export function rightsFault(
+export function whyActionsDenied(
   group: GroupIdentity,
   rights: RequestRights,
   { actions }: Pick<Request, 'actions'>,
-): Reason | null {
+): RejectionReason | null {
   for (const action of actions) {
     const fault = actionFault(group, rights, action);
     if (fault !== null) return fault;
@@ -161,10 +170,14 @@ export function rightsFault(
   return null;
 }
 
-function actionFault(group: GroupIdentity, rights: RequestRights, action: Action): Reason | null {
+function actionFault(
+  group: GroupIdentity,
+  rights: RequestRights,
+  action: Action,
+): RejectionReason | null {
   // Needs no `strong` right: any voter may end expired claims.
   if (action.action === 'expire') return null;
-  if (!hasActs(rights.cap.act, ACT.strong)) return 'right';
+  if (!hasRights(rights.cap.act, RIGHT_BITS.strong)) return 'right';
   switch (action.action) {
     case 'set':
     case 'release':
@@ -187,13 +200,13 @@ function actionFault(group: GroupIdentity, rights: RequestRights, action: Action
 
 function lacks(
   { cap, creationChains }: RequestRights,
-  act: Act,
+  act: RightName,
   node: NodeId,
   field?: string | number,
-): Reason | null {
+): RejectionReason | null {
   const creationChain = creationChains.get(node);
   if (creationChain === undefined) return 'home';
-  return requireRight(act, creationChain, { cap, scope: cap.scope }, field) === null
+  return whyRightMissing(act, creationChain, { cap, scope: cap.scope }, field) === null
     ? null
     : 'right';
 }
@@ -205,12 +218,14 @@ function lacks(
 export function isAdminOf({ cap, creationChains }: RequestRights, node: NodeId): boolean {
   const creationChain = creationChains.get(node);
   return (
-    creationChain !== undefined && hasActs(cap.act, ACT.admin) && isWithin(creationChain, cap.scope)
+    creationChain !== undefined &&
+    hasRights(cap.act, RIGHT_BITS.admin) &&
+    isWithinScope(creationChain, cap.scope)
   );
 }
 
 /** Returns true if every new member proves its device's right to vote in this group. */
-export function mayVote(
+export function newMembersMayVote(
   group: GroupIdentity,
   changes: readonly MembershipChange[],
   timeMs: number,
@@ -219,7 +234,9 @@ export function mayVote(
     if (change.change !== 'add') return true;
     const { member, caps } = change;
     const cap = lastCap(group, caps, member.device, timeMs);
-    return cap !== null && hasActs(cap.act, ACT.vote) && isWithin([group.root], cap.scope);
+    return (
+      cap !== null && hasRights(cap.act, RIGHT_BITS.vote) && isWithinScope([group.root], cap.scope)
+    );
   });
 }
 
@@ -229,11 +246,11 @@ export function mayVote(
  */
 function lastCap(
   group: GroupIdentity,
-  caps: readonly CarriedBytes[],
+  caps: readonly EncodedSignedCap[],
   device: DeviceId,
   timeMs: number,
 ): Cap | null {
-  const last = readCaps(caps.slice(-1))?.[0];
+  const last = decodeCapsOrNull(caps.slice(-1))?.[0];
   const id = last?.id ?? group.roots.find(({ cap }) => cap.aud === device)?.id;
-  return id === undefined ? null : heldCap(group, device, id, caps, timeMs);
+  return id === undefined ? null : validCapOfDevice(group, device, id, caps, timeMs);
 }

@@ -4,12 +4,12 @@
  * misbehaviour (`ledger/evidence.ts`). The driver decides when a vote may be sent.
  */
 import { encodeCanonical } from '../../core/encoding/canonical.js';
-import { bytes, list, record, uint, where, type Decoded } from '../../core/encoding/codec.js';
-import { equalBytes, idBytes } from '../../core/bytes.js';
+import { bytes, list, record, uint, validated, type Decoded } from '../../core/encoding/codec.js';
+import { equalBytes, cachedFromHex } from '../../core/bytes.js';
 import { hash, verify, type Signer } from '../../core/model/crypto.js';
 import { assert } from '../../core/errors.js';
 import { STRONG_MEMBERS_MAX } from '../limits.js';
-import { configurationHash, isMajority, isMajorityOf, voterOf } from './configuration.js';
+import { configurationHash, isMajority, isMajorityOf, findVoter } from './configuration.js';
 import { HASH_BYTES } from './merkle.js';
 import type { Configuration, GroupId, MemberId } from './types.js';
 
@@ -24,7 +24,7 @@ export function ballotHash(
   configuration: Configuration,
   { term, index, root }: Ballot,
 ): Uint8Array {
-  const parts = [idBytes(group), configuration.index, configurationHash(configuration)];
+  const parts = [cachedFromHex(group), configuration.index, configurationHash(configuration)];
   return hash('wn/vote/1', encodeCanonical([...parts, term, index, root]));
 }
 
@@ -40,7 +40,7 @@ export function mayVoteFor(last: Ballot | null, next: Ballot): boolean {
 }
 
 /** Signs a vote. The caller must not send it until the entries that it covers are durable. */
-export function castVote(
+export function signVote(
   group: GroupId,
   configuration: Configuration,
   member: MemberId,
@@ -48,7 +48,7 @@ export function castVote(
   signer: Signer,
 ): Vote {
   assert(
-    voterOf(configuration, member)?.device === signer.publicKey,
+    findVoter(configuration, member)?.device === signer.publicKey,
     () => `the signing key isn’t that of voter ${member} in configuration ${configuration.index}`,
   );
   assert(
@@ -72,7 +72,7 @@ export type CertificateFault =
  * Returns null if the certificate is valid in this configuration. Signatures are checked last,
  * because that costs the most. `own` is this member's vote, whose signature needs no check.
  */
-export function certificateFault(
+export function whyInvalidCertificate(
   group: GroupId,
   configuration: Configuration,
   certificate: Certificate,
@@ -83,7 +83,7 @@ export function certificateFault(
   const signers = new Set(signatures.map(({ member }) => member));
   if (signers.size < signatures.length) return 'duplicate_signer';
   for (const { member } of signatures) {
-    if (voterOf(configuration, member) !== null) continue;
+    if (findVoter(configuration, member) !== null) continue;
     const learns = configuration.learners.some(({ id }) => id === member);
     return learns ? 'learner_signer' : 'unknown_signer';
   }
@@ -97,7 +97,7 @@ export function certificateFault(
   const isForged = signatures.some(
     ({ member, sig }) =>
       !(known !== null && member === own?.member && equalBytes(sig, known)) &&
-      !verify(voterOf(configuration, member)?.device ?? '', signed, sig),
+      !verify(findVoter(configuration, member)?.device ?? '', signed, sig),
   );
   return isForged ? 'forged_signature' : null;
 }
@@ -121,7 +121,7 @@ const BALLOT = {
   root: bytes('root', HASH_BYTES),
 };
 
-const SIGNATURES = where(
+const SIGNATURES = validated(
   list(
     'signatures',
     record('signature', { member: uint('signer'), sig: bytes('signature', 64) }),
@@ -132,17 +132,17 @@ const SIGNATURES = where(
 );
 
 /** A majority's votes for one root. Settles entries 1 to `index` and their outcomes. */
-export const CERTIFICATE = record('certificate', {
+export const CERTIFICATE_CODEC = record('certificate', {
   ...BALLOT,
   signatures: SIGNATURES,
 });
-export type Certificate = Decoded<typeof CERTIFICATE>;
-export const { encode: encodeCertificate, decode: decodeCertificate } = CERTIFICATE;
+export type Certificate = Decoded<typeof CERTIFICATE_CODEC>;
+export const { encode: encodeCertificate, decode: decodeCertificate } = CERTIFICATE_CODEC;
 
 /** A voter's signature over the ballot and its group (`ballotHash`). */
-export const VOTE = record('vote', {
+export const VOTE_CODEC = record('vote', {
   member: uint('voter'),
   ...BALLOT,
   sig: bytes('signature', 64),
 });
-export type Vote = Decoded<typeof VOTE>;
+export type Vote = Decoded<typeof VOTE_CODEC>;

@@ -8,76 +8,82 @@ import type { NodeId } from '../../core/model/ids.js';
 import { isAdminOf } from './authority.js';
 import type { LedgerClaim } from './state.js';
 import type { Action, Configuration, Effect, Winner } from './types.js';
-import type { Nodes } from './nodes.js';
-import { changedNode, nodeOf, reject, type ActionContext, type ActionResult } from './worknodes.js';
+import type { NodeStates } from './nodes.js';
+import {
+  storeNodeState,
+  nodeStateOf,
+  actionRejection,
+  type ActionContext,
+  type ActionResult,
+} from './worknodes.js';
 
 type ActionOf<Kind extends Action['action']> = Extract<Action, { readonly action: Kind }>;
 
 /** Claims the first free worknode. If all are taken, the rejection names the first one's owner. */
-export function claim(
-  nodes: Nodes,
+export function applyClaim(
+  nodes: NodeStates,
   action: ActionOf<'claim'>,
   acting: ActionContext,
 ): ActionResult {
   let taken: ActionResult | null = null;
   for (const node of action.nodes) {
-    const state = nodeOf(nodes, node);
+    const state = nodeStateOf(nodes, node);
     if (state.deleted !== null) {
-      taken ??= reject('deleted', state.deleted);
+      taken ??= actionRejection('deleted', state.deleted);
     } else if (state.claim !== null) {
-      taken ??= reject('claimed', claimant(state.claim));
+      taken ??= actionRejection('claimed', claimAsWinner(state.claim));
     } else {
       const { index, timeMs, request } = acting;
       const { leaseMs } = action;
       const made = { token: index, owner: request.author, leaseMs, renewal: 0, timeMs };
-      return changedNode(nodes, node, { ...state, claim: made }, [claimed(node, made)]);
+      return storeNodeState(nodes, node, { ...state, claim: made }, [claimed(node, made)]);
     }
   }
-  return taken ?? reject('claimed');
+  return taken ?? actionRejection('claimed');
 }
 
-export function renew(
-  nodes: Nodes,
+export function applyRenew(
+  nodes: NodeStates,
   action: ActionOf<'renew'>,
   { request }: ActionContext,
 ): ActionResult {
   const { node, token, leaseMs } = action;
-  const current = nodeOf(nodes, node).claim;
-  if (current?.token !== token) return reject('fenced', claimant(current));
-  if (current.owner !== request.author) return reject('owner', claimant(current));
+  const current = nodeStateOf(nodes, node).claim;
+  if (current?.token !== token) return actionRejection('fenced', claimAsWinner(current));
+  if (current.owner !== request.author) return actionRejection('owner', claimAsWinner(current));
   const renewed = { ...current, leaseMs, renewal: current.renewal + 1 };
-  const state = { ...nodeOf(nodes, node), claim: renewed };
-  return changedNode(nodes, node, state, [claimed(node, renewed)]);
+  const state = { ...nodeStateOf(nodes, node), claim: renewed };
+  return storeNodeState(nodes, node, state, [claimed(node, renewed)]);
 }
 
-export function unclaim(
-  nodes: Nodes,
+export function applyUnclaim(
+  nodes: NodeStates,
   { node, token }: ActionOf<'unclaim'>,
   acting: ActionContext,
 ): ActionResult {
-  const current = nodeOf(nodes, node).claim;
-  if (current?.token !== token) return reject('fenced', claimant(current));
+  const current = nodeStateOf(nodes, node).claim;
+  if (current?.token !== token) return actionRejection('fenced', claimAsWinner(current));
   const mayEnd = current.owner === acting.request.author || isAdminOf(acting.rights, node);
-  return mayEnd ? ended(nodes, node, token) : reject('owner', claimant(current));
+  return mayEnd ? ended(nodes, node, token) : actionRejection('owner', claimAsWinner(current));
 }
 
-export function expire(
-  nodes: Nodes,
+export function applyExpire(
+  nodes: NodeStates,
   { node, token, renewal }: ActionOf<'expire'>,
   { request }: ActionContext,
   { voters, outgoing }: Configuration,
 ): ActionResult {
-  const current = nodeOf(nodes, node).claim;
+  const current = nodeStateOf(nodes, node).claim;
   if (current?.token !== token || current.renewal !== renewal) {
-    return reject('fenced', claimant(current));
+    return actionRejection('fenced', claimAsWinner(current));
   }
   const votes = [...voters, ...outgoing].some(({ device }) => device === request.author);
-  return votes ? ended(nodes, node, token) : reject('owner', claimant(current));
+  return votes ? ended(nodes, node, token) : actionRejection('owner', claimAsWinner(current));
 }
 
-function ended(nodes: Nodes, node: NodeId, token: number): ActionResult {
-  const state = { ...nodeOf(nodes, node), claim: null };
-  return changedNode(nodes, node, state, [{ effect: 'ended', node, token }]);
+function ended(nodes: NodeStates, node: NodeId, token: number): ActionResult {
+  const state = { ...nodeStateOf(nodes, node), claim: null };
+  return storeNodeState(nodes, node, state, [{ effect: 'ended', node, token }]);
 }
 
 function claimed(node: NodeId, { token, owner, leaseMs, renewal }: LedgerClaim): Effect {
@@ -85,7 +91,7 @@ function claimed(node: NodeId, { token, owner, leaseMs, renewal }: LedgerClaim):
 }
 
 /** Returns the claim's owner in the form used by rejections. */
-export function claimant(claim: LedgerClaim | null): Winner | null {
+export function claimAsWinner(claim: LedgerClaim | null): Winner | null {
   if (claim === null) return null;
   const { token, owner, timeMs } = claim;
   return { index: token, author: owner, value: null, timeMs };

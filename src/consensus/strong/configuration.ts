@@ -1,10 +1,18 @@
 /**
  * The group's voters and learners. Changes use joint consensus (Ongaro's thesis, §4.3), always with
- * one transition that the driver leaves by itself. The result must equal Raft's for `raftChanges`
+ * one transition that the driver leaves by itself. The result must equal Raft's for `toRaftChanges`
  * with an explicit transition. `authority.ts` checks the right to change it.
  */
 import { encodeCanonical } from '../../core/encoding/canonical.js';
-import { id, list, record, text, uint, where, type Decoded } from '../../core/encoding/codec.js';
+import {
+  id,
+  list,
+  record,
+  text,
+  uint,
+  validated,
+  type Decoded,
+} from '../../core/encoding/codec.js';
 import { equalBytes, utf8 } from '../../core/bytes.js';
 import { hash } from '../../core/model/crypto.js';
 import { assert } from '../../core/errors.js';
@@ -12,7 +20,7 @@ import { STRONG_ADDRESS_BYTES_MAX, STRONG_MEMBERS_MAX } from '../limits.js';
 import type { ConfChangeSingle, ConfState } from '../raft/types.js';
 import type { MembershipChange, MemberId } from './types.js';
 
-export const MEMBER = where(
+export const MEMBER_CODEC = validated(
   record('member', {
     id: uint('id of a member'),
     device: id('device'),
@@ -26,16 +34,16 @@ export const MEMBER = where(
   (member) => member.id > 0 && utf8(member.address).byteLength <= STRONG_ADDRESS_BYTES_MAX,
   'a member out of bounds',
 );
-export type Member = Decoded<typeof MEMBER>;
+export type Member = Decoded<typeof MEMBER_CODEC>;
 
-const MEMBERS = where(
-  list('members', MEMBER, STRONG_MEMBERS_MAX),
+const MEMBERS = validated(
+  list('members', MEMBER_CODEC, STRONG_MEMBERS_MAX),
   (members) => members.every((member, at) => at === 0 || (members[at - 1]?.id ?? 0) < member.id),
   'members out of order',
 );
 
 /** If `outgoing` isn't empty, the configuration is joint and both majorities must agree. */
-export const CONFIGURATION = where(
+export const CONFIGURATION_CODEC = validated(
   record('configuration', {
     /** The index of the entry that created this configuration; 0 for the first one. */
     index: uint('index of a configuration'),
@@ -46,14 +54,14 @@ export const CONFIGURATION = where(
   ({ voters }) => voters.length > 0,
   'a configuration without voters',
 );
-export type Configuration = Decoded<typeof CONFIGURATION>;
+export type Configuration = Decoded<typeof CONFIGURATION_CODEC>;
 
 const hashes = new WeakMap<Configuration, Uint8Array>();
 
 export function configurationHash(configuration: Configuration): Uint8Array {
   let known = hashes.get(configuration);
   if (known === undefined) {
-    known = hash('wn/strong-config/1', encodeCanonical(CONFIGURATION.encode(configuration)));
+    known = hash('wn/strong-config/1', encodeCanonical(CONFIGURATION_CODEC.encode(configuration)));
     hashes.set(configuration, known);
   }
   return known;
@@ -73,7 +81,7 @@ export function isJoint({ outgoing }: Configuration): boolean {
 }
 
 /** Returns a voter of either half; null for learners and unknown ids. */
-export function voterOf({ voters, outgoing }: Configuration, id: MemberId): Member | null {
+export function findVoter({ voters, outgoing }: Configuration, id: MemberId): Member | null {
   return [...voters, ...outgoing].find((member) => member.id === id) ?? null;
 }
 
@@ -96,7 +104,7 @@ export function isMajority({ voters, outgoing }: Configuration, has: HasMember):
  * next ids. Returns null if a change is impossible: unknown or existing members, a repeated device
  * or id, too many members, or no voter left.
  */
-export function changed(
+export function enterJointConfiguration(
   configuration: Configuration,
   changes: readonly MembershipChange[],
   index: number,
@@ -142,7 +150,10 @@ function ascending(members: Iterable<Member>): readonly Member[] {
 }
 
 /** Returns the configuration after entry `index` has ended the joint one. */
-export function left(configuration: Configuration, index: number): Configuration {
+export function leaveJointConfiguration(
+  configuration: Configuration,
+  index: number,
+): Configuration {
   assert(
     isJoint(configuration),
     () => `configuration ${configuration.index} isn’t joint, so there is no change to finish`,
@@ -151,7 +162,7 @@ export function left(configuration: Configuration, index: number): Configuration
 }
 
 /** Converts the changes to Raft's format, for an explicit transition. */
-export function raftChanges(changes: readonly MembershipChange[]): readonly ConfChangeSingle[] {
+export function toRaftChanges(changes: readonly MembershipChange[]): readonly ConfChangeSingle[] {
   return changes.map((change) => {
     if (change.change === 'add') return { type: 'learner', id: change.member.id };
     return { type: change.change === 'promote' ? 'voter' : 'remove', id: change.id };

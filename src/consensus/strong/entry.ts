@@ -3,21 +3,24 @@
  * tree.
  */
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
-import { bytes, record, uint, where, word } from '../../core/encoding/codec.js';
+import { bytes, record, uint, validated, enumByIndex } from '../../core/encoding/codec.js';
 import type { Codec, Decoded, DecodedFields } from '../../core/encoding/codec.js';
-import { concat, fromHex, idBytes } from '../../core/bytes.js';
+import { concat, fromHex, cachedFromHex } from '../../core/bytes.js';
 import { hashEncoded } from '../../core/model/crypto.js';
 import { STRONG_ENTRY_BYTES_MAX } from '../limits.js';
 import { leafHash } from './merkle.js';
-import { decodeSigned, encodeSigned } from './request.js';
+import { decodeSignedRequest, encodeSignedRequest } from './request.js';
 import type { StrongEntryType, GroupId, SignedRequest } from './types.js';
 
-export const SIGNED: Codec<SignedRequest> = { encode: encodeSigned, decode: decodeSigned };
+export const SIGNED_REQUEST_CODEC: Codec<SignedRequest> = {
+  encode: encodeSignedRequest,
+  decode: decodeSignedRequest,
+};
 
 const DATA = record('entry', {
   /** The leader's wall clock, but never less than the previous entry's time. */
-  timeMs: where(uint('time of an entry'), (timeMs) => timeMs < 2 ** 48, 'an invalid time'),
-  signed: SIGNED,
+  timeMs: validated(uint('time of an entry'), (timeMs) => timeMs < 2 ** 48, 'an invalid time'),
+  signed: SIGNED_REQUEST_CODEC,
 });
 export type EntryData = Decoded<typeof DATA>;
 
@@ -41,7 +44,7 @@ export function decodeEntryData(data: Uint8Array): EntryData {
   return read;
 }
 
-const ENTRY_TYPE: Codec<StrongEntryType> = word('type of entry', [
+const ENTRY_TYPE: Codec<StrongEntryType> = enumByIndex('type of entry', [
   'normal',
   'confChange',
   'recovery',
@@ -51,19 +54,22 @@ export const { encode: typeNumber, decode: asEntryType } = ENTRY_TYPE;
 /**
  * An entry of the log. `data` is empty, or `CBOR [time, signed]`, or a recovery (`recovery.ts`).
  */
-export const ENTRY = {
+export const ENTRY_FIELD_CODECS = {
   index: uint('index of an entry'),
   term: uint('term of an entry'),
   type: ENTRY_TYPE,
   data: bytes('data of an entry'),
 };
-export type StrongEntry = DecodedFields<typeof ENTRY>;
+export type StrongEntry = DecodedFields<typeof ENTRY_FIELD_CODECS>;
 
 /** The parts of an entry from Raft, which never carries a recovery. */
-export const RAFT_ENTRY = { ...ENTRY, type: word('type of entry', ['normal', 'confChange']) };
+export const RAFT_ENTRY_FIELD_CODECS = {
+  ...ENTRY_FIELD_CODECS,
+  type: enumByIndex('type of entry', ['normal', 'confChange']),
+};
 
 /** The start of the hash chain, used as the hash before entry 1. */
-export function firstHash(group: GroupId): Uint8Array {
+export function initialChainHash(group: GroupId): Uint8Array {
   return fromHex(group);
 }
 
@@ -72,7 +78,14 @@ export function entryHash(
   { index, term, type, data }: StrongEntry,
   prev: Uint8Array,
 ): Uint8Array {
-  return hashEncoded('wn/entry/1', [idBytes(group), index, term, typeNumber(type), prev, data]);
+  return hashEncoded('wn/entry/1', [
+    cachedFromHex(group),
+    index,
+    term,
+    typeNumber(type),
+    prev,
+    data,
+  ]);
 }
 
 /** The hashes of an entry and its outcome, which together form a leaf of the tree. */
@@ -91,6 +104,6 @@ export function encodeLeaf({ entry, outcome }: Leaf): Uint8Array {
   return concat([PAIR, entry, BYTES_32, outcome]);
 }
 
-export function treeLeaf(leaf: Leaf): Uint8Array {
+export function entryLeafHash(leaf: Leaf): Uint8Array {
   return leafHash(encodeLeaf(leaf));
 }

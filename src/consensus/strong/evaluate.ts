@@ -9,23 +9,23 @@ import { hlcMs, type Hlc } from '../../core/model/hlc.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import { CLOCK_AHEAD_MAX_MS } from '../../core/limits.js';
 import { STRONG_STAMP_AGE_MAX_MS } from '../limits.js';
-import { Answers, isForgotten, remember } from './answered.js';
+import { AnsweredRequests, mayBeEvicted, rememberAnswer } from './answered.js';
 import {
-  heldCap,
+  validCapOfDevice,
   provenCreationChains,
-  mayVote,
-  rightsFault,
+  newMembersMayVote,
+  whyActionsDenied,
   type RequestRights,
 } from './authority.js';
-import { claim, expire, renew, unclaim } from './claims.js';
-import { changed, isJoint, left } from './configuration.js';
-import { decodeEntryData, entryHash, firstHash, treeLeaf, type Leaf } from './entry.js';
+import { applyClaim, applyExpire, applyRenew, applyUnclaim } from './claims.js';
+import { enterJointConfiguration, isJoint, leaveJointConfiguration } from './configuration.js';
+import { decodeEntryData, entryHash, initialChainHash, entryLeafHash, type Leaf } from './entry.js';
 import { failedExpectation } from './expectations.js';
-import { appended, EMPTY_TREE } from './merkle.js';
+import { appendLeaf, EMPTY_TREE } from './merkle.js';
 import { outcomeHash } from './outcome.js';
-import { decodeRecovery, isRightful } from './recovery.js';
-import { configures, openRequest, readOrNull } from './request.js';
-import { Nodes } from './nodes.js';
+import { decodeRecovery, isAuthorizedRecovery } from './recovery.js';
+import { changesConfiguration, parseSignedRequest, nullIfInvalid } from './request.js';
+import { NodeStates } from './nodes.js';
 import { Trie } from './trie.js';
 import type { StrongState } from './state.js';
 import type {
@@ -36,19 +36,19 @@ import type {
   TransactionSize,
   GroupIdentity,
   EntryOutcome,
-  Reason,
-  RefusedOutcome,
+  RejectionReason,
+  RefusedTransaction,
   Request,
   RequestId,
   SignedRequest,
   StrongEntry,
 } from './types.js';
 import {
-  create,
-  reject,
-  release,
-  remove,
-  write,
+  applyCreate,
+  actionRejection,
+  applyRelease,
+  applyDelete,
+  applySet,
   type ActionContext,
   type ActionRejection,
   type ActionResult,
@@ -61,13 +61,13 @@ export interface Evaluation {
   readonly leaf: Leaf;
   /** New hashes of the tree, as returned by `appended` in `merkle.ts`. */
   readonly hashes: readonly Uint8Array[];
-  readonly asked: EntryRequest | null;
+  readonly asked: RequestIdentity | null;
 }
 
 /**
  * Identifies an entry's request. An evaluation has none if the entry has no validly signed request.
  */
-export interface EntryRequest {
+export interface RequestIdentity {
   readonly request: RequestId;
   readonly author: DeviceId;
   /** Null for a repeat, whose request isn't decoded. */
@@ -80,15 +80,15 @@ export function initialState(group: GroupIdentity): StrongState {
     group,
     index: 0,
     term: 0,
-    entryHash: firstHash(group.id),
+    entryHash: initialChainHash(group.id),
     timeMs: 0,
     tree: EMPTY_TREE,
     configuration: group.first,
     configurations: [],
     nextMember: 2,
     successions: [],
-    nodes: Nodes.none,
-    answered: Answers.none,
+    nodes: NodeStates.none,
+    answered: AnsweredRequests.none,
     floors: Trie.empty(),
   };
 }
@@ -102,7 +102,7 @@ export function evaluate(state: StrongState, entry: StrongEntry): Evaluation {
   const { state: judged, outcome, asked = null } = judge(state, entry);
   const hash = entryHash(state.group.id, entry, state.entryHash);
   const leaf = { entry: hash, outcome: outcomeHash(outcome) };
-  const { tree, hashes } = appended(state.tree, treeLeaf(leaf));
+  const { tree, hashes } = appendLeaf(state.tree, entryLeafHash(leaf));
   const { index, term } = entry;
   return { state: { ...judged, index, term, entryHash: hash, tree }, outcome, leaf, hashes, asked };
 }
@@ -110,7 +110,7 @@ export function evaluate(state: StrongState, entry: StrongEntry): Evaluation {
 interface Judged {
   readonly state: StrongState;
   readonly outcome: EntryOutcome;
-  readonly asked?: EntryRequest;
+  readonly asked?: RequestIdentity;
 }
 
 function accepted(state: StrongState, effects: readonly Effect[]): Judged {
@@ -126,9 +126,9 @@ function judge(state: StrongState, entry: StrongEntry): Judged {
   if (entry.data.byteLength === 0) {
     return entry.type === 'normal' ? accepted(state, []) : leave(state, entry.index);
   }
-  const read = readOrNull(() => decodeEntryData(entry.data));
-  if (read === null) return rejected(state, reject('malformed'));
-  if (read.timeMs < state.timeMs) return rejected(state, reject('time'));
+  const read = nullIfInvalid(() => decodeEntryData(entry.data));
+  if (read === null) return rejected(state, actionRejection('malformed'));
+  if (read.timeMs < state.timeMs) return rejected(state, actionRejection('time'));
   return judgeSigned({ ...state, timeMs: read.timeMs }, entry, read.signed);
 }
 
@@ -136,13 +136,13 @@ function judge(state: StrongState, entry: StrongEntry): Judged {
  * Returns the reason why this request can never be accepted, or null if it may be. Used to refuse
  * requests before they are proposed.
  */
-export function inadmissible(
+export function whyInadmissible(
   state: StrongState,
   type: StrongEntryType,
   timeMs: number,
   signed: SignedRequest,
-): Reason | null {
-  const { id, request, isSigned } = openRequest(signed);
+): RejectionReason | null {
+  const { id, request, isSigned } = parseSignedRequest(signed);
   if (state.answered.get(id) !== undefined) return null;
   if (request === null) return 'malformed';
   const now = { ...state, timeMs };
@@ -152,7 +152,7 @@ export function inadmissible(
   if (typeof rights === 'string') return rights;
   const [first] = request.actions;
   if (first?.action !== 'configure') return null;
-  return mayVote(state.group, first.changes, timeMs) ? null : 'capability';
+  return newMembersMayVote(state.group, first.changes, timeMs) ? null : 'capability';
 }
 
 /**
@@ -161,14 +161,15 @@ export function inadmissible(
  */
 function recovered(state: StrongState, entry: StrongEntry): Judged {
   const { index, data } = entry;
-  const recovery = readOrNull(() => decodeRecovery(data));
-  if (recovery === null) return rejected(state, reject('malformed'));
+  const recovery = nullIfInvalid(() => decodeRecovery(data));
+  if (recovery === null) return rejected(state, actionRejection('malformed'));
   const { timeMs, predecessor, member, control } = recovery;
-  if (timeMs < state.timeMs) return rejected(state, reject('time'));
-  if (predecessor !== state.group.id) return rejected(state, reject('group'));
+  if (timeMs < state.timeMs) return rejected(state, actionRejection('time'));
+  if (predecessor !== state.group.id) return rejected(state, actionRejection('group'));
   const place = { ws: state.group.ws, index, prev: state.entryHash };
-  if (!isRightful(state.group, place, recovery)) return rejected(state, reject('signature'));
-  if (member.id !== state.nextMember) return rejected(state, reject('member'));
+  if (!isAuthorizedRecovery(state.group, place, recovery))
+    return rejected(state, actionRejection('signature'));
+  if (member.id !== state.nextMember) return rejected(state, actionRejection('member'));
   const id = toHex(entryHash(state.group.id, entry, state.entryHash));
   const successions = [...state.successions, { index, group: id, chosen: control !== null }];
   const group = { ...state.group, id };
@@ -180,8 +181,8 @@ function recovered(state: StrongState, entry: StrongEntry): Judged {
 
 /** Evaluates Raft's entry that ends a joint configuration. */
 function leave(state: StrongState, index: number): Judged {
-  if (!isJoint(state.configuration)) return rejected(state, reject('joint'));
-  return configured(state, left(state.configuration, index));
+  if (!isJoint(state.configuration)) return rejected(state, actionRejection('joint'));
+  return configured(state, leaveJointConfiguration(state.configuration, index));
 }
 
 function configured(state: StrongState, configuration: Configuration): Judged {
@@ -196,52 +197,55 @@ function judgeSigned(
   entry: Pick<StrongEntry, 'index' | 'type'>,
   signed: SignedRequest,
 ): Judged {
-  const { id, request, isSigned } = openRequest(signed);
+  const { id, request, isSigned } = parseSignedRequest(signed);
   const before = state.answered.get(id);
   if (before !== undefined) {
     const asked = { request: id, author: before.author, hlc: null };
     return { state, outcome: { outcome: 'repeat', first: before.index }, asked };
   }
-  if (request === null) return rejected(state, reject('malformed'));
+  if (request === null) return rejected(state, actionRejection('malformed'));
   const fault = unfit(entry.type, request, isSigned);
-  if (fault !== null) return rejected(state, reject(fault));
+  if (fault !== null) return rejected(state, actionRejection(fault));
   const asked = { request: id, author: request.author, hlc: request.hlc };
   const late = untimely(state, request);
-  if (late !== null) return { ...rejected(state, reject(late)), asked };
+  if (late !== null) return { ...rejected(state, actionRejection(late)), asked };
   // From here on the answer is final and remembered for repeats.
   const { timeMs } = state;
   const { author, hlc } = request;
   const item = { key: id, index: entry.index, timeMs, author, hlcMs: hlcMs(hlc) };
-  const remembering = { ...state, ...remember(state, item) };
+  const remembering = { ...state, ...rememberAnswer(state, item) };
   return { ...judgeRequest(remembering, entry.index, request), asked };
 }
 
 /** Returns the reason why the request isn't valid in an entry of this type, or null. */
-function unfit(type: StrongEntryType, request: Request, isSigned: boolean): Reason | null {
-  if ((type === 'confChange') !== configures(request)) return 'type';
+function unfit(type: StrongEntryType, request: Request, isSigned: boolean): RejectionReason | null {
+  if ((type === 'confChange') !== changesConfiguration(request)) return 'type';
   return isSigned ? null : 'signature';
 }
 
 /** Returns the reason why the request's group or timestamp isn't acceptable, or null. */
-function untimely(state: StrongState, { group, author, hlc }: Request): Reason | null {
+function untimely(state: StrongState, { group, author, hlc }: Request): RejectionReason | null {
   const stampMs = hlcMs(hlc);
   if (group !== state.group.id) return 'group';
   if (stampMs < state.timeMs - STRONG_STAMP_AGE_MAX_MS) return 'stale';
   if (stampMs > state.timeMs + CLOCK_AHEAD_MAX_MS) return 'ahead';
-  return isForgotten(state, author, stampMs) ? 'forgotten' : null;
+  return mayBeEvicted(state, author, stampMs) ? 'forgotten' : null;
 }
 
 /** Returns the author's rights, or the reason why they don't suffice. */
-function rightsOf({ group, timeMs }: StrongState, request: Request): RequestRights | Reason {
-  const cap = heldCap(group, request.author, request.cap, request.caps, timeMs);
+function rightsOf(
+  { group, timeMs }: StrongState,
+  request: Request,
+): RequestRights | RejectionReason {
+  const cap = validCapOfDevice(group, request.author, request.cap, request.caps, timeMs);
   if (cap === null) return 'capability';
   const rights = { cap, creationChains: provenCreationChains(group, request) };
-  return rightsFault(group, rights, request) ?? rights;
+  return whyActionsDenied(group, rights, request) ?? rights;
 }
 
 function judgeRequest(state: StrongState, index: number, request: Request): Judged {
   const rights = rightsOf(state, request);
-  if (typeof rights === 'string') return rejected(state, reject(rights));
+  if (typeof rights === 'string') return rejected(state, actionRejection(rights));
   const acting = { index, timeMs: state.timeMs, request, rights };
   if (request.transactions !== undefined) return several(state, acting, request.transactions);
   const failed = failedExpectation(state.nodes, request.expects);
@@ -262,7 +266,7 @@ function several(
   let { nodes } = state;
   let [action, expect] = [0, 0];
   const effects: Effect[] = [];
-  const refused: RefusedOutcome[] = [];
+  const refused: RefusedTransaction[] = [];
   for (const [place, { actions, expects }] of transactions.entries()) {
     const expected = acting.request.expects.slice(expect, expect + expects);
     const step =
@@ -287,10 +291,11 @@ function configure(
   index: number,
   changes: readonly MembershipChange[],
 ): Judged {
-  if (isJoint(state.configuration)) return rejected(state, reject('joint'));
-  if (!mayVote(state.group, changes, state.timeMs)) return rejected(state, reject('capability'));
-  const change = changed(state.configuration, changes, index, state.nextMember);
-  if (change === null) return rejected(state, reject('member'));
+  if (isJoint(state.configuration)) return rejected(state, actionRejection('joint'));
+  if (!newMembersMayVote(state.group, changes, state.timeMs))
+    return rejected(state, actionRejection('capability'));
+  const change = enterJointConfiguration(state.configuration, changes, index, state.nextMember);
+  if (change === null) return rejected(state, actionRejection('member'));
   return configured({ ...state, nextMember: change.nextMember }, change.configuration);
 }
 
@@ -323,22 +328,22 @@ function stepOf(
   assert(action !== undefined, 'a transaction names an action that its request lacks');
   switch (action.action) {
     case 'set':
-      return write(nodes, action, acting);
+      return applySet(nodes, action, acting);
     case 'create':
-      return create(nodes, action, place, acting);
+      return applyCreate(nodes, action, place, acting);
     case 'delete':
-      return remove(nodes, action, acting);
+      return applyDelete(nodes, action, acting);
     case 'release':
-      return release(nodes, action);
+      return applyRelease(nodes, action);
     case 'claim':
-      return claim(nodes, action, acting);
+      return applyClaim(nodes, action, acting);
     case 'renew':
-      return renew(nodes, action, acting);
+      return applyRenew(nodes, action, acting);
     case 'unclaim':
-      return unclaim(nodes, action, acting);
+      return applyUnclaim(nodes, action, acting);
     case 'expire':
-      return expire(nodes, action, acting, configuration);
+      return applyExpire(nodes, action, acting, configuration);
     case 'configure':
-      return reject('malformed'); // it stands alone, or its request couldn't be read
+      return actionRejection('malformed'); // it stands alone, or its request couldn't be read
   }
 }

@@ -1,14 +1,14 @@
 /** Compares a request's expectations with the state before it. */
-import { claimant } from './claims.js';
+import { claimAsWinner } from './claims.js';
 import type { Expectation } from './types.js';
-import type { Nodes } from './nodes.js';
+import type { NodeStates } from './nodes.js';
 import {
-  keptValue,
-  nodeOf,
-  ownedField,
-  reject,
+  toValueOrHash,
+  nodeStateOf,
+  lastStrongWrite,
+  actionRejection,
   sameValue,
-  winnerOf,
+  writeAsWinner,
   type ActionRejection,
 } from './worknodes.js';
 
@@ -17,7 +17,7 @@ import {
  * all hold.
  */
 export function failedExpectation(
-  nodes: Nodes,
+  nodes: NodeStates,
   expects: readonly Expectation[],
 ): ActionRejection | null {
   for (const expectation of expects) {
@@ -27,23 +27,25 @@ export function failedExpectation(
   return null;
 }
 
-function failure(nodes: Nodes, expectation: Expectation): ActionRejection | null {
-  const { deleted, claim } = nodeOf(nodes, expectation.node);
-  if (deleted !== null) return reject('deleted', deleted);
+function failure(nodes: NodeStates, expectation: Expectation): ActionRejection | null {
+  const { deleted, claim } = nodeStateOf(nodes, expectation.node);
+  if (deleted !== null) return actionRejection('deleted', deleted);
   if (expectation.expect === 'token') {
-    return claim?.token === expectation.token ? null : reject('fenced', claimant(claim));
+    return claim?.token === expectation.token
+      ? null
+      : actionRejection('fenced', claimAsWinner(claim));
   }
-  const last = ownedField(nodes, expectation.node, expectation.path);
-  const winner = last === null ? null : winnerOf(last);
+  const last = lastStrongWrite(nodes, expectation.node, expectation.path);
+  const winner = last === null ? null : writeAsWinner(last);
   const owned = last?.released === false ? last : null;
   switch (expectation.expect) {
     case 'unowned':
-      return owned === null ? null : reject('owned', winner);
+      return owned === null ? null : actionRejection('owned', winner);
     case 'index':
-      return owned?.index === expectation.index ? null : reject('index', winner);
+      return owned?.index === expectation.index ? null : actionRejection('index', winner);
     case 'value': {
-      const holds = owned !== null && sameValue(owned.value, keptValue(expectation.value));
-      return holds ? null : reject('value', winner);
+      const holds = owned !== null && sameValue(owned.value, toValueOrHash(expectation.value));
+      return holds ? null : actionRejection('value', winner);
     }
   }
 }

@@ -31,7 +31,12 @@ export function groupId(ws: WorkspaceId): GroupId {
   return hashHex('wn/strong/1', fromHex(ws));
 }
 
-export function groupOf({ ws, creator, seat, recovery }: Omit<Genesis, 'header'>): GroupIdentity {
+export function groupFromGenesis({
+  ws,
+  creator,
+  seat,
+  recovery,
+}: Omit<Genesis, 'header'>): GroupIdentity {
   const root = rootCap(ws, creator);
   return {
     id: groupId(ws),

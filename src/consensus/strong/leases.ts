@@ -9,21 +9,21 @@ import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.
 import { list, record, text, uint } from '../../core/encoding/codec.js';
 import { equalBytes } from '../../core/bytes.js';
 import type { NodeId } from '../../core/model/ids.js';
-import { NODE } from './actions.js';
+import { NODE_ID_CODEC } from './actions.js';
 import type { StrongState } from './state.js';
-import type { Effect, Token } from './types.js';
+import type { Effect, ClaimEntryIndex } from './types.js';
 
 interface Deadline {
-  readonly token: Token;
+  readonly token: ClaimEntryIndex;
   readonly renewal: number;
   /** On this process's monotonic clock. */
   readonly endsMs: number;
 }
 
 /** An expired claim, as named in an `expire` action. */
-export interface Expired {
+export interface ExpiredClaim {
   readonly node: NodeId;
-  readonly token: Token;
+  readonly token: ClaimEntryIndex;
   readonly renewal: number;
 }
 
@@ -32,7 +32,7 @@ const STORED_LEASES = record('leases', {
   deadlines: list(
     'leases',
     record('lease', {
-      node: NODE,
+      node: NODE_ID_CODEC,
       token: uint('token'),
       renewal: uint('count of renewals'),
       endsMs: uint('end of a lease'),
@@ -40,12 +40,12 @@ const STORED_LEASES = record('leases', {
   ),
 });
 
-export class Leases {
+export class LeaseDeadlines {
   private constructor(private readonly deadlines: Map<NodeId, Deadline>) {}
 
   /** Starts every lease again, for a new leader or after a restart of the machine. */
-  static restarted(state: StrongState, nowMs: number): Leases {
-    const leases = new Leases(new Map());
+  static restarted(state: StrongState, nowMs: number): LeaseDeadlines {
+    const leases = new LeaseDeadlines(new Map());
     for (const [node, claim] of state.nodes.claims()) leases.start(node, claim, nowMs);
     return leases;
   }
@@ -59,8 +59,8 @@ export class Leases {
     state: StrongState,
     boot: string,
     nowMs: number,
-  ): Leases {
-    const leases = Leases.restarted(state, nowMs);
+  ): LeaseDeadlines {
+    const leases = LeaseDeadlines.restarted(state, nowMs);
     if (bytes === null) return leases;
     const stored = STORED_LEASES.decode(decodeCanonical(bytes));
     if (stored.boot !== boot) return leases;
@@ -83,14 +83,14 @@ export class Leases {
 
   private start(
     node: NodeId,
-    { token, renewal, leaseMs }: { token: Token; renewal: number; leaseMs: number },
+    { token, renewal, leaseMs }: { token: ClaimEntryIndex; renewal: number; leaseMs: number },
     nowMs: number,
   ): void {
     this.deadlines.set(node, { token, renewal, endsMs: Math.ceil(nowMs + leaseMs) });
   }
 
   /** Returns expired claims, the earliest deadline first. */
-  due(nowMs: number): Expired[] {
+  due(nowMs: number): ExpiredClaim[] {
     return [...this.deadlines]
       .filter(([, { endsMs }]) => endsMs <= nowMs)
       .sort(([, a], [, b]) => a.endsMs - b.endsMs)

@@ -40,7 +40,7 @@ function nodeHash(left: Uint8Array, right: Uint8Array): Uint8Array {
  * Adds a leaf, given by its hash. Returns the new tree and the hashes to store: the leaf, then each
  * subtree that it completes.
  */
-export function appended(
+export function appendLeaf(
   { size, peaks }: MerkleFrontier,
   leaf: Uint8Array,
 ): { readonly tree: MerkleFrontier; readonly hashes: readonly Uint8Array[] } {
@@ -64,7 +64,7 @@ export function rootOf({ peaks }: MerkleFrontier): Uint8Array {
 }
 
 /** Returns the number of stored hashes for a tree of `size` leaves. */
-export function hashCount(size: number): number {
+export function storedHashCount(size: number): number {
   let count = 0;
   for (let level = size; level > 0; level = Math.floor(level / 2)) count += level;
   return count;
@@ -76,7 +76,7 @@ export type ReadHash = (at: number) => Uint8Array;
 /** Returns the number of the hash of the complete subtree over leaves [first, first + 2^level). */
 function hashAt(first: number, level: number): number {
   // The subtree's last leaf adds its own hash, then one for each level up to this one.
-  return hashCount(first + 2 ** level - 1) + level;
+  return storedHashCount(first + 2 ** level - 1) + level;
 }
 
 /**
@@ -137,7 +137,7 @@ export interface PathStep {
  * Returns the subtrees on the path from leaf `index` of `size` up to the root (RFC 9162, §2.1.3.2),
  * or up to the one where `until` returns true. Returns null if the number of siblings is wrong.
  */
-export function wayUp(
+export function hashesUpToRoot(
   leaf: Uint8Array,
   index: number,
   size: number,
@@ -175,19 +175,19 @@ export function isIncluded(
   siblings: readonly Uint8Array[],
   root: Uint8Array,
 ): boolean {
-  const top = wayUp(leaf, index, size, siblings)?.at(-1);
+  const top = hashesUpToRoot(leaf, index, size, siblings)?.at(-1);
   return top !== undefined && equalBytes(top.hash, root);
 }
 
 /** Computes the root and the inclusion paths of a complete list of leaves. */
-export function treeOf(leaves: readonly Uint8Array[]): {
+export function buildMerkleTree(leaves: readonly Uint8Array[]): {
   readonly root: Uint8Array;
   path(index: number): Uint8Array[];
 } {
   const hashes: Uint8Array[] = [];
   let tree = EMPTY_TREE;
   for (const leaf of leaves) {
-    const next = appended(tree, leaf);
+    const next = appendLeaf(tree, leaf);
     tree = next.tree;
     hashes.push(...next.hashes);
   }

@@ -14,22 +14,22 @@ import {
   id,
   list,
   nullable,
-  plain,
+  identityCodec,
   record,
   uint,
   union,
 } from '../../core/encoding/codec.js';
 import type { Decoded } from '../../core/encoding/codec.js';
-import { idBytes } from '../../core/bytes.js';
+import { cachedFromHex } from '../../core/bytes.js';
 import { encodeRecord } from '../../core/model/frame.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { FRAME_BYTES_MAX } from '../../core/limits.js';
 import { assert } from '../../core/errors.js';
-import { NODE, PATH } from './actions.js';
+import { NODE_ID_CODEC, FIELD_PATH_CODEC } from './actions.js';
 import { HASH_BYTES } from './merkle.js';
-import { WINNER } from './outcome.js';
+import { WINNER_CODEC } from './outcome.js';
 import type { NodeState } from './state.js';
-import type { StoredRecords } from './storedRecords.js';
+import type { CheckpointRecords } from './storedRecords.js';
 import { Trie } from './trie.js';
 import { fieldKey } from './worknodes.js';
 
@@ -38,18 +38,18 @@ import { fieldKey } from './worknodes.js';
  * full value in the entry that wrote it. An unset value is encoded as an empty list.
  */
 const KEPT = union('value', 'kept', {
-  whole: { value: plain<Canonical>((value) => value ?? null) },
+  whole: { value: identityCodec<Canonical>((value) => value ?? null) },
   hash: { hash: bytes('hash of a value', HASH_BYTES) },
 });
-export type KeptValue = Decoded<typeof KEPT> | { readonly kept: 'unset' };
+export type ValueOrHash = Decoded<typeof KEPT> | { readonly kept: 'unset' };
 
 /** The last accepted write of one field. */
 const OWNED = record('field', {
-  path: PATH,
+  path: FIELD_PATH_CODEC,
   type: uint('type of field'),
   value: {
-    encode: (value: KeptValue) => (value.kept === 'unset' ? [] : KEPT.encode(value)),
-    decode: (value: Canonical | undefined): KeptValue =>
+    encode: (value: ValueOrHash) => (value.kept === 'unset' ? [] : KEPT.encode(value)),
+    decode: (value: Canonical | undefined): ValueOrHash =>
       asArray(value, 'value').length === 0 ? { kept: 'unset' } : KEPT.decode(value),
   },
   index: uint('index of a write'),
@@ -57,7 +57,7 @@ const OWNED = record('field', {
   timeMs: uint('time of a write'),
   released: flag,
 });
-export type Owned = Decoded<typeof OWNED>;
+export type OwnedField = Decoded<typeof OWNED>;
 
 const CLAIM = record('claim', {
   token: uint('token'),
@@ -70,21 +70,21 @@ const CLAIM = record('claim', {
 export type LedgerClaim = Decoded<typeof CLAIM>;
 
 const WORKNODE = record('worknode', {
-  id: NODE,
+  id: NODE_ID_CODEC,
   created: nullable(uint('index of a create')),
-  deleted: nullable(WINNER),
+  deleted: nullable(WINNER_CODEC),
   fields: list('fields', OWNED),
   claim: nullable(CLAIM),
 });
 
 /** The offset of the worknode's id in a record, after the CBOR headers of the array and the id. */
-export const NODE_KEY_AT = 2;
+export const NODE_KEY_OFFSET = 2;
 
-export class Nodes {
-  static readonly none = new Nodes(null, Trie.empty(), 0, Trie.empty());
+export class NodeStates {
+  static readonly none = new NodeStates(null, Trie.empty(), 0, Trie.empty());
 
   private constructor(
-    private readonly stored: StoredRecords | null,
+    private readonly stored: CheckpointRecords | null,
     /** Null for a stored worknode that was dropped. */
     private readonly changed: Trie<NodeState | null>,
     readonly size: number,
@@ -92,8 +92,8 @@ export class Nodes {
     private claimed: Trie<LedgerClaim> | null,
   ) {}
 
-  static stored(records: StoredRecords): Nodes {
-    return new Nodes(records, Trie.empty(), records.count, null);
+  static stored(records: CheckpointRecords): NodeStates {
+    return new NodeStates(records, Trie.empty(), records.count, null);
   }
 
   get(id: NodeId): NodeState | undefined {
@@ -104,7 +104,7 @@ export class Nodes {
   }
 
   private placeOf(id: NodeId): number {
-    return this.stored?.find(idBytes(id)) ?? -1;
+    return this.stored?.find(cachedFromHex(id)) ?? -1;
   }
 
   private decoded(place: number): readonly [NodeId, NodeState] {
@@ -120,18 +120,18 @@ export class Nodes {
     return changed === undefined ? this.placeOf(id) !== -1 : changed !== null;
   }
 
-  with(id: NodeId, state: NodeState): Nodes {
+  with(id: NodeId, state: NodeState): NodeStates {
     const { claim } = state;
     const claimed = claim === null ? this.claimed?.without(id) : this.claimed?.with(id, claim);
     const size = this.size + (this.has(id) ? 0 : 1);
-    return new Nodes(this.stored, this.changed.with(id, state), size, claimed ?? null);
+    return new NodeStates(this.stored, this.changed.with(id, state), size, claimed ?? null);
   }
 
-  without(id: NodeId): Nodes {
+  without(id: NodeId): NodeStates {
     if (!this.has(id)) return this;
     const isStored = this.placeOf(id) !== -1;
     const changed = isStored ? this.changed.with(id, null) : this.changed.without(id);
-    return new Nodes(this.stored, changed, this.size - 1, this.claimed?.without(id) ?? null);
+    return new NodeStates(this.stored, changed, this.size - 1, this.claimed?.without(id) ?? null);
   }
 
   /** Yields worknodes in the order of their ids. */
@@ -171,7 +171,7 @@ export class Nodes {
     const count = stored?.count ?? 0;
     let place = 0;
     for (const [id, state] of this.changed.entries()) {
-      const key = idBytes(id);
+      const key = cachedFromHex(id);
       for (let order = -1; place < count; place++) {
         order = stored!.compare(place, key);
         if (order > 0) break;

@@ -5,10 +5,10 @@
 import {
   id,
   list,
-  named,
+  enumByName,
   nullable,
   optional,
-  plain,
+  identityCodec,
   record,
   uint,
   union,
@@ -18,28 +18,34 @@ import type { Canonical } from '../../core/encoding/canonical.js';
 import { hashEncoded } from '../../core/model/crypto.js';
 import type { StrongEffect } from '../../core/model/strong.js';
 import { asValue } from '../../core/encoding/value.js';
-import { NAME, NODE, NODE_TYPE, PATH, VALUE } from './actions.js';
-import { CONFIGURATION } from './configuration.js';
-import { REASONS, type Configuration } from './types.js';
+import {
+  NODE_NAME_CODEC,
+  NODE_ID_CODEC,
+  NODE_TYPE_CODEC,
+  FIELD_PATH_CODEC,
+  FIELD_VALUE_CODEC,
+} from './actions.js';
+import { CONFIGURATION_CODEC } from './configuration.js';
+import { REJECTION_REASONS, type Configuration } from './types.js';
 
 /** The earlier write or claim that caused a rejection. */
-export const WINNER = record('winner', {
+export const WINNER_CODEC = record('winner', {
   index: uint('index of the winner'),
   author: id('author'),
   /** The written value; null if there is none or it is too long to be kept. */
-  value: plain<Canonical>(asValue),
+  value: identityCodec<Canonical>(asValue),
   /** Time of the winner's entry, in milliseconds since 1970. */
   timeMs: uint('time of the winner'),
 });
-export type Winner = Decoded<typeof WINNER>;
+export type Winner = Decoded<typeof WINNER_CODEC>;
 
 /** A rejected transaction of a request with several. `place` is its position, from 0. */
 const REFUSED = record('refused transaction', {
   place: uint('place of a transaction'),
-  reason: named('reason', REASONS),
-  winner: nullable(WINNER),
+  reason: enumByName('reason', REJECTION_REASONS),
+  winner: nullable(WINNER_CODEC),
 });
-export type RefusedOutcome = Decoded<typeof REFUSED>;
+export type RefusedTransaction = Decoded<typeof REFUSED>;
 
 /**
  * A change made by an accepted entry, effective from that entry's index: a new configuration, or a
@@ -49,30 +55,40 @@ export type Effect =
   StrongEffect | { readonly effect: 'configured'; readonly configuration: Configuration };
 
 const EFFECT: Codec<Effect> = union('effect', 'effect', {
-  set: { node: NODE, path: PATH, type: uint('type of field'), value: VALUE },
-  created: { node: NODE, parent: NODE, name: NAME, type: NODE_TYPE },
-  deleted: { node: NODE },
-  released: { node: NODE, path: PATH },
+  set: {
+    node: NODE_ID_CODEC,
+    path: FIELD_PATH_CODEC,
+    type: uint('type of field'),
+    value: FIELD_VALUE_CODEC,
+  },
+  created: {
+    node: NODE_ID_CODEC,
+    parent: NODE_ID_CODEC,
+    name: NODE_NAME_CODEC,
+    type: NODE_TYPE_CODEC,
+  },
+  deleted: { node: NODE_ID_CODEC },
+  released: { node: NODE_ID_CODEC, path: FIELD_PATH_CODEC },
   claimed: {
-    node: NODE,
+    node: NODE_ID_CODEC,
     token: uint('token'),
     owner: id('owner'),
     leaseMs: uint('lease'),
     renewal: uint('count of renewals'),
   },
-  ended: { node: NODE, token: uint('token') },
-  configured: { configuration: CONFIGURATION },
+  ended: { node: NODE_ID_CODEC, token: uint('token') },
+  configured: { configuration: CONFIGURATION_CODEC },
 });
 
-export const OUTCOME = union('outcome', 'outcome', {
+export const OUTCOME_CODEC = union('outcome', 'outcome', {
   /** `refused` has the rejected transactions, if there are any. */
   accepted: { effects: list('effects', EFFECT), refused: optional(list('refused', REFUSED)) },
-  rejected: { reason: named('reason', REASONS), winner: nullable(WINNER) },
+  rejected: { reason: enumByName('reason', REJECTION_REASONS), winner: nullable(WINNER_CODEC) },
   /** The request was answered before, by entry `first`. */
   repeat: { first: uint('index') },
 });
-export type EntryOutcome = Decoded<typeof OUTCOME>;
-export const { encode: encodeOutcome, decode: decodeOutcome } = OUTCOME;
+export type EntryOutcome = Decoded<typeof OUTCOME_CODEC>;
+export const { encode: encodeOutcome, decode: decodeOutcome } = OUTCOME_CODEC;
 
 export function outcomeHash(outcome: EntryOutcome): Uint8Array {
   return hashEncoded('wn/outcome/1', encodeOutcome(outcome));

@@ -12,19 +12,25 @@
 import { equalBytes, toHex } from '../../core/bytes.js';
 import { orNull } from '../../core/errors.js';
 import type { DeviceId, WorkspaceId } from '../../core/model/ids.js';
-import { certificateFault, type CertificateFault } from './certificate.js';
-import { isJoint, left, membersOf, sameConfiguration, voterOf } from './configuration.js';
+import { whyInvalidCertificate, type CertificateFault } from './certificate.js';
+import {
+  isJoint,
+  leaveJointConfiguration,
+  membersOf,
+  sameConfiguration,
+  findVoter,
+} from './configuration.js';
 import { encodeLeaf, entryHash } from './entry.js';
-import { freshnessFault, type FreshnessFault } from './fresh.js';
+import { whyInvalidFreshness, type FreshnessFault } from './fresh.js';
 import { firstConfiguration, founderOf, groupId } from './group.js';
 import { isIncluded, leafHash } from './merkle.js';
 import { outcomeHash } from './outcome.js';
-import { decodeRecovery, isSignedRecovery, recovererIn } from './recovery.js';
-import { readOrNull } from './request.js';
+import { decodeRecovery, isRecoverySignedBy, recoverySignerOf } from './recovery.js';
+import { nullIfInvalid } from './request.js';
 import type { Configuration, GroupId, MemberId, EntryOutcome, Proof, Receipt } from './types.js';
 
 /** The verifier's starting point of trust. */
-export type Trust =
+export type TrustRoot =
   | { readonly from: 'workspace'; readonly ws: WorkspaceId }
   | {
       readonly from: 'configuration';
@@ -60,7 +66,7 @@ export type ReceiptVerdict =
   | { readonly ok: false; readonly fault: ReceiptFault };
 
 /** Returns whether the receipt is valid for a verifier that trusts only `trust`. */
-export function verifyReceipt(receipt: Receipt, trust: Trust): ReceiptVerdict {
+export function verifyReceipt(receipt: Receipt, trust: TrustRoot): ReceiptVerdict {
   const walk = trusted(receipt, trust);
   if (typeof walk === 'string') return { ok: false, fault: walk };
   const { proof, history, fresh, group } = receipt;
@@ -69,7 +75,7 @@ export function verifyReceipt(receipt: Receipt, trust: Trust): ReceiptVerdict {
     proofFault(walk, proof, walk.configuration) ??
     (group === walk.group ? null : 'wrong_group') ??
     historyFault(walk, fresh?.history ?? []) ??
-    (fresh && freshnessFault(walk.group, walk.configuration, fresh, proof.entry.index));
+    (fresh && whyInvalidFreshness(walk.group, walk.configuration, fresh, proof.entry.index));
   if (fault !== null) return { ok: false, fault };
   return { ok: true, configuration: walk.configuration, known: walk.known };
 }
@@ -77,7 +83,7 @@ export function verifyReceipt(receipt: Receipt, trust: Trust): ReceiptVerdict {
 /** Follows the configuration changes. Returns the first fault, or null. */
 function historyFault(walk: Walk, history: readonly Proof[]): ReceiptFault | null {
   for (const step of history) {
-    const made = configurationMade(step.outcome);
+    const made = configurationCreatedBy(step.outcome);
     // Changes before a pinned configuration are trusted with it.
     if (made !== null && made.index <= walk.configuration.index) continue;
     const fault = takeStep(walk, step, made);
@@ -101,7 +107,7 @@ interface Walk {
   readonly known: Map<MemberId, DeviceId>;
 }
 
-function trusted(receipt: Receipt, trust: Trust): Walk | ReceiptFault {
+function trusted(receipt: Receipt, trust: TrustRoot): Walk | ReceiptFault {
   const founder = orNull(() => founderOf(receipt.genesis));
   const first = founder === null ? null : groupId(founder.ws);
   if (trust.from === 'workspace' && founder?.ws !== trust.ws) return 'wrong_workspace';
@@ -122,7 +128,7 @@ function devicesIn(configuration: Configuration): readonly (readonly [MemberId, 
 }
 
 /** Returns the configuration that an outcome created, or null. */
-export function configurationMade(outcome: EntryOutcome): Configuration | null {
+export function configurationCreatedBy(outcome: EntryOutcome): Configuration | null {
   if (outcome.outcome !== 'accepted') return null;
   const effect = outcome.effects.find((one) => one.effect === 'configured');
   return effect?.configuration ?? null;
@@ -132,7 +138,7 @@ function takeStep(walk: Walk, step: Proof, made: Configuration | null): ReceiptF
   if (made === null || made.index !== step.entry.index) return 'broken_history';
   if (step.entry.type === 'recovery') {
     if (!beginsAnew(walk, step, made)) return 'broken_history';
-  } else if (!follows(walk.configuration, made)) {
+  } else if (!isValidTransition(walk.configuration, made)) {
     return 'broken_history';
   }
   // Certified by the members trusted so far or, later, by the new configuration itself.
@@ -149,12 +155,12 @@ function takeStep(walk: Walk, step: Proof, made: Configuration | null): ReceiptF
  * group.
  */
 function beginsAnew(walk: Walk, { entry, prev, leaf }: Proof, made: Configuration): boolean {
-  const recovery = readOrNull(() => decodeRecovery(entry.data));
+  const recovery = nullIfInvalid(() => decodeRecovery(entry.data));
   if (recovery === null || walk.genesis === null) return false;
   const { predecessor, member, control } = recovery;
-  const by = readOrNull(() => recovererIn(walk.genesis ?? prev, control));
+  const by = nullIfInvalid(() => recoverySignerOf(walk.genesis ?? prev, control));
   const place = { ws: founderOf(walk.genesis).ws, index: entry.index, prev };
-  if (by === null || !isSignedRecovery(by, place, recovery)) return false;
+  if (by === null || !isRecoverySignedBy(by, place, recovery)) return false;
   walk.recovered = { index: entry.index, predecessor };
   walk.group = toHex(leaf.entry);
   const alone = { index: entry.index, voters: [member], outgoing: [], learners: [] };
@@ -165,8 +171,8 @@ function beginsAnew(walk: Walk, { entry, prev, leaf }: Proof, made: Configuratio
  * Returns true for a valid transition. A change starts with the previous voters as outgoing half
  * and ends by dropping that half.
  */
-export function follows(before: Configuration, made: Configuration): boolean {
-  if (isJoint(before)) return sameConfiguration(left(before, made.index), made);
+export function isValidTransition(before: Configuration, made: Configuration): boolean {
+  if (isJoint(before)) return sameConfiguration(leaveJointConfiguration(before, made.index), made);
   const outgoing = { ...before, learners: [] };
   const half = { ...before, voters: made.outgoing, learners: [] };
   return isJoint(made) && sameConfiguration(outgoing, half);
@@ -182,10 +188,10 @@ function proofFault(
   if (certificate.term < entry.term) return 'old_term';
   const isLast = entry.index === certificate.index;
   if (isLast && certificate.term !== entry.term) return 'wrong_term';
-  const fault = certificateFault(group, configuration, certificate);
+  const fault = whyInvalidCertificate(group, configuration, certificate);
   if (fault === 'unknown_signer') {
     const wasMember = certificate.signatures.some(
-      ({ member }) => voterOf(configuration, member) === null && known.has(member),
+      ({ member }) => findVoter(configuration, member) === null && known.has(member),
     );
     return wasMember ? 'removed_signer' : fault;
   }

@@ -12,31 +12,31 @@
 import { asArray, decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
 import { bytes, id, list, record, uint, union, type Codec } from '../../core/encoding/codec.js';
 import { WnError } from '../../core/errors.js';
-import { decodeLine, encodeLine, type LineFormat } from '../../core/encoding/mailedLine.js';
+import { decodeLine, encodeLine, type MailedLineFormat } from '../../core/encoding/mailedLine.js';
 import { STRONG_RECEIPT_BYTES_MAX } from '../limits.js';
-import { CERTIFICATE } from './certificate.js';
-import { ENTRY } from './entry.js';
-import { INQUIRY } from './fresh.js';
+import { CERTIFICATE_CODEC } from './certificate.js';
+import { ENTRY_FIELD_CODECS } from './entry.js';
+import { INQUIRY_FIELD_CODECS } from './fresh.js';
 import { HASH_BYTES } from './merkle.js';
-import { OUTCOME } from './outcome.js';
-import type { Freshness, Proof, Receipt } from './types.js';
+import { OUTCOME_CODEC } from './outcome.js';
+import type { FreshnessProof, Proof, Receipt } from './types.js';
 
-const LINE: LineFormat = { kind: 'receipt', lengthBytes: 4 };
+const LINE: MailedLineFormat = { kind: 'receipt', lengthBytes: 4 };
 const LINE_CHARS = 76;
 /** Enough for a tree of 2^53 leaves. */
 const SIBLINGS_MAX = 53;
 const AGAIN = 'copy the whole file again, or ask for another receipt';
 
 const PROOF_PARTS = record('proof', {
-  ...ENTRY,
+  ...ENTRY_FIELD_CODECS,
   prev: bytes('hash of the entry before', HASH_BYTES),
-  outcome: OUTCOME,
+  outcome: OUTCOME_CODEC,
   leaf: record('leaf', {
     entry: bytes('hash of the entry', HASH_BYTES),
     outcome: bytes('hash of the outcome', HASH_BYTES),
   }),
   siblings: list('siblings', bytes('sibling', HASH_BYTES), SIBLINGS_MAX),
-  certificate: CERTIFICATE,
+  certificate: CERTIFICATE_CODEC,
 });
 
 const PROOF: Codec<Proof> = {
@@ -48,7 +48,7 @@ const PROOF: Codec<Proof> = {
 };
 
 const FRESH_PARTS = record('freshness', {
-  ...INQUIRY,
+  ...INQUIRY_FIELD_CODECS,
   history: list('history', PROOF),
   signatures: list(
     'signatures',
@@ -60,7 +60,7 @@ const FRESH_PARTS = record('freshness', {
   ),
 });
 
-const FRESH: Codec<Freshness> = {
+const FRESH: Codec<FreshnessProof> = {
   encode: ({ inquiry, ...fresh }) => FRESH_PARTS.encode({ ...inquiry, ...fresh }),
   decode(value) {
     const { nonce, node, ...fresh } = FRESH_PARTS.decode(value);

@@ -12,13 +12,13 @@ import {
   encodeCanonical,
 } from '../../core/encoding/canonical.js';
 import { bytes, id, nullable, record, uint, type Decoded } from '../../core/encoding/codec.js';
-import { idBytes, toHex } from '../../core/bytes.js';
+import { cachedFromHex, toHex } from '../../core/bytes.js';
 import { decodeGroup, groupHash } from '../../core/model/commit.js';
 import { hash, verify, type Signer } from '../../core/model/crypto.js';
 import type { DeviceId, WorkspaceId } from '../../core/model/ids.js';
 import { STRONG_ENTRY_BYTES_MAX } from '../limits.js';
 import type { Succession } from '../../core/model/successions.js';
-import { MEMBER } from './configuration.js';
+import { MEMBER_CODEC } from './configuration.js';
 import { founderOf } from './group.js';
 import type { StrongState } from './state.js';
 import type { GroupIdentity, GroupId } from './types.js';
@@ -29,7 +29,7 @@ const RECOVERY = record('recovery', {
   /** The group that ends. */
   predecessor: id('group'),
   /** The new single voter. */
-  member: MEMBER,
+  member: MEMBER_CODEC,
   /**
    * Null if the creator signs. Otherwise the genesis commit's encoded op group that names the
    * recovery key. Verifiers check it against its hash in the genesis header.
@@ -49,8 +49,8 @@ export interface RecoveryPosition {
 
 function signedHash(place: RecoveryPosition, recovery: Omit<Recovery, 'sig'>): Uint8Array {
   const { timeMs, predecessor, member } = recovery;
-  const of = [idBytes(place.ws), idBytes(predecessor), place.index, place.prev];
-  return hash('wn/recovery/1', encodeCanonical([...of, timeMs, MEMBER.encode(member)]));
+  const of = [cachedFromHex(place.ws), cachedFromHex(predecessor), place.index, place.prev];
+  return hash('wn/recovery/1', encodeCanonical([...of, timeMs, MEMBER_CODEC.encode(member)]));
 }
 
 /** Returns the entry's data. */
@@ -68,7 +68,7 @@ export function decodeRecovery(data: Uint8Array): Recovery {
   return RECOVERY.decode(decodeCanonical(data, STRONG_ENTRY_BYTES_MAX));
 }
 
-export function isSignedRecovery(
+export function isRecoverySignedBy(
   by: DeviceId,
   place: RecoveryPosition,
   recovery: Recovery,
@@ -77,13 +77,13 @@ export function isSignedRecovery(
 }
 
 /** Returns true if the creator or the recovery key signed the recovery. */
-export function isRightful(
+export function isAuthorizedRecovery(
   { roots }: GroupIdentity,
   place: RecoveryPosition,
   recovery: Recovery,
 ): boolean {
   const by = roots[recovery.control === null ? 0 : 1]?.cap.aud;
-  return by !== undefined && isSignedRecovery(by, place, recovery);
+  return by !== undefined && isRecoverySignedBy(by, place, recovery);
 }
 
 /**
@@ -91,7 +91,7 @@ export function isRightful(
  * recovery key that this op group names. Returns null if the genesis header doesn't list the op
  * group, or it names no key.
  */
-export function recovererIn(header: Uint8Array, control: Uint8Array | null): DeviceId | null {
+export function recoverySignerOf(header: Uint8Array, control: Uint8Array | null): DeviceId | null {
   if (control === null) return founderOf(header).creator;
   const groups = asArray(asArray(decodeCanonical(header), 'header')[11], 'groups');
   const known = groups.map((group) => toHex(asBytes(asArray(group, 'group')[0], 'hash')));
@@ -106,7 +106,7 @@ export function recovererIn(header: Uint8Array, control: Uint8Array | null): Dev
  * Returns the indexes of the configuration changes that a verifier needs to get from one index to
  * another. Changes before a recovery aren't needed, since its signature suffices.
  */
-export function stepsBetween(
+export function confChangeIndexesBetween(
   { configurations, successions }: Pick<StrongState, 'configurations' | 'successions'>,
   from: number,
   to: number,
@@ -119,7 +119,7 @@ export function stepsBetween(
  * Returns the id that the consensus group had when the configuration with this index was made. Each
  * recovery changes the id; `first` is the original one.
  */
-export function groupCertifying(
+export function groupIdAtConfiguration(
   successions: readonly Succession[],
   first: GroupId,
   configuration: number,

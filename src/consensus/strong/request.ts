@@ -12,15 +12,15 @@ import {
   fromUint64,
   type Canonical,
 } from '../../core/encoding/canonical.js';
-import { equalBytes, idBytes, idHex, toHex } from '../../core/bytes.js';
-import { ALGORITHMS, hlcOf } from '../../core/model/commit.js';
+import { equalBytes, cachedFromHex, cachedToHex, toHex } from '../../core/bytes.js';
+import { ALGORITHM_SUITE_ID, decodeHlc } from '../../core/model/commit.js';
 import { hash, verify, type Signer } from '../../core/model/crypto.js';
 import { assert, WnError } from '../../core/errors.js';
 import { nodeId, type DeviceId, type NodeId } from '../../core/model/ids.js';
 import { CREATION_CHAIN_IDS_MAX } from '../../core/limits.js';
 import {
   STRONG_ACTIONS_MAX,
-  STRONG_EXPECTS_MAX,
+  STRONG_EXPECTATIONS_MAX,
   STRONG_REQUEST_BYTES_MAX,
   STRONG_SIGNED_TOGETHER_MAX,
 } from '../limits.js';
@@ -32,7 +32,7 @@ import {
   encodeCaps,
   encodeExpectation,
 } from './actions.js';
-import { HASH_BYTES, leafHash, treeOf, wayUp, type PathStep } from './merkle.js';
+import { HASH_BYTES, leafHash, buildMerkleTree, hashesUpToRoot, type PathStep } from './merkle.js';
 import type { TransactionSize, CreationStep, Request, RequestId, SignedRequest } from './types.js';
 
 /** Kept small: each cached check holds small buffers, which pin a whole 8 KiB pool in memory. */
@@ -45,7 +45,7 @@ const PARTS = 11;
 /** Throws `invalid`, or `too_large` if a limit is exceeded. */
 export function encodeRequest(request: Request): Uint8Array {
   const { transactions, actions, expects } = request;
-  if (actions.length > STRONG_ACTIONS_MAX || expects.length > STRONG_EXPECTS_MAX) {
+  if (actions.length > STRONG_ACTIONS_MAX || expects.length > STRONG_EXPECTATIONS_MAX) {
     const count = Math.max(actions.length, expects.length);
     throw new WnError(
       'too_large',
@@ -55,10 +55,10 @@ export function encodeRequest(request: Request): Uint8Array {
   }
   const bytes = encodeCanonical([
     transactions === undefined ? ONE : SEVERAL,
-    ALGORITHMS,
-    idBytes(request.group),
-    idBytes(request.author),
-    idBytes(request.cap),
+    ALGORITHM_SUITE_ID,
+    cachedFromHex(request.group),
+    cachedFromHex(request.author),
+    cachedFromHex(request.cap),
     encodeCaps(request.caps),
     fromUint64(request.hlc),
     request.nonce,
@@ -90,33 +90,33 @@ export function decodeRequest(bytes: Uint8Array): Request {
   const isSeveral = parts[0] === SEVERAL;
   const [version, alg, group, author, cap, caps, hlc, nonce, chains, actions, expects, extents] =
     asArray(parts, 'request', isSeveral ? PARTS + 1 : PARTS);
-  if ((version !== ONE && !isSeveral) || alg !== ALGORITHMS) {
+  if ((version !== ONE && !isSeveral) || alg !== ALGORITHM_SUITE_ID) {
     throw new WnError('invalid', 'a request of another version');
   }
   const [actionList, expectList] = [asArray(actions, 'actions'), asArray(expects, 'expectations')];
-  if (actionList.length > STRONG_ACTIONS_MAX || expectList.length > STRONG_EXPECTS_MAX) {
+  if (actionList.length > STRONG_ACTIONS_MAX || expectList.length > STRONG_EXPECTATIONS_MAX) {
     throw new WnError('invalid', 'a request that is too large');
   }
   const request = {
-    group: idHex(asBytes(group, 'group', 32)),
-    author: idHex(asBytes(author, 'author', 32)),
-    cap: idHex(asBytes(cap, 'capability', 32)),
+    group: cachedToHex(asBytes(group, 'group', 32)),
+    author: cachedToHex(asBytes(author, 'author', 32)),
+    cap: cachedToHex(asBytes(cap, 'capability', 32)),
     caps: decodeCaps(caps),
-    hlc: hlcOf(hlc),
+    hlc: decodeHlc(hlc),
     nonce: asBytes(nonce, 'nonce', 16),
     creationSteps: asArray(chains, 'creation chains').map(decodeSteps),
     actions: actionList.map(decodeAction),
     expects: expectList.map(decodeExpectation),
     ...(isSeveral && { transactions: decodeExtents(extents, actionList, expectList) }),
   };
-  if ((request.actions.length > 1 || isSeveral) && configures(request)) {
+  if ((request.actions.length > 1 || isSeveral) && changesConfiguration(request)) {
     throw new WnError('invalid', 'a change of the configuration together with other actions');
   }
   return request;
 }
 
 /** Returns true if the request changes the configuration and so needs a `confChange` entry. */
-export function configures({ actions }: Pick<Request, 'actions'>): boolean {
+export function changesConfiguration({ actions }: Pick<Request, 'actions'>): boolean {
   return actions.some(({ action }) => action === 'configure');
 }
 
@@ -147,7 +147,7 @@ function decodeExtents(
 }
 
 function encodeStep({ device, salt, index }: CreationStep): Canonical {
-  return [idBytes(device), salt, index];
+  return [cachedFromHex(device), salt, index];
 }
 
 function decodeSteps(value: Canonical): readonly CreationStep[] {
@@ -158,7 +158,7 @@ function decodeSteps(value: Canonical): readonly CreationStep[] {
   return steps.map((step) => {
     const [device, salt, index] = asArray(step, 'step of a creation chain', 3);
     return {
-      device: idHex(asBytes(device, 'device', 32)),
+      device: cachedToHex(asBytes(device, 'device', 32)),
       salt: asBytes(salt, 'salt', 16),
       index: asUint(index, 'index of a create'),
     };
@@ -174,7 +174,7 @@ export function requestId(bytes: Uint8Array): RequestId {
 }
 
 /** A decoded request. */
-export interface OpenedRequest {
+export interface ParsedRequest {
   readonly id: RequestId;
   /** Null if the bytes are malformed. */
   readonly request: Request | null;
@@ -183,13 +183,13 @@ export interface OpenedRequest {
 }
 
 /** Caches decoded requests: admission, proposal and evaluation all use the same object. */
-const opened = new WeakMap<SignedRequest, OpenedRequest>();
+const opened = new WeakMap<SignedRequest, ParsedRequest>();
 
-export function openRequest(signed: SignedRequest): OpenedRequest {
+export function parseSignedRequest(signed: SignedRequest): ParsedRequest {
   const known = opened.get(signed);
   if (known !== undefined) return known;
   const id = requestIdBytes(signed.bytes);
-  const request = readOrNull(() => decodeRequest(signed.bytes));
+  const request = nullIfInvalid(() => decodeRequest(signed.bytes));
   const isSigned = request !== null && isSignedBy(request.author, id, signed);
   const read = { id: toHex(id), request, isSigned };
   opened.set(signed, read);
@@ -197,7 +197,7 @@ export function openRequest(signed: SignedRequest): OpenedRequest {
 }
 
 /** Returns null if `read` throws `invalid`. */
-export function readOrNull<T>(read: () => T): T | null {
+export function nullIfInvalid<T>(read: () => T): T | null {
   try {
     return read();
   } catch (error) {
@@ -207,7 +207,7 @@ export function readOrNull<T>(read: () => T): T | null {
 }
 
 /** Returns the id of the worknode that action `index` creates. */
-export function createdId(
+export function createdNodeId(
   { author, nonce }: Pick<Request, 'author' | 'nonce'>,
   index: number,
   parent: NodeId,
@@ -223,7 +223,7 @@ export function signRequests(requests: readonly Uint8Array[], signer: Signer): S
   );
   if (requests.length === 0) return [];
   const ids = requests.map(requestIdBytes);
-  const tree = treeOf(ids.map(leafHash));
+  const tree = buildMerkleTree(ids.map(leafHash));
   const sig = signer.sign(hash('wn/requests/1', tree.root));
   return requests.map((bytes, leaf) => {
     const signed = { bytes, leaf, leaves: requests.length, siblings: tree.path(leaf), sig };
@@ -259,7 +259,7 @@ export function isSignedBy(author: DeviceId, id: Uint8Array, signed: SignedReque
   const last = checked.get(key);
   const known = last?.author === author && equalBytes(last.sig, sig) ? last : null;
   let joint = -1;
-  const way = wayUp(leafHash(id), leaf, leaves, siblings, (step) => {
+  const way = hashesUpToRoot(leafHash(id), leaf, leaves, siblings, (step) => {
     joint = known === null ? -1 : junction(step, siblings, known);
     return joint >= 0;
   });
@@ -296,14 +296,20 @@ function junction(step: PathStep, siblings: readonly Uint8Array[], known: Checke
   return mine.every((sibling, level) => equalBytes(sibling, others[level] ?? subtree)) ? at : -1;
 }
 
-export function encodeSigned({ bytes, leaf, leaves, siblings, sig }: SignedRequest): Canonical {
+export function encodeSignedRequest({
+  bytes,
+  leaf,
+  leaves,
+  siblings,
+  sig,
+}: SignedRequest): Canonical {
   return [bytes, leaf, leaves, siblings, sig];
 }
 
 const SIBLINGS_MAX = Math.ceil(Math.log2(STRONG_SIGNED_TOGETHER_MAX));
 
 /** Throws `invalid`. */
-export function decodeSigned(value: Canonical | undefined): SignedRequest {
+export function decodeSignedRequest(value: Canonical | undefined): SignedRequest {
   const [bytes, leaf, leaves, siblings, sig] = asArray(value, 'signed request', 5);
   const signed = {
     bytes: asBytes(bytes, 'request'),

@@ -4,19 +4,19 @@
  */
 import type { Succession } from '../../core/model/successions.js';
 import type { MerkleFrontier } from './merkle.js';
-import type { AnsweredRequest, Answers } from './answered.js';
-import type { LedgerClaim, KeptValue, Nodes, Owned } from './nodes.js';
+import type { AnsweredRequest, AnsweredRequests } from './answered.js';
+import type { LedgerClaim, ValueOrHash, NodeStates, OwnedField } from './nodes.js';
 import type { Trie } from './trie.js';
 import type { Configuration, GroupIdentity, MemberId, Winner } from './types.js';
 
-export type { AnsweredRequest, LedgerClaim, KeptValue, Owned };
+export type { AnsweredRequest, LedgerClaim, ValueOrHash, OwnedField };
 
 export interface NodeState {
   /** Index of the entry that created it; null if it was created outside the strong log. */
   readonly created: number | null;
   readonly deleted: Winner | null;
   /** Keyed by `fieldKey`. */
-  readonly fields: ReadonlyMap<string, Owned>;
+  readonly fields: ReadonlyMap<string, OwnedField>;
   readonly claim: LedgerClaim | null;
 }
 
@@ -41,8 +41,8 @@ export interface StrongState {
   readonly nextMember: MemberId;
   /** Recoveries of the group, oldest first; `group` is the result of the last one. */
   readonly successions: readonly Succession[];
-  readonly nodes: Nodes;
-  readonly answered: Answers;
+  readonly nodes: NodeStates;
+  readonly answered: AnsweredRequests;
   /** By author: the latest timestamp (ms) among requests forgotten for lack of space. */
   readonly floors: Trie<number>;
 }

@@ -6,7 +6,7 @@ import { equalBytes } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import { readRecord, RECORD_HEAD_BYTES } from '../../core/model/frame.js';
 
-export class StoredRecords {
+export class CheckpointRecords {
   /** A hash table of the keys: for each slot the place of a record plus one, or 0. */
   private table: Uint32Array | null = null;
 
@@ -19,17 +19,17 @@ export class StoredRecords {
   ) {}
 
   /** Checks `count` records from `at` on. Throws `invalid` if any is damaged. */
-  static read(bytes: Uint8Array, at: number, count: number, keyAt: number): StoredRecords {
+  static read(bytes: Uint8Array, at: number, count: number, keyAt: number): CheckpointRecords {
     // A damaged count mustn't reserve more memory than the records could fill.
-    if (count * RECORD_HEAD_BYTES > bytes.byteLength) throw cutShort();
+    if (count * RECORD_HEAD_BYTES > bytes.byteLength) throw damagedStateError();
     const starts = new Uint32Array(count + 1);
     starts[0] = at;
     for (let place = 0; place < count; place++) {
       const record = readRecord(bytes, starts[place]!);
-      if (!record.ok) throw cutShort();
+      if (!record.ok) throw damagedStateError();
       starts[place + 1] = record.next;
     }
-    return new StoredRecords(bytes, starts, keyAt);
+    return new CheckpointRecords(bytes, starts, keyAt);
   }
 
   get count(): number {
@@ -89,6 +89,6 @@ function hashOf(bytes: Uint8Array, at: number): number {
   );
 }
 
-export function cutShort(): WnError {
+export function damagedStateError(): WnError {
   return new WnError('invalid', 'a state that is cut short or damaged');
 }

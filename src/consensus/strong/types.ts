@@ -3,21 +3,21 @@
  * and ledger records. docs/design/consensus.md describes the formats. `../raft/types.ts` has the
  * types of Raft.
  */
-import type { CarriedBytes, SignedCap } from '../../caps/cap.js';
+import type { EncodedSignedCap, SignedCap } from '../../caps/cap.js';
 import type { Hlc } from '../../core/model/hlc.js';
 import type { CapId, DeviceId, NodeId, WorkspaceId } from '../../core/model/ids.js';
 import type { Action, MembershipChange, Expectation } from './actions.js';
 import type { Certificate, Vote } from './certificate.js';
 import type { Configuration, Member } from './configuration.js';
 import type { Leaf, StrongEntry } from './entry.js';
-import type { Attestation, Inquiry } from './fresh.js';
-import type { Effect, EntryOutcome, RefusedOutcome, Winner } from './outcome.js';
+import type { Attestation, FreshnessInquiry } from './fresh.js';
+import type { Effect, EntryOutcome, RefusedTransaction, Winner } from './outcome.js';
 
 // These types are derived from their codecs, so they are defined next to them.
 export type {
   Action,
   Attestation,
-  CarriedBytes,
+  EncodedSignedCap,
   Certificate,
   MembershipChange,
   Configuration,
@@ -25,10 +25,10 @@ export type {
 };
 export type {
   Expectation,
-  Inquiry,
+  FreshnessInquiry,
   Member,
   EntryOutcome,
-  RefusedOutcome,
+  RefusedTransaction,
   StrongEntry,
   Vote,
   Winner,
@@ -45,7 +45,7 @@ export type Seat = string;
 /** A member's number in the group, also used by Raft. Counts from 1 and is never reused. */
 export type MemberId = number;
 /** The index of the entry that made a claim. */
-export type Token = number;
+export type ClaimEntryIndex = number;
 
 /** The consensus settings in a workspace's first commit. */
 export interface Genesis {
@@ -84,7 +84,7 @@ export interface Request {
   /** The capability that the author uses. */
   readonly cap: CapId;
   /** Its chain without the root, ending with `cap`; empty for a root capability. */
-  readonly caps: readonly CarriedBytes[];
+  readonly caps: readonly EncodedSignedCap[];
   readonly hlc: Hlc;
   /** 16 random bytes. */
   readonly nonce: Uint8Array;
@@ -122,7 +122,7 @@ export type StrongEntryType = 'normal' | 'confChange' | 'recovery';
  * Reasons for a rejection. The names are hashed (format), so never rename one or change its
  * meaning.
  */
-export const REASONS = [
+export const REJECTION_REASONS = [
   /** The entry is malformed for this version, or exceeds a limit. */
   'malformed',
   /** The entry's time is before the previous entry's. */
@@ -177,7 +177,7 @@ export const REASONS = [
   'full',
 ] as const;
 
-export type Reason = (typeof REASONS)[number];
+export type RejectionReason = (typeof REJECTION_REASONS)[number];
 
 /** Proof that a certificate covers an entry and its outcome. */
 export interface Proof {
@@ -201,12 +201,12 @@ export interface Receipt {
   /** Proofs of all configuration changes up to that of `proof.certificate`, in order. */
   readonly history: readonly Proof[];
   /** Null if the receipt doesn't prove that the outcome was the latest. */
-  readonly fresh: Freshness | null;
+  readonly fresh: FreshnessProof | null;
 }
 
 /** Proof that the receipt's entry was the worknode's last change when the nonce arrived. */
-export interface Freshness {
-  readonly inquiry: Inquiry;
+export interface FreshnessProof {
+  readonly inquiry: FreshnessInquiry;
   /** Proofs of the configuration changes since the receipt's. */
   readonly history: readonly Proof[];
   readonly signatures: readonly Pick<Attestation, 'member' | 'index' | 'sig'>[];

@@ -7,14 +7,14 @@ import { encodeCanonical, type Canonical } from '../../core/encoding/canonical.j
 import { hash } from '../../core/model/crypto.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { WORKNODES_MAX } from '../../core/limits.js';
-import { STRONG_FIELDS_PER_NODE_MAX, STRONG_VALUE_KEPT_BYTES } from '../limits.js';
+import { STRONG_FIELDS_PER_NODE_MAX, STRONG_INLINE_VALUE_BYTES_MAX } from '../limits.js';
 import type { FieldPath } from '../../core/model/op.js';
 import { withEntry } from '../../core/persistentMap.js';
 import type { RequestRights } from './authority.js';
-import { createdId } from './request.js';
-import type { Nodes } from './nodes.js';
-import type { KeptValue, NodeState, Owned } from './state.js';
-import type { Action, Effect, Reason, Request, Winner } from './types.js';
+import { createdNodeId } from './request.js';
+import type { NodeStates } from './nodes.js';
+import type { ValueOrHash, NodeState, OwnedField } from './state.js';
+import type { Action, Effect, RejectionReason, Request, Winner } from './types.js';
 
 /** The request being evaluated, and its entry. */
 export interface ActionContext {
@@ -26,44 +26,47 @@ export interface ActionContext {
 
 export interface ActionRejection {
   readonly ok: false;
-  readonly reason: Reason;
+  readonly reason: RejectionReason;
   readonly winner: Winner | null;
 }
 
 /** Result of one action. */
 export type ActionResult =
-  | { readonly ok: true; readonly nodes: Nodes; readonly effects: readonly Effect[] }
+  | { readonly ok: true; readonly nodes: NodeStates; readonly effects: readonly Effect[] }
   | ActionRejection;
 
 type ActionOf<Kind extends Action['action']> = Extract<Action, { readonly action: Kind }>;
 
-export const UNTOUCHED: NodeState = {
+export const EMPTY_NODE_STATE: NodeState = {
   created: null,
   deleted: null,
   fields: new Map(),
   claim: null,
 };
 
-export function reject(reason: Reason, winner: Winner | null = null): ActionRejection {
+export function actionRejection(
+  reason: RejectionReason,
+  winner: Winner | null = null,
+): ActionRejection {
   return { ok: false, reason, winner };
 }
 
-export function nodeOf(nodes: Nodes, node: NodeId): NodeState {
-  return nodes.get(node) ?? UNTOUCHED;
+export function nodeStateOf(nodes: NodeStates, node: NodeId): NodeState {
+  return nodes.get(node) ?? EMPTY_NODE_STATE;
 }
 
 /**
  * Stores a worknode's new state, or removes the worknode if that state is empty. Rejects a new
  * worknode as `full` if the group already has `most`.
  */
-export function changedNode(
-  nodes: Nodes,
+export function storeNodeState(
+  nodes: NodeStates,
   node: NodeId,
   state: NodeState,
   effects: readonly Effect[],
   most = WORKNODES_MAX,
 ): ActionResult {
-  if (nodes.size >= most && !nodes.has(node)) return reject('full');
+  if (nodes.size >= most && !nodes.has(node)) return actionRejection('full');
   const { created, deleted, fields, claim } = state;
   const isBlank = created === null && deleted === null && fields.size === 0 && claim === null;
   return { ok: true, nodes: isBlank ? nodes.without(node) : nodes.with(node, state), effects };
@@ -75,80 +78,94 @@ export function fieldKey(path: FieldPath): string {
 }
 
 /** Returns the field's last accepted write; null if it was never owned. */
-export function ownedField(nodes: Nodes, node: NodeId, path: FieldPath): Owned | null {
+export function lastStrongWrite(
+  nodes: NodeStates,
+  node: NodeId,
+  path: FieldPath,
+): OwnedField | null {
   return nodes.get(node)?.fields.get(fieldKey(path)) ?? null;
 }
 
-export function write(nodes: Nodes, action: ActionOf<'set'>, acting: ActionContext): ActionResult {
+export function applySet(
+  nodes: NodeStates,
+  action: ActionOf<'set'>,
+  acting: ActionContext,
+): ActionResult {
   const { node, path, type, value } = action;
-  const state = nodeOf(nodes, node);
-  if (state.deleted !== null) return reject('deleted', state.deleted);
+  const state = nodeStateOf(nodes, node);
+  if (state.deleted !== null) return actionRejection('deleted', state.deleted);
   const key = fieldKey(path);
   if (state.fields.size >= STRONG_FIELDS_PER_NODE_MAX && !state.fields.has(key)) {
-    return reject('full');
+    return actionRejection('full');
   }
   const { index, timeMs, request } = acting;
   const origin = { index, author: request.author, timeMs, released: false };
-  const owned: Owned = { path, type, value: keptValue(value), ...origin };
+  const owned: OwnedField = { path, type, value: toValueOrHash(value), ...origin };
   const fields = withEntry(state.fields, key, owned);
-  return changedNode(nodes, node, { ...state, fields }, [
+  return storeNodeState(nodes, node, { ...state, fields }, [
     { effect: 'set', node, path, type, value },
   ]);
 }
 
-export function release(nodes: Nodes, { node, path }: ActionOf<'release'>): ActionResult {
-  const state = nodeOf(nodes, node);
-  if (state.deleted !== null) return reject('deleted', state.deleted);
+export function applyRelease(nodes: NodeStates, { node, path }: ActionOf<'release'>): ActionResult {
+  const state = nodeStateOf(nodes, node);
+  if (state.deleted !== null) return actionRejection('deleted', state.deleted);
   const key = fieldKey(path);
   const owned = state.fields.get(key);
-  if (owned === undefined || owned.released) return reject('unowned');
+  if (owned === undefined || owned.released) return actionRejection('unowned');
   const fields = withEntry(state.fields, key, { ...owned, released: true });
-  return changedNode(nodes, node, { ...state, fields }, [{ effect: 'released', node, path }]);
+  return storeNodeState(nodes, node, { ...state, fields }, [{ effect: 'released', node, path }]);
 }
 
 /** `place` is the position of the action in its request. */
-export function create(
-  nodes: Nodes,
+export function applyCreate(
+  nodes: NodeStates,
   { parent, name, type }: ActionOf<'create'>,
   place: number,
   acting: ActionContext,
 ): ActionResult {
-  const above = nodeOf(nodes, parent);
-  if (above.deleted !== null) return reject('deleted', above.deleted);
-  const node = createdId(acting.request, place, parent);
-  if (!acting.rights.creationChains.has(node)) return reject('home');
-  const state = nodeOf(nodes, node);
-  if (state.deleted !== null || state.created !== null) return reject('exists', state.deleted);
-  return changedNode(nodes, node, { ...state, created: acting.index }, [
+  const above = nodeStateOf(nodes, parent);
+  if (above.deleted !== null) return actionRejection('deleted', above.deleted);
+  const node = createdNodeId(acting.request, place, parent);
+  if (!acting.rights.creationChains.has(node)) return actionRejection('home');
+  const state = nodeStateOf(nodes, node);
+  if (state.deleted !== null || state.created !== null)
+    return actionRejection('exists', state.deleted);
+  return storeNodeState(nodes, node, { ...state, created: acting.index }, [
     { effect: 'created', node, parent, name, type },
   ]);
 }
 
 /** Deletes a worknode for good, with its fields and claim. */
-export function remove(
-  nodes: Nodes,
+export function applyDelete(
+  nodes: NodeStates,
   { node }: ActionOf<'delete'>,
   acting: ActionContext,
 ): ActionResult {
-  const state = nodeOf(nodes, node);
-  if (state.deleted !== null) return reject('deleted', state.deleted);
+  const state = nodeStateOf(nodes, node);
+  if (state.deleted !== null) return actionRejection('deleted', state.deleted);
   const { index, timeMs, request } = acting;
   const deleted = { index, author: request.author, value: null, timeMs };
   const effects: Effect[] = [{ effect: 'deleted', node }];
   if (state.claim !== null) effects.push({ effect: 'ended', node, token: state.claim.token });
-  return changedNode(nodes, node, { ...UNTOUCHED, created: state.created, deleted }, effects);
+  return storeNodeState(
+    nodes,
+    node,
+    { ...EMPTY_NODE_STATE, created: state.created, deleted },
+    effects,
+  );
 }
 
 /** Returns the last writer of a field in the form used by rejections. */
-export function winnerOf({ index, author, timeMs, value }: Owned): Winner {
+export function writeAsWinner({ index, author, timeMs, value }: OwnedField): Winner {
   return { index, author, timeMs, value: value.kept === 'whole' ? value.value : null };
 }
 
-export function keptValue(value: Canonical | undefined): KeptValue {
+export function toValueOrHash(value: Canonical | undefined): ValueOrHash {
   if (value === undefined) return { kept: 'unset' };
   if (isShort(value)) return { kept: 'whole', value };
   const bytes = encodeCanonical(value);
-  return bytes.byteLength <= STRONG_VALUE_KEPT_BYTES
+  return bytes.byteLength <= STRONG_INLINE_VALUE_BYTES_MAX
     ? { kept: 'whole', value }
     : { kept: 'hash', hash: hash('wn/strong-value/1', bytes) };
 }
@@ -159,12 +176,12 @@ const [UTF8_BYTES_MAX, HEAD_BYTES] = [3, 9];
 /** Returns true if the value surely fits the limit, without encoding it. */
 function isShort(value: Canonical): boolean {
   if (typeof value === 'string') {
-    return value.length * UTF8_BYTES_MAX + HEAD_BYTES <= STRONG_VALUE_KEPT_BYTES;
+    return value.length * UTF8_BYTES_MAX + HEAD_BYTES <= STRONG_INLINE_VALUE_BYTES_MAX;
   }
   return value === null || typeof value !== 'object';
 }
 
-export function sameValue(a: KeptValue, b: KeptValue): boolean {
+export function sameValue(a: ValueOrHash, b: ValueOrHash): boolean {
   if (a.kept === 'whole' && b.kept === 'whole') {
     return a.value === b.value || equalBytes(encodeCanonical(a.value), encodeCanonical(b.value));
   }

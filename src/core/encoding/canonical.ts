@@ -34,7 +34,10 @@ export function decodeCanonical(
 }
 
 /** Like `decodeCanonical`, but byte strings are views of `bytes` and keep it in memory. */
-export function viewCanonical(bytes: Uint8Array, bytesMax: number = CBOR_BYTES_MAX): Canonical {
+export function decodeCanonicalNoCopy(
+  bytes: Uint8Array,
+  bytesMax: number = CBOR_BYTES_MAX,
+): Canonical {
   return decodeCanonical(bytes, bytesMax, true);
 }
 
@@ -95,7 +98,7 @@ export function fromUint64(value: bigint): Canonical {
  * Throws `invalid` for more than `most` items, before a decoder allocates an object for each: one
  * byte is enough for an empty string. Reads only their heads; the decoder checks the rest.
  */
-export function boundItems(bytes: Uint8Array, most: number): void {
+export function checkCborItemCount(bytes: Uint8Array, most: number): void {
   let at = 0;
   for (let items = 0; at < bytes.byteLength; items++) {
     if (items >= most) throw new WnError('invalid', 'a message of too many items');

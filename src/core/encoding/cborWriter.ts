@@ -1,7 +1,7 @@
 /** Writes CBOR in core deterministic form (RFC 8949 §4.2.1). `cbor.ts` reads it. */
 import { encode as cborEncode, rfc8949EncodeOptions } from 'cborg';
 import type { Canonical } from './canonical.js';
-import { CBOR_ROOM_BYTES_KEPT } from '../limits.js';
+import { CBOR_BUFFER_BYTES_KEPT } from '../limits.js';
 
 const MAJOR = {
   uint: 0x00,
@@ -24,7 +24,7 @@ const SAFE_MAX = BigInt(Number.MAX_SAFE_INTEGER);
  */
 class CborWriter {
   /** Output buffer; the length of a value isn't known in advance. */
-  private room = Buffer.allocUnsafeSlow(CBOR_ROOM_BYTES_KEPT);
+  private room = Buffer.allocUnsafeSlow(CBOR_BUFFER_BYTES_KEPT);
   private view = new DataView(this.room.buffer);
   private written = 0;
 
@@ -34,8 +34,8 @@ class CborWriter {
     this.writeRaw(prefix);
     this.write(value);
     const result = look(this.room.subarray(0, this.written));
-    if (this.room.length > CBOR_ROOM_BYTES_KEPT) {
-      this.use(Buffer.allocUnsafeSlow(CBOR_ROOM_BYTES_KEPT));
+    if (this.room.length > CBOR_BUFFER_BYTES_KEPT) {
+      this.use(Buffer.allocUnsafeSlow(CBOR_BUFFER_BYTES_KEPT));
     }
     return result;
   }
@@ -180,7 +180,7 @@ export function writeCanonical(value: Canonical): Uint8Array {
 }
 
 /** Encodes a value after `prefix` and passes both to `consume` without copying them. */
-export function writeAfterPrefix<T>(
+export function withPrefixedEncoding<T>(
   prefix: Uint8Array,
   value: Canonical,
   consume: (bytes: Uint8Array) => T,

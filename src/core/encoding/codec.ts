@@ -4,7 +4,7 @@
  * the two can't disagree. `canonical.ts` defines the CBOR values.
  */
 import { asArray, asBytes, asText, asUint, type Canonical } from './canonical.js';
-import { fromHex, idBytes, idHex, toHex } from '../bytes.js';
+import { fromHex, cachedFromHex, cachedToHex, toHex } from '../bytes.js';
 import { WnError } from '../errors.js';
 
 interface AnyCodec {
@@ -40,19 +40,19 @@ export type DecodedFields<Of extends Fields> = Flat<
 type Flat<T> = { readonly [Name in keyof T]: T[Name] };
 
 /** A codec for values that need no conversion to be encoded. `decode` validates them. */
-export function plain<T extends Canonical>(decode: Codec<T>['decode']): Codec<T> {
+export function identityCodec<T extends Canonical>(decode: Codec<T>['decode']): Codec<T> {
   return { encode: (value) => value, decode };
 }
 
-export const flag: Codec<boolean> = plain((value) => value === true);
-export const uint = (what: string): Codec<number> => plain((value) => asUint(value, what));
-export const text = (what: string): Codec<string> => plain((value) => asText(value, what));
+export const flag: Codec<boolean> = identityCodec((value) => value === true);
+export const uint = (what: string): Codec<number> => identityCodec((value) => asUint(value, what));
+export const text = (what: string): Codec<string> => identityCodec((value) => asText(value, what));
 export const bytes = (what: string, length?: number): Codec<Uint8Array> =>
-  plain((value) => asBytes(value, what, length));
+  identityCodec((value) => asBytes(value, what, length));
 
 /** An id that is used repeatedly, kept as hex. The conversions are cached. */
 export function id(what: string, length = 32): Codec<string> {
-  return { encode: idBytes, decode: (value) => idHex(asBytes(value, what, length)) };
+  return { encode: cachedFromHex, decode: (value) => cachedToHex(asBytes(value, what, length)) };
 }
 
 /** Bytes that are rarely seen twice, such as a hash, kept as hex. */
@@ -61,7 +61,7 @@ export function hex(what: string, length = 32): Codec<string> {
 }
 
 /** One of these words, encoded as its position. */
-export function word<const T extends string>(what: string, words: readonly T[]): Codec<T> {
+export function enumByIndex<const T extends string>(what: string, words: readonly T[]): Codec<T> {
   return {
     encode: (value) => words.indexOf(value),
     decode: (value) => words[asUint(value, what)] ?? unknown(what),
@@ -69,8 +69,8 @@ export function word<const T extends string>(what: string, words: readonly T[]):
 }
 
 /** One of these words, encoded as text. */
-export function named<const T extends string>(what: string, names: readonly T[]): Codec<T> {
-  return plain((value) => names.find((name) => name === value) ?? unknown(what));
+export function enumByName<const T extends string>(what: string, names: readonly T[]): Codec<T> {
+  return identityCodec((value) => names.find((name) => name === value) ?? unknown(what));
 }
 
 function unknown(what: string): never {
@@ -109,7 +109,7 @@ export function optional<T>(codec: Codec<T>): Codec<T> & LeftOut {
 /**
  * Adds a check to a codec: decoding throws `invalid` with the message `why` unless `fits` passes.
  */
-export function where<T>(codec: Codec<T>, fits: (value: T) => boolean, why: string): Codec<T> {
+export function validated<T>(codec: Codec<T>, fits: (value: T) => boolean, why: string): Codec<T> {
   const decode = (value: Canonical | undefined): T => {
     const decoded = codec.decode(value);
     if (fits(decoded)) return decoded;

@@ -8,7 +8,7 @@
 import { extractPastedWord } from '../bytes.js';
 import { crc32c } from './crc32c.js';
 
-export interface LineFormat {
+export interface MailedLineFormat {
   readonly kind: 'ticket' | 'request' | 'receipt';
   /** Size of the length prefix in bytes; 0 for a format without one. */
   readonly lengthBytes: 0 | 2 | 4;
@@ -16,7 +16,7 @@ export interface LineFormat {
 
 const CRC_BYTES = 4;
 
-export function encodeLine({ kind, lengthBytes }: LineFormat, payload: Uint8Array): string {
+export function encodeLine({ kind, lengthBytes }: MailedLineFormat, payload: Uint8Array): string {
   const head = Buffer.alloc(lengthBytes + CRC_BYTES);
   if (lengthBytes > 0) head.writeUIntBE(payload.byteLength, 0, lengthBytes);
   head.writeUInt32BE(crc32c(payload), lengthBytes);
@@ -24,13 +24,13 @@ export function encodeLine({ kind, lengthBytes }: LineFormat, payload: Uint8Arra
 }
 
 /** `other`: it isn't such a line. `newer`: a later version made it. `cut`: its end is missing. */
-export type LineFault = 'other' | 'newer' | 'cut' | 'damaged';
+export type MailedLineFault = 'other' | 'newer' | 'cut' | 'damaged';
 
 /** Returns the payload, or the reason why the text can't be decoded. */
 export function decodeLine(
-  { kind, lengthBytes }: LineFormat,
+  { kind, lengthBytes }: MailedLineFormat,
   text: string,
-): Uint8Array | LineFault {
+): Uint8Array | MailedLineFault {
   const line = extractPastedWord(text);
   const [, version, encoded = ''] = new RegExp(`^wn-${kind}-(\\d+)\\.(.*)`).exec(line) ?? [];
   if (version !== '1') return version === undefined ? 'other' : 'newer';

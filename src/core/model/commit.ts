@@ -10,8 +10,17 @@ import {
   fromUint64,
   type Canonical,
 } from '../encoding/canonical.js';
-import { fromHex, idBytes, utf8 } from '../bytes.js';
-import { bytes, id, list, nullable, record, text, where, word } from '../encoding/codec.js';
+import { fromHex, cachedFromHex, utf8 } from '../bytes.js';
+import {
+  bytes,
+  id,
+  list,
+  nullable,
+  record,
+  text,
+  validated,
+  enumByIndex,
+} from '../encoding/codec.js';
 import type { Codec, Decoded } from '../encoding/codec.js';
 import { hashEncodedHex, hashHex, verify, type Signer } from './crypto.js';
 import { WnError } from '../errors.js';
@@ -29,25 +38,28 @@ import {
 import {
   COMMIT_OPS_MAX,
   DEPS_MAX,
-  GROUP_BYTES_MAX,
-  GROUPS_MAX,
-  MESSAGE_BYTES_MAX,
+  OP_GROUP_BYTES_MAX,
+  COMMIT_OP_GROUPS_MAX,
+  COMMIT_MESSAGE_BYTES_MAX,
 } from '../limits.js';
-import { decodeOp, encodeOp, isControl, type Op } from './op.js';
+import { decodeOp, encodeOp, isControlOp, type Op } from './op.js';
 
 export const HEADER_VERSION = 1;
 /** SHA-256 and Ed25519. */
-export const ALGORITHMS = 1;
+export const ALGORITHM_SUITE_ID = 1;
 
 /** `part`: the next commit of this log continues the same change. */
-export const KIND = word('kind of commit', ['change', 'part', 'genesis']);
-export type CommitKind = Decoded<typeof KIND>;
+export const COMMIT_KIND_CODEC = enumByIndex('kind of commit', ['change', 'part', 'genesis']);
+export type CommitKind = Decoded<typeof COMMIT_KIND_CODEC>;
 
 /** How a reader interprets a group's bytes. Control groups are never detached or sealed. */
-export const FORM = word('form of group', ['plain', 'control', 'sealed']);
-export type GroupForm = Decoded<typeof FORM>;
+export const GROUP_FORM_CODEC = enumByIndex('form of group', ['plain', 'control', 'sealed']);
+export type GroupForm = Decoded<typeof GROUP_FORM_CODEC>;
 
-export const TIME: Codec<Hlc> = { encode: fromUint64, decode: (value) => asUint64(value, 'time') };
+export const HLC_CODEC: Codec<Hlc> = {
+  encode: fromUint64,
+  decode: (value) => asUint64(value, 'time'),
+};
 
 export interface GroupRef {
   readonly hash: string;
@@ -91,9 +103,9 @@ const GROUP = record('group', {
    */
   scope: nullable(list('scope', id('scope', 16))),
   msg: nullable(
-    where(
+    validated(
       text('message'),
-      (message) => utf8(message).byteLength <= MESSAGE_BYTES_MAX,
+      (message) => utf8(message).byteLength <= COMMIT_MESSAGE_BYTES_MAX,
       'a message over its bound',
     ),
   ),
@@ -110,21 +122,21 @@ export function encodeHeader(header: Header): Uint8Array {
 function headerParts(header: Header): Canonical {
   return [
     HEADER_VERSION,
-    ALGORITHMS,
-    idBytes(header.ws),
-    idBytes(header.dev),
-    idBytes(header.epoch),
+    ALGORITHM_SUITE_ID,
+    cachedFromHex(header.ws),
+    cachedFromHex(header.dev),
+    cachedFromHex(header.epoch),
     header.seq,
     header.prev === null ? null : fromHex(header.prev),
     header.deps.map(fromHex),
     fromUint64(header.hlc),
-    header.cap === null ? null : idBytes(header.cap),
-    KIND.encode(header.kind),
+    header.cap === null ? null : cachedFromHex(header.cap),
+    COMMIT_KIND_CODEC.encode(header.kind),
     header.groups.map((group): Canonical => [
       fromHex(group.hash),
       group.bytes,
       group.ops,
-      FORM.encode(group.form),
+      GROUP_FORM_CODEC.encode(group.form),
     ]),
   ];
 }
@@ -143,11 +155,11 @@ export function encodeGroup(group: OpGroup): Uint8Array {
 
 /** Throws `invalid` for malformed bytes. */
 export function decodeGroup(encoded: Uint8Array): OpGroup {
-  return GROUP.decode(decodeCanonical(encoded, GROUP_BYTES_MAX));
+  return GROUP.decode(decodeCanonical(encoded, OP_GROUP_BYTES_MAX));
 }
 
-export function hlcOf(value: Canonical | undefined): Hlc {
-  return TIME.decode(value);
+export function decodeHlc(value: Canonical | undefined): Hlc {
+  return HLC_CODEC.decode(value);
 }
 
 /** Signs the commit's id with Ed25519. The id is already a tagged hash. */
@@ -193,7 +205,7 @@ export function makeCommit(
 
 /**
  * Validates a commit on its own: limits, the order of deps, op counts, and that control ops occur
- * only in control groups. `Intake` does the checks that need other commits. Group hashes need no
+ * only in control groups. `CommitIntake` does the checks that need other commits. Group hashes need no
  * check, because `makeCommit` and `frame.ts` compute them from the bytes. Returns the decoded
  * groups; absent and sealed ones are null. Throws `invalid`.
  */
@@ -205,7 +217,7 @@ export function checkCommit(commit: Commit): readonly (OpGroup | null)[] {
       throw new WnError('invalid', 'deps out of order or twice');
     }
   }
-  if (header.groups.length > GROUPS_MAX) throw new WnError('invalid', 'too many groups');
+  if (header.groups.length > COMMIT_OP_GROUPS_MAX) throw new WnError('invalid', 'too many groups');
   if ((header.kind === 'genesis') !== (header.ws === NO_WORKSPACE)) {
     throw new WnError('invalid', 'a genesis with a workspace, or another commit without one');
   }
@@ -214,7 +226,8 @@ export function checkCommit(commit: Commit): readonly (OpGroup | null)[] {
   }
   const ops = header.groups.reduce((sum, group) => sum + group.ops, 0);
   if (ops > COMMIT_OPS_MAX) throw new WnError('invalid', `${ops} operations in one commit`);
-  if (lastTime(header) > HLC_MAX) throw new WnError('invalid', 'operations beyond the end of time');
+  if (lastOpTime(header) > HLC_MAX)
+    throw new WnError('invalid', 'operations beyond the end of time');
   if (commit.groups.length !== header.groups.length) throw new WnError('invalid', 'groups missing');
   return header.groups.map((ref, index) => checkGroup(ref, commit.groups[index] ?? null));
 }
@@ -228,7 +241,7 @@ function checkGroup(ref: GroupRef, bytes: Uint8Array | null): OpGroup | null {
   const group = decodeGroup(bytes);
   if (group.ops.length !== ref.ops) throw new WnError('invalid', 'a group that miscounts its ops');
   const control = ref.form === 'control';
-  if (group.ops.some((op) => op.op !== 'unknown' && isControl(op) !== control)) {
+  if (group.ops.some((op) => op.op !== 'unknown' && isControlOp(op) !== control)) {
     throw new WnError('invalid', 'control and ordinary operations in one group');
   }
   return group;
@@ -282,7 +295,7 @@ export function changesWorknodes({ header }: Commit): boolean {
 }
 
 /** The HLC time of the commit's last op. The next commit's time must be greater. */
-export function lastTime(header: Header): Hlc {
+export function lastOpTime(header: Header): Hlc {
   const ops = header.groups.reduce((sum, group) => sum + group.ops, 0);
   return header.hlc + BigInt(Math.max(ops, 1) - 1);
 }

@@ -9,7 +9,7 @@ import * as crypto from 'node:crypto';
 import fastSha256 from 'fast-sha256';
 import { fromHex, toHex, utf8 } from '../bytes.js';
 import type { Canonical } from '../encoding/canonical.js';
-import { writeAfterPrefix } from '../encoding/cborWriter.js';
+import { withPrefixedEncoding } from '../encoding/cborWriter.js';
 import { memoize } from '../collections.js';
 import { WnError } from '../errors.js';
 
@@ -95,12 +95,12 @@ function sha256Hex(bytes: Uint8Array): string {
 
 /** Hashes the canonical encoding of a value without keeping that encoding. Returns hex. */
 export function hashEncodedHex(tag: HashTag, value: Canonical): string {
-  return writeAfterPrefix(prefixOf(tag), value, sha256Hex);
+  return withPrefixedEncoding(prefixOf(tag), value, sha256Hex);
 }
 
 /** Like `hashEncodedHex`, but returns 32 bytes. */
 export function hashEncoded(tag: HashTag, value: Canonical): Uint8Array {
-  return writeAfterPrefix(prefixOf(tag), value, sha256);
+  return withPrefixedEncoding(prefixOf(tag), value, sha256);
 }
 
 /**
@@ -198,7 +198,7 @@ const SMALL_ORDER_Y = new Set([
 ]);
 
 /** Returns the reason why a public key (32 bytes, hex) is unusable, or null if it is fine. */
-export function badPublicKey(publicKey: string): string | null {
+export function whyBadPublicKey(publicKey: string): string | null {
   if (!/^[0-9a-f]{64}$/.test(publicKey)) return 'not 32 bytes';
   const littleEndian = toHex(fromHex(publicKey).slice().reverse());
   const y = BigInt(`0x${littleEndian}`) & (2n ** 255n - 1n);
@@ -210,7 +210,7 @@ export function badPublicKey(publicKey: string): string | null {
 const KEYS_CACHED_MAX = 1_024;
 /** By the public key in hex. Null for an unusable key. */
 const verifyingKey = memoize(KEYS_CACHED_MAX, (hex: string) =>
-  badPublicKey(hex) === null ? publicKey('Ed25519', fromHex(hex)) : null,
+  whyBadPublicKey(hex) === null ? publicKey('Ed25519', fromHex(hex)) : null,
 );
 
 /**
@@ -230,13 +230,13 @@ export function verify(signer: string, tagged: Uint8Array, signature: Uint8Array
 /**
  * The X25519 secret (32 bytes) that belongs to an Ed25519 seed (RFC 8032, 5.1.5, steps 1 and 2).
  */
-export function exchangeSecret(seed: Uint8Array): Uint8Array {
+export function x25519SecretFromSeed(seed: Uint8Array): Uint8Array {
   return crypto.createHash('sha512').update(seed).digest().subarray(0, 32);
 }
 
 /** The X25519 public key of a device's Ed25519 key (hex): u = (1 + y) / (1 - y), RFC 7748, 4.1. */
-export function exchangePublic(publicKey: string): Uint8Array | null {
-  if (badPublicKey(publicKey) !== null) return null;
+export function x25519PublicFromEd25519(publicKey: string): Uint8Array | null {
+  if (whyBadPublicKey(publicKey) !== null) return null;
   const littleEndian = toHex(fromHex(publicKey).slice().reverse());
   const y = BigInt(`0x${littleEndian}`) & (2n ** 255n - 1n);
   const u = ((1n + y) * inverse(FIELD_PRIME + 1n - y)) % FIELD_PRIME;
@@ -254,12 +254,12 @@ function inverse(value: bigint): bigint {
 }
 
 /** The public key (32 bytes) of an X25519 secret. */
-export function exchangePublicOf(secret: Uint8Array): Uint8Array {
+export function x25519PublicFromSecret(secret: Uint8Array): Uint8Array {
   return publicBytes(privateKey('X25519', secret));
 }
 
 /** X25519 key agreement: both sides compute the same 32 bytes. Returns null for a bad key. */
-export function agree(secret: Uint8Array, theirs: Uint8Array): Uint8Array | null {
+export function x25519SharedSecret(secret: Uint8Array, theirs: Uint8Array): Uint8Array | null {
   try {
     return crypto.diffieHellman({
       privateKey: privateKey('X25519', secret),
@@ -278,16 +278,16 @@ export const AEAD_TAG_BYTES = 16;
  * Encrypts with ChaCha20-Poly1305. Each key must be used only once, so the nonce is zero. The tag
  * comes last.
  */
-export function sealOnce(key: Uint8Array, plain: Uint8Array): Uint8Array {
+export function encryptWithOneTimeKey(key: Uint8Array, plain: Uint8Array): Uint8Array {
   const cipher = crypto.createCipheriv(AEAD, key, AEAD_NONCE, { authTagLength: AEAD_TAG_BYTES });
   const sealed = cipher.update(plain);
   return Buffer.concat([sealed, cipher.final(), cipher.getAuthTag()]);
 }
 
 /**
- * Decrypts what `sealOnce` returned. Returns null if the key is wrong or the bytes were changed.
+ * Decrypts what `encryptWithOneTimeKey` returned. Returns null if the key is wrong or the bytes were changed.
  */
-export function openOnce(key: Uint8Array, sealed: Uint8Array): Uint8Array | null {
+export function decryptWithOneTimeKey(key: Uint8Array, sealed: Uint8Array): Uint8Array | null {
   const end = sealed.byteLength - AEAD_TAG_BYTES;
   if (end < 0) return null;
   const cipher = crypto.createDecipheriv(AEAD, key, AEAD_NONCE, { authTagLength: AEAD_TAG_BYTES });

@@ -12,10 +12,16 @@
  * A null `cap` means the capability of the previous commit in this log. Only the first frame of a
  * log that continues another one has `prev`.
  */
-import { asArray, asBytes, asUint, encodeCanonical, viewCanonical } from '../encoding/canonical.js';
+import {
+  asArray,
+  asBytes,
+  asUint,
+  encodeCanonical,
+  decodeCanonicalNoCopy,
+} from '../encoding/canonical.js';
 import { fromHex, toHex } from '../bytes.js';
 import { bytes, hex, id, list, nullable, record, type Codec } from '../encoding/codec.js';
-import { commitId, FORM, groupHash, KIND, TIME } from './commit.js';
+import { commitId, GROUP_FORM_CODEC, groupHash, COMMIT_KIND_CODEC, HLC_CODEC } from './commit.js';
 import type { Commit, GroupRef, Header } from './commit.js';
 import { crc32c } from '../encoding/crc32c.js';
 import { WnError } from '../errors.js';
@@ -28,7 +34,7 @@ import {
   type Epoch,
   type WorkspaceId,
 } from './ids.js';
-import { DEPS_MAX, FRAME_BYTES_MAX, GROUPS_MAX } from '../limits.js';
+import { DEPS_MAX, FRAME_BYTES_MAX, COMMIT_OP_GROUPS_MAX } from '../limits.js';
 
 /** The header fields that follow from a frame's position in its log. */
 export interface FramePosition {
@@ -50,12 +56,12 @@ interface GroupEntry {
 
 const GROUP_ENTRY: Codec<GroupEntry> = {
   encode({ ref: { form, ops, hash, bytes: length }, bytes }) {
-    const head = [FORM.encode(form), ops];
+    const head = [GROUP_FORM_CODEC.encode(form), ops];
     return bytes === null ? [...head, fromHex(hash), length] : [...head, bytes];
   },
   decode(value) {
     const parts = asArray(value, 'group entry');
-    const form = FORM.decode(parts[0]);
+    const form = GROUP_FORM_CODEC.decode(parts[0]);
     const ops = asUint(parts[1], 'count of operations');
     if (parts.length === 3) {
       const bytes = asBytes(parts[2], 'group');
@@ -83,11 +89,11 @@ function bounded<T>(what: string, item: Codec<T>, most: number): Codec<readonly 
 }
 
 const PAYLOAD = record('frame', {
-  hlc: TIME,
+  hlc: HLC_CODEC,
   deps: bounded('deps', hex('dep'), DEPS_MAX),
   cap: nullable(id('capability')),
-  kind: KIND,
-  groups: bounded('groups', GROUP_ENTRY, GROUPS_MAX),
+  kind: COMMIT_KIND_CODEC,
+  groups: bounded('groups', GROUP_ENTRY, COMMIT_OP_GROUPS_MAX),
   sig: nullable(bytes('signature', 64)),
   prev: nullable(hex('prev')),
 });
@@ -108,7 +114,7 @@ export function encodePayload(
  * Rebuilds a commit from a payload. Its groups are views of the payload's bytes. Throws `invalid`.
  */
 export function decodePayload(payload: Uint8Array, place: FramePosition): Commit {
-  const decoded = PAYLOAD.decode(viewCanonical(payload, FRAME_BYTES_MAX));
+  const decoded = PAYLOAD.decode(decodeCanonicalNoCopy(payload, FRAME_BYTES_MAX));
   const { hlc, deps, cap, kind, groups, sig, prev } = decoded;
   if (prev !== null && place.prev !== null)
     throw new WnError('invalid', 'a second chain in one log');
@@ -149,7 +155,7 @@ export function writeRecord(payload: Uint8Array, room: Buffer, at: number): void
   room.set(payload, at + RECORD_HEAD_BYTES);
 }
 
-export type RecordRead =
+export type ReadRecordResult =
   | { readonly ok: true; readonly payload: Uint8Array; readonly next: number }
   /** `torn`: the bytes end before the record does. `damaged`: the bytes are complete but wrong. */
   | { readonly ok: false; readonly why: 'end' | 'torn' | 'damaged' };
@@ -159,7 +165,7 @@ export function readRecord(
   bytes: Uint8Array,
   at: number,
   payloadMax = FRAME_BYTES_MAX,
-): RecordRead {
+): ReadRecordResult {
   if (at === bytes.byteLength) return { ok: false, why: 'end' };
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   if (at + RECORD_HEAD_BYTES > bytes.byteLength) return { ok: false, why: 'torn' };

@@ -32,14 +32,14 @@ export function nextHlc(wallMs: number, greatestSeen: Hlc): Hlc {
 }
 
 /** 16 hex digits. */
-export function timeDigits(time: Hlc): string {
+export function hlcToHex(time: Hlc): string {
   const digits = time.toString(16);
   // Times have 15 digits until the year 4199.
   return digits.length === 15 ? `0${digits}` : digits.padStart(16, '0');
 }
 
 export function stamp(time: Hlc, log: LogId): Stamp {
-  return timeDigits(time) + log;
+  return hlcToHex(time) + log;
 }
 
 export function stampTime(at: Stamp): Hlc {

@@ -2,7 +2,7 @@
  * Identifiers: their types, derivation and printed form. Inside the program an id is lower-case
  * hex, so that string order is byte order.
  */
-import { fromBase32, fromHex, hexToBase32, idBytes, toHex } from '../bytes.js';
+import { fromBase32, fromHex, hexToBase32, cachedFromHex, toHex } from '../bytes.js';
 import { memoize } from '../collections.js';
 import { hashEncodedHex, hashHex } from './crypto.js';
 import { WnError } from '../errors.js';
@@ -42,7 +42,7 @@ const logIds = new Map<Epoch, { readonly device: DeviceId; readonly id: LogId }>
  * all its creation parents, so an author can't move an earlier worknode by reusing its salt.
  */
 export function nodeId(device: DeviceId, salt: Uint8Array, index: number, parent: NodeId): NodeId {
-  const parts = [idBytes(device), salt, index, idBytes(parent)];
+  const parts = [cachedFromHex(device), salt, index, cachedFromHex(parent)];
   return hashEncodedHex('wn/node/1', parts).slice(0, 32);
 }
 

@@ -12,9 +12,19 @@ import {
   fromUint64,
   type Canonical,
 } from '../encoding/canonical.js';
-import { bytes, hex, list, nullable, plain, record, text, uint, word } from '../encoding/codec.js';
+import {
+  bytes,
+  hex,
+  list,
+  nullable,
+  identityCodec,
+  record,
+  text,
+  uint,
+  enumByIndex,
+} from '../encoding/codec.js';
 import type { Codec, Decoded } from '../encoding/codec.js';
-import { fromHex, idBytes, idHex, toHex, utf8 } from '../bytes.js';
+import { fromHex, cachedFromHex, cachedToHex, toHex, utf8 } from '../bytes.js';
 import { WnError } from '../errors.js';
 import { stamp, stampLog, stampTime, type Stamp } from './hlc.js';
 import type { LogId, NodeId } from './ids.js';
@@ -67,7 +77,7 @@ const CUT_ENTRY = record('entry of a cut', {
   log: hex('log of a cut', 16),
   seq: uint('seq of a cut'),
 });
-export type CutEntry = Decoded<typeof CUT_ENTRY>;
+export type LogPosition = Decoded<typeof CUT_ENTRY>;
 
 /** A reference to another op's stamp. A null log is the op's own. */
 export interface StampRef {
@@ -97,7 +107,7 @@ interface TextOp {
 const TEXT: Codec<TextOp> = {
   encode: ({ node, base, runs, tombstones, instead }) => [
     KIND.text,
-    idBytes(node),
+    cachedFromHex(node),
     base === null ? null : BASES.encode(base),
     runs,
     ...(tombstones || instead !== undefined ? [tombstones] : []),
@@ -110,7 +120,7 @@ const TEXT: Codec<TextOp> = {
     const [, node, base, runs, , instead] = asArray(parts, 'text', length);
     return {
       op: 'text',
-      node: asNode(node),
+      node: asNodeId(node),
       base: base === null ? null : BASES.decode(base),
       runs: asArray(runs, 'runs').map(decodeRun),
       tombstones,
@@ -144,8 +154,8 @@ function kind<const Name extends Kind>(name: Name): Codec<Name> {
   return { encode: () => KIND[name], decode: () => name };
 }
 
-const NODE: Codec<NodeId> = { encode: idBytes, decode: asNode };
-const NAME = plain(asName);
+const NODE: Codec<NodeId> = { encode: cachedFromHex, decode: asNodeId };
+const NAME = identityCodec(asName);
 const CAP = hex('capability');
 
 /** The parts of each op, in order (format). */
@@ -160,7 +170,7 @@ const FORMATS = {
     op: kind('create'),
     parent: NODE,
     name: NAME,
-    type: word('type of worknode', NODE_TYPES),
+    type: enumByIndex('type of worknode', NODE_TYPES),
   }),
   place: record('place', { op: kind('place'), node: NODE, parent: NODE, name: NAME }),
   delete: record('delete', { op: kind('delete'), node: NODE }),
@@ -168,10 +178,10 @@ const FORMATS = {
   field: record('field', {
     op: kind('field'),
     node: NODE,
-    path: plain(asFieldPath),
+    path: identityCodec(asFieldPath),
     /** Number of the field type in the registry of `crdt`. */
     type: uint('type of field'),
-    arg: plain((value): Canonical => value ?? null),
+    arg: identityCodec((value): Canonical => value ?? null),
   }),
   text: TEXT,
   grant: record('grant', {
@@ -199,7 +209,7 @@ export type Op =
 const CONTROL: ReadonlySet<Op['op']> = new Set(['genesis', 'grant', 'revoke', 'device', 'seen']);
 
 /** Control ops decide which other ops count. They occur only in control groups. */
-export function isControl({ op }: Op): boolean {
+export function isControlOp({ op }: Op): boolean {
   return CONTROL.has(op);
 }
 
@@ -235,8 +245,8 @@ function asLogRef(value: Canonical | undefined): LogId | null {
   return value === 0 ? null : toHex(asBytes(value, 'log', 16));
 }
 
-export function asNode(value: Canonical | undefined): NodeId {
-  return idHex(asBytes(value, 'worknode', 16));
+export function asNodeId(value: Canonical | undefined): NodeId {
+  return cachedToHex(asBytes(value, 'worknode', 16));
 }
 
 export function asName(value: Canonical | undefined): string {
@@ -259,7 +269,7 @@ export function asFieldPath(value: Canonical | undefined): FieldPath {
 
 /** Encodes a stamp for an op's argument: `time`, or `[log, time]` for another log. */
 export function encodeStampRef(ref: StampRef): Canonical {
-  return ref.log === null ? fromUint64(ref.time) : [idBytes(ref.log), fromUint64(ref.time)];
+  return ref.log === null ? fromUint64(ref.time) : [cachedFromHex(ref.log), fromUint64(ref.time)];
 }
 
 export function decodeStampRef(value: Canonical | undefined): StampRef {
@@ -282,4 +292,4 @@ export function stampRef(at: Stamp, own: LogId): StampRef {
   return { log: log === own ? null : log, time: stampTime(at) };
 }
 
-export const BODY: FieldPath = [ATTRIBUTE.body];
+export const BODY_FIELD_PATH: FieldPath = [ATTRIBUTE.body];

@@ -6,44 +6,44 @@
 import type { NodeType } from './op.js';
 import type { FileStat } from '../ports.js';
 
-export const TYPES: readonly NodeType[] = ['folder', 'file', 'symlink'];
+export const PACKED_NODE_TYPES: readonly NodeType[] = ['folder', 'file', 'symlink'];
 const TYPE_BITS = 3;
-export const FLAG = { stamped: 4, executable: 8, invalid: 16 } as const;
+export const PACKED_FLAG_BITS = { stamped: 4, executable: 8, invalid: 16 } as const;
 
 /** flags u8, node 16, hash 32, five doubles, path u16 + bytes, base u32 + CBOR. */
-export const STAMP_AT = 1 + 16 + 32;
-export const PATH_LENGTH_AT = STAMP_AT + 40;
-export const BASE_LENGTH_AT = PATH_LENGTH_AT + 2;
-export const FIXED_BYTES = BASE_LENGTH_AT + 4;
+export const PACKED_STAT_OFFSET = 1 + 16 + 32;
+export const PATH_LENGTH_OFFSET = PACKED_STAT_OFFSET + 40;
+export const BASE_LENGTH_OFFSET = PATH_LENGTH_OFFSET + 2;
+export const PACKED_HEADER_BYTES = BASE_LENGTH_OFFSET + 4;
 
 /** Checks that the file of the packed entry at `at` hasn't changed since it was stamped. */
-export function isPackedUntouched(view: DataView, at: number, now: FileStat): boolean {
+export function matchesPackedStat(view: DataView, at: number, now: FileStat): boolean {
   const flags = view.getUint8(at);
   return (
-    (flags & FLAG.stamped) !== 0 &&
-    view.getFloat64(at + STAMP_AT + 8, true) === now.mtimeMs &&
-    view.getFloat64(at + STAMP_AT, true) === now.size &&
-    view.getFloat64(at + STAMP_AT + 16, true) === now.ctimeMs &&
-    view.getFloat64(at + STAMP_AT + 32, true) === now.ino &&
-    ((flags & FLAG.executable) !== 0) === now.executable &&
-    TYPES[flags & TYPE_BITS] === now.kind
+    (flags & PACKED_FLAG_BITS.stamped) !== 0 &&
+    view.getFloat64(at + PACKED_STAT_OFFSET + 8, true) === now.mtimeMs &&
+    view.getFloat64(at + PACKED_STAT_OFFSET, true) === now.size &&
+    view.getFloat64(at + PACKED_STAT_OFFSET + 16, true) === now.ctimeMs &&
+    view.getFloat64(at + PACKED_STAT_OFFSET + 32, true) === now.ino &&
+    ((flags & PACKED_FLAG_BITS.executable) !== 0) === now.executable &&
+    PACKED_NODE_TYPES[flags & TYPE_BITS] === now.kind
   );
 }
 
 /** The end of the packed entry at `at`, or null if the bytes hold no entry. */
 export function packedEnd(bytes: Buffer, at: number): number | null {
-  if (at + FIXED_BYTES > bytes.length) return null;
-  const end = packedPathEnd(bytes, at) + bytes.readUInt32LE(at + BASE_LENGTH_AT);
+  if (at + PACKED_HEADER_BYTES > bytes.length) return null;
+  const end = packedPathEnd(bytes, at) + bytes.readUInt32LE(at + BASE_LENGTH_OFFSET);
   return end > bytes.length ? null : end;
 }
 
 /** Start of a packed entry's path, which ends at `packedPathEnd`. */
 export function packedPathStart(at: number): number {
-  return at + FIXED_BYTES;
+  return at + PACKED_HEADER_BYTES;
 }
 
 export function packedPathEnd(bytes: Buffer, at: number): number {
-  return at + FIXED_BYTES + bytes.readUInt16LE(at + PATH_LENGTH_AT);
+  return at + PACKED_HEADER_BYTES + bytes.readUInt16LE(at + PATH_LENGTH_OFFSET);
 }
 
 export function packedPath(bytes: Buffer, at: number): string {
@@ -51,5 +51,5 @@ export function packedPath(bytes: Buffer, at: number): string {
 }
 
 export function packedType(bytes: Buffer, at: number): NodeType {
-  return TYPES[bytes.readUInt8(at) & TYPE_BITS] ?? 'file';
+  return PACKED_NODE_TYPES[bytes.readUInt8(at) & TYPE_BITS] ?? 'file';
 }

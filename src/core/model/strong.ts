@@ -85,7 +85,7 @@ const NOBODY: DeviceId = '0'.repeat(64);
  * The inputs, besides the parent folder, from which `namePlaceholderId` derives its id. The device
  * is all zeros, so no real device can create that worknode.
  */
-export function nameStep(name: string) {
+export function namePlaceholderCreationStep(name: string) {
   return { device: NOBODY, salt: hashEncoded('wn/name/1', name).slice(0, SALT_BYTES), index: 0 };
 }
 
@@ -95,7 +95,7 @@ export function nameStep(name: string) {
  * So of several concurrent creates with the same name, only one succeeds.
  */
 export function namePlaceholderId(parent: NodeId, name: string): NodeId {
-  const { device, salt, index } = nameStep(name);
+  const { device, salt, index } = namePlaceholderCreationStep(name);
   return nodeId(device, salt, index, parent);
 }
 

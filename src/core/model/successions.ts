@@ -2,7 +2,7 @@
  * Recoveries of a workspace's consensus group, as pure data. `consensus` decides whether they are
  * valid. `sync` compares them with a peer's before either side sends its strong log.
  */
-import { flag, id, list, record, uint, where, type Decoded } from '../encoding/codec.js';
+import { flag, id, list, record, uint, validated, type Decoded } from '../encoding/codec.js';
 
 /** A recovery: the group continued under a new id after it had lost its majority. */
 const SUCCESSION = record('recovery', {
@@ -18,7 +18,7 @@ const SUCCESSION = record('recovery', {
 });
 export type Succession = Decoded<typeof SUCCESSION>;
 
-export const { encode: encodeSuccessions, decode: decodeSuccessions } = where(
+export const { encode: encodeSuccessions, decode: decodeSuccessions } = validated(
   list('recoveries', SUCCESSION),
   (all) => all.every(({ index }, at) => index > (all[at - 1]?.index ?? 0)),
   'recoveries out of order',
@@ -28,7 +28,7 @@ export const { encode: encodeSuccessions, decode: decodeSuccessions } = where(
  * The comparison of two strong logs of one workspace: the last entry that they surely share, and
  * the log that counts.
  */
-export interface Agreement {
+export interface SuccessionComparison {
   readonly upTo: number;
   readonly counts: 'ours' | 'theirs' | 'both';
 }
@@ -41,7 +41,7 @@ export interface Agreement {
 export function compareSuccessions(
   ours: readonly Succession[],
   theirs: readonly Succession[],
-): Agreement {
+): SuccessionComparison {
   let at = 0;
   while (at < ours.length && ours[at]?.group === theirs[at]?.group) at += 1;
   const [own, other] = [ours.slice(at), theirs.slice(at)];

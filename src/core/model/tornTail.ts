@@ -6,7 +6,7 @@
  */
 import { crc32c } from '../encoding/crc32c.js';
 import { readRecord, RECORD_HEAD_BYTES } from './frame.js';
-import { FRAME_BYTES_MAX, RESYNC_BYTES_MAX } from '../limits.js';
+import { FRAME_BYTES_MAX, DAMAGE_SCAN_BYTES_MAX } from '../limits.js';
 
 /** `rest` holds the file's last bytes, starting with the first unreadable record. */
 export function looksTorn(rest: Uint8Array): boolean {
@@ -23,8 +23,8 @@ const SECTOR_BYTES = 512;
  * A disk writes sectors in any order. So whole records may follow one that has a hole (a sector of
  * zeros). No append starts before the previous one returned, and a flipped bit can't make a hole.
  */
-export function isUnfinished(rest: Uint8Array, at: number): boolean {
-  return hasHole(rest, at) || (isCutShort(rest) && !holdsRecord(rest));
+export function isInterruptedAppend(rest: Uint8Array, at: number): boolean {
+  return hasHole(rest, at) || (isCutShort(rest) && !hasLaterIntactRecord(rest));
 }
 
 /** Checks whether some sector of the first record has only zeros within the record. */
@@ -58,9 +58,9 @@ export function isCutShort(rest: Uint8Array): boolean {
  * which saves most checksums. Returns true if checking costs more than the limit, since only
  * crafted bytes do.
  */
-export function holdsRecord(rest: Uint8Array): boolean {
+export function hasLaterIntactRecord(rest: Uint8Array): boolean {
   const view = new DataView(rest.buffer, rest.byteOffset, rest.byteLength);
-  let budget = RESYNC_BYTES_MAX;
+  let budget = DAMAGE_SCAN_BYTES_MAX;
   for (let at = 1; at + RECORD_HEAD_BYTES < rest.byteLength; at++) {
     if ((rest[at + RECORD_HEAD_BYTES] ?? 0) >> 5 !== 4) continue;
     const length = view.getUint32(at, true);

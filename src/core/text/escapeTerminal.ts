@@ -29,7 +29,7 @@ export function escapeTerminal(text: string): string {
 }
 
 /** As `escapeTerminal`, for text of several lines: newlines and tabs stay. */
-export function escapeBlock(text: string): string {
+export function escapeTerminalMultiline(text: string): string {
   if (!SUSPECT.test(text)) return text;
   return text.replace(UNSAFE, (character) =>
     character === '\n' || character === '\t' ? character : escapeCharacter(character),

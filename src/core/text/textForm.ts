@@ -13,13 +13,13 @@ import { TEXT_BYTES_MAX } from '../limits.js';
 export type Eol = (typeof EOLS)[number];
 export const EOLS = ['lf', 'crlf', 'cr', 'raw'] as const;
 
-export interface TextForm {
+export interface EolAndBom {
   readonly eol: Eol;
   readonly bom: boolean;
 }
 
 export type DecodedText =
-  | ({ readonly ok: true; readonly text: string } & TextForm)
+  | ({ readonly ok: true; readonly text: string } & EolAndBom)
   | { readonly ok: false; readonly why: 'invalid-utf8' | 'binary' | 'too-large' };
 
 const BOM = '\ufeff';
@@ -48,7 +48,7 @@ export function decodeText(bytes: Uint8Array): DecodedText {
  * Encodes a file's text. With `crlf`, a CR LF that is already in the text gets no second CR. A
  * merge with a file of mixed line ends can leave one there.
  */
-export function encodeText(text: string, form: TextForm): Uint8Array {
+export function encodeText(text: string, form: EolAndBom): Uint8Array {
   const lines = withLineEnds(text, form.eol);
   return Buffer.from(form.bom ? BOM + lines : lines, 'utf8');
 }
@@ -62,7 +62,7 @@ function withLineEnds(text: string, eol: Eol): string {
  * Merges line ends and byte order mark three ways: for each, `mine` wins if it differs from `base`,
  * else `theirs`.
  */
-export function mergedForm(base: TextForm, mine: TextForm, theirs: TextForm): TextForm {
+export function mergeEolAndBom(base: EolAndBom, mine: EolAndBom, theirs: EolAndBom): EolAndBom {
   return {
     eol: mine.eol === base.eol ? theirs.eol : mine.eol,
     bom: mine.bom === base.bom ? theirs.bom : mine.bom,

@@ -12,7 +12,7 @@ export function countCodePoints(text: string): number {
 }
 
 /** Undefined for text with a lone surrogate, which UTF-8 can't represent. */
-export function countWellFormed(text: string): number | undefined {
+export function countCodePointsIfWellFormed(text: string): number | undefined {
   let count = 0;
   for (let i = 0; i < text.length; i += 1) {
     if (isPair(text, i)) i += 1;

@@ -5,14 +5,14 @@
  */
 import { countCodePoints, toCodePoints } from './codepoints.js';
 import { widenToClusters } from './graphemes.js';
-import { diffByLine, linesOf, withLineEnd, type LineDiff } from './lines.js';
+import { diffByLine, linesOf, withFinalNewline, type LineDiff } from './lines.js';
 import {
   editScript,
   newDiffBudget,
   shiftEdit,
-  slide,
+  slideEditsToEnd,
   type DiffEdit,
-  type MaySlide,
+  type CanSlideEdit,
 } from './myers.js';
 import type { TextRun } from '../../core/model/op.js';
 
@@ -22,7 +22,7 @@ const DIFF_CONTEXT_LINES = 3;
  * Runs that turn `before` into `after`, in ascending order. No run splits a grapheme of either
  * text.
  */
-export function diffText(before: string, after: string): TextRun[] {
+export function diffToTextRuns(before: string, after: string): TextRun[] {
   return toRuns(before, after, editsBetween(before, after));
 }
 
@@ -44,7 +44,7 @@ export interface Hunk {
   readonly lines: readonly string[];
 }
 
-export function diffLines(before: string, after: string): Hunk[] {
+export function unifiedDiffHunks(before: string, after: string): Hunk[] {
   const diff = diffByLine(before, after);
   const groups: DiffEdit[][] = [];
   for (const edit of diff.edits) {
@@ -103,7 +103,7 @@ function marked(
 }
 
 /** The total bytes of each distinct line. */
-export function bytesOfLines(text: string): ReadonlyMap<string, number> {
+export function bytesPerDistinctLine(text: string): ReadonlyMap<string, number> {
   const bytes = new Map<string, number>();
   for (const line of linesOf(text)) {
     bytes.set(line, (bytes.get(line) ?? 0) + Buffer.byteLength(line));
@@ -112,7 +112,7 @@ export function bytesOfLines(text: string): ReadonlyMap<string, number> {
 }
 
 /** The bytes of common lines as a share of the larger text, from 0 to 1. */
-export function similarity(a: string, b: string): number {
+export function lineSimilarity(a: string, b: string): number {
   const larger = Math.max(Buffer.byteLength(a), Buffer.byteLength(b));
   return larger === 0 ? 1 : sharedBytes(a, b) / larger;
 }
@@ -121,15 +121,16 @@ export function similarity(a: string, b: string): number {
  * The share of a text's lines, in bytes, that another text still contains, from 0 to 1. Appending
  * never reduces it, even if the last line had no line end.
  */
-export function keptShare(before: string, after: string): number {
-  const [was, is] = [withLineEnd(before), withLineEnd(after)];
+export function fractionOfLinesKept(before: string, after: string): number {
+  const [was, is] = [withFinalNewline(before), withFinalNewline(after)];
   return was === '' ? 0 : sharedBytes(was, is) / Buffer.byteLength(was);
 }
 
 function sharedBytes(a: string, b: string): number {
-  const other = bytesOfLines(b);
+  const other = bytesPerDistinctLine(b);
   let shared = 0;
-  for (const [line, bytes] of bytesOfLines(a)) shared += Math.min(bytes, other.get(line) ?? 0);
+  for (const [line, bytes] of bytesPerDistinctLine(a))
+    shared += Math.min(bytes, other.get(line) ?? 0);
   return shared;
 }
 
@@ -143,7 +144,7 @@ function unitEdits(before: string, after: string): DiffEdit[] {
     const b = toCodePoints(after.slice(bStarts[hunk.bStart], bStarts[hunk.bEnd]));
     const { edits, isShortest } = editScript(a, b, effort);
     const toUnits = unitsFrom(a, b, aStarts[hunk.aStart]!, bStarts[hunk.bStart]!);
-    const slid = slide(edits, keepInLine(a), keepInLine(b), a.length);
+    const slid = slideEditsToEnd(edits, keepInLine(a), keepInLine(b), a.length);
     const whole = slid.map((edit, at) => slideToWordBoundary(edit, slid[at - 1]?.aEnd ?? -1, a, b));
     return { isShortest, edits: joinNearbyEdits(whole, a).map(toUnits) };
   };
@@ -218,7 +219,7 @@ function sizeOf({ aStart, aEnd, bStart, bEnd }: DiffEdit): number {
 const NEWLINE = 10;
 
 /** Prevents edits from moving to another line. */
-function keepInLine(points: Uint32Array): MaySlide {
+function keepInLine(points: Uint32Array): CanSlideEdit {
   return (one, other) =>
     points[one] === points[other] && !points.subarray(one, other + 1).includes(NEWLINE);
 }

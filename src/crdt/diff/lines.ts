@@ -9,9 +9,9 @@ import {
   editScript,
   newDiffBudget,
   shiftEdit,
-  slide,
+  slideEditsToEnd,
   type DiffEdit,
-  type MaySlide,
+  type CanSlideEdit,
 } from './myers.js';
 
 /** The result of a line diff. */
@@ -39,11 +39,16 @@ export function diffByLine(a: string, b: string, effort = newDiffBudget()): Line
   const aIds = numberLines(a, aStarts.subarray(aStart, aEnd + 1), idOf);
   const bIds = numberLines(b, bStarts.subarray(bStart, bEnd + 1), idOf);
   const found = sequenceEdits(aIds, bIds, effort).map((edit) => shiftEdit(edit, aStart, bStart));
-  const edits = slide(found, equalLines(a, aStarts), equalLines(b, bStarts), aStarts.length - 1);
+  const edits = slideEditsToEnd(
+    found,
+    equalLines(a, aStarts),
+    equalLines(b, bStarts),
+    aStarts.length - 1,
+  );
   return { edits, aStarts, bStarts };
 }
 
-function equalLines(text: string, starts: Int32Array): MaySlide {
+function equalLines(text: string, starts: Int32Array): CanSlideEdit {
   const line = (at: number): string => text.slice(starts[at], starts[at + 1]);
   return (one, other) => line(one) === line(other);
 }
@@ -78,7 +83,7 @@ export function* linesOf(text: string): Generator<string> {
 }
 
 /** The text with a line end after its last line. */
-export function withLineEnd(text: string): string {
+export function withFinalNewline(text: string): string {
   return text === '' || text.endsWith('\n') ? text : `${text}\n`;
 }
 
@@ -132,9 +137,9 @@ function numberLines(text: string, starts: Int32Array, idOf: Map<string, number>
 
 /** Pairs of equal lines that occur once in each text: the longest series that ascends in both. */
 function anchors(a: Int32Array, b: Int32Array): (readonly [number, number])[] {
-  const inB = uniquePositions(b);
+  const inB = positionsOfUniqueIds(b);
   const pairs: (readonly [number, number])[] = [];
-  for (const [id, at] of uniquePositions(a)) {
+  for (const [id, at] of positionsOfUniqueIds(a)) {
     const other = inB.get(id);
     if (other !== undefined) pairs.push([at, other]);
   }
@@ -155,7 +160,7 @@ function anchors(a: Int32Array, b: Int32Array): (readonly [number, number])[] {
  * Positions of the ids that occur once, in ascending order. If `isCounted` is given, only these
  * positions count.
  */
-export function uniquePositions(
+export function positionsOfUniqueIds(
   ids: Int32Array,
   isCounted?: (at: number) => boolean,
 ): ReadonlyMap<number, number> {

@@ -43,7 +43,7 @@ export function editScript(a: Sequence, b: Sequence, effort = newDiffBudget()): 
 }
 
 /** The edits between two lists of texts. */
-export function diffTexts(
+export function diffStringLists(
   before: readonly string[],
   after: readonly string[],
 ): readonly DiffEdit[] {
@@ -116,17 +116,17 @@ function trimEnds(a: Sequence, b: Sequence): DiffEdit | undefined {
 }
 
 /** Checks whether two elements are equal and edits may move across them. */
-export type MaySlide = (one: number, other: number) => boolean;
+export type CanSlideEdit = (one: number, other: number) => boolean;
 
 /**
  * Moves pure insertions and deletions as far towards the end as the result stays the same: of "aa",
  * the last one is deleted. So two authors who make the same change edit the same position, even if
  * their other changes differ.
  */
-export function slide(
+export function slideEditsToEnd(
   edits: readonly DiffEdit[],
-  a: MaySlide,
-  b: MaySlide,
+  a: CanSlideEdit,
+  b: CanSlideEdit,
   aLength: number,
 ): DiffEdit[] {
   let limit = aLength + 1;

@@ -2,9 +2,9 @@
  * Matches the units of a text with those of its next version. Equal units match first. Two other
  * units match if they share most of their words; then one is an edited version of the other.
  */
-import { diffTexts, type DiffEdit } from '../diff/myers.js';
+import { diffStringLists, type DiffEdit } from '../diff/myers.js';
 import { bestPairs } from './bestPairs.js';
-import { keyOf, similarity } from './units.js';
+import { collapseWhitespace, wordSimilarity } from './units.js';
 
 const LIKE = 0.5;
 /** With more pairs to compare, a changed range counts as a single edit. */
@@ -15,7 +15,7 @@ export function alignUnits(
   before: readonly string[],
   after: readonly string[],
 ): readonly DiffEdit[] {
-  const edits = diffTexts(before.map(keyOf), after.map(keyOf));
+  const edits = diffStringLists(before.map(collapseWhitespace), after.map(collapseWhitespace));
   return edits.flatMap((edit) => pairUp(edit, before, after));
 }
 
@@ -29,7 +29,7 @@ function pairUp(
   if (rows === 0 || columns === 0 || rows * columns > PAIRS_MAX) return [edit];
   if (rows === 1 && columns === 1) return [edit];
   const pairs = bestPairs(rows, columns, (row, column) => {
-    const alike = similarity(before[aStart + row]!, after[bStart + column]!);
+    const alike = wordSimilarity(before[aStart + row]!, after[bStart + column]!);
     return alike < LIKE ? 0 : alike;
   });
   if (pairs.length === 0) return [edit];

@@ -4,56 +4,62 @@
  * manual merges. A sorted list stays sorted.
  */
 import { internKey } from '../../core/collections.js';
-import type { Collection, Item } from './dataTree.js';
-import { labelItems, type Labels } from './labelItems.js';
-import { equalPairs, Match } from './matchItems.js';
+import type { CollectionNode, DataItem } from './dataTree.js';
+import { identifyItems, type ItemIdentities } from './labelItems.js';
+import { commonSubsequencePairs, ItemMatching } from './matchItems.js';
 import type { MergeSide, ThreeWay } from './merged.js';
 
 /** One item in its three versions. Undefined in a version that lacks it. */
-export type AlignedItem = ThreeWay<Item | undefined>;
+export type AlignedItem = ThreeWay<DataItem | undefined>;
 
 /**
  * Says whether the merged list has an item: `both` if it always does, undefined if it never does.
  * If one side edited the item and the other deleted it, returns the editing side: the item stays
  * only if that side wins.
  */
-export function shownBy({ base, earlier, later }: AlignedItem): MergeSide | 'both' | undefined {
+export function sideKeepingItem({
+  base,
+  earlier,
+  later,
+}: AlignedItem): MergeSide | 'both' | undefined {
   if (base === undefined || (earlier !== undefined && later !== undefined)) return 'both';
   if (earlier !== undefined && isEdited(base, earlier)) return 'earlier';
   return later !== undefined && isEdited(base, later) ? 'later' : undefined;
 }
 
-function isEdited(base: Item, side: Item): boolean {
+function isEdited(base: DataItem, side: DataItem): boolean {
   return base.value.id !== side.value.id || commentsOf(base) !== commentsOf(side);
 }
 
-function commentsOf({ above, middle, tail }: Item): string {
+function commentsOf({ above, middle, tail }: DataItem): string {
   return `${above}${middle}${tail}`.replace(/\s+/g, '');
 }
 
-export interface Alignment {
+export interface MergedItemOrder {
   readonly units: readonly AlignedItem[];
   /** The order if the earlier side wins. Undefined if that is the same. */
   readonly earlierOrder: readonly AlignedItem[] | undefined;
 }
 
 /** Undefined if it is unclear which items correspond. */
-export function alignItems(versions: ThreeWay<Collection>): Alignment | undefined {
+export function alignItems(versions: ThreeWay<CollectionNode>): MergedItemOrder | undefined {
   const order = new Order(versions);
   if (!order.isClear) return undefined;
   const units = order.wonBy('later');
   if (versions.base.kind === 'map' || !order.isContested) return { units, earlierOrder: undefined };
   const others = order.wonBy('earlier');
-  const isSame = others.every((unit, at) => itemOf(unit) === itemOf(units[at]!));
+  const isSame = others.every(
+    (unit, at) => latestVersionOfItem(unit) === latestVersionOfItem(units[at]!),
+  );
   return { units, earlierOrder: isSame ? undefined : others };
 }
 
-export function itemOf({ earlier, later }: AlignedItem): Item {
+export function latestVersionOfItem({ earlier, later }: AlignedItem): DataItem {
   return (later ?? earlier)!;
 }
 
 /** In TOML, a key in one version may be a table in another. */
-function isTable({ key, name }: Item): boolean {
+function isTable({ key, name }: DataItem): boolean {
   return key !== undefined && (name === '' || name.startsWith('['));
 }
 
@@ -66,16 +72,16 @@ function inOneForm(unit: AlignedItem): AlignedItem | undefined {
   const { base, earlier, later } = unit;
   if (earlier === undefined || later === undefined) return unit;
   if (isTable(earlier) === isTable(later)) return unit;
-  const isKept = (side: Item): boolean => base?.value.id === side.value.id;
-  const isSame = (side: Item): boolean => isKept(side) && isTable(base!) === isTable(side);
+  const isKept = (side: DataItem): boolean => base?.value.id === side.value.id;
+  const isSame = (side: DataItem): boolean => isKept(side) && isTable(base!) === isTable(side);
   if (isSame(earlier) || (isKept(earlier) && !isKept(later)))
     return { base: undefined, earlier: undefined, later };
   return isKept(later) ? { base: undefined, earlier, later: undefined } : undefined;
 }
 
 class Order {
-  private readonly labels: Labels;
-  private readonly matches: Readonly<Record<MergeSide, Match>>;
+  private readonly labels: ItemIdentities;
+  private readonly matches: Readonly<Record<MergeSide, ItemMatching>>;
   /** The items of the common version. */
   private readonly units: readonly AlignedItem[];
   /**
@@ -87,17 +93,17 @@ class Order {
    * New items of both sides, by label. If no version has duplicates, equal new items count as one
    * even at different positions.
    */
-  private readonly newLabels: Readonly<Record<MergeSide, ReadonlyMap<number, Item>>>;
+  private readonly newLabels: Readonly<Record<MergeSide, ReadonlyMap<number, DataItem>>>;
   private sorting: Compare | undefined;
   /** True if both sides moved the same item. */
   readonly isContested: boolean;
   readonly isClear: boolean;
 
-  constructor(private readonly versions: ThreeWay<Collection>) {
+  constructor(private readonly versions: ThreeWay<CollectionNode>) {
     const { base, earlier, later } = versions;
-    const labels = labelItems([base, earlier, later]);
-    const one = new Match(base.items, earlier.items, labels);
-    const other = new Match(base.items, later.items, labels);
+    const labels = identifyItems([base, earlier, later]);
+    const one = new ItemMatching(base.items, earlier.items, labels);
+    const other = new ItemMatching(base.items, later.items, labels);
     this.labels = labels;
     this.matches = { earlier: one, later: other };
     const units = base.items.map((item, at) =>
@@ -111,13 +117,13 @@ class Order {
     this.units = units.filter((unit) => unit !== undefined);
     this.units.forEach((unit, at) => {
       const isMoved = one.moved.has(at) || other.moved.has(at);
-      if (!isMoved && shownBy(unit) !== undefined) this.anchors.set(at, this.anchors.size);
+      if (!isMoved && sideKeepingItem(unit) !== undefined) this.anchors.set(at, this.anchors.size);
     });
     this.isContested = [...one.moved].some((at) => other.moved.has(at));
     const isSet = [base, earlier, later].every(
       ({ items }) => new Set(items.map(labels.of)).size === items.length,
     );
-    const newLabels = ({ items }: Collection, { origins }: Match) => {
+    const newLabels = ({ items }: CollectionNode, { origins }: ItemMatching) => {
       const added = isSet ? items.filter((_, at) => origins[at] === -1) : [];
       return new Map(added.map((item) => [labels.of(item), item]));
     };
@@ -135,7 +141,7 @@ class Order {
     }
     this.join(earlier[slot]!, later[slot]!, order);
     // TOML requires keys before tables.
-    const isLast = (unit: AlignedItem): boolean => isTable(itemOf(unit));
+    const isLast = (unit: AlignedItem): boolean => isTable(latestVersionOfItem(unit));
     return order.some(isLast)
       ? [...order.filter((unit) => !isLast(unit)), ...order.filter(isLast)]
       : order;
@@ -158,7 +164,7 @@ class Order {
 
   /** The side that decides the position of an item that isn't an anchor. */
   private placedBy(origin: number, winner: MergeSide): MergeSide | undefined {
-    if (shownBy(this.units[origin]!) === undefined) return undefined;
+    if (sideKeepingItem(this.units[origin]!) === undefined) return undefined;
     const isMovedEarlier = this.matches.earlier.moved.has(origin);
     if (isMovedEarlier === this.matches.later.moved.has(origin)) return winner;
     return isMovedEarlier ? 'earlier' : 'later';
@@ -173,7 +179,10 @@ class Order {
     if (earlier.length + later.length === 0) return;
     const numbers = new Map<number | AlignedItem, number>();
     const number = (unit: AlignedItem): number => internKey(this.newLabel(unit) ?? unit, numbers);
-    const pairs = equalPairs(Int32Array.from(earlier, number), Int32Array.from(later, number));
+    const pairs = commonSubsequencePairs(
+      Int32Array.from(earlier, number),
+      Int32Array.from(later, number),
+    );
     let [from, to] = [0, 0];
     for (const [nextFrom, nextTo] of [...pairs, [earlier.length, later.length] as const]) {
       const one = earlier.slice(from, nextFrom).filter(this.isOnlyHere);
@@ -186,7 +195,7 @@ class Order {
   }
 
   private newLabel(unit: AlignedItem): number | undefined {
-    return unit.base === undefined ? this.labels.of(itemOf(unit)) : undefined;
+    return unit.base === undefined ? this.labels.of(latestVersionOfItem(unit)) : undefined;
   }
 
   /** For an item that both sides added, the later side's position counts. */
@@ -208,21 +217,26 @@ class Order {
     const units = [...later, ...earlier];
     if (earlier.length === 0 || later.length === 0) return units;
     const compare = (this.sorting ??= sortingOf(Object.values(this.versions), this.labels.nameOf));
-    return units.sort((one, other) => compare(itemOf(one), itemOf(other)));
+    return units.sort((one, other) =>
+      compare(latestVersionOfItem(one), latestVersionOfItem(other)),
+    );
   }
 }
 
-function newUnit(side: MergeSide, item: Item): AlignedItem {
+function newUnit(side: MergeSide, item: DataItem): AlignedItem {
   return { base: undefined, earlier: undefined, later: undefined, [side]: item };
 }
 
-type Compare = (one: Item, other: Item) => number;
+type Compare = (one: DataItem, other: DataItem) => number;
 
 /** Shorter lists may be sorted by coincidence. */
 const SORTED_ITEMS_MIN = 3;
 
 /** The order that a list has in all versions. If there is none, all items count as equal. */
-function sortingOf(versions: readonly Collection[], nameOf: (item: Item) => string): Compare {
+function sortingOf(
+  versions: readonly CollectionNode[],
+  nameOf: (item: DataItem) => string,
+): Compare {
   if (versions.some(({ items }) => items.length < SORTED_ITEMS_MIN)) return () => 0;
   for (const order of [byNumber, byCharacters, byLetters]) {
     const compare: Compare = (one, other) => order(nameOf(one), nameOf(other));
@@ -231,7 +245,7 @@ function sortingOf(versions: readonly Collection[], nameOf: (item: Item) => stri
   return () => 0;
 }
 
-function isSorted(items: readonly Item[], compare: Compare): boolean {
+function isSorted(items: readonly DataItem[], compare: Compare): boolean {
   return items.every((item, at) => at === 0 || compare(items[at - 1]!, item) < 0);
 }
 

@@ -3,13 +3,13 @@
 export type IndexPair = readonly [before: number, after: number];
 
 /** The similarity of two items; 0 if they don't match. */
-export type Comparison = (row: number, column: number) => number;
+export type PairSimilarity = (row: number, column: number) => number;
 
 /** Selects pairs in ascending order with the greatest total similarity. */
 export function bestPairs(
   rows: number,
   columns: number,
-  likeness: Comparison,
+  likeness: PairSimilarity,
 ): readonly IndexPair[] {
   const width = columns + 1;
   const like = new Float64Array((rows + 1) * width);

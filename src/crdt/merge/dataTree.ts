@@ -6,7 +6,7 @@
 
 import { internKey } from '../../core/collections.js';
 
-export type DataNode = ScalarNode | Collection;
+export type DataNode = ScalarNode | CollectionNode;
 
 export interface ScalarNode {
   readonly kind: 'scalar';
@@ -16,7 +16,7 @@ export interface ScalarNode {
 }
 
 /** Its text has the form `open head item (, gap item)* end close`. */
-export interface Collection {
+export interface CollectionNode {
   readonly kind: 'map' | 'list';
   readonly id: number;
   readonly text: string;
@@ -28,7 +28,7 @@ export interface Collection {
   readonly open: string;
   /** The text before the first item and its comments. */
   readonly head: string;
-  readonly items: readonly Item[];
+  readonly items: readonly DataItem[];
   /** The text after the last item. */
   readonly end: string;
   readonly close: string;
@@ -40,7 +40,7 @@ export interface Collection {
   readonly gap: string | undefined;
 }
 
-export interface Item {
+export interface DataItem {
   /** The key of a map's item, without regard to quotes. */
   readonly key: string | undefined;
   /** White space after the previous item. Undefined for the first item. */
@@ -58,7 +58,7 @@ export interface Item {
 
 export interface DataDocument {
   /** A list of the file's values. Only YAML allows several. */
-  readonly root: Collection;
+  readonly root: CollectionNode;
   /** True if the text strictly follows its format. */
   readonly isStrict: boolean;
   /** True if most programs for this format accept the text. */
@@ -66,20 +66,20 @@ export interface DataDocument {
 }
 
 /** Thrown if the text isn't valid in its format. */
-export class MalformedData extends Error {}
+export class MalformedDataError extends Error {}
 
 /**
  * Thrown if the text may be valid but isn't supported here, because it is too large or very
  * unusual.
  */
-export class UnsupportedData extends MalformedData {}
+export class UnsupportedDataError extends MalformedDataError {}
 
 /** The document that `read` returns. Null if the text can't be read. */
 export function readOrNull(read: () => DataDocument): DataDocument | null {
   try {
     return read();
   } catch (error) {
-    if (error instanceof MalformedData) return null;
+    if (error instanceof MalformedDataError) return null;
     throw error;
   }
 }
@@ -94,8 +94,8 @@ export interface KeyedValue {
  * Assigns ids to values: two values have the same id only if they are equal. Also caches scalars
  * and small collections by their text, so that versions share common parts.
  */
-export class ValueIds {
-  readonly collections = new Map<string, Collection>();
+export class ValueInterner {
+  readonly collections = new Map<string, CollectionNode>();
   private readonly scalars = new Map<string, ScalarNode>();
   private readonly ids = new Map<string, number>();
   private readonly keys = new Map<string, number>();

@@ -4,31 +4,31 @@
  * value.
  */
 import { internKey } from '../../core/collections.js';
-import type { Collection, DataNode, Item } from './dataTree.js';
+import type { CollectionNode, DataNode, DataItem } from './dataTree.js';
 
 /** Names of fields that usually identify objects. */
 const IDENTIFIER = /^_?(?:id|uuid|guid|key)$/i;
 /** Numbers, booleans and null don't identify an object: many have the same value, or it changes. */
 const NO_NAME = /^(?:[-+.]?\d.*|true|false|null|~)?$/i;
 
-export interface Labels {
-  readonly of: (item: Item) => number;
+export interface ItemIdentities {
+  readonly of: (item: DataItem) => number;
   /** The text by which sorted lists and maps are sorted. */
-  readonly nameOf: (item: Item) => string;
+  readonly nameOf: (item: DataItem) => string;
   /**
    * True if the item has a key or an identifying field. It never matches an item with another name.
    */
-  readonly isNamed: (item: Item) => boolean;
+  readonly isNamed: (item: DataItem) => boolean;
 }
 
-export function labelItems(versions: readonly Collection[]): Labels {
+export function identifyItems(versions: readonly CollectionNode[]): ItemIdentities {
   if (versions[0]!.kind === 'map') {
     const keys = new Map<string, number>();
-    const of = ({ key = '' }: Item): number => internKey(key, keys);
+    const of = ({ key = '' }: DataItem): number => internKey(key, keys);
     return { of, nameOf: ({ key = '' }) => key, isNamed: () => true };
   }
   const field = identifyingField(versions);
-  const nameIn = (item: Item): DataNode | undefined =>
+  const nameIn = (item: DataItem): DataNode | undefined =>
     field === undefined ? undefined : scalarOf(item, field);
   return {
     of: (item) => {
@@ -44,7 +44,7 @@ export function labelItems(versions: readonly Collection[]): Labels {
  * The field that identifies objects: an id, or else the field with the most values that are unique
  * in every version.
  */
-function identifyingField(versions: readonly Collection[]): string | undefined {
+function identifyingField(versions: readonly CollectionNode[]): string | undefined {
   const counted = versions.map(countValues);
   let best: string | undefined;
   // A single common value may be a coincidence.
@@ -63,7 +63,7 @@ function identifyingField(versions: readonly Collection[]): string | undefined {
 type Counts = ReadonlyMap<number, number>;
 
 /** For each field of the objects in a list, the number of occurrences of each value. */
-function countValues({ items }: Collection): Map<string, Map<number, number>> {
+function countValues({ items }: CollectionNode): Map<string, Map<number, number>> {
   const fields = new Map<string, Map<number, number>>();
   for (const { value } of items) {
     for (const { key = '', value: name } of value.kind === 'map' ? value.items : []) {
@@ -75,7 +75,7 @@ function countValues({ items }: Collection): Map<string, Map<number, number>> {
   return fields;
 }
 
-function scalarOf({ value }: Item, field: string): DataNode | undefined {
+function scalarOf({ value }: DataItem, field: string): DataNode | undefined {
   if (value.kind !== 'map') return undefined;
   const found = value.items.find(({ key }) => key === field)?.value;
   return found !== undefined && isName(found, field) ? found : undefined;

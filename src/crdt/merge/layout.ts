@@ -3,18 +3,18 @@
  * side changed the formatting and the other one a value, both changes are kept.
  */
 import type { AlignedItem } from './alignItems.js';
-import type { Collection } from './dataTree.js';
+import type { CollectionNode } from './dataTree.js';
 import { indentationOf, reindent, type Indentation } from './indentation.js';
 import type { MergeSide, ThreeWay } from './merged.js';
 
-export class Layout {
+export class CollectionLayout {
   /**
    * Set when `between` meets a comment that both sides changed differently, and returns the
    * winner's version.
    */
   isContested = false;
   /** The versions that have items. Empty ones show no formatting. */
-  private readonly filled: ThreeWay<Collection | undefined>;
+  private readonly filled: ThreeWay<CollectionNode | undefined>;
   private readonly separator: string;
   private readonly isTrailed: boolean;
   /** The usual text between two items. */
@@ -24,20 +24,20 @@ export class Layout {
 
   /** `outer` is the layout of the surrounding list or map. */
   constructor(
-    private readonly versions: ThreeWay<Collection>,
-    outer: Layout | undefined,
+    private readonly versions: ThreeWay<CollectionNode>,
+    outer: CollectionLayout | undefined,
   ) {
     const { base, earlier, later } = versions;
-    const filled = (version: Collection) => (version.items.length > 0 ? version : undefined);
+    const filled = (version: CollectionNode) => (version.items.length > 0 ? version : undefined);
     this.filled = { base: filled(base), earlier: filled(earlier), later: filled(later) };
     this.separator = later.separator;
     const trailed = textsOf(this.filled, ({ isTrailed }) => String(isTrailed));
-    this.isTrailed = trailed[sideOf(trailed)] === 'true';
+    this.isTrailed = trailed[sideWithChange(trailed)] === 'true';
     const gaps = textsOf(versions, ({ gap }) => gap);
     const ends = textsOf(this.filled, ({ end }) => end);
     const merged = (texts: ThreeWay<string | undefined>): string | undefined => {
-      const text = texts[sideOf(texts)];
-      return text === undefined ? undefined : (outer?.place(text, sideOf(texts)) ?? text);
+      const text = texts[sideWithChange(texts)];
+      return text === undefined ? undefined : (outer?.place(text, sideWithChange(texts)) ?? text);
     };
     this.gap = merged(gaps);
     this.indentation = indentationOf(this.gap, merged(ends));
@@ -55,7 +55,7 @@ export class Layout {
   /** The key as written, with everything up to the value. */
   name(unit: AlignedItem): string {
     const names = textsOf(unit, ({ name }) => name);
-    const side = sideOf(names);
+    const side = sideWithChange(names);
     return this.place(names[side]!, side);
   }
 
@@ -88,7 +88,7 @@ export class Layout {
 
   private gapBefore(unit: AlignedItem): string {
     const gaps = textsOf(unit, ({ gap }) => gap);
-    const side = sideOf(gaps);
+    const side = sideWithChange(gaps);
     const gap = gaps[side] ?? this.gap ?? (this.separator === '' ? '\n' : ' ');
     const isNew = unit.earlier === undefined || unit.later === undefined;
     // A new item follows the other ones: all on one line, or each on its own.
@@ -106,7 +106,7 @@ export class Layout {
     winner: MergeSide,
   ): string {
     const texts = textsOf(pieces, textOf);
-    let side = sideOf(texts);
+    let side = sideWithChange(texts);
     if (texts.earlier === texts.later) return this.place(texts[side] ?? '', side);
     const [base, earlier, later] = [texts.base, texts.earlier, texts.later].map((text) =>
       (text ?? texts.base ?? '').replace(/\s+/g, ''),
@@ -130,7 +130,7 @@ function textsOf<Piece>(
 }
 
 /** Selects the later side, unless only the earlier one changed the text. */
-export function sideOf({ base, earlier, later }: ThreeWay<string | undefined>): MergeSide {
+export function sideWithChange({ base, earlier, later }: ThreeWay<string | undefined>): MergeSide {
   if (later === undefined) return 'earlier';
   return earlier !== undefined && later === base ? 'earlier' : 'later';
 }

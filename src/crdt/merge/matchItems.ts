@@ -1,11 +1,11 @@
 /** The items of a list or map that one side kept, and those that it moved. */
-import { uniquePositions, sequenceEdits } from '../diff/lines.js';
+import { positionsOfUniqueIds, sequenceEdits } from '../diff/lines.js';
 import type { IndexPair } from './bestPairs.js';
-import type { DataNode, Item } from './dataTree.js';
-import type { Labels } from './labelItems.js';
-import { likelyMoves, likelyPairs } from './similarity.js';
+import type { DataNode, DataItem } from './dataTree.js';
+import type { ItemIdentities } from './labelItems.js';
+import { pairMovedValues, pairValuesEditedInPlace } from './similarity.js';
 
-export class Match {
+export class ItemMatching {
   /** For each item of the side, its index in the common version; -1 for a new item. */
   readonly origins: Int32Array;
   /** For each item of the common version, its index on the side; -1 for a deleted item. */
@@ -18,9 +18,9 @@ export class Match {
   isClear = true;
 
   constructor(
-    private readonly base: readonly Item[],
-    private readonly side: readonly Item[],
-    private readonly labels: Labels,
+    private readonly base: readonly DataItem[],
+    private readonly side: readonly DataItem[],
+    private readonly labels: ItemIdentities,
   ) {
     this.origins = new Int32Array(side.length).fill(-1);
     this.places = new Int32Array(base.length).fill(-1);
@@ -34,20 +34,20 @@ export class Match {
   private pair(): void {
     const before = Int32Array.from(this.base, this.labels.of);
     const after = Int32Array.from(this.side, this.labels.of);
-    const inPlace = equalPairs(before, after);
+    const inPlace = commonSubsequencePairs(before, after);
     for (const [from, to] of inPlace) this.add(from, to);
-    const elsewhere = uniquePositions(after, (at) => this.origins[at] === -1);
-    for (const [label, from] of uniquePositions(before, (at) => this.places[at] === -1)) {
+    const elsewhere = positionsOfUniqueIds(after, (at) => this.origins[at] === -1);
+    for (const [label, from] of positionsOfUniqueIds(before, (at) => this.places[at] === -1)) {
       const to = elsewhere.get(label);
       if (to !== undefined) this.add(from, to, true);
     }
     const ends = [before.length, after.length] as const;
     let start: IndexPair = [0, 0];
     for (const end of [...inPlace, ends]) {
-      this.pairLikely(start, end, likelyPairs);
+      this.pairLikely(start, end, pairValuesEditedInPlace);
       start = [end[0] + 1, end[1] + 1];
     }
-    for (const from of this.pairLikely([0, 0], ends, likelyMoves)) this.moved.add(from);
+    for (const from of this.pairLikely([0, 0], ends, pairMovedValues)) this.moved.add(from);
   }
 
   private add(from: number, to: number, isMoved = false): void {
@@ -62,9 +62,9 @@ export class Match {
   private pairLikely(
     start: IndexPair,
     end: IndexPair,
-    find: typeof likelyPairs,
+    find: typeof pairValuesEditedInPlace,
   ): readonly number[] {
-    const left = (items: readonly Item[], partners: Int32Array, from: number, to: number) => {
+    const left = (items: readonly DataItem[], partners: Int32Array, from: number, to: number) => {
       const found: number[] = [];
       for (let at = from; at < to; at += 1) {
         if (partners[at] === -1 && !this.labels.isNamed(items[at]!)) found.push(at);
@@ -74,7 +74,7 @@ export class Match {
     const gone = left(this.base, this.places, start[0], end[0]);
     const added = left(this.side, this.origins, start[1], end[1]);
     if (gone.length === 0 || added.length === 0) return [];
-    const valuesAt = (items: readonly Item[], places: readonly number[]): readonly DataNode[] =>
+    const valuesAt = (items: readonly DataItem[], places: readonly number[]): readonly DataNode[] =>
       places.map((at) => items[at]!.value);
     const pairs = find(valuesAt(this.base, gone), valuesAt(this.side, added));
     if (pairs === undefined) {
@@ -90,7 +90,10 @@ export class Match {
  * Pairs of indices with equal numbers, ascending in both lists. Finds as many as possible in
  * limited time.
  */
-export function equalPairs(before: Int32Array, after: Int32Array): readonly IndexPair[] {
+export function commonSubsequencePairs(
+  before: Int32Array,
+  after: Int32Array,
+): readonly IndexPair[] {
   const pairs: IndexPair[] = [];
   let [from, to] = [0, 0];
   const keepUpTo = (end: number): void => {

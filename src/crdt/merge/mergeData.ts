@@ -10,14 +10,14 @@ import {
   DATA_YAML_VALUES_MAX,
 } from '../../core/limits.js';
 import {
-  ValueIds,
+  ValueInterner,
   readOrNull,
-  UnsupportedData,
-  MalformedData,
+  UnsupportedDataError,
+  MalformedDataError,
   type DataDocument,
 } from './dataTree.js';
-import { withReplaced, type Merged } from './merged.js';
-import { mergeTrees } from './mergeTrees.js';
+import { applyTextReplacements, type TextMergeResult } from './merged.js';
+import { mergeDataTrees } from './mergeTrees.js';
 import { readJson } from './readJson.js';
 import { readToml } from './readToml.js';
 import { readYaml } from './readYaml.js';
@@ -54,10 +54,10 @@ export function mergeData(
   base: string,
   earlier: string,
   later: string,
-): Merged | null {
+): TextMergeResult | null {
   const format = formatOf(path, Math.max(base.length, earlier.length, later.length));
   if (format === undefined) return null;
-  const ids = new ValueIds();
+  const ids = new ValueInterner();
   // The merged text may hold the values of all three versions.
   const read = (text: string, files: number): DataDocument | null =>
     readOrNull(() => format.read(text, ids, files * format.valuesMax));
@@ -65,7 +65,7 @@ export function mergeData(
   if (from == null || one == null || other == null) return null;
   if (earlier === later || earlier === base) return { text: later, clashes: [] };
   if (later === base) return { text: earlier, clashes: [] };
-  const merged = mergeTrees({ base: from.root, earlier: one.root, later: other.root }, ids);
+  const merged = mergeDataTrees({ base: from.root, earlier: one.root, later: other.root }, ids);
   if (merged === null) return null;
   const isStrict = from.isStrict && one.isStrict && other.isStrict;
   const means = (text: string): boolean => {
@@ -76,7 +76,7 @@ export function mergeData(
   const byLines = clashes.length > 0 ? null : mergeLines(base, earlier, later);
   if (byLines !== null && means(byLines)) return { text: byLines, clashes };
   // The text if the earlier version had won every conflict must be valid, too.
-  const withLost = withReplaced(
+  const withLost = applyTextReplacements(
     text,
     clashes.map(({ range, lost }) => ({ range, by: lost })),
   );
@@ -92,9 +92,9 @@ export function isValidData(path: string, text: string): boolean {
   const format = formatOf(path, text.length);
   if (format === undefined) return true;
   try {
-    return format.read(text, new ValueIds(), format.valuesMax).isUsual;
+    return format.read(text, new ValueInterner(), format.valuesMax).isUsual;
   } catch (error) {
-    if (error instanceof MalformedData) return error instanceof UnsupportedData;
+    if (error instanceof MalformedDataError) return error instanceof UnsupportedDataError;
     throw error;
   }
 }

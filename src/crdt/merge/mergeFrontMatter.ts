@@ -4,8 +4,13 @@
  * result has the elements of both.
  */
 import { DATA_VALUES_MAX } from '../../core/limits.js';
-import { ValueIds, readOrNull, type Collection, type DataNode } from './dataTree.js';
-import { withReplaced, type Clash, type Merged, type Replacement } from './merged.js';
+import { ValueInterner, readOrNull, type CollectionNode, type DataNode } from './dataTree.js';
+import {
+  applyTextReplacements,
+  type Clash,
+  type TextMergeResult,
+  type TextReplacement,
+} from './merged.js';
 import { mergeData } from './mergeData.js';
 import { mergeText } from './mergeText.js';
 import { readYaml } from './readYaml.js';
@@ -16,7 +21,7 @@ export function mergeFrontMatter(
   base: string,
   earlier: string,
   later: string,
-): Merged | null {
+): TextMergeResult | null {
   const [one, other] = [split(earlier), split(later)];
   if (one === null || other === null || one.isToml !== other.isToml) return null;
   const from = split(base) ?? { matter: '', body: base, isToml: one.isToml };
@@ -84,11 +89,11 @@ function comparable(
   earlier: string,
   later: string,
 ): readonly [string, string, string] | null {
-  const ids = new ValueIds();
+  const ids = new ValueInterner();
   const [was, one, other] = [base, earlier, later].map((text) => valuesOf(text, ids));
   if (was == null || one == null || other == null) return null;
-  const ofBase: Replacement[] = [];
-  const ofEarlier: Replacement[] = [];
+  const ofBase: TextReplacement[] = [];
+  const ofEarlier: TextReplacement[] = [];
   for (const [key, theirs] of other) {
     const [from, mine] = [was.get(key), one.get(key)];
     const isContested = [mine, theirs].every((side) => side?.node.text !== from?.node.text);
@@ -104,7 +109,7 @@ function comparable(
       ofEarlier.push({ range: mine.range, by: theirs.node.text });
     }
   }
-  return [withReplaced(base, ofBase), withReplaced(earlier, ofEarlier), later];
+  return [applyTextReplacements(base, ofBase), applyTextReplacements(earlier, ofEarlier), later];
 }
 
 const NOTHING = /^\s*(?:~|null)?$/i;
@@ -116,7 +121,7 @@ function isFieldValue({ node }: Value): boolean {
 }
 
 /** Null unless the text is a block of `key: value` with unique keys. */
-function valuesOf(text: string, ids: ValueIds): ReadonlyMap<string, Value> | null {
+function valuesOf(text: string, ids: ValueInterner): ReadonlyMap<string, Value> | null {
   const document = readOrNull(() => readYaml(text, ids, DATA_VALUES_MAX));
   if (document?.isStrict !== true) return null;
   const { head, items } = document.root;
@@ -140,7 +145,7 @@ function valuesOf(text: string, ids: ValueIds): ReadonlyMap<string, Value> | nul
  * Writes a list of words in the style of another list, in brackets or on separate lines. Other
  * lists stay unchanged.
  */
-function inStyleOf(model: Collection, { items, text, separator }: Collection): string {
+function inStyleOf(model: CollectionNode, { items, text, separator }: CollectionNode): string {
   const isPlain = items.every(
     ({ value, above, middle, tail }) =>
       value.kind === 'scalar' && `${above}${middle}${tail}`.trim() === '',

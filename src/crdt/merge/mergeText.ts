@@ -3,20 +3,34 @@
  * both changed the same unit, the result has the later version, and the earlier one is returned as
  * a clash.
  */
-import { diffByLine, linesOf, withLineEnd } from '../diff/lines.js';
+import { diffByLine, linesOf, withFinalNewline } from '../diff/lines.js';
 import type { DiffEdit } from '../diff/myers.js';
 import { alignUnits } from './align.js';
-import type { Clash, Merged, ThreeWay } from './merged.js';
+import type { Clash, TextMergeResult, ThreeWay } from './merged.js';
 import { mergeUnit } from './mergeUnit.js';
-import { followMoves } from './moves.js';
-import { blocksOf, isHeading, isOpening, rankOf, textOf, type OutlineBlock } from './outline.js';
-import { isProse, keyOf, unitsOf } from './units.js';
+import { applyLineMoves } from './moves.js';
+import {
+  outlineOf,
+  canMergeChildBlocks,
+  isOpeningFence,
+  outlineDepthOf,
+  outlineBlockText,
+  type OutlineBlock,
+} from './outline.js';
+import { isProse, collapseWhitespace, splitIntoMergeUnits } from './units.js';
 
 /** The path determines the kind of units. */
-export function mergeText(path: string, base: string, earlier: string, later: string): Merged {
+export function mergeText(
+  path: string,
+  base: string,
+  earlier: string,
+  later: string,
+): TextMergeResult {
   if (earlier === later || earlier === base) return { text: later, clashes: [] };
   if (later === base) return { text: earlier, clashes: [] };
-  const [was, one, other] = [base, earlier, later].map((text) => withLineEnd(joinEncoded(text)));
+  const [was, one, other] = [base, earlier, later].map((text) =>
+    withFinalNewline(joinEncoded(text)),
+  );
   const merging = new TextMerger(path);
   merging.merge({ base: was!, earlier: one!, later: other! });
   const isEnded = (text: string): boolean => text === '' || text.endsWith('\n');
@@ -113,7 +127,7 @@ class TextMerger {
     const { base, earlier, later } = versions;
     const one = diffByLine(base, earlier);
     const other = diffByLine(base, later);
-    const moved = isMoved ? null : followMoves(versions, one.edits, other.edits);
+    const moved = isMoved ? null : applyLineMoves(versions, one.edits, other.edits);
     if (moved !== null) return this.merge(moved, true);
     const baseStarts = one.aStarts;
     let done = 0;
@@ -144,15 +158,15 @@ class TextMerger {
     const [was, one, other] = [base.join(''), earlier.join(''), later.join('')];
     if (one === was || one === other) return this.keep(other);
     if (other === was) return this.keep(one);
-    const units = unitsOf(base, this.prose);
-    const sideOf = (lines: Lines): Side => new Side(units, unitsOf(lines, this.prose));
+    const units = splitIntoMergeUnits(base, this.prose);
+    const sideOf = (lines: Lines): Side => new Side(units, splitIntoMergeUnits(lines, this.prose));
     this.mergeUnits(units, sideOf(earlier), sideOf(later));
   }
 
   private mergeUnits(base: readonly string[], earlier: Side, later: Side): void {
     for (let at = 0; ;) {
       const [added, others] = [earlier.insertedAt(at), later.insertedAt(at)];
-      this.mergeInserted(blocksOf(added, this.prose), blocksOf(others, this.prose));
+      this.mergeInserted(outlineOf(added, this.prose), outlineOf(others, this.prose));
       if (at === base.length) return;
       let end = at + 1;
       for (let before = at; before !== end;) {
@@ -173,7 +187,7 @@ class TextMerger {
    */
   private mergeInserted(earlier: readonly OutlineBlock[], later: readonly OutlineBlock[]): void {
     const rank = ({ unit }: OutlineBlock): number =>
-      unit.trim() === '' ? Infinity : rankOf(unit, this.prose);
+      unit.trim() === '' ? Infinity : outlineDepthOf(unit, this.prose);
     const top = [...earlier, ...later].reduce(
       (least, block) => Math.min(least, rank(block)),
       Infinity,
@@ -193,7 +207,7 @@ class TextMerger {
    * merges. A block that both sides inserted appears once.
    */
   private mergeAlike(earlier: readonly OutlineBlock[], later: readonly OutlineBlock[]): void {
-    const [one, other] = [earlier, later].map((blocks) => blocks.map(textOf).join(''));
+    const [one, other] = [earlier, later].map((blocks) => blocks.map(outlineBlockText).join(''));
     if (holds(other!, one!)) return this.keep(other!);
     if (holds(one!, other!)) return this.keep(one!);
     const areItems = this.isList || [...earlier, ...later].every(isItem);
@@ -203,23 +217,23 @@ class TextMerger {
         (other) => (areItems || (hasParts(block) && hasParts(other))) && isSameBlock(block, other),
       );
       const [same] = at < 0 ? [] : rest.splice(at, 1);
-      if (same === undefined) this.keep(textOf(block));
+      if (same === undefined) this.keep(outlineBlockText(block));
       else this.mergeBlocks(same, block);
     }
-    for (const block of rest) this.keep(textOf(block));
+    for (const block of rest) this.keep(outlineBlockText(block));
   }
 
   private mergeBlocks(earlier: OutlineBlock, later: OutlineBlock): void {
-    const [one, other] = [textOf(earlier), textOf(later)];
+    const [one, other] = [outlineBlockText(earlier), outlineBlockText(later)];
     if (holds(other, one)) return this.keep(other);
     if (holds(one, other)) return this.keep(one);
-    if (!isHeading(later.unit, this.prose) || !holds(later.unit, earlier.unit))
+    if (!canMergeChildBlocks(later.unit, this.prose) || !holds(later.unit, earlier.unit))
       return this.clash(other, one);
     this.keep(later.unit);
     this.mergeInserted(earlier.parts, later.parts);
   }
 
-  result(isEnded: boolean): Merged {
+  result(isEnded: boolean): TextMergeResult {
     const whole = this.text.replaceAll(JOINT, '\n');
     const text = isEnded || !whole.endsWith('\n') ? whole : whole.slice(0, -1);
     const clashes = this.clashes.map(({ range: [start, end], lost }): Clash => {
@@ -240,7 +254,9 @@ function linesIn(text: string, starts: Int32Array, [from, to]: Span): Lines {
 
 /** Checks whether a unit contains all lines of another in sequence. */
 function holds(unit: string, other: string): boolean {
-  const [one, lines] = [unit, other].map((text) => text.split('\n').map(keyOf).join('\n').trim());
+  const [one, lines] = [unit, other].map((text) =>
+    text.split('\n').map(collapseWhitespace).join('\n').trim(),
+  );
   return lines !== '' && `\n${one}\n`.includes(`\n${lines}\n`);
 }
 
@@ -261,7 +277,9 @@ function hasParts({ parts }: OutlineBlock): boolean {
 
 /** Checks whether both sides inserted one block, perhaps with different contents. */
 function isSameBlock(one: OutlineBlock, other: OutlineBlock): boolean {
-  const [a, b] = [one, other].map((block) => (isOpening(block.unit) ? textOf(block) : block.unit));
+  const [a, b] = [one, other].map((block) =>
+    isOpeningFence(block.unit) ? outlineBlockText(block) : block.unit,
+  );
   return holds(a!, b!) || holds(b!, a!) || isSameLabel(a!, b!);
 }
 

@@ -2,18 +2,26 @@
  * Merges two versions of structured data with a common base. Builds the result from pieces of their
  * texts.
  */
-import { alignItems, itemOf, shownBy, type AlignedItem } from './alignItems.js';
-import type { Collection, DataNode, KeyedValue, ValueIds } from './dataTree.js';
-import { Layout, sideOf } from './layout.js';
-import type { Clash, Merged, MergeSide, ThreeWay } from './merged.js';
+import {
+  alignItems,
+  latestVersionOfItem,
+  sideKeepingItem,
+  type AlignedItem,
+} from './alignItems.js';
+import type { CollectionNode, DataNode, KeyedValue, ValueInterner } from './dataTree.js';
+import { CollectionLayout, sideWithChange } from './layout.js';
+import type { Clash, TextMergeResult, MergeSide, ThreeWay } from './merged.js';
 
-export interface MergedTree extends Merged {
+export interface DataMergeResult extends TextMergeResult {
   /** Id of the value that the merged text must have. */
   readonly id: number;
 }
 
 /** Null if it is unclear which of several documents correspond. */
-export function mergeTrees(versions: ThreeWay<Collection>, ids: ValueIds): MergedTree | null {
+export function mergeDataTrees(
+  versions: ThreeWay<CollectionNode>,
+  ids: ValueInterner,
+): DataMergeResult | null {
   const writer = new TreeWriter('later', ids);
   const id = writer.writeRoot(versions);
   return id === undefined ? null : { text: writer.text, clashes: writer.clashes, id };
@@ -29,7 +37,7 @@ class TreeWriter {
 
   constructor(
     private readonly winner: MergeSide,
-    private readonly ids: ValueIds,
+    private readonly ids: ValueInterner,
   ) {}
 
   get text(): string {
@@ -37,7 +45,7 @@ class TreeWriter {
   }
 
   /** Returns the id of the merged value. Undefined if nothing was written. */
-  writeRoot(versions: ThreeWay<Collection>): number | undefined {
+  writeRoot(versions: ThreeWay<CollectionNode>): number | undefined {
     const [base, earlier, later] = [versions.base, versions.earlier, versions.later].map(
       ({ items }) => (items.length === 1 ? items[0] : undefined),
     );
@@ -48,7 +56,10 @@ class TreeWriter {
     return this.writeUnits([{ base, earlier, later }], versions, undefined);
   }
 
-  private writeCollection(versions: ThreeWay<Collection>, outer?: Layout): number | undefined {
+  private writeCollection(
+    versions: ThreeWay<CollectionNode>,
+    outer?: CollectionLayout,
+  ): number | undefined {
     const alignment = alignItems(versions);
     if (alignment === undefined) return undefined;
     const { units, earlierOrder } = alignment;
@@ -66,19 +77,19 @@ class TreeWriter {
 
   private writeUnits(
     units: readonly AlignedItem[],
-    versions: ThreeWay<Collection>,
-    outer: Layout | undefined,
+    versions: ThreeWay<CollectionNode>,
+    outer: CollectionLayout | undefined,
   ): number {
-    const layout = new Layout(versions, outer);
+    const layout = new CollectionLayout(versions, outer);
     const entries: KeyedValue[] = [];
     const { base, earlier, later } = versions;
-    const markedBy = sideOf({ base: base.mark, earlier: earlier.mark, later: later.mark });
+    const markedBy = sideWithChange({ base: base.mark, earlier: earlier.mark, later: later.mark });
     const { mark, open } = versions[markedBy];
     this.write(open);
     let previous: AlignedItem | undefined;
     let disputed: AlignedItem[] = [];
     for (const unit of [...units, undefined]) {
-      if (unit !== undefined && shownBy(unit) !== 'both') {
+      if (unit !== undefined && sideKeepingItem(unit) !== 'both') {
         disputed.push(unit);
         const item = unit[this.winner];
         if (item !== undefined) entries.push(item);
@@ -86,7 +97,10 @@ class TreeWriter {
       }
       this.writeBetween(layout, previous, disputed, unit);
       if (unit !== undefined) {
-        entries.push({ key: itemOf(unit).key, value: { id: this.writeItem(unit, layout) } });
+        entries.push({
+          key: latestVersionOfItem(unit).key,
+          value: { id: this.writeItem(unit, layout) },
+        });
       }
       previous = unit;
       disputed = [];
@@ -99,7 +113,7 @@ class TreeWriter {
    * Writes the text from one item's value to the next item's key, with items that one side deleted.
    */
   private writeBetween(
-    layout: Layout,
+    layout: CollectionLayout,
     previous: AlignedItem | undefined,
     disputed: readonly AlignedItem[],
     next: AlignedItem | undefined,
@@ -128,19 +142,19 @@ class TreeWriter {
     this.write(later.slice(later.length - end));
   }
 
-  private writeItem(unit: AlignedItem, layout: Layout): number {
+  private writeItem(unit: AlignedItem, layout: CollectionLayout): number {
     const { base, earlier, later } = unit;
     this.write(layout.name(unit));
     if (earlier !== undefined && later !== undefined) {
       const values = { earlier: earlier.value, later: later.value };
       return this.writeValue({ base: base?.value, ...values }, layout);
     }
-    const { value } = itemOf(unit);
+    const { value } = latestVersionOfItem(unit);
     this.write(layout.place(value.text, earlier === undefined ? 'later' : 'earlier'));
     return value.id;
   }
 
-  private writeValue(versions: ThreeWay<DataNode | undefined>, outer: Layout): number {
+  private writeValue(versions: ThreeWay<DataNode | undefined>, outer: CollectionLayout): number {
     const { base, earlier, later } = versions as ThreeWay<DataNode>;
     const keep = (side: MergeSide): number => {
       const { text, id } = side === 'later' ? later : earlier;
@@ -169,10 +183,14 @@ class TreeWriter {
   }
 
   /** Unites two new maps if they agree on every common key. */
-  private writeUnited(earlier: Collection, later: Collection, outer: Layout): number | undefined {
+  private writeUnited(
+    earlier: CollectionNode,
+    later: CollectionNode,
+    outer: CollectionLayout,
+  ): number | undefined {
     if (later.kind === 'list') return undefined;
     const writer = new TreeWriter(this.winner, this.ids);
-    const base: Collection = { ...later, items: [], gap: undefined };
+    const base: CollectionNode = { ...later, items: [], gap: undefined };
     const id = writer.writeCollection({ base, earlier, later }, outer);
     if (writer.isContested) return undefined;
     this.write(writer.text);
@@ -193,11 +211,11 @@ class TreeWriter {
   }
 }
 
-function isCollection(node: DataNode | undefined): node is Collection {
+function isCollection(node: DataNode | undefined): node is CollectionNode {
   return node !== undefined && node.kind !== 'scalar';
 }
 
-function haveOneForm(one: Collection, other: Collection): boolean {
+function haveOneForm(one: CollectionNode, other: CollectionNode): boolean {
   return one.kind === other.kind && one.separator === other.separator;
 }
 

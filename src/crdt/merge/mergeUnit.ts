@@ -2,8 +2,8 @@
  * Merges one unit that both sides changed. This works if they changed different aspects: the
  * indentation, the bullet, the check box, or words that are far enough apart in a sentence.
  */
-import { diffTexts } from '../diff/myers.js';
-import { keyOf } from './units.js';
+import { diffStringLists } from '../diff/myers.js';
+import { collapseWhitespace } from './units.js';
 
 /** Two edits of one sentence are independent if this many unchanged words are between them. */
 const WORDS_APART = 3;
@@ -46,7 +46,7 @@ function partsOf(unit: string): Parts {
 }
 
 function mergeWording(was: string, one: string, other: string, prose: boolean): string | null {
-  const [before, a, b] = [was, one, other].map(keyOf);
+  const [before, a, b] = [was, one, other].map(collapseWhitespace);
   // A change of white space never conflicts with a change of words.
   if (a === b || a === before) return other === was ? one : other;
   if (b === before) return one;
@@ -88,7 +88,7 @@ function mergeWords(was: string, one: string, other: string): string | null {
 
 function changesOf(base: readonly string[], text: string, by: Change['by']): readonly Change[] {
   const tokens = tokensOf(text);
-  return diffTexts(base, tokens).map(({ aStart, aEnd, bStart, bEnd }) => ({
+  return diffStringLists(base, tokens).map(({ aStart, aEnd, bStart, bEnd }) => ({
     start: aStart,
     end: aEnd,
     text: tokens.slice(bStart, bEnd).join(''),

@@ -18,19 +18,19 @@ export interface Clash {
   readonly lost: string;
 }
 
-export interface Merged {
+export interface TextMergeResult {
   readonly text: string;
   /** In ascending order, without overlaps. */
   readonly clashes: readonly Clash[];
 }
 
-export interface Replacement {
+export interface TextReplacement {
   readonly range: Clash['range'];
   readonly by: string;
 }
 
 /** Replaces ranges of a text, which must not overlap. */
-export function withReplaced(text: string, edits: readonly Replacement[]): string {
+export function applyTextReplacements(text: string, edits: readonly TextReplacement[]): string {
   let [changed, done] = ['', 0];
   for (const { range, by } of edits.toSorted((a, b) => a.range[0] - b.range[0])) {
     changed += text.slice(done, range[0]) + by;

@@ -8,7 +8,7 @@ import { linesOf } from '../diff/lines.js';
 import type { DiffEdit } from '../diff/myers.js';
 import { alignUnits } from './align.js';
 import type { ThreeWay } from './merged.js';
-import { keyOf, similarity } from './units.js';
+import { collapseWhitespace, wordSimilarity } from './units.js';
 
 /**
  * From this similarity on, a deleted line and one inserted elsewhere count as one line that was
@@ -35,7 +35,7 @@ interface Move {
  * Applies moves to all versions. Each version must end with a line end, and the edits count lines.
  * Returns null if no moved line was changed, as in most merges.
  */
-export function followMoves(
+export function applyLineMoves(
   { base, earlier, later }: ThreeWay<string>,
   ofEarlier: readonly DiffEdit[],
   ofLater: readonly DiffEdit[],
@@ -114,9 +114,9 @@ type Pair = readonly [from: Candidate, to: Candidate];
 
 /** Lines that were moved without an edit. */
 function* equalPairs(gone: readonly Candidate[], come: readonly Candidate[]): Iterable<Pair> {
-  const byKey = new Map(come.map((to) => [keyOf(to.text), to]));
+  const byKey = new Map(come.map((to) => [collapseWhitespace(to.text), to]));
   for (const from of gone) {
-    const key = keyOf(from.text);
+    const key = collapseWhitespace(from.text);
     const to = byKey.get(key);
     if (to === undefined || to.edit === from.edit) continue;
     byKey.delete(key);
@@ -128,7 +128,7 @@ function* equalPairs(gone: readonly Candidate[], come: readonly Candidate[]): It
 function similarPairs(gone: readonly Candidate[], come: readonly Candidate[]): readonly Pair[] {
   if (gone.length * come.length > PAIRS_MAX) return [];
   const pairs = gone
-    .flatMap((from) => come.map((to) => ({ from, to, like: similarity(from.text, to.text) })))
+    .flatMap((from) => come.map((to) => ({ from, to, like: wordSimilarity(from.text, to.text) })))
     .filter(({ like }) => like >= LIKE);
   const inPlace = pairs.filter(({ from, to }) => from.edit === to.edit);
   const edited = new Set(inPlace.flatMap(({ from, to }) => [from, to]));

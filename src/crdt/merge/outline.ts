@@ -10,7 +10,7 @@ export interface OutlineBlock {
 }
 
 /** Nests units into an outline by headings and indentation. Returns the top-level blocks. */
-export function blocksOf(units: readonly string[], prose: boolean): readonly OutlineBlock[] {
+export function outlineOf(units: readonly string[], prose: boolean): readonly OutlineBlock[] {
   const parts: OutlineBlock[][] = units.map(() => []);
   const top: OutlineBlock[] = [];
   ownersIn(units, prose).forEach((owner, at) => {
@@ -20,8 +20,8 @@ export function blocksOf(units: readonly string[], prose: boolean): readonly Out
   return top;
 }
 
-export function textOf({ unit, parts }: OutlineBlock): string {
-  return unit + parts.map(textOf).join('');
+export function outlineBlockText({ unit, parts }: OutlineBlock): string {
+  return unit + parts.map(outlineBlockText).join('');
 }
 
 /** Lines that begin and end a block without indentation, as in Markdown and calendar files. */
@@ -40,7 +40,7 @@ const WITHIN = 1_000;
  * Checks for a code fence or a `BEGIN:` line. Unrelated blocks can start with the same such line,
  * so it doesn't identify a block.
  */
-export function isOpening(unit: string): boolean {
+export function isOpeningFence(unit: string): boolean {
   return FENCE.test(unit) || BEGIN.test(unit);
 }
 
@@ -48,7 +48,7 @@ export function isOpening(unit: string): boolean {
  * Checks whether two inserted blocks that both start with this unit may be merged into one block
  * with the children of both. True in prose, and for INI sections.
  */
-export function isHeading(unit: string, prose: boolean): boolean {
+export function canMergeChildBlocks(unit: string, prose: boolean): boolean {
   return prose || SECTION.test(unit);
 }
 
@@ -59,7 +59,7 @@ function ownersIn(units: readonly string[], prose: boolean): readonly number[] {
   return units.map((unit, at) => {
     const isWithin = depth > 0 || (at > 0 && !units[at - 1]!.endsWith('\n'));
     depth = depthAfter(unit, depth, prose);
-    const rank = isWithin ? WITHIN : rankOf(unit, prose);
+    const rank = isWithin ? WITHIN : outlineDepthOf(unit, prose);
     // A blank line, or a closing bracket, belongs to the block before it.
     const isOwn = /[\p{L}\p{N}]/u.test(unit) || (!isWithin && depth > 0);
     while (open.length > 0 && open.at(-1)!.rank >= (isOwn ? rank : rank + 1)) open.pop();
@@ -77,7 +77,7 @@ function depthAfter(unit: string, depth: number, prose: boolean): number {
 }
 
 /** Lower for headings, higher for indented lines. */
-export function rankOf(unit: string, prose: boolean): number {
+export function outlineDepthOf(unit: string, prose: boolean): number {
   if (!prose && SECTION.test(unit)) return 1;
   const [signs] = (prose && HEADING.exec(unit)) || [];
   return signs?.length ?? BODY + unit.search(/\S|$/);

@@ -1,5 +1,5 @@
 /** Decides which comments and white space of a list or map belong to which item. */
-import type { Collection, DataNode, ValueIds, Item } from './dataTree.js';
+import type { CollectionNode, DataNode, ValueInterner, DataItem } from './dataTree.js';
 
 /** The position of an item in a text. */
 export interface ItemPosition {
@@ -14,27 +14,27 @@ export interface ItemPosition {
 }
 
 /** A collection without brackets and marks. */
-export const PLAIN = { separator: '', mark: '', open: '', close: '', empty: '' } as const;
+export const NO_DELIMITERS = { separator: '', mark: '', open: '', close: '', empty: '' } as const;
 
-type BareCollection = Pick<Collection, 'head' | 'items' | 'end' | 'isTrailed' | 'gap'>;
+type BareCollection = Pick<CollectionNode, 'head' | 'items' | 'end' | 'isTrailed' | 'gap'>;
 
 /**
  * Builds a collection's items from their positions, and attaches the comments and white space
  * around each. `start` is the position after the opening bracket, and `end` the one before the
  * closing bracket.
  */
-export function readItems(
+export function attachCommentsToItems(
   text: string,
   start: number,
   parts: readonly ItemPosition[],
   end: number,
 ): BareCollection {
-  const items: Item[] = [];
+  const items: DataItem[] = [];
   let rest = text.slice(start, parts[0]?.start ?? end);
   const first = parts.length === 0 ? 0 : endOfHead(rest);
   const head = rest.slice(0, first);
   for (const [at, part] of parts.entries()) {
-    const cut = at === 0 ? first : endOfSpace(rest, 0);
+    const cut = at === 0 ? first : endOfWhitespace(rest, 0);
     const behind = part.comma === undefined ? part.end : part.comma + 1;
     const after = text.slice(behind, parts[at + 1]?.start ?? end);
     const isLast = at === parts.length - 1 && end === endOfLine(text, end);
@@ -55,14 +55,18 @@ export function readItems(
 }
 
 /** Reads the text around a file's value or values. */
-export function readRoot(text: string, parts: readonly ItemPosition[], ids: ValueIds): Collection {
-  const around = readItems(text, 0, parts, text.length);
+export function buildRootCollection(
+  text: string,
+  parts: readonly ItemPosition[],
+  ids: ValueInterner,
+): CollectionNode {
+  const around = attachCommentsToItems(text, 0, parts, text.length);
   const id = ids.collection('list', '', around.items);
-  return { ...PLAIN, ...around, kind: 'list', id, text };
+  return { ...NO_DELIMITERS, ...around, kind: 'list', id, text };
 }
 
 /** The most frequent text between two items. */
-function usualGap(items: readonly Item[]): string | undefined {
+function usualGap(items: readonly DataItem[]): string | undefined {
   const first = items[1]?.gap;
   if (items.every(({ gap }, at) => at === 0 || gap === first)) return first;
   const counts = new Map<string | undefined, number>();
@@ -87,10 +91,10 @@ function endOfTail(trivia: string, endsLine = false): number {
  * followed by an empty line, belong to the collection.
  */
 function endOfHead(trivia: string): number {
-  let end = endOfSpace(trivia, endOfTail(trivia));
+  let end = endOfWhitespace(trivia, endOfTail(trivia));
   for (let at = end; at < trivia.length;) {
     const space = endOfComment(trivia, at);
-    at = endOfSpace(trivia, space);
+    at = endOfWhitespace(trivia, space);
     if (trivia.slice(space, at).split('\n').length > 2) end = at;
   }
   return end;
@@ -108,7 +112,7 @@ export function endOfLine(text: string, at: number): number {
   return newline === -1 ? text.length : newline;
 }
 
-export function endOfSpace(text: string, from: number): number {
+export function endOfWhitespace(text: string, from: number): number {
   let at = from;
   while (' \t\n\r'.includes(text[at] ?? '-')) at += 1;
   return at;

@@ -2,14 +2,19 @@
 import { createScanner, type JSONScanner } from 'jsonc-parser';
 import { DATA_DEPTH_MAX } from '../../core/limits.js';
 import {
-  UnsupportedData,
-  MalformedData,
-  type Collection,
+  UnsupportedDataError,
+  MalformedDataError,
+  type CollectionNode,
   type DataDocument,
   type DataNode,
-  type ValueIds,
+  type ValueInterner,
 } from './dataTree.js';
-import { PLAIN, readItems, readRoot, type ItemPosition } from './readItems.js';
+import {
+  NO_DELIMITERS,
+  attachCommentsToItems,
+  buildRootCollection,
+  type ItemPosition,
+} from './readItems.js';
 
 /** The scanner's token kinds. The package exports their names only as types. */
 const TOKEN = {
@@ -33,8 +38,8 @@ const TOKEN = {
 /** Lists and maps up to this length are cached by their text. */
 const KNOWN_CHARS_MAX = 4_096;
 
-/** Throws `MalformedData`. */
-export function readJson(text: string, ids: ValueIds, valuesMax: number): DataDocument {
+/** Throws `MalformedDataError`. */
+export function readJson(text: string, ids: ValueInterner, valuesMax: number): DataDocument {
   return new JsonReader(text, ids, valuesMax).document();
 }
 
@@ -51,7 +56,7 @@ class JsonReader {
 
   constructor(
     private readonly text: string,
-    private readonly ids: ValueIds,
+    private readonly ids: ValueInterner,
     private valuesLeft: number,
   ) {
     this.scanner = createScanner(text, false);
@@ -60,9 +65,9 @@ class JsonReader {
   document(): DataDocument {
     this.next();
     const part = this.part(undefined, this.start, 0);
-    if (this.token !== TOKEN.end) throw new MalformedData();
+    if (this.token !== TOKEN.end) throw new MalformedDataError();
     return {
-      root: readRoot(this.text, [part], this.ids),
+      root: buildRootCollection(this.text, [part], this.ids),
       isStrict: this.isStrict,
       isUsual: this.isStrict || this.hasComments,
     };
@@ -72,7 +77,7 @@ class JsonReader {
     this.behind = this.scanner.getPosition();
     do {
       this.token = this.scanner.scan();
-      if (Number(this.scanner.getTokenError()) !== 0) throw new MalformedData();
+      if (Number(this.scanner.getTokenError()) !== 0) throw new MalformedDataError();
       if (this.token === TOKEN.lineComment || this.token === TOKEN.blockComment) {
         this.isStrict = false;
         this.hasComments = true;
@@ -82,7 +87,7 @@ class JsonReader {
   }
 
   private skip(token: number): void {
-    if (this.token !== token) throw new MalformedData();
+    if (this.token !== token) throw new MalformedDataError();
     this.next();
   }
 
@@ -97,7 +102,7 @@ class JsonReader {
   }
 
   private value(depth: number): DataNode {
-    if (this.valuesLeft === 0) throw new UnsupportedData();
+    if (this.valuesLeft === 0) throw new UnsupportedDataError();
     this.valuesLeft -= 1;
     switch (this.token) {
       case TOKEN.openBrace:
@@ -116,22 +121,22 @@ class JsonReader {
         return scalar;
       }
       default:
-        throw new MalformedData();
+        throw new MalformedDataError();
     }
   }
 
   /** Returns a list or map with the same text that was read before. */
-  private known(): Collection | undefined {
+  private known(): CollectionNode | undefined {
     const end = endOfBrackets(this.text, this.start);
     const known = end && this.ids.collections.get(this.text.slice(this.start, end));
     if (end === undefined || known === undefined) return undefined;
     this.scanner.setPosition(end);
     this.next();
-    return known as Collection;
+    return known as CollectionNode;
   }
 
-  private collection(depth: number): Collection {
-    if (depth === DATA_DEPTH_MAX) throw new UnsupportedData();
+  private collection(depth: number): CollectionNode {
+    if (depth === DATA_DEPTH_MAX) throw new UnsupportedDataError();
     const start = this.start;
     const isMap = this.token === TOKEN.openBrace;
     const wasStrict = this.isStrict;
@@ -140,17 +145,17 @@ class JsonReader {
     const inner = this.behind;
     const parts: ItemPosition[] = [];
     while (this.token !== (isMap ? TOKEN.closeBrace : TOKEN.closeBracket)) {
-      if (parts.length > 0 && parts.at(-1)!.comma === undefined) throw new MalformedData();
+      if (parts.length > 0 && parts.at(-1)!.comma === undefined) throw new MalformedDataError();
       const itemStart = this.start;
       parts.push(this.part(isMap ? this.key() : undefined, itemStart, depth + 1));
     }
-    const { gap, ...around } = readItems(this.text, inner, parts, this.start);
+    const { gap, ...around } = attachCommentsToItems(this.text, inner, parts, this.start);
     if (around.isTrailed) this.isStrict = false;
     if (gap?.includes('\n') === false) this.gapInLine ??= gap;
     const text = this.text.slice(start, this.scanner.getPosition());
     const kind = isMap ? 'map' : 'list';
-    const collection: Collection = {
-      ...PLAIN,
+    const collection: CollectionNode = {
+      ...NO_DELIMITERS,
       kind,
       id: this.ids.collection(kind, '', around.items),
       text,

@@ -6,19 +6,19 @@
 import { ParseError, parseTOML, type AST } from 'toml-eslint-parser';
 import { DATA_DEPTH_MAX, DATA_TOML_TOKEN_CHARS_MAX } from '../../core/limits.js';
 import {
-  UnsupportedData,
-  MalformedData,
-  type Collection,
+  UnsupportedDataError,
+  MalformedDataError,
+  type CollectionNode,
   type DataDocument,
   type DataNode,
-  type ValueIds,
+  type ValueInterner,
 } from './dataTree.js';
 import {
   endOfLine,
-  endOfSpace,
-  PLAIN,
-  readItems,
-  readRoot,
+  endOfWhitespace,
+  NO_DELIMITERS,
+  attachCommentsToItems,
+  buildRootCollection,
   type ItemPosition,
 } from './readItems.js';
 
@@ -40,19 +40,19 @@ function checkSizes(text: string, valuesMax: number): void {
     else if (token === ']' || token === '}') depth -= 1;
     const isLong = token.length > DATA_TOML_TOKEN_CHARS_MAX;
     // Each value has at most one key and two brackets.
-    if (isLong || depth > DATA_DEPTH_MAX || count > 4 * valuesMax) throw new UnsupportedData();
+    if (isLong || depth > DATA_DEPTH_MAX || count > 4 * valuesMax) throw new UnsupportedDataError();
   }
 }
 
-/** Throws `MalformedData`. */
-export function readToml(text: string, ids: ValueIds, valuesMax: number): DataDocument {
+/** Throws `MalformedDataError`. */
+export function readToml(text: string, ids: ValueInterner, valuesMax: number): DataDocument {
   return new TomlReader(text, ids, valuesMax).document();
 }
 
 class TomlReader {
   constructor(
     private readonly text: string,
-    private readonly ids: ValueIds,
+    private readonly ids: ValueInterner,
     private valuesLeft: number,
   ) {}
 
@@ -63,7 +63,11 @@ class TomlReader {
     const parts = [...entries.map((entry) => this.entry(entry)), ...this.tables(tables, 0)];
     const value = this.lines('map', 0, parts);
     const part = { key: undefined, start: 0, valueStart: 0, comma: undefined, ...value };
-    return { root: readRoot(this.text, [part], this.ids), isStrict: true, isUsual: true };
+    return {
+      root: buildRootCollection(this.text, [part], this.ids),
+      isStrict: true,
+      isUsual: true,
+    };
   }
 
   private parse(): AST.TOMLProgram {
@@ -71,7 +75,7 @@ class TomlReader {
     try {
       return parseTOML(this.text);
     } catch (error) {
-      if (error instanceof ParseError) throw new MalformedData();
+      if (error instanceof ParseError) throw new MalformedDataError();
       throw error;
     }
   }
@@ -91,7 +95,7 @@ class TomlReader {
         continue;
       }
       // Other tables may come between those of an array.
-      if (arrays.has(name)) throw new UnsupportedData();
+      if (arrays.has(name)) throw new UnsupportedDataError();
       arrays.add(name);
       let end = at + 1;
       while (end < tables.length && nameOf(tables[end]!, depth) === name) end += 1;
@@ -148,7 +152,7 @@ class TomlReader {
   }
 
   private value(node: AST.TOMLContentNode): DataNode {
-    if (this.valuesLeft === 0) throw new UnsupportedData();
+    if (this.valuesLeft === 0) throw new UnsupportedDataError();
     this.valuesLeft -= 1;
     if (node.type === 'TOMLArray') {
       const parts = node.elements.map((element) => this.part(undefined, element.range[0], element));
@@ -166,12 +170,12 @@ class TomlReader {
     kind: 'map' | 'list',
     [start, end]: AST.Range,
     items: readonly ItemPosition[],
-  ): Collection {
+  ): CollectionNode {
     const parts = items.map((part) => ({ ...part, comma: this.commaAfter(part.end) }));
-    const { gap, ...around } = readItems(this.text, start + 1, parts, end - 1);
+    const { gap, ...around } = attachCommentsToItems(this.text, start + 1, parts, end - 1);
     const text = this.text.slice(start, end);
     return {
-      ...PLAIN,
+      ...NO_DELIMITERS,
       ...around,
       kind,
       id: this.ids.collection(kind, '', around.items),
@@ -186,7 +190,7 @@ class TomlReader {
 
   private commaAfter(end: number): number | undefined {
     for (let at = end; ; at = endOfLine(this.text, at)) {
-      at = endOfSpace(this.text, at);
+      at = endOfWhitespace(this.text, at);
       if (this.text[at] !== '#') return this.text[at] === ',' ? at : undefined;
     }
   }
@@ -200,10 +204,10 @@ class TomlReader {
     parts: readonly ItemPosition[],
   ): Pick<ItemPosition, 'value' | 'end'> {
     const end = endOfLine(this.text, parts.at(-1)?.end ?? start);
-    const around = readItems(this.text, start, parts, end);
+    const around = attachCommentsToItems(this.text, start, parts, end);
     const id = this.ids.collection(kind, '', around.items);
     const text = this.text.slice(start, end);
-    return { value: { ...PLAIN, ...around, kind, id, text, gap: undefined }, end };
+    return { value: { ...NO_DELIMITERS, ...around, kind, id, text, gap: undefined }, end };
   }
 }
 

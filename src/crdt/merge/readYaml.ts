@@ -2,21 +2,27 @@
 import { Composer, CST, Lexer, Parser } from 'yaml';
 import { DATA_DEPTH_MAX } from '../../core/limits.js';
 import {
-  UnsupportedData,
-  MalformedData,
-  type Collection,
+  UnsupportedDataError,
+  MalformedDataError,
+  type CollectionNode,
   type DataDocument,
-  type ValueIds,
+  type ValueInterner,
   type ScalarNode,
 } from './dataTree.js';
-import { endOfLine, endOfSpace, readItems, readRoot, type ItemPosition } from './readItems.js';
+import {
+  endOfLine,
+  endOfWhitespace,
+  attachCommentsToItems,
+  buildRootCollection,
+  type ItemPosition,
+} from './readItems.js';
 
 /** Plain text that no YAML version reads as a number, date, boolean or null. */
 const TEXT = /^(?!(?:true|false|yes|no|on|off|y|n|null)$)(?:[a-z_/]|[^\0-\x7f])/i;
 const NULL = /^(?:~|null|Null|NULL|)$/;
 
-/** Throws `MalformedData`. */
-export function readYaml(text: string, ids: ValueIds, valuesMax: number): DataDocument {
+/** Throws `MalformedDataError`. */
+export function readYaml(text: string, ids: ValueInterner, valuesMax: number): DataDocument {
   return new YamlReader(text, ids, valuesMax).document();
 }
 
@@ -38,17 +44,17 @@ class YamlReader {
 
   constructor(
     private readonly text: string,
-    private readonly ids: ValueIds,
+    private readonly ids: ValueInterner,
     private valuesLeft: number,
   ) {}
 
   document(): DataDocument {
     const tokens = this.parse();
-    if (tokens.some(({ type }) => type === 'doc-end')) throw new UnsupportedData();
+    if (tokens.some(({ type }) => type === 'doc-end')) throw new UnsupportedDataError();
     const documents = tokens.filter((token) => token.type === 'document');
     const parts = documents.map((token) => this.documentPart(token));
     if (parts.length === 0) parts.push(this.nothing());
-    const root = readRoot(this.text, parts, this.ids);
+    const root = buildRootCollection(this.text, parts, this.ids);
     return { root, isStrict: this.hasUniqueKeys, isUsual: this.hasUniqueKeys };
   }
 
@@ -60,20 +66,20 @@ class YamlReader {
     let texts = 0;
     for (const lexeme of new Lexer().lex(this.text)) {
       for (const token of parser.next(lexeme)) tokens.push(token);
-      if (parser.stack.length > DATA_DEPTH_MAX) throw new UnsupportedData();
+      if (parser.stack.length > DATA_DEPTH_MAX) throw new UnsupportedDataError();
       if (lexeme === CST.DOCUMENT) anchors.clear();
       if (!isText && lexeme.startsWith('&')) anchors.add(lexeme.slice(1));
       const isAlias = !isText && lexeme.startsWith('*');
-      if (isAlias && !anchors.has(lexeme.slice(1))) throw new MalformedData();
+      if (isAlias && !anchors.has(lexeme.slice(1))) throw new MalformedDataError();
       isText = lexeme === CST.SCALAR;
       if (isText) texts += 1;
       // Counts keys and values.
-      if (texts > 2 * this.valuesLeft) throw new UnsupportedData();
+      if (texts > 2 * this.valuesLeft) throw new UnsupportedDataError();
     }
     for (const token of parser.end()) tokens.push(token);
     const options = { uniqueKeys: false, schema: 'failsafe', logLevel: 'error' } as const;
     for (const { errors } of new Composer(options).compose(tokens)) {
-      if (errors.length > 0) throw new MalformedData();
+      if (errors.length > 0) throw new MalformedDataError();
     }
     return tokens;
   }
@@ -96,7 +102,7 @@ class YamlReader {
   }
 
   private value(token: CST.Token | null | undefined, place: Place): Value {
-    if (this.valuesLeft === 0) throw new UnsupportedData();
+    if (this.valuesLeft === 0) throw new UnsupportedDataError();
     this.valuesLeft -= 1;
     switch (token?.type) {
       case 'block-map':
@@ -119,7 +125,7 @@ class YamlReader {
         return this.scalar(meaningOf(token), place, end);
       }
       default:
-        throw new UnsupportedData();
+        throw new UnsupportedDataError();
     }
   }
 
@@ -189,7 +195,7 @@ class YamlReader {
     let valueStart = sign === -1 ? start : endOf(around[sign]!);
     let name: string | undefined;
     if (kind === 'map') {
-      if (!isScalar(key)) throw new UnsupportedData();
+      if (!isScalar(key)) throw new UnsupportedDataError();
       name = key.type === 'alias' ? key.source : CST.resolveAsScalar(key).value;
       if (sign === -1) valueStart = endOf(key);
     }
@@ -210,11 +216,11 @@ class YamlReader {
     [opened, closed, end]: readonly [number, number, number],
     usualGap: string,
   ): Value {
-    const { gap = usualGap, ...around } = readItems(this.text, opened, parts, closed);
+    const { gap = usualGap, ...around } = attachCommentsToItems(this.text, opened, parts, closed);
     const keys = parts.map(({ key }) => key);
     if (kind === 'map' && new Set(keys).size < keys.length) this.hasUniqueKeys = false;
     const mark = sourceOf(marks);
-    const value: Collection = {
+    const value: CollectionNode = {
       kind,
       id: this.ids.collection(kind, mark, around.items),
       text: this.text.slice(start, end),
@@ -234,7 +240,7 @@ class YamlReader {
   private endOfBlock(endOfItem: number, column: number, outer: number): number {
     let end = endOfLine(this.text, endOfItem);
     for (;;) {
-      const next = endOfSpace(this.text, end);
+      const next = endOfWhitespace(this.text, end);
       const indentation = this.columnOf(next);
       if (this.text[next] !== '#' || indentation < column || indentation <= outer) return end;
       end = endOfLine(this.text, next);
@@ -278,7 +284,7 @@ function sourceOf(marks: readonly CST.SourceToken[]): string {
 /** The start of a key or value, including its anchor and tag. */
 function startOf(before: readonly CST.SourceToken[], token: CST.Token | null | undefined): number {
   const first = before.find((one) => isMark(one) || one.type === 'explicit-key-ind') ?? token;
-  if (first == null) throw new UnsupportedData();
+  if (first == null) throw new UnsupportedDataError();
   return first.offset;
 }
 

@@ -1,6 +1,6 @@
 /** Matches edited values of a list by their common content. */
 import { DATA_COMPARISONS_MAX } from '../../core/limits.js';
-import { bestPairs, type Comparison, type IndexPair } from './bestPairs.js';
+import { bestPairs, type PairSimilarity, type IndexPair } from './bestPairs.js';
 import type { DataNode } from './dataTree.js';
 
 /** Values with a smaller share of common content don't match. */
@@ -10,7 +10,7 @@ const LIKE = 0.5;
  * Pairs of values that were edited in place, ascending in both lists. Undefined if the comparison
  * would take too long.
  */
-export function likelyPairs(
+export function pairValuesEditedInPlace(
   before: readonly DataNode[],
   after: readonly DataNode[],
 ): readonly IndexPair[] | undefined {
@@ -22,7 +22,7 @@ export function likelyPairs(
 }
 
 /** Pairs of values that were edited and moved. Undefined if the comparison would take too long. */
-export function likelyMoves(
+export function pairMovedValues(
   before: readonly DataNode[],
   after: readonly DataNode[],
 ): readonly IndexPair[] | undefined {
@@ -72,7 +72,7 @@ function pairComparable(
 function bestPairsInAnyOrder(
   rows: number,
   columns: number,
-  likeness: Comparison,
+  likeness: PairSimilarity,
 ): readonly IndexPair[] {
   const free = new Set(Array(columns).keys());
   return [...Array(rows).keys()].flatMap((row): readonly IndexPair[] => {

@@ -29,7 +29,7 @@ export function isProse(path: string): boolean {
 }
 
 /** Each unit includes the white space after it, so all units joined give the original lines. */
-export function unitsOf(lines: readonly string[], prose: boolean): readonly string[] {
+export function splitIntoMergeUnits(lines: readonly string[], prose: boolean): readonly string[] {
   if (!prose) return lines;
   const units: string[] = [];
   let paragraph = '';
@@ -61,12 +61,12 @@ function sentencesOf(paragraph: string): readonly string[] {
 }
 
 /** Two units have the same key if they differ only in white space. */
-export function keyOf(unit: string): string {
+export function collapseWhitespace(unit: string): string {
   return unit.replace(/\s+/gu, ' ').trim();
 }
 
 /** The fraction of words that two units have in common, from 0 to 1. */
-export function similarity(one: string, other: string): number {
+export function wordSimilarity(one: string, other: string): number {
   const [a, b] = [wordsOf(one), wordsOf(other)];
   if (a.length + b.length === 0) return 0;
   const left = new Map<string, number>();

@@ -5,23 +5,23 @@
 import { editsBetween } from '../diff/diff.js';
 import type { DiffEdit } from '../diff/myers.js';
 import type { Clash } from '../merge/merged.js';
-import type { Head } from './op.js';
+import type { TextOpId } from './op.js';
 
 /** A conflict between two versions that no author has decided yet. */
 export interface OpenClash extends Clash {
   /** The op that wrote the version shown in the text. */
-  readonly keptBy: Head;
-  readonly lostBy: Head;
+  readonly keptBy: TextOpId;
+  readonly lostBy: TextOpId;
 }
 
-export interface TextState {
+export interface TextWithClashes {
   readonly text: string;
   readonly clashes: readonly OpenClash[];
 }
 
 /** The clashes that stay open after an author changed `before` to `after`. */
-export function openAfter(
-  { text: before, clashes }: TextState,
+export function clashesOpenAfterEdits(
+  { text: before, clashes }: TextWithClashes,
   edits: readonly DiffEdit[],
   after: string,
 ): readonly OpenClash[] {
@@ -56,9 +56,9 @@ function isOfLines(added: string, before: string, at: number): boolean {
 export function mergeOpenClashes(
   text: string,
   fresh: readonly OpenClash[],
-  base: TextState,
-  sides: readonly TextState[],
-): TextState {
+  base: TextWithClashes,
+  sides: readonly TextWithClashes[],
+): TextWithClashes {
   const before = new Set(base.clashes.map(nameOf));
   const open = new Map(fresh.map((clash) => [nameOf(clash), clash]));
   for (const side of sides) {

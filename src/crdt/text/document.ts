@@ -8,14 +8,19 @@
 import { assert } from '../../core/errors.js';
 import { TextBuffer } from './buffer.js';
 import type { DiamondTypes } from './diamond.js';
-import { MALFORMED, MergedText, type Added, type Edited } from './merged.js';
-import { extentOf, sameHeads, type Head, type TextRun, type TextOp } from './op.js';
+import {
+  MALFORMED_OP_REASONS,
+  ConcurrentText,
+  type AddOpResult,
+  type PreparedTextEdit,
+} from './merged.js';
+import { measureTextRuns, sameHeads, type TextOpId, type TextRun, type TextOp } from './op.js';
 import type { OpenClash } from './clashes.js';
 
 /** The text at some heads. Only for a document without void ops. */
 export interface TextSnapshot {
   readonly text: string;
-  readonly heads: readonly Head[];
+  readonly heads: readonly TextOpId[];
 }
 
 export interface TextDocumentOptions {
@@ -39,11 +44,11 @@ export interface TextDocumentOptions {
 export class TextDocument {
   readonly #options: TextDocumentOptions;
   readonly #kept: TextOp[] = [];
-  #heads: readonly Head[];
+  #heads: readonly TextOpId[];
   /** The text while the history is linear: a string, or a buffer after an edit. */
   #text: string | undefined;
   #buffer: TextBuffer | undefined;
-  #merged: MergedText | undefined;
+  #merged: ConcurrentText | undefined;
 
   private constructor(options: TextDocumentOptions) {
     const { snapshot, history } = options;
@@ -68,21 +73,23 @@ export class TextDocument {
    * Adds an op whose base was added before. A malformed op becomes a head but doesn't change the
    * text.
    */
-  add(op: TextOp): Added {
+  add(op: TextOp): AddOpResult {
     const isNext =
-      this.#merged === undefined && !MergedText.needsWalker(op) && sameHeads(op.base, this.#heads);
+      this.#merged === undefined &&
+      !ConcurrentText.needsWalker(op) &&
+      sameHeads(op.base, this.#heads);
     if (isNext) {
       if (this.#options.history === undefined) this.#kept.push(op);
       return this.#append(op);
     }
-    const isWrongEngine = this.#merged?.usesWalker === false && MergedText.needsWalker(op);
-    if (this.#merged === undefined || isWrongEngine) this.#merge(MergedText.needsWalker(op));
+    const isWrongEngine = this.#merged?.usesWalker === false && ConcurrentText.needsWalker(op);
+    if (this.#merged === undefined || isWrongEngine) this.#merge(ConcurrentText.needsWalker(op));
     if (this.#options.history === undefined) this.#kept.push(op);
     return this.#merged!.add(op);
   }
 
   /** The ops that no other op is based on. */
-  heads(): readonly Head[] {
+  heads(): readonly TextOpId[] {
     return this.#merged?.heads() ?? this.#heads;
   }
 
@@ -104,7 +111,7 @@ export class TextDocument {
   }
 
   /** The text at earlier heads. Throws `not_found` for a head that isn't in this document. */
-  textAt(heads: readonly Head[]): string {
+  textAt(heads: readonly TextOpId[]): string {
     if (sameHeads(heads, this.heads())) return this.text();
     // Reading the past of a linear document doesn't need Diamond Types.
     if (this.#merged === undefined) this.#merge(true);
@@ -115,7 +122,7 @@ export class TextDocument {
    * Converts `runs`, typed on `textAt(heads)`, to the form that ops carry. If the document has void
    * ops, throws `invalid` for a run that doesn't fit and `not_found` for an unknown head.
    */
-  edited(heads: readonly Head[], runs: readonly TextRun[]): Edited {
+  edited(heads: readonly TextOpId[], runs: readonly TextRun[]): PreparedTextEdit {
     if (this.#merged !== undefined) return this.#merged.edited(heads, runs);
     return { settling: [], merged: [], runs, tombstones: false };
   }
@@ -148,13 +155,13 @@ export class TextDocument {
     this.#merged = undefined;
   }
 
-  #append(op: TextOp): Added {
+  #append(op: TextOp): AddOpResult {
     this.#heads = [{ log: op.log, seq: op.seq, index: op.index }];
-    const extent = extentOf(op.runs);
-    if (extent === undefined) return { ok: false, why: MALFORMED.runs };
+    const extent = measureTextRuns(op.runs);
+    if (extent === undefined) return { ok: false, why: MALFORMED_OP_REASONS.runs };
     if (op.runs.length === 0) return { ok: true };
     this.#buffer ??= new TextBuffer(this.#text);
-    if (extent.needs > this.#buffer.length) return { ok: false, why: MALFORMED.range };
+    if (extent.needs > this.#buffer.length) return { ok: false, why: MALFORMED_OP_REASONS.range };
     for (const run of op.runs) this.#buffer.apply(run);
     this.#text = undefined;
     return { ok: true };
@@ -165,8 +172,10 @@ export class TextDocument {
     const ops = () => history?.() ?? this.#kept;
     const before = this.#merged === undefined ? this.text() : null;
     this.free();
-    this.#merged = new MergedText(
-      mustWalk || some(ops(), (op) => MergedText.needsWalker(op)) ? undefined : diamondTypes?.(),
+    this.#merged = new ConcurrentText(
+      mustWalk || some(ops(), (op) => ConcurrentText.needsWalker(op))
+        ? undefined
+        : diamondTypes?.(),
       this.#options.name ?? '',
     );
     for (const op of ops()) this.#merged.add(op);

@@ -7,7 +7,7 @@
  */
 import { lowerBound } from '../../core/collections.js';
 import { assert } from '../../core/errors.js';
-import { compareHeads, type Head } from './op.js';
+import { compareTextOpIds, type TextOpId } from './op.js';
 
 export type Version = readonly number[];
 
@@ -22,7 +22,7 @@ const IN_B = 2;
 const IN_BOTH = 3;
 
 export class EventGraph {
-  private readonly names: Head[] = [];
+  private readonly names: TextOpId[] = [];
   private readonly based: Version[] = [];
   /** Op numbers of each log, in the log's order. */
   private readonly logs = new Map<string, number[]>();
@@ -37,13 +37,13 @@ export class EventGraph {
   }
 
   /** Adds an op after its parents, which must form a version. Returns its number. */
-  add(name: Head, parents: Version): number {
+  add(name: TextOpId, parents: Version): number {
     const op = this.names.length;
     const log = this.logs.get(name.log) ?? [];
     const last = log.at(-1);
     // Diamond Types numbers an agent's ops in the order of arrival, and breaks ties by that number.
     assert(
-      last === undefined || compareHeads(this.name(last), name) < 0,
+      last === undefined || compareTextOpIds(this.name(last), name) < 0,
       () => `the text ops of log ${name.log} must arrive in order, got seq ${name.seq} late`,
     );
     this.logs.set(name.log, log);
@@ -55,7 +55,7 @@ export class EventGraph {
     return op;
   }
 
-  name(op: number): Head {
+  name(op: number): TextOpId {
     const name = this.names[op];
     assert(name !== undefined, `no text op ${op}`);
     return name;
@@ -65,15 +65,18 @@ export class EventGraph {
     return this.based[op] ?? [];
   }
 
-  find(name: Head): number | undefined {
+  find(name: TextOpId): number | undefined {
     const log = this.logs.get(name.log) ?? [];
-    const found = log[lowerBound(log.length, (at) => compareHeads(this.name(log[at]!), name) < 0)];
-    return found !== undefined && compareHeads(this.name(found), name) === 0 ? found : undefined;
+    const found =
+      log[lowerBound(log.length, (at) => compareTextOpIds(this.name(log[at]!), name) < 0)];
+    return found !== undefined && compareTextOpIds(this.name(found), name) === 0
+      ? found
+      : undefined;
   }
 
   /** Orders concurrent ops by log, then by their position in it. The same on every device. */
   compare(a: number, b: number): number {
-    return compareHeads(this.name(a), this.name(b));
+    return compareTextOpIds(this.name(a), this.name(b));
   }
 
   /** The version that stands for these ops and everything before them. */

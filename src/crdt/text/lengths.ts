@@ -4,9 +4,9 @@
  * it is measured. Lengths refer to the full text, which includes void ops.
  */
 import type { EventGraph, Version } from './graph.js';
-import type { RunsExtent } from './op.js';
+import type { TextRunSizes } from './op.js';
 
-export interface TextLengths {
+export interface TextLengthAtVersion {
   /** Minimum number of visible code points. The exact number if `isExact`. */
   readonly visible: number;
   readonly isExact: boolean;
@@ -14,9 +14,9 @@ export interface TextLengths {
   readonly inserted: number;
 }
 
-const EMPTY: TextLengths = { visible: 0, isExact: true, inserted: 0 };
+const EMPTY: TextLengthAtVersion = { visible: 0, isExact: true, inserted: 0 };
 
-export class Lengths {
+export class TextLengthTracker {
   /** The extent after each op. */
   private readonly visible: number[] = [];
   private readonly isExact: boolean[] = [];
@@ -27,7 +27,7 @@ export class Lengths {
 
   constructor(private readonly graph: EventGraph) {}
 
-  at(version: Version): TextLengths {
+  at(version: Version): TextLengthAtVersion {
     const [first, ...rest] = version;
     if (first === undefined) return EMPTY;
     let visible = this.visible[first]!;
@@ -44,7 +44,7 @@ export class Lengths {
    * Adds the next op, which was typed on a text of extent `base`. With tombstones, a code point can
    * be deleted twice.
    */
-  add(base: TextLengths, own: RunsExtent, tombstones: boolean): void {
+  add(base: TextLengthAtVersion, own: TextRunSizes, tombstones: boolean): void {
     this.ownInserted.push(own.inserted);
     this.ownDeleted.push(own.deleted);
     this.isExact.push(base.isExact && !(tombstones && own.deleted > 0));

@@ -4,15 +4,21 @@
  * histories.
  */
 import { assert, WnError } from '../../core/errors.js';
-import { diffText } from '../diff/diff.js';
+import { diffToTextRuns } from '../diff/diff.js';
 import { EventGraph, sameVersion, type Version } from './graph.js';
-import { Lengths, type TextLengths } from './lengths.js';
-import { compareHeads, extentOf, type Head, type TextRun, type TextOp } from './op.js';
-import { translateRuns, type FullRuns } from './translate.js';
+import { TextLengthTracker, type TextLengthAtVersion } from './lengths.js';
+import {
+  compareTextOpIds,
+  measureTextRuns,
+  type TextOpId,
+  type TextRun,
+  type TextOp,
+} from './op.js';
+import { toFullTextRuns, type FullTextRuns } from './translate.js';
 import { DiamondEngine, type DiamondTypes } from './diamond.js';
 import type { OpenClash } from './clashes.js';
 import { TextVersions } from './versions.js';
-import { Walker } from './walker.js';
+import { EgWalker } from './walker.js';
 
 /** Merges ops that are based on different versions. */
 export interface MergeEngine {
@@ -31,35 +37,35 @@ export interface MergeEngine {
  * The form in which to write `runs`, typed on a merged text, so that they have the same effect on
  * every device.
  */
-export interface Edited extends FullRuns {
+export interface PreparedTextEdit extends FullTextRuns {
   /** Runs to write first. They change the plain merge of characters to the text that was shown. */
   readonly settling: readonly TextRun[];
   /** The ops that the shown text was merged from. */
-  readonly merged: readonly Head[];
+  readonly merged: readonly TextOpId[];
 }
 
 /**
  * The result of adding an op: ok, or why the op is malformed. A malformed op stays in the graph but
  * changes no text, on every device alike.
  */
-export type Added = { readonly ok: true } | { readonly ok: false; readonly why: string };
+export type AddOpResult = { readonly ok: true } | { readonly ok: false; readonly why: string };
 
-export const MALFORMED = {
+export const MALFORMED_OP_REASONS = {
   base: 'its base names an op that is not in its past',
   runs: 'its runs are not well formed',
   range: 'its runs do not fit the text that it was typed on',
 } as const;
 
 const TEXTS_MAX = 16;
-const OK: Added = { ok: true };
+const OK: AddOpResult = { ok: true };
 const NO_CHANGE = { needs: 0, inserted: 0, deleted: 0 };
 
-export class MergedText {
+export class ConcurrentText {
   readonly #graph = new EventGraph();
-  readonly #lengths = new Lengths(this.#graph);
+  readonly #lengths = new TextLengthTracker(this.#graph);
   readonly #engine: MergeEngine;
   readonly #dead = new Set<number>();
-  readonly #malformed = new Map<number, Added>();
+  readonly #malformed = new Map<number, AddOpResult>();
   readonly #times: bigint[] = [];
   /** Runs of ops that may decide a clash. */
   readonly #runs: (readonly TextRun[] | undefined)[] = [];
@@ -89,7 +95,7 @@ export class MergedText {
     );
     this.#engine =
       diamondTypes === undefined
-        ? new Walker(this.#graph, (op) => !this.#dead.has(op))
+        ? new EgWalker(this.#graph, (op) => !this.#dead.has(op))
         : new DiamondEngine(this.#graph, diamondTypes);
   }
 
@@ -99,7 +105,7 @@ export class MergedText {
   }
 
   get usesWalker(): boolean {
-    return this.#engine instanceof Walker;
+    return this.#engine instanceof EgWalker;
   }
 
   get hasDead(): boolean {
@@ -107,14 +113,14 @@ export class MergedText {
   }
 
   /** Sorted, so that the order is the same on every device. */
-  heads(): Head[] {
-    return this.#graph.heads.map((op) => this.#graph.name(op)).sort(compareHeads);
+  heads(): TextOpId[] {
+    return this.#graph.heads.map((op) => this.#graph.name(op)).sort(compareTextOpIds);
   }
 
   /** Adding a known op again changes nothing. */
-  add(change: TextOp): Added {
+  add(change: TextOp): AddOpResult {
     assert(
-      this.usesWalker || !MergedText.needsWalker(change),
+      this.usesWalker || !ConcurrentText.needsWalker(change),
       'got an op that needs the walker while Diamond Types is the merge engine',
     );
     const known = this.#graph.find(change);
@@ -144,7 +150,7 @@ export class MergedText {
   }
 
   /** Throws `not_found` for a head that isn't in this document. */
-  textAt(heads: readonly Head[]): string {
+  textAt(heads: readonly TextOpId[]): string {
     return this.#shown(this.#versionAt(heads));
   }
 
@@ -163,7 +169,7 @@ export class MergedText {
   }
 
   /** Caches a known text, which saves replaying its ops. */
-  cacheText(heads: readonly Head[], text: string): void {
+  cacheText(heads: readonly TextOpId[], text: string): void {
     const ops = heads.map((head) => this.#graph.find(head));
     if (ops.every((op) => op !== undefined)) this.#keep(this.#graph.version(ops).join(), text);
   }
@@ -187,19 +193,19 @@ export class MergedText {
   }
 
   /** Converts runs that were typed on the text shown at some heads. */
-  edited(heads: readonly Head[], runs: readonly TextRun[]): Edited {
+  edited(heads: readonly TextOpId[], runs: readonly TextRun[]): PreparedTextEdit {
     const version = this.#versionAt(heads);
-    const settling = diffText(this.#letters(version), this.#shown(version));
-    if (!this.hasDead || !(this.#engine instanceof Walker)) {
+    const settling = diffToTextRuns(this.#letters(version), this.#shown(version));
+    if (!this.hasDead || !(this.#engine instanceof EgWalker)) {
       const merged = settling.length === 0 ? [] : this.#concurrentIn(version);
       return { settling, merged, runs, tombstones: false };
     }
-    const full = translateRuns([...this.#engine.stretches(version)], [...settling, ...runs]);
+    const full = toFullTextRuns([...this.#engine.stretches(version)], [...settling, ...runs]);
     return { settling: [], merged: [], ...full };
   }
 
   /** Ops that are in the past of one head of a version but not of all. */
-  #concurrentIn(version: Version): readonly Head[] {
+  #concurrentIn(version: Version): readonly TextOpId[] {
     const ops = new Set<number>();
     for (const [at, head] of version.entries()) {
       if (at === 0) continue;
@@ -216,18 +222,18 @@ export class MergedText {
   /** Returns an op's base and its changes, or the reason why it has no effect. */
   #check(change: TextOp, parents: Version, isBaseUnknown: boolean) {
     const base = this.#lengths.at(parents);
-    const extent = extentOf(change.runs, change.tombstones);
-    if (isBaseUnknown) return { base, own: NO_CHANGE, why: MALFORMED.base };
-    if (extent === undefined) return { base, own: NO_CHANGE, why: MALFORMED.runs };
+    const extent = measureTextRuns(change.runs, change.tombstones);
+    if (isBaseUnknown) return { base, own: NO_CHANGE, why: MALFORMED_OP_REASONS.base };
+    if (extent === undefined) return { base, own: NO_CHANGE, why: MALFORMED_OP_REASONS.runs };
     if (fits(change, extent.needs, base)) return { base, own: extent };
     const isMeasured = base.isExact || change.tombstones === true;
     const visible = isMeasured ? base.visible : this.#engine.fullLength(parents);
     const measured = { ...base, visible, isExact: base.isExact || !isMeasured };
     if (fits(change, extent.needs, measured)) return { base: measured, own: extent };
-    return { base: measured, own: NO_CHANGE, why: MALFORMED.range };
+    return { base: measured, own: NO_CHANGE, why: MALFORMED_OP_REASONS.range };
   }
 
-  #versionAt(heads: readonly Head[]): Version {
+  #versionAt(heads: readonly TextOpId[]): Version {
     const ops = heads.map((head) => {
       const op = this.#graph.find(head);
       if (op !== undefined) return op;
@@ -240,6 +246,6 @@ export class MergedText {
   }
 }
 
-function fits(change: TextOp, needs: number, base: TextLengths): boolean {
+function fits(change: TextOp, needs: number, base: TextLengthAtVersion): boolean {
   return needs <= (change.tombstones === true ? base.inserted : base.visible);
 }

@@ -4,20 +4,20 @@
  * them.
  */
 import type { TextRun } from '../../core/model/op.js';
-import { countWellFormed } from '../diff/codepoints.js';
+import { countCodePointsIfWellFormed } from '../diff/codepoints.js';
 
 export type { TextRun };
 
 /** Identifies a text op: its commit, by log (32 hex digits) and seq, and its index in there. */
-export interface Head {
+export interface TextOpId {
   readonly log: string;
   readonly seq: number;
   readonly index: number;
 }
 
-export interface TextOp extends Head {
+export interface TextOp extends TextOpId {
   /** The heads of this document that the op is based on. Empty for a document's first op. */
-  readonly base: readonly Head[];
+  readonly base: readonly TextOpId[];
   readonly runs: readonly TextRun[];
   /** False for a void op. It has no effect on the text, but later positions refer to it. */
   readonly live: boolean;
@@ -33,7 +33,7 @@ export interface TextOp extends Head {
   readonly byUnits?: boolean;
 }
 
-export interface RunsExtent {
+export interface TextRunSizes {
   /** The minimum length of the base text in code points. */
   readonly needs: number;
   readonly inserted: number;
@@ -41,7 +41,10 @@ export interface RunsExtent {
 }
 
 /** Computes the extent of the runs. Undefined if they are malformed for any text. */
-export function extentOf(runs: readonly TextRun[], tombstones = false): RunsExtent | undefined {
+export function measureTextRuns(
+  runs: readonly TextRun[],
+  tombstones = false,
+): TextRunSizes | undefined {
   let needs = 0;
   let inserted = 0;
   let deleted = 0;
@@ -49,7 +52,7 @@ export function extentOf(runs: readonly TextRun[], tombstones = false): RunsExte
     if (!Number.isSafeInteger(pos) || pos < 0) return undefined;
     const grown = inserted - (tombstones ? 0 : deleted);
     if (typeof what === 'string') {
-      const length = countWellFormed(what);
+      const length = countCodePointsIfWellFormed(what);
       if (length === undefined || length === 0) return undefined;
       needs = Math.max(needs, pos - grown);
       inserted += length;
@@ -62,21 +65,21 @@ export function extentOf(runs: readonly TextRun[], tombstones = false): RunsExte
   return { needs, inserted, deleted };
 }
 
-export function sameOp(a: Head, b: Head): boolean {
+export function sameTextOpId(a: TextOpId, b: TextOpId): boolean {
   return a.seq === b.seq && a.index === b.index && a.log === b.log;
 }
 
 /** Sorts ops by log, seq and index, in the same order on every device. */
-export function compareHeads(a: Head, b: Head): number {
+export function compareTextOpIds(a: TextOpId, b: TextOpId): number {
   if (a.log !== b.log) return a.log < b.log ? -1 : 1;
   return a.seq - b.seq || a.index - b.index;
 }
 
 /** Checks that both lists name the same set of ops. Ignores duplicates. */
-export function sameHeads(a: readonly Head[], b: readonly Head[]): boolean {
+export function sameHeads(a: readonly TextOpId[], b: readonly TextOpId[]): boolean {
   const [one, other] = [a[0], b[0]];
-  if (a.length === 1 && b.length === 1 && one && other) return sameOp(one, other);
-  const within = (some: readonly Head[], all: readonly Head[]) =>
-    some.every((head) => all.some((other) => sameOp(head, other)));
+  if (a.length === 1 && b.length === 1 && one && other) return sameTextOpId(one, other);
+  const within = (some: readonly TextOpId[], all: readonly TextOpId[]) =>
+    some.every((head) => all.some((other) => sameTextOpId(head, other)));
   return within(a, b) && within(b, a);
 }

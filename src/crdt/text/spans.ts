@@ -6,14 +6,14 @@
  */
 
 /** Stand for the positions before the document's first item and after its last. */
-export const START = -1;
-export const END = -2;
+export const DOCUMENT_START = -1;
+export const DOCUMENT_END = -2;
 
 /**
  * States of an item in the walker's current version. A state of `VISIBLE + n` means that n ops have
  * deleted the item.
  */
-export const NOT_YET = 0;
+export const NOT_YET_INSERTED = 0;
 export const VISIBLE = 1;
 
 /** Positions count either visible items or all inserted ones, including deleted items. */
@@ -89,8 +89,8 @@ export class SpanList {
 
   /** Checks whether one item, START or END comes before another. */
   isBefore(a: number, b: number): boolean {
-    if (a === b || a === END || b === START) return false;
-    if (a === START || b === END) return true;
+    if (a === b || a === DOCUMENT_END || b === DOCUMENT_START) return false;
+    if (a === DOCUMENT_START || b === DOCUMENT_END) return true;
     const one = this.item(a).span;
     const other = this.item(b).span;
     if (one === other) return a < b;
@@ -207,6 +207,6 @@ function isContinued(head: ItemSpan, tail: ItemSpan): boolean {
 }
 
 function widthOf(span: ItemSpan, unit: PositionUnit): number {
-  const counts = unit === 'visible' ? span.state === VISIBLE : span.state !== NOT_YET;
+  const counts = unit === 'visible' ? span.state === VISIBLE : span.state !== NOT_YET_INSERTED;
   return counts ? span.length : 0;
 }

@@ -10,9 +10,9 @@
 import { WnError } from '../../core/errors.js';
 import { countCodePoints } from '../diff/codepoints.js';
 import type { TextRun } from './op.js';
-import type { Stretch } from './walker.js';
+import type { VisibilitySpan } from './walker.js';
 
-export interface FullRuns {
+export interface FullTextRuns {
   readonly runs: readonly TextRun[];
   /** Goes into the op together with the runs. Determines what their positions count. */
   readonly tombstones: boolean;
@@ -22,7 +22,10 @@ export interface FullRuns {
  * Returns runs on the full text with the same effect as `runs` on the live text. Throws `invalid`
  * if a run doesn't fit the live text.
  */
-export function translateRuns(stretches: readonly Stretch[], runs: readonly TextRun[]): FullRuns {
+export function toFullTextRuns(
+  stretches: readonly VisibilitySpan[],
+  runs: readonly TextRun[],
+): FullTextRuns {
   const tombstones = stretches.some(({ live, visible }) => live && !visible);
   const cursor = new Cursor(stretches, tombstones);
   for (const [pos, what] of runs) {
@@ -36,13 +39,13 @@ export function translateRuns(stretches: readonly Stretch[], runs: readonly Text
 /** A position between two items. Runs mostly move forward, so moving is cheap. */
 class Cursor {
   readonly runs: TextRun[] = [];
-  private readonly before: Stretch[] = [];
-  private readonly after: Stretch[];
+  private readonly before: VisibilitySpan[] = [];
+  private readonly after: VisibilitySpan[];
   private livePos = 0;
   private fullPos = 0;
 
   constructor(
-    stretches: readonly Stretch[],
+    stretches: readonly VisibilitySpan[],
     private readonly tombstones: boolean,
   ) {
     this.after = [...stretches].reverse();
@@ -87,7 +90,7 @@ class Cursor {
   }
 
   /** Takes the next stretch. Cuts a live one to `max` items. */
-  private take(max: number): Stretch {
+  private take(max: number): VisibilitySpan {
     const next = this.after.pop();
     if (next === undefined) {
       throw new WnError('invalid', 'an edit lies outside the text; nothing was changed', {
@@ -99,13 +102,13 @@ class Cursor {
     return { ...next, length: max };
   }
 
-  private pass(stretch: Stretch): void {
+  private pass(stretch: VisibilitySpan): void {
     this.before.push(stretch);
     if (stretch.live) this.livePos += stretch.length;
     this.fullPos += this.width(stretch);
   }
 
-  private width({ length, visible }: Stretch): number {
+  private width({ length, visible }: VisibilitySpan): number {
     return this.tombstones || visible ? length : 0;
   }
 }

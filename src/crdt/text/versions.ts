@@ -11,14 +11,14 @@ import { editsBetween } from '../diff/diff.js';
 import type { EventGraph, Version } from './graph.js';
 import {
   containsWholeWords,
-  openAfter,
+  clashesOpenAfterEdits,
   mergeOpenClashes,
   type OpenClash,
-  type TextState,
+  type TextWithClashes,
 } from './clashes.js';
 import type { TextRun } from './op.js';
 import type { DiffEdit } from '../diff/myers.js';
-import type { Merged } from '../merge/merged.js';
+import type { TextMergeResult } from '../merge/merged.js';
 import { mergeFile } from '../merge/mergeFile.js';
 
 /** Information about each op, by its number. */
@@ -42,10 +42,10 @@ const STATES_MAX = 64;
  * Number of ops on each side, newest first, that are searched for the author of a clashing version.
  */
 const OPS_SEARCHED_MAX = 64;
-const EMPTY: TextState = { text: '', clashes: [] };
+const EMPTY: TextWithClashes = { text: '', clashes: [] };
 
 export class TextVersions {
-  private readonly states = new Map<string, TextState>();
+  private readonly states = new Map<string, TextWithClashes>();
   /** Open clashes after each op, computed as needed. */
   private readonly clashes: (readonly OpenClash[])[] = [];
 
@@ -54,7 +54,7 @@ export class TextVersions {
     private readonly path: string,
   ) {}
 
-  at(version: Version): TextState {
+  at(version: Version): TextWithClashes {
     if (version.length === 0) return EMPTY;
     const key = version.join();
     const known = this.states.get(key);
@@ -86,10 +86,10 @@ export class TextVersions {
     const after = runs === null ? this.history.letters([op]) : applied(text, runs, edits);
     if (runs === null) edits.push(...editsBetween(text, after));
     else this.history.know([op], after);
-    return openAfter({ text, clashes }, edits, after);
+    return clashesOpenAfterEdits({ text, clashes }, edits, after);
   }
 
-  private merged(version: Version): TextState {
+  private merged(version: Version): TextWithClashes {
     const { graph, isByUnits, letters } = this.history;
     const heads = version.toSorted((a, b) => (this.isLater(a, b) ? 1 : -1));
     const last = heads.pop()!;
@@ -110,11 +110,11 @@ export class TextVersions {
    * the text. Drops a clash if one side had already replaced the other's version.
    */
   private settle(
-    { text, clashes }: Merged,
+    { text, clashes }: TextMergeResult,
     base: string,
     earlier: readonly number[],
     later: readonly number[],
-  ): TextState {
+  ): TextWithClashes {
     const open: OpenClash[] = [];
     let settled = '';
     let done = 0;

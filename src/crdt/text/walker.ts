@@ -17,10 +17,10 @@ import { replayOrder, sameVersion, type EventGraph, type Version } from './graph
 import type { MergeEngine } from './merged.js';
 import type { TextOp } from './op.js';
 import {
-  END,
-  NOT_YET,
+  DOCUMENT_END,
+  NOT_YET_INSERTED,
   SpanList,
-  START,
+  DOCUMENT_START,
   VISIBLE,
   type ItemSpan,
   type PositionUnit,
@@ -30,7 +30,7 @@ import {
 export type OpFilter = (op: number) => boolean;
 
 /** Neighbouring items with the same visibility. */
-export interface Stretch {
+export interface VisibilitySpan {
   readonly length: number;
   /** Visible in the live text. */
   readonly live: boolean;
@@ -38,7 +38,7 @@ export interface Stretch {
   readonly visible: boolean;
 }
 
-export class Walker implements MergeEngine {
+export class EgWalker implements MergeEngine {
   readonly #graph: EventGraph;
   readonly #isLive: OpFilter;
   readonly #list = new SpanList();
@@ -76,7 +76,7 @@ export class Walker implements MergeEngine {
   }
 
   /** The items inserted up to a version, in document order. */
-  *stretches(version: Version): Generator<Stretch> {
+  *stretches(version: Version): Generator<VisibilitySpan> {
     const inside = this.#graph.past(version);
     const visible = this.#shown((op) => inside[op] === 1);
     const live = this.#shown((op) => inside[op] === 1 && this.#isLive(op));
@@ -181,7 +181,7 @@ export class Walker implements MergeEngine {
     const id = this.#store(op, text);
     const length = this.#items - id;
     let left: ItemSpan | undefined;
-    let originLeft = START;
+    let originLeft = DOCUMENT_START;
     if (pos > 0) {
       const place = this.#list.at(pos - 1, unit);
       assert(
@@ -193,8 +193,8 @@ export class Walker implements MergeEngine {
       left = isInside ? this.#list.split(place.span, place.offset + 1)[0] : place.span;
     }
     let right = this.#list.next(left);
-    while (right?.state === NOT_YET) right = this.#list.next(right);
-    const originRight = right?.id ?? END;
+    while (right?.state === NOT_YET_INSERTED) right = this.#list.next(right);
+    const originRight = right?.id ?? DOCUMENT_END;
 
     left = this.#integrate(op, left, originLeft, originRight);
     // Continued typing extends the span. It is visible only if nothing concurrent came in between.
@@ -213,7 +213,7 @@ export class Walker implements MergeEngine {
     let target = left;
     let isScanning = false;
     let other = this.#list.next(left);
-    for (; other?.state === NOT_YET; other = this.#list.next(other)) {
+    for (; other?.state === NOT_YET_INSERTED; other = this.#list.next(other)) {
       if (this.#list.isBefore(other.originLeft, originLeft)) break;
       if (other.originLeft === originLeft) {
         if (other.originRight === originRight) {

@@ -5,9 +5,9 @@ import { hlcFromMs, showTime } from '../../core/model/hlc.js';
 import {
   changesForRetry,
   changesForCancel,
-  isLost,
+  hasLostWorker,
   isFinished,
-  type JobChanges,
+  type JobFieldUpdates,
   type Job,
 } from '../model/job.js';
 import { waitReason, type WaitReason } from '../model/scheduling.js';
@@ -15,15 +15,15 @@ import type { Replica } from '../../repo/replica.js';
 import { rethrowIfBug } from '../../app/workspace/failure.js';
 import type { ConsensusClient } from '../../app/group/client.js';
 import { changeWithoutClaim } from './transitions.js';
-import { findJob, jobNamed, jobsIn, readJobField, type FoundJob } from './load.js';
-import { checkMayRun } from './submit.js';
-import { shownAt } from '../../crdt/registry.js';
-import { writeRegister } from '../../tree/fields/fieldOps.js';
+import { findJob, findJobOrThrow, loadJobs, readJobField, type LoadedJob } from './load.js';
+import { checkExecuteRight } from './submit.js';
+import { shownFieldAt } from '../../crdt/registry.js';
+import { registerWriteOp } from '../../tree/fields/fieldOps.js';
 import type { Context } from '../../app/workspace/context.js';
 import type { Repository } from '../../app/workspace/repository.js';
-import { ownCommits } from '../../app/strong/commitLevel.js';
+import { workCopyAfterClaimCheck } from '../../app/strong/commitLevel.js';
 
-export interface JobResult {
+export interface JobStatus {
   readonly job: string;
   readonly path: string;
   readonly state: Job['state'];
@@ -36,23 +36,23 @@ export interface JobResult {
 }
 
 /** Newest first. */
-export function listJobs(replica: Replica, nowMs: number): readonly JobResult[] {
-  const jobs = new Map([...jobsIn(replica)].map((found) => [found.job.name, found]));
+export function listJobs(replica: Replica, nowMs: number): readonly JobStatus[] {
+  const jobs = new Map([...loadJobs(replica)].map((found) => [found.job.name, found]));
   const newestFirst = [...jobs.values()].sort(
     ({ job: a }, { job: b }) => b.submittedMs - a.submittedMs || (a.name < b.name ? -1 : 1),
   );
   return newestFirst.map((found) => toJobResult(found, (name) => jobs.get(name), nowMs));
 }
 
-export function describeJob(replica: Replica, name: string, nowMs: number): JobResult {
-  return toJobResult(jobNamed(replica, name), (other) => findJob(replica, other), nowMs);
+export function jobStatusByName(replica: Replica, name: string, nowMs: number): JobStatus {
+  return toJobResult(findJobOrThrow(replica, name), (other) => findJob(replica, other), nowMs);
 }
 
 function toJobResult(
-  { job, path, refusal }: FoundJob,
-  find: (name: string) => FoundJob | null | undefined,
+  { job, path, refusal }: LoadedJob,
+  find: (name: string) => LoadedJob | null | undefined,
   nowMs: number,
-): JobResult {
+): JobStatus {
   const { name, state, attempt, command, queue, priority } = job;
   const findRunnable = (other: string): Job | null => {
     const found = find(other);
@@ -90,7 +90,7 @@ export async function cancelJob(
   group: ConsensusClient,
   name: string,
   timeoutMs = STRONG_TIMEOUT_MS,
-): Promise<FoundJob> {
+): Promise<LoadedJob> {
   return changeWithRetries(group, name, timeoutMs, ({ job }, nowMs) => {
     if (job.state === 'cancelled' || (job.state === 'cancelling' && job.claimed)) return null;
     if (!isFinished(job)) return changesForCancel(job, nowMs);
@@ -105,10 +105,10 @@ export async function retryJob(
   group: ConsensusClient,
   name: string,
   timeoutMs = STRONG_TIMEOUT_MS,
-): Promise<FoundJob> {
-  checkMayRun(group.repository.replica);
+): Promise<LoadedJob> {
+  checkExecuteRight(group.repository.replica);
   return changeWithRetries(group, name, timeoutMs, ({ job, refusal }) => {
-    if (isFinished(job) || isLost(job) || (refusal !== null && !job.claimed))
+    if (isFinished(job) || hasLostWorker(job) || (refusal !== null && !job.claimed))
       return changesForRetry();
     throw new WnError('conflict', `${name} has not ended: ${job.state}`, {
       hint: `nothing was changed; end it first: wn job cancel ${name}`,
@@ -123,25 +123,25 @@ async function changeWithRetries(
   group: ConsensusClient,
   name: string,
   timeoutMs: number,
-  decide: (found: FoundJob, nowMs: number) => JobChanges | null,
-): Promise<FoundJob> {
+  decide: (found: LoadedJob, nowMs: number) => JobFieldUpdates | null,
+): Promise<LoadedJob> {
   const { replica } = group.repository;
   for (let tries = 1; ; tries++) {
     await group.refresh(timeoutMs);
-    const found = jobNamed(replica, name);
+    const found = findJobOrThrow(replica, name);
     const changes = decide(found, replica.ports.clock.wallMs());
     if (changes === null) return found;
     try {
       await changeWithoutClaim(group, found, changes, timeoutMs);
       await group.updateFiles();
-      return jobNamed(replica, name);
+      return findJobOrThrow(replica, name);
     } catch (error) {
       if (rethrowIfBug(error).code !== 'conflict' || tries === TRIES_MAX) throw error;
     }
   }
 }
 
-export interface AnswerResult {
+export interface AnswerJobResult {
   readonly job: string;
   readonly path: string;
   readonly question: string;
@@ -154,20 +154,20 @@ export async function answerJob(
   repository: Repository,
   name: string,
   answer: string,
-): Promise<AnswerResult> {
+): Promise<AnswerJobResult> {
   const { replica } = repository;
-  const { node, path, job } = jobNamed(replica, name);
+  const { node, path, job } = findJobOrThrow(replica, name);
   const question = readJobField(replica, node, 'question');
   if (typeof question !== 'string') {
     throw new WnError('conflict', `${job.name} asks nothing`, {
       hint: `nothing was changed; see what it does: wn job show ${job.name}`,
     });
   }
-  const committer = await ownCommits(context, repository, { token: undefined });
+  const committer = await workCopyAfterClaimCheck(context, repository, { token: undefined });
   // Writes even an unchanged value, because an answer counts only if it is newer than the question.
   await committer.change(null, (draft) => {
-    const seen = shownAt(replica.view.record(node).fields, ['answer'])?.value;
-    draft.add(writeRegister(replica, node, ['answer'], answer, seen));
+    const seen = shownFieldAt(replica.view.record(node).fields, ['answer'])?.value;
+    draft.add(registerWriteOp(replica, node, ['answer'], answer, seen));
   });
   return { job: job.name, path, question, answer };
 }

@@ -1,15 +1,15 @@
 /** A job in all detail, as `wn job show` shows it. */
 import type { JobSpec } from '../model/job.js';
-import { deviceResult } from '../../app/results/authorship.js';
-import { strongFacts, type StrongFacts } from '../../app/results/worknode.js';
+import { deviceIdAndName } from '../../app/results/authorship.js';
+import { claimAndOwnedFields, type ClaimAndOwnedFields } from '../../app/results/worknode.js';
 import type { ConsensusClient } from '../../app/group/client.js';
 import { toJson } from '../../tree/fields/field.js';
 import { recordedSteps, type JobStepResult } from './replay.js';
 import { outputPath } from './logs.js';
-import { readJobField, jobNamed, submitterOf } from './load.js';
-import { describeJob, type JobResult } from './control.js';
+import { readJobField, findJobOrThrow, submitterOf } from './load.js';
+import { jobStatusByName, type JobStatus } from './control.js';
 
-export interface JobDetails extends JobResult, Pick<JobSpec, 'env' | 'retries'> {
+export interface JobDetails extends JobStatus, Pick<JobSpec, 'env' | 'retries'> {
   readonly after: readonly string[];
   readonly timeoutMs?: number;
   /** The device that wrote the job's command. */
@@ -27,7 +27,7 @@ export interface JobDetails extends JobResult, Pick<JobSpec, 'env' | 'retries'> 
   /** The steps of a script's last attempt. Missing for a command. */
   readonly steps?: readonly JobStepResult[];
   /** The worker's claim, which ends at `until` unless the worker renews it. */
-  readonly claim?: StrongFacts['claim'];
+  readonly claim?: ClaimAndOwnedFields['claim'];
   readonly outputs: readonly { readonly attempt: number; readonly path: string }[];
 }
 
@@ -48,15 +48,15 @@ export async function jobDetails(
   nowMs: number,
 ): Promise<JobDetails> {
   const { replica } = group.repository;
-  const found = jobNamed(replica, name);
+  const found = findJobOrThrow(replica, name);
   const { node, job } = found;
   const { env, after, retries, timeoutMs } = job;
-  const { device, deviceName } = deviceResult(replica, submitterOf(replica, node) ?? '');
+  const { device, deviceName } = deviceIdAndName(replica, submitterOf(replica, node) ?? '');
   const fields = RESULT_FIELDS.map((key) => [key, readJobField(replica, node, key)] as const);
-  const { claim } = strongFacts(replica, replica.view.record(node).strong);
+  const { claim } = claimAndOwnedFields(replica, replica.view.record(node).strong);
   const attempts = Array.from({ length: job.attempt }, (_, before) => before + 1);
   return {
-    ...describeJob(replica, name, nowMs),
+    ...jobStatusByName(replica, name, nowMs),
     ...{ env, after: Object.keys(after), retries, ...(timeoutMs !== null && { timeoutMs }) },
     ...{ by: device, byName: deviceName },
     ...Object.fromEntries(

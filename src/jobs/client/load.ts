@@ -4,30 +4,30 @@
  * change one part and have the job run with the submitter's right.
  */
 import { basename } from 'node:path';
-import { permits } from '../../caps/verdict.js';
+import { capPermits } from '../../caps/verdict.js';
 import { WnError } from '../../core/errors.js';
 import { hlcMs, stampLog, stampTime } from '../../core/model/hlc.js';
 import { showId, type DeviceId, type NodeId } from '../../core/model/ids.js';
-import { pathKey, shownAt, type ShownField } from '../../crdt/registry.js';
+import { pathKey, shownFieldAt, type ShownField } from '../../crdt/registry.js';
 import {
   isFinished,
   JOBS_FOLDER,
   JOB_STATES,
-  type JobProgress,
+  type JobRunState,
   type Job,
-  type Script,
+  type JobScriptSpec,
   type JobSpec,
   type JobState,
   type WakeCondition,
 } from '../model/job.js';
-import { commitOf } from '../../repo/history/frontier.js';
-import type { Settled } from '../../consensus/ledger/ledgerIndex.js';
-import { STRONG_LOG, type StrongField } from '../../repo/fold/strong.js';
+import { commitOfStamp } from '../../repo/history/frontier.js';
+import type { SettledEntry } from '../../consensus/ledger/ledgerIndex.js';
+import { STRONG_LOG_ID, type StrongField } from '../../repo/fold/strong.js';
 import type { Replica } from '../../repo/replica.js';
-import type { Entry } from '../../repo/view.js';
-import { parseDate, parseSpan } from '../../tree/fields/dates.js';
-import { fromValue, isList, isMap, toJson, type FieldValue } from '../../tree/fields/field.js';
-import { authorName, deviceResult } from '../../app/results/authorship.js';
+import type { ViewEntry } from '../../repo/view.js';
+import { parseDate, parseRelativeTimeMs } from '../../tree/fields/dates.js';
+import { toFieldValue, isList, isMap, toJson, type FieldValue } from '../../tree/fields/field.js';
+import { deviceNameOrShortKey, deviceIdAndName } from '../../app/results/authorship.js';
 import { claimOn } from '../../app/group/requests/claimsHere.js';
 
 /** Limits the search for output files: a member could write any number of attempts into a job. */
@@ -35,7 +35,7 @@ const JOB_ATTEMPTS_MAX = 100_000;
 const EXTENSION = '.md';
 export const DEFAULT_QUEUE = 'default';
 
-export const RUN_FIELD = 'run';
+export const JOB_SPEC_FIELD = 'run';
 const PROGRESS_FIELDS = [
   'state',
   'attempt',
@@ -46,7 +46,7 @@ const PROGRESS_FIELDS = [
   'until',
 ] as const;
 
-export interface FoundJob {
+export interface LoadedJob {
   readonly node: NodeId;
   readonly path: string;
   readonly job: Job;
@@ -65,22 +65,22 @@ export function jobPath(name: string): string {
   return `${JOBS_FOLDER}/${name}${EXTENSION}`;
 }
 
-export function* jobsIn(replica: Replica, which: 'all' | 'open' = 'all'): Generator<FoundJob> {
+export function* loadJobs(replica: Replica, which: 'all' | 'open' = 'all'): Generator<LoadedJob> {
   for (const entry of replica.view.children(JOBS_FOLDER) ?? []) {
-    if (which === 'open' && hasEnded(replica, entry.node)) continue;
+    if (which === 'open' && hasJobEnded(replica, entry.node)) continue;
     const found = jobAt(replica, entry);
     if (found !== null) yield found;
   }
 }
 
 /** The name of the job whose file this is. Null for another file. */
-export function nameOfJob({ view }: Replica, node: NodeId): string | null {
+export function jobNameOfNode({ view }: Replica, node: NodeId): string | null {
   const path = view.pathOf(node) ?? '';
   const name = basename(path, EXTENSION);
   return path === jobPath(name) ? name : null;
 }
 
-export function findJob(replica: Replica, name: string): FoundJob | null {
+export function findJob(replica: Replica, name: string): LoadedJob | null {
   const entry = replica.view.entry(jobPath(name));
   return entry === null ? null : jobAt(replica, entry);
 }
@@ -88,12 +88,12 @@ export function findJob(replica: Replica, name: string): FoundJob | null {
 /**
  * True if the worknode has the state of a job that has ended. Much quicker than reading the job.
  */
-export function hasEnded(replica: Replica, node: NodeId): boolean {
+export function hasJobEnded(replica: Replica, node: NodeId): boolean {
   return isFinished({ state: parseState(readJobField(replica, node, 'state')) });
 }
 
 /** Finds a job by its name or by the path of its file. Throws `not_found`. */
-export function jobNamed(replica: Replica, name: string): FoundJob {
+export function findJobOrThrow(replica: Replica, name: string): LoadedJob {
   const isPath = name.startsWith(`${JOBS_FOLDER}/`) && name.endsWith(EXTENSION);
   const found = findJob(replica, isPath ? basename(name, EXTENSION) : name);
   if (found !== null) return found;
@@ -103,11 +103,11 @@ export function jobNamed(replica: Replica, name: string): FoundJob {
 }
 
 /** Null if the file isn't a job. */
-function jobAt(replica: Replica, { node, name, path, type }: Entry): FoundJob | null {
+function jobAt(replica: Replica, { node, name, path, type }: ViewEntry): LoadedJob | null {
   if (type !== 'file' || !name.endsWith(EXTENSION)) return null;
   const { created } = replica.view.record(node);
   const readField: FieldReader = (key) => readJobField(replica, node, key);
-  const run = readField(RUN_FIELD);
+  const run = readField(JOB_SPEC_FIELD);
   if (!isMap(run)) return null;
   const spec = parseSpec((key) => run.get(key) ?? null);
   const course = parseProgress(readField);
@@ -141,7 +141,7 @@ function decidedAt(replica: Replica, node: NodeId): number | null {
 }
 
 /** True if the group has changed the job's state since it was read. */
-export function isOutdated(replica: Replica, found: FoundJob): boolean {
+export function hasJobStateChanged(replica: Replica, found: LoadedJob): boolean {
   return decidedAt(replica, found.node) !== found.decidedAt;
 }
 
@@ -151,13 +151,13 @@ function decidedField({ view }: Replica, node: NodeId, key: string): StrongField
 
 /** A field of the job's file. Null if it is missing. */
 export function readJobField({ view }: Replica, node: NodeId, key: string): FieldValue {
-  const value = shownAt(view.record(node).fields, [key])?.value;
-  return value === undefined ? null : fromValue(value);
+  const value = shownFieldAt(view.record(node).fields, [key])?.value;
+  return value === undefined ? null : toFieldValue(value);
 }
 
 /** The device that wrote the job's command. */
 export function submitterOf(replica: Replica, node: NodeId): DeviceId | null {
-  const run = shownAt(replica.view.record(node).fields, [RUN_FIELD]);
+  const run = shownFieldAt(replica.view.record(node).fields, [JOB_SPEC_FIELD]);
   return run === undefined ? null : writerOf(replica, node, run);
 }
 
@@ -181,12 +181,12 @@ function parseWakeCondition(value: FieldReader): WakeCondition {
 function isWoken(
   replica: Replica,
   node: NodeId,
-  { dueMs }: Pick<JobProgress, 'dueMs'>,
+  { dueMs }: Pick<JobRunState, 'dueMs'>,
   { question, files, jobs }: WakeCondition,
 ): boolean {
   const names = Object.keys(jobs);
   if (question === null && files.length === 0 && names.length === 0) return dueMs === null;
-  if (question !== null && currentAnswer(replica, node) !== null) return true;
+  if (question !== null && answerToCurrentQuestion(replica, node) !== null) return true;
   return names.some((name) => {
     const found = findJob(replica, name);
     return found === null || found.job.id !== jobs[name] || isFinished(found.job);
@@ -194,16 +194,16 @@ function isWoken(
 }
 
 /** The answer to the question that a job asks now. Null as long as there is none. */
-export function currentAnswer(replica: Replica, node: NodeId): ScriptAnswer | null {
+export function answerToCurrentQuestion(replica: Replica, node: NodeId): AnswerWithAuthor | null {
   const { fields } = replica.view.record(node);
-  const [question, answer] = ['question', 'answer'].map((key) => shownAt(fields, [key]));
+  const [question, answer] = ['question', 'answer'].map((key) => shownFieldAt(fields, [key]));
   if (question === undefined || answer === undefined || answer.at <= question.at) return null;
-  const value = answer.value === undefined ? null : toJson(fromValue(answer.value));
+  const value = answer.value === undefined ? null : toJson(toFieldValue(answer.value));
   if (value === null || value === '') return null;
   return { value, by: writerOf(replica, node, answer) };
 }
 
-export interface ScriptAnswer {
+export interface AnswerWithAuthor {
   readonly value: unknown;
   readonly by: DeviceId | null;
 }
@@ -234,7 +234,7 @@ function parseSpec(value: FieldReader): JobSpec | null {
   ];
   const [queue, priority] = [value('queue') ?? DEFAULT_QUEUE, value('priority') ?? 0];
   const [timeout, retries] = [value('timeout'), value('retries') ?? 0];
-  const timeoutMs = typeof timeout === 'string' ? parseSpan(timeout) : null;
+  const timeoutMs = typeof timeout === 'string' ? parseRelativeTimeMs(timeout) : null;
   if (!isStringList(command) || command.length === 0 || typeof queue !== 'string') return null;
   if (!isStringMap(env) || !isStringMap(after)) return null;
   if (typeof priority !== 'number' || !isCount(retries)) return null;
@@ -243,13 +243,13 @@ function parseSpec(value: FieldReader): JobSpec | null {
   return { command, script, ...tables, queue, priority, timeoutMs, retries };
 }
 
-function parseScript(value: FieldReader): Script | null {
+function parseScript(value: FieldReader): JobScriptSpec | null {
   const [name, program] = [value('script'), value('program')];
   if (typeof name !== 'string' || typeof program !== 'string') return null;
   return { name, program, input: toJson(value('input')) };
 }
 
-function parseProgress(value: FieldReader): JobProgress {
+function parseProgress(value: FieldReader): JobRunState {
   const count = (key: string): number => {
     const stored = value(key);
     return isCount(stored) ? Math.min(stored, JOB_ATTEMPTS_MAX) : 0;
@@ -294,7 +294,7 @@ function whyNotRunnable(replica: Replica, node: NodeId): string | null {
   // Refuses a renamed job, because other jobs may depend on it by its original name.
   if (created?.name !== placed?.name) return `it was made as ${created?.name}`;
   const check = (key: string, nowMs?: number): string | null => {
-    const shown = shownAt(fields, [key]);
+    const shown = shownFieldAt(fields, [key]);
     const decided = decidedField(replica, node, key);
     // Refuses a released field, since an ordinary commit could have replaced what the group
     // decided.
@@ -303,12 +303,12 @@ function whyNotRunnable(replica: Replica, node: NodeId): string | null {
     const writer = writerOf(replica, node, shown);
     const atMs = nowMs ?? hlcMs(stampTime(shown.at));
     if (writer !== null && mayExecute(replica, writer, chain, atMs)) return null;
-    const { device, deviceName } = deviceResult(replica, writer ?? '');
-    const who = writer === null ? 'somebody unknown' : authorName(device, deviceName);
+    const { device, deviceName } = deviceIdAndName(replica, writer ?? '');
+    const who = writer === null ? 'somebody unknown' : deviceNameOrShortKey(device, deviceName);
     return `its ${key} was written by ${who}, who has no right to execute there`;
   };
   const refusal =
-    check(RUN_FIELD, replica.ports.clock.wallMs()) ??
+    check(JOB_SPEC_FIELD, replica.ports.clock.wallMs()) ??
     (isRunFieldOriginal(replica, node) ? null : 'its run field was changed after it was submitted');
   return PROGRESS_FIELDS.reduce((found, key) => found ?? check(key), refusal);
 }
@@ -319,10 +319,10 @@ function whyNotRunnable(replica: Replica, node: NodeId): string | null {
  */
 function isRunFieldOriginal({ view, history }: Replica, node: NodeId): boolean {
   const { created, fields } = view.record(node);
-  const run = shownAt(fields, [RUN_FIELD]);
+  const run = shownFieldAt(fields, [JOB_SPEC_FIELD]);
   if (created === null || run === undefined) return false;
   if (created.at === run.at) return true;
-  const made = commitOf(history, created.at);
+  const made = commitOfStamp(history, created.at);
   if (made === null || made.log !== stampLog(run.at) || run.at < created.at) return false;
   const next = history.record({ log: made.log, seq: made.seq + 1 });
   return next === null || stampTime(run.at) < next.hlc;
@@ -343,15 +343,15 @@ function isJobsFolder({ view, root }: Replica, node: NodeId | undefined): boolea
  */
 function writerOf({ view, history }: Replica, node: NodeId, shown: ShownField): DeviceId | null {
   const log = stampLog(shown.at);
-  if (log !== STRONG_LOG) return history.log(log)?.dev ?? null;
+  if (log !== STRONG_LOG_ID) return history.log(log)?.dev ?? null;
   return view.record(node).strong?.fields.get(pathKey(shown.path))?.author ?? null;
 }
 
 /** True if the author of an entry could execute jobs in this folder when the entry was made. */
-export function mayRecord(
+export function authorCouldExecuteJob(
   replica: Replica,
   node: NodeId,
-  { author, timeMs }: Pick<Settled, 'author' | 'timeMs'>,
+  { author, timeMs }: Pick<SettledEntry, 'author' | 'timeMs'>,
 ): boolean {
   const chain = replica.authority.creationChainOf(node);
   return author !== null && chain != null && mayExecute(replica, author, chain, timeMs);
@@ -364,7 +364,7 @@ function mayExecute(
   atMs: number,
 ): boolean {
   for (const { cap } of authority.actingCaps(device, atMs)) {
-    if (permits(cap, 'execute', chain)) return true;
+    if (capPermits(cap, 'execute', chain)) return true;
   }
   return false;
 }

@@ -4,12 +4,12 @@
  */
 import { assert } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
-import { diffText } from '../../crdt/diff/diff.js';
+import { diffToTextRuns } from '../../crdt/diff/diff.js';
 import { JOBS_FOLDER } from '../model/job.js';
 import type { Replica } from '../../repo/replica.js';
 import { textOps } from '../../tree/text/textOps.js';
 import type { WorkCopy } from '../../tree/commit/workCopy.js';
-import { readJobField, type FoundJob } from './load.js';
+import { readJobField, type LoadedJob } from './load.js';
 
 export function outputPath(name: string, attempt: number): string {
   return `${JOBS_FOLDER}/${name}.${attempt}.txt`;
@@ -24,7 +24,7 @@ export function readOutput({ view }: Replica, name: string, attempt: number): st
 /** True if the worker has stored more output than has arrived here. */
 export function isOutputIncomplete(
   replica: Replica,
-  { node, job }: FoundJob,
+  { node, job }: LoadedJob,
   attempt: number,
 ): boolean {
   const printed = readJobField(replica, node, 'printed');
@@ -46,7 +46,7 @@ export function afterCommonPrefix(before: string, now: string): string {
  */
 export async function storeOutput(
   work: WorkCopy,
-  { node: jobNode, job }: FoundJob,
+  { node: jobNode, job }: LoadedJob,
   outputNode: NodeId | null,
   text: string,
 ): Promise<NodeId> {
@@ -58,7 +58,8 @@ export async function storeOutput(
     const folder = view.record(jobNode).placed?.parent ?? replica.root;
     node ??= draft.create(folder, path.slice(JOBS_FOLDER.length + 1), 'file');
     const heads = view.record(node).document?.heads ?? [];
-    for (const op of textOps(replica, node, heads, diffText(view.text(node), text))) draft.add(op);
+    for (const op of textOps(replica, node, heads, diffToTextRuns(view.text(node), text)))
+      draft.add(op);
   });
   assert(node !== undefined, `storing the output of ${job.name} made no file at ${path}`);
   return node;

@@ -15,13 +15,13 @@ import { hashHex } from '../../core/model/crypto.js';
 import { WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE } from '../../core/model/op.js';
-import { isModule, type Program } from '../engine/engine.js';
-import { JOBS_FOLDER, type Script } from '../model/job.js';
+import { isWasmPath, type Program } from '../engine/engine.js';
+import { JOBS_FOLDER, type JobScriptSpec } from '../model/job.js';
 import {
   JOB_MODULE_BYTES_MAX,
-  JOB_PROGRAM_BYTES_MAX,
+  JOB_PACKED_PROGRAM_BYTES_MAX,
   JOB_SOURCE_BYTES_MAX,
-  JOB_SOURCES_MAX,
+  JOB_SOURCE_FILES_MAX,
 } from '../model/limits.js';
 import { errnoOf } from '../../node/disk/faults.js';
 import { nodeDeflate } from '../../node/deflate.js';
@@ -37,8 +37,8 @@ export interface PackedProgram {
 const SCRIPT = /\.(?:js|mjs)$/i;
 
 /** True if the path names a JavaScript or WebAssembly file, which an engine runs. */
-export function isProgram(path: string): boolean {
-  return SCRIPT.test(path) || isModule(path);
+export function isScriptOrWasmPath(path: string): boolean {
+  return SCRIPT.test(path) || isWasmPath(path);
 }
 
 /**
@@ -51,7 +51,7 @@ export function packProgram(
   file: string,
   args: readonly string[] = [],
 ): Promise<PackedProgram> {
-  return isModule(file) ? packModule(root, file, args) : packScript(root, file);
+  return isWasmPath(file) ? packModule(root, file, args) : packScript(root, file);
 }
 
 async function packModule(
@@ -85,7 +85,7 @@ async function packScript(root: string, file: string): Promise<PackedProgram> {
     if (files.has(path)) continue;
     const bytes = await readSource(root, path);
     size += bytes.byteLength;
-    if (size > JOB_SOURCE_BYTES_MAX || files.size === JOB_SOURCES_MAX) throw tooLarge(entry);
+    if (size > JOB_SOURCE_BYTES_MAX || files.size === JOB_SOURCE_FILES_MAX) throw tooLarge(entry);
     files.set(path, bytes);
     if (!SCRIPT.test(path)) continue;
     for (const name of importsOf(parse, path, Buffer.from(bytes).toString())) {
@@ -100,7 +100,7 @@ async function pack(
   module: Uint8Array | null,
 ): Promise<PackedProgram> {
   const bytes = await nodeDeflate.deflateRaw(encodeCanonical(content));
-  if (bytes.byteLength > JOB_PROGRAM_BYTES_MAX) throw tooLarge(content[0]);
+  if (bytes.byteLength > JOB_PACKED_PROGRAM_BYTES_MAX) throw tooLarge(content[0]);
   return { bytes, hash: hashOf(bytes), module };
 }
 
@@ -149,12 +149,12 @@ function workspacePath(root: string, file: string): string {
 
 function tooLarge(path: string): WnError {
   return new WnError('too_large', `${path} and its imports are too large for a job`, {
-    hint: `nothing was submitted; the limit is ${JOB_PROGRAM_BYTES_MAX / 1024} KiB compressed; leave the larger work to a program, and call that with job.run`,
+    hint: `nothing was submitted; the limit is ${JOB_PACKED_PROGRAM_BYTES_MAX / 1024} KiB compressed; leave the larger work to a program, and call that with job.run`,
   });
 }
 
 /** Where a job's module is stored. */
-export function modulePath(job: string): string {
+export function jobWasmPath(job: string): string {
   return `${JOBS_FOLDER}/${job}.wasm`;
 }
 
@@ -166,12 +166,12 @@ export function loadProgram(
   { view }: Replica,
   node: NodeId,
   job: string,
-  { program, input }: Script,
+  { program, input }: JobScriptSpec,
 ): Program {
   const bytes = view.attribute(node, ATTRIBUTE.program);
   if (!(bytes instanceof Uint8Array) || hashOf(bytes) !== program) throw programChanged();
   return unpackProgram(bytes, input, (hash) => {
-    const entry = view.entry(modulePath(job));
+    const entry = view.entry(jobWasmPath(job));
     const content = entry === null ? null : view.content(entry.node);
     if (content === null) throw moduleMissing();
     if (content.kind !== 'blob' || content.ref.hash !== hash) throw programChanged();

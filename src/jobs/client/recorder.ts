@@ -6,21 +6,21 @@ import { WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE } from '../../core/model/op.js';
 import type { StrongWrite } from '../../core/model/strong.js';
-import type { Settled } from '../../consensus/ledger/ledgerIndex.js';
-import { ownedField } from '../../consensus/strong/worknodes.js';
+import type { SettledEntry } from '../../consensus/ledger/ledgerIndex.js';
+import { lastStrongWrite } from '../../consensus/strong/worknodes.js';
 import { register } from '../../crdt/register.js';
 import {
-  decodeLink,
-  encodeLink,
-  splitIntoParts,
-  readRecord,
-  type RecordLine,
-  type StepRecord,
+  decodeStepHistoryChunk,
+  encodeStepHistoryChunk,
+  serialiseEventsInChunks,
+  parseStepHistory,
+  type StepHistoryEvent,
+  type StepHistory,
 } from '../model/record.js';
 import type { ConsensusClient } from '../../app/group/client.js';
-import { recordUnderClaim, writeUnderClaim } from './transitions.js';
-import type { WorkerClient } from '../../app/group/workerClient.js';
-import { mayRecord, type FoundJob } from './load.js';
+import { recordStepsUnderClaim, writeUnderClaim } from './transitions.js';
+import type { BatchingConsensusClient } from '../../app/group/workerClient.js';
+import { authorCouldExecuteJob, type LoadedJob } from './load.js';
 
 /** The number of links (chunks of the step history) that fit into one request of 256 KiB. */
 const LINKS_PER_REQUEST = 4;
@@ -32,16 +32,20 @@ interface JoinedLinks {
   readonly whole: boolean;
 }
 
-export interface StoredRecord extends StepRecord {
+export interface StoredStepHistory extends StepHistory {
   /** The index of the strong log's entry that completed the latest append. */
   readonly last: number;
 }
 
 /** The write that starts an attempt's step history. The worker sends it together with its claim. */
-export function firstLink(node: NodeId, beginMs: number): StrongWrite {
+export function stepHistoryStartWrite(node: NodeId, beginMs: number): StrongWrite {
   return linkWrite(
     node,
-    encodeLink({ previous: null, part: splitIntoParts([{ beginMs }]).join(''), whole: true }),
+    encodeStepHistoryChunk({
+      previous: null,
+      part: serialiseEventsInChunks([{ beginMs }]).join(''),
+      whole: true,
+    }),
   );
 }
 
@@ -50,7 +54,7 @@ function linkWrite(node: NodeId, value: Canonical): StrongWrite {
 }
 
 /** The step history of an attempt that has just begun in the strong log's entry `last`. */
-export function emptyRecord(beginMs: number, last: number): StoredRecord {
+export function emptyStepHistory(beginMs: number, last: number): StoredStepHistory {
   return { beginMs, ended: [], begun: new Map(), last };
 }
 
@@ -58,19 +62,19 @@ export function emptyRecord(beginMs: number, last: number): StoredRecord {
  * Reads a job's step history by following its links backwards through the strong log. Throws
  * `invalid` if the chain is broken, or a device without the `execute` right wrote a link.
  */
-export async function loadRecord(
+export async function loadStepHistory(
   group: ConsensusClient,
-  { node }: Pick<FoundJob, 'node'>,
-): Promise<StoredRecord> {
+  { node }: Pick<LoadedJob, 'node'>,
+): Promise<StoredStepHistory> {
   const { replica } = group.repository;
   const ledger = await group.ledger();
   const parts: string[] = [];
   let last: number | null = null;
-  let at = ownedField(ledger.state.nodes, node, PATH)?.index ?? null;
+  let at = lastStrongWrite(ledger.state.nodes, node, PATH)?.index ?? null;
   while (at !== null) {
     const settled = ledger.settled(at);
     const link = linkIn(settled, node);
-    if (link === null || !mayRecord(replica, node, settled)) throw forged();
+    if (link === null || !authorCouldExecuteJob(replica, node, settled)) throw forged();
     // Skips the links of an unfinished append, whose worker died before it wrote the last one.
     if (link.whole) last ??= at;
     if (last !== null) parts.push(link.text);
@@ -78,14 +82,14 @@ export async function loadRecord(
     at = link.previous;
   }
   if (last === null) throw forged();
-  return { ...readRecord(parts.reverse().join('')), last };
+  return { ...parseStepHistory(parts.reverse().join('')), last };
 }
 
-function linkIn({ outcome }: Settled, node: NodeId): JoinedLinks | null {
+function linkIn({ outcome }: SettledEntry, node: NodeId): JoinedLinks | null {
   if (outcome.outcome !== 'accepted') return null;
   const links = outcome.effects.flatMap((effect) =>
     effect.effect === 'set' && effect.node === node && effect.path[0] === ATTRIBUTE.record
-      ? [decodeLink(effect.value)]
+      ? [decodeStepHistoryChunk(effect.value)]
       : [],
   );
   const [first] = links;
@@ -99,17 +103,20 @@ function forged(): WnError {
 }
 
 /** Appends to a script's step history. `last` is the index of the entry with the latest link. */
-export class Recorder {
+export class StepRecorder {
   constructor(
-    private readonly group: WorkerClient,
-    private readonly found: FoundJob,
+    private readonly group: BatchingConsensusClient,
+    private readonly found: LoadedJob,
     private readonly token: number,
     private last: number,
     private readonly timeoutMs: number,
   ) {}
 
   /** Resolves once the lines are durable. Throws `fenced` if the claim has ended. */
-  async append(lines: readonly RecordLine[], otherWrites: readonly StrongWrite[]): Promise<void> {
+  async append(
+    lines: readonly StepHistoryEvent[],
+    otherWrites: readonly StrongWrite[],
+  ): Promise<void> {
     const links = await this.appendExceptLast(lines);
     if (links.length === 0) return;
     // `record` only appends to the ledger. The start of a step needs the full `write`, so that
@@ -122,13 +129,13 @@ export class Recorder {
    * Appends the lines, but returns the writes of the final request instead of sending them. The
    * caller sends them with the job's result, which saves a request.
    */
-  async appendExceptLast(lines: readonly RecordLine[]): Promise<readonly StrongWrite[]> {
-    const parts = splitIntoParts(lines);
+  async appendExceptLast(lines: readonly StepHistoryEvent[]): Promise<readonly StrongWrite[]> {
+    const parts = serialiseEventsInChunks(lines);
     for (let from = 0; ; from += LINKS_PER_REQUEST) {
       const some = parts.slice(from, from + LINKS_PER_REQUEST);
       const whole = from + LINKS_PER_REQUEST >= parts.length;
       const links = some.map((part) =>
-        linkWrite(this.found.node, encodeLink({ previous: this.last, part, whole })),
+        linkWrite(this.found.node, encodeStepHistoryChunk({ previous: this.last, part, whole })),
       );
       if (whole) return links;
       this.last = await this.record(links);
@@ -138,7 +145,7 @@ export class Recorder {
   /** Appends links to the step history, and returns the index of their entry in the strong log. */
   private async record(links: readonly StrongWrite[]): Promise<number> {
     const { found, token, timeoutMs } = this;
-    return (await recordUnderClaim(this.group, found, token, links, timeoutMs)).index;
+    return (await recordStepsUnderClaim(this.group, found, token, links, timeoutMs)).index;
   }
 
   /** Writes fields of the job's file, and returns the index of their entry in the strong log. */

@@ -3,13 +3,13 @@
  * results, without carrying out any step.
  */
 import { WnError } from '../../core/errors.js';
-import type { Engine, Turn } from '../engine/engine.js';
-import type { StepRequest, BegunStep, EndedStep, StepRecord } from '../model/record.js';
+import type { Engine, ExecutionState } from '../engine/engine.js';
+import type { StepRequest, BegunStep, EndedStep, StepHistory } from '../model/record.js';
 import type { ConsensusClient } from '../../app/group/client.js';
 import { rethrowIfBug } from '../../app/workspace/failure.js';
-import type { FoundJob } from './load.js';
+import type { LoadedJob } from './load.js';
 import { loadProgram, unpackProgram, type PackedProgram } from './program.js';
-import { loadRecord } from './recorder.js';
+import { loadStepHistory } from './recorder.js';
 
 export interface JobStepResult extends Pick<StepRequest, 'step' | 'call' | 'args'> {
   readonly started: string;
@@ -24,14 +24,14 @@ export interface JobStepResult extends Pick<StepRequest, 'step' | 'call' | 'args
  */
 export async function recordedSteps(
   group: ConsensusClient,
-  found: FoundJob,
+  found: LoadedJob,
 ): Promise<readonly JobStepResult[]> {
   if (found.job.script === null || found.job.attempt === 0) return [];
-  const record = await loadRecord(group, found).catch(rethrowIfBug);
+  const record = await loadStepHistory(group, found).catch(rethrowIfBug);
   return record instanceof WnError ? [] : toStepResults(record);
 }
 
-function toStepResults({ ended, begun }: StepRecord): readonly JobStepResult[] {
+function toStepResults({ ended, begun }: StepHistory): readonly JobStepResult[] {
   const all: readonly (BegunStep | EndedStep)[] = [...ended, ...begun.values()];
   return all.toSorted((a, b) => a.step - b.step).map(toStepResult);
 }
@@ -49,14 +49,14 @@ export interface ReplayResult {
   readonly attempt: number;
   readonly steps: readonly JobStepResult[];
   /** The state that the script reaches with the recorded results. */
-  readonly turn: Turn;
+  readonly turn: ExecutionState;
 }
 
 /** Replays the job's own program, or an edited one. Throws `conflict` for a command. */
 export async function replayJob(
   group: ConsensusClient,
   engine: Engine,
-  found: FoundJob,
+  found: LoadedJob,
   edited: PackedProgram | null,
 ): Promise<ReplayResult> {
   const { job, node } = found;
@@ -66,7 +66,7 @@ export async function replayJob(
       hint: `see what it has printed: wn job logs ${job.name}`,
     });
   }
-  const record = await loadRecord(group, found);
+  const record = await loadStepHistory(group, found);
   const { input } = job.script;
   const program =
     edited === null

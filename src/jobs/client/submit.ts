@@ -3,7 +3,7 @@
  * key is a strong commit, so that only one of several submitters creates it.
  */
 import { basename } from 'node:path';
-import { ACT, hasActs } from '../../caps/acts.js';
+import { RIGHT_BITS, hasRights } from '../../caps/acts.js';
 import { toBase32 } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
@@ -11,31 +11,31 @@ import { asValue, type Value } from '../../core/encoding/value.js';
 import { ATTRIBUTE } from '../../core/model/op.js';
 import { JOBS_FOLDER } from '../model/job.js';
 import { encodeBlobRef, type BlobRef } from '../../repo/blobs/blobs.js';
-import type { Edits } from '../../repo/draft.js';
-import { introduce } from '../../repo/introduction.js';
+import type { OpSink } from '../../repo/draft.js';
+import { commitDeviceIntroduction } from '../../repo/introduction.js';
 import type { Replica } from '../../repo/replica.js';
 import { fromJson, isMap } from '../../tree/fields/field.js';
-import { writeRegister } from '../../tree/fields/fieldOps.js';
-import { badName } from '../../tree/paths/names.js';
+import { registerWriteOp } from '../../tree/fields/fieldOps.js';
+import { whyBadName } from '../../tree/paths/names.js';
 import type { Context } from '../../app/workspace/context.js';
 import { rethrowIfBug } from '../../app/workspace/failure.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import { ConsensusClient } from '../../app/group/client.js';
-import { ownCommits } from '../../app/strong/commitLevel.js';
+import { workCopyAfterClaimCheck } from '../../app/strong/commitLevel.js';
 import { StrongCommitter } from '../../app/strong/strongCommit.js';
-import { modulePath, type PackedProgram } from './program.js';
-import { jobNamed, jobPath, RUN_FIELD, type FoundJob } from './load.js';
-import { tokenOf } from '../../app/claims/token.js';
+import { jobWasmPath, type PackedProgram } from './program.js';
+import { findJobOrThrow, jobPath, JOB_SPEC_FIELD, type LoadedJob } from './load.js';
+import { tokenFromFlagOrEnv } from '../../app/claims/token.js';
 import { parseDuration } from '../../tree/fields/dates.js';
 
 /** The value of the field `run`, with only those settings that the submitter gave. */
-export type RunValue = ReadonlyMap<string, Value>;
+export type JobSpecValue = ReadonlyMap<string, Value>;
 
-export interface Submission {
+export interface JobSubmission {
   readonly name: string;
   /** True if the name is an idempotency key: submitting it again creates no second job. */
   readonly isKey: boolean;
-  readonly run: RunValue;
+  readonly run: JobSpecValue;
   /** The script that `run` names. Null for a command. */
   readonly program: PackedProgram | null;
   readonly timeoutMs: number;
@@ -56,14 +56,14 @@ export function randomJobName({ ports }: Replica, [program = '']: readonly strin
 /**
  * Throws `denied` if this device lacks the `execute` right, because workers would ignore its jobs.
  */
-export function checkMayRun({ author }: Replica): void {
-  if (author.held.some(({ cap }) => hasActs(cap.act, ACT.execute))) return;
+export function checkExecuteRight({ author }: Replica): void {
+  if (author.held.some(({ cap }) => hasRights(cap.act, RIGHT_BITS.execute))) return;
   throw new WnError('denied', 'this device lacks the right execute here', {
     hint: 'nothing was changed; ask for a ticket with it: wn invite --act write,strong,execute',
   });
 }
 
-export interface RunFlags {
+export interface JobSubmitFlags {
   readonly env?: readonly string[] | undefined;
   readonly queue?: string | undefined;
   readonly priority?: number | undefined;
@@ -73,13 +73,13 @@ export interface RunFlags {
 }
 
 /** Builds a script job's field `run`. `path` is only for display; the worker runs `program`. */
-export function scriptValue(
+export function scriptJobSpec(
   replica: Replica,
   path: string,
   program: PackedProgram,
   input: unknown,
-  flags: RunFlags,
-): RunValue {
+  flags: JobSubmitFlags,
+): JobSpecValue {
   const given = fromJson(input);
   const hasInput = !isMap(given) || given.size > 0;
   return new Map<string, Value>([
@@ -91,12 +91,19 @@ export function scriptValue(
 }
 
 /** Builds a command job's field `run`. Throws `usage` or `not_found`. */
-export function runValue(replica: Replica, command: readonly string[], flags: RunFlags): RunValue {
+export function commandJobSpec(
+  replica: Replica,
+  command: readonly string[],
+  flags: JobSubmitFlags,
+): JobSpecValue {
   return new Map<string, Value>([['command', command], ...givenSettings(replica, flags)]);
 }
 
 /** The given flags alone, without defaults. */
-function givenSettings(replica: Replica, flags: RunFlags): readonly (readonly [string, Value])[] {
+function givenSettings(
+  replica: Replica,
+  flags: JobSubmitFlags,
+): readonly (readonly [string, Value])[] {
   const { env, queue, priority, after, timeout, retries } = flags;
   if (timeout !== undefined && parseDuration(timeout) <= 0) {
     throw new WnError('usage', 'the time-out of a job must be above 0', {
@@ -104,22 +111,22 @@ function givenSettings(replica: Replica, flags: RunFlags): readonly (readonly [s
     });
   }
   const given: readonly [string, Value | undefined][] = [
-    ['env', env && new Map(env.map(parseVariable))],
+    ['env', env && new Map(env.map(parseEnvAssignment))],
     ['queue', queue],
     ['priority', priority],
-    ['after', after && new Map(after.map((name) => nameAndId(jobNamed(replica, name))))],
+    ['after', after && new Map(after.map((name) => nameAndId(findJobOrThrow(replica, name))))],
     ['timeout', timeout],
     ['retries', retries],
   ];
   return given.flatMap(([key, value]) => (value === undefined ? [] : [[key, value]]));
 }
 
-function nameAndId({ job }: FoundJob): readonly [string, string] {
+function nameAndId({ job }: LoadedJob): readonly [string, string] {
   return [job.name, job.id];
 }
 
 /** Reads `NAME=VALUE`. Throws `usage`. */
-export function parseVariable(text: string): readonly [string, string] {
+export function parseEnvAssignment(text: string): readonly [string, string] {
   const [, name, value] = /^([^=\0]+)=([^\0]*)$/.exec(text) ?? [];
   if (name !== undefined && value !== undefined) return [name, value];
   throw new WnError('usage', `not NAME=VALUE: ${text}`, {
@@ -131,33 +138,33 @@ export function parseVariable(text: string): readonly [string, string] {
  * Creates a job. Returns false if a job with the same idempotency key exists. Throws `exists` or
  * `denied`; with a key, also `no_quorum`.
  */
-export async function submit(
+export async function submitJobFile(
   context: Context,
   repository: Repository,
-  submission: Submission,
+  submission: JobSubmission,
 ): Promise<boolean> {
   if (!submission.isKey) {
-    await submitByCommit(context, repository, [submission]);
+    await submitJobsInOneCommit(context, repository, [submission]);
     return true;
   }
   const stored = await storeModule(context, repository, submission);
   // Publishes this device's capabilities in a commit, where workers look for its `execute` right.
-  await introduce(repository.replica, repository.signer, context.lockTimeoutMs);
+  await commitDeviceIntroduction(repository.replica, repository.signer, context.lockTimeoutMs);
   return submitByGroup(context, repository, stored);
 }
 
 /** Submits jobs without keys in one commit. Throws `exists` or `denied`. */
-export async function submitByCommit(
+export async function submitJobsInOneCommit(
   context: Context,
   repository: Repository,
-  submissions: readonly Submission[],
+  submissions: readonly JobSubmission[],
 ): Promise<void> {
   const { replica } = repository;
   const stored: StoredSubmission[] = [];
   for (const submission of submissions)
     stored.push(await storeModule(context, repository, submission));
   // If a job is submitting these, its fencing token makes the commit fail once it lost its claim.
-  const work = await ownCommits(context, repository, { token: undefined });
+  const work = await workCopyAfterClaimCheck(context, repository, { token: undefined });
   await work.change(null, (draft) => {
     let folder = replica.view.entry(JOBS_FOLDER)?.node;
     for (const submission of stored) folder = addJobFile(replica, draft, folder, submission);
@@ -165,17 +172,17 @@ export async function submitByCommit(
 }
 
 /** A submission whose WebAssembly module, if it has one, is already in the blob store. */
-interface StoredSubmission extends Submission {
+interface StoredSubmission extends JobSubmission {
   readonly blob: BlobRef | null;
 }
 
 async function storeModule(
   { lockTimeoutMs }: Context,
   { replica }: Repository,
-  submission: Submission,
+  submission: JobSubmission,
 ): Promise<StoredSubmission> {
   const { name, program } = submission;
-  const why = badName(`${name}.md`);
+  const why = whyBadName(`${name}.md`);
   if (why !== null) {
     throw new WnError('usage', `no job can be called ${name}: the name ${why}`, {
       hint: 'nothing was submitted; choose another',
@@ -201,7 +208,7 @@ async function submitByGroup(
   const { replica } = repository;
   const { timeoutMs } = submission;
   const group = new ConsensusClient(context, repository);
-  const token = tokenOf(context, undefined);
+  const token = tokenFromFlagOrEnv(context, undefined);
   const committer = new StrongCommitter(group, { expect: [], token, timeoutMs });
   for (let tries = 1; ; tries++) {
     await group.refresh(timeoutMs);
@@ -227,7 +234,7 @@ async function submitByGroup(
  */
 function addJobFile(
   replica: Replica,
-  draft: Edits,
+  draft: OpSink,
   known: NodeId | undefined,
   { name, run, program, blob }: StoredSubmission,
 ): NodeId {
@@ -246,17 +253,17 @@ function addJobFile(
   const fields: readonly (readonly [string | number, Value])[] = [
     ['type', 'job'],
     ['state', 'queued'],
-    [RUN_FIELD, run],
+    [JOB_SPEC_FIELD, run],
     ...(program === null ? [] : [[ATTRIBUTE.program, program.bytes] as const]),
   ];
   for (const [key, value] of fields) {
-    draft.add(writeRegister(replica, node, [key], value, undefined));
+    draft.add(registerWriteOp(replica, node, [key], value, undefined));
   }
   if (blob === null) return folder;
-  const module = draft.create(folder, basename(modulePath(name)), 'file');
+  const module = draft.create(folder, basename(jobWasmPath(name)), 'file');
   draft.add(
-    writeRegister(replica, module, [ATTRIBUTE.body], asValue(encodeBlobRef(blob)), undefined),
+    registerWriteOp(replica, module, [ATTRIBUTE.body], asValue(encodeBlobRef(blob)), undefined),
   );
-  draft.add(writeRegister(replica, module, [ATTRIBUTE.format], 'whole', undefined));
+  draft.add(registerWriteOp(replica, module, [ATTRIBUTE.format], 'whole', undefined));
   return folder;
 }

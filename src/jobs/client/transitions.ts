@@ -5,32 +5,32 @@
  */
 import type { NodeId } from '../../core/model/ids.js';
 import type { StrongWrite } from '../../core/model/strong.js';
-import type { Settled } from '../../consensus/ledger/ledgerIndex.js';
+import type { SettledEntry } from '../../consensus/ledger/ledgerIndex.js';
 import type { Action, Expectation } from '../../consensus/strong/types.js';
 import { register } from '../../crdt/register.js';
-import type { JobChanges } from '../model/job.js';
+import type { JobFieldUpdates } from '../model/job.js';
 import type { LeaseOptions } from '../../app/claims/claims.js';
-import { claimMadeBy, type ClaimHere } from '../../app/group/requests/claimsHere.js';
+import { claimFromOutcome, type ActiveClaim } from '../../app/group/requests/claimsHere.js';
 import type { ConsensusClient } from '../../app/group/client.js';
-import { effectsOf } from '../../app/group/requests/refusals.js';
-import { send } from '../../app/group/send.js';
-import type { FoundJob } from './load.js';
-import type { WorkerClient } from '../../app/group/workerClient.js';
+import { effectsOrThrow } from '../../app/group/requests/refusals.js';
+import { sendStrongRequest } from '../../app/group/send.js';
+import type { LoadedJob } from './load.js';
+import type { BatchingConsensusClient } from '../../app/group/workerClient.js';
 
 /** Claims a job that hasn't changed since it was read. Throws `conflict` if it has changed. */
 export async function claimJob(
-  group: WorkerClient,
-  found: FoundJob,
-  changes: JobChanges,
+  group: BatchingConsensusClient,
+  found: LoadedJob,
+  changes: JobFieldUpdates,
   { leaseMs, timeoutMs }: LeaseOptions,
   otherWrites: readonly StrongWrite[] = [],
-): Promise<ClaimHere> {
+): Promise<ActiveClaim> {
   const { node, path } = found;
   const claim = { action: 'claim', nodes: [node], leaseMs } as const;
   const actions = [claim, ...toStrongWrites(node, changes), ...otherWrites];
   const settled = await group.decide({ actions, expects: [expectUnchanged(found)] }, timeoutMs);
-  effectsOf(group.repository.replica, settled, path);
-  return claimMadeBy(group.repository.replica, settled);
+  effectsOrThrow(group.repository.replica, settled, path);
+  return claimFromOutcome(group.repository.replica, settled);
 }
 
 /**
@@ -38,11 +38,11 @@ export async function claimJob(
  * without the group, nobody else can get the job. Throws `fenced` if another worker may have it by
  * now.
  */
-export async function releaseJob(
-  group: WorkerClient,
-  { node, path }: FoundJob,
+export async function writeResultAndRelease(
+  group: BatchingConsensusClient,
+  { node, path }: LoadedJob,
   token: number,
-  changes: JobChanges,
+  changes: JobFieldUpdates,
   timeoutMs: number,
   otherWrites: readonly StrongWrite[] = [],
 ): Promise<void> {
@@ -56,37 +56,38 @@ export async function releaseJob(
  * Retries while the group is unreachable. Throws `fenced` if the claim has ended.
  */
 export async function writeUnderClaim(
-  group: WorkerClient,
-  { node, path }: Pick<FoundJob, 'node' | 'path'>,
+  group: BatchingConsensusClient,
+  { node, path }: Pick<LoadedJob, 'node' | 'path'>,
   token: number,
   actions: readonly Action[],
   timeoutMs: number,
-): Promise<Settled> {
+): Promise<SettledEntry> {
   const expects = [{ expect: 'token', node, token } as const];
   const settled = await group.decide({ actions, expects }, timeoutMs, true);
-  effectsOf(group.repository.replica, settled, path);
+  effectsOrThrow(group.repository.replica, settled, path);
   return settled;
 }
 
 /** Like `writeUnderClaim`, for the record of a script's steps, which no file shows. */
-export async function recordUnderClaim(
-  group: WorkerClient,
-  { node, path }: Pick<FoundJob, 'node' | 'path'>,
+export async function recordStepsUnderClaim(
+  group: BatchingConsensusClient,
+  { node, path }: Pick<LoadedJob, 'node' | 'path'>,
   token: number,
   actions: readonly StrongWrite[],
   timeoutMs: number,
-): Promise<Settled> {
+): Promise<SettledEntry> {
   const expects = [{ expect: 'token', node, token } as const];
   const settled = await group.record({ actions, expects }, timeoutMs);
-  if (settled.outcome.outcome === 'rejected') effectsOf(group.repository.replica, settled, path);
+  if (settled.outcome.outcome === 'rejected')
+    effectsOrThrow(group.repository.replica, settled, path);
   return settled;
 }
 
 /** Changes a job without claiming it. Throws `conflict` if it has changed since it was read. */
 export async function changeWithoutClaim(
   group: ConsensusClient,
-  found: FoundJob,
-  changes: JobChanges,
+  found: LoadedJob,
+  changes: JobFieldUpdates,
   timeoutMs: number,
 ): Promise<void> {
   const { node, path } = found;
@@ -95,10 +96,10 @@ export async function changeWithoutClaim(
     expects: [expectUnchanged(found)],
     about: path,
   };
-  await send(group, options, timeoutMs);
+  await sendStrongRequest(group, options, timeoutMs);
 }
 
-export function toStrongWrites(node: NodeId, changes: JobChanges): readonly StrongWrite[] {
+export function toStrongWrites(node: NodeId, changes: JobFieldUpdates): readonly StrongWrite[] {
   return Object.entries(changes).map(([key, value]) => ({
     action: 'set',
     node,
@@ -112,7 +113,7 @@ export function toStrongWrites(node: NodeId, changes: JobChanges): readonly Stro
  * The condition that the job hasn't changed since `found` was read, as in a compare-and-swap. Each
  * transition writes `state`, so the index of the last such write serves as the job's version.
  */
-function expectUnchanged({ node, decidedAt }: FoundJob): Expectation {
+function expectUnchanged({ node, decidedAt }: LoadedJob): Expectation {
   const path = ['state'];
   if (decidedAt === null) return { expect: 'unowned', node, path };
   return { expect: 'index', node, path, index: decidedAt };

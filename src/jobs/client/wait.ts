@@ -2,18 +2,18 @@
  * Waits for a job as a shell waits for a command, wherever the job runs. Meanwhile it syncs with
  * the remotes, so that the job reaches a worker and its output arrives here.
  */
-import { WATCH_GROUP_MS } from '../../core/limits.js';
+import { GROUP_POLL_INTERVAL_MS } from '../../core/limits.js';
 import { EXIT, type ExitCode } from '../../core/errors.js';
 import { isFinished } from '../model/job.js';
 import type { Context } from '../../app/workspace/context.js';
-import { interrupted } from '../../app/workspace/failure.js';
+import { interruptedError } from '../../app/workspace/failure.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import { isOutputIncomplete } from './logs.js';
-import { readJobField, jobNamed, type FoundJob } from './load.js';
-import { followGroup, openGroup } from '../../app/live/liveGroup.js';
+import { readJobField, findJobOrThrow, type LoadedJob } from './load.js';
+import { pollGroupDecisions, sharedConsensusClient } from '../../app/live/liveGroup.js';
 import { LiveWorkspace } from '../../app/live/liveWorkspace.js';
-import { ProblemFilter } from '../../app/live/problemFilter.js';
-import { RemoteSync } from '../../app/live/remoteSync.js';
+import { ProblemDeduplicator } from '../../app/live/problemFilter.js';
+import { BackgroundRemoteSync } from '../../app/live/remoteSync.js';
 
 /** Time to wait for the output of a finished job. Its worker may never come back. */
 const OUTPUT_WAIT_MS = 10_000;
@@ -33,18 +33,21 @@ export async function watchJob(
   repository: Repository,
   name: string,
   warn: Warn,
-  isDone: (found: FoundJob) => boolean | Promise<boolean>,
-): Promise<FoundJob> {
+  isDone: (found: LoadedJob) => boolean | Promise<boolean>,
+): Promise<LoadedJob> {
   const live = new LiveWorkspace(context, repository);
-  const group = openGroup(live);
-  new RemoteSync(live, warn).start();
-  followGroup(live, () => group.refresh(WATCH_GROUP_MS));
+  const group = sharedConsensusClient(live);
+  new BackgroundRemoteSync(live, warn).start();
+  pollGroupDecisions(live, () => group.refresh(GROUP_POLL_INTERVAL_MS));
   const options = { signal: context.interruption.signal, maxWaitMs: () => RECHECK_MS };
   try {
-    for await (const found of live.changes(() => jobNamed(repository.replica, name), options)) {
+    for await (const found of live.changes(
+      () => findJobOrThrow(repository.replica, name),
+      options,
+    )) {
       if (await isDone(found)) return found;
     }
-    throw interrupted();
+    throw interruptedError();
   } finally {
     await live.close();
     await live.files.flush();
@@ -63,8 +66,8 @@ export async function waitForOutput(
   warn: Warn,
 ): Promise<boolean> {
   const { replica } = repository;
-  const isComplete = (found: FoundJob): boolean => !isOutputIncomplete(replica, found, attempt);
-  if (isComplete(jobNamed(replica, name))) return true;
+  const isComplete = (found: LoadedJob): boolean => !isOutputIncomplete(replica, found, attempt);
+  if (isComplete(findJobOrThrow(replica, name))) return true;
   const untilMs = context.clock.monotonicMs() + OUTPUT_WAIT_MS;
   const isOverdue = (): boolean => context.clock.monotonicMs() >= untilMs;
   return isComplete(
@@ -72,7 +75,7 @@ export async function waitForOutput(
   );
 }
 
-export interface WaitResult {
+export interface JobExitStatus {
   readonly exit: ExitCode;
   readonly message: string;
 }
@@ -86,11 +89,11 @@ export async function waitForJob(
   repository: Repository,
   name: string,
   warn: Warn,
-): Promise<WaitResult> {
+): Promise<JobExitStatus> {
   const { replica } = repository;
   const { clock } = context;
   let hintMs = clock.monotonicMs() + NO_WORKER_HINT_MS;
-  const problems = new ProblemFilter();
+  const problems = new ProblemDeduplicator();
   const { node, job } = await watchJob(
     context,
     repository,

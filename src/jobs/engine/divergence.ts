@@ -1,5 +1,5 @@
 /** Detects that a replayed script asks for other steps than those that were recorded. */
-import type { Step, Turn } from './engine.js';
+import type { Step, ExecutionState } from './engine.js';
 
 /** The number of characters of a step's arguments that the message about a divergence shows. */
 const SCRIPT_STEP_CHARS_SHOWN = 200;
@@ -23,7 +23,7 @@ function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
 export function findDivergence(
   { step, call, args }: Step,
   asked: Step | undefined,
-): (Turn & { readonly state: 'diverged' }) | null {
+): (ExecutionState & { readonly state: 'diverged' }) | null {
   if (asked?.call === call && isSameJson(asked.args, args)) return null;
   const recorded = showStep(call, args);
   const shown = asked === undefined ? 'nothing' : showStep(asked.call, asked.args);

@@ -41,7 +41,7 @@ export interface RecordedStep extends Step {
   };
 }
 
-export interface ExecutionStart {
+export interface ExecutionInput {
   readonly program: Program;
   /**
    * Seeds `Math.random()`. It is fixed for each attempt of a job, so a replay gets the same
@@ -57,7 +57,7 @@ export interface ExecutionStart {
 /**
  * Where a script stopped after a turn (a stretch of computing): it waits for steps, or has ended.
  */
-export type Turn =
+export type ExecutionState =
   /** The steps asked for since the last turn. */
   | { readonly state: 'waits'; readonly steps: readonly Step[] }
   | { readonly state: 'done'; readonly result: unknown }
@@ -77,8 +77,8 @@ export type Turn =
 
 export interface Execution {
   /** The script's state after the replay of `records`, with the steps that have no outcome yet. */
-  readonly first: Turn;
-  next(records: readonly RecordedStep[]): Promise<Turn>;
+  readonly first: ExecutionState;
+  next(records: readonly RecordedStep[]): Promise<ExecutionState>;
   /** Takes a snapshot of the script's memory while it waits. Null if that isn't possible. */
   snapshot?(): Promise<Uint8Array | null>;
   /** Frees the script's memory. A later `start` continues it from its records. */
@@ -87,12 +87,12 @@ export interface Execution {
 
 export interface Engine {
   /** Starts a script and replays its records. `signal` aborts a long-running WebAssembly module. */
-  start(start: ExecutionStart, signal?: AbortSignal): Promise<Execution>;
+  start(start: ExecutionInput, signal?: AbortSignal): Promise<Execution>;
   close(): Promise<void>;
 }
 
 /** Thrown by `next` if the script was removed from memory. It can start again from its records. */
-export class EvictedError extends WnError {
+export class ScriptEvictedError extends WnError {
   constructor() {
     super('failed', 'the script is no longer in memory');
   }
@@ -100,15 +100,15 @@ export class EvictedError extends WnError {
 
 const MODULE = /\.wasm$/i;
 
-export function isModule(path: string): boolean {
+export function isWasmPath(path: string): boolean {
   return MODULE.test(path);
 }
 
 /** An engine that passes WebAssembly programs to `modules`, and all others to `scripts`. */
-export function programEngine(scripts: Engine, modules: Engine): Engine {
+export function dispatchingEngine(scripts: Engine, modules: Engine): Engine {
   return {
     start: (start, signal) =>
-      (isModule(start.program.entry) ? modules : scripts).start(start, signal),
+      (isWasmPath(start.program.entry) ? modules : scripts).start(start, signal),
     close: async () => {
       await Promise.all([scripts.close(), modules.close()]);
     },

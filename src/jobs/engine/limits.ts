@@ -4,24 +4,24 @@ const [KIB, MIB] = [1024, 1024 * 1024];
 
 // One script
 /** Memory of one script, which also bounds its steps and results. */
-export const SCRIPT_BYTES_MAX = 64 * MIB;
+export const SCRIPT_MEMORY_BYTES_MAX = 64 * MIB;
 /** A script's stack limit: half of the stack that the QuickJS build has. */
 export const SCRIPT_STACK_BYTES_MAX = 512 * KIB;
 /** The CPU time that a script may use after each outcome of a step before it must wait again. */
-export const SCRIPT_TURN_MS_MAX = 3_000;
+export const SCRIPT_COMPUTE_MS_MAX = 3_000;
 /** The number of steps that a script may have pending at once. */
-export const SCRIPT_OPEN_STEPS_MAX = 10_000;
+export const SCRIPT_PENDING_STEPS_MAX = 10_000;
 
 // One engine process
 /**
  * The number of waiting scripts that an engine keeps in memory. It replays the others when needed.
  */
 export const ENGINE_SCRIPTS_MAX = 1_000;
-export const ENGINE_BYTES_MAX = 512 * MIB;
+export const ENGINE_MEMORY_BYTES_MAX = 512 * MIB;
 
 // Between a worker and its engine
 /** While an engine works, it reports this often that it is alive. */
-export const ENGINE_ALIVE_MS = 2_000;
+export const ENGINE_HEARTBEAT_MS = 2_000;
 /**
  * A worker disconnects from an engine that has a pending request and sends nothing for this long.
  * The limit is generous, because a busy machine is slow.
@@ -32,10 +32,10 @@ export const ENGINE_MESSAGE_BYTES_MAX = 256 * MIB;
 
 // Compiled modules
 /** Memory of one module in pages of 64 KiB. Scripts have a limit of their own. */
-export const MODULE_PAGES_MAX = 8_192;
+export const MODULE_MEMORY_PAGES_MAX = 8_192;
 /** Time that a module may compute between two steps. */
-export const MODULE_TURN_MS_MAX = 3_600_000;
+export const MODULE_COMPUTE_MS_MAX = 3_600_000;
 /** Modules kept in memory while they wait. */
-export const MODULES_MAX = 8;
+export const MODULES_IN_MEMORY_MAX = 8;
 /** The number of characters from the end of a module's standard output that its result includes. */
 export const MODULE_OUTPUT_CHARS_KEPT = 8 * KIB;

@@ -12,7 +12,7 @@ const EMBEDDED = 'embedded';
 
 /** `addresses`: `embedded`, or addresses that `wn engine` prints, with commas. Throws `usage`. */
 export function chooseEngine(context: Context, addresses: string = EMBEDDED): Engine {
-  if (addresses === EMBEDDED) return embeddedEngine(context);
+  if (addresses === EMBEDDED) return childProcessEngine(context);
   const dials = addresses.split(',').map((address) => dialOf(context, address.trim()));
   return new RemoteEngine(dials, context);
 }
@@ -41,7 +41,7 @@ function dialOf(context: Context, address: string): EngineDialer {
 /**
  * The engine of a worker without `--engine`: a process of its own, started with the first script.
  */
-export function embeddedEngine(world: { readonly clock: Clock; readonly rng: Rng }): Engine {
+export function childProcessEngine(world: { readonly clock: Clock; readonly rng: Rng }): Engine {
   return new RemoteEngine([() => Promise.resolve(startEngineProcess())], world);
 }
 

@@ -4,30 +4,34 @@
 import { availableParallelism } from 'node:os';
 import { resolve } from 'node:path';
 import { toHex } from '../../core/bytes.js';
-import { ACT, hasActs } from '../../caps/acts.js';
+import { RIGHT_BITS, hasRights } from '../../caps/acts.js';
 import { WnError } from '../../core/errors.js';
 import { SERVE_DRAIN_MS } from '../../core/limits.js';
 import type { Clock, SecureChannel } from '../../core/ports.js';
 import { RemoteEngine } from '../engine/remote/remoteEngine.js';
-import { refuse, serveEngine } from '../engine/remote/serveEngine.js';
+import { sendRefusalToWorker, serveEngine } from '../engine/remote/serveEngine.js';
 import { startEngineProcess } from '../node/engineProcess.js';
-import { engineMetrics } from '../../node/net/engineMetrics.js';
+import { createEngineMetrics } from '../../node/net/engineMetrics.js';
 import type { StatusServer } from '../../node/net/statusServer.js';
 import type { HostPort } from '../../node/net/tcp.js';
-import { readConfig } from '../../repo/config/settings.js';
+import { readConfig } from '../../repo/config/configFiles.js';
 import { SharedReplica } from '../../sync/shared.js';
 import { showWnAddress } from '../../app/remotes/connect/address.js';
 import { parseListenAddress, untilStopped } from '../../app/servers/listen.js';
 import { errorReporter } from '../../app/servers/log.js';
 import type { Context } from '../../app/workspace/context.js';
 import { rethrowIfBug } from '../../app/workspace/failure.js';
-import { deviceKey, openRepository, portsOf } from '../../app/workspace/repository.js';
-import type { Engine, Execution, ExecutionStart, Turn } from '../engine/engine.js';
+import {
+  deviceKey,
+  openCurrentRepository,
+  createDiskPorts,
+} from '../../app/workspace/repository.js';
+import type { Engine, Execution, ExecutionInput, ExecutionState } from '../engine/engine.js';
 import { isSocketPath } from './chooseEngine.js';
 
 type Ready = (address: string) => Promise<void>;
 
-export interface EngineOptions {
+export interface EngineServerOptions {
   readonly listen: string;
   /** Where to serve /healthz and /metrics. */
   readonly http: string | undefined;
@@ -37,9 +41,9 @@ export interface EngineOptions {
  * Runs until it is interrupted. `ready` receives the address for `wn worker --engine`, and that of
  * the status pages.
  */
-export async function serveWorkers(
+export async function runEngineServer(
   context: Context,
-  { listen, http }: EngineOptions,
+  { listen, http }: EngineServerOptions,
   ready: (address: string, status: HostPort | null) => Promise<void>,
 ): Promise<void> {
   const processes = Array.from(
@@ -67,7 +71,7 @@ async function serveMetrics(
   place: HostPort,
 ): Promise<StatusServer> {
   const { workers, scripts } = { workers: () => engine.workers, scripts: () => engine.scripts };
-  const metrics = await engineMetrics({ workers, scripts });
+  const metrics = await createEngineMetrics({ workers, scripts });
   engine.turnEnded = metrics.turnEnded;
   return context.network.serveStatus(place, {
     '/healthz': () => ({ status: 200, type: 'text/plain; charset=utf-8', body: 'ok\n' }),
@@ -94,14 +98,14 @@ async function serveMembers(
   listen: string,
   ready: Ready,
 ) {
-  const repository = await openRepository(context);
+  const repository = await openCurrentRepository(context);
   const { seed, publicKey } = await deviceKey(context);
   const shared = new SharedReplica(repository.replica, context.clock);
   const mayUse = async (device: string | null): Promise<boolean> => {
     await shared.poll();
     const { authority, ports } = repository.replica;
     const caps = device === null ? [] : authority.actingCaps(device, ports.clock.wallMs());
-    return [...caps].some(({ cap }) => hasActs(cap.act, ACT.execute));
+    return [...caps].some(({ cap }) => hasRights(cap.act, RIGHT_BITS.execute));
   };
   const report = errorReporter(context);
   const listener = await context.network.listen({
@@ -110,12 +114,12 @@ async function serveMembers(
     serve: async (channel, from) => {
       if (await mayUse(channel.peer)) return serveOne(context, engine, channel);
       report(new WnError('denied', `${from} was turned away: it lacks the right execute`));
-      await refuse(channel, 'the engine serves only devices with the right execute');
+      await sendRefusalToWorker(channel, 'the engine serves only devices with the right execute');
     },
     failed: report,
     refused: (from, why) => report(`${from} was turned away: ${why}`),
   });
-  const { workspace } = await readConfig(portsOf(context, repository.location).storage);
+  const { workspace } = await readConfig(createDiskPorts(context, repository.location).storage);
   await ready(
     showWnAddress({ kind: 'wn', ...listener.place, device: toHex(publicKey), workspace }),
   );
@@ -153,14 +157,14 @@ class MeasuredEngine implements Engine {
     private readonly clock: Clock,
   ) {}
 
-  async start(start: ExecutionStart, signal?: AbortSignal): Promise<Execution> {
+  async start(start: ExecutionInput, signal?: AbortSignal): Promise<Execution> {
     const execution = await this.timed(() => this.engine.start(start, signal));
     this.scripts += 1;
     const snapshot = execution.snapshot?.bind(execution);
     return {
       first: execution.first,
       ...(snapshot !== undefined && { snapshot }),
-      next: (records): Promise<Turn> => this.timed(() => execution.next(records)),
+      next: (records): Promise<ExecutionState> => this.timed(() => execution.next(records)),
       close: () => {
         this.scripts -= 1;
         return execution.close();

@@ -3,15 +3,15 @@ import { readFile } from 'node:fs/promises';
 import * as nodeModule from 'node:module';
 import { utf8 } from '../../core/bytes.js';
 import { hashHex } from '../../core/model/crypto.js';
-import { MachinePool } from '../engine/script/machine.js';
+import { QuickJsPool } from '../engine/script/machine.js';
 import { PRELUDE } from '../engine/script/prelude.js';
 import { ModuleEngine } from '../engine/module/moduleEngine.js';
-import { programEngine } from '../engine/engine.js';
+import { dispatchingEngine } from '../engine/engine.js';
 import { ScriptEngine } from '../engine/script/scriptEngine.js';
 import { serveEngine } from '../engine/remote/serveEngine.js';
 import { nodeDeflate } from '../../node/deflate.js';
 import { cpuMs, yieldToEvents } from '../node/engineProcess.js';
-import { startModuleThread, insideModuleThread } from '../node/moduleThread.js';
+import { startModuleThread, connectToParentThread } from '../node/moduleThread.js';
 import { FramedChannel } from '../../node/net/framing.js';
 import { rethrowIfBug } from '../../app/workspace/failure.js';
 import type { Context } from '../../app/workspace/context.js';
@@ -22,9 +22,12 @@ import { WnError } from '../../core/errors.js';
 declare const WebAssembly: { compile(bytes: Uint8Array): Promise<WebAssembly.Module> };
 
 /** Serves standard input and output until the worker hangs up. */
-export async function serveScripts({ clock }: Context): Promise<void> {
+export async function serveEngineOnStdio({ clock }: Context): Promise<void> {
   const duplex = { readable: process.stdin, writable: process.stdout };
-  const engine = programEngine(await scriptEngine(), new ModuleEngine(clock, startModuleThread));
+  const engine = dispatchingEngine(
+    await createScriptEngine(),
+    new ModuleEngine(clock, startModuleThread),
+  );
   try {
     await serveEngine(new FramedChannel(duplex, { peer: null }), engine, clock);
   } catch (error) {
@@ -36,13 +39,13 @@ export async function serveScripts({ clock }: Context): Promise<void> {
   }
 }
 
-export async function scriptEngine(scriptsMax?: number): Promise<ScriptEngine> {
+export async function createScriptEngine(scriptsMax?: number): Promise<ScriptEngine> {
   const file = nodeModule.createRequire(import.meta.url).resolve('quickjs-wasi/quickjs.wasm');
   const bytes = await readFile(file);
   const wasm = await WebAssembly.compile(bytes);
   return new ScriptEngine({
     wasm,
-    machines: new MachinePool(wasm),
+    machines: new QuickJsPool(wasm),
     version: hashHex('wn/script-engine/1', bytes, utf8(PRELUDE)),
     cpuMs,
     deflate: nodeDeflate,
@@ -53,7 +56,7 @@ export async function scriptEngine(scriptsMax?: number): Promise<ScriptEngine> {
 
 /** Runs one compiled module in the thread that `startModuleThread` has started. */
 export async function runModuleThread(): Promise<void> {
-  const inside = insideModuleThread();
+  const inside = connectToParentThread();
   if (inside === null) throw new WnError('usage', 'only an engine starts this');
   const { start, send, receive } = inside;
   try {

@@ -6,7 +6,7 @@
 import { hlcFromMs, showTime } from '../../core/model/hlc.js';
 import type { Value } from '../../core/encoding/value.js';
 import { backOffMs } from '../../core/retry.js';
-import { JOB_LOST_MAX, JOB_RETRY } from './limits.js';
+import { JOB_LOST_WORKERS_MAX, JOB_RETRY_BACK_OFF } from './limits.js';
 
 /** The top-level folder for jobs. */
 export const JOBS_FOLDER = 'jobs';
@@ -29,7 +29,7 @@ export const JOB_STATES = [
 export type JobState = (typeof JOB_STATES)[number];
 
 /** The script that a job runs, with its input. */
-export interface Script {
+export interface JobScriptSpec {
   /** Its path when it was submitted. */
   readonly name: string;
   /** Hash of the stored program, which doesn't change if the file does. */
@@ -42,7 +42,7 @@ export interface JobSpec {
   /** The words of the command. No shell parses them. For a script, its name alone. */
   readonly command: readonly string[];
   /** Null for a command. */
-  readonly script: Script | null;
+  readonly script: JobScriptSpec | null;
   readonly env: Readonly<Record<string, string>>;
   readonly queue: string;
   /** Greater values run first. */
@@ -57,7 +57,7 @@ export interface JobSpec {
 }
 
 /** The part of a job that changes as workers run it: its state and its counts of attempts. */
-export interface JobProgress {
+export interface JobRunState {
   readonly state: JobState;
   /** Number of attempts that have begun. */
   readonly attempt: number;
@@ -77,7 +77,7 @@ export interface WakeCondition {
   readonly jobs: Readonly<Record<string, string>>;
 }
 
-export interface Job extends JobSpec, JobProgress {
+export interface Job extends JobSpec, JobRunState {
   readonly id: string;
   readonly name: string;
   readonly submittedMs: number;
@@ -90,14 +90,14 @@ export interface Job extends JobSpec, JobProgress {
 }
 
 /** Fields to write. Null removes a field. */
-export type JobChanges = Readonly<Record<string, Value>>;
+export type JobFieldUpdates = Readonly<Record<string, Value>>;
 
 /**
  * Why a worker stopped an attempt. `drained`: the worker shuts down. `lost`: its claim is ending.
  */
 export type StopReason = 'timeout' | 'cancelled' | 'drained' | 'lost';
 
-export interface CommandEnd {
+export interface CommandOutcome {
   /** Null if the command couldn't be started. */
   readonly exit: number | null;
   readonly stop: StopReason | null;
@@ -107,18 +107,18 @@ export interface CommandEnd {
   readonly printed: number;
 }
 
-export function isFinished({ state }: Pick<JobProgress, 'state'>): boolean {
+export function isFinished({ state }: Pick<JobRunState, 'state'>): boolean {
   return !['queued', 'running', 'cancelling', 'waiting'].includes(state);
 }
 
 /** Checks for a lost worker: its claim has ended, but it recorded no result. */
-export function isLost({ state, claimed }: Pick<Job, 'state' | 'claimed'>): boolean {
+export function hasLostWorker({ state, claimed }: Pick<Job, 'state' | 'claimed'>): boolean {
   return !claimed && (state === 'running' || state === 'cancelling');
 }
 
 /** True if a worker continues the script's last attempt. Commands always begin again. */
-export function resumesAttempt(job: Job): boolean {
-  return job.script !== null && (job.state === 'waiting' || isLost(job));
+export function shouldResumeLastAttempt(job: Job): boolean {
+  return job.script !== null && (job.state === 'waiting' || hasLostWorker(job));
 }
 
 /**
@@ -126,10 +126,10 @@ export function resumesAttempt(job: Job): boolean {
  * is `running`. A cancelled job ends instead, and a job that has lost too many workers is
  * quarantined.
  */
-export function changesForStart(job: Job, worker: string, nowMs: number): JobChanges {
-  const lost = job.lost + (isLost(job) ? 1 : 0);
+export function changesForStart(job: Job, worker: string, nowMs: number): JobFieldUpdates {
+  const lost = job.lost + (hasLostWorker(job) ? 1 : 0);
   if (job.state === 'cancelling') return cancelledChanges(nowMs);
-  if (lost >= JOB_LOST_MAX) {
+  if (lost >= JOB_LOST_WORKERS_MAX) {
     return {
       state: 'quarantined',
       lost,
@@ -140,11 +140,11 @@ export function changesForStart(job: Job, worker: string, nowMs: number): JobCha
   return {
     state: 'running',
     worker,
-    ...(!resumesAttempt(job) && { attempt: job.attempt + 1, started: timeText(nowMs) }),
+    ...(!shouldResumeLastAttempt(job) && { attempt: job.attempt + 1, started: timeText(nowMs) }),
     ...(lost > 0 && { lost }),
     ...(job.dueMs !== null && { due: null }),
     ...(job.attempt > 0 &&
-      !resumesAttempt(job) && {
+      !shouldResumeLastAttempt(job) && {
         finished: null,
         exit: null,
         reason: null,
@@ -155,12 +155,20 @@ export function changesForStart(job: Job, worker: string, nowMs: number): JobCha
 }
 
 /** The changes that the worker writes when the command has ended. */
-export function changesForCommandEnd(job: Job, ending: CommandEnd, nowMs: number): JobChanges {
+export function changesForCommandEnd(
+  job: Job,
+  ending: CommandOutcome,
+  nowMs: number,
+): JobFieldUpdates {
   const { printed } = ending;
   return { ...stateAfterCommand(job, ending, nowMs), ...(printed > 0 && { printed }) };
 }
 
-function stateAfterCommand(job: Job, { exit, stop }: CommandEnd, nowMs: number): JobChanges {
+function stateAfterCommand(
+  job: Job,
+  { exit, stop }: CommandOutcome,
+  nowMs: number,
+): JobFieldUpdates {
   const finished = timeText(nowMs);
   if (stop === 'cancelled') return { ...cancelledChanges(nowMs), ...(exit !== null && { exit }) };
   if (stop === 'drained') return { state: 'queued', finished, reason: 'its worker was stopped' };
@@ -172,7 +180,7 @@ function stateAfterCommand(job: Job, { exit, stop }: CommandEnd, nowMs: number):
 }
 
 /** How a script stopped. */
-export type ScriptEnd =
+export type ScriptRunOutcome =
   | { readonly end: 'done'; readonly result: Value }
   /** `final` rules out retries, because the script would fail again in the same way. */
   | { readonly end: 'failed'; readonly reason: string; readonly final: boolean }
@@ -181,10 +189,10 @@ export type ScriptEnd =
 /** The changes that the worker writes when a script has ended or waits. */
 export function changesForScriptEnd(
   job: Job,
-  end: ScriptEnd,
-  { stop, printed }: Pick<CommandEnd, 'stop' | 'printed'>,
+  end: ScriptRunOutcome,
+  { stop, printed }: Pick<CommandOutcome, 'stop' | 'printed'>,
   nowMs: number,
-): JobChanges {
+): JobFieldUpdates {
   const common = {
     ...wakeChanges(job.wake, end.end === 'waits' && stop === null ? end.wake : null),
     ...(printed > 0 && { printed }),
@@ -212,7 +220,7 @@ export function changesForScriptEnd(
  * The changed fields of a wake condition. Rewriting an unchanged question would discard its answer,
  * because an answer counts only if it is newer than its question.
  */
-function wakeChanges(before: WakeCondition | null, after: WakeCondition | null): JobChanges {
+function wakeChanges(before: WakeCondition | null, after: WakeCondition | null): JobFieldUpdates {
   const question = after?.question ?? null;
   return {
     ...(question !== (before?.question ?? null) && { question }),
@@ -232,27 +240,27 @@ function untilField(wake: WakeCondition | null): Value {
   return until.size === 0 ? null : until;
 }
 
-function failureReason({ exit, stop }: Pick<CommandEnd, 'exit' | 'stop'>): string {
+function failureReason({ exit, stop }: Pick<CommandOutcome, 'exit' | 'stop'>): string {
   if (stop === 'timeout') return 'it took too long';
   return exit === null ? 'the command can’t be run' : 'the command failed';
 }
 
 /** Delay before the next attempt after `failures` failures. */
 export function retryDelayMs(failures: number): number {
-  return backOffMs(JOB_RETRY, failures, null);
+  return backOffMs(JOB_RETRY_BACK_OFF, failures, null);
 }
 
 /** The changes for a cancellation. If a job is running, its worker ends it. */
-export function changesForCancel(job: Job, nowMs: number): JobChanges {
+export function changesForCancel(job: Job, nowMs: number): JobFieldUpdates {
   return job.claimed ? { state: 'cancelling' } : cancelledChanges(nowMs);
 }
 
-function cancelledChanges(nowMs: number): JobChanges {
+function cancelledChanges(nowMs: number): JobFieldUpdates {
   return { state: 'cancelled', finished: timeText(nowMs), reason: 'it was cancelled' };
 }
 
 /** The changes for a manual retry, which resets the number of retries. */
-export function changesForRetry(): JobChanges {
+export function changesForRetry(): JobFieldUpdates {
   return { state: 'queued', failures: null, lost: null, due: null };
 }
 

@@ -2,9 +2,9 @@
 const KIB = 1024;
 
 /** A job that has lost this many workers is quarantined, because it may be what kills them. */
-export const JOB_LOST_MAX = 3;
+export const JOB_LOST_WORKERS_MAX = 3;
 /** The first and longest delay between failed attempts, and the factor between delays. */
-export const JOB_RETRY = { firstMs: 1_000, maxMs: 3_600_000, factor: 4 };
+export const JOB_RETRY_BACK_OFF = { firstMs: 1_000, maxMs: 3_600_000, factor: 4 };
 /** Characters of an attempt's output that are kept from its beginning and from its end. */
 export const JOB_OUTPUT_HEAD_MAX = 128 * KIB;
 export const JOB_OUTPUT_TAIL_MAX = 128 * KIB;
@@ -16,19 +16,19 @@ export const JOB_DRAIN_MS_MAX = 14 * 86_400_000;
 // Scripts
 
 /** The largest compressed size of a script with its imports, which is stored in the job's file. */
-export const JOB_PROGRAM_BYTES_MAX = 60 * KIB;
+export const JOB_PACKED_PROGRAM_BYTES_MAX = 60 * KIB;
 /** The largest WebAssembly module. The engine loads all of it into memory. */
 export const JOB_MODULE_BYTES_MAX = 32 * 1024 * KIB;
 /**
  * The largest uncompressed size of a script's files, so that unpacking can't exhaust the memory.
  */
 export const JOB_SOURCE_BYTES_MAX = 4 * 1024 * KIB;
-export const JOB_SOURCES_MAX = 256;
+export const JOB_SOURCE_FILES_MAX = 256;
 /**
  * Characters in one chunk of a step history. A strong value holds 64 KiB, and a character takes up
  * to 3 bytes.
  */
-export const JOB_LINK_CHARS_MAX = 16 * KIB;
+export const STEP_HISTORY_CHUNK_CHARS_MAX = 16 * KIB;
 /** Characters of a step's arguments and result together. The strong log keeps them for ever. */
 export const JOB_STEP_CHARS_MAX = 1024 * KIB;
 /** Characters of a script's result. */
@@ -37,5 +37,5 @@ export const JOB_STEPS_MAX = 100_000;
 /** Characters of a command's output that its step returns. */
 export const JOB_STEP_OUTPUT_CHARS_MAX = 16 * KIB;
 /** Largest response to a script's HTTP request. */
-export const JOB_RESPONSE_BYTES_MAX = 256 * KIB;
+export const JOB_HTTP_RESPONSE_BYTES_MAX = 256 * KIB;
 export const JOB_REDIRECTS_MAX = 10;

@@ -12,7 +12,7 @@
  */
 import { asArray, asText, asUint, type Canonical } from '../../core/encoding/canonical.js';
 import { WnError } from '../../core/errors.js';
-import { JOB_LINK_CHARS_MAX } from './limits.js';
+import { STEP_HISTORY_CHUNK_CHARS_MAX } from './limits.js';
 
 /** An error that a step throws in the script. */
 export interface StepError {
@@ -45,12 +45,12 @@ export interface EndedStep extends StepRequest {
   readonly printed?: string;
 }
 
-export type RecordLine =
+export type StepHistoryEvent =
   /** The first line: the time at which the attempt began. */
   { readonly beginMs: number } | { readonly begun: BegunStep } | { readonly ended: EndedStep };
 
 /** The recorded steps of one attempt of a script. */
-export interface StepRecord {
+export interface StepHistory {
   readonly beginMs: number;
   /** The steps that have ended, in the order in which the script got their outcomes. */
   readonly ended: readonly EndedStep[];
@@ -58,18 +58,18 @@ export interface StepRecord {
   readonly begun: ReadonlyMap<number, BegunStep>;
 }
 
-export interface RecordLink {
+export interface StepHistoryChunk {
   readonly previous: number | null;
   readonly part: string;
   readonly whole: boolean;
 }
 
-export function encodeLink({ previous, part, whole }: RecordLink): Canonical {
+export function encodeStepHistoryChunk({ previous, part, whole }: StepHistoryChunk): Canonical {
   return [previous, part, whole];
 }
 
 /** Throws `invalid`. */
-export function decodeLink(value: Canonical | undefined): RecordLink {
+export function decodeStepHistoryChunk(value: Canonical | undefined): StepHistoryChunk {
   const [previous = null, part, whole] = asArray(value, 'link of a record', 3);
   return {
     previous: previous === null ? null : asUint(previous, 'previous link'),
@@ -79,11 +79,11 @@ export function decodeLink(value: Canonical | undefined): RecordLink {
 }
 
 /** Encodes the events as JSON lines, and cuts the text into pieces that each fit into one link. */
-export function splitIntoParts(lines: readonly RecordLine[]): readonly string[] {
+export function serialiseEventsInChunks(lines: readonly StepHistoryEvent[]): readonly string[] {
   const text = lines.map((line) => `${JSON.stringify(line)}\n`).join('');
   const parts: string[] = [];
   for (let from = 0; from < text.length;) {
-    let to = from + JOB_LINK_CHARS_MAX;
+    let to = from + STEP_HISTORY_CHUNK_CHARS_MAX;
     if (isLowSurrogate(text.charCodeAt(to))) to -= 1;
     parts.push(text.slice(from, to));
     from = to;
@@ -97,7 +97,7 @@ function isLowSurrogate(code: number): boolean {
 }
 
 /** Parses a step history from JSON lines. Throws `invalid` if it is malformed. */
-export function readRecord(text: string): StepRecord {
+export function parseStepHistory(text: string): StepHistory {
   const lines = text.split('\n').slice(0, -1).map(parseLine);
   const [first] = lines;
   if (first === undefined || !('beginMs' in first)) throw damaged('it has no beginning');
@@ -113,7 +113,7 @@ export function readRecord(text: string): StepRecord {
   return { beginMs: first.beginMs, ended, begun };
 }
 
-function parseLine(text: string): RecordLine {
+function parseLine(text: string): StepHistoryEvent {
   let line: unknown;
   try {
     line = JSON.parse(text);
@@ -121,9 +121,9 @@ function parseLine(text: string): RecordLine {
     throw damaged('a line isn’t JSON');
   }
   if (typeof line === 'object' && line !== null) {
-    if ('beginMs' in line && typeof line.beginMs === 'number') return line as RecordLine;
-    if ('begun' in line && isStepRequest(line.begun)) return line as RecordLine;
-    if ('ended' in line && isStepRequest(line.ended)) return line as RecordLine;
+    if ('beginMs' in line && typeof line.beginMs === 'number') return line as StepHistoryEvent;
+    if ('begun' in line && isStepRequest(line.begun)) return line as StepHistoryEvent;
+    if ('ended' in line && isStepRequest(line.ended)) return line as StepHistoryEvent;
   }
   throw damaged('a line has no known form');
 }

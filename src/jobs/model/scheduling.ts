@@ -1,5 +1,5 @@
 /** Selects the next job for a worker, and explains what the others wait for. */
-import { isLost, isFinished, type Job } from './job.js';
+import { hasLostWorker, isFinished, type Job } from './job.js';
 
 /** The reason why a job can't start yet. */
 export type WaitReason =
@@ -20,7 +20,7 @@ export function waitReason(
 ): WaitReason | null {
   if (isFinished(job)) return null;
   if (job.claimed) return { for: 'worker' };
-  if (isLost(job)) return null;
+  if (hasLostWorker(job)) return null;
   const isEarly = job.dueMs !== null && job.dueMs > nowMs;
   if (job.state === 'waiting') return scriptWaitReason(job, isEarly);
   if (isEarly) return { for: 'time', untilMs: job.dueMs };

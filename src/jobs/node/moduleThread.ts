@@ -1,9 +1,9 @@
 /** The thread of a compiled module. It blocks while the module waits for a step. */
 import { join } from 'node:path';
 import { parentPort, receiveMessageOnPort, Worker, workerData } from 'node:worker_threads';
-import type { FromModule, ModuleThread } from '../engine/module/moduleRun.js';
+import type { MessageFromModule, ModuleThread } from '../engine/module/moduleRun.js';
 import type { StepOutcome } from '../engine/module/wasiHost.js';
-import type { ExecutionStart } from '../engine/engine.js';
+import type { ExecutionInput } from '../engine/engine.js';
 
 const PROGRAM = join(
   import.meta.dirname,
@@ -12,7 +12,7 @@ const PROGRAM = join(
 /** The limit of the thread's JavaScript heap. The module's own memory doesn't count towards it. */
 const HEAP_MIB_MAX = 128;
 
-type ModuleStart = Omit<ExecutionStart, 'records'>;
+type ModuleStart = Omit<ExecutionInput, 'records'>;
 
 interface ThreadData {
   readonly start: ModuleStart;
@@ -22,7 +22,7 @@ interface ThreadData {
 
 export function startModuleThread(
   start: ModuleStart,
-  onMessage: (message: FromModule) => void,
+  onMessage: (message: MessageFromModule) => void,
 ): ModuleThread {
   const signal = new Int32Array(new SharedArrayBuffer(4));
   const shared: ThreadData = { start, signal };
@@ -50,9 +50,9 @@ export function startModuleThread(
 }
 
 /** Gives a module's thread its input and its channel to the parent. Null on the main thread. */
-export function insideModuleThread(): {
+export function connectToParentThread(): {
   readonly start: ModuleStart;
-  readonly send: (message: FromModule) => void;
+  readonly send: (message: MessageFromModule) => void;
   /** Blocks until the next outcome is here. */
   readonly receive: () => StepOutcome;
 } | null {

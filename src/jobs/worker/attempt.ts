@@ -6,16 +6,16 @@
 import { WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { StrongWrite } from '../../core/model/strong.js';
-import { STRONG_STOP_MS } from '../../consensus/limits.js';
-import type { JobChanges, Job, StopReason } from '../model/job.js';
+import { CLAIM_COMMAND_STOP_GRACE_MS } from '../../consensus/limits.js';
+import type { JobFieldUpdates, Job, StopReason } from '../model/job.js';
 import { BoundedOutput } from '../model/output.js';
 import { rethrowIfBug } from '../../app/workspace/failure.js';
 import { claimResult, type LeaseOptions } from '../../app/claims/claims.js';
-import type { ClaimHere } from '../../app/group/requests/claimsHere.js';
+import type { ActiveClaim } from '../../app/group/requests/claimsHere.js';
 import { LeaseKeeper } from '../../app/claims/keeper.js';
-import { releaseJob } from '../client/transitions.js';
+import { writeResultAndRelease } from '../client/transitions.js';
 import { storeOutput, readOutput } from '../client/logs.js';
-import type { FoundJob } from '../client/load.js';
+import type { LoadedJob } from '../client/load.js';
 import type { WorkerContext } from './workerContext.js';
 
 /**
@@ -26,8 +26,8 @@ const STORE_OUTPUT_MS = 2_000;
 /** A job that this worker has claimed. */
 export interface ClaimedJob {
   /** The job as it is after the claim. */
-  readonly found: FoundJob;
-  readonly claim: ClaimHere;
+  readonly found: LoadedJob;
+  readonly claim: ActiveClaim;
   /** True for a new attempt, false if the worker resumes a script's earlier attempt. */
   readonly isFresh: boolean;
   /**
@@ -39,7 +39,7 @@ export interface ClaimedJob {
 }
 
 /** Runs the command (`commandRun.ts`) or the script (`scriptRun.ts`) of an attempt. */
-export interface JobRun {
+export interface JobRunner {
   run(): Promise<void>;
   /** Makes `run` end within this time. */
   stop(withinMs: number): void;
@@ -48,12 +48,12 @@ export interface JobRun {
 }
 
 interface FinalWrites {
-  readonly changes: JobChanges;
+  readonly changes: JobFieldUpdates;
   /** Further writes to send in the same request as the result, such as a script's last steps. */
   readonly more: readonly StrongWrite[];
 }
 
-export interface JobEnvironment {
+export interface JobEnvAndOutput {
   /** Environment variables that tell a command about its job. */
   readonly env: Readonly<Record<string, string>>;
   readonly print: (bytes: Uint8Array) => void;
@@ -61,7 +61,7 @@ export interface JobEnvironment {
 
 export class Attempt {
   private stopReason: StopReason | null = null;
-  private readonly jobRun: JobRun;
+  private readonly jobRun: JobRunner;
   private readonly output = new BoundedOutput();
   private storedText = '';
   private outputNode: NodeId | null = null;
@@ -72,7 +72,7 @@ export class Attempt {
     private readonly worker: WorkerContext,
     private readonly claimedJob: ClaimedJob,
     private readonly options: LeaseOptions,
-    createRun: (environment: JobEnvironment) => JobRun,
+    createRun: (environment: JobEnvAndOutput) => JobRunner,
   ) {
     // A resumed script appends to the output of its earlier workers.
     const { replica } = worker.repository;
@@ -87,15 +87,15 @@ export class Attempt {
   }
 
   /** Returns the result that it wrote. Throws `fenced` if the claim was lost. */
-  async run(): Promise<JobChanges> {
+  async run(): Promise<JobFieldUpdates> {
     const { context, group, repository } = this.worker;
     const { found, claim, sinceMs, sinceWallMs } = this.claimedJob;
     const claimed = claimResult(repository.replica, claim, sinceWallMs);
     const { token, entry } = claim.claim;
-    let written: JobChanges | null = null;
+    let written: JobFieldUpdates | null = null;
     const giveUp = async (): Promise<void> => {
       const { changes, more } = await this.jobRun.changes(this.stopReason, this.storedText.length);
-      await releaseJob(group, found, token, changes, this.options.timeoutMs, more);
+      await writeResultAndRelease(group, found, token, changes, this.options.timeoutMs, more);
       written = changes;
     };
     const held = { ...this.options, claimed, entry, sinceMs, giveUp };
@@ -113,7 +113,7 @@ export class Attempt {
   }
 
   /** Stops the command or script. If it is called again, the first reason is kept. */
-  stop(stopReason: StopReason, withinMs = STRONG_STOP_MS): void {
+  stop(stopReason: StopReason, withinMs = CLAIM_COMMAND_STOP_GRACE_MS): void {
     this.stopReason ??= stopReason;
     this.jobRun.stop(withinMs);
   }

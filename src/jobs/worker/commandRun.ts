@@ -1,12 +1,12 @@
 /** Runs a job's command, up to the job's time-out. */
 import { WnError } from '../../core/errors.js';
-import { STRONG_STOP_MS } from '../../consensus/limits.js';
+import { CLAIM_COMMAND_STOP_GRACE_MS } from '../../consensus/limits.js';
 import { changesForCommandEnd, type Job, type StopReason } from '../model/job.js';
 import { GuardedCommand } from '../../app/claims/guardedCommand.js';
-import type { JobEnvironment, JobRun } from './attempt.js';
+import type { JobEnvAndOutput, JobRunner } from './attempt.js';
 import type { WorkerContext } from './workerContext.js';
 
-export class CommandRun implements JobRun {
+export class CommandRun implements JobRunner {
   private command: GuardedCommand | null = null;
   private isStopped = false;
   private hasTimedOut = false;
@@ -16,7 +16,7 @@ export class CommandRun implements JobRun {
   constructor(
     private readonly worker: WorkerContext,
     private readonly job: Job,
-    private readonly environment: JobEnvironment,
+    private readonly environment: JobEnvAndOutput,
   ) {}
 
   async run(): Promise<void> {
@@ -28,12 +28,12 @@ export class CommandRun implements JobRun {
     this.command = command;
     const expire = (): void => {
       this.hasTimedOut = !this.isStopped;
-      command.stop('SIGTERM', STRONG_STOP_MS);
+      command.stop('SIGTERM', CLAIM_COMMAND_STOP_GRACE_MS);
     };
     const cancelTimeout =
       job.timeoutMs === null ? () => undefined : context.clock.after(job.timeoutMs, expire);
     try {
-      if (this.isStopped) command.stop('SIGTERM', STRONG_STOP_MS);
+      if (this.isStopped) command.stop('SIGTERM', CLAIM_COMMAND_STOP_GRACE_MS);
       this.exit = await command.ended();
     } catch (error) {
       if (!(error instanceof WnError)) throw error;
@@ -48,7 +48,7 @@ export class CommandRun implements JobRun {
     this.command?.stop('SIGTERM', withinMs);
   }
 
-  changes(stop: StopReason | null, printed: number): ReturnType<JobRun['changes']> {
+  changes(stop: StopReason | null, printed: number): ReturnType<JobRunner['changes']> {
     const { exit, hasTimedOut, job } = this;
     const ending = { exit, stop: hasTimedOut ? ('timeout' as const) : stop, printed };
     const nowMs = this.worker.context.clock.wallMs();

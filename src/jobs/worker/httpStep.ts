@@ -4,9 +4,9 @@
  */
 import type { Context } from '../../app/workspace/context.js';
 import type { WebResponse, WebClient } from '../../node/net/webClient.js';
-import { JOB_RESPONSE_BYTES_MAX, JOB_REDIRECTS_MAX } from '../model/limits.js';
-import { secretsFor, type Secret } from './secrets.js';
-import { badArgument, StepFailure, expectObject, expectText } from './stepArguments.js';
+import { JOB_HTTP_RESPONSE_BYTES_MAX, JOB_REDIRECTS_MAX } from '../model/limits.js';
+import { secretHeadersFor, type SecretHeader } from './secrets.js';
+import { badArgumentError, StepFailure, expectObject, expectText } from './stepArguments.js';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -20,7 +20,7 @@ interface Request {
 }
 
 /** Sends a script's HTTP request. `key` is its idempotency key. Throws `StepFailure`. */
-export async function sendRequest(
+export async function runHttpStep(
   [method, url, given]: readonly unknown[],
   key: string,
   { env, network }: Context,
@@ -51,7 +51,7 @@ export async function sendRequest(
 function expectUrl(url: unknown): URL {
   const text = expectText(url, 'an address');
   if (URL.canParse(text) && /^https?:/i.test(text)) return new URL(text);
-  throw badArgument(`not an address of the web: ${text}`);
+  throw badArgumentError(`not an address of the web: ${text}`);
 }
 
 function buildRequest(
@@ -89,12 +89,12 @@ async function sendWithRedirects(
 ): Promise<Response> {
   let { url } = first;
   for (let left = JOB_REDIRECTS_MAX; ; left--) {
-    const secrets = secretsFor(first.secret, url, env);
+    const secrets = secretHeadersFor(first.secret, url, env);
     const secretHeaders = Object.fromEntries(secrets.map(({ header, value }) => [header, value]));
     const response = await client.sendOnce({
       ...first,
       ...{ url, headers: { ...first.headers, ...secretHeaders } },
-      answerBytesMax: JOB_RESPONSE_BYTES_MAX,
+      answerBytesMax: JOB_HTTP_RESPONSE_BYTES_MAX,
     });
     const { location } = response.headers;
     const mayFollow = first.method === 'GET' || first.method === 'HEAD';
@@ -106,7 +106,7 @@ async function sendWithRedirects(
 
 function readResponse(
   { status, headers, body }: WebResponse,
-  secrets: readonly Secret[],
+  secrets: readonly SecretHeader[],
 ): Response {
   const mask = (text: string): string =>
     secrets.reduce((left, { value }) => left.replaceAll(value, '•••'), text);

@@ -5,24 +5,24 @@
 import type { NodeId } from '../../core/model/ids.js';
 import { isFinished, type Job } from '../model/job.js';
 import type { Replica } from '../../repo/replica.js';
-import { findJob, hasEnded, jobsIn, nameOfJob, type FoundJob } from '../client/load.js';
+import { findJob, hasJobEnded, loadJobs, jobNameOfNode, type LoadedJob } from '../client/load.js';
 
-export class JobList {
-  private readonly known = new Map<string, FoundJob>();
+export class OpenJobCache {
+  private readonly known = new Map<string, LoadedJob>();
   /** The known scripts that wait for a file or another job. */
-  readonly waiting = new Map<string, FoundJob>();
+  readonly waiting = new Map<string, LoadedJob>();
   private readonly names = new Map<NodeId, string>();
   /** The names of jobs that were read, or have ended, since `takeChanged` was last called. */
   private readonly changedNames = new Set<string>();
 
   constructor(private readonly replica: Replica) {}
 
-  all(): Iterable<FoundJob> {
+  all(): Iterable<LoadedJob> {
     return this.known.values();
   }
 
   /** True if the job is still open and hasn't been read again since `found`. */
-  has(found: FoundJob): boolean {
+  has(found: LoadedJob): boolean {
     return this.known.get(found.job.name) === found;
   }
 
@@ -35,7 +35,7 @@ export class JobList {
   }
 
   /** The jobs that were read since the last call. */
-  takeChanged(): readonly FoundJob[] {
+  takeChanged(): readonly LoadedJob[] {
     const names = [...this.changedNames];
     this.changedNames.clear();
     return names.flatMap((name) => this.known.get(name) ?? []);
@@ -64,7 +64,7 @@ export class JobList {
   /**
    * Finds a job. Caches ended jobs too, since each search checks the dependencies of queued jobs.
    */
-  find(name: string): FoundJob | null {
+  find(name: string): LoadedJob | null {
     const known = this.known.get(name);
     if (known !== undefined) return known;
     const found = findJob(this.replica, name);
@@ -76,7 +76,7 @@ export class JobList {
     this.known.clear();
     this.waiting.clear();
     this.names.clear();
-    for (const found of jobsIn(this.replica, 'open')) this.put(found);
+    for (const found of loadJobs(this.replica, 'open')) this.put(found);
   }
 
   /** Reads the jobs among worknodes that have changed, except those that are running here. */
@@ -86,12 +86,12 @@ export class JobList {
     for (const node of changed) {
       const before = this.names.get(node);
       if (before !== undefined && isRunning(before)) continue;
-      if (before !== undefined && hasEnded(this.replica, node)) {
+      if (before !== undefined && hasJobEnded(this.replica, node)) {
         this.forget(before);
         gone.add(before);
         continue;
       }
-      const name = nameOfJob(this.replica, node);
+      const name = jobNameOfNode(this.replica, node);
       if (before !== undefined && before !== name) {
         this.forget(before);
         gone.add(before);
@@ -106,19 +106,19 @@ export class JobList {
   }
 
   /** Reads one job again. Null if it is gone. */
-  read(name: string): FoundJob | null {
+  read(name: string): LoadedJob | null {
     const found = findJob(this.replica, name);
     if (found === null) this.forget(name);
     else this.put(found);
     return found;
   }
 
-  put(found: FoundJob): void {
+  put(found: LoadedJob): void {
     if (isFinished(found.job)) this.forget(found.job.name);
     else this.remember(found);
   }
 
-  private remember(found: FoundJob): void {
+  private remember(found: LoadedJob): void {
     const { name, wake } = found.job;
     this.changedNames.add(name);
     this.known.set(name, found);

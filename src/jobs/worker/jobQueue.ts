@@ -7,17 +7,17 @@ import { randomBelow } from '../../core/retry.js';
 import type { Replica } from '../../repo/replica.js';
 import { isFinished, type Job } from '../model/job.js';
 import { shuffleWithinPriority, dueJobs } from '../model/scheduling.js';
-import { JobList } from './jobList.js';
-import { isOutdated, nameOfJob, type FoundJob } from '../client/load.js';
+import { OpenJobCache } from './jobList.js';
+import { hasJobStateChanged, jobNameOfNode, type LoadedJob } from '../client/load.js';
 import type { WorkerContext } from './workerContext.js';
 import {
-  committedSince,
-  hasNewRights,
-  positionNow,
-  type Position,
+  commitEventsSince,
+  rightsChangedSince,
+  currentReplicaPosition,
+  type ReplicaPosition,
 } from '../../app/live/changes.js';
 import { openLedger } from '../../app/workspace/ledger.js';
-import { listFiles } from './steps.js';
+import { queryCommittedFiles } from './steps.js';
 
 /** Time for which a worker trusts what it has read about a job's rights. */
 const RIGHTS_CACHE_MS = 1_000;
@@ -32,19 +32,19 @@ const SORT_TIME_SHARE = 0.02;
 export type ChangedNodes = ReadonlySet<NodeId> | 'all';
 
 export class JobQueue {
-  private readonly jobs: JobList;
+  private readonly jobs: OpenJobCache;
   /** The position in the history at which the cache `jobs` was last updated. */
-  private position: Position | null = null;
+  private position: ReplicaPosition | null = null;
   /** True if the repository may have changed since the last update. */
   private isStale = true;
   /** Jobs that this worker runs. It doesn't read them meanwhile. */
   private readonly running = new Set<string>();
   /** Jobs that this worker has finished since the last update. */
-  private readonly finished: FoundJob[] = [];
+  private readonly finished: LoadedJob[] = [];
   /** No job is due before this time. Each change of a job sets it back to 0. */
   private quietUntilMs = 0;
   /** The due jobs of the last search, and the monotonic time of the next search in a long queue. */
-  private lastDue: readonly FoundJob[] = [];
+  private lastDue: readonly LoadedJob[] = [];
   private nextSortMs = 0;
   /** Until this time, other workers probably want the same jobs. */
   private racingUntilMs = 0;
@@ -56,7 +56,7 @@ export class JobQueue {
     private readonly name: string,
     private readonly slots: number,
   ) {
-    this.jobs = new JobList(worker.repository.replica);
+    this.jobs = new OpenJobCache(worker.repository.replica);
   }
 
   /** Call this after the repository has changed. */
@@ -75,29 +75,31 @@ export class JobQueue {
     return changed;
   }
 
-  private async changedNodes(finished: readonly FoundJob[]): Promise<ChangedNodes> {
+  private async changedNodes(finished: readonly LoadedJob[]): Promise<ChangedNodes> {
     const { replica } = this.worker.repository;
     const before = this.position;
-    this.position = positionNow(replica);
+    this.position = currentReplicaPosition(replica);
     // A recovery of the group can shorten the strong log, so any job may have changed.
     if (before === null || this.position.strong < before.strong) return 'all';
-    if (hasNewRights(replica, before)) return 'all';
+    if (rightsChangedSince(replica, before)) return 'all';
     return new Set([...finished.map(({ node }) => node), ...(await changedSince(replica, before))]);
   }
 
-  private readChanges(changed: ChangedNodes, finished: readonly FoundJob[]): void {
+  private readChanges(changed: ChangedNodes, finished: readonly LoadedJob[]): void {
     if (changed === 'all') this.jobs.readAll();
     else this.jobs.readChanged(changed, (name) => this.running.has(name));
     // A job may have been deleted while it ran, and another submitted under its name.
     for (const { node, job } of finished) {
-      const isGone = nameOfJob(this.worker.repository.replica, node) !== job.name;
+      const isGone = jobNameOfNode(this.worker.repository.replica, node) !== job.name;
       if (isGone && !this.running.has(job.name)) this.jobs.read(job.name);
     }
     // Wakes the scripts that wait for a file which now exists.
     for (const found of this.jobs.waiting.values()) {
       const { wake, woken, claimed } = found.job;
       if (wake === null || woken || claimed) continue;
-      const isThere = wake.files.some((query) => listFiles(this.worker, query).length > 0);
+      const isThere = wake.files.some(
+        (query) => queryCommittedFiles(this.worker, query).length > 0,
+      );
       if (isThere) this.jobs.put({ ...found, job: { ...found.job, woken: true } });
     }
     if (this.jobs.hasChanges) this.quietUntilMs = 0;
@@ -106,7 +108,7 @@ export class JobQueue {
   /**
    * The jobs that this worker could take now, the most urgent first. Null if none can be due yet.
    */
-  async due(): Promise<readonly FoundJob[] | null> {
+  async due(): Promise<readonly LoadedJob[] | null> {
     const nowMs = this.worker.context.clock.wallMs();
     if (nowMs < this.quietUntilMs) return null;
     return this.worker.live.read(() => this.sortedDueJobs(this.candidateCount, nowMs));
@@ -116,7 +118,7 @@ export class JobQueue {
    * Yields due jobs in the order in which to claim them, `size` at a time. The order is random
    * while other workers want the same jobs.
    */
-  *batches(due: readonly FoundJob[], size: number): Generator<readonly FoundJob[]> {
+  *batches(due: readonly LoadedJob[], size: number): Generator<readonly LoadedJob[]> {
     const { rng } = this.worker.repository.replica.ports;
     let first = due.slice(0, this.candidateCount);
     for (let next = this.candidateCount; first.length > 0; next += size) {
@@ -137,7 +139,7 @@ export class JobQueue {
    * The due jobs, most urgent first. Sorting a long queue is slow, so this may reuse the previous
    * result and check only its first `count` jobs again.
    */
-  private sortedDueJobs(count: number, nowMs: number): readonly FoundJob[] {
+  private sortedDueJobs(count: number, nowMs: number): readonly LoadedJob[] {
     const { clock } = this.worker.context;
     const startedMs = clock.monotonicMs();
     const first = this.lastDue.slice(0, count).filter((found) => this.jobs.has(found));
@@ -179,9 +181,9 @@ export class JobQueue {
    * Checks the rights again before a job starts, since it may have waited for long. Its submitter
    * needs the right, and so do the authors of the results that it waited for.
    */
-  async mayStart(found: FoundJob): Promise<boolean> {
+  async mayStart(found: LoadedJob): Promise<boolean> {
     const { live, repository } = this.worker;
-    if (await live.read(() => isOutdated(repository.replica, found))) {
+    if (await live.read(() => hasJobStateChanged(repository.replica, found))) {
       await this.noteLostRace(found);
       return false;
     }
@@ -197,13 +199,13 @@ export class JobQueue {
   /**
    * Reads the job again if it was read over a second ago, because a right may have expired since.
    */
-  private async readIfStale(found: FoundJob): Promise<FoundJob | null> {
+  private async readIfStale(found: LoadedJob): Promise<LoadedJob | null> {
     const isFresh = this.worker.context.clock.wallMs() - found.readMs < RIGHTS_CACHE_MS;
     return isFresh ? found : this.readAgain(found);
   }
 
   /** Null if the job is gone. */
-  readAgain({ job }: FoundJob): Promise<FoundJob | null> {
+  readAgain({ job }: LoadedJob): Promise<LoadedJob | null> {
     return this.worker.live.read(() => {
       this.quietUntilMs = 0;
       return this.jobs.read(job.name);
@@ -211,25 +213,25 @@ export class JobQueue {
   }
 
   /** Call this if somebody else has changed a job that this worker wanted. */
-  async noteLostRace(found: FoundJob): Promise<void> {
+  async noteLostRace(found: LoadedJob): Promise<void> {
     this.racingUntilMs = this.worker.context.clock.wallMs() + SHUFFLE_AFTER_RACE_MS;
     await this.readAgain(found);
   }
 
   /** Call this once this worker has claimed a job. */
-  noteStart(found: FoundJob): void {
+  noteStart(found: LoadedJob): void {
     this.running.add(found.job.name);
     this.jobs.put({ ...found, job: { ...found.job, state: 'running', wake: null, claimed: true } });
   }
 
-  noteEnd(found: FoundJob): void {
+  noteEnd(found: LoadedJob): void {
     this.running.delete(found.job.name);
     this.finished.push(found);
     this.isStale = true;
   }
 
   /** The jobs that this worker refuses to run. Yields each once for each reason. */
-  *newlyRefused(): Generator<readonly [found: FoundJob, reason: string]> {
+  *newlyRefused(): Generator<readonly [found: LoadedJob, reason: string]> {
     for (const found of this.jobs.takeChanged()) {
       const { name, queue } = found.job;
       if (isFinished(found.job) || queue !== this.name) continue;
@@ -241,15 +243,17 @@ export class JobQueue {
   }
 
   /** Why this worker can't run the job: either no worker may, or this device may not claim it. */
-  private whyNotRunnableHere({ node, refusal }: FoundJob): string | null {
+  private whyNotRunnableHere({ node, refusal }: LoadedJob): string | null {
     const { author } = this.worker.repository.replica;
     return refusal ?? (author.reaches([node], 'strong') ? null : 'this device has no right to it');
   }
 }
 
 /** The worknodes that commits or entries of the strong log have changed since `before`. */
-async function changedSince(replica: Replica, before: Position): Promise<Set<NodeId>> {
-  const nodes = new Set(Array.from(committedSince(replica, before.frontier), ({ node }) => node));
+async function changedSince(replica: Replica, before: ReplicaPosition): Promise<Set<NodeId>> {
+  const nodes = new Set(
+    Array.from(commitEventsSince(replica, before.frontier), ({ node }) => node),
+  );
   if (replica.strong.index <= before.strong) return nodes;
   for (const { outcome } of (await openLedger(replica)).effects(before.strong)) {
     if (outcome.outcome !== 'accepted') continue;

@@ -7,25 +7,27 @@ import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { WnError } from '../../core/errors.js';
-import { homeFolder, userFolder } from '../../node/home.js';
+import { deviceHomeFolder, userHomeFolder } from '../../node/home.js';
 import type { Context } from '../../app/workspace/context.js';
-import type { Location } from '../../app/workspace/location.js';
+import type { RepositoryLocation } from '../../app/workspace/location.js';
 
 /** Changes a job's command into one that runs it with fewer rights. */
-export type Confine = (command: readonly string[]) => readonly string[];
+export type SandboxWrapper = (command: readonly string[]) => readonly string[];
 
 export interface SandboxOptions {
   readonly network: boolean;
 }
 
 /** Throws `failed` if this machine can't confine commands. */
-export async function sandboxFor(
+export async function createSandboxWrapper(
   { env }: Context,
-  { root, data }: Location,
+  { root, data }: RepositoryLocation,
   { network }: SandboxOptions,
-): Promise<Confine> {
+): Promise<SandboxWrapper> {
   // The sandbox mounts an empty folder over each of these, to hide the user's files and the key.
-  const hidden = [userFolder(env), homeFolder(env)].filter((folder) => existsSync(folder));
+  const hidden = [userHomeFolder(env), deviceHomeFolder(env)].filter((folder) =>
+    existsSync(folder),
+  );
   const words = [
     'bwrap',
     ...['--ro-bind', '/', '/', '--dev', '/dev', '--proc', '/proc', '--tmpfs', '/tmp'],

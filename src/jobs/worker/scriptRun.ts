@@ -4,26 +4,38 @@
  */
 import { WnError } from '../../core/errors.js';
 import type { StrongWrite } from '../../core/model/strong.js';
-import { isModule, type Engine, type Execution, type Step, type Turn } from '../engine/engine.js';
+import {
+  isWasmPath,
+  type Engine,
+  type Execution,
+  type Step,
+  type ExecutionState,
+} from '../engine/engine.js';
 import {
   changesForScriptEnd,
-  type JobChanges,
+  type JobFieldUpdates,
   type Job,
-  type ScriptEnd,
+  type ScriptRunOutcome,
   type StopReason,
 } from '../model/job.js';
 import { JOB_RESULT_CHARS_MAX, JOB_STEP_CHARS_MAX, JOB_STEPS_MAX } from '../model/limits.js';
-import type { StepRequest, EndedStep, RecordLine, StepError, StepRecord } from '../model/record.js';
+import type {
+  StepRequest,
+  EndedStep,
+  StepHistoryEvent,
+  StepError,
+  StepHistory,
+} from '../model/record.js';
 import { fromJson } from '../../tree/fields/field.js';
 import { rethrowIfBug } from '../../app/workspace/failure.js';
-import type { ClaimedJob, JobRun } from './attempt.js';
+import type { ClaimedJob, JobRunner } from './attempt.js';
 import { toStrongWrites } from '../client/transitions.js';
 import type { WorkerContext } from './workerContext.js';
 import { loadProgram } from '../client/program.js';
-import { emptyRecord, Recorder, loadRecord } from '../client/recorder.js';
-import { toStepError, mayRepeat, findStepAction, type StepContext } from './steps.js';
-import { WakeUp } from '../../app/live/wakeUp.js';
-import { clearAnswer, checkWait, beginWait, type WaitingStep } from './waits.js';
+import { emptyStepHistory, StepRecorder, loadStepHistory } from '../client/recorder.js';
+import { toStepError, isStepSafeToRepeat, findStepHandler, type StepContext } from './steps.js';
+import { WakeableSleep } from '../../app/live/wakeUp.js';
+import { clearAnswer, waitOutcomeIfOver, beginWait, type WaitingStep } from './waits.js';
 
 /** If a script only waits, and for longer than this, the worker suspends it to free its slot. */
 const PARK_AFTER_MS = 1_000;
@@ -32,7 +44,7 @@ const PARK_AFTER_MS = 1_000;
  */
 const RECHECK_WAITS_MS = 1_000;
 
-export interface ScriptOptions {
+export interface ScriptRunOptions {
   readonly engine: Engine;
   readonly timeoutMs: number;
   readonly env: Readonly<Record<string, string>>;
@@ -41,7 +53,7 @@ export interface ScriptOptions {
   readonly onStepEnd: (call: string, ms: number) => void;
 }
 
-export class ScriptRun implements JobRun {
+export class ScriptRun implements JobRunner {
   private readonly stopping = new AbortController();
   private readonly running = new Map<number, Promise<void>>();
   private readonly waiting = new Map<number, WaitingStep>();
@@ -50,23 +62,23 @@ export class ScriptRun implements JobRun {
   /**
    * Events to record with the next request to the group. Losing them only repeats harmless steps.
    */
-  private unwritten: RecordLine[] = [];
-  private recorder: Recorder | null = null;
+  private unwritten: StepHistoryEvent[] = [];
+  private recorder: StepRecorder | null = null;
   /** The question that the job's file shows. */
   private question: string | null;
   private lost: number;
-  private end: ScriptEnd | null = null;
-  private readonly wakeUp: WakeUp;
+  private end: ScriptRunOutcome | null = null;
+  private readonly wakeUp: WakeableSleep;
 
   constructor(
     private readonly worker: WorkerContext,
     private readonly claimedJob: ClaimedJob,
-    private readonly options: ScriptOptions,
+    private readonly options: ScriptRunOptions,
   ) {
     const { job } = claimedJob.found;
     this.question = job.wake?.question ?? null;
     this.lost = job.lost;
-    this.wakeUp = new WakeUp(worker.context.clock);
+    this.wakeUp = new WakeableSleep(worker.context.clock);
   }
 
   private get job(): Job {
@@ -98,7 +110,7 @@ export class ScriptRun implements JobRun {
   async changes(
     stop: StopReason | null,
     printed: number,
-  ): Promise<{ readonly changes: JobChanges; readonly more: readonly StrongWrite[] }> {
+  ): Promise<{ readonly changes: JobFieldUpdates; readonly more: readonly StrongWrite[] }> {
     const { job } = this;
     const wake = { question: this.question, files: [], jobs: {}, ...job.wake };
     const withQuestion = { ...job, wake: { ...wake, question: this.question } };
@@ -107,13 +119,15 @@ export class ScriptRun implements JobRun {
     return { changes, more: (await this.recorder?.appendExceptLast(this.unwritten)) ?? [] };
   }
 
-  private async runToEnd(): Promise<ScriptEnd> {
+  private async runToEnd(): Promise<ScriptRunOutcome> {
     const { group, repository, context, live } = this.worker;
     const { found, claim, isFresh, sinceWallMs } = this.claimedJob;
     const { replica } = repository;
     const { token, entry } = claim.claim;
-    const record = isFresh ? emptyRecord(sinceWallMs, entry) : await loadRecord(group, found);
-    this.recorder = new Recorder(group, found, token, record.last, this.options.timeoutMs);
+    const record = isFresh
+      ? emptyStepHistory(sinceWallMs, entry)
+      : await loadStepHistory(group, found);
+    this.recorder = new StepRecorder(group, found, token, record.last, this.options.timeoutMs);
     if (this.job.script === null) throw new WnError('invalid', 'it has no script');
     const program = loadProgram(replica, found.node, this.job.name, this.job.script);
     const start = {
@@ -135,9 +149,9 @@ export class ScriptRun implements JobRun {
 
   private async turns(
     execution: Execution,
-    record: StepRecord,
+    record: StepHistory,
     draining: AbortSignal,
-  ): Promise<ScriptEnd> {
+  ): Promise<ScriptRunOutcome> {
     let turn = execution.first;
     for (;;) {
       if (turn.state !== 'waits') return this.endOf(turn);
@@ -163,7 +177,9 @@ export class ScriptRun implements JobRun {
     }
   }
 
-  private async endOf(turn: Exclude<Turn, { readonly state: 'waits' }>): Promise<ScriptEnd> {
+  private async endOf(
+    turn: Exclude<ExecutionState, { readonly state: 'waits' }>,
+  ): Promise<ScriptRunOutcome> {
     // A script may end before the steps that it didn't wait for.
     await Promise.all(this.running.values());
     this.unwritten.push(...this.ended.splice(0).map((ended) => ({ ended })));
@@ -171,7 +187,7 @@ export class ScriptRun implements JobRun {
       case 'done': {
         const text = JSON.stringify(turn.result ?? null);
         if (text.length > JOB_RESULT_CHARS_MAX) return failed('its result is too large', true);
-        const exit = isModule(this.job.script?.name ?? '') ? moduleExitCode(turn.result) : 0;
+        const exit = isWasmPath(this.job.script?.name ?? '') ? moduleExitCode(turn.result) : 0;
         if (exit !== 0) return failed(`it ended with exit code ${exit}`, false);
         return { end: 'done', result: fromJson(turn.result) };
       }
@@ -187,7 +203,7 @@ export class ScriptRun implements JobRun {
 
   // Steps
 
-  private async begin(steps: readonly Step[], record: StepRecord): Promise<void> {
+  private async begin(steps: readonly Step[], record: StepHistory): Promise<void> {
     const fromMs = this.nowMs();
     const asked = steps.map((step): StepRequest => ({
       ...{ step: step.step, call: step.call, args: step.args },
@@ -199,18 +215,20 @@ export class ScriptRun implements JobRun {
       throw new WnError('invalid', `the arguments of step ${step} are too large to be recorded`);
     }
     // A step that can't be repeated is recorded before it begins.
-    const unrepeatable = asked.filter((one) => !mayRepeat(one) && !record.begun.has(one.step));
+    const unrepeatable = asked.filter(
+      (one) => !isStepSafeToRepeat(one) && !record.begun.has(one.step),
+    );
     if (unrepeatable.length > 0) await this.append(unrepeatable.map((begun) => ({ begun })));
     for (const one of asked) {
-      const wasInterrupted = !mayRepeat(one) && record.begun.has(one.step);
+      const wasInterrupted = !isStepSafeToRepeat(one) && record.begun.has(one.step);
       if (wasInterrupted) this.settle(one, { error: interrupted(one) });
       else await this.beginOne(one, record);
     }
   }
 
-  private async beginOne(asked: StepRequest, record: StepRecord): Promise<void> {
+  private async beginOne(asked: StepRequest, record: StepHistory): Promise<void> {
     const { call, args, step } = asked;
-    const action = findStepAction(call);
+    const action = findStepHandler(call);
     if (action !== null) {
       const done = action(this.stepContext(), args, step).then(
         (result) => this.settle(asked, { result: result ?? null }),
@@ -266,7 +284,7 @@ export class ScriptRun implements JobRun {
    * Waits for any step to end, and returns null. If the script must be suspended or has failed
    * instead, returns how this run ends.
    */
-  private async outcome(record: StepRecord): Promise<ScriptEnd | null> {
+  private async outcome(record: StepHistory): Promise<ScriptRunOutcome | null> {
     const { timeoutMs } = this.job;
     const untilMs = timeoutMs === null ? Infinity : record.beginMs + timeoutMs;
     for (;;) {
@@ -302,7 +320,7 @@ export class ScriptRun implements JobRun {
       const question = waiting === first ? this.question : null;
       try {
         const outcome = await this.worker.live.read(() =>
-          checkWait(this.worker, this.claimedJob.found, waiting, question),
+          waitOutcomeIfOver(this.worker, this.claimedJob.found, waiting, question),
         );
         if (outcome !== null) this.settle(waiting.request, outcome);
       } catch (error) {
@@ -333,7 +351,7 @@ export class ScriptRun implements JobRun {
     await this.recorder?.write(toStrongWrites(this.claimedJob.found.node, { question }));
   }
 
-  private park(dueMs: number): ScriptEnd {
+  private park(dueMs: number): ScriptRunOutcome {
     const kinds = [...this.waiting.values()].map(({ for: wait }) => wait);
     return {
       end: 'waits',
@@ -350,7 +368,7 @@ export class ScriptRun implements JobRun {
 
   // Recording
 
-  private async append(lines: readonly RecordLine[]): Promise<void> {
+  private async append(lines: readonly StepHistoryEvent[]): Promise<void> {
     const answered = lines.some((line) => 'ended' in line && line.ended.call === 'ask');
     const { node } = this.claimedJob.found;
     const changes = {
@@ -374,14 +392,14 @@ function moduleExitCode(result: unknown): number {
 }
 
 const NOTHING = { question: null, files: [], jobs: {} };
-const HANDED_OVER: ScriptEnd = { end: 'waits', dueMs: null, wake: NOTHING };
+const HANDED_OVER: ScriptRunOutcome = { end: 'waits', dueMs: null, wake: NOTHING };
 
 const TOO_LARGE: StepError = {
   name: 'TooLarge',
   message: 'the result is too large to be recorded; write it to a file instead',
 };
 
-function failed(reason: string, final: boolean): ScriptEnd {
+function failed(reason: string, final: boolean): ScriptRunOutcome {
   return { end: 'failed', reason, final };
 }
 

@@ -10,13 +10,13 @@ import { lstatSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { WnError } from '../../core/errors.js';
 import { errnoOf } from '../../node/disk/faults.js';
-import { checkMode } from '../../node/disk/trustedRoot.js';
-import { homeFolder } from '../../node/home.js';
+import { checkPrivateMode } from '../../node/disk/trustedRoot.js';
+import { deviceHomeFolder } from '../../node/home.js';
 import { isList, isMap, type FieldValue } from '../../tree/fields/field.js';
-import { nodeValue, parseYaml } from '../../tree/fields/yaml.js';
+import { yamlNodeValue, parseYaml } from '../../tree/fields/yaml.js';
 import { expectText } from './stepArguments.js';
 
-export interface Secret {
+export interface SecretHeader {
   readonly header: string;
   readonly value: string;
 }
@@ -29,14 +29,14 @@ const FILE = 'secrets.yaml';
  * Looks up the secret for each header in `wanted`. Throws `denied` if a secret is missing or isn't
  * allowed for this URL.
  */
-export function secretsFor(
+export function secretHeadersFor(
   wanted: Readonly<Record<string, unknown>>,
   url: URL,
   env: Environment,
-): readonly Secret[] {
+): readonly SecretHeader[] {
   const names = Object.entries(wanted);
   if (names.length === 0) return [];
-  const file = join(homeFolder(env), FILE);
+  const file = join(deviceHomeFolder(env), FILE);
   const known = readSecrets(file);
   return names.map(([header, given]) => {
     const name = expectText(given, 'the name of a secret');
@@ -72,14 +72,14 @@ function isBelow(url: URL, prefix: string): boolean {
 function readSecrets(file: string): Table {
   let text: string;
   try {
-    checkMode(file, lstatSync(file).mode & 0o777, 'f');
+    checkPrivateMode(file, lstatSync(file).mode & 0o777, 'f');
     text = readFileSync(file, 'utf8');
   } catch (error) {
     if (errnoOf(error) === 'ENOENT') return new Map();
     throw error;
   }
   const parsed = parseYaml(text);
-  const all = parsed.ok ? nodeValue(parsed.doc.contents) : undefined;
+  const all = parsed.ok ? yamlNodeValue(parsed.doc.contents) : undefined;
   if (all !== undefined && isMap(all)) return all;
   throw new WnError('invalid', `${file} isn't a table of secrets`, {
     hint: 'no secret was used; write NAME: {value: TEXT, for: [ADDRESS]}',

@@ -8,21 +8,21 @@ export class StepFailure extends Error {
   }
 }
 
-export function badArgument(what: string): StepFailure {
+export function badArgumentError(what: string): StepFailure {
   return new StepFailure({ name: 'TypeError', message: what });
 }
 
 export function expectText(value: unknown, what: string): string {
   if (typeof value === 'string') return value;
-  throw badArgument(`expected ${what} as text, not ${stringify(value)}`);
+  throw badArgumentError(`expected ${what} as text, not ${toTextOrJson(value)}`);
 }
 
 export function expectObject(value: unknown, what: string): Readonly<Record<string, unknown>> {
   if (value === undefined || value === null) return {};
   if (typeof value === 'object' && !Array.isArray(value)) return value as Record<string, unknown>;
-  throw badArgument(`expected ${what} as an object, not ${stringify(value)}`);
+  throw badArgumentError(`expected ${what} as an object, not ${toTextOrJson(value)}`);
 }
 
-export function stringify(value: unknown): string {
+export function toTextOrJson(value: unknown): string {
   return typeof value === 'string' ? value : JSON.stringify(value);
 }

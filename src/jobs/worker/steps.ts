@@ -6,7 +6,7 @@ import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { WnError } from '../../core/errors.js';
 import { splitWords } from '../../core/text/shellWords.js';
-import { STRONG_STOP_MS } from '../../consensus/limits.js';
+import { CLAIM_COMMAND_STOP_GRACE_MS } from '../../consensus/limits.js';
 import type { StepRequest, StepError } from '../model/record.js';
 import { JOB_STEP_OUTPUT_CHARS_MAX } from '../model/limits.js';
 import { errnoOf } from '../../node/disk/faults.js';
@@ -14,17 +14,23 @@ import { createWorknode } from '../../tree/commit/edit.js';
 import { setFields } from '../../tree/commit/setFields.js';
 import { parseDuration } from '../../tree/fields/dates.js';
 import { toJson, type FieldValue } from '../../tree/fields/field.js';
-import { parseFields } from '../../tree/fields/frontMatter.js';
-import { badPath } from '../../tree/paths/names.js';
+import { parseFrontMatterFields } from '../../tree/fields/frontMatter.js';
+import { whyBadPath } from '../../tree/paths/names.js';
 import { bodyText } from '../../tree/text/readFile.js';
 import { supportsFields } from '../../tree/text/renderFields.js';
 import { findItems } from '../../app/results/findFiles.js';
-import { listItem } from '../../app/results/listing.js';
+import { listItemResult } from '../../app/results/listing.js';
 import { GuardedCommand } from '../../app/claims/guardedCommand.js';
 import { rethrowIfBug } from '../../app/workspace/failure.js';
 import type { WorkerContext } from './workerContext.js';
-import { sendRequest } from './httpStep.js';
-import { badArgument, stringify, StepFailure, expectObject, expectText } from './stepArguments.js';
+import { runHttpStep } from './httpStep.js';
+import {
+  badArgumentError,
+  toTextOrJson,
+  StepFailure,
+  expectObject,
+  expectText,
+} from './stepArguments.js';
 
 /** The worker and the job for which a step runs. */
 export interface StepContext {
@@ -43,14 +49,16 @@ type StepAction = (scope: StepContext, args: readonly unknown[], step: number) =
 const STEPS: Readonly<Record<string, StepAction>> = {
   run: runCommand,
   http: (scope, args, step) =>
-    sendRequest(args, scope.stepKey(step), scope.worker.context, scope.signal),
+    runHttpStep(args, scope.stepKey(step), scope.worker.context, scope.signal),
   read: (scope, [path]) => Promise.resolve(readSaved(scope.worker, expectPath(path))),
   list: (scope, [query]) =>
-    scope.worker.live.read(() => listFiles(scope.worker, expectText(query ?? '', 'a query'))),
+    scope.worker.live.read(() =>
+      queryCommittedFiles(scope.worker, expectText(query ?? '', 'a query')),
+    ),
   set: setFile,
   write: writeFile,
   log: (scope, words) => {
-    scope.print(Buffer.from(`${words.map(stringify).join(' ')}\n`));
+    scope.print(Buffer.from(`${words.map(toTextOrJson).join(' ')}\n`));
     return Promise.resolve(null);
   },
 };
@@ -58,7 +66,7 @@ const STEPS: Readonly<Record<string, StepAction>> = {
 /**
  * The function that carries out this kind of step. Null for a step that only waits, or is unknown.
  */
-export function findStepAction(call: string): StepAction | null {
+export function findStepHandler(call: string): StepAction | null {
   return Object.hasOwn(STEPS, call) ? (STEPS[call] ?? null) : null;
 }
 
@@ -66,7 +74,7 @@ export function findStepAction(call: string): StepAction | null {
  * Whether a step may run again after its worker was lost. By default only HTTP requests other than
  * GET and HEAD may not. A script overrides that for commands and requests with `repeat`.
  */
-export function mayRepeat({ call, args }: Pick<StepRequest, 'call' | 'args'>): boolean {
+export function isStepSafeToRepeat({ call, args }: Pick<StepRequest, 'call' | 'args'>): boolean {
   if (call === 'run') return readOption(args[1], 'repeat') !== false;
   if (call !== 'http') return true;
   return ['GET', 'HEAD'].includes(String(args[0])) || readOption(args[2], 'repeat') === true;
@@ -90,7 +98,9 @@ function expectCommand(command: unknown): readonly string[] {
   const words = typeof command === 'string' ? splitWords(command) : command;
   const isCommand = Array.isArray(words) && words.every((word) => typeof word === 'string');
   if (isCommand && words.length > 0) return words;
-  throw badArgument(`job.run needs a command such as ['make', 'dist'], not ${stringify(command)}`);
+  throw badArgumentError(
+    `job.run needs a command such as ['make', 'dist'], not ${toTextOrJson(command)}`,
+  );
 }
 
 async function runCommand(
@@ -101,7 +111,7 @@ async function runCommand(
   const { env = {}, timeout, check = true } = expectObject(argument, 'the options of job.run');
   const variables: Record<string, string> = {};
   for (const [name, value] of Object.entries(expectObject(env, 'env')))
-    variables[name] = stringify(value);
+    variables[name] = toTextOrJson(value);
   const { context, repository } = scope.worker;
   const decoder = new TextDecoder();
   let output = '';
@@ -116,7 +126,7 @@ async function runCommand(
     onOutput,
   );
   let hasTimedOut = false;
-  const stop = (): void => child.stop('SIGTERM', STRONG_STOP_MS);
+  const stop = (): void => child.stop('SIGTERM', CLAIM_COMMAND_STOP_GRACE_MS);
   const expire = (): void => {
     hasTimedOut = true;
     stop();
@@ -141,16 +151,16 @@ async function runCommand(
 
 function expectPath(path: unknown): string {
   const text = expectText(path, 'a path');
-  const why = badPath(text);
+  const why = whyBadPath(text);
   if (why === null) return text;
-  throw badArgument(`${text} is no path in the workspace: ${why}`);
+  throw badArgumentError(`${text} is no path in the workspace: ${why}`);
 }
 
 /** A file as it is on disk, so that a script sees what its commands have written. */
 function readSaved({ repository }: WorkerContext, path: string): unknown {
   try {
     const text = fs.readFileSync(join(repository.location.root, path), 'utf8');
-    const matter = supportsFields(path) ? parseFields(text) : null;
+    const matter = supportsFields(path) ? parseFrontMatterFields(text) : null;
     const fields = new Map<string, FieldValue>();
     for (const { key, value } of matter?.ok === true ? matter.entries : []) {
       if (value !== undefined) fields.set(key, value);
@@ -166,7 +176,7 @@ function readSaved({ repository }: WorkerContext, path: string): unknown {
  * The committed files that match a query. A path in the query is relative to the workspace's root.
  * A path that doesn't exist yet gives an empty list, not an error.
  */
-export function listFiles(
+export function queryCommittedFiles(
   { context, repository }: WorkerContext,
   query: string,
 ): readonly unknown[] {
@@ -177,7 +187,7 @@ export function listFiles(
   if (!isThere && /^[^=<>!~"()]*\//.test(first)) return [];
   const queryWords = isThere ? [join(repository.location.root, first), ...rest] : words;
   return findItems(repository, queryWords, context.clock.wallMs()).map((item) =>
-    listItem(item, undefined),
+    listItemResult(item, undefined),
   );
 }
 

@@ -3,20 +3,20 @@
  * check that tells whether the wait is over. A script in which all open steps wait needs no worker.
  */
 import type { NodeId } from '../../core/model/ids.js';
-import { shownAt } from '../../crdt/registry.js';
+import { shownFieldAt } from '../../crdt/registry.js';
 import { isFinished } from '../model/job.js';
 import type { StepRequest, BegunStep } from '../model/record.js';
 import { parseDate, parseDuration } from '../../tree/fields/dates.js';
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
-import { writeRegister } from '../../tree/fields/fieldOps.js';
+import { registerWriteOp } from '../../tree/fields/fieldOps.js';
 import { toJson } from '../../tree/fields/field.js';
 import { rethrowIfBug } from '../../app/workspace/failure.js';
-import { currentAnswer, readJobField, findJob, type FoundJob } from '../client/load.js';
-import { runValue, scriptValue, submit } from '../client/submit.js';
+import { answerToCurrentQuestion, readJobField, findJob, type LoadedJob } from '../client/load.js';
+import { commandJobSpec, scriptJobSpec, submitJobFile } from '../client/submit.js';
 import type { WorkerContext } from './workerContext.js';
-import { isProgram, packProgram } from '../client/program.js';
-import { badArgument, StepFailure, expectObject, expectText } from './stepArguments.js';
-import { listFiles } from './steps.js';
+import { isScriptOrWasmPath, packProgram } from '../client/program.js';
+import { badArgumentError, StepFailure, expectObject, expectText } from './stepArguments.js';
+import { queryCommittedFiles } from './steps.js';
 
 /** The result that a wait returns to the script when it is over. */
 export interface WaitOutcome {
@@ -38,7 +38,7 @@ export interface WaitingStep {
  */
 export async function beginWait(
   worker: WorkerContext,
-  found: FoundJob,
+  found: LoadedJob,
   request: StepRequest,
   begun: BegunStep | undefined,
 ): Promise<WaitingStep | null> {
@@ -51,7 +51,7 @@ export async function beginWait(
     }
     case 'until': {
       const dueMs = typeof first === 'number' ? first : parseDate(expectText(first, 'a time'));
-      if (dueMs === null) throw badArgument(`not a time: ${String(first)}`);
+      if (dueMs === null) throw badArgumentError(`not a time: ${String(first)}`);
       return { request, for: { kind: 'time', dueMs } };
     }
     case 'ask':
@@ -66,9 +66,9 @@ export async function beginWait(
 }
 
 /** Null while the step still waits. Throws `StepFailure` if another job has failed. */
-export function checkWait(
+export function waitOutcomeIfOver(
   worker: WorkerContext,
-  { node }: FoundJob,
+  { node }: LoadedJob,
   { for: wait }: WaitingStep,
   /** The question that is shown now. */
   question: string | null,
@@ -78,11 +78,11 @@ export function checkWait(
     case 'time':
       return wait.dueMs <= worker.context.clock.wallMs() ? { result: null } : null;
     case 'answer': {
-      const answer = wait.question === question ? currentAnswer(replica, node) : null;
+      const answer = wait.question === question ? answerToCurrentQuestion(replica, node) : null;
       return answer === null ? null : { result: parseAnswer(answer.value) };
     }
     case 'files': {
-      const found = listFiles(worker, wait.query);
+      const found = queryCommittedFiles(worker, wait.query);
       return found.length === 0 ? null : { result: found };
     }
     case 'job':
@@ -124,7 +124,7 @@ function childJobResult(
  */
 async function submitChildJob(
   worker: WorkerContext,
-  { job }: FoundJob,
+  { job }: LoadedJob,
   { step, args: [what, options] }: StepRequest,
 ): Promise<{ readonly name: string; readonly id: string }> {
   const { context, repository } = worker;
@@ -133,15 +133,15 @@ async function submitChildJob(
   const { input = {}, ...flags } = expectObject(options, 'the options of job.submit');
   if (findJob(replica, name) === null) {
     const words = typeof what === 'string' ? [what] : (what as readonly string[]);
-    const isFile = words.length === 1 && isProgram(words[0] ?? '');
+    const isFile = words.length === 1 && isScriptOrWasmPath(words[0] ?? '');
     const program = isFile ? await packProgram(location.root, words[0] ?? '') : null;
     const run =
       program === null
-        ? runValue(replica, words, flags)
-        : scriptValue(replica, words[0] ?? '', program, input, flags);
+        ? commandJobSpec(replica, words, flags)
+        : scriptJobSpec(replica, words[0] ?? '', program, input, flags);
     const submission = { name, isKey: false, run, program, timeoutMs: STRONG_TIMEOUT_MS };
     try {
-      await worker.live.commit(() => submit(context, repository, submission));
+      await worker.live.commit(() => submitJobFile(context, repository, submission));
     } catch (error) {
       if (rethrowIfBug(error).code !== 'exists') throw error;
     }
@@ -156,11 +156,11 @@ async function submitChildJob(
  */
 export async function clearAnswer(worker: WorkerContext, node: NodeId): Promise<void> {
   const { own, replica } = worker.repository;
-  const answer = shownAt(replica.view.record(node).fields, ['answer'])?.value;
+  const answer = shownFieldAt(replica.view.record(node).fields, ['answer'])?.value;
   if (answer === undefined) return;
   await worker.live.commit(async () => {
     await own.change(null, (draft) => {
-      draft.add(writeRegister(replica, node, ['answer'], undefined, answer));
+      draft.add(registerWriteOp(replica, node, ['answer'], undefined, answer));
     });
   });
 }

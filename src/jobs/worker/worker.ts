@@ -2,7 +2,7 @@
  * A worker runs due jobs, up to `slots` at a time. At the first interruption it takes no more jobs
  * and finishes the running ones. At the second it gives them back for other workers.
  */
-import { WATCH_GROUP_MS } from '../../core/limits.js';
+import { GROUP_POLL_INTERVAL_MS } from '../../core/limits.js';
 import { WnError } from '../../core/errors.js';
 import { isRetryable } from '../../core/retry.js';
 import { JOB_DRAIN_MS_MAX } from '../model/limits.js';
@@ -11,27 +11,31 @@ import type { NodeId } from '../../core/model/ids.js';
 import type { Engine } from '../engine/engine.js';
 import type { StatusResponse } from '../../node/net/statusServer.js';
 import type { HostPort } from '../../node/net/tcp.js';
-import { workerMetrics, type WorkerMetrics } from '../../node/net/workerMetrics.js';
+import { createWorkerMetrics, type WorkerMetrics } from '../../node/net/workerMetrics.js';
 import { chooseEngine } from '../engineServer/chooseEngine.js';
 import type { Context } from '../../app/workspace/context.js';
 import { rethrowIfBug } from '../../app/workspace/failure.js';
 import type { Repository } from '../../app/workspace/repository.js';
-import { release, type LeaseOptions } from '../../app/claims/claims.js';
+import { releaseClaim, type LeaseOptions } from '../../app/claims/claims.js';
 import { PooledConnection } from '../../app/group/pooledConnection.js';
-import { Attempt, type JobEnvironment, type ClaimedJob, type JobRun } from './attempt.js';
+import { Attempt, type JobEnvAndOutput, type ClaimedJob, type JobRunner } from './attempt.js';
 import { CommandRun } from './commandRun.js';
 import { changeWithoutClaim, claimJob } from '../client/transitions.js';
-import { WorkerClaims, resultOfClaim, type WorkerClaim } from './workerClaims.js';
+import { WorkerClaimRegistry, jobResultOfReleasedClaim, type WorkerClaim } from './workerClaims.js';
 import { JobQueue } from './jobQueue.js';
-import { readJobField, type FoundJob } from '../client/load.js';
-import { firstLink } from '../client/recorder.js';
+import { readJobField, type LoadedJob } from '../client/load.js';
+import { stepHistoryStartWrite } from '../client/recorder.js';
 import { ScriptRun } from './scriptRun.js';
-import { WakeUp } from '../../app/live/wakeUp.js';
-import { followGroup, openGroup, scheduleDecidedFiles } from '../../app/live/liveGroup.js';
+import { WakeableSleep } from '../../app/live/wakeUp.js';
+import {
+  pollGroupDecisions,
+  sharedConsensusClient,
+  updateFilesAfterDecision,
+} from '../../app/live/liveGroup.js';
 import { LiveWorkspace } from '../../app/live/liveWorkspace.js';
-import { ProblemFilter } from '../../app/live/problemFilter.js';
-import { RemoteSync } from '../../app/live/remoteSync.js';
-import type { Confine } from './sandbox.js';
+import { ProblemDeduplicator } from '../../app/live/problemFilter.js';
+import { BackgroundRemoteSync } from '../../app/live/remoteSync.js';
+import type { SandboxWrapper } from './sandbox.js';
 import type { WorkerContext } from './workerContext.js';
 
 export interface WorkerOptions extends LeaseOptions {
@@ -83,14 +87,14 @@ export class Worker {
   /** Without `--engine`, the first script starts an engine of this worker's own. */
   private engine: Engine | null = null;
   /** Rings when a job ends, the repository changes, or the worker is interrupted. */
-  private readonly wakeUp: WakeUp;
+  private readonly wakeUp: WakeableSleep;
   /** True if the replica still caches what it has read of many jobs. */
   private shouldFreeMemory = false;
-  private readonly problems = new ProblemFilter();
+  private readonly problems = new ProblemDeduplicator();
   /** Why no job can be taken now. Null while the worker is ready. */
   private notReady: string | null = null;
   private lastRefreshMs = -Infinity;
-  private claims: WorkerClaims | null = null;
+  private claims: WorkerClaimRegistry | null = null;
   private jobsEnded = 0;
   private metrics: WorkerMetrics | null = null;
   private closeStatus: () => Promise<void> = () => Promise.resolve();
@@ -103,13 +107,19 @@ export class Worker {
     private readonly options: WorkerOptions,
     private readonly report: (event: WorkerEvent) => Promise<void>,
     private readonly warn: (text: string) => Promise<void>,
-    confine: Confine = (command) => command,
+    confine: SandboxWrapper = (command) => command,
   ) {
     const live = new LiveWorkspace(context, repository);
     this.live = live;
     this.connection = new PooledConnection(context.clock);
-    this.forJobs = { context, repository, live, group: openGroup(live, this.connection), confine };
-    this.wakeUp = new WakeUp(context.clock);
+    this.forJobs = {
+      context,
+      repository,
+      live,
+      group: sharedConsensusClient(live, this.connection),
+      confine,
+    };
+    this.wakeUp = new WakeableSleep(context.clock);
     this.queue = new JobQueue(this.forJobs, options.queue, options.slots);
   }
 
@@ -118,7 +128,7 @@ export class Worker {
    * while it can reach the group.
    */
   async serveStatus(place: HostPort): Promise<HostPort> {
-    const metrics = await workerMetrics({
+    const metrics = await createWorkerMetrics({
       running: () => this.attempts.size,
       slots: () => this.options.slots,
       due: () => this.queue.dueCount,
@@ -154,17 +164,17 @@ export class Worker {
     };
     signal.addEventListener('abort', wake);
     const { live, options } = this;
-    const claims = await WorkerClaims.open(live.repository.replica);
+    const claims = await WorkerClaimRegistry.open(live.repository.replica);
     this.claims = claims;
     await this.releaseOrphanedClaims();
     const unsubscribe = live.subscribe(() => {
       this.queue.markStale();
       this.wakeUp.ring();
     });
-    const remotes = new RemoteSync(live, this.warn);
+    const remotes = new BackgroundRemoteSync(live, this.warn);
     if (options.once) await remotes.exchangeOnce('sync');
     else remotes.start();
-    await followGroup(live, () => this.refreshGroup()).drain();
+    await pollGroupDecisions(live, () => this.refreshGroup()).drain();
     for (let takesMore = true; takesMore || this.attempts.size > 0;) {
       await this.step(takesMore).catch((error: unknown) => this.pauseOrFail(error));
       takesMore =
@@ -191,11 +201,11 @@ export class Worker {
     const { group, live, repository } = this.forJobs;
     const takeOne = async (claim: WorkerClaim): Promise<void> => {
       const { token, entry } = claim;
-      const released = await release(group, token, this.options.timeoutMs).catch(rethrowIfBug);
+      const released = await releaseClaim(group, token, this.options.timeoutMs).catch(rethrowIfBug);
       if (!(released instanceof WnError)) return;
       if (isRetryable(released)) return this.claims?.putBack(claim);
       if (released.code !== 'fenced') return;
-      const stored = await live.read(() => resultOfClaim(repository.replica, entry));
+      const stored = await live.read(() => jobResultOfReleasedClaim(repository.replica, entry));
       if (stored !== null) await this.reportJob(stored.found, stored.result);
     };
     // Releases them in parallel, since each release may take the whole time-out.
@@ -220,7 +230,7 @@ export class Worker {
     this.notReady = message;
     if (this.problems.isNew('take', message))
       await this.warn(`no job can be taken now: ${message}`);
-    await this.wakeUp.sleep(WATCH_GROUP_MS);
+    await this.wakeUp.sleep(GROUP_POLL_INTERVAL_MS);
   }
 
   /** Reads what has changed, and stops the jobs that were cancelled. */
@@ -269,7 +279,7 @@ export class Worker {
   }
 
   /** False if another worker took the job or it has changed. */
-  private async startJob(found: FoundJob): Promise<boolean> {
+  private async startJob(found: LoadedJob): Promise<boolean> {
     if (!(await this.queue.mayStart(found))) return false;
     const { clock } = this.context;
     const { group } = this.forJobs;
@@ -284,7 +294,7 @@ export class Worker {
       }
       const isScript = found.job.script !== null;
       const isFresh = changes['attempt'] !== undefined;
-      const record = isScript && isFresh ? [firstLink(found.node, sinceWallMs)] : [];
+      const record = isScript && isFresh ? [stepHistoryStartWrite(found.node, sinceWallMs)] : [];
       const claim = await claimJob(group, found, changes, this.options, record);
       const attempt = found.job.attempt + (isFresh ? 1 : 0);
       const lost = Number(changes['lost'] ?? found.job.lost);
@@ -306,18 +316,18 @@ export class Worker {
       await this.queue.noteLostRace(found);
       return false;
     } finally {
-      scheduleDecidedFiles(this.live);
+      updateFilesAfterDecision(this.live);
     }
   }
 
-  private scriptRun(claimed: ClaimedJob, environment: JobEnvironment): JobRun {
+  private scriptRun(claimed: ClaimedJob, environment: JobEnvAndOutput): JobRunner {
     const engine = (this.engine ??= chooseEngine(this.context, this.options.engine));
     const { timeoutMs } = this.options;
     const onStepEnd = (call: string, ms: number): void => this.metrics?.stepEnded(call, ms);
     return new ScriptRun(this.forJobs, claimed, { engine, timeoutMs, onStepEnd, ...environment });
   }
 
-  private async runAttempt(found: FoundJob, attempt: Attempt, claim: WorkerClaim): Promise<void> {
+  private async runAttempt(found: LoadedJob, attempt: Attempt, claim: WorkerClaim): Promise<void> {
     const { clock } = this.context;
     const sinceMs = clock.monotonicMs();
     let state: unknown = 'lost';
@@ -339,13 +349,13 @@ export class Worker {
       this.shouldFreeMemory ||= this.jobsEnded % JOBS_PER_CLEANUP === 0;
       this.attempts.delete(found.job.name);
       this.queue.noteEnd(found);
-      scheduleDecidedFiles(this.live);
+      updateFilesAfterDecision(this.live);
       this.wakeUp.ring();
     }
   }
 
   private async reportJob(
-    { job, path }: FoundJob,
+    { job, path }: LoadedJob,
     changes: Readonly<Record<string, unknown>>,
   ): Promise<void> {
     const { state, exit, reason } = changes;
@@ -387,7 +397,7 @@ export class Worker {
   }
 }
 
-export function nothingDue(queue: string): WnError {
+export function noJobDueError(queue: string): WnError {
   return new WnError('condition_not_met', `no job is due in the queue ${queue}`, {
     hint: 'see what other jobs wait for: wn job list; without --once, the worker waits for a job',
   });

@@ -11,8 +11,8 @@ import type { FoldedClaim } from '../../repo/fold/strong.js';
 import { sleep } from '../../core/retry.js';
 import { key, type Key } from '../../repo/index/tables.js';
 import type { Replica } from '../../repo/replica.js';
-import { endOfClaim } from '../../app/group/events.js';
-import { readJobField, findJob, nameOfJob, type FoundJob } from '../client/load.js';
+import { findClaimEndEntry } from '../../app/group/events.js';
+import { readJobField, findJob, jobNameOfNode, type LoadedJob } from '../client/load.js';
 import { rethrowIfBug } from '../../app/workspace/failure.js';
 import { openLedger } from '../../app/workspace/ledger.js';
 
@@ -24,7 +24,7 @@ const WORKERS_MAX = 1_000;
 
 export type WorkerClaim = Pick<FoldedClaim, 'token' | 'entry'>;
 
-export class WorkerClaims {
+export class WorkerClaimRegistry {
   private readonly claims = new Set<WorkerClaim>();
   private saving: Promise<void> | null = null;
 
@@ -40,11 +40,11 @@ export class WorkerClaims {
    * Takes the first free worker number, by its lock. The system frees the lock when this process
    * ends.
    */
-  static async open(replica: Replica): Promise<WorkerClaims> {
+  static async open(replica: Replica): Promise<WorkerClaimRegistry> {
     for (let number = 1; number <= WORKERS_MAX; number++) {
       const release = await replica.ports.storage.lock(lockOf(number));
       if (release === null) continue;
-      return new WorkerClaims(replica, number, release, claimsAt(replica, number));
+      return new WorkerClaimRegistry(replica, number, release, claimsAt(replica, number));
     }
     throw new Error(`bug: all ${WORKERS_MAX} worker locks of this copy are held`);
   }
@@ -110,15 +110,15 @@ export class WorkerClaims {
  * The result that a worker stored when it released the claim of this entry. Null if the claim ended
  * in another way, or if the job has changed since.
  */
-export async function resultOfClaim(
+export async function jobResultOfReleasedClaim(
   replica: Replica,
   entry: number,
 ): Promise<{
-  readonly found: FoundJob;
+  readonly found: LoadedJob;
   readonly result: Readonly<Record<string, unknown>>;
 } | null> {
-  const end = endOfClaim(await openLedger(replica), entry);
-  const name = end === null ? null : nameOfJob(replica, end.node);
+  const end = findClaimEndEntry(await openLedger(replica), entry);
+  const name = end === null ? null : jobNameOfNode(replica, end.node);
   const found = name === null ? null : findJob(replica, name);
   if (found === null || found.decidedAt !== end?.index) return null;
   const [exit, reason] = ['exit', 'reason'].map((key) => readJobField(replica, found.node, key));

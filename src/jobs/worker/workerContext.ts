@@ -1,14 +1,14 @@
 /** What the jobs of one worker share. */
-import type { openGroup } from '../../app/live/liveGroup.js';
+import type { sharedConsensusClient } from '../../app/live/liveGroup.js';
 import type { LiveWorkspace } from '../../app/live/liveWorkspace.js';
 import type { Context } from '../../app/workspace/context.js';
 import type { Repository } from '../../app/workspace/repository.js';
-import type { Confine } from './sandbox.js';
+import type { SandboxWrapper } from './sandbox.js';
 
 export interface WorkerContext {
   readonly context: Context;
   readonly repository: Repository;
   readonly live: LiveWorkspace;
-  readonly group: ReturnType<typeof openGroup>;
-  readonly confine: Confine;
+  readonly group: ReturnType<typeof sharedConsensusClient>;
+  readonly confine: SandboxWrapper;
 }

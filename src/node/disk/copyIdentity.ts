@@ -9,7 +9,7 @@ import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
 import { hostname, uptime } from 'node:os';
 import { basename, dirname, resolve } from 'node:path';
-import { atPath } from './faults.js';
+import { withFileErrors } from './faults.js';
 import { readText } from './readFile.js';
 
 const MARK_HEX_CHARS = 32;
@@ -22,7 +22,7 @@ const COMMAND_TIMEOUT_MS = 2_000;
  * replaces the inode.
  */
 export function placeMark(root: string): string {
-  const stat = atPath(root, () => fs.lstatSync(root, { bigint: true }));
+  const stat = withFileErrors(root, () => fs.lstatSync(root, { bigint: true }));
   const folder = hasUnstableInode(stat) ? basename(dirname(resolve(root))) : stat.ino;
   return hashMark(`wn/place/1\0${machineId()}\0${folder}\0${stat.birthtimeNs}`);
 }

@@ -1,6 +1,6 @@
 /**
  * Writes that survive a power cut, by absolute path: whole writes, synced folders, files that
- * appear whole or not at all. A failed sync throws an error of its own (`SyncFailed`), because
+ * appear whole or not at all. A failed sync throws an error of its own (`FsyncError`), because
  * afterwards nobody knows what the disk holds. The page may be marked clean though it was never
  * written (LSFMM 2018, "PostgreSQL's fsync() surprise").
  */
@@ -9,7 +9,7 @@ import * as fs from 'node:fs';
 import { dirname } from 'node:path';
 import { promisify } from 'node:util';
 import { errnoOf } from './faults.js';
-import { withFile } from './readFile.js';
+import { withOpenFile } from './readFile.js';
 
 /** Prefix of temporary files, which a crash may leave half-written. */
 export const TEMP_PREFIX = '.wn-tmp-';
@@ -17,7 +17,7 @@ export const TEMP_PREFIX = '.wn-tmp-';
 export const FILE_MODE = 0o600;
 export const FOLDER_MODE = 0o700;
 
-export class SyncFailed extends Error {
+export class FsyncError extends Error {
   constructor(cause: unknown) {
     super('a sync failed', { cause });
     this.name = 'SyncFailed';
@@ -30,16 +30,16 @@ const fsync = promisify(fs.fsync);
 const open = promisify(fs.open);
 
 const failSync = (error: unknown): never => {
-  throw new SyncFailed(error);
+  throw new FsyncError(error);
 };
 
 /** Resolves when a file's content and length are on disk. */
-export function syncData(fd: number): Promise<void> {
+export function fsyncData(fd: number): Promise<void> {
   return fdatasync(fd).catch(failSync);
 }
 
 /** Fsyncs a folder, so that its entries survive a power cut. Windows can't and needn't do this. */
-export async function syncFolder(folder: string): Promise<void> {
+export async function fsyncFolder(folder: string): Promise<void> {
   if (process.platform === 'win32') return;
   try {
     const fd = fs.openSync(folder, fs.constants.O_RDONLY | fs.constants.O_DIRECTORY);
@@ -49,10 +49,10 @@ export async function syncFolder(folder: string): Promise<void> {
   }
 }
 
-/** Fsyncs a folder synchronously. Throws the system's own error, not `SyncFailed`. */
-export function syncFolderSync(folder: string): void {
+/** Fsyncs a folder synchronously. Throws the system's own error, not `FsyncError`. */
+export function fsyncFolderSync(folder: string): void {
   if (process.platform === 'win32') return;
-  withFile(folder, fs.constants.O_RDONLY | fs.constants.O_DIRECTORY, fs.fsyncSync);
+  withOpenFile(folder, fs.constants.O_RDONLY | fs.constants.O_DIRECTORY, fs.fsyncSync);
 }
 
 /** Writes all of `bytes` at the file's position: a write may take less than it was given. */
@@ -63,14 +63,14 @@ export function writeFully(fd: number, bytes: Uint8Array): void {
 }
 
 /** Makes one folder, durably; false if something of that name is there. */
-export async function makeFolder(folder: string): Promise<boolean> {
+export async function makeFolderDurably(folder: string): Promise<boolean> {
   try {
     fs.mkdirSync(folder, { mode: FOLDER_MODE });
   } catch (error) {
     if (errnoOf(error) === 'EEXIST') return false;
     throw error;
   }
-  await syncFolder(dirname(folder));
+  await fsyncFolder(dirname(folder));
   return true;
 }
 
@@ -92,14 +92,14 @@ export function ensureFolder(folder: string, mode = FOLDER_MODE): readonly strin
     fs.mkdirSync(folder, { mode });
   } catch (error) {
     if (errnoOf(error) === 'EEXIST') return above;
-    removeEmpty(above);
+    removeEmptyFolders(above);
     throw error;
   }
   return [folder, ...above];
 }
 
 /** Removes the given folders in order, and stops at the first that can't be removed. */
-export function removeEmpty(folders: readonly string[]): void {
+export function removeEmptyFolders(folders: readonly string[]): void {
   try {
     for (const folder of folders) fs.rmdirSync(folder);
   } catch (error) {
@@ -132,7 +132,7 @@ async function writeTemp(
  * Replaces or creates a file. After a crash, it holds the old or the new content whole. Without
  * `lasting`, it may hold anything after a power cut.
  */
-export async function replaceFile(
+export async function replaceFileAtomically(
   path: string,
   bytes: Uint8Array | readonly Uint8Array[],
   lasting = true,
@@ -144,11 +144,11 @@ export async function replaceFile(
     fs.rmSync(temp, { force: true });
     throw error;
   }
-  if (lasting) await syncFolder(dirname(path));
+  if (lasting) await fsyncFolder(dirname(path));
 }
 
 /** Makes a file whole or not at all; false, and nothing changed, if `path` exists. */
-export async function createFile(path: string, bytes: Uint8Array): Promise<boolean> {
+export async function createFileIfAbsent(path: string, bytes: Uint8Array): Promise<boolean> {
   if (fs.lstatSync(path, { throwIfNoEntry: false }) !== undefined) return false;
   const temp = await writeTemp(path, [bytes], true);
   try {
@@ -156,7 +156,7 @@ export async function createFile(path: string, bytes: Uint8Array): Promise<boole
   } finally {
     fs.rmSync(temp, { force: true });
   }
-  await syncFolder(dirname(path));
+  await fsyncFolder(dirname(path));
   return true;
 }
 

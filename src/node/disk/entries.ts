@@ -8,12 +8,12 @@ const { S_IFDIR, S_IFLNK, S_IFMT, S_IFREG } = fs.constants;
 const OWNER_MAY_RUN = 0o100;
 
 /** The needed part of `fs.Stats`. */
-export type StatPart = Pick<
+export type NodeStatFields = Pick<
   fs.Stats,
   'mode' | 'size' | 'mtimeMs' | 'ctimeMs' | 'birthtimeMs' | 'ino'
 >;
 
-export function toFileStat(stat: StatPart): FileStat {
+export function toFileStat(stat: NodeStatFields): FileStat {
   const kind = kindOfMode(stat.mode);
   return {
     kind,
@@ -35,7 +35,7 @@ const FAT_TICK_MS = 10;
  * inode and birth time don't identify a moved file. Windows leaves a folder's time unchanged when
  * something comes into the folder.
  */
-export function reliableStat(stat: FileStat): FileStat {
+export function withoutUnreliableTimes(stat: FileStat): FileStat {
   const birthtimeMs = stat.birthtimeMs % FAT_TICK_MS === 0 ? 0 : stat.birthtimeMs;
   const isVague = stat.kind === 'folder' && stat.mtimeMs % FAT_TICK_MS === 0;
   return { ...stat, birthtimeMs, mtimeMs: isVague ? -1 : stat.mtimeMs };
@@ -49,7 +49,7 @@ function kindOfMode(mode: number): FileKind {
 }
 
 /** The entries of a folder, without our temporary files. Throws the system's errors. */
-export function entriesOf(folder: string): readonly DirEntry[] {
+export function readFolderEntries(folder: string): readonly DirEntry[] {
   const found: DirEntry[] = [];
   let undecoded = false;
   for (const entry of fs.readdirSync(folder, { withFileTypes: true })) {

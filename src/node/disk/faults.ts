@@ -13,17 +13,17 @@ export function errnoOf(error: unknown): string | undefined {
 }
 
 /** True if the file, or a folder on the way to it, isn't there. */
-export function isMissing(error: unknown): boolean {
+export function isMissingFileError(error: unknown): boolean {
   const errno = errnoOf(error);
   return errno === 'ENOENT' || errno === 'ENOTDIR';
 }
 
-/** Runs `work` on a file or folder. Throws the system's errors as `worldFault` converts them. */
-export function atPath<T>(path: string, work: () => T): T {
+/** Runs `work` on a file or folder. Throws the system's errors as `toFileError` converts them. */
+export function withFileErrors<T>(path: string, work: () => T): T {
   try {
     return work();
   } catch (error) {
-    throw worldFault(error, path);
+    throw toFileError(error, path);
   }
 }
 
@@ -78,7 +78,7 @@ const FAULTS: Readonly<Record<string, Fault>> = {
  * Converts an error at `path`, which is shown as given. An error that doesn't come from the
  * operating system is returned unchanged: it is ours already, or a bug.
  */
-export function worldFault(error: unknown, path: string, options: WnErrorOptions = {}): unknown {
+export function toFileError(error: unknown, path: string, options: WnErrorOptions = {}): unknown {
   const errno = errnoOf(error);
   if (errno === undefined || error instanceof WnError) return error;
   const fault = FAULTS[errno];

@@ -5,11 +5,11 @@
 import * as fs from 'node:fs';
 import { WnError } from '../../core/errors.js';
 import type { Path } from '../../core/ports.js';
-import { FOLDER_MODE, syncFolder } from './durable.js';
-import { errnoOf, isMissing, worldFault, atPath } from './faults.js';
-import { checkPath, foldersAbove, parentOf } from './paths.js';
+import { FOLDER_MODE, fsyncFolder } from './durable.js';
+import { errnoOf, isMissingFileError, toFileError, withFileErrors } from './faults.js';
+import { checkRelativePath, foldersAbove, parentOf } from './paths.js';
 
-export class Folders {
+export class StorageFolders {
   readonly #root: string;
   /**
    * Folders checked not to be symlinks. No other user can write the root, so one check is enough.
@@ -28,7 +28,7 @@ export class Folders {
 
   /** The absolute path of a file. Throws if a folder on the way to it is a symlink. */
   locate(path: Path): string {
-    checkPath(path);
+    checkRelativePath(path);
     for (const folder of foldersAbove(path)) {
       if (!this.#known.has(folder) && !this.#isFolder(folder)) break;
     }
@@ -36,7 +36,7 @@ export class Folders {
   }
 
   stat(path: Path): fs.Stats | undefined {
-    return atPath(path, () => fs.lstatSync(this.absolute(path), { throwIfNoEntry: false }));
+    return withFileErrors(path, () => fs.lstatSync(this.absolute(path), { throwIfNoEntry: false }));
   }
 
   /** Makes the missing folders above `path`. Throws the system's errors. */
@@ -59,7 +59,7 @@ export class Folders {
    */
   async syncNames(path: Path): Promise<void> {
     const names = [...foldersAbove(path)].map((folder) => {
-      const synced = this.#named.get(folder) ?? syncFolder(this.absolute(parentOf(folder)));
+      const synced = this.#named.get(folder) ?? fsyncFolder(this.absolute(parentOf(folder)));
       this.#named.set(folder, synced);
       return synced;
     });
@@ -100,8 +100,8 @@ export class Folders {
     try {
       return fs.readdirSync(this.absolute(folder), { withFileTypes: true });
     } catch (error) {
-      if (isMissing(error)) return [];
-      throw worldFault(error, folder);
+      if (isMissingFileError(error)) return [];
+      throw toFileError(error, folder);
     }
   }
 }

@@ -14,9 +14,9 @@ import { assert, WnError } from '../../core/errors.js';
 import { INDEX_KEY_BYTES_MAX, INDEX_MAP_BYTES, INDEX_WRITE_TRIES_MAX } from '../../core/limits.js';
 import type { KeyValue } from '../../core/ports.js';
 import { ensureFolder, FILE_MODE } from './durable.js';
-import { errnoOf, READ_ONLY_HINT, worldFault, atPath } from './faults.js';
-import { refuseNetwork, LockedFile } from './lock.js';
-import { withFile } from './readFile.js';
+import { errnoOf, READ_ONLY_HINT, toFileError, withFileErrors } from './faults.js';
+import { refuseNetworkDrive, BlockingFileLock } from './lock.js';
+import { withOpenFile } from './readFile.js';
 
 const FILE_NAME = 'index.mdb';
 const FILE_NAMES = [FILE_NAME, `${FILE_NAME}-lock`];
@@ -45,7 +45,7 @@ export async function openKeyValue(dir: string): Promise<KeyValue> {
   const file = `${dir}/${FILE_NAME}`;
   const readOnly = prepare(dir, file);
   // On a network drive, machines would cache different pages, and build on each other's.
-  refuseNetwork(dir);
+  refuseNetworkDrive(dir);
   if (!isMap(file)) throw damaged();
   // The CommonJS build loads in two thirds of the time that `import('lmdb')` takes.
   const { open } = createRequire(import.meta.url)('lmdb') as typeof Lmdb;
@@ -63,7 +63,7 @@ export async function openKeyValue(dir: string): Promise<KeyValue> {
     // would then be given out twice. This setting is missing in lmdb-js' types.
     maxFreeSpaceToRetain: 0,
   } as const;
-  const fileLock = readOnly ? null : await LockedFile.of(file);
+  const fileLock = readOnly ? null : await BlockingFileLock.of(file);
   try {
     await fileLock?.waitUntilFree();
     const database = whileLocked(fileLock, () => open<Buffer, Uint8Array>(settings));
@@ -89,7 +89,7 @@ export async function openPrivateKeyValue(): Promise<KeyValue> {
  * another was committed meanwhile, the next writer builds on the older one (OpenLDAP ITS#9496).
  * Closing the last use destroys mutexes, even if another process is just opening the map.
  */
-function whileLocked<T>(fileLock: LockedFile | null, work: () => T): T {
+function whileLocked<T>(fileLock: BlockingFileLock | null, work: () => T): T {
   return fileLock === null ? work() : fileLock.withLock(work);
 }
 
@@ -98,7 +98,7 @@ function whileLocked<T>(fileLock: LockedFile | null, work: () => T): T {
  * them open for writing.
  */
 export function wipeKeyValue(dir: string): void {
-  atPath('index', () => {
+  withFileErrors('index', () => {
     if (fs.lstatSync(dir, { throwIfNoEntry: false })?.isDirectory() === false) fs.rmSync(dir);
     for (const name of FILE_NAMES) fs.rmSync(`${dir}/${name}`, { force: true });
   });
@@ -113,7 +113,7 @@ function prepare(dir: string, file: string): boolean {
   } catch (error) {
     const errno = errnoOf(error);
     if ((errno === 'EROFS' || errno === 'EACCES') && fs.existsSync(file)) return true;
-    throw worldFault(error, 'index');
+    throw toFileError(error, 'index');
   }
 }
 
@@ -126,7 +126,7 @@ const META_PAGE_SIZE_AT = 48;
  * place, and crash the process at every start.
  */
 function isMap(file: string): boolean {
-  return withFile(file, 'r', (fd) => {
+  return withOpenFile(file, 'r', (fd) => {
     const size = fs.fstatSync(fd).size;
     if (size === 0) return true; // LMDB lays it out
     const meta = Buffer.alloc(META_PAGE_SIZE_AT + 4);
@@ -142,10 +142,10 @@ class LmdbKeyValue implements KeyValue {
   readonly #database: Database;
   readonly #dir: string;
   /** Null if the map can only be read. */
-  readonly #fileLock: LockedFile | null;
+  readonly #fileLock: BlockingFileLock | null;
   #writes = 0;
 
-  constructor(database: Database, dir: string, fileLock: LockedFile | null) {
+  constructor(database: Database, dir: string, fileLock: BlockingFileLock | null) {
     this.#database = database;
     this.#dir = dir;
     this.#fileLock = fileLock;
@@ -283,7 +283,7 @@ function indexFault(error: unknown, dir: string): unknown {
   // A write that was cut short for want of room is reported as EIO (mdb_page_flush).
   const full = error.code === EIO && roomBytes(dir) < ROOM_BYTES_MIN;
   const errno = full ? 'ENOSPC' : getSystemErrorName(-error.code);
-  return worldFault(Object.assign(new Error(error.message), { code: errno }), 'index');
+  return toFileError(Object.assign(new Error(error.message), { code: errno }), 'index');
 }
 
 function roomBytes(dir: string): number {

@@ -34,7 +34,7 @@ const NETWORK_FILE_SYSTEMS: ReadonlyMap<number, string> = new Map([
 ]);
 
 /** The kind of network file system, by `type` (statfs) or the path; null if it is local. */
-export function networkFileSystem(path: string, type: number): string | null {
+export function networkFileSystemName(path: string, type: number): string | null {
   if (process.platform !== 'linux') return /^[\\/]{2}(?![?.])/.test(path) ? 'network share' : null;
   const kind = NETWORK_FILE_SYSTEMS.get(type >>> 0) ?? null;
   if (kind !== 'FUSE') return kind;
@@ -71,7 +71,7 @@ export async function tryLock(path: string): Promise<(() => void) | null> {
   );
   let held = false;
   try {
-    refuseNetwork(path);
+    refuseNetworkDrive(path);
     held = (await lockFd(fd, path)) && isSameFile(path, fd);
   } finally {
     if (!held) fs.closeSync(fd);
@@ -93,8 +93,8 @@ const READ_HERE =
   'along as files: wn bundle, wn unbundle';
 
 /** Throws `busy` if `path` is on a network drive, where locks may not exclude other machines. */
-export function refuseNetwork(path: string): void {
-  const kind = networkFileSystem(fs.realpathSync.native(path), fs.statfsSync(path).type);
+export function refuseNetworkDrive(path: string): void {
+  const kind = networkFileSystemName(fs.realpathSync.native(path), fs.statfsSync(path).type);
   if (kind === null) return;
   throw new WnError(
     'busy',
@@ -115,13 +115,13 @@ function noLocksError(path: string, error: unknown): WnError {
 }
 
 /** Whether `error` says that the file system has no reliable locks, so `wn` may only read. */
-export function isLockless(error: unknown): boolean {
+export function isNoLocksError(error: unknown): boolean {
   const reason = error instanceof WnError ? error.details['reason'] : undefined;
   return reason === 'network_file_system' || reason === 'no_locks';
 }
 
 /**
- * The byte range that `LockedFile` locks. macOS has only flock(2), which locks the whole file
+ * The byte range that `BlockingFileLock` locks. macOS has only flock(2), which locks the whole file
  * (length 0). On Windows nobody else can read a locked byte, so there the range lies beyond any
  * content of the file.
  */
@@ -134,7 +134,7 @@ const TURN_RETRY_MS = 5;
  * Waiting blocks the thread, so the work must be short. Throws `busy` if the file system has no
  * locks.
  */
-export class LockedFile {
+export class BlockingFileLock {
   private constructor(
     private readonly path: string,
     private readonly fd: number,
@@ -142,9 +142,9 @@ export class LockedFile {
   ) {}
 
   /** The file must exist and be writable. */
-  static async of(path: string): Promise<LockedFile> {
+  static async of(path: string): Promise<BlockingFileLock> {
     const extensions = await loadNative();
-    return new LockedFile(path, fs.openSync(path, 'r+'), extensions);
+    return new BlockingFileLock(path, fs.openSync(path, 'r+'), extensions);
   }
 
   /**

@@ -4,20 +4,20 @@
  */
 import { mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { WrittenLogs } from '../../repo/writtenLogs.js';
+import type { LogHighWaterMarks } from '../../repo/logHighWaterMarks.js';
 import { FILE_MODE } from './durable.js';
-import { isMissing, worldFault } from './faults.js';
+import { isMissingFileError, toFileError } from './faults.js';
 
 /** Opens the counters in `folder`. Without fsync, a power cut may lower one but never raise it. */
-export function namedCountersIn(folder: string): WrittenLogs {
+export function openFileNameCounters(folder: string): LogHighWaterMarks {
   const last = (name: string): number => {
     try {
       const files = readdirSync(folder).filter((file) => file.startsWith(`${name}.`));
       const counts = files.map((file) => Number(file.slice(name.length + 1)));
       return Math.max(-1, ...counts.filter(Number.isSafeInteger));
     } catch (error) {
-      if (isMissing(error)) return -1;
-      throw worldFault(error, folder);
+      if (isMissingFileError(error)) return -1;
+      throw toFileError(error, folder);
     }
   };
   const note = (name: string, count: number): void => {

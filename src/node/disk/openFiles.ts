@@ -17,7 +17,7 @@ export interface OpenFile {
   pins: number;
 }
 
-export class OpenFiles {
+export class OpenFileCache {
   /** Least recently used first. */
   readonly #files = new Map<Path, OpenFile>();
 

@@ -12,7 +12,7 @@ const NOT_ON_WINDOWS = /[\\:]/;
 const PLAIN_NAME = /^[\w.~ -]+$/;
 
 /** Throws `invalid` unless `path` is relative, normal and stays inside its root. */
-export function checkPath(path: string): void {
+export function checkRelativePath(path: string): void {
   const bad =
     NOT_INSIDE.test(path) ||
     !isWellFormed(path) ||
@@ -20,10 +20,10 @@ export function checkPath(path: string): void {
   if (bad) throw new WnError('invalid', `not a path inside the folder: ${JSON.stringify(path)}`);
 }
 
-/** A faster `checkPath` for a path whose `parent` was checked already. */
-export function checkName(path: string, parent: string): void {
+/** A faster `checkRelativePath` for a path whose `parent` was checked already. */
+export function checkLastPathPart(path: string, parent: string): void {
   const name = parent === '' ? path : path.slice(parent.length + 1);
-  if (name.startsWith('.') || !PLAIN_NAME.test(name)) checkPath(path);
+  if (name.startsWith('.') || !PLAIN_NAME.test(name)) checkRelativePath(path);
 }
 
 /** False for a lone surrogate, which would be written as U+FFFD and so name another file. */

@@ -2,7 +2,7 @@
 import * as fs from 'node:fs';
 
 /** Opens a file, and closes it after `use`. */
-export function withFile<T>(path: string, flags: string | number, use: (fd: number) => T): T {
+export function withOpenFile<T>(path: string, flags: string | number, use: (fd: number) => T): T {
   const fd = fs.openSync(path, flags, 0o600);
   try {
     return use(fd);

@@ -3,9 +3,9 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { SPOOL_MEMORY_BYTES_MAX } from '../../core/limits.js';
-import { atPath } from './faults.js';
+import { withFileErrors } from './faults.js';
 
-export class Spool {
+export class SpillBuffer {
   #size = 0;
   /** The bytes that haven't been written to the temporary file. */
   #pieces: Buffer[] = [];
@@ -46,7 +46,7 @@ export class Spool {
   }
 
   #flush(): void {
-    atPath(tmpdir(), () => {
+    withFileErrors(tmpdir(), () => {
       const { fd } = (this.#file ??= newFile());
       for (const piece of this.#pieces) fs.writeSync(fd, piece);
     });

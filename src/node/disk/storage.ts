@@ -7,14 +7,14 @@ import * as fs from 'node:fs';
 import { WnError } from '../../core/errors.js';
 import type { Path, Storage, FileAppend } from '../../core/ports.js';
 import * as durable from './durable.js';
-import { isMissing, worldFault } from './faults.js';
-import { Folders } from './folders.js';
+import { isMissingFileError, toFileError } from './faults.js';
+import { StorageFolders } from './folders.js';
 import { tryLock } from './lock.js';
-import { OpenFiles } from './openFiles.js';
+import { OpenFileCache } from './openFiles.js';
 import type { OpenFile } from './openFiles.js';
 import { parentOf } from './paths.js';
-import { readRange, withFile } from './readFile.js';
-import { checkOwner, checkRoot } from './trustedRoot.js';
+import { readRange, withOpenFile } from './readFile.js';
+import { checkOwner, checkPrivateFolder } from './trustedRoot.js';
 
 export interface NodeStorage extends Storage {
   /**
@@ -27,11 +27,11 @@ export interface NodeStorage extends Storage {
 }
 
 /**
- * The storage in `root`, which must be a folder that `checkRoot` accepts. Opening
+ * The storage in `root`, which must be a folder that `checkPrivateFolder` accepts. Opening
  * writes nothing, so that it works on a full or read-only disk.
  */
-export function openStorage(root: string): NodeStorage {
-  checkRoot(root);
+export function openDiskStorage(root: string): NodeStorage {
+  checkPrivateFolder(root);
   return new DiskStorage(root);
 }
 
@@ -45,13 +45,13 @@ const { O_APPEND, O_CREAT, O_NOFOLLOW, O_NONBLOCK, O_RDONLY, O_WRONLY } = fs.con
 
 class DiskStorage implements NodeStorage {
   readonly #root: string;
-  readonly #folders: Folders;
-  readonly #files = new OpenFiles();
+  readonly #folders: StorageFolders;
+  readonly #files = new OpenFileCache();
   #poison: WnError | null = null;
 
   constructor(root: string) {
     this.#root = root;
-    this.#folders = new Folders(root);
+    this.#folders = new StorageFolders(root);
   }
 
   async read(path: Path, from?: number, to?: number): Promise<Uint8Array | null> {
@@ -64,10 +64,10 @@ class DiskStorage implements NodeStorage {
     if (to <= from && this.#folders.stat(path) === undefined) return null;
     try {
       const flags = O_RDONLY | O_NOFOLLOW | O_NONBLOCK;
-      return withFile(file, flags, (fd) => readRange(fd, from, to));
+      return withOpenFile(file, flags, (fd) => readRange(fd, from, to));
     } catch (error) {
-      if (isMissing(error)) return null;
-      throw worldFault(error, path);
+      if (isMissingFileError(error)) return null;
+      throw toFileError(error, path);
     }
   }
 
@@ -92,7 +92,7 @@ class DiskStorage implements NodeStorage {
     const written = this.#writeAll(writes);
     const files = new Set(written.map(({ file }) => file));
     const synced = await Promise.allSettled(
-      [...files].flatMap((file) => [durable.syncData(file.fd), this.#syncNames(file)]),
+      [...files].flatMap((file) => [durable.fsyncData(file.fd), this.#syncNames(file)]),
     );
     for (const { file } of written) this.#files.unpin(file);
     for (const each of synced) if (each.status === 'rejected') this.#poisonedBy(each.reason);
@@ -106,7 +106,7 @@ class DiskStorage implements NodeStorage {
       const fd = fs.openSync(file, O_WRONLY | O_NOFOLLOW);
       try {
         if (fs.fstatSync(fd).size > length) fs.ftruncateSync(fd, length);
-        await durable.syncData(fd);
+        await durable.fsyncData(fd);
       } finally {
         fs.closeSync(fd);
       }
@@ -120,7 +120,7 @@ class DiskStorage implements NodeStorage {
   ): Promise<void> {
     await this.#change(path, async (file) => {
       this.#folders.make(path);
-      const replaced = durable.replaceFile(file, bytes, lasting);
+      const replaced = durable.replaceFileAtomically(file, bytes, lasting);
       await Promise.all([replaced, lasting && this.#folders.syncNames(path)]);
     });
   }
@@ -129,7 +129,7 @@ class DiskStorage implements NodeStorage {
     return this.#change(path, async (file) => {
       this.#folders.make(path);
       const [made] = await Promise.all([
-        durable.createFile(file, bytes),
+        durable.createFileIfAbsent(file, bytes),
         this.#folders.syncNames(path),
       ]);
       return made;
@@ -141,10 +141,10 @@ class DiskStorage implements NodeStorage {
       try {
         fs.unlinkSync(file);
       } catch (error) {
-        if (isMissing(error)) return;
+        if (isMissingFileError(error)) return;
         throw error;
       }
-      await durable.syncFolder(this.#folders.absolute(parentOf(path)));
+      await durable.fsyncFolder(this.#folders.absolute(parentOf(path)));
     });
   }
 
@@ -178,7 +178,7 @@ class DiskStorage implements NodeStorage {
         durable.writeFully(file.fd, bytes);
       } catch (error) {
         this.#takeBack(written);
-        throw worldFault(error, path);
+        throw toFileError(error, path);
       }
     }
     return written;
@@ -221,8 +221,8 @@ class DiskStorage implements NodeStorage {
       this.#refusePoisoned();
       return result;
     } catch (error) {
-      if (error instanceof durable.SyncFailed) throw this.#poisonedBy(error);
-      throw worldFault(error, path);
+      if (error instanceof durable.FsyncError) throw this.#poisonedBy(error);
+      throw toFileError(error, path);
     }
   }
 
@@ -243,7 +243,7 @@ class DiskStorage implements NodeStorage {
 
   /** Fsyncs the folders above a file, so that its path survives a power cut. */
   #syncNames(file: OpenFile): Promise<unknown> {
-    file.named ??= durable.syncFolder(this.#folders.absolute(parentOf(file.path)));
+    file.named ??= durable.fsyncFolder(this.#folders.absolute(parentOf(file.path)));
     return Promise.all([file.named, this.#folders.syncNames(file.path)]);
   }
 }

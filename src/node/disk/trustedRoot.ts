@@ -6,10 +6,10 @@
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
 import { WnError } from '../../core/errors.js';
-import { makeFolder } from './durable.js';
-import { worldFault, atPath } from './faults.js';
+import { makeFolderDurably } from './durable.js';
+import { toFileError, withFileErrors } from './faults.js';
 import { keepsPermissions } from './probes.js';
-import { literal } from '../../core/text/shellWord.js';
+import { shellQuoteLiteral } from '../../core/text/shellQuote.js';
 
 const OTHERS_BITS = 0o077;
 
@@ -19,13 +19,13 @@ const OTHERS_BITS = 0o077;
  * repository runs a command. On a disk without permissions, such as FAT, mode and owner mean
  * nothing and aren't checked.
  */
-export function checkRoot(root: string): void {
+export function checkPrivateFolder(root: string): void {
   const stat = statRoot(root);
   if (allowsOthers(stat.mode) && !keepsPermissions(root)) return;
-  checkMode(root, stat.mode & 0o777, 'd');
+  checkPrivateMode(root, stat.mode & 0o777, 'd');
   if (isOwner(stat) || process.geteuid?.() === 0) return;
   throw new WnError('unsafe_mode', `'${root}' belongs to another user (${stat.uid})`, {
-    hint: `run the command as its owner, or take it over: sudo chown -R "$USER" ${literal(root)}`,
+    hint: `run the command as its owner, or take it over: sudo chown -R "$USER" ${shellQuoteLiteral(root)}`,
     details: { uid: stat.uid },
   });
 }
@@ -44,14 +44,14 @@ export function checkOwner(root: string): void {
 }
 
 /** Whether the folder belongs to another user, or is on a disk that keeps no owners. */
-export function isOthers(root: string): boolean {
+export function mayBelongToOtherUser(root: string): boolean {
   return !isOwner(statRoot(root)) || (process.platform !== 'win32' && !keepsPermissions(root));
 }
 
 /** Makes the folder (its parent must exist) with mode 700; `exists` if something is there. */
-export async function createRoot(root: string): Promise<void> {
-  const made = await makeFolder(root).catch((error: unknown) => {
-    throw worldFault(error, dirname(root));
+export async function createPrivateFolder(root: string): Promise<void> {
+  const made = await makeFolderDurably(root).catch((error: unknown) => {
+    throw toFileError(error, dirname(root));
   });
   if (!made) throw new WnError('exists', `'${root}' exists already; it was left as it is`);
 }
@@ -61,17 +61,17 @@ function allowsOthers(mode: number): boolean {
 }
 
 /** Throws `unsafe_mode` if group or others have any right on a file or folder of ours. */
-export function checkMode(path: string, mode: number, kind: 'd' | 'f'): void {
+export function checkPrivateMode(path: string, mode: number, kind: 'd' | 'f'): void {
   if (!allowsOthers(mode)) return;
-  if (kind === 'f') refuseOpenDisk(path);
+  if (kind === 'f') refuseDiskWithoutPermissions(path);
   throw new WnError('unsafe_mode', `'${path}' is open to other users (mode ${mode.toString(8)})`, {
-    hint: `chmod ${kind === 'd' ? '700' : '600'} ${literal(path)}`,
+    hint: `chmod ${kind === 'd' ? '700' : '600'} ${shellQuoteLiteral(path)}`,
     details: { mode: mode.toString(8) },
   });
 }
 
 /** Throws `unsafe_mode` if the secret `file` is on a disk without permissions, such as FAT. */
-export function refuseOpenDisk(file: string): void {
+export function refuseDiskWithoutPermissions(file: string): void {
   if (process.platform === 'win32' || keepsPermissions(dirname(file))) return;
   throw new WnError('unsafe_mode', `'${file}' can’t be kept from others: its disk has no rights`, {
     hint: 'keep the device’s key on a disk of this machine: set WN_HOME to a folder there',
@@ -79,7 +79,7 @@ export function refuseOpenDisk(file: string): void {
 }
 
 function statRoot(root: string): fs.Stats {
-  const stat = atPath(root, () => fs.lstatSync(root, { throwIfNoEntry: false }));
+  const stat = withFileErrors(root, () => fs.lstatSync(root, { throwIfNoEntry: false }));
   if (stat?.isSymbolicLink() === true) {
     throw new WnError('unsafe_mode', `'${root}' is a symlink, which isn’t followed`, {
       hint: 'replace the symlink with the folder itself',

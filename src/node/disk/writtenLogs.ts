@@ -4,19 +4,19 @@
  */
 import { constants, mkdirSync, readFileSync, writeSync } from 'node:fs';
 import { dirname } from 'node:path';
-import type { WrittenLogs } from '../../repo/writtenLogs.js';
-import { withFile } from './readFile.js';
+import type { LogHighWaterMarks } from '../../repo/logHighWaterMarks.js';
+import { withOpenFile } from './readFile.js';
 
 /**
  * Writes over the old text, without emptying the file first: ext4 would then write it to disk at once,
  * which takes as long as the commit itself.
  */
 function overwrite(file: string, text: string): void {
-  withFile(file, constants.O_WRONLY | constants.O_CREAT, (fd) => writeSync(fd, text, 0));
+  withOpenFile(file, constants.O_WRONLY | constants.O_CREAT, (fd) => writeSync(fd, text, 0));
 }
 
 /** Opens the record of each log's last written seq. `file` returns its path when first needed. */
-export function writtenLogsIn(file: () => string): WrittenLogs {
+export function openLastWrittenSeqs(file: () => string): LogHighWaterMarks {
   const read = (): string => {
     try {
       return readFileSync(file(), 'utf8');

@@ -43,7 +43,7 @@ const OPENING = Buffer.concat([MAGIC, encodeHead(CREDIT, 0)]);
 const JOINED_BYTES_MAX = 32_768;
 const HUNG_UP = 'the other side hung up';
 
-export interface Duplex {
+export interface StreamPair {
   readonly readable: Readable;
   readonly writable: Writable;
 }
@@ -83,7 +83,7 @@ export class FramedChannel implements SecureChannel {
   private closing: Promise<void> | null = null;
 
   constructor(
-    private readonly duplex: Duplex,
+    private readonly duplex: StreamPair,
     private readonly options: FramedOptions,
   ) {
     this.peer = options.peer;

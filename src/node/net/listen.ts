@@ -4,11 +4,11 @@ import { WnError } from '../../core/errors.js';
 import type { HostPort } from './tcp.js';
 
 /** The wildcard host, with which a server listens on all addresses of this machine. */
-export const EVERYWHERE = '::';
+export const ALL_INTERFACES_HOST = '::';
 
 export { isIPv6 as isIpv6 } from 'node:net';
 
-export const ADVICE = 'give an address of this machine and a free port';
+export const LISTEN_FAILED_HINT = 'give an address of this machine and a free port';
 
 const WHY: Readonly<Record<string, string>> = {
   EACCES: 'ports below 1024 are for administrators (EACCES)',
@@ -24,7 +24,7 @@ const WHY: Readonly<Record<string, string>> = {
 export async function listenAt(
   server: Server,
   { host, port }: HostPort,
-  advice = `${ADVICE}: --listen HOST:PORT`,
+  advice = `${LISTEN_FAILED_HINT}: --listen HOST:PORT`,
 ): Promise<HostPort> {
   await new Promise<void>((resolve, reject) => {
     server.once('error', (cause: NodeJS.ErrnoException) => {
@@ -41,7 +41,7 @@ export async function listenAt(
       );
     });
     // Without a host, Node.js uses IPv4 alone on a machine that has no IPv6.
-    server.listen({ port, ...(host !== EVERYWHERE && { host }) }, resolve);
+    server.listen({ port, ...(host !== ALL_INTERFACES_HOST && { host }) }, resolve);
   });
   const { address, port: taken } = server.address() as AddressInfo;
   return { host: address, port: taken };

@@ -5,14 +5,14 @@ import { WnError } from '../../core/errors.js';
 import type { SecureChannel } from '../../core/ports.js';
 import { errnoOf } from '../disk/faults.js';
 import { FramedChannel } from './framing.js';
-import { reasonOf } from './tcp.js';
+import { describeSocketError } from './tcp.js';
 
 /** Connects to the local socket at `path`. Throws `unreachable`. */
 export async function dialLocal(path: string): Promise<SecureChannel> {
   try {
     return channelOver(await open(path));
   } catch (error) {
-    throw new WnError('unreachable', `nothing answers at ${path}: ${reasonOf(error)}`);
+    throw new WnError('unreachable', `nothing answers at ${path}: ${describeSocketError(error)}`);
   }
 }
 
@@ -29,7 +29,12 @@ export async function listenLocal(
   await new Promise<void>((resolve, reject) => {
     server.once('error', (cause) => {
       const hint = 'nothing is served; give a path in a folder of yours that is free';
-      reject(new WnError('usage', `can’t listen at ${path}: ${reasonOf(cause)}`, { hint, cause }));
+      reject(
+        new WnError('usage', `can’t listen at ${path}: ${describeSocketError(cause)}`, {
+          hint,
+          cause,
+        }),
+      );
     });
     server.listen({ path }, resolve);
   });

@@ -11,7 +11,7 @@ import { networkInterfaces } from 'node:os';
 import type Bonjour from 'bonjour-service';
 import { WnError } from '../../core/errors.js';
 import { MDNS_RECORDS_MAX } from '../../core/limits.js';
-import type { Announcement, LocalNetwork, Sighting } from '../../core/ports.js';
+import type { Announcement, LocalNetwork, ReceivedAnnouncement } from '../../core/ports.js';
 
 /** Strings in one TXT record that are read. */
 const MDNS_STRINGS_MAX = 8;
@@ -29,7 +29,7 @@ const ASK_AGAIN_MS = [1_000, 3_000];
 
 /** The used part of `multicast-dns`, on which `bonjour-service` runs. */
 interface Mdns {
-  on(event: 'response', listener: (packet: Packet, from: Sender) => void): void;
+  on(event: 'response', listener: (packet: MdnsPacket, from: Sender) => void): void;
   on(event: 'error' | 'warning', listener: (error: Error) => void): void;
   query(name: string, type: string): void;
   respond(response: unknown, then?: (error?: Error | null) => void): void;
@@ -39,7 +39,7 @@ interface Sender {
   readonly address: string;
 }
 
-export interface Packet {
+export interface MdnsPacket {
   readonly answers: readonly DnsRecord[];
   readonly additionals: readonly DnsRecord[];
 }
@@ -84,7 +84,8 @@ export const localNetwork: LocalNetwork = {
     };
     for (const { mdns } of sockets) {
       mdns.on('response', (packet, { address }) => {
-        if (isIPv4(address) && links.check(address)) sightingsIn(packet, address).forEach(seen);
+        if (isIPv4(address) && links.check(address))
+          announcementsInPacket(packet, address).forEach(seen);
       });
     }
     ask();
@@ -191,12 +192,15 @@ function limitAnswers(mdns: Mdns): void {
 
 function recordsOf(response: unknown): readonly DnsRecord[] {
   if (Array.isArray(response)) return response as readonly DnsRecord[];
-  const { answers, additionals } = response as Packet;
+  const { answers, additionals } = response as MdnsPacket;
   return [...answers, ...additionals];
 }
 
 /** Extracts `wn`'s announcements from an untrusted mDNS packet, in linear time. */
-export function sightingsIn(packet: Packet, host: string): readonly Sighting[] {
+export function announcementsInPacket(
+  packet: MdnsPacket,
+  host: string,
+): readonly ReceivedAnnouncement[] {
   const ports = new Map<string, number>();
   const tags = new Map<string, string>();
   const records = [...packet.answers.slice(0, MDNS_RECORDS_MAX), ...packet.additionals];

@@ -36,13 +36,13 @@ export interface AnchorMetrics {
   /** A batch of a group was made durable within `ms`. */
   readonly synced: (workspace: string, ms: number) => void;
   /** In the text format 0.0.4. */
-  readonly text: MetricsText;
+  readonly text: RenderMetrics;
 }
 
-export type MetricsText = () => Promise<{ readonly type: string; readonly body: string }>;
+export type RenderMetrics = () => Promise<{ readonly type: string; readonly body: string }>;
 
 /** Creates a Prometheus registry with the default process metrics, and helpers to add more. */
-export async function newRegistry() {
+export async function createMetricsRegistry() {
   const prometheus = (await import('prom-client')).default;
   const registry = new prometheus.Registry();
   prometheus.collectDefaultMetrics({ register: registry });
@@ -64,15 +64,15 @@ export async function newRegistry() {
       histogram.observe(labels, ms / 1_000);
   };
   // The library writes `Nan` instead of `NaN`, and only some parsers take both.
-  const text: MetricsText = async () => ({
+  const text: RenderMetrics = async () => ({
     type: registry.contentType,
     body: (await registry.metrics()).replace(/ Nan$/gm, ' NaN'),
   });
   return { prometheus, registers, gauge, timer, text };
 }
 
-export async function anchorMetrics(gauges: AnchorGauges): Promise<AnchorMetrics> {
-  const { prometheus, registers, gauge, timer, text } = await newRegistry();
+export async function createAnchorMetrics(gauges: AnchorGauges): Promise<AnchorMetrics> {
+  const { prometheus, registers, gauge, timer, text } = await createMetricsRegistry();
   gauge('wn_anchor_connections', 'Connections with a proven device.', gauges.connections);
   gauge('wn_anchor_following', 'Sessions that stay connected.', gauges.following);
   gauge('wn_anchor_workspaces_open', 'Workspaces that are open.', gauges.workspaces);

@@ -8,9 +8,15 @@ import { WnError } from '../../core/errors.js';
 import { CONNECT_MS, HTTP_HEAD_BYTES_MAX } from '../../core/limits.js';
 import { sleep } from '../../core/retry.js';
 import { nodeClock } from '../clock.js';
-import { proxyNamedFor } from './proxyChoice.js';
-import { connectTcp, dialTcp, reasonOf, type DialOptions, type HostPort } from './tcp.js';
-import { overTls } from './tls.js';
+import { proxyUrlFor } from './proxyChoice.js';
+import {
+  connectTcp,
+  dialTcp,
+  describeSocketError,
+  type DialOptions,
+  type HostPort,
+} from './tcp.js';
+import { startTlsClient } from './tls.js';
 
 /** If a direct connection takes longer than this, we also try the proxy. */
 const DIRECT_MS = 1_000;
@@ -19,12 +25,12 @@ const DIRECT_MS = 1_000;
  * A connection to a relay or a web server, directly or through a proxy: the one for https if the
  * connection is `encrypted`, else the one for http. Throws `unreachable`.
  */
-export async function reachServer(
+export async function dialViaProxyIfSet(
   place: HostPort,
   encrypted: boolean,
   dialOptions: DialOptions = {},
 ): Promise<Socket> {
-  const named = proxyNamedFor(place, encrypted, process.env);
+  const named = proxyUrlFor(place, encrypted, process.env);
   return named === null
     ? dialTcp(place, dialOptions, SERVER_HINT)
     : connectThrough(named, place, dialOptions);
@@ -35,9 +41,12 @@ export async function reachServer(
  * other ports, or back into their own network. So a proxy is used only if the direct connection
  * fails, or isn't there after a while. Throws `unreachable`.
  */
-export async function reachDevice(place: HostPort, dialOptions: DialOptions = {}): Promise<Socket> {
+export async function dialDirectOrViaProxy(
+  place: HostPort,
+  dialOptions: DialOptions = {},
+): Promise<Socket> {
   const direct = dialTcp(place, dialOptions);
-  const named = proxyNamedFor(place, true, process.env);
+  const named = proxyUrlFor(place, true, process.env);
   if (named === null) return direct;
   const soon = await Promise.race([direct, sleep(nodeClock, DIRECT_MS).then(() => null)]).catch(
     () => null,
@@ -73,7 +82,7 @@ async function connectThrough(
     return await askProxy(proxy, target, dialOptions);
   } catch (error) {
     throw failed(
-      `no connection to ${target} through the proxy ${proxy.host}: ${reasonOf(error)}`,
+      `no connection to ${target} through the proxy ${proxy.host}: ${describeSocketError(error)}`,
       withoutProxy(place, 'nothing was exchanged; check HTTPS_PROXY and HTTP_PROXY'),
     );
   }
@@ -102,7 +111,7 @@ async function askProxy(proxy: URL, target: string, dialOptions: DialOptions): P
   const host = proxy.hostname.replace(/^\[|\]$/g, '');
   const port = proxy.port === '' ? (isTls ? 443 : 80) : Number(proxy.port);
   const socket = await connectTcp({ host, port }, dialOptions);
-  const tunnel = isTls ? await overTls(socket, host, connectMs) : socket;
+  const tunnel = isTls ? await startTlsClient(socket, host, connectMs) : socket;
   const asking = request({
     method: 'CONNECT',
     path: target,

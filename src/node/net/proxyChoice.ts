@@ -9,10 +9,10 @@ import type { HostPort } from './tcp.js';
 type Env = Readonly<Record<string, string | undefined>>;
 
 /** The proxy as the environment names it; null for a direct connection. */
-export function proxyNamedFor(place: HostPort, encrypted: boolean, env: Env): string | null {
+export function proxyUrlFor(place: HostPort, encrypted: boolean, env: Env): string | null {
   const named =
     variable(env, encrypted ? 'https_proxy' : 'http_proxy') ?? variable(env, 'all_proxy');
-  if (named === null || isExempt(place, variable(env, 'no_proxy') ?? '')) return null;
+  if (named === null || matchesNoProxy(place, variable(env, 'no_proxy') ?? '')) return null;
   // Without a scheme a proxy speaks plain HTTP.
   return named.includes('://') ? named : `http://${named}`;
 }
@@ -23,7 +23,7 @@ function variable(env: Env, name: string): string | null {
 }
 
 /** Whether `list`, the value of NO_PROXY, has an entry that matches this host and port. */
-export function isExempt({ host, port }: HostPort, list: string): boolean {
+export function matchesNoProxy({ host, port }: HostPort, list: string): boolean {
   const name = host.toLowerCase().replace(/%.*|\.$/, '');
   return list
     .toLowerCase()

@@ -4,7 +4,7 @@
  */
 import { createServer, type RequestListener } from 'node:http';
 import { HTTP_HEAD_BYTES_MAX, HTTP_REQUEST_MS } from '../../core/limits.js';
-import { ADVICE, listenAt } from './listen.js';
+import { LISTEN_FAILED_HINT, listenAt } from './listen.js';
 import type { HostPort } from './tcp.js';
 
 const HTTP_CONNECTIONS_MAX = 32;
@@ -35,7 +35,7 @@ export async function serveStatus(place: HostPort, answers: StatusRoutes): Promi
   );
   server.maxConnections = HTTP_CONNECTIONS_MAX;
   return {
-    place: await listenAt(server, place, `${ADVICE}: --http HOST:PORT`),
+    place: await listenAt(server, place, `${LISTEN_FAILED_HINT}: --http HOST:PORT`),
     close: () =>
       new Promise((resolve) => {
         server.close(() => resolve());

@@ -39,11 +39,11 @@ export async function dialTcp(
   try {
     return await connectTcp(place, dialOptions);
   } catch (error) {
-    throw noConnection(place, reasonOf(error), hint);
+    throw noConnectionError(place, describeSocketError(error), hint);
   }
 }
 
-export function noConnection(
+export function noConnectionError(
   { host, port }: HostPort,
   reason: string,
   hint = 'nothing was exchanged; does wn serve run there, and does a firewall let it through?',
@@ -69,7 +69,7 @@ export async function connectTcp(
 }
 
 /** Describes an error in a word or two. */
-export function reasonOf(error: unknown): string {
+export function describeSocketError(error: unknown): string {
   if (!(error instanceof Error) || error.name === 'AbortError') return 'given up';
   if (error.name === 'TimeoutError') return 'no answer in time';
   return (error as NodeJS.ErrnoException).code ?? error.message;
@@ -84,7 +84,7 @@ export function destroyOnAbort(signal: AbortSignal | undefined, socket: Socket):
   socket.once('close', () => signal.removeEventListener('abort', end));
 }
 
-export interface Bounds {
+export interface TcpConnectionLimits {
   readonly all: number;
   readonly perAddress: number;
   /** Callers that haven't proven their device. */
@@ -102,7 +102,7 @@ export interface ListenOptions {
   /** Called for each caller that was turned away before it had proven its device. */
   readonly refused?: (from: string, why: string) => void;
   /** Returns the connection limits. Called for each new connection, since they may change. */
-  readonly bounds?: () => Bounds;
+  readonly bounds?: () => TcpConnectionLimits;
 }
 
 export interface Listener {
@@ -112,7 +112,7 @@ export interface Listener {
   close(drainMs: number): Promise<void>;
 }
 
-const BOUNDS: Bounds = {
+const BOUNDS: TcpConnectionLimits = {
   all: ACCEPTED_MAX,
   perAddress: ACCEPTED_PER_ADDRESS_MAX,
   unproven: ACCEPTED_UNPROVEN_MAX,
@@ -144,7 +144,10 @@ export async function listenTcp(options: ListenOptions): Promise<Listener> {
     await serve(channel, from).finally(() => channel.close());
   };
 
-  const fullOf = ({ all, perAddress, unproven: few }: Bounds, from: string): string | null => {
+  const fullOf = (
+    { all, perAddress, unproven: few }: TcpConnectionLimits,
+    from: string,
+  ): string | null => {
     const same = [...open.values()].filter((address) => address === from).length;
     if (same >= perAddress) return SAME_ADDRESS;
     if (open.size >= all) return 'connections';

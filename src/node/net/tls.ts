@@ -3,16 +3,16 @@ import { readFileSync } from 'node:fs';
 import { isIP, type Socket } from 'node:net';
 import { connect, createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import { WnError } from '../../core/errors.js';
-import { LOGIN_MS } from '../../core/limits.js';
-import { worldFault } from '../disk/faults.js';
+import { SSH_HANDSHAKE_TIMEOUT_MS } from '../../core/limits.js';
+import { toFileError } from '../disk/faults.js';
 
 /** Throws `usage` for files that aren't a certificate and its key. */
-export function loadCertificate(certFile: string, keyFile: string): SecureContext {
+export function loadTlsContext(certFile: string, keyFile: string): SecureContext {
   try {
     const [cert, key] = [certFile, keyFile].map((file) => readFileSync(file));
     return createSecureContext({ cert, key, minVersion: 'TLSv1.2' });
   } catch (cause) {
-    const error = worldFault(cause, certFile);
+    const error = toFileError(cause, certFile);
     if (error instanceof WnError) throw error;
     throw new WnError('usage', `no certificate with its key in ${certFile} and ${keyFile}`, {
       hint: 'both are PEM; the certificate first in its file, then those of its issuers',
@@ -21,12 +21,12 @@ export function loadCertificate(certFile: string, keyFile: string): SecureContex
   }
 }
 
-/** The contents of both files, for a server that loads them itself. Throws like `loadCertificate`. */
-export function readCertificate(
+/** The contents of both files, for a server that loads them itself. Throws like `loadTlsContext`. */
+export function readCertificateFiles(
   certFile: string,
   keyFile: string,
 ): { readonly cert: Buffer; readonly key: Buffer } {
-  loadCertificate(certFile, keyFile);
+  loadTlsContext(certFile, keyFile);
   return { cert: readFileSync(certFile), key: readFileSync(keyFile) };
 }
 
@@ -34,7 +34,11 @@ export function readCertificate(
  * Starts TLS as a client on `socket`. On any failure, including an invalid certificate, closes the
  * socket and throws `unreachable`.
  */
-export function overTls(socket: Socket, host: string, answerMs = LOGIN_MS): Promise<TLSSocket> {
+export function startTlsClient(
+  socket: Socket,
+  host: string,
+  answerMs = SSH_HANDSHAKE_TIMEOUT_MS,
+): Promise<TLSSocket> {
   const servername = isIP(host) === 0 ? { servername: host } : {};
   const secured = connect({ socket, host, ...servername, minVersion: 'TLSv1.2' });
   return new Promise((resolve, reject) => {
@@ -88,6 +92,6 @@ const FAULTS: readonly (readonly [codes: RegExp, why: string, remedy: string])[]
 ];
 
 /** 32 bytes that both ends of a session have, and no other session has (RFC 9266). */
-export function exporterOf(secured: TLSSocket): Uint8Array {
+export function tlsExporterSecret(secured: TLSSocket): Uint8Array {
   return secured.exportKeyingMaterial(32, 'EXPORTER-Channel-Binding', Buffer.alloc(0));
 }

@@ -10,8 +10,8 @@ import { WnError } from '../../core/errors.js';
 import { HTTP_HEAD_BYTES_MAX } from '../../core/limits.js';
 import { sleep } from '../../core/retry.js';
 import { nodeClock } from '../clock.js';
-import { reachServer } from './proxy.js';
-import { overTls } from './tls.js';
+import { dialViaProxyIfSet } from './proxy.js';
+import { startTlsClient } from './tls.js';
 
 /** Time without a byte after which a request is given up. */
 const WEB_IDLE_MS = 60_000;
@@ -110,14 +110,14 @@ interface Target {
 }
 type Connected = (error: Error | null, socket?: Socket) => void;
 
-/** Creates a keep-alive HTTP agent that connects through `reachServer`, and so uses proxies. */
+/** Creates a keep-alive HTTP agent that connects through `dialViaProxyIfSet`, and so uses proxies. */
 function keepAlive<T extends HttpAgent>(Kind: new (options: object) => T): T {
   const isTls = (Kind as unknown) === HttpsAgent;
   const agent = new Kind({ keepAlive: true });
   const createConnection = ({ host, port }: Target, done: Connected): void => {
     const connect = async (): Promise<Socket> => {
-      const socket = await reachServer({ host, port: Number(port) }, isTls);
-      return isTls ? overTls(socket, host) : socket;
+      const socket = await dialViaProxyIfSet({ host, port: Number(port) }, isTls);
+      return isTls ? startTlsClient(socket, host) : socket;
     };
     connect().then((socket) => done(null, socket), done);
   };

@@ -1,5 +1,5 @@
 /** A worker's metrics for Prometheus. No label names a job, since their number has no bound. */
-import { newRegistry, type MetricsText } from './metrics.js';
+import { createMetricsRegistry, type RenderMetrics } from './metrics.js';
 
 export interface WorkerGauges {
   readonly running: () => number;
@@ -13,13 +13,13 @@ export interface WorkerGauges {
 export interface WorkerMetrics {
   readonly jobEnded: (state: string, ms: number) => void;
   readonly stepEnded: (call: string, ms: number) => void;
-  readonly text: MetricsText;
+  readonly text: RenderMetrics;
 }
 
 const SECONDS = [0.001, 0.005, 0.02, 0.1, 0.5, 2, 10, 60, 600, 3_600];
 
-export async function workerMetrics(gauges: WorkerGauges): Promise<WorkerMetrics> {
-  const { gauge, timer, text } = await newRegistry();
+export async function createWorkerMetrics(gauges: WorkerGauges): Promise<WorkerMetrics> {
+  const { gauge, timer, text } = await createMetricsRegistry();
   gauge('wn_worker_jobs_running', 'Jobs that run now.', gauges.running);
   gauge('wn_worker_slots', 'Jobs that can run at a time.', gauges.slots);
   gauge('wn_worker_jobs_due', 'Jobs that wait for a worker.', gauges.due);

@@ -6,26 +6,26 @@
 import type { Duplex } from 'node:stream';
 import { RELAY_BUFFERED_BYTES_MAX, RELAY_IDLE_MS, RELAY_PIPE_BYTES } from '../../core/limits.js';
 
-export interface PipeBounds {
+export interface PipeLimits {
   readonly perDirection: number;
   readonly all: number;
   readonly idleMs: number;
 }
 
-const BOUNDS: PipeBounds = {
+const BOUNDS: PipeLimits = {
   perDirection: RELAY_PIPE_BYTES,
   all: RELAY_BUFFERED_BYTES_MAX,
   idleMs: RELAY_IDLE_MS,
 };
 
-export class Pipes {
+export class RelayPipes {
   private readonly piped = new WeakSet<Duplex>();
   private readonly held = new Map<Duplex, number>();
   /** Sources that wait for room. */
   private readonly paused = new Map<Duplex, Duplex>();
   private buffered = 0;
 
-  constructor(private readonly bounds: PipeBounds = BOUNDS) {}
+  constructor(private readonly bounds: PipeLimits = BOUNDS) {}
 
   /** Bytes that wait for slow readers, in all pipes. */
   get bufferedBytes(): number {

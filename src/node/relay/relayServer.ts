@@ -9,13 +9,18 @@ import { TLSSocket, type SecureContext } from 'node:tls';
 import { MAILBOX_ITEM_BYTES_MAX, SYNC_CLOSE_MS } from '../../core/limits.js';
 import { waitAtMost } from '../../core/retry.js';
 import type { MailAnswer, MailRequest } from '../../sync/relay/boxes.js';
-import type { ConnectionId, HubEffect, HubEvent, LogEntry } from '../../sync/relay/connection.js';
+import type {
+  ConnectionId,
+  HubEffect,
+  HubEvent,
+  RelayLogEntry,
+} from '../../sync/relay/connection.js';
 import { listenAt } from '../net/listen.js';
 import { nodeClock } from '../clock.js';
-import { Pipes } from './pipes.js';
+import { RelayPipes } from './pipes.js';
 import type { HostPort, Listener } from '../net/tcp.js';
-import { exporterOf } from '../net/tls.js';
-import { WebSocketEntrance } from './webSocket.js';
+import { tlsExporterSecret } from '../net/tls.js';
+import { WebSocketAcceptor } from './webSocket.js';
 import type { RelayHub } from '../../sync/relay/hub.js';
 
 export interface RelayOptions {
@@ -23,7 +28,7 @@ export interface RelayOptions {
   readonly hub: Pick<RelayHub, 'handle'>;
   /** Carries out a request on the mailbox with the id `box`. */
   readonly mail: (box: string, request: MailRequest) => Promise<MailAnswer>;
-  readonly log: (entry: LogEntry) => void;
+  readonly log: (entry: RelayLogEntry) => void;
   /** Called for each connection, since certificates are renewed. Without it, plain TCP. */
   readonly tls?: () => SecureContext | null;
 }
@@ -38,7 +43,7 @@ const UNREAD_BYTES_MAX = 2 * MAILBOX_ITEM_BYTES_MAX;
  */
 export async function startRelay({ place, hub, mail, log, tls }: RelayOptions): Promise<Listener> {
   const open = new Map<ConnectionId, Duplex>();
-  const pipes = new Pipes();
+  const pipes = new RelayPipes();
   let last: ConnectionId = 0;
   let emptied = (): void => undefined;
 
@@ -63,7 +68,7 @@ export async function startRelay({ place, hub, mail, log, tls }: RelayOptions): 
     }
   };
 
-  const entrance = new WebSocketEntrance();
+  const entrance = new WebSocketAcceptor();
 
   const attend = (id: ConnectionId, stream: Duplex): void => {
     open.set(id, stream);
@@ -86,7 +91,7 @@ export async function startRelay({ place, hub, mail, log, tls }: RelayOptions): 
     dispatch({
       type: 'secured',
       id,
-      exporter: below instanceof TLSSocket ? exporterOf(below) : null,
+      exporter: below instanceof TLSSocket ? tlsExporterSecret(below) : null,
     });
     stream.on('data', (bytes: Buffer) => {
       if (!pipes.has(stream)) dispatch({ type: 'bytes', id, bytes });

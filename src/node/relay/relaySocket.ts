@@ -6,9 +6,9 @@ import type { Duplex } from 'node:stream';
 import { WnError } from '../../core/errors.js';
 import { RELAY_ANSWER_MS, RELAY_MESSAGE_BYTES_MAX } from '../../core/limits.js';
 import type { RelayConnection } from '../../sync/relay/client.js';
-import { reachServer } from '../net/proxy.js';
+import { dialViaProxyIfSet } from '../net/proxy.js';
 import type { DialOptions, HostPort } from '../net/tcp.js';
-import { exporterOf, overTls } from '../net/tls.js';
+import { tlsExporterSecret, startTlsClient } from '../net/tls.js';
 
 /** The address of a relay, and the protocols to use. */
 export interface RelayLocation extends HostPort {
@@ -88,13 +88,13 @@ export async function dialRelay(
   dialOptions: DialOptions = {},
 ): Promise<RelaySocket> {
   const { tls, host, webSocket } = place;
-  const socket = await reachServer(place, tls, dialOptions);
-  const secured = tls ? await overTls(socket, host, dialOptions.connectMs) : null;
+  const socket = await dialViaProxyIfSet(place, tls, dialOptions);
+  const secured = tls ? await startTlsClient(socket, host, dialOptions.connectMs) : null;
   const below = secured ?? socket;
   const line = webSocket
-    ? await (await import('./webSocket.js')).overWebSocket(below, place, dialOptions.connectMs)
+    ? await (await import('./webSocket.js')).upgradeToWebSocket(below, place, dialOptions.connectMs)
     : below;
-  return new RelaySocket(line, secured === null ? null : exporterOf(secured));
+  return new RelaySocket(line, secured === null ? null : tlsExporterSecret(secured));
 }
 
 function hungUp(): WnError {

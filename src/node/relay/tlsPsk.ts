@@ -7,7 +7,7 @@
 import type { Duplex } from 'node:stream';
 import { connect, createSecureContext, TLSSocket, type TLSSocketOptions } from 'node:tls';
 import { WnError } from '../../core/errors.js';
-import { LOGIN_MS } from '../../core/limits.js';
+import { SSH_HANDSHAKE_TIMEOUT_MS } from '../../core/limits.js';
 
 const IDENTITY = 'wn';
 const TERMS = { minVersion: 'TLSv1.3', ciphers: 'TLS_AES_128_GCM_SHA256' } as const;
@@ -20,7 +20,7 @@ export async function wrapTlsPsk(
   stream: Duplex,
   key: Uint8Array,
   calling: boolean,
-  loginMs = LOGIN_MS,
+  loginMs = SSH_HANDSHAKE_TIMEOUT_MS,
 ): Promise<Duplex> {
   const secure = calling ? client(stream, key) : server(stream, key);
   const timer = setTimeout(() => secure.destroy(), loginMs);

@@ -34,7 +34,7 @@ const WEB_SOCKET_OPTIONS = {
 } as const;
 
 /** Asks for a WebSocket on an open connection. Throws `unreachable`, and closes it then. */
-export function overWebSocket(
+export function upgradeToWebSocket(
   stream: Socket | TLSSocket,
   { host, port }: HostPort,
   answerMs = RELAY_GREETING_MS,
@@ -89,7 +89,7 @@ export type UpgradeResult =
 /**
  * Answers callers that begin with HTTP: a WebSocket if they ask for one, else a short HTTP error.
  */
-export class WebSocketEntrance {
+export class WebSocketAcceptor {
   private readonly entering = new WeakMap<Duplex, (entered: UpgradeResult) => void>();
   private readonly upgrades = new WebSocketServer({
     ...WEB_SOCKET_OPTIONS,

@@ -8,12 +8,12 @@ import { appendFileSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { WnError } from '../../core/errors.js';
 import { ensureFolder } from '../disk/durable.js';
-import { isMissing, worldFault, atPath } from '../disk/faults.js';
+import { isMissingFileError, toFileError, withFileErrors } from '../disk/faults.js';
 
 const KNOWN_HOSTS_BYTES_MAX = 4 * 1024 * 1024;
 
 /** `changed`: the host is known by another key. */
-export type HostVerdict = 'known' | 'unknown' | 'changed' | 'revoked';
+export type HostKeyVerdict = 'known' | 'unknown' | 'changed' | 'revoked';
 
 export interface KnownHost {
   readonly marker: 'revoked' | null;
@@ -54,13 +54,17 @@ function readOrNothing(file: string): string {
     const text = readFileSync(file, 'utf8');
     if (text.length <= KNOWN_HOSTS_BYTES_MAX) return text;
   } catch (error) {
-    if (isMissing(error)) return '';
-    throw worldFault(error, file);
+    if (isMissingFileError(error)) return '';
+    throw toFileError(error, file);
   }
   throw new WnError('too_large', `'${file}' is over ${KNOWN_HOSTS_BYTES_MAX} bytes`);
 }
 
-export function judgeHost(known: readonly KnownHost[], name: string, key: Buffer): HostVerdict {
+export function checkHostKey(
+  known: readonly KnownHost[],
+  name: string,
+  key: Buffer,
+): HostKeyVerdict {
   const matching = known.filter((each) => namesMatch(each.names, name));
   const same = matching.filter((each) => each.key.equals(key));
   if (same.some(({ marker }) => marker === 'revoked')) return 'revoked';
@@ -69,7 +73,7 @@ export function judgeHost(known: readonly KnownHost[], name: string, key: Buffer
 }
 
 /** The types of key known for a host, so that the client can ask for one of these. */
-export function knownTypes(known: readonly KnownHost[], name: string): readonly string[] {
+export function knownKeyTypes(known: readonly KnownHost[], name: string): readonly string[] {
   const types = known
     .filter(({ marker, names }) => marker === null && namesMatch(names, name))
     .map(({ type }) => type);
@@ -77,7 +81,7 @@ export function knownTypes(known: readonly KnownHost[], name: string): readonly 
 }
 
 /** A host's name in the file: with its port, unless that is SSH's own. */
-export function hostName(host: string, port: number): string {
+export function knownHostsName(host: string, port: number): string {
   const name = host.toLowerCase();
   return port === 22 ? name : `[${name}]:${port}`;
 }
@@ -143,7 +147,7 @@ export function knownHostLine(name: string, key: Buffer): string {
 /** Adds a line to the user's own file. Throws `unreadable`, `read_only`, `disk_full`. */
 export function addKnownHost(home: string, name: string, key: Buffer): void {
   const file = join(home, '.ssh/known_hosts');
-  atPath(file, () => {
+  withFileErrors(file, () => {
     ensureFolder(dirname(file));
     const before = readOrNothing(file);
     const newline = before === '' || before.endsWith('\n') ? '' : '\n';

@@ -3,13 +3,13 @@
  * The transports over the system's `ssh` and over `ssh2` share this code.
  */
 import { WnError } from '../../core/errors.js';
-import { quoted, quotedIfNeeded } from '../../core/text/shellWord.js';
+import { shellQuote, shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 
 /** Length of a remote program's standard error that is kept. */
 const REMOTE_STDERR_BYTES_MAX = 8 * 1024;
 
 /** `details.reason` if the host was reached but refuses this user. */
-export const REFUSED_LOGIN = 'login_refused';
+export const LOGIN_REFUSED_REASON = 'login_refused';
 
 export interface RemoteCommand {
   /** The program there, and the user's words after it. */
@@ -17,8 +17,8 @@ export interface RemoteCommand {
   readonly path: string;
 }
 
-export function commandLine({ words, path }: RemoteCommand): string {
-  return [...[...words, 'serve', '--stdio'].map(quotedIfNeeded), quoted(path)].join(' ');
+export function serveCommandLine({ words, path }: RemoteCommand): string {
+  return [...[...words, 'serve', '--stdio'].map(shellQuoteIfNeeded), shellQuote(path)].join(' ');
 }
 
 /** The end of a program's standard error. */
@@ -42,7 +42,7 @@ export function stderrSuffix(stderr: string): string {
 }
 
 /** Creates the error for a host that prints other text, as from `.bashrc`, before `wn` answers. */
-export function unexpectedOutput(host: string, text: string): WnError {
+export function unexpectedOutputError(host: string, text: string): WnError {
   const [line = ''] = text.trim().split(/\r?\n/);
   return new WnError('unreachable', `${host} prints text before wn answers: ${line}`, {
     hint: 'nothing was exchanged; if a start-up file of the shell there prints it (~/.bashrc, ~/.profile), have it do so at a terminal only',
@@ -51,7 +51,7 @@ export function unexpectedOutput(host: string, text: string): WnError {
 }
 
 /** Creates the error for a host that was reached, but on which `wn serve` didn't answer. */
-export function noAnswer(host: string, { words }: RemoteCommand, stderr: string): WnError {
+export function noWnAnswerError(host: string, { words }: RemoteCommand, stderr: string): WnError {
   const [program = 'wn'] = words;
   return new WnError('unreachable', `${host} doesn’t answer as ${program}${stderrSuffix(stderr)}`, {
     hint: 'nothing was exchanged; if wn is elsewhere there, name it when you join, clone or add the remote: --serve-command /path/to/wn',

@@ -16,11 +16,11 @@ import type {
 } from 'ssh2';
 import type { Socket } from 'node:net';
 import { toHex } from '../../core/bytes.js';
-import { badPublicKey, verify } from '../../core/model/crypto.js';
+import { whyBadPublicKey, verify } from '../../core/model/crypto.js';
 import { WnError } from '../../core/errors.js';
-import { CHANNEL_LINGER_MS, LOGIN_MS } from '../../core/limits.js';
+import { CHANNEL_LINGER_MS, SSH_HANDSHAKE_TIMEOUT_MS } from '../../core/limits.js';
 import { FramedChannel } from '../net/framing.js';
-import { formatKey, secretFromSeed } from '../opensshKey.js';
+import { formatOpenSshKey, keyPairFromSeed } from '../opensshKey.js';
 import type { Connection } from '../net/connection.js';
 
 /** Authentication requests that one caller may make. */
@@ -28,7 +28,7 @@ const LOGIN_ATTEMPTS_MAX = 4;
 /** Raw bytes that a peer may send in addition to its frames, for handshake and overhead. */
 const CHANNEL_SLACK_BYTES = 256 * 1024;
 
-export interface SecureOptions {
+export interface DeviceSshOptions {
   /** 32 bytes: the secret of the device at this end. */
   readonly seed: Uint8Array;
   readonly loginMs?: number;
@@ -40,7 +40,7 @@ const IDENT = 'wn';
 /** The limit for quoting another program's greeting. */
 const GREETING_BYTES_MAX = 80;
 
-export const ALGORITHMS = {
+export const SSH_ALGORITHMS = {
   kex: ['curve25519-sha256', 'curve25519-sha256@libssh.org'],
   serverHostKey: ['ssh-ed25519'],
   cipher: ['aes128-gcm@openssh.com', 'aes256-gcm@openssh.com', 'chacha20-poly1305@openssh.com'],
@@ -53,9 +53,9 @@ export const ALGORITHMS = {
  * Runs the client side of SSH on `transport`, and returns the channel. On failure, or if the host
  * key isn't the device `expected`, closes the transport and throws `unreachable`.
  */
-export async function dialSecure(
+export async function startSshClientChannel(
   transport: Duplex,
-  options: SecureOptions & { readonly expected: string },
+  options: DeviceSshOptions & { readonly expected: string },
 ): Promise<FramedChannel> {
   const { Client } = (await import('ssh2')).default;
   checkOpen(transport);
@@ -76,7 +76,7 @@ export async function dialSecure(
       username: USER,
       privateKey: keyText(options.seed),
       authHandler: ['publickey'],
-      algorithms: ALGORITHMS,
+      algorithms: SSH_ALGORITHMS,
       ident: IDENT,
       readyTimeout: 0,
       hostVerifier: (blob: Buffer) => {
@@ -86,19 +86,19 @@ export async function dialSecure(
     });
   });
   try {
-    return await guard.during(opened, options.loginMs ?? LOGIN_MS);
+    return await guard.during(opened, options.loginMs ?? SSH_HANDSHAKE_TIMEOUT_MS);
   } catch (error) {
     throw noGreeting(guard) ?? error;
   }
 }
 
-/** Like `dialSecure`, but returns a `Connection` for an exchange. */
-export async function secureConnection(
+/** Like `startSshClientChannel`, but returns a `Connection` for an exchange. */
+export async function startSshClientConnection(
   transport: Duplex,
-  options: Parameters<typeof dialSecure>[1],
+  options: Parameters<typeof startSshClientChannel>[1],
 ): Promise<Connection> {
   const closed = new Promise<void>((resolve) => transport.once('close', () => resolve()));
-  const channel = await dialSecure(transport, options);
+  const channel = await startSshClientChannel(transport, options);
   return { channel, fault: () => Promise.resolve(null), gone: () => closed };
 }
 
@@ -137,9 +137,9 @@ function hungUp(): WnError {
  * Runs the server side of SSH on `transport`, and accepts any device that proves its key. On
  * failure, closes the transport and throws `unreachable`.
  */
-export async function acceptSecure(
+export async function acceptSshChannel(
   transport: Duplex,
-  options: SecureOptions,
+  options: DeviceSshOptions,
 ): Promise<FramedChannel> {
   const { Server } = (await import('ssh2')).default;
   checkOpen(transport);
@@ -148,7 +148,7 @@ export async function acceptSecure(
   const opened = new Promise<FramedChannel>((resolve, reject) => {
     transport.once('close', () => reject(unreachable('the connection was closed')));
     const server = new Server(
-      { hostKeys: [keyText(options.seed)], algorithms: ALGORITHMS, ident: IDENT },
+      { hostKeys: [keyText(options.seed)], algorithms: SSH_ALGORITHMS, ident: IDENT },
       (client) => {
         connection = client;
         client.on('error', (error: Error) => reject(unreachable(error.message)));
@@ -166,7 +166,7 @@ export async function acceptSecure(
     );
     server.injectSocket(transport as Parameters<typeof server.injectSocket>[0]);
   });
-  return guard.during(opened, options.loginMs ?? LOGIN_MS);
+  return guard.during(opened, options.loginMs ?? SSH_HANDSHAKE_TIMEOUT_MS);
 }
 
 /** Throws if the transport closed while `ssh2` was loading, because it emits no second event. */
@@ -218,13 +218,13 @@ function deviceOfBlob(blob: Buffer): string | null {
   if (blob.byteLength !== KEY_HEAD.byteLength + 32) return null;
   if (!blob.subarray(0, KEY_HEAD.byteLength).equals(KEY_HEAD)) return null;
   const device = toHex(blob.subarray(KEY_HEAD.byteLength));
-  return badPublicKey(device) === null ? device : null;
+  return whyBadPublicKey(device) === null ? device : null;
 }
 
 function keyText(seed: Uint8Array): string {
-  const secret = secretFromSeed(seed);
+  const secret = keyPairFromSeed(seed);
   // Any number will do: it detects a wrong passphrase, and there is none.
-  return formatKey(secret, IDENT, 0);
+  return formatOpenSshKey(secret, IDENT, 0);
 }
 
 function channelOver(stream: Duplex, transport: Duplex, guard: Guard, peer: string): FramedChannel {

@@ -3,10 +3,10 @@
  * the user's own `ssh`, whose configuration `ssh2` doesn't read.
  */
 import { WnError } from '../../core/errors.js';
-import { SshProgram } from './sshProgram.js';
-import type { SshCommand, SshTarget } from './systemSsh.js';
+import { RemoteProgram } from './sshProgram.js';
+import type { SystemSshSettings, SshTarget } from './systemSsh.js';
 import { mapConcurrent } from '../../core/pool.js';
-import { field, Fields, uint32 } from '../sshFields.js';
+import { encodeSshString, SshFieldReader, encodeSshUint32 } from '../sshFields.js';
 
 /** Requests for pieces of a file under way at once, as OpenSSH's own client has them. */
 const SFTP_AT_ONCE_MAX = 64;
@@ -59,7 +59,7 @@ export interface SftpEntry extends SftpAttributes {
 type Part = number | bigint | string | Uint8Array;
 interface Reply {
   readonly kind: number;
-  readonly fields: Fields;
+  readonly fields: SshFieldReader;
 }
 
 /** A failed request. Its code is one of `STATUS`, or another one of the protocol. */
@@ -76,20 +76,20 @@ export class SftpError extends WnError {
   }
 }
 
-export class Sftp {
+export class SftpClient {
   private readonly waiting = new Map<number, (reply: Reply | WnError) => void>();
   private extensions: ReadonlySet<string> = new Set();
   private lastId = 0;
 
   private constructor(
-    private readonly program: SshProgram,
+    private readonly program: RemoteProgram,
     private readonly host: string,
   ) {}
 
   /** Throws `unreachable`. */
-  static async connect(command: SshCommand, target: SshTarget): Promise<Sftp> {
-    const program = await SshProgram.start(command, target, 'sftp', true);
-    const sftp = new Sftp(program, target.host);
+  static async connect(command: SystemSshSettings, target: SshTarget): Promise<SftpClient> {
+    const program = await RemoteProgram.start(command, target, 'sftp', true);
+    const sftp = new SftpClient(program, target.host);
     program.write(packet(REQUEST.init, 3));
     const { kind, fields } = await sftp.next();
     if (kind !== REPLY.version) throw strange();
@@ -202,9 +202,9 @@ export class Sftp {
   }
 
   private async orNull(
-    reply: Promise<Fields>,
+    reply: Promise<SshFieldReader>,
     status: number = STATUS.missing,
-  ): Promise<Fields | null> {
+  ): Promise<SshFieldReader | null> {
     try {
       return await reply;
     } catch (error) {
@@ -225,7 +225,11 @@ export class Sftp {
   }
 
   /** The fields of a reply of this kind. Throws `SftpError` for another status than success. */
-  private async ask(expected: number, kind: number, ...parts: readonly Part[]): Promise<Fields> {
+  private async ask(
+    expected: number,
+    kind: number,
+    ...parts: readonly Part[]
+  ): Promise<SshFieldReader> {
     const id = ++this.lastId;
     const reply = await new Promise<Reply | WnError>((resolve) => {
       this.waiting.set(id, resolve);
@@ -264,7 +268,7 @@ export class Sftp {
       if (end < 5 || end > PACKET_BYTES_MAX) throw strange();
       return end > output.byteLength ? null : end;
     });
-    return { kind: bytes[4]!, fields: new Fields(bytes.subarray(5), strange) };
+    return { kind: bytes[4]!, fields: new SshFieldReader(bytes.subarray(5), strange) };
   }
 }
 
@@ -276,21 +280,21 @@ function strange(): WnError {
 
 function packet(kind: number, ...parts: readonly Part[]): Buffer {
   const bytes = parts.flatMap((part) => {
-    if (typeof part === 'number') return [uint32(part)];
+    if (typeof part === 'number') return [encodeSshUint32(part)];
     if (typeof part === 'bigint') {
-      return [uint32(Number(part >> 32n)), uint32(Number(part & 0xffff_ffffn))];
+      return [encodeSshUint32(Number(part >> 32n)), encodeSshUint32(Number(part & 0xffff_ffffn))];
     }
-    return [field(part)];
+    return [encodeSshString(part)];
   });
   const body = Buffer.concat([Buffer.of(kind), ...bytes]);
-  return Buffer.concat([uint32(body.byteLength), body]);
+  return Buffer.concat([encodeSshUint32(body.byteLength), body]);
 }
 
-function textIn(fields: Fields): string {
+function textIn(fields: SshFieldReader): string {
   return fields.bytes().toString('utf8');
 }
 
-function attributesIn(fields: Fields): SftpAttributes {
+function attributesIn(fields: SshFieldReader): SftpAttributes {
   const flags = fields.number();
   const has = (flag: number): boolean => Math.floor(flags / flag) % 2 === 1;
   const size = has(ATTRIBUTE.size) ? fields.number() * 2 ** 32 + fields.number() : 0;

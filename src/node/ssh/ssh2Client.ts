@@ -9,31 +9,31 @@ import { join } from 'node:path';
 import type { Duplex } from 'node:stream';
 import type { AnyAuthMethod, Client, ClientChannel, ServerHostKeyAlgorithm } from 'ssh2';
 import { WnError } from '../../core/errors.js';
-import { CHANNEL_LINGER_MS, LOGIN_MS, SSH_LOGIN_MS } from '../../core/limits.js';
+import { CHANNEL_LINGER_MS, SSH_HANDSHAKE_TIMEOUT_MS, SSH_LOGIN_MS } from '../../core/limits.js';
 import { FramedChannel } from '../net/framing.js';
-import { userFolder } from '../home.js';
+import { userHomeFolder } from '../home.js';
 import {
   addKnownHost,
   fingerprint,
-  hostName,
-  judgeHost,
+  knownHostsName,
+  checkHostKey,
   knownHostLine,
-  knownTypes,
+  knownKeyTypes,
   readKnownHosts,
   typeOfKey,
 } from './knownHosts.js';
 import type { Connection } from '../net/connection.js';
 import {
   stderrSuffix,
-  commandLine,
+  serveCommandLine,
   StderrTail,
-  noAnswer,
-  REFUSED_LOGIN,
+  noWnAnswerError,
+  LOGIN_REFUSED_REASON,
   type RemoteCommand,
 } from './remoteCommand.js';
 import type { SshTarget } from './systemSsh.js';
 import { dialTcp, type DialOptions } from '../net/tcp.js';
-import { ALGORITHMS } from './secureSsh.js';
+import { SSH_ALGORITHMS } from './secureSsh.js';
 
 const SSH_KEY_FILE_BYTES_MAX = 64 * 1024;
 
@@ -69,18 +69,18 @@ export async function openSsh2(
 ): Promise<Connection> {
   const { host } = target;
   const place = { host, port: target.port ?? SSH_PORT };
-  const home = userFolder(options.env);
-  const verifier = new HostVerifier(hostName(host, place.port), home, options.prompts);
+  const home = userHomeFolder(options.env);
+  const verifier = new HostVerifier(knownHostsName(host, place.port), home, options.prompts);
   const [{ default: ssh2 }, socket] = await Promise.all([
     import('ssh2'),
     dialTcp(place, options.dialOptions),
   ]);
-  const { kex, cipher, compress } = ALGORITHMS;
+  const { kex, cipher, compress } = SSH_ALGORITHMS;
   const client = new ssh2.Client();
   const username = target.user ?? userInfo().username;
   const methods = authMethods(username, home, options, ssh2.utils.parseKey);
   // Without prompts, the handshake has a short timeout. Authentication may still take longer.
-  const { connectMs = LOGIN_MS } = options.dialOptions ?? {};
+  const { connectMs = SSH_HANDSHAKE_TIMEOUT_MS } = options.dialOptions ?? {};
   const silent = (): unknown => socket.destroy(new Error('no answer in time'));
   const timer = options.prompts === null ? setTimeout(silent, connectMs) : undefined;
   client.once('handshake', () => clearTimeout(timer));
@@ -88,7 +88,7 @@ export async function openSsh2(
     client.on('error', (error) => reject(verifier.refusal ?? loginFailed(username, host, error)));
     client.on('close', () => reject(verifier.refusal ?? unreachable(host, 'it hung up')));
     client.on('ready', () => {
-      client.exec(commandLine(remote), (error, stream) => {
+      client.exec(serveCommandLine(remote), (error, stream) => {
         if (error === undefined) resolve(stream);
         else reject(unreachable(host, error.message));
       });
@@ -134,7 +134,7 @@ class HostVerifier {
 
   /** Types of key that are known for the host come first, since it may have several. */
   algorithms(): ServerHostKeyAlgorithm[] {
-    const known = knownTypes(this.known, this.name);
+    const known = knownKeyTypes(this.known, this.name);
     const isKnown = (algorithm: string): boolean =>
       known.includes(algorithm.startsWith('rsa-') ? 'ssh-rsa' : algorithm);
     return [...HOST_KEYS.filter(isKnown), ...HOST_KEYS.filter((each) => !isKnown(each))];
@@ -142,7 +142,7 @@ class HostVerifier {
 
   async verify(key: Buffer): Promise<boolean> {
     const { name, home } = this;
-    const verdict = judgeHost(this.known, name, key);
+    const verdict = checkHostKey(this.known, name, key);
     if (verdict === 'known') return true;
     const keyText = `${typeOfKey(key)} ${fingerprint(key)}`;
     if (verdict === 'unknown') {
@@ -238,7 +238,7 @@ class Ssh2Connection implements Connection {
 
   async fault(): Promise<WnError | null> {
     await this.ended;
-    return this.channel.opened ? null : noAnswer(this.host, this.remote, this.stderr.text);
+    return this.channel.opened ? null : noWnAnswerError(this.host, this.remote, this.stderr.text);
   }
 }
 
@@ -256,7 +256,7 @@ function loginFailed(user: string, host: string, error: Error & { level?: string
     `${host} refuses the user ${user} with the keys on this machine`,
     {
       hint: 'nothing was exchanged; start an ssh-agent with the key, or put it into ~/.ssh/id_ed25519',
-      details: { host, reason: REFUSED_LOGIN },
+      details: { host, reason: LOGIN_REFUSED_REASON },
     },
   );
 }

@@ -9,7 +9,7 @@ export interface SshProcess {
 }
 
 /** A command to start. */
-export interface SshStart {
+export interface SshSpawnOptions {
   /** The program and its arguments. */
   readonly words: readonly string[];
   /** The working directory; absent: this process's. */
@@ -22,7 +22,7 @@ export interface SshStart {
   readonly mayAsk?: boolean;
 }
 
-export function startSsh({ words, cwd, env, mayAsk = false }: SshStart): SshProcess {
+export function startSsh({ words, cwd, env, mayAsk = false }: SshSpawnOptions): SshProcess {
   const [program = 'ssh', ...args] = words;
   const isGroup = mayAsk && process.platform !== 'win32';
   const stdio = ['pipe', 'pipe', 'pipe'] as const;
@@ -40,13 +40,13 @@ export function startSsh({ words, cwd, env, mayAsk = false }: SshStart): SshProc
 }
 
 /** An `ssh` process that is started in advance, so that its login overlaps other work. */
-export class EarlyLogin {
+export class PrestartedSsh {
   private process: SshProcess | null;
   private readonly sinceMs = performance.now();
 
   /** `forMs`: how long the process stays usable, since the remote side drops a silent caller. */
   constructor(
-    private readonly start: SshStart,
+    private readonly start: SshSpawnOptions,
     private readonly forMs: number,
   ) {
     this.process = startSsh(start);
@@ -57,7 +57,7 @@ export class EarlyLogin {
    * ends the process, since two logins could both ask the user something. Null, too, if the process
    * has ended, because its error output is lost.
    */
-  take({ words }: SshStart): SshProcess | null {
+  take({ words }: SshSpawnOptions): SshProcess | null {
     const { process } = this;
     const isSame = JSON.stringify(words) === JSON.stringify(this.start.words);
     const isFresh = performance.now() - this.sinceMs < this.forMs;

@@ -4,20 +4,20 @@ import { ASKPASS_MS } from '../../core/limits.js';
 import { stderrSuffix, StderrTail } from './remoteCommand.js';
 import { startSsh, type SshProcess } from './sshProcess.js';
 import {
-  cannotRun,
+  cannotRunSshError,
   isOpenSsh,
-  SSH_FAILED,
-  sshFailed,
-  sshStart,
-  type SshCommand,
+  SSH_FAILURE_EXIT_CODE,
+  sshFailedError,
+  buildSshSpawnOptions,
+  type SystemSshSettings,
   type SshTarget,
-  unanswered,
+  unansweredPromptError,
 } from './systemSsh.js';
 
 /** So that `ssh` notices a network that is gone. */
 const ALIVE = ['-o', 'ServerAliveInterval=15', '-o', 'ServerAliveCountMax=3'];
 
-export class SshProgram {
+export class RemoteProgram {
   private readonly stderr = new StderrTail();
   private readonly exited: Promise<void>;
   private readonly output: AsyncIterator<Buffer>;
@@ -42,21 +42,26 @@ export class SshProgram {
    * if there is no `ssh`. Other failures appear when something is read.
    */
   static async start(
-    command: SshCommand,
+    command: SystemSshSettings,
     target: SshTarget,
     remoteLine: string,
     isSubsystem = false,
-  ): Promise<SshProgram> {
+  ): Promise<RemoteProgram> {
     const alive = isOpenSsh(command.words[0]) ? ALIVE : [];
-    const start = sshStart(command, target, remoteLine, isSubsystem ? ['-s', ...alive] : alive);
+    const start = buildSshSpawnOptions(
+      command,
+      target,
+      remoteLine,
+      isSubsystem ? ['-s', ...alive] : alive,
+    );
     const process = startSsh(start);
     const error = await process.started;
     if (error === null) {
-      const program = new SshProgram(process, target);
+      const program = new RemoteProgram(process, target);
       if (start.mayAsk === true) program.expectAnswer(command.askpassMs ?? ASKPASS_MS);
       return program;
     }
-    if (error.code !== 'ENOENT') throw cannotRun(start.words[0] ?? '', error);
+    if (error.code !== 'ENOENT') throw cannotRunSshError(start.words[0] ?? '', error);
     throw new WnError('unreachable', `there is no program ${start.words[0]} here`, {
       hint: 'nothing was exchanged; install OpenSSH, or name another program in WN_SSH_COMMAND',
     });
@@ -115,8 +120,8 @@ export class SshProgram {
     const { host } = this.target;
     const stderr = this.stderr.text;
     const { exitCode, signalCode } = this.process.child;
-    if (signalCode !== null) return unanswered(this.target);
-    if (exitCode === SSH_FAILED) return sshFailed(this.target, stderr);
+    if (signalCode !== null) return unansweredPromptError(this.target);
+    if (exitCode === SSH_FAILURE_EXIT_CODE) return sshFailedError(this.target, stderr);
     return new WnError(
       'unreachable',
       `${host} refuses${stderrSuffix(stderr) || ' without a word'}`,

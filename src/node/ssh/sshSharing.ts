@@ -10,7 +10,7 @@ import { crc32c } from '../../core/encoding/crc32c.js';
 import { WnError } from '../../core/errors.js';
 import { ensureFolder } from '../disk/durable.js';
 import { keepsPermissions } from '../disk/probes.js';
-import { checkOwner, checkRoot } from '../disk/trustedRoot.js';
+import { checkOwner, checkPrivateFolder } from '../disk/trustedRoot.js';
 import { readText } from '../disk/readFile.js';
 
 type Env = Readonly<Record<string, string | undefined>>;
@@ -30,7 +30,7 @@ const ALIVE_SECONDS = 15;
  * configured sharing, or if there is no folder for the socket that is ours alone. `words`: the
  * program and the user's own options. Only the same words share a login.
  */
-export function sharingOptions(
+export function controlMasterOptions(
   words: readonly string[],
   env: Env,
   seconds: number,
@@ -57,11 +57,11 @@ function isSettled(words: readonly string[], env: Env): boolean {
   const given = words.join(' ');
   if (/ -[SM]| -F(?! *none\b)/.test(given) || /Control(Path|Master|Persist)/i.test(given))
     return true;
-  return isConfigured('Control(Path|Master|Persist)', env);
+  return sshConfigMaySet('Control(Path|Master|Persist)', env);
 }
 
 /** Whether the user's or the system's ssh_config may set an option matching the regex `options`. */
-export function isConfigured(options: string, { HOME }: Env): boolean {
+export function sshConfigMaySet(options: string, { HOME }: Env): boolean {
   // An `Include` in the user's file counts as a match, since included files aren't read. The
   // system's file usually includes `ssh_config.d`, so that folder is searched instead.
   const own = (HOME && readText(join(HOME, '.ssh/config'))) || '';
@@ -92,7 +92,7 @@ function ownFolder({ XDG_RUNTIME_DIR: runtime }: Env): string | null {
   try {
     if (isGiven) checkOwner(runtime);
     ensureFolder(folder);
-    checkRoot(folder);
+    checkPrivateFolder(folder);
     checkOwner(folder);
     return keepsPermissions(folder) ? folder : null;
   } catch (error) {

@@ -14,15 +14,20 @@ import type { Connection } from '../net/connection.js';
 import { nodeClock } from '../clock.js';
 import {
   stderrSuffix,
-  commandLine,
+  serveCommandLine,
   StderrTail,
-  noAnswer,
-  unexpectedOutput,
-  REFUSED_LOGIN,
+  noWnAnswerError,
+  unexpectedOutputError,
+  LOGIN_REFUSED_REASON,
   type RemoteCommand,
 } from './remoteCommand.js';
-import { startSsh, type EarlyLogin, type SshProcess, type SshStart } from './sshProcess.js';
-import { sharingOptions } from './sshSharing.js';
+import {
+  startSsh,
+  type PrestartedSsh,
+  type SshProcess,
+  type SshSpawnOptions,
+} from './sshProcess.js';
+import { controlMasterOptions } from './sshSharing.js';
 
 /** Time limit for the remote program to exit after a session. */
 const REMOTE_EXIT_MS = 30_000;
@@ -41,7 +46,7 @@ export interface SshLocation extends SshTarget {
   readonly path: string;
 }
 
-export interface SshCommand {
+export interface SystemSshSettings {
   /** The program and the user's own options. */
   readonly words: readonly string[];
   /** True if no user is present, so `ssh` must not prompt at the terminal. */
@@ -64,12 +69,12 @@ export function isOpenSsh(program = 'ssh'): boolean {
  * Builds the arguments for starting `ssh`. `remoteLine` is the command for the remote shell, or the
  * name of a subsystem if `more` has `-s`.
  */
-export function sshStart(
-  { words, unattended, connectMs, keepSeconds, env }: SshCommand,
+export function buildSshSpawnOptions(
+  { words, unattended, connectMs, keepSeconds, env }: SystemSshSettings,
   target: SshTarget,
   remoteLine: string,
   more: readonly string[] = [],
-): SshStart {
+): SshSpawnOptions {
   const [program = 'ssh', ...given] = words;
   const options = [...given, '-T', ...more];
   const openSsh = isOpenSsh(program);
@@ -79,7 +84,7 @@ export function sshStart(
   if (openSsh && connectMs !== undefined) {
     options.push('-o', `ConnectTimeout=${Math.ceil(connectMs / 1000)}`);
   }
-  const sharing = openSsh ? sharingOptions(words, env, keepSeconds) : [];
+  const sharing = openSsh ? controlMasterOptions(words, env, keepSeconds) : [];
   options.push(...sharing);
   if (target.port !== null) options.push('-p', String(target.port));
   const host = target.user === null ? target.host : `${target.user}@${target.host}`;
@@ -95,21 +100,21 @@ export function sshStart(
  * Reuses the process of `early` if that was started with the same command.
  */
 export async function openSystemSsh(
-  command: SshCommand,
+  command: SystemSshSettings,
   target: SshTarget,
   remote: RemoteCommand,
-  early?: EarlyLogin | null,
+  early?: PrestartedSsh | null,
 ): Promise<Connection | null> {
-  const start = sshStart(command, target, commandLine(remote));
+  const start = buildSshSpawnOptions(command, target, serveCommandLine(remote));
   const process = early?.take(start) ?? startSsh(start);
   const error = await process.started;
   const askpassMs = start.mayAsk === true ? (command.askpassMs ?? ASKPASS_MS) : null;
   if (error === null) return new SshProcessConnection(process, askpassMs, target, remote);
   if (error.code === 'ENOENT') return null;
-  throw cannotRun(start.words[0] ?? '', error);
+  throw cannotRunSshError(start.words[0] ?? '', error);
 }
 
-export function cannotRun(program: string, cause: NodeJS.ErrnoException): WnError {
+export function cannotRunSshError(program: string, cause: NodeJS.ErrnoException): WnError {
   return new WnError('unreachable', `${program} can’t be run (${cause.code ?? 'failed'})`, {
     hint: 'correct WN_SSH_COMMAND or core.sshCommand',
     cause,
@@ -187,21 +192,23 @@ class SshProcessConnection implements Connection {
     if (this.channel.opened) return null;
     const { host } = this.target;
     const stderr = this.stderr.text;
-    if (this.askpassMs !== null && this.child.signalCode !== null) return unanswered(this.target);
-    if (this.first !== '') return unexpectedOutput(host, this.first);
-    if (this.child.exitCode !== SSH_FAILED) return noAnswer(host, this.remote, stderr);
-    return sshFailed(this.target, stderr);
+    if (this.askpassMs !== null && this.child.signalCode !== null)
+      return unansweredPromptError(this.target);
+    if (this.first !== '') return unexpectedOutputError(host, this.first);
+    if (this.child.exitCode !== SSH_FAILURE_EXIT_CODE)
+      return noWnAnswerError(host, this.remote, stderr);
+    return sshFailedError(this.target, stderr);
   }
 }
 
 /** Time to receive the last output of a process that has ended. */
 const FINAL_OUTPUT_MS = 200;
 /** Exit status of ssh(1) for its own failures, whatever the program there exits with. */
-export const SSH_FAILED = 255;
+export const SSH_FAILURE_EXIT_CODE = 255;
 /** Reasons for a missing answer, by the text of `ssh`, which is English in every locale. */
 const REASONS: readonly (readonly [words: RegExp, reason: string])[] = [
   [/host (key|identification)/i, 'host_key'],
-  [/permission denied|authentication failures|authentication methods/i, REFUSED_LOGIN],
+  [/permission denied|authentication failures|authentication methods/i, LOGIN_REFUSED_REASON],
   [
     /connection (refused|reset|closed|timed out)|operation timed out|no route to host|network is unreachable|temporary failure/i,
     'no_connection',
@@ -209,7 +216,7 @@ const REASONS: readonly (readonly [words: RegExp, reason: string])[] = [
 ];
 
 /** Creates the error for a failure of `ssh` itself, with a reason and hint from its `stderr`. */
-export function sshFailed(target: SshTarget, stderr: string): WnError {
+export function sshFailedError(target: SshTarget, stderr: string): WnError {
   const { host } = target;
   const [, reason] = REASONS.find(([words]) => words.test(stderr)) ?? [];
   const details = { host, stderr, ...(reason !== undefined && { reason }) };
@@ -222,11 +229,11 @@ export function sshFailed(target: SshTarget, stderr: string): WnError {
   });
 }
 
-export function unanswered(target: SshTarget): WnError {
+export function unansweredPromptError(target: SshTarget): WnError {
   const message = `ssh has asked for something to reach ${target.host}, and nobody has answered`;
   return new WnError('unreachable', message, {
     hint: `nothing was exchanged; load the key into an agent (ssh-add), or try by hand: ${byHand(target)}`,
-    details: { host: target.host, reason: REFUSED_LOGIN },
+    details: { host: target.host, reason: LOGIN_REFUSED_REASON },
   });
 }
 

@@ -6,7 +6,7 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { WnError } from '../../core/errors.js';
 import { splitWords } from '../../core/text/shellWords.js';
-import { userFolder } from '../home.js';
+import { userHomeFolder } from '../home.js';
 import { readText } from '../disk/readFile.js';
 
 /** Time limit for programs that print AWS credentials. */
@@ -35,7 +35,7 @@ export interface AwsConfig {
 const OF_AWS_CLI = ['sso_session', 'sso_start_url', 'role_arn', 'login_session'];
 
 export function readAwsConfig(env: Env): AwsConfig {
-  const folder = join(userFolder(env), '.aws');
+  const folder = join(userHomeFolder(env), '.aws');
   const profile = env['AWS_PROFILE'] || env['AWS_DEFAULT_PROFILE'] || 'default';
   const config = parse(env['AWS_CONFIG_FILE'] || join(folder, 'config'));
   const secrets = parse(env['AWS_SHARED_CREDENTIALS_FILE'] || join(folder, 'credentials'));

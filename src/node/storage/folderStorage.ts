@@ -7,8 +7,8 @@ import { dirname } from 'node:path';
 import { WnError } from '../../core/errors.js';
 import { STORED_FILE_BYTES_MAX } from '../../core/limits.js';
 import type { FileStorage, StoredFile } from '../../core/ports.js';
-import { ensureFolder, syncFolder, TEMP_PREFIX } from '../disk/durable.js';
-import { isMissing, worldFault } from '../disk/faults.js';
+import { ensureFolder, fsyncFolder, TEMP_PREFIX } from '../disk/durable.js';
+import { isMissingFileError, toFileError } from '../disk/faults.js';
 import { checkStoredName } from './names.js';
 
 /** Others may need to read the folder, so the process's umask decides the permissions. */
@@ -72,7 +72,7 @@ export class FolderStorage implements FileStorage {
       await fs.access(this.#root);
       return await work();
     } catch (error) {
-      if (!isMissing(error)) throw worldFault(error, this.#root);
+      if (!isMissingFileError(error)) throw toFileError(error, this.#root);
       throw new WnError('unreachable', `there is no folder ${this.#root}`, {
         hint: 'plug in or mount its disk, or make the folder',
         cause: error,
@@ -107,7 +107,7 @@ export class FolderStorage implements FileStorage {
       await fs.rm(temporary, { force: true });
       throw error;
     }
-    await syncFolder(folder);
+    await fsyncFolder(folder);
   }
 }
 
@@ -115,7 +115,7 @@ async function orNull<T>(result: Promise<T>): Promise<T | null> {
   try {
     return await result;
   } catch (error) {
-    if (isMissing(error)) return null;
+    if (isMissingFileError(error)) return null;
     throw error;
   }
 }

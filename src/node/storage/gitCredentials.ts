@@ -4,7 +4,7 @@
  */
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
-import { userFolder, configFolder } from '../home.js';
+import { userHomeFolder, userConfigDir } from '../home.js';
 import { readText } from '../disk/readFile.js';
 
 /** Time limit for Git's credential helpers, which may wait for the user. */
@@ -12,23 +12,23 @@ const GIT_CREDENTIAL_MS = 120_000;
 
 type Env = Readonly<Record<string, string | undefined>>;
 
-export interface Login {
+export interface GitLogin {
   readonly username: string;
   readonly password: string;
 }
 
 /** Who may be asked beyond Git's credential helpers: nobody, GIT_ASKPASS, or the user as well. */
-export type CredentialAnswer = 'nobody' | 'program' | 'user';
+export type CredentialPrompting = 'nobody' | 'program' | 'user';
 
 /** GCM is Git's helper for several hosts. An empty GIT_ASKPASS turns off SSH_ASKPASS as well. */
 const UNATTENDED = { GIT_TERMINAL_PROMPT: '0', GCM_INTERACTIVE: 'never' };
-const SILENCE: Readonly<Record<CredentialAnswer, Env>> = {
+const SILENCE: Readonly<Record<CredentialPrompting, Env>> = {
   nobody: { ...UNATTENDED, GIT_ASKPASS: '' },
   program: UNATTENDED,
   user: {},
 };
 
-export class GitCredentials {
+export class GitCredentialHelper {
   /** `url`: the repository. It may name a user, but no password. */
   constructor(
     private readonly url: URL,
@@ -36,7 +36,7 @@ export class GitCredentials {
   ) {}
 
   /** Null if there is none. */
-  async find(asked: CredentialAnswer): Promise<Login | null> {
+  async find(asked: CredentialPrompting): Promise<GitLogin | null> {
     const answer = await this.run('fill', {}, SILENCE[asked]);
     if (answer === null) return this.stored();
     const { username, password } = Object.fromEntries(
@@ -44,19 +44,19 @@ export class GitCredentials {
         const equals = line.indexOf('=');
         return [line.slice(0, equals), line.slice(equals + 1)];
       }),
-    ) as Partial<Login>;
+    ) as Partial<GitLogin>;
     return username === undefined || password === undefined ? null : { username, password };
   }
 
   /** Tells Git's credential helpers to store a login that worked, or to erase a refused one. */
-  async judge(login: Login, isGood: boolean): Promise<void> {
+  async judge(login: GitLogin, isGood: boolean): Promise<void> {
     await this.run(isGood ? 'approve' : 'reject', login, {});
   }
 
   /** The output; null if there is no program `git`. Git reads and prints `key=value` lines. */
   private run(
     action: 'fill' | 'approve' | 'reject',
-    login: Partial<Login>,
+    login: Partial<GitLogin>,
     more: Env,
   ): Promise<string | null> {
     const { protocol, host, pathname, username } = this.url;
@@ -80,10 +80,10 @@ export class GitCredentials {
   }
 
   /** From `~/.git-credentials` and its like: a URL with name and password on each line. */
-  private stored(): Login | null {
+  private stored(): GitLogin | null {
     const files = [
-      join(userFolder(this.env), '.git-credentials'),
-      join(configFolder(this.env), 'git/credentials'),
+      join(userHomeFolder(this.env), '.git-credentials'),
+      join(userConfigDir(this.env), 'git/credentials'),
     ];
     const lines = files.flatMap((file) => readText(file)?.split(/\r?\n/) ?? []);
     for (const line of lines) {

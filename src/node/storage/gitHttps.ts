@@ -1,15 +1,15 @@
 /** Git's protocol by HTTP and HTTPS (gitprotocol-http(5)), one request for each exchange. */
 import { WnError } from '../../core/errors.js';
 import { WebClient, type WebResponse, type WebRequest } from '../net/webClient.js';
-import { REFUSED_LOGIN } from '../ssh/remoteCommand.js';
-import type { GitCredentials, Login } from './gitCredentials.js';
+import { LOGIN_REFUSED_REASON } from '../ssh/remoteCommand.js';
+import type { GitCredentialHelper, GitLogin } from './gitCredentials.js';
 import type { GitTransport } from './gitStorage.js';
 
 /** Largest answer to a fetch. A first clone gets all files in one, through a temporary file. */
 const GIT_FETCH_BYTES_MAX = 2_048 * 1024 * 1024;
 
 export interface GitHttpsOptions {
-  readonly credentials: GitCredentials;
+  readonly credentials: GitCredentialHelper;
   /** Whether the user can be asked for name and password. */
   readonly interactive: boolean;
 }
@@ -21,11 +21,11 @@ const AGENT = 'git/2.0 (wn)';
 
 const REFS = '/info/refs?service=git-upload-pack';
 
-export class GitHttps implements GitTransport {
+export class GitHttpsTransport implements GitTransport {
   private readonly web = new WebClient();
   /** Without name, password and final slash. */
   private base: string;
-  private login: Login | null = null;
+  private login: GitLogin | null = null;
 
   constructor(
     url: URL,
@@ -82,7 +82,7 @@ export class GitHttps implements GitTransport {
     { body, take }: Pick<WebRequest, 'body' | 'take'> = {},
   ): Promise<WebResponse> {
     const { credentials, interactive } = this.options;
-    const ask = (login: Login | null): Promise<WebResponse> =>
+    const ask = (login: GitLogin | null): Promise<WebResponse> =>
       this.web.send({
         method,
         url: new URL(`${this.base}${path}`),
@@ -113,7 +113,7 @@ export class GitHttps implements GitTransport {
     if (status === 403) {
       throw new WnError('denied', `${host} doesn’t let this login use ${this.base}`, {
         hint: 'nothing was changed; give its access token the right to read and write contents',
-        details: { host, reason: REFUSED_LOGIN },
+        details: { host, reason: LOGIN_REFUSED_REASON },
       });
     }
     if (status === 404) {
@@ -133,7 +133,7 @@ export class GitHttps implements GitTransport {
   }
 }
 
-function basic({ username, password }: Login): string {
+function basic({ username, password }: GitLogin): string {
   return `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}`;
 }
 
@@ -156,6 +156,6 @@ function noLogin(base: string, what: string): WnError {
   const { host } = new URL(base);
   return new WnError('denied', `${host} ${what} for ${base}`, {
     hint: `nothing was exchanged; log in once with git ls-remote ${base}, which remembers it if Git has a credential helper`,
-    details: { host, reason: REFUSED_LOGIN },
+    details: { host, reason: LOGIN_REFUSED_REASON },
   });
 }

@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import { deflateSync, inflateSync } from 'node:zlib';
 import { WnError } from '../../core/errors.js';
-import type { Spool } from '../disk/spool.js';
+import type { SpillBuffer } from '../disk/spool.js';
 import type { ObjectId } from './gitProtocol.js';
 import type { Inflated } from '../deflate.js';
 
@@ -23,11 +23,11 @@ export interface GitObject {
   readonly bytes: Buffer;
 }
 
-export interface NamedObject extends GitObject {
+export interface GitObjectWithId extends GitObject {
   readonly id: ObjectId;
 }
 
-export function gitObject(kind: Kind, content: Uint8Array): NamedObject {
+export function makeGitObject(kind: Kind, content: Uint8Array): GitObjectWithId {
   const bytes = Buffer.from(content.buffer, content.byteOffset, content.byteLength);
   const id = createHash('sha1').update(`${kind} ${bytes.byteLength}\0`).update(bytes).digest('hex');
   return { id, kind, bytes };
@@ -39,17 +39,17 @@ export interface GitTreeEntry {
 }
 
 /** A tree of plain files. */
-export function treeObject(entries: readonly GitTreeEntry[]): NamedObject {
+export function makeTreeObject(entries: readonly GitTreeEntry[]): GitObjectWithId {
   const sorted = [...entries].sort((a, b) => (a.name < b.name ? -1 : 1));
   const parts = sorted.map(({ name, id }) => [
     Buffer.from(`100644 ${name}\0`),
     Buffer.from(id, 'hex'),
   ]);
-  return gitObject('tree', Buffer.concat(parts.flat()));
+  return makeGitObject('tree', Buffer.concat(parts.flat()));
 }
 
 /** The plain files in a tree. */
-export function treeEntries(bytes: Buffer): readonly GitTreeEntry[] {
+export function parseTreeEntries(bytes: Buffer): readonly GitTreeEntry[] {
   const entries: GitTreeEntry[] = [];
   for (let at = 0; at < bytes.byteLength;) {
     const end = bytes.indexOf(0, at) + 1;
@@ -63,11 +63,11 @@ export function treeEntries(bytes: Buffer): readonly GitTreeEntry[] {
   return entries;
 }
 
-export function commitObject(
+export function makeCommitObject(
   tree: ObjectId,
   parent: ObjectId | null,
   seconds: number,
-): NamedObject {
+): GitObjectWithId {
   const who = `wn <wn@localhost> ${seconds} +0000`;
   const lines = [
     `tree ${tree}`,
@@ -78,7 +78,7 @@ export function commitObject(
     'wn',
     '',
   ];
-  return gitObject('commit', Buffer.from(lines.join('\n')));
+  return makeGitObject('commit', Buffer.from(lines.join('\n')));
 }
 
 export function treeOfCommit(bytes: Buffer): ObjectId {
@@ -87,7 +87,7 @@ export function treeOfCommit(bytes: Buffer): ObjectId {
   return tree;
 }
 
-export function writePack(objects: readonly NamedObject[]): Buffer {
+export function writePack(objects: readonly GitObjectWithId[]): Buffer {
   const head = Buffer.alloc(HEAD_BYTES);
   head.write('PACK');
   head.writeUInt32BE(2, 4);
@@ -118,9 +118,9 @@ export interface PackedObject {
 }
 
 /** Throws `invalid` for a damaged pack, and `too_large` for an object over `bytesMax`. */
-export function readPack(pack: Spool, bytesMax: number): ReadonlyMap<ObjectId, PackedObject> {
+export function readPack(pack: SpillBuffer, bytesMax: number): ReadonlyMap<ObjectId, PackedObject> {
   const objects = new Map<ObjectId, PackedObject>();
-  const add = ({ id, kind, bytes }: NamedObject, read = (): Buffer => bytes): unknown =>
+  const add = ({ id, kind, bytes }: GitObjectWithId, read = (): Buffer => bytes): unknown =>
     objects.set(id, { kind, size: bytes.byteLength, read });
   const end = pack.size - ID_BYTES;
   const head = pack.read(0, HEAD_BYTES);
@@ -143,8 +143,8 @@ export function readPack(pack: Spool, bytesMax: number): ReadonlyMap<ObjectId, P
     const [name] = Object.entries(KINDS).find(([, number]) => number === kind) ?? [];
     if (base !== null) deltas.push({ base, delta: bytes });
     else if (name === 'blob') {
-      add(gitObject(name, bytes), () => inflate(pack, from, size).bytes);
-    } else if (name !== undefined) add(gitObject(name as Kind, bytes));
+      add(makeGitObject(name, bytes), () => inflate(pack, from, size).bytes);
+    } else if (name !== undefined) add(makeGitObject(name as Kind, bytes));
     // Kind 4 is a tag, which is skipped.
     else if (kind !== 4) throw damaged();
   }
@@ -153,7 +153,7 @@ export function readPack(pack: Spool, bytesMax: number): ReadonlyMap<ObjectId, P
     const waiting = deltas.filter(({ base, delta }) => {
       const known = objects.get(base);
       if (known !== undefined) {
-        add(gitObject(known.kind, applied(delta, known.read(), bytesMax)));
+        add(makeGitObject(known.kind, applied(delta, known.read(), bytesMax)));
       }
       return known === undefined;
     });
@@ -179,7 +179,7 @@ function readSize(
   }
 }
 
-function hashOf(pack: Spool, end: number): Buffer {
+function hashOf(pack: SpillBuffer, end: number): Buffer {
   const hash = createHash('sha1');
   for (let at = 0; at < end; at += PIECE_BYTES) {
     hash.update(pack.read(at, Math.min(PIECE_BYTES, end - at)));
@@ -189,7 +189,7 @@ function hashOf(pack: Spool, end: number): Buffer {
 
 /** Inflates one object of a known size, and says how long its compressed form was. */
 function inflate(
-  pack: Spool,
+  pack: SpillBuffer,
   at: number,
   size: number,
 ): { readonly bytes: Buffer; readonly taken: number } {

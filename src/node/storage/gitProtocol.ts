@@ -7,14 +7,14 @@
  * five requests where three do.
  */
 import { WnError } from '../../core/errors.js';
-import type { Spool } from '../disk/spool.js';
+import type { SpillBuffer } from '../disk/spool.js';
 
 /** A commit, tree or blob: 40 hexadecimal digits. */
 export type ObjectId = string;
 
-export const NO_OBJECT: ObjectId = '0'.repeat(40);
+export const ZERO_OBJECT_ID: ObjectId = '0'.repeat(40);
 
-export interface Advertisement {
+export interface RefAdvertisement {
   readonly refs: ReadonlyMap<string, ObjectId>;
   readonly capabilities: readonly string[];
 }
@@ -22,7 +22,7 @@ export interface Advertisement {
 const LENGTH_CHARS = 4;
 const FLUSH = Buffer.from('0000');
 /** A flush packet, which tells the server after its advertisement that the client wants nothing. */
-export const NOTHING_WANTED = FLUSH;
+export const EMPTY_FETCH_REQUEST = FLUSH;
 
 function packet(text: string): Buffer {
   const length = LENGTH_CHARS + Buffer.byteLength(text);
@@ -63,7 +63,7 @@ export function advertisementEnd(bytes: Buffer): number | null {
 }
 
 /** Throws `invalid` for anything else, and `unreachable` for half an answer. */
-export function parseAdvertisement(bytes: Buffer): Advertisement {
+export function parseAdvertisement(bytes: Buffer): RefAdvertisement {
   const refs = new Map<string, ObjectId>();
   let capabilities: readonly string[] = [];
   let isEnded = false;
@@ -79,7 +79,7 @@ export function parseAdvertisement(bytes: Buffer): Advertisement {
     const [, id, name] = /^([0-9a-f]{40}) (\S+)$/.exec(line) ?? [];
     if (capabilities.includes('object-format=sha256')) throw otherFormat();
     if (id === undefined || name === undefined) throw notGit();
-    if (id !== NO_OBJECT) refs.set(name, id);
+    if (id !== ZERO_OBJECT_ID) refs.set(name, id);
   }
   if (!isEnded) throw cutShort();
   return { refs, capabilities };
@@ -89,7 +89,7 @@ export function parseAdvertisement(bytes: Buffer): Advertisement {
  * Asks for all objects of `wants` that aren't reachable from `haves`. Without `haves`, asks for the
  * newest commits alone, without those before them.
  */
-export function fetchRequest(
+export function encodeFetchRequest(
   capabilities: readonly string[],
   wants: readonly ObjectId[],
   haves: readonly ObjectId[],
@@ -109,13 +109,13 @@ export function fetchRequest(
 
 const [DATA, , FATAL] = [1, 2, 3];
 
-/** Finds the pack in the answer to `fetchRequest`, which comes piece by piece. */
-export class PackAnswer {
+/** Finds the pack in the answer to `encodeFetchRequest`, which comes piece by piece. */
+export class FetchResponseParser {
   /** Bytes of a packet that isn't whole yet. */
   #rest: Buffer = Buffer.alloc(0);
   #isRaw = false;
 
-  constructor(private readonly pack: Pick<Spool, 'add'>) {}
+  constructor(private readonly pack: Pick<SpillBuffer, 'add'>) {}
 
   /** Throws `unreachable` for a refusal. */
   add(piece: Buffer): void {
@@ -143,20 +143,20 @@ export class PackAnswer {
   }
 }
 
-export interface Push {
+export interface GitPush {
   readonly ref: string;
   readonly old: ObjectId;
   readonly new: ObjectId;
   readonly pack: Buffer;
 }
 
-export function pushRequest(push: Push): Buffer {
+export function encodePushRequest(push: GitPush): Buffer {
   const update = `${push.old} ${push.new} ${push.ref}\0 report-status side-band-64k agent=wn`;
   return Buffer.concat([packet(update), FLUSH, push.pack]);
 }
 
 /** Null if the push was accepted, else the reason with the server's own words. */
-export function pushRefusal(answer: Buffer): string | null {
+export function parsePushRefusal(answer: Buffer): string | null {
   const report: Buffer[] = [];
   const lines: Buffer[] = [];
   let serverText = '';

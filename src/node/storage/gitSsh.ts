@@ -1,17 +1,17 @@
 /** Git's protocol by SSH (gitprotocol-pack(5)), with the user's `ssh`. It needs no `git` here. */
-import { literal } from '../../core/text/shellWord.js';
-import { SshProgram } from '../ssh/sshProgram.js';
-import type { SshCommand, SshLocation } from '../ssh/systemSsh.js';
-import { advertisementEnd, NOTHING_WANTED, parseAdvertisement } from './gitProtocol.js';
+import { shellQuoteLiteral } from '../../core/text/shellQuote.js';
+import { RemoteProgram } from '../ssh/sshProgram.js';
+import type { SystemSshSettings, SshLocation } from '../ssh/systemSsh.js';
+import { advertisementEnd, EMPTY_FETCH_REQUEST, parseAdvertisement } from './gitProtocol.js';
 import type { GitTransport } from './gitStorage.js';
 
-export class GitSsh implements GitTransport {
+export class GitSshTransport implements GitTransport {
   /** A `git-upload-pack` process that has listed its branches and waits for a fetch request. */
-  private listing: SshProgram | null = null;
+  private listing: RemoteProgram | null = null;
 
   constructor(
     private readonly place: SshLocation,
-    private readonly command: SshCommand,
+    private readonly command: SystemSshSettings,
   ) {}
 
   async advertisement(): Promise<Buffer> {
@@ -34,7 +34,7 @@ export class GitSsh implements GitTransport {
       // Throws for a SHA-256 repository. If it is empty, older servers report its format only here.
       parseAdvertisement(branches);
     } catch (error) {
-      program.write(NOTHING_WANTED);
+      program.write(EMPTY_FETCH_REQUEST);
       await program.finish();
       throw error;
     }
@@ -46,9 +46,11 @@ export class GitSsh implements GitTransport {
     return this.leave();
   }
 
-  private async start(service: string): Promise<readonly [program: SshProgram, branches: Buffer]> {
-    const line = `${service} ${literal(this.place.path)}`;
-    const program = await SshProgram.start(this.command, this.place, line);
+  private async start(
+    service: string,
+  ): Promise<readonly [program: RemoteProgram, branches: Buffer]> {
+    const line = `${service} ${shellQuoteLiteral(this.place.path)}`;
+    const program = await RemoteProgram.start(this.command, this.place, line);
     return [program, await program.read(advertisementEnd)];
   }
 
@@ -56,7 +58,7 @@ export class GitSsh implements GitTransport {
   private async leave(): Promise<void> {
     const program = this.listing;
     this.listing = null;
-    program?.write(NOTHING_WANTED);
+    program?.write(EMPTY_FETCH_REQUEST);
     await program?.finish();
   }
 }

@@ -10,25 +10,25 @@ import { utf8 } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import { STORED_FILE_BYTES_MAX } from '../../core/limits.js';
 import type { CacheFile, FileStorage, StoredFile } from '../../core/ports.js';
-import { Spool } from '../disk/spool.js';
+import { SpillBuffer } from '../disk/spool.js';
 import {
-  commitObject,
-  gitObject,
+  makeCommitObject,
+  makeGitObject,
   readPack,
-  treeEntries,
-  treeObject,
+  parseTreeEntries,
+  makeTreeObject,
   treeOfCommit,
   writePack,
-  type NamedObject,
+  type GitObjectWithId,
   type PackedObject,
 } from './gitPack.js';
 import {
-  fetchRequest,
-  NO_OBJECT,
-  PackAnswer,
+  encodeFetchRequest,
+  ZERO_OBJECT_ID,
+  FetchResponseParser,
   parseAdvertisement,
-  pushRefusal,
-  pushRequest,
+  parsePushRefusal,
+  encodePushRequest,
   type ObjectId,
 } from './gitProtocol.js';
 import { checkStoredName } from './names.js';
@@ -80,7 +80,7 @@ export class GitStorage implements FileStorage {
   #capabilities: readonly string[] = [];
   /** Fetched contents that nobody has asked for yet. */
   readonly #fetched = new Map<ObjectId, PackedObject>();
-  readonly #packs: Spool[] = [];
+  readonly #packs: SpillBuffer[] = [];
   readonly #fetching = new Map<string, Promise<void>>();
   /** Names of files that the next push leaves out. */
   readonly #deleted = new Set<string>();
@@ -121,13 +121,13 @@ export class GitStorage implements FileStorage {
     for (const [name] of files) checkFileName(name);
     for (let from = 0; from < files.length;) {
       const [folder] = split(files[from]![0]);
-      const added = new Map<string, NamedObject>();
+      const added = new Map<string, GitObjectWithId>();
       let size = 0;
       for (; from < files.length; from++) {
         const [name, bytes] = files[from]!;
         const isFull = size > 0 && size + bytes.byteLength > GIT_PUSH_BYTES_MAX;
         if (isFull || split(name)[0] !== folder) break;
-        added.set(split(name)[1], gitObject('blob', bytes));
+        added.set(split(name)[1], makeGitObject('blob', bytes));
         size += bytes.byteLength;
       }
       await this.#push(folder, added);
@@ -188,10 +188,14 @@ export class GitStorage implements FileStorage {
   async #fetch(folders: readonly string[], newOnly: boolean): Promise<void> {
     const wants = folders.map((folder) => this.#tips!.get(folder)!);
     const known = folders.flatMap((folder) => this.#branches.get(folder)?.tip ?? []);
-    const request = fetchRequest(this.#capabilities, [...new Set(wants)], newOnly ? known : []);
-    const pack = new Spool();
+    const request = encodeFetchRequest(
+      this.#capabilities,
+      [...new Set(wants)],
+      newOnly ? known : [],
+    );
+    const pack = new SpillBuffer();
     this.#packs.push(pack);
-    const answer = new PackAnswer(pack);
+    const answer = new FetchResponseParser(pack);
     await this.transport.fetch(request, (piece) => answer.add(piece));
     answer.end();
     const objects = readPack(pack, STORED_FILE_BYTES_MAX);
@@ -209,14 +213,14 @@ export class GitStorage implements FileStorage {
     });
   }
 
-  async #push(folder: string, added: ReadonlyMap<string, NamedObject>): Promise<void> {
+  async #push(folder: string, added: ReadonlyMap<string, GitObjectWithId>): Promise<void> {
     const old = await this.#branch(folder);
     const kept = [...(old?.files ?? [])].filter(
       ([name]) => !this.#deleted.has(`${folder}/${name}`),
     );
     const files = new Map<string, File>(kept);
     for (const [name, { id, bytes }] of added) files.set(name, { id, size: bytes.byteLength });
-    const tree = treeObject([...files].map(([name, { id }]) => ({ name, id })));
+    const tree = makeTreeObject([...files].map(([name, { id }]) => ({ name, id })));
     const objects = [tree, ...added.values()];
     const tip = old?.tip ?? null;
     const all = stepsOf(old);
@@ -227,7 +231,7 @@ export class GitStorage implements FileStorage {
     let refusal: string | null = null;
     for (const before of bases) {
       const parent = before.at(-1)?.commit ?? null;
-      const commit = commitObject(tree.id, parent, Math.floor(Date.now() / 1_000));
+      const commit = makeCommitObject(tree.id, parent, Math.floor(Date.now() / 1_000));
       refusal = await this.#update(folder, tip, [commit, ...objects]);
       if (refusal !== null) continue;
       this.#tips?.set(folder, commit.id);
@@ -248,14 +252,14 @@ export class GitStorage implements FileStorage {
   async #update(
     folder: string,
     old: ObjectId | null,
-    objects: readonly NamedObject[],
+    objects: readonly GitObjectWithId[],
   ): Promise<string | null> {
     const [commit] = objects;
     const pack = writePack(objects);
     const ref = `${BRANCHES}${folder}`;
-    const request = pushRequest({ ref, old: old ?? NO_OBJECT, new: commit!.id, pack });
+    const request = encodePushRequest({ ref, old: old ?? ZERO_OBJECT_ID, new: commit!.id, pack });
     try {
-      return pushRefusal(await this.transport.push(request));
+      return parsePushRefusal(await this.transport.push(request));
     } catch (error) {
       // The push may have arrived despite the error, so the tips must be listed again.
       this.#tips = null;
@@ -316,7 +320,7 @@ function branchIn(
   if (tree === undefined) return null;
   const sizes = new Map([...(old?.files.values() ?? [])].map(({ id, size }) => [id, size]));
   const files = new Map<string, File>();
-  for (const { name, id } of treeEntries(tree.read())) {
+  for (const { name, id } of parseTreeEntries(tree.read())) {
     const size = objects.get(id)?.size ?? sizes.get(id);
     if (size === undefined) return null;
     files.set(name, { id, size });

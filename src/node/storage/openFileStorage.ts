@@ -1,11 +1,11 @@
 /** Opens the storage at an address. Each kind of address has one adapter in this folder. */
 import type { CacheFile, FileStorage } from '../../core/ports.js';
-import type { SshCommand, SshLocation } from '../ssh/systemSsh.js';
+import type { SystemSshSettings, SshLocation } from '../ssh/systemSsh.js';
 import { readAwsConfig } from './awsConfig.js';
 import { FolderStorage } from './folderStorage.js';
-import { GitCredentials } from './gitCredentials.js';
-import { GitHttps } from './gitHttps.js';
-import { GitSsh } from './gitSsh.js';
+import { GitCredentialHelper } from './gitCredentials.js';
+import { GitHttpsTransport } from './gitHttps.js';
+import { GitSshTransport } from './gitSsh.js';
 import { GitStorage } from './gitStorage.js';
 import { S3Storage, type S3Location } from './s3Storage.js';
 import { SftpStorage } from './sftpStorage.js';
@@ -32,7 +32,7 @@ export type StorageAddress =
 
 export interface StorageOptions {
   /** The user's `ssh`. */
-  readonly ssh: SshCommand;
+  readonly ssh: SystemSshSettings;
   readonly env: Readonly<Record<string, string | undefined>>;
   /** Whether the user can be asked for a password. */
   readonly interactive: boolean;
@@ -46,7 +46,7 @@ export function openFileStorage(
   { env, interactive, cache, ssh }: StorageOptions,
 ): FileStorage {
   if (address.kind === 'folder') return new FolderStorage(address.folder);
-  if (address.kind === 'git-ssh') return new GitStorage(new GitSsh(address, ssh), cache);
+  if (address.kind === 'git-ssh') return new GitStorage(new GitSshTransport(address, ssh), cache);
   if (address.kind === 'sftp') return new SftpStorage(address, ssh);
   if (address.kind === 's3') {
     const { endpoint, region } = address;
@@ -58,6 +58,6 @@ export function openFileStorage(
     });
   }
   const url = new URL(address.url);
-  const credentials = new GitCredentials(url, env);
-  return new GitStorage(new GitHttps(url, { credentials, interactive }), cache);
+  const credentials = new GitCredentialHelper(url, env);
+  return new GitStorage(new GitHttpsTransport(url, { credentials, interactive }), cache);
 }

@@ -6,7 +6,7 @@ import { WnError } from '../../core/errors.js';
 import { STORED_FILE_BYTES_MAX } from '../../core/limits.js';
 import type { FileStorage, StoredFile } from '../../core/ports.js';
 import { WebClient, type WebResponse } from '../net/webClient.js';
-import { REFUSED_LOGIN } from '../ssh/remoteCommand.js';
+import { LOGIN_REFUSED_REASON } from '../ssh/remoteCommand.js';
 import type { AwsConfig, AwsCredentials } from './awsConfig.js';
 import { checkStoredName } from './names.js';
 import { encodePath, encodeQuery, signAws } from './signAws.js';
@@ -173,7 +173,7 @@ export class S3Storage implements FileStorage {
     if (LOGIN_FAULTS.test(code)) {
       return new WnError('denied', `${host} refuses the AWS credentials for ${bucket}: ${code}`, {
         hint: 'nothing is lost; they need s3:ListBucket, GetObject, PutObject and DeleteObject there',
-        details: { host, reason: REFUSED_LOGIN },
+        details: { host, reason: LOGIN_REFUSED_REASON },
       });
     }
     return new WnError('unreachable', `${host} refuses a request for ${bucket}: ${code}`, {

@@ -3,18 +3,18 @@ import { WnError } from '../../core/errors.js';
 import { STORED_FILE_BYTES_MAX } from '../../core/limits.js';
 import type { FileStorage, StoredFile } from '../../core/ports.js';
 import { TEMP_PREFIX } from '../disk/durable.js';
-import { Sftp } from '../ssh/sftp.js';
-import type { SshCommand, SshLocation } from '../ssh/systemSsh.js';
+import { SftpClient } from '../ssh/sftp.js';
+import type { SystemSshSettings, SshLocation } from '../ssh/systemSsh.js';
 import { checkStoredName } from './names.js';
 
 export class SftpStorage implements FileStorage {
   private readonly root: string;
-  private connecting: Promise<Sftp> | null = null;
+  private connecting: Promise<SftpClient> | null = null;
   private readonly made = new Set<string>();
 
   constructor(
     private readonly place: SshLocation,
-    private readonly command: SshCommand,
+    private readonly command: SystemSshSettings,
   ) {
     // A server begins in the user's home, and knows no `~`.
     const path = place.path.replace(/^~\/*/, '').replace(/\/+$/, '');
@@ -59,9 +59,9 @@ export class SftpStorage implements FileStorage {
    * Connects once, and checks that the root exists. A missing root isn't created, since its disk
    * may only be unmounted.
    */
-  private connect(): Promise<Sftp> {
+  private connect(): Promise<SftpClient> {
     this.connecting ??= (async () => {
-      const sftp = await Sftp.connect(this.command, this.place);
+      const sftp = await SftpClient.connect(this.command, this.place);
       if ((await sftp.attributes(this.root || '/')) !== null) return sftp;
       await sftp.close();
       const { host } = this.place;
@@ -74,7 +74,7 @@ export class SftpStorage implements FileStorage {
     return this.connecting;
   }
 
-  private async below(sftp: Sftp, folder: string, prefix: string): Promise<StoredFile[]> {
+  private async below(sftp: SftpClient, folder: string, prefix: string): Promise<StoredFile[]> {
     const entries = (await sftp.readFolder(folder || '/')) ?? [];
     const found = entries
       .filter((entry) => !entry.name.startsWith('.'))
@@ -87,7 +87,12 @@ export class SftpStorage implements FileStorage {
   }
 
   /** Writes under a temporary name first, which a later attempt overwrites. */
-  private async write(sftp: Sftp, name: string, path: string, bytes: Uint8Array): Promise<void> {
+  private async write(
+    sftp: SftpClient,
+    name: string,
+    path: string,
+    bytes: Uint8Array,
+  ): Promise<void> {
     const folders = name.split('/').slice(0, -1);
     for (const [index] of folders.entries()) {
       const folder = `${this.root}/${folders.slice(0, index + 1).join('/')}`;

@@ -19,7 +19,7 @@ export function gitFolder(folder: string): string | null {
 }
 
 /** The top of the Git work tree that a folder is in; null if it is in none. */
-export function gitTop(folder: string): string | null {
+export function gitWorkTreeRoot(folder: string): string | null {
   for (let top = folder; ; top = dirname(top)) {
     if (gitFolder(top) !== null) return top;
     if (dirname(top) === top) return null;
@@ -33,7 +33,7 @@ export function sharedGitFolder(git: string): string {
 }
 
 /** The output of `git` in a folder of a work tree; null if it fails or isn't installed. */
-export function askGit(
+export function gitOutputOrNull(
   folder: string,
   args: readonly string[],
   env: Environment = process.env,

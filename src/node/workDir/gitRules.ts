@@ -5,14 +5,20 @@
  */
 import { lstatSync, realpathSync } from 'node:fs';
 import { dirname, join, relative, resolve, sep } from 'node:path';
-import type { OuterRules } from '../../core/ports.js';
-import { askGit, gitFolder, gitTop, sharedGitFolder, type Environment } from './gitCheckout.js';
+import type { OuterIgnoreFile } from '../../core/ports.js';
+import {
+  gitOutputOrNull,
+  gitFolder,
+  gitWorkTreeRoot,
+  sharedGitFolder,
+  type Environment,
+} from './gitCheckout.js';
 import { readText } from '../disk/readFile.js';
 
 /** The weakest rules come first, as in Git. Empty if `root` is in no checkout. */
-export function gitRulesAbove(root: string, env: Environment): readonly OuterRules[] {
+export function outerGitIgnoreRules(root: string, env: Environment): readonly OuterIgnoreFile[] {
   const folder = realpathSync(root);
-  const top = gitTop(folder);
+  const top = gitWorkTreeRoot(folder);
   const git = top === null ? null : gitFolder(top);
   if (top === null || git === null) return [];
   const files = [
@@ -29,12 +35,12 @@ export function gitRulesAbove(root: string, env: Environment): readonly OuterRul
 
 /** Git's `core.ignoreCase`. If it isn't set, or `root` is in no checkout, the disk decides. */
 export function gitIgnoresCase(root: string, env: Environment, onDisk: boolean): boolean {
-  const top = gitTop(realpathSync(root));
+  const top = gitWorkTreeRoot(realpathSync(root));
   const git = top === null ? null : gitFolder(top);
   // `git init` writes the value that matches the disk. Only another value is worth running `git`.
   const other = new RegExp(`ignorecase(?! = ${onDisk}$)`, 'im');
   if (top === null || git === null || !maySet(other, git, env)) return onDisk;
-  const answer = askGit(top, ['config', '--type=bool', '--get', 'core.ignoreCase'], env);
+  const answer = gitOutputOrNull(top, ['config', '--type=bool', '--get', 'core.ignoreCase'], env);
   return answer === null ? onDisk : answer.trim() === 'true';
 }
 
@@ -54,7 +60,7 @@ function excludesFile(top: string, git: string, env: Environment): string | null
   const ofUser = userConfigFolder(env);
   const byDefault = ofUser === null ? null : join(ofUser, 'git', 'ignore');
   if (!maySet(/excludesfile/i, git, env)) return byDefault;
-  const answer = askGit(top, ['config', '--type=path', '--get', 'core.excludesFile'], env);
+  const answer = gitOutputOrNull(top, ['config', '--type=path', '--get', 'core.excludesFile'], env);
   if (answer === null) return byDefault;
   const named = answer.replace(/\n$/, '');
   return named === '' ? null : resolve(top, named);

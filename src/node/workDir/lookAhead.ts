@@ -10,8 +10,8 @@ import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { SHARE_ENV, Worker } from 'node:worker_threads';
 import { LOOK_AHEAD_FILES_MIN, LOOK_AHEAD_THREADS_MAX } from '../../core/limits.js';
-import type { LookAhead, PackedFiles } from '../../core/ports.js';
-import { UntouchedChecker, STATE, type SharedScanBuffers } from './lookShared.js';
+import type { ParallelStatCheck, PackedFileStats } from '../../core/ports.js';
+import { UnchangedFileChecker, FILE_CHECK_STATE, type SharedScanBuffers } from './lookShared.js';
 
 /** Built beside the bundle. Sources use the built one, too, since a thread loads no TypeScript. */
 const THREAD = join(
@@ -22,18 +22,18 @@ const THREAD = join(
 const THREAD_YOUNG_MIB = 2;
 
 /** Returns how many threads to start. None for few files, since a start takes about 40 ms. */
-export function threadsFor(files: number, processors?: number): number {
+export function statThreadCount(files: number, processors?: number): number {
   if (files < LOOK_AHEAD_FILES_MIN) return 0;
   return Math.min((processors ?? availableParallelism()) - 1, LOOK_AHEAD_THREADS_MAX);
 }
 
 /** Checks `files` below the folder `root` on so many threads. */
-export function startLookAhead(
+export function startStatThreads(
   root: string,
-  files: PackedFiles,
+  files: PackedFileStats,
   threads: number,
   program = THREAD,
-): ThreadedLookAhead {
+): ThreadedStatChecker {
   const count = files.offsets.length;
   const shared: SharedScanBuffers = {
     root,
@@ -42,7 +42,7 @@ export function startLookAhead(
     rest: new Int32Array(new SharedArrayBuffer(4)),
   };
   shared.rest[0] = count;
-  return new ThreadedLookAhead(
+  return new ThreadedStatChecker(
     shared,
     Array.from({ length: threads }, () => startThread(shared, program)),
   );
@@ -61,22 +61,23 @@ function startThread(shared: SharedScanBuffers, program: string): Promise<void> 
   });
 }
 
-export class ThreadedLookAhead implements LookAhead {
-  private readonly checker: UntouchedChecker;
+export class ThreadedStatChecker implements ParallelStatCheck {
+  private readonly checker: UnchangedFileChecker;
 
   constructor(
     private readonly shared: SharedScanBuffers,
     private readonly threads: readonly Promise<void>[],
   ) {
-    this.checker = new UntouchedChecker(shared.root, shared.files);
+    this.checker = new UnchangedFileChecker(shared.root, shared.files);
   }
 
   isUntouched(number: number): boolean {
     const { states } = this.shared;
     if (number >= states.length) return false;
     const state = Atomics.load(states, number);
-    if (state === STATE.untouched || state === STATE.touched) return state === STATE.untouched;
-    Atomics.store(states, number, STATE.taken);
+    if (state === FILE_CHECK_STATE.untouched || state === FILE_CHECK_STATE.touched)
+      return state === FILE_CHECK_STATE.untouched;
+    Atomics.store(states, number, FILE_CHECK_STATE.taken);
     return this.checker.isUntouched(number);
   }
 

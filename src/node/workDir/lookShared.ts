@@ -3,17 +3,17 @@
  * the packed records in place, since it runs for up to 100,000 files.
  */
 import { lstatSync } from 'node:fs';
-import { isPackedUntouched, packedPath, packedType } from '../../core/model/packedFile.js';
-import type { PackedFiles } from '../../core/ports.js';
+import { matchesPackedStat, packedPath, packedType } from '../../core/model/packedFile.js';
+import type { PackedFileStats } from '../../core/ports.js';
 import { toFileStat } from '../disk/entries.js';
 
 /** How far the check of a file is. `open`: not begun. `taken`: the calling thread does it. */
-export const STATE = { open: 0, taken: 1, untouched: 2, touched: 3 } as const;
+export const FILE_CHECK_STATE = { open: 0, taken: 1, untouched: 2, touched: 3 } as const;
 
 /** Everything here is on SharedArrayBuffers. */
 export interface SharedScanBuffers {
   readonly root: string;
-  readonly files: PackedFiles;
+  readonly files: PackedFileStats;
   /** By number of the file. */
   readonly states: Uint8Array;
   /** One counter: the number of files at the start of the list that no thread has taken yet. */
@@ -21,13 +21,13 @@ export interface SharedScanBuffers {
 }
 
 /** Checks whether a file is unchanged; false for folders, and for files that can't be read. */
-export class UntouchedChecker {
+export class UnchangedFileChecker {
   private readonly view: DataView;
   private readonly bytes: Buffer;
 
   constructor(
     private readonly root: string,
-    private readonly files: PackedFiles,
+    private readonly files: PackedFileStats,
   ) {
     // A Buffer arrives in a worker thread as a plain Uint8Array, so it is wrapped again.
     const { buffer, byteOffset, byteLength } = files.bytes;
@@ -41,7 +41,7 @@ export class UntouchedChecker {
     try {
       const path = `${this.root}/${packedPath(this.bytes, at)}`;
       const stat = lstatSync(path, { throwIfNoEntry: false });
-      return stat !== undefined && isPackedUntouched(this.view, at, toFileStat(stat));
+      return stat !== undefined && matchesPackedStat(this.view, at, toFileStat(stat));
     } catch {
       return false; // the caller finds out what is wrong, and reports it
     }

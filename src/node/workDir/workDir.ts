@@ -6,37 +6,37 @@
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
 import { assert, WnError } from '../../core/errors.js';
-import { isSameFile } from '../../core/fileStat.js';
+import { isFileUnchanged } from '../../core/fileStat.js';
 import { WORKDIR_FILE_BYTES_MAX } from '../../core/limits.js';
 import type {
   DirEntry,
   FileStat,
   FileWrite,
-  LookAhead,
-  OuterRules,
-  PackedFiles,
+  ParallelStatCheck,
+  OuterIgnoreFile,
+  PackedFileStats,
   Path,
   WorkDir,
   WriteOptions,
-  Written,
+  WriteAllResult,
 } from '../../core/ports.js';
-import { syncFolderSync, TEMP_PREFIX } from '../disk/durable.js';
-import { entriesOf, toFileStat, reliableStat } from '../disk/entries.js';
-import { errnoOf, isMissing, worldFault } from '../disk/faults.js';
-import { startLookAhead, threadsFor } from './lookAhead.js';
-import { checkName, checkPath, foldersAbove, parentOf } from '../disk/paths.js';
+import { fsyncFolderSync, TEMP_PREFIX } from '../disk/durable.js';
+import { readFolderEntries, toFileStat, withoutUnreliableTimes } from '../disk/entries.js';
+import { errnoOf, isMissingFileError, toFileError } from '../disk/faults.js';
+import { startStatThreads, statThreadCount } from './lookAhead.js';
+import { checkLastPathPart, checkRelativePath, foldersAbove, parentOf } from '../disk/paths.js';
 import { readRange } from '../disk/readFile.js';
 import { keepsPermissions, probeTraits } from '../disk/probes.js';
-import { writeTogether, type StagedWrite } from './writeFiles.js';
+import { writeFilesInBatches, type StagedWrite } from './writeFiles.js';
 import type { Traits } from '../disk/probes.js';
 import {
-  badName,
-  behindSymlink,
-  linkless,
-  replaced,
-  taken,
-  tooLarge,
-  workFault,
+  badFileNameError,
+  behindSymlinkError,
+  noSymlinksError,
+  changedMeanwhileError,
+  pathTakenError,
+  fileTooLargeError,
+  toWorkFileError,
 } from './workFaults.js';
 import * as workfile from './workFile.js';
 
@@ -44,7 +44,7 @@ export interface WorkDirOptions {
   /** The repository's storage; paths of `saveAs` are relative to it. */
   readonly savedRoot?: string;
   /** Ignore rules from outside of the folder; none if left out. */
-  readonly outerRules?: () => readonly OuterRules[];
+  readonly outerRules?: () => readonly OuterIgnoreFile[];
   /** Whether ignore rules match any letter case, given whether the disk does. Default: as the disk. */
   readonly rulesIgnoreCase?: (onDisk: boolean) => boolean;
   /** Returns a file's recorded executable bit. Used on disks without permissions, such as FAT. */
@@ -59,7 +59,7 @@ export function openWorkDir(root: string, options: WorkDirOptions = {}): WorkDir
 class DiskWorkDir implements WorkDir {
   readonly #root: string;
   readonly #savedRoot: string | null;
-  readonly outerRules: () => readonly OuterRules[];
+  readonly outerRules: () => readonly OuterIgnoreFile[];
   readonly rulesIgnoreCase: () => boolean;
   readonly #wasExecutable: ((path: Path) => boolean) | null;
   readonly #checked = new Set<Path>();
@@ -84,14 +84,14 @@ class DiskWorkDir implements WorkDir {
    * system, since no file watcher looks there, else the working directory.
    */
   #probed(): string {
-    const saved = this.#savedRoot === null ? undefined : workfile.statOf(this.#savedRoot);
-    const here = workfile.statOf(this.#root);
+    const saved = this.#savedRoot === null ? undefined : workfile.lstatIfExists(this.#savedRoot);
+    const here = workfile.lstatIfExists(this.#root);
     const sameDisk = saved !== undefined && saved.dev === here?.dev;
     return sameDisk ? (this.#savedRoot ?? this.#root) : this.#root;
   }
 
   #toFileStat(path: Path, stat: fs.Stats): FileStat {
-    const found = reliableStat(toFileStat(stat));
+    const found = withoutUnreliableTimes(toFileStat(stat));
     if (this.#wasExecutable === null || found.kind !== 'file') return found;
     this.#hasRunBits ??= keepsPermissions(this.#probed());
     return this.#hasRunBits ? found : { ...found, executable: this.#wasExecutable(path) };
@@ -101,27 +101,27 @@ class DiskWorkDir implements WorkDir {
     if (this.stat(path)?.kind !== 'folder') return null;
     this.#remember(path);
     try {
-      return entriesOf(this.#absolute(path));
+      return readFolderEntries(this.#absolute(path));
     } catch (error) {
-      if (isMissing(error)) return null;
-      throw workFault(error, path);
+      if (isMissingFileError(error)) return null;
+      throw toWorkFileError(error, path);
     }
   }
 
   stat(path: Path): FileStat | null {
     return this.#inspect(path, (absolute) => {
-      const stat = workfile.statOf(absolute);
+      const stat = workfile.lstatIfExists(absolute);
       return stat === undefined ? null : this.#toFileStat(path, stat);
     });
   }
 
   read(path: Path): Uint8Array | null {
     return this.#inspect(path, (absolute) => {
-      const fd = workfile.openRegular(absolute);
+      const fd = workfile.openRegularFile(absolute);
       if (fd === null) return null;
       try {
         const { size } = fs.fstatSync(fd);
-        if (size > WORKDIR_FILE_BYTES_MAX) throw tooLarge(path, size);
+        if (size > WORKDIR_FILE_BYTES_MAX) throw fileTooLargeError(path, size);
         return readRange(fd, 0, WORKDIR_FILE_BYTES_MAX);
       } finally {
         fs.closeSync(fd);
@@ -139,9 +139,9 @@ class DiskWorkDir implements WorkDir {
     });
   }
 
-  lookAhead(files: PackedFiles): LookAhead | null {
-    const threads = threadsFor(files.offsets.length);
-    return threads === 0 ? null : startLookAhead(this.#root, files, threads);
+  lookAhead(files: PackedFileStats): ParallelStatCheck | null {
+    const threads = statThreadCount(files.offsets.length);
+    return threads === 0 ? null : startStatThreads(this.#root, files, threads);
   }
 
   write(
@@ -154,14 +154,14 @@ class DiskWorkDir implements WorkDir {
       { path, content: () => pieces, over: this.stat(path), ...options },
       0,
     );
-    const made = begun && this.#finish(begun, workfile.syncTempSync(begun.temp));
-    if (made === null) throw replaced(path);
+    const made = begun && this.#finish(begun, workfile.fsyncAndCloseSync(begun.temp));
+    if (made === null) throw changedMeanwhileError(path);
     this.#syncNames([path]);
     return made;
   }
 
-  writeAll(files: readonly FileWrite[]): Promise<Written> {
-    return writeTogether(
+  writeAll(files: readonly FileWrite[]): Promise<WriteAllResult> {
+    return writeFilesInBatches(
       {
         begin: (file, slot) => this.#begin(file, slot),
         finish: (begun, failure) => this.#finish(begun, failure),
@@ -188,7 +188,7 @@ class DiskWorkDir implements WorkDir {
     this.#change(path, (absolute) => {
       this.#makeFolders(path);
       makeLink(target, absolute, path);
-      syncFolderSync(dirname(absolute));
+      fsyncFolderSync(dirname(absolute));
     });
     return this.#made(path);
   }
@@ -200,42 +200,43 @@ class DiskWorkDir implements WorkDir {
   rename(from: Path, to: Path): FileStat {
     this.#change(from, (source) => {
       const target = this.#locate(to);
-      const moving = workfile.statOf(source);
+      const moving = workfile.lstatIfExists(source);
       if (moving === undefined) throw new WnError('not_found', `there is no '${from}'`);
       this.#makeFolders(to);
-      const there = workfile.statOf(target);
+      const there = workfile.lstatIfExists(target);
       const respelled = there !== undefined && this.#isOneName(from, to);
-      if (there !== undefined && !respelled) throw taken(to);
-      if (respelled) workfile.renameSpelling(source, target);
+      if (there !== undefined && !respelled) throw pathTakenError(to);
+      if (respelled) workfile.renameToEquivalentName(source, target);
       else giveName(to, [source, dirname(target)], () => fs.renameSync(source, target));
-      syncFolderSync(dirname(target));
-      if (parentOf(from) !== parentOf(to)) syncFolderSync(dirname(source));
+      fsyncFolderSync(dirname(target));
+      if (parentOf(from) !== parentOf(to)) fsyncFolderSync(dirname(source));
     });
     return this.#made(to);
   }
 
   remove(path: Path, options: { saveAs?: Path } = {}): void {
     this.#change(path, (target) => {
-      const old = workfile.statOf(target);
+      const old = workfile.lstatIfExists(target);
       if (old === undefined) return;
       if (old.isDirectory()) throw new WnError('invalid', `'${path}' is a folder, not a file`);
       if (old.isFile()) this.#save(target, options.saveAs);
-      if (!workfile.sameFile(old, workfile.statOf(target))) throw replaced(path);
+      if (!workfile.hasSameInode(old, workfile.lstatIfExists(target)))
+        throw changedMeanwhileError(path);
       fs.unlinkSync(target);
-      syncFolderSync(dirname(target));
+      fsyncFolderSync(dirname(target));
     });
   }
 
   removeFolder(path: Path): boolean {
     return this.#change(path, (folder) => {
-      const stat = workfile.statOf(folder);
+      const stat = workfile.lstatIfExists(folder);
       if (stat === undefined) return true;
       if (!stat.isDirectory()) throw new WnError('invalid', `'${path}' is not a folder`);
       const names = fs.readdirSync(folder);
       if (names.some((name) => !name.startsWith(TEMP_PREFIX))) return false;
       workfile.clearLeftovers(folder);
       fs.rmdirSync(folder);
-      syncFolderSync(dirname(folder));
+      fsyncFolderSync(dirname(folder));
       return true;
     });
   }
@@ -247,13 +248,13 @@ class DiskWorkDir implements WorkDir {
   /** Writes the new content to a temporary file. Null if the target no longer matches `over`. */
   #begin({ path, content, over, executable, saveAs }: FileWrite, slot: number): StagedWrite | null {
     return this.#change(path, (target) => {
-      const there = workfile.statOf(target);
-      if (!isSameFile(over, there === undefined ? null : this.#toFileStat(path, there)))
+      const there = workfile.lstatIfExists(target);
+      if (!isFileUnchanged(over, there === undefined ? null : this.#toFileStat(path, there)))
         return null;
-      if (there?.isDirectory() === true) throw taken(path);
+      if (there?.isDirectory() === true) throw pathTakenError(path);
       this.#makeFolders(path);
       const old = there?.isFile() === true ? there : null;
-      const folder = workfile.statOf(dirname(target));
+      const folder = workfile.lstatIfExists(dirname(target));
       const temp = workfile.writeTemp(target, slot, content(), old, executable);
       return { path, over, old, folder, temp, saveAs };
     });
@@ -270,7 +271,7 @@ class DiskWorkDir implements WorkDir {
         if (failure !== null) throw failure;
         const saved = old === null ? null : this.#save(target, saveAs);
         this.#expectFolder(path, folder);
-        if (!isSameFile(over, this.stat(path))) {
+        if (!isFileUnchanged(over, this.stat(path))) {
           if (saved !== null) fs.unlinkSync(saved);
           return null;
         }
@@ -286,7 +287,7 @@ class DiskWorkDir implements WorkDir {
   #syncNames(paths: readonly Path[]): void {
     const one = new Map(paths.map((path) => [parentOf(path), path]));
     for (const path of one.values())
-      this.#change(path, (target) => syncFolderSync(dirname(target)));
+      this.#change(path, (target) => fsyncFolderSync(dirname(target)));
   }
 
   /** Reads at `path`; null if a folder on the way is missing. */
@@ -295,7 +296,7 @@ class DiskWorkDir implements WorkDir {
       if (path !== '' && !this.#reachable(path)) return null;
       return run(this.#absolute(path));
     } catch (error) {
-      throw workFault(error, path);
+      throw toWorkFileError(error, path);
     }
   }
 
@@ -304,8 +305,8 @@ class DiskWorkDir implements WorkDir {
     try {
       return run(this.#locate(path));
     } catch (error) {
-      if (errnoOf(error) === 'EEXIST') throw taken(path);
-      throw workFault(error, path);
+      if (errnoOf(error) === 'EEXIST') throw pathTakenError(path);
+      throw toWorkFileError(error, path);
     } finally {
       this.#checked.clear();
     }
@@ -321,14 +322,14 @@ class DiskWorkDir implements WorkDir {
   #reachable(path: Path): boolean {
     const parent = parentOf(path);
     if (this.#checked.has(parent)) {
-      checkName(path, parent);
+      checkLastPathPart(path, parent);
       return true;
     }
-    checkPath(path);
+    checkRelativePath(path);
     for (const folder of foldersAbove(path)) {
       if (this.#checked.has(folder)) continue;
-      const stat = workfile.statOf(this.#absolute(folder));
-      if (stat?.isSymbolicLink() === true) throw behindSymlink(path, folder);
+      const stat = workfile.lstatIfExists(this.#absolute(folder));
+      if (stat?.isSymbolicLink() === true) throw behindSymlinkError(path, folder);
       if (stat?.isDirectory() !== true) return false;
       this.#remember(folder);
     }
@@ -347,19 +348,20 @@ class DiskWorkDir implements WorkDir {
   #makeFolders(path: Path): void {
     for (const folder of foldersAbove(path)) {
       const absolute = this.#absolute(folder);
-      const stat = workfile.statOf(absolute);
-      if (stat?.isSymbolicLink() === true) throw behindSymlink(path, folder);
+      const stat = workfile.lstatIfExists(absolute);
+      if (stat?.isSymbolicLink() === true) throw behindSymlinkError(path, folder);
       if (stat?.isDirectory() === true) continue;
-      if (stat !== undefined) throw taken(folder);
+      if (stat !== undefined) throw pathTakenError(folder);
       giveName(folder, [dirname(absolute)], () => fs.mkdirSync(absolute));
-      syncFolderSync(dirname(absolute));
+      fsyncFolderSync(dirname(absolute));
     }
   }
 
   /** Throws unless the folder of `path` is still the one that got the new content. */
   #expectFolder(path: Path, folder: fs.Stats | undefined): void {
     this.#locate(path);
-    if (workfile.sameFile(folder, workfile.statOf(this.#absolute(parentOf(path))))) return;
+    if (workfile.hasSameInode(folder, workfile.lstatIfExists(this.#absolute(parentOf(path)))))
+      return;
     throw new WnError('busy', `the folder of '${path}' was replaced just now; it was left alone`, {
       hint: 'run the command again',
     });
@@ -369,13 +371,13 @@ class DiskWorkDir implements WorkDir {
   #save(target: string, saveAs: Path | undefined): string | null {
     if (saveAs === undefined) return null;
     assert(this.#savedRoot !== null, 'saveAs without a storage');
-    checkPath(saveAs);
+    checkRelativePath(saveAs);
     const saved = `${this.#savedRoot}/${saveAs}`;
     try {
       workfile.linkOrCopy(target, saved);
       return saved;
     } catch (error) {
-      throw errnoOf(error) === 'EEXIST' ? taken(saveAs) : worldFault(error, saveAs);
+      throw errnoOf(error) === 'EEXIST' ? pathTakenError(saveAs) : toFileError(error, saveAs);
     }
   }
 
@@ -418,8 +420,9 @@ function giveName(path: Path, inputs: readonly string[], call: () => void): void
     call();
   } catch (error) {
     const isRefused =
-      errnoOf(error) === 'ENOENT' && inputs.every((input) => workfile.statOf(input) !== undefined);
-    throw isRefused ? badName(path) : error;
+      errnoOf(error) === 'ENOENT' &&
+      inputs.every((input) => workfile.lstatIfExists(input) !== undefined);
+    throw isRefused ? badFileNameError(path) : error;
   }
 }
 
@@ -430,6 +433,6 @@ function makeLink(target: string, absolute: string, path: Path): void {
   try {
     giveName(path, [dirname(absolute)], () => fs.symlinkSync(target, absolute));
   } catch (error) {
-    throw NO_LINKS.has(errnoOf(error) ?? '') ? linkless(path) : error;
+    throw NO_LINKS.has(errnoOf(error) ?? '') ? noSymlinksError(path) : error;
   }
 }

@@ -2,7 +2,7 @@
 import { WnError } from '../../core/errors.js';
 import { WORKDIR_FILE_BYTES_MAX } from '../../core/limits.js';
 import type { Path } from '../../core/ports.js';
-import { errnoOf, worldFault } from '../disk/faults.js';
+import { errnoOf, toFileError } from '../disk/faults.js';
 
 const BAD_NAME = 'the file system takes no such name';
 
@@ -19,33 +19,33 @@ const OF_PATH: Readonly<Record<string, string>> = {
   ETXTBSY: 'the program that stands there is running',
 };
 
-/** Like `worldFault`, for a file of the working directory. */
-export function workFault(error: unknown, path: Path): unknown {
+/** Like `toFileError`, for a file of the working directory. */
+export function toWorkFileError(error: unknown, path: Path): unknown {
   const ofPath = OF_PATH[errnoOf(error) ?? ''];
-  return worldFault(error, path, ofPath === undefined ? {} : { ofPath });
+  return toFileError(error, path, ofPath === undefined ? {} : { ofPath });
 }
 
-export function taken(path: Path): WnError {
+export function pathTakenError(path: Path): WnError {
   return new WnError('exists', `there is something at '${path}' already; it was left as it is`);
 }
 
-export function replaced(path: Path): WnError {
+export function changedMeanwhileError(path: Path): WnError {
   return new WnError('busy', `'${path}' was changed by another program just now; it is kept`, {
     hint: 'run the command again',
   });
 }
 
-export function tooLarge(path: Path, size: number): WnError {
+export function fileTooLargeError(path: Path, size: number): WnError {
   const message = `'${path}' has ${size} bytes; a file may have ${WORKDIR_FILE_BYTES_MAX}`;
   const ofPath = 'what stands there is too large';
   return new WnError('too_large', message, { hint: 'list it in .wnignore', ofPath });
 }
 
-export function linkless(path: Path): WnError {
+export function noSymlinksError(path: Path): WnError {
   return cannotMake(path, 'the disk keeps no links');
 }
 
-export function badName(path: Path): WnError {
+export function badFileNameError(path: Path): WnError {
   return cannotMake(path, BAD_NAME);
 }
 
@@ -53,6 +53,6 @@ function cannotMake(path: Path, ofPath: string): WnError {
   return new WnError('unreadable', `'${path}' can’t be made: ${ofPath}`, { ofPath });
 }
 
-export function behindSymlink(path: Path, folder: Path): WnError {
+export function behindSymlinkError(path: Path, folder: Path): WnError {
   return new WnError('unreadable', `'${path}' is behind the symlink '${folder}': not followed`);
 }

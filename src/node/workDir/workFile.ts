@@ -7,12 +7,12 @@ import { dirname } from 'node:path';
 import {
   ensureFolder,
   FILE_MODE,
-  syncFolderSync,
+  fsyncFolderSync,
   TEMP_PREFIX,
   writeFully,
 } from '../disk/durable.js';
-import { errnoOf, isMissing } from '../disk/faults.js';
-import { withFile } from '../disk/readFile.js';
+import { errnoOf, isMissingFileError } from '../disk/faults.js';
+import { withOpenFile } from '../disk/readFile.js';
 
 const { O_NOFOLLOW, O_NONBLOCK, O_RDONLY } = fs.constants;
 const PERMISSION_BITS = 0o777;
@@ -20,32 +20,32 @@ const READ_BITS = 0o444;
 const RUN_BITS = 0o111;
 
 /** Identifies a file or folder on this machine. */
-export interface Identity {
+export interface InodeIdentity {
   readonly dev: number;
   readonly ino: number;
 }
 
-export function sameFile(a: Identity | undefined, b: Identity | undefined): boolean {
+export function hasSameInode(a: InodeIdentity | undefined, b: InodeIdentity | undefined): boolean {
   return a !== undefined && b !== undefined && a.ino === b.ino && a.dev === b.dev;
 }
 
-export function statOf(path: string): fs.Stats | undefined {
+export function lstatIfExists(path: string): fs.Stats | undefined {
   try {
     return fs.lstatSync(path, { throwIfNoEntry: false });
   } catch (error) {
-    if (isMissing(error)) return undefined;
+    if (isMissingFileError(error)) return undefined;
     throw error;
   }
 }
 
 /** A descriptor for reading a regular file; null for anything else. A pipe doesn't block. */
-export function openRegular(path: string): number | null {
+export function openRegularFile(path: string): number | null {
   let fd: number;
   try {
     fd = fs.openSync(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
   } catch (error) {
     const errno = errnoOf(error);
-    if (isMissing(error) || errno === 'ELOOP' || errno === 'ENXIO') return null;
+    if (isMissingFileError(error) || errno === 'ELOOP' || errno === 'ENXIO') return null;
     throw error;
   }
   if (fs.fstatSync(fd).isFile()) return fd;
@@ -58,13 +58,13 @@ export function readLinkBytes(path: string): Buffer | null {
   try {
     return fs.readlinkSync(path, { encoding: 'buffer' });
   } catch (error) {
-    if (isMissing(error) || errnoOf(error) === 'EINVAL') return null;
+    if (isMissingFileError(error) || errnoOf(error) === 'EINVAL') return null;
     throw error;
   }
 }
 
-/** New content under a temporary name, open until `syncTemp` or `syncTempSync`. */
-export interface Temp {
+/** New content under a temporary name, open until `fsyncAndClose` or `fsyncAndCloseSync`. */
+export interface OpenTempFile {
   readonly path: string;
   readonly fd: number;
   readonly bytes: number;
@@ -81,7 +81,7 @@ export function writeTemp(
   pieces: Iterable<Uint8Array>,
   old: fs.Stats | null,
   executable = old !== null && (old.mode & RUN_BITS) !== 0,
-): Temp {
+): OpenTempFile {
   const path = `${dirname(target)}/${TEMP_PREFIX}write-${slot}`;
   const fd = openNew(path, executable ? 0o777 : 0o666);
   try {
@@ -104,7 +104,7 @@ export function writeTemp(
 }
 
 /** Puts content and rights on disk, and closes the file. Returns the error, if there was one. */
-export function syncTempSync({ fd }: Temp): Error | null {
+export function fsyncAndCloseSync({ fd }: OpenTempFile): Error | null {
   try {
     fs.fsyncSync(fd);
   } catch (error) {
@@ -113,8 +113,8 @@ export function syncTempSync({ fd }: Temp): Error | null {
   return closed(fd);
 }
 
-/** Like `syncTempSync`, but runs the fsync on the thread pool. */
-export function syncTemp(temp: Temp | undefined): Promise<Error | null> {
+/** Like `fsyncAndCloseSync`, but runs the fsync on the thread pool. */
+export function fsyncAndClose(temp: OpenTempFile | undefined): Promise<Error | null> {
   if (temp === undefined) return Promise.resolve(null);
   return new Promise((resolve) => {
     fs.fsync(temp.fd, (error) => resolve(closed(temp.fd) ?? error));
@@ -170,7 +170,7 @@ export function clearLeftovers(folder: string): null {
 
 /** False if there is no such regular file. */
 export function setExecutable(path: string, executable: boolean): boolean {
-  const fd = openRegular(path);
+  const fd = openRegularFile(path);
   if (fd === null) return false;
   try {
     fs.fchmodSync(fd, withRunBits(fs.fstatSync(fd).mode, executable));
@@ -199,13 +199,13 @@ export function linkOrCopy(file: string, link: string): void {
     if (errnoOf(error) === 'EEXIST') throw error;
     copy(file, link);
   }
-  syncFolderSync(dirname(link));
+  fsyncFolderSync(dirname(link));
 }
 
 function copy(file: string, to: string): void {
   fs.copyFileSync(file, to, fs.constants.COPYFILE_EXCL);
   fs.chmodSync(to, FILE_MODE);
-  withFile(to, 'r+', fs.fsyncSync);
+  withOpenFile(to, 'r+', fs.fsyncSync);
 }
 
 /**
@@ -213,9 +213,9 @@ function copy(file: string, to: string): void {
  * rename(2) of a file onto itself may do nothing. The intermediate name isn't a temporary one, so
  * that the cleanup after a crash doesn't delete the file.
  */
-export function renameSpelling(from: string, to: string): void {
+export function renameToEquivalentName(from: string, to: string): void {
   const between = `${to}.renamed`;
-  if (statOf(between) !== undefined) {
+  if (lstatIfExists(between) !== undefined) {
     throw Object.assign(new Error('taken'), { code: 'EEXIST' });
   }
   fs.renameSync(from, between);

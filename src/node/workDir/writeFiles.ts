@@ -3,9 +3,9 @@
  * temporary name, and renamed after the fsyncs. `workDir.ts` has the steps for a single file.
  */
 import type { Stats } from 'node:fs';
-import { faultOfPath } from '../../core/errors.js';
-import type { FileStat, FileWrite, Path, Written } from '../../core/ports.js';
-import { syncTemp, type Temp } from './workFile.js';
+import { pathFaultOrThrow } from '../../core/errors.js';
+import type { FileStat, FileWrite, Path, WriteAllResult } from '../../core/ports.js';
+import { fsyncAndClose, type OpenTempFile } from './workFile.js';
 
 /** Maximum number of files that are open, and wait for the disk, at once. */
 const FILES_AT_A_TIME = 64;
@@ -17,7 +17,7 @@ export interface StagedWrite extends Pick<FileWrite, 'path' | 'over'> {
   readonly saveAs: Path | undefined;
   readonly old: Stats | null;
   readonly folder: Stats | undefined;
-  readonly temp: Temp;
+  readonly temp: OpenTempFile;
 }
 
 /** The steps of writing one file. Between them, the disk is synced. */
@@ -33,14 +33,17 @@ interface Steps {
   syncNames(paths: readonly Path[]): void;
 }
 
-export async function writeTogether(steps: Steps, files: readonly FileWrite[]): Promise<Written> {
+export async function writeFilesInBatches(
+  steps: Steps,
+  files: readonly FileWrite[],
+): Promise<WriteAllResult> {
   const made: (FileStat | string | null)[] = [];
   const failures: Error[] = [];
   while (made.length < files.length && failures.length === 0) {
     const begun = beginSome(steps, files.slice(made.length), failures);
     // Fsyncs only after the whole batch is written, since creating a file blocks during an fsync.
     const synced = await Promise.all(
-      begun.map((each) => syncTemp(typeof each === 'string' ? undefined : each?.temp)),
+      begun.map((each) => fsyncAndClose(typeof each === 'string' ? undefined : each?.temp)),
     );
     const finished = begun.map((each, at) => {
       if (typeof each === 'string') return each;
@@ -64,7 +67,7 @@ function resultOrReason<T>(step: () => T): T | string {
   try {
     return step();
   } catch (error) {
-    return faultOfPath(error);
+    return pathFaultOrThrow(error);
   }
 }
 

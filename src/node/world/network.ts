@@ -27,11 +27,14 @@ async function dial(
   seed: Uint8Array,
   options?: DialOptions,
 ): Promise<Connection> {
-  const [{ reachDevice }, { secureConnection }] = await Promise.all([
+  const [{ dialDirectOrViaProxy }, { startSshClientConnection }] = await Promise.all([
     import('../net/proxy.js'),
     import('../ssh/secureSsh.js'),
   ]);
-  return secureConnection(await reachDevice(address, options), { seed, expected: address.device });
+  return startSshClientConnection(await dialDirectOrViaProxy(address, options), {
+    seed,
+    expected: address.device,
+  });
 }
 
 /** Like `dial`, for a listener with a `sharedKey`. Never uses a proxy. */
@@ -40,26 +43,26 @@ async function dialLan(
   keys: { readonly seed: Uint8Array; readonly sharedKey: Uint8Array },
   { connectMs, loginMs }: { readonly connectMs: number; readonly loginMs: number },
 ): Promise<Connection> {
-  const [{ dialTcp }, { secureConnection }, { wrapTlsPsk }] = await Promise.all([
+  const [{ dialTcp }, { startSshClientConnection }, { wrapTlsPsk }] = await Promise.all([
     import('../net/tcp.js'),
     import('../ssh/secureSsh.js'),
     import('../relay/tlsPsk.js'),
   ]);
   const socket = await dialTcp(address, { connectMs });
   const stream = await wrapTlsPsk(socket, keys.sharedKey, true, loginMs);
-  return secureConnection(stream, { seed: keys.seed, expected: address.device, loginMs });
+  return startSshClientConnection(stream, { seed: keys.seed, expected: address.device, loginMs });
 }
 
 /** Accepts callers that prove a device's key. Throws `usage` if it can't listen there. */
 async function listen({ seed, sharedKey, ...options }: AcceptOptions): Promise<Listener> {
-  const [{ listenTcp }, { acceptSecure }] = await Promise.all([
+  const [{ listenTcp }, { acceptSshChannel }] = await Promise.all([
     import('../net/tcp.js'),
     import('../ssh/secureSsh.js'),
   ]);
   const secure = async (socket: Socket): Promise<SecureChannel> => {
-    if (sharedKey === undefined) return acceptSecure(socket, { seed });
+    if (sharedKey === undefined) return acceptSshChannel(socket, { seed });
     const { wrapTlsPsk } = await import('../relay/tlsPsk.js');
-    return acceptSecure(await wrapTlsPsk(socket, sharedKey, false), { seed });
+    return acceptSshChannel(await wrapTlsPsk(socket, sharedKey, false), { seed });
   };
   return listenTcp({ ...options, secure });
 }

@@ -12,12 +12,12 @@ import { WnError, orNull } from '../../core/errors.js';
 import type { Storage } from '../../core/ports.js';
 import { key, type Tables } from '../index/tables.js';
 import {
-  findPacked,
-  notePacked,
+  findPackedChunk,
+  indexPackedChunks,
   PACKS_FOLDER,
-  readPacked,
+  readPackRange,
   readPackTable,
-  runsOf,
+  groupAdjacentChunks,
   writePack,
   type PackedChunk,
 } from './packs.js';
@@ -77,8 +77,8 @@ export class Blobs {
   }
 
   read(hash: string): Uint8Array | null {
-    const packed = findPacked(this.tables, hash);
-    const bytes = packed === null ? null : readPacked(this.storage, packed);
+    const packed = findPackedChunk(this.tables, hash);
+    const bytes = packed === null ? null : readPackRange(this.storage, packed);
     return bytes ?? this.storage.readSync(this.path(hash));
   }
 
@@ -105,13 +105,13 @@ export class Blobs {
 
   /** Adds the result of `write` to the index. Needs the writer lock. */
   note({ packed }: Pick<StoredChunks, 'packed'>): void {
-    notePacked(this.tables, packed);
+    indexPackedChunks(this.tables, packed);
   }
 
   /** Adds all packs to a rebuilt index. */
   async indexPacks(): Promise<void> {
     for (const file of await this.storage.list(PACKS_FOLDER)) {
-      notePacked(this.tables, readPackTable(this.storage, file) ?? []);
+      indexPackedChunks(this.tables, readPackTable(this.storage, file) ?? []);
     }
   }
 
@@ -182,8 +182,8 @@ export class Blobs {
 
   /** Reads the chunks, adjacent ones in one read. Yields null for a missing one. */
   private *runs(chunks: readonly string[]): Generator<Uint8Array | null> {
-    for (const { place, hashes } of runsOf(this.tables, chunks)) {
-      const bytes = place && readPacked(this.storage, place);
+    for (const { place, hashes } of groupAdjacentChunks(this.tables, chunks)) {
+      const bytes = place && readPackRange(this.storage, place);
       if (bytes !== null) yield bytes;
       else for (const hash of hashes) yield this.read(hash);
     }

@@ -70,7 +70,7 @@ function parsePackTable(file: Path, table: Uint8Array): readonly PackedChunk[] {
   });
 }
 
-export function readPacked(
+export function readPackRange(
   storage: Storage,
   { file, offset, length }: PackRange,
 ): Uint8Array | null {
@@ -82,7 +82,7 @@ export function readPacked(
 
 const NAME_BYTES = 32;
 
-export function notePacked(tables: Tables, packed: readonly PackedChunk[]): void {
+export function indexPackedChunks(tables: Tables, packed: readonly PackedChunk[]): void {
   for (const { hash, file, offset, length } of packed) {
     const value = Buffer.allocUnsafe(NAME_BYTES + 8);
     value.set(fromHex(file.slice(PACKS_FOLDER.length + 1)));
@@ -92,7 +92,7 @@ export function notePacked(tables: Tables, packed: readonly PackedChunk[]): void
   }
 }
 
-export function findPacked(tables: Tables, hash: string): PackedChunk | null {
+export function findPackedChunk(tables: Tables, hash: string): PackedChunk | null {
   const value = tables.get(key.packed(hash));
   if (value === undefined) return null;
   const view = new DataView(value.buffer, value.byteOffset);
@@ -111,10 +111,10 @@ interface Run {
 }
 
 /** Groups chunks that are adjacent in a pack. Keeps their order. */
-export function* runsOf(tables: Tables, hashes: readonly string[]): Generator<Run> {
+export function* groupAdjacentChunks(tables: Tables, hashes: readonly string[]): Generator<Run> {
   let run: Run = { hashes: [], place: null };
   for (const hash of hashes) {
-    const packed = findPacked(tables, hash);
+    const packed = findPackedChunk(tables, hash);
     const place = run.place && packed && joined(run.place, packed);
     if (place === null && run.hashes.length > 0) yield run;
     run =

@@ -56,7 +56,7 @@ export class WantedBlobs {
 }
 
 /** Blob references in a commit's groups. */
-export function* blobsIn(groups: readonly (OpGroup | null)[]): Iterable<BlobRef> {
+export function* blobRefsInOps(groups: readonly (OpGroup | null)[]): Iterable<BlobRef> {
   for (const group of groups) {
     for (const op of group?.ops ?? []) {
       if (op.op !== 'field' || op.path[0] !== ATTRIBUTE.body) continue;
@@ -67,7 +67,7 @@ export function* blobsIn(groups: readonly (OpGroup | null)[]): Iterable<BlobRef>
 }
 
 /** Blob references in entries of the strong log. */
-export function* strongBlobsIn(changes: readonly StrongChange[]): Iterable<BlobRef> {
+export function* blobRefsInStrongChanges(changes: readonly StrongChange[]): Iterable<BlobRef> {
   for (const effect of changes.flatMap(({ effects }) => effects)) {
     if (effect.effect !== 'set' || effect.path[0] !== ATTRIBUTE.body) continue;
     const ref = decodeBlobRef(effect.value ?? null);
@@ -76,7 +76,7 @@ export function* strongBlobsIn(changes: readonly StrongChange[]): Iterable<BlobR
 }
 
 /** The hashes of all chunks of these blobs, including the chunks that hold a blob's chunk list. */
-export function* chunksIn(blobs: Blobs, contents: Iterable<BlobRef>): Iterable<string> {
+export function* chunkHashesOfBlobs(blobs: Blobs, contents: Iterable<BlobRef>): Iterable<string> {
   for (const ref of contents) {
     if ('list' in ref.chunks) yield ref.chunks.list;
     yield* blobs.chunksOf(ref) ?? [];

@@ -8,7 +8,7 @@ import {
   SETTING_CHARS_MAX,
   WORKDIR_FILE_BYTES_MAX,
 } from '../../core/limits.js';
-import type { Config } from './settings.js';
+import type { Config } from './configFiles.js';
 
 /** An SSH login stays open for this long after its last exchange by default. At most a day. */
 const SSH_PERSIST_SECONDS = 30;

@@ -8,18 +8,18 @@ import { stampLog, type Stamp } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { withEntry } from '../../core/persistentMap.js';
 import type { Placement } from '../../crdt/tree.js';
-import { commitsOfChange, isOneChange } from '../history/change.js';
+import { commitsOfChange, belongToSameChange } from '../history/change.js';
 import type { CommitRef, History } from '../history/history.js';
-import { touchesOf } from '../index/touches.js';
+import { opRefsOfNode } from '../index/touches.js';
 import type { Tables } from '../index/tables.js';
-import { nodeWith, type PlaceOp, type NodeRecord } from './node.js';
-import { opAt, type GroupCache } from './ops.js';
+import { copyNodeWith, type PlaceOp, type NodeRecord } from './node.js';
+import { opAt, type OpGroupCache } from './ops.js';
 
-export class Deletes {
+export class DeleteResolver {
   constructor(
     private readonly tables: Tables,
     private readonly history: History,
-    private readonly groups: GroupCache,
+    private readonly groups: OpGroupCache,
     private readonly node: (id: NodeId) => NodeRecord,
   ) {}
 
@@ -28,14 +28,14 @@ export class Deletes {
   withDelete(node: NodeRecord, ref: CommitRef, updated: Stamp): NodeRecord {
     const isMoved = node.moves.some((move) => !this.history.inPast(refOf(move), ref));
     const kept = isMoved && isFolder(node) ? [...node.kept, ref] : node.kept;
-    return nodeWith(node, { deletes: [...node.deletes, ref], kept, updated });
+    return copyNodeWith(node, { deletes: [...node.deletes, ref], kept, updated });
   }
 
   withMove(node: NodeRecord, to: Placement, ref: CommitRef): NodeRecord {
     const others = node.moves.filter((move) => !this.covers(ref, refOf(move)));
     const moves = [...others, { ...to, seq: ref.seq }];
     const kept = this.keptBy(node, (deleted) => !this.history.inPast(deleted, ref));
-    return nodeWith(node, { moves, kept });
+    return copyNodeWith(node, { moves, kept });
   }
 
   /**
@@ -44,8 +44,8 @@ export class Deletes {
    */
   withRevive(node: NodeRecord, ref: CommitRef): NodeRecord {
     const revived = withEntry(node.revived, ref.log, ref.seq);
-    const kept = this.keptBy(node, (deleted) => isOneChange(this.history, deleted, ref));
-    return nodeWith(node, { revived, kept });
+    const kept = this.keptBy(node, (deleted) => belongToSameChange(this.history, deleted, ref));
+    return copyNodeWith(node, { revived, kept });
   }
 
   /**
@@ -116,7 +116,7 @@ export class Deletes {
 
   /** The delete of this worknode in the same change, if any. */
   sameIn(node: NodeRecord, deleted: CommitRef): CommitRef | undefined {
-    return node.deletes.find((each) => isOneChange(this.history, each, deleted));
+    return node.deletes.find((each) => belongToSameChange(this.history, each, deleted));
   }
 
   /** Checks for live ops on a worknode that the author of a delete hadn't seen. */
@@ -131,7 +131,7 @@ export class Deletes {
    */
   private answers(ref: CommitRef, earlier: CommitRef): boolean {
     if (isSame(ref, earlier) || !this.history.inPast(earlier, ref)) return false;
-    return !isOneChange(this.history, earlier, ref);
+    return !belongToSameChange(this.history, earlier, ref);
   }
 
   /**
@@ -145,7 +145,7 @@ export class Deletes {
       passed.add(at);
       const folder = this.node(at);
       if (this.sameIn(folder, deleted) === undefined) return false;
-      if (folder.kept.some((each) => isOneChange(this.history, each, deleted)))
+      if (folder.kept.some((each) => belongToSameChange(this.history, each, deleted)))
         return !this.deletedWithFolderLater(placed, at, deleted);
       at = this.placementBy(at, deleted)?.parent;
     }
@@ -185,7 +185,7 @@ export class Deletes {
     const { created, placed, moves } = this.node(id);
     if (moves.length === 0) return placed;
     let last: Placement | null = created;
-    for (const { time, log, seq } of touchesOf(this.tables, id)) {
+    for (const { time, log, seq } of opRefsOfNode(this.tables, id)) {
       const ref = { log: this.history.logOfNumber(log), seq };
       const record = this.history.record(ref);
       if (record?.state !== 'live' || !this.history.inPast(ref, seenBy)) continue;

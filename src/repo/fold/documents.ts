@@ -8,22 +8,22 @@ import type { LogId, NodeId } from '../../core/model/ids.js';
 import type { BaseRef, Op, TextRun } from '../../core/model/op.js';
 import type { DiamondTypes } from '../../crdt/text/diamond.js';
 import { TextDocument } from '../../crdt/text/document.js';
-import type { Edited } from '../../crdt/text/merged.js';
-import { sameHeads, type Head, type TextOp } from '../../crdt/text/op.js';
+import type { PreparedTextEdit } from '../../crdt/text/merged.js';
+import { sameHeads, type TextOpId, type TextOp } from '../../crdt/text/op.js';
 import type { OpenClash } from '../../crdt/text/clashes.js';
 import type { History } from '../history/history.js';
 import { decodeClashes, encodeClashes } from '../index/records.js';
 import { key, type Tables } from '../index/tables.js';
-import { touchesOf } from '../index/touches.js';
+import { opRefsOfNode } from '../index/touches.js';
 import type { DocumentHeads, NodeRecord } from './node.js';
-import { readOp, type GroupCache } from './ops.js';
+import { readOp, type OpGroupCache } from './ops.js';
 
 type TextOpOf = Extract<Op, { op: 'text' }>;
 
 const DOCUMENTS_OPEN_MAX = 64;
 const NO_HEADS: DocumentHeads = { heads: [], last: new Map(), whiteout: false };
 
-export class Documents {
+export class TextDocumentStore {
   private readonly open = new Map<NodeId, TextDocument>();
   /** The ops that each open document includes. */
   private readonly known = new Map<NodeId, DocumentHeads>();
@@ -32,7 +32,7 @@ export class Documents {
   constructor(
     private readonly tables: Tables,
     private readonly history: History,
-    private readonly groups: GroupCache,
+    private readonly groups: OpGroupCache,
     private readonly diamondTypes: () => DiamondTypes,
     private readonly recordOf: (node: NodeId) => Pick<NodeRecord, 'created'>,
   ) {}
@@ -45,7 +45,7 @@ export class Documents {
     node: NodeId,
     before: DocumentHeads | null,
     op: TextOpOf,
-    at: Head & { readonly time: bigint },
+    at: TextOpId & { readonly time: bigint },
     live: boolean,
   ): DocumentHeads {
     const known = before ?? NO_HEADS;
@@ -83,7 +83,7 @@ export class Documents {
   }
 
   /** The text at earlier heads of the document. */
-  textAt(node: NodeId, heads: DocumentHeads | null, at: readonly Head[]): string {
+  textAt(node: NodeId, heads: DocumentHeads | null, at: readonly TextOpId[]): string {
     if (heads === null || at.length === 0) return '';
     return sameHeads(heads.heads, at)
       ? this.text(node, heads)
@@ -94,9 +94,9 @@ export class Documents {
   edited(
     node: NodeId,
     heads: DocumentHeads | null,
-    at: readonly Head[],
+    at: readonly TextOpId[],
     runs: readonly TextRun[],
-  ): Edited {
+  ): PreparedTextEdit {
     if (heads === null || (!heads.whiteout && at.length < 2)) {
       return { settling: [], merged: [], runs, tombstones: false };
     }
@@ -189,15 +189,15 @@ export class Documents {
     known: DocumentHeads,
     base: readonly BaseRef[] | null,
     own: LogId,
-  ): readonly Head[] {
+  ): readonly TextOpId[] {
     if (base === null) {
       const last = known.last.get(own);
       return last === undefined ? [] : [last];
     }
-    const heads: Head[] = [];
+    const heads: TextOpId[] = [];
     for (const ref of base) {
       const log = ref.log ?? own;
-      const same = (head: Head | undefined): head is Head =>
+      const same = (head: TextOpId | undefined): head is TextOpId =>
         head !== undefined && head.log === log && head.seq === ref.seq;
       const head =
         known.heads.find(same) ?? [known.last.get(log)].find(same) ?? this.find(node, log, ref.seq);
@@ -207,7 +207,7 @@ export class Documents {
   }
 
   /** The last op on the document in commit (log, seq). */
-  private find(node: NodeId, log: LogId, seq: number): Head | null {
+  private find(node: NodeId, log: LogId, seq: number): TextOpId | null {
     const record = this.history.record({ log, seq });
     if (record === null || record.state === 'held') return null;
     for (let index = record.ops - 1; index >= 0; index--) {
@@ -219,9 +219,9 @@ export class Documents {
 
   /** Yields every op of the document up to `known` in causal order (by time), with its liveness. */
   *ops(node: NodeId, known: DocumentHeads): Iterable<TextOp> {
-    const last = new Map<LogId, Head>();
-    const byCommit = new Map<string, Head>();
-    for (const { time, log: number, seq } of touchesOf(this.tables, node)) {
+    const last = new Map<LogId, TextOpId>();
+    const byCommit = new Map<string, TextOpId>();
+    for (const { time, log: number, seq } of opRefsOfNode(this.tables, node)) {
       const log = this.history.logOfNumber(number);
       const end = known.last.get(log);
       const record = this.history.record({ log, seq });

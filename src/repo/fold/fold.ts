@@ -9,58 +9,58 @@ import { stamp, stampTime, type Stamp } from '../../core/model/hlc.js';
 import { WnError } from '../../core/errors.js';
 import { nodeId, type DeviceId, type LogId, type NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, type FieldPath, type Op } from '../../core/model/op.js';
-import { applyField, hasLosers, type FieldsState } from '../../crdt/registry.js';
+import { applyFieldOp, hasLosers, type NodeFieldStates } from '../../crdt/registry.js';
 import { newerPlacement, type FolderMove, type Placement } from '../../crdt/tree.js';
 import type { DiamondTypes } from '../../crdt/text/diamond.js';
 import type { StrongChange, StrongEffect } from '../../core/model/strong.js';
 import type { CommitRef, History } from '../history/history.js';
-import { PRESENT } from '../index/records.js';
+import { PRESENCE_MARKER } from '../index/records.js';
 import { key, type Tables } from '../index/tables.js';
-import { touchesOf, TouchLog } from '../index/touches.js';
-import { Deletes, deletesToRecheck, lostMoves } from './deletes.js';
-import { Documents } from './documents.js';
-import { FolderPlaces } from './folders.js';
-import { hiddenText, hidesWhole } from './hiddenText.js';
+import { opRefsOfNode, NodeOpIndexWriter } from '../index/touches.js';
+import { DeleteResolver, deletesToRecheck, lostMoves } from './deletes.js';
+import { TextDocumentStore } from './documents.js';
+import { FolderMoveStore } from './folders.js';
+import { newestHiddenEditStamp, textHidesWholeContent } from './hiddenText.js';
 import {
   decodeNode,
   EMPTY_NODE,
   encodeNode,
-  newest,
-  nodeWith,
-  touch,
+  maxStamp,
+  copyNodeWith,
+  withOpRecorded,
   type NodeRecord,
 } from './node.js';
-import { GroupCache, opAt } from './ops.js';
-import { seenBy } from './seen.js';
+import { OpGroupCache, opAt } from './ops.js';
+import { strongIndexSeenAt } from './seen.js';
 import {
-  counts,
-  hasIgnored,
-  applyChanges,
-  ownsAny,
-  strongFields,
-  withIgnored,
-  withoutIgnored,
-  wroteAt,
+  ordinaryWriteCounts,
+  hasIgnoredWrite,
+  applyStrongChanges,
+  isCreatedOrOwnedByStrongLog,
+  overlayStrongFields,
+  flagIgnoredWrite,
+  clearIgnoredWriteFlags,
+  deviceWroteFieldInEntry,
   type StrongNode,
 } from './strong.js';
-import { UnseenChanges } from './unseen.js';
-import { WholeTexts } from './wholeTexts.js';
+import { OverruledChangeDetector } from './unseen.js';
+import { WholeTextVersions } from './wholeTexts.js';
 
 const NODES_CACHED_MAX = 20_000;
 
 export class Fold {
-  readonly documents: Documents;
-  readonly groups = new GroupCache();
-  readonly wholeTexts: WholeTexts;
-  readonly unseen: UnseenChanges;
-  readonly deletes: Deletes;
+  readonly documents: TextDocumentStore;
+  readonly groups = new OpGroupCache();
+  readonly wholeTexts: WholeTextVersions;
+  readonly unseen: OverruledChangeDetector;
+  readonly deletes: DeleteResolver;
   /**
    * Deletes of folders that a move or a revive may have undone. `recheckDeletes` updates the
    * worknodes that were deleted with these folders.
    */
   private readonly deletesToCheck: CommitRef[] = [];
-  private readonly folders: FolderPlaces;
-  private readonly touches: TouchLog;
+  private readonly folders: FolderMoveStore;
+  private readonly touches: NodeOpIndexWriter;
   private readonly nodes = new Map<NodeId, NodeRecord>();
   private readonly changed = new Set<NodeId>();
   /** Increases whenever a folder's visible children change. */
@@ -71,14 +71,14 @@ export class Fold {
     private readonly history: History,
     diamondTypes: () => DiamondTypes,
   ) {
-    this.documents = new Documents(tables, history, this.groups, diamondTypes, (node) =>
+    this.documents = new TextDocumentStore(tables, history, this.groups, diamondTypes, (node) =>
       this.node(node),
     );
-    this.wholeTexts = new WholeTexts(tables, history, this.groups);
-    this.unseen = new UnseenChanges(tables, history);
-    this.deletes = new Deletes(tables, history, this.groups, (node) => this.node(node));
-    this.touches = new TouchLog(tables);
-    this.folders = new FolderPlaces(tables, history, (node) => this.node(node).created);
+    this.wholeTexts = new WholeTextVersions(tables, history, this.groups);
+    this.unseen = new OverruledChangeDetector(tables, history);
+    this.deletes = new DeleteResolver(tables, history, this.groups, (node) => this.node(node));
+    this.touches = new NodeOpIndexWriter(tables);
+    this.folders = new FolderMoveStore(tables, history, (node) => this.node(node).created);
   }
 
   node(id: NodeId): NodeRecord {
@@ -95,7 +95,7 @@ export class Fold {
     const at = { log: commit.log, seq: commit.header.seq };
     const number = this.history.log(commit.log)?.number ?? 0;
     for (const stamped of stampedOps(commit, this.groups.of(commit))) {
-      const node = nodeOf(commit, stamped);
+      const node = nodeAffectedByOp(commit, stamped);
       if (stamped.op.op === 'seen') this.applySeen(at, stamped.op.index, commit.header.dev);
       if (node === null) continue;
       this.touches.add(node, { time: stamped.time, log: number, seq: at.seq });
@@ -110,7 +110,7 @@ export class Fold {
       );
       // Moving a folder may cancel another move into or out of this very folder.
       const { kids } = this.node(node);
-      this.put(node, after.kids === kids ? after : nodeWith(after, { kids }));
+      this.put(node, after.kids === kids ? after : copyNodeWith(after, { kids }));
     }
     this.recheckDeletes();
   }
@@ -121,7 +121,8 @@ export class Fold {
    */
   private applySeen(at: CommitRef, index: number, by: DeviceId): void {
     const written = this.unseen.noteSeen(at, index);
-    for (const id of written) if (wroteAt(this.node(id).strong, index, by)) this.refold(id);
+    for (const id of written)
+      if (deviceWroteFieldInEntry(this.node(id).strong, index, by)) this.refold(id);
   }
 
   /** Adds folded commits to the view, or removes them from it. */
@@ -131,7 +132,7 @@ export class Fold {
       this.history.setState(at, at.live ? 'live' : 'dead');
       const commit = this.history.commit(at);
       for (const stamped of stampedOps(commit, this.groups.of(commit))) {
-        const node = nodeOf(commit, stamped);
+        const node = nodeAffectedByOp(commit, stamped);
         if (node !== null) touched.add(node);
       }
     }
@@ -152,8 +153,8 @@ export class Fold {
     this.documents.reset(id);
     const moves: FolderMove[] = [];
     const { kids, shown, strong } = this.node(id);
-    let node = strong === null ? EMPTY_NODE : initialState(withoutIgnored(strong));
-    for (const { time, log, seq } of touchesOf(this.tables, id)) {
+    let node = strong === null ? EMPTY_NODE : initialState(clearIgnoredWriteFlags(strong));
+    for (const { time, log, seq } of opRefsOfNode(this.tables, id)) {
       const at = { log: this.history.logOfNumber(log), seq };
       const record = this.history.record(at);
       if (record === null) continue;
@@ -166,16 +167,16 @@ export class Fold {
       if (place.op.op === 'place' && node.created?.type === 'folder') {
         const to = { parent: place.op.parent, name: place.op.name, at: opStamp };
         moves.push({ node: id, ...to, live });
-        if (live) node = this.deletes.withMove(touch(node, at, opStamp), to, at);
+        if (live) node = this.deletes.withMove(withOpRecorded(node, at, opStamp), to, at);
       } else {
         node = this.withOp(id, node, place.op, opStamp, at, index, live);
       }
     }
     if (node.created?.type === 'folder') {
       this.moveFolders(moves, id);
-      node = nodeWith(node, { placed: this.folders.placement(id) ?? node.placed });
+      node = copyNodeWith(node, { placed: this.folders.placement(id) ?? node.placed });
     }
-    this.put(id, nodeWith(node, { kids, shown }));
+    this.put(id, copyNodeWith(node, { kids, shown }));
   }
 
   private noteWrite(
@@ -191,15 +192,15 @@ export class Fold {
     changes: readonly StrongChange[],
     tokens: ReadonlyMap<number, number> = new Map(),
   ): void {
-    const after = applyChanges(changes, (id) => this.node(id).strong, tokens);
-    for (const [id, strong] of after) this.nodes.set(id, nodeWith(this.node(id), { strong }));
+    const after = applyStrongChanges(changes, (id) => this.node(id).strong, tokens);
+    for (const [id, strong] of after) this.nodes.set(id, copyNodeWith(this.node(id), { strong }));
     for (const { index, effects } of changes) {
       for (const effect of effects) if (effect.effect === 'set') this.noteWrite(index, effect);
     }
     // Refold: ordinary writes may have begun or ceased to count.
     for (const id of after.keys()) {
       if (this.node(id).strong?.claim == null) this.tables.remove(key.claim(id));
-      else this.tables.put(key.claim(id), PRESENT);
+      else this.tables.put(key.claim(id), PRESENCE_MARKER);
       this.refold(id);
     }
     this.recheckDeletes();
@@ -219,14 +220,14 @@ export class Fold {
     live: boolean,
   ): NodeRecord {
     if (op.op === 'field') return live ? this.withField(node, op, at, ref) : node;
-    const touched = live ? touch(node, ref, at) : node;
+    const touched = live ? withOpRecorded(node, ref, at) : node;
     switch (op.op) {
       case 'create': {
         if (node.created !== null && node.created.at <= at) return node;
         if (node.strong?.created != null) return node;
         const placement = { at, parent: op.parent, name: op.name };
         const placed = node.placed ?? placement;
-        return nodeWith(touched, { created: { ...placement, type: op.type }, placed });
+        return copyNodeWith(touched, { created: { ...placement, type: op.type }, placed });
       }
       case 'place': {
         const to = { at, parent: op.parent, name: op.name };
@@ -234,17 +235,17 @@ export class Fold {
         return this.withPlacement(id, moved, to, live);
       }
       case 'delete':
-        return live ? this.deletes.withDelete(node, ref, newest(node.updated, at)) : node;
+        return live ? this.deletes.withDelete(node, ref, maxStamp(node.updated, at)) : node;
       case 'revive':
         return live ? this.deletes.withRevive(touched, ref) : touched;
       case 'text': {
         const head = { log: ref.log, seq: ref.seq, index, time: stampTime(at) };
         const document = this.documents.add(id, node.document, op, head, live);
         // An op that only settles a merge isn't a user's edit, so it doesn't revive a deleted file.
-        if ((op.instead?.length ?? 0) > 0) return nodeWith(node, { document });
+        if ((op.instead?.length ?? 0) > 0) return copyNodeWith(node, { document });
         const { strong } = node;
-        if (strong === null || !live) return nodeWith(touched, { document });
-        return nodeWith(touched, {
+        if (strong === null || !live) return copyNodeWith(touched, { document });
+        return copyNodeWith(touched, {
           document,
           strong: this.withIgnored(strong, [ATTRIBUTE.body], at, ref),
         });
@@ -256,24 +257,26 @@ export class Fold {
 
   private withField(node: NodeRecord, op: FieldOp, at: Stamp, ref: CommitRef): NodeRecord {
     const { strong } = node;
-    const seen = (): number => seenBy(this.tables, this.history, ref);
-    if (strong !== null && !counts(strong, op.path, seen)) {
-      return nodeWith(touch(node, ref, at), { strong: this.withIgnored(strong, op.path, at, ref) });
+    const seen = (): number => strongIndexSeenAt(this.tables, this.history, ref);
+    if (strong !== null && !ordinaryWriteCounts(strong, op.path, seen)) {
+      return copyNodeWith(withOpRecorded(node, ref, at), {
+        strong: this.withIgnored(strong, op.path, at, ref),
+      });
     }
-    return touch(node, ref, at, fieldsWith(node.fields, op, ref.log, at));
+    return withOpRecorded(node, ref, at, fieldsWith(node.fields, op, ref.log, at));
   }
 
   private withIgnored(node: StrongNode, path: FieldPath, at: Stamp, ref: CommitRef): StrongNode {
-    return withIgnored(node, path, at, (field) => this.unseen.missed(field, ref));
+    return flagIgnoredWrite(node, path, at, (field) => this.unseen.missed(field, ref));
   }
 
   private withPlacement(id: NodeId, node: NodeRecord, to: Placement, live: boolean): NodeRecord {
     if (node.created?.type === 'folder') {
       this.moveFolders([{ node: id, ...to, live }], id);
-      return nodeWith(node, { placed: this.folders.placement(id) ?? node.placed });
+      return copyNodeWith(node, { placed: this.folders.placement(id) ?? node.placed });
     }
     if (!live) return node;
-    return nodeWith(node, {
+    return copyNodeWith(node, {
       placed: node.placed === null ? to : newerPlacement(node.placed, to),
     });
   }
@@ -281,7 +284,7 @@ export class Fold {
   /** Stores the new places of folders, except for `held`, which the caller stores itself. */
   private moveFolders(moves: readonly FolderMove[], held?: NodeId): void {
     for (const [moved, placed] of this.folders.put(moves)) {
-      if (moved !== held) this.put(moved, nodeWith(this.node(moved), { placed }));
+      if (moved !== held) this.put(moved, copyNodeWith(this.node(moved), { placed }));
     }
   }
 
@@ -292,13 +295,13 @@ export class Fold {
     const shown = this.isVisibleByItself(node) || node.kids > 0;
     const conflict =
       hasLosers(node.fields) ||
-      hasIgnored(node.strong) ||
-      hiddenText(this.history, node) !== null ||
-      hidesWhole(node) ||
+      hasIgnoredWrite(node.strong) ||
+      newestHiddenEditStamp(this.history, node) !== null ||
+      textHidesWholeContent(node) ||
       lostMoves(node).length > 0 ||
       (shown && this.deletes.needsDecision(node));
     const isSame = node.shown === shown && node.conflict === conflict;
-    const after = isSame ? node : nodeWith(node, { shown, conflict });
+    const after = isSame ? node : copyNodeWith(node, { shown, conflict });
     this.nodes.set(id, after);
     this.changed.add(id);
     this.deletesToCheck.push(...deletesToRecheck(before, node));
@@ -312,10 +315,10 @@ export class Fold {
 
   private list(at: Placement, id: NodeId): void {
     this.shape += 1;
-    if (this.markNamed(at) > 0) this.tables.put(key.namesakes(at.parent, at.name), PRESENT);
-    this.tables.put(key.child(at.parent, at.name, id), PRESENT);
+    if (this.markNamed(at) > 0) this.tables.put(key.namesakes(at.parent, at.name), PRESENCE_MARKER);
+    this.tables.put(key.child(at.parent, at.name, id), PRESENCE_MARKER);
     const parent = this.node(at.parent);
-    this.put(at.parent, nodeWith(parent, { kids: parent.kids + 1 }));
+    this.put(at.parent, copyNodeWith(parent, { kids: parent.kids + 1 }));
   }
 
   private unlist(at: Placement, id: NodeId): void {
@@ -323,7 +326,7 @@ export class Fold {
     this.tables.remove(key.child(at.parent, at.name, id));
     if (this.markNamed(at) === 1) this.tables.remove(key.namesakes(at.parent, at.name));
     const parent = this.node(at.parent);
-    this.put(at.parent, nodeWith(parent, { kids: parent.kids - 1 }));
+    this.put(at.parent, copyNodeWith(parent, { kids: parent.kids - 1 }));
   }
 
   /**
@@ -333,7 +336,7 @@ export class Fold {
   private markNamed({ parent, name }: Placement): number {
     let count = 0;
     for (const [sibling] of this.tables.prefix(key.childrenNamed(parent, name))) {
-      this.tables.put(key.dirty(sibling.slice(-32)), PRESENT);
+      this.tables.put(key.dirty(sibling.slice(-32)), PRESENCE_MARKER);
       count += 1;
     }
     return count;
@@ -343,13 +346,13 @@ export class Fold {
   private isVisibleByItself(node: NodeRecord): boolean {
     if (node.strong !== null) {
       if (node.strong.deleted || node.created === null) return false;
-      if (ownsAny(node.strong)) return true;
+      if (isCreatedOrOwnedByStrongLog(node.strong)) return true;
     }
     return node.touches.size > 0 && this.deletes.leavesVisible(node);
   }
 
   private flagConflict(id: NodeId, node: NodeRecord): void {
-    if (node.conflict) this.tables.put(key.conflict(id), PRESENT);
+    if (node.conflict) this.tables.put(key.conflict(id), PRESENCE_MARKER);
     else this.tables.remove(key.conflict(id));
   }
 
@@ -362,7 +365,7 @@ export class Fold {
     this.documents.save();
     for (const id of this.changed) {
       this.tables.put(key.node(id), encodeNode(this.node(id)));
-      this.tables.put(key.dirty(id), PRESENT);
+      this.tables.put(key.dirty(id), PRESENCE_MARKER);
     }
     this.changed.clear();
     if (this.nodes.size > NODES_CACHED_MAX) this.nodes.clear();
@@ -378,7 +381,7 @@ export class Fold {
 }
 
 /** The worknode that an op changes or creates. Null for control and unknown ops. */
-export function nodeOf(commit: Commit, stamped: StampedOp): NodeId | null {
+export function nodeAffectedByOp(commit: Commit, stamped: StampedOp): NodeId | null {
   const { op } = stamped;
   if (op.op === 'create') {
     return nodeId(commit.header.dev, stamped.salt, stamped.index, op.parent);
@@ -391,7 +394,7 @@ function initialState(strong: StrongNode): NodeRecord {
   const { created: made } = strong;
   const created =
     made === null ? null : { at: made.at, parent: made.parent, name: made.name, type: made.type };
-  const fields = strongFields(strong, EMPTY_NODE.fields);
+  const fields = overlayStrongFields(strong, EMPTY_NODE.fields);
   const newestAt = [...strong.fields.values()].map((field) => field.at).sort();
   const updated = newestAt.at(-1) ?? created?.at ?? null;
   return { ...EMPTY_NODE, created, placed: created, fields, updated, strong };
@@ -400,9 +403,9 @@ function initialState(strong: StrongNode): NodeRecord {
 type FieldOp = Extract<Op, { op: 'field' }>;
 
 /** Ignores an argument that the field type can't decode. */
-function fieldsWith(fields: FieldsState, op: FieldOp, own: LogId, at: Stamp): FieldsState {
+function fieldsWith(fields: NodeFieldStates, op: FieldOp, own: LogId, at: Stamp): NodeFieldStates {
   try {
-    return applyField(fields, op.path, op.type, op.arg, own, at) ?? fields;
+    return applyFieldOp(fields, op.path, op.type, op.arg, own, at) ?? fields;
   } catch (error) {
     if (error instanceof WnError) return fields;
     throw error;

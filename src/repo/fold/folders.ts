@@ -8,9 +8,9 @@ import { stamp, stampLog, stampTime } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { FolderMoves, type FolderMove, type Placement } from '../../crdt/tree.js';
 import type { History } from '../history/history.js';
-import { key, parseFolderMove, type Tables } from '../index/tables.js';
+import { key, parseFolderMoveKey, type Tables } from '../index/tables.js';
 
-export class FolderPlaces {
+export class FolderMoveStore {
   private moves: FolderMoves | null = null;
 
   constructor(
@@ -58,7 +58,7 @@ export class FolderPlaces {
     if (this.moves !== null) return this.moves;
     const known: FolderMove[] = [];
     for (const [at, bytes] of this.tables.prefix(key.table('folderMove'))) {
-      const { time, log } = parseFolderMove(at);
+      const { time, log } = parseFolderMoveKey(at);
       const [node, parent, name, live] = asArray(decodeCanonical(bytes), 'folder move', 4);
       known.push({
         node: toHex(node as Uint8Array),

@@ -14,16 +14,21 @@ import { stamp, stampLog, stampTime, type Stamp } from '../../core/model/hlc.js'
 import type { LogId } from '../../core/model/ids.js';
 import { withEntry } from '../../core/persistentMap.js';
 import type { NodeType } from '../../core/model/op.js';
-import { decodeFields, encodeFields, emptyFields, type FieldsState } from '../../crdt/registry.js';
-import type { Head } from '../../crdt/text/op.js';
+import {
+  decodeFields,
+  encodeFields,
+  emptyFields,
+  type NodeFieldStates,
+} from '../../crdt/registry.js';
+import type { TextOpId } from '../../crdt/text/op.js';
 import type { Placement } from '../../crdt/tree.js';
 import type { CommitRef } from '../history/history.js';
-import { decodeStrong, encodeStrong, type StrongNode } from './strong.js';
+import { decodeStrongNode, encodeStrongNode, type StrongNode } from './strong.js';
 
 /** Heads of a document, and each log's last op on it. */
 export interface DocumentHeads {
-  readonly heads: readonly Head[];
-  readonly last: ReadonlyMap<LogId, Head>;
+  readonly heads: readonly TextOpId[];
+  readonly last: ReadonlyMap<LogId, TextOpId>;
   /** True if some op on the document is void. Then our own walker replays the text. */
   readonly whiteout: boolean;
 }
@@ -53,7 +58,7 @@ export interface NodeRecord {
   readonly revived: ReadonlyMap<LogId, number>;
   /** The newest live op in each log, except deletes. */
   readonly touches: ReadonlyMap<LogId, number>;
-  readonly fields: FieldsState;
+  readonly fields: NodeFieldStates;
   readonly document: DocumentHeads | null;
   /** The newest live op, including deletes. */
   readonly updated: Stamp | null;
@@ -88,7 +93,7 @@ export const EMPTY_NODE: NodeRecord = {
  * Returns a copy of a worknode with some parts changed. Lists every property, because repeated
  * object spreads are ten times as slow in V8, and each op needs several copies.
  */
-export function nodeWith(node: NodeRecord, change: Partial<NodeRecord>): NodeRecord {
+export function copyNodeWith(node: NodeRecord, change: Partial<NodeRecord>): NodeRecord {
   return {
     created: change.created === undefined ? node.created : change.created,
     placed: change.placed === undefined ? node.placed : change.placed,
@@ -108,18 +113,18 @@ export function nodeWith(node: NodeRecord, change: Partial<NodeRecord>): NodeRec
 }
 
 /** Notes a live op on a worknode, with its new `fields` if the op changed them. */
-export function touch(
+export function withOpRecorded(
   node: NodeRecord,
   ref: CommitRef,
   at: Stamp,
-  fields: FieldsState = node.fields,
+  fields: NodeFieldStates = node.fields,
 ): NodeRecord {
   const seq = Math.max(node.touches.get(ref.log) ?? -1, ref.seq);
   const touches = withEntry(node.touches, ref.log, seq);
-  return nodeWith(node, { touches, fields, updated: newest(node.updated, at) });
+  return copyNodeWith(node, { touches, fields, updated: maxStamp(node.updated, at) });
 }
 
-export function newest(a: Stamp | null, b: Stamp): Stamp {
+export function maxStamp(a: Stamp | null, b: Stamp): Stamp {
   return a === null || b > a ? b : a;
 }
 
@@ -139,7 +144,7 @@ export function encodeNode(node: NodeRecord): Uint8Array {
     node.shown,
     node.conflict,
     node.kids,
-    encodeStrong(node.strong),
+    encodeStrongNode(node.strong),
     node.moves.map((move) => [...placementParts(move), move.seq]),
     node.kept.map(refParts),
     newestParts(node.revived),
@@ -174,7 +179,7 @@ export function decodeNode(bytes: Uint8Array): NodeRecord {
     shown: parts[7] === true,
     conflict: parts[8] === true,
     kids: asUint(parts[9], 'kids'),
-    strong: decodeStrong(parts[10] ?? null),
+    strong: decodeStrongNode(parts[10] ?? null),
   };
 }
 
@@ -217,11 +222,11 @@ function refOf(value: Canonical): CommitRef {
   return { log: toHex(log as Uint8Array), seq: asUint(seq, 'seq') };
 }
 
-function headParts(head: Head): Canonical {
+function headParts(head: TextOpId): Canonical {
   return [fromHex(head.log), head.seq, head.index];
 }
 
-function headOf(value: Canonical): Head {
+function headOf(value: Canonical): TextOpId {
   const [log, seq, index] = asArray(value, 'head', 3);
   return { log: toHex(log as Uint8Array), seq: asUint(seq, 'seq'), index: asUint(index, 'index') };
 }

@@ -9,7 +9,7 @@ const GROUPS_CACHED_MIN = 128;
 
 type Cached = Map<CommitId, readonly (OpGroup | null)[]>;
 
-export class GroupCache {
+export class OpGroupCache {
   /** When `fresh` is full, it replaces `old`. That is faster than evicting single entries. */
   private fresh: Cached = new Map();
   private old: Cached = new Map();
@@ -62,7 +62,7 @@ export function opAt(
 
 export function readOp(
   history: History,
-  groups: GroupCache,
+  groups: OpGroupCache,
   at: CommitRef,
   index: number,
 ): Op | null {

@@ -10,7 +10,7 @@ import { decodeSeq, encodeSeq } from '../index/records.js';
 import { key, type Tables } from '../index/tables.js';
 
 /** The last entry that a commit declares as seen. 0 if it declares none. */
-export function seenIn(groups: readonly (OpGroup | null)[]): number {
+export function strongIndexDeclaredIn(groups: readonly (OpGroup | null)[]): number {
   let index = 0;
   for (const group of groups) {
     for (const op of group?.ops ?? []) if (op.op === 'seen') index = Math.max(index, op.index);
@@ -18,20 +18,28 @@ export function seenIn(groups: readonly (OpGroup | null)[]): number {
   return index;
 }
 
-export function noteSeen(tables: Tables, history: History, at: CommitRef, index: number): void {
+export function recordSeenStrongIndex(
+  tables: Tables,
+  history: History,
+  at: CommitRef,
+  index: number,
+): void {
   const number = history.log(at.log)?.number;
   if (number !== undefined) tables.put(key.strongKnowledge(number, at.seq), encodeSeq(index));
 }
 
 /** A commit with nothing but a `seen` op. It carries the message of a strong commit. */
-export interface StrongNote {
+export interface StrongMessageCommit {
   readonly ref: CommitRef;
   readonly device: DeviceId;
   /** Index of the strong commit's entry. */
   readonly index: number;
 }
 
-export function* strongNotes(tables: Tables, history: History): Generator<StrongNote> {
+export function* strongMessageCommits(
+  tables: Tables,
+  history: History,
+): Generator<StrongMessageCommit> {
   for (const log of history.allLogs()) {
     const known = key.strongKnowledgeOf(log.number);
     for (const [at, value] of tables.prefix(known)) {
@@ -47,7 +55,7 @@ export function* strongNotes(tables: Tables, history: History): Generator<Strong
  * The last strong log entry that the author had declared as seen up to the commit `at`; 0 if none.
  * Includes declarations in the log that this one continues.
  */
-export function seenBy(tables: Tables, history: History, at: CommitRef): number {
+export function strongIndexSeenAt(tables: Tables, history: History, at: CommitRef): number {
   let place: CommitRef | null = at;
   while (place !== null) {
     const log = history.log(place.log);

@@ -20,18 +20,18 @@ import { stamp, stampLog, type Stamp } from '../../core/model/hlc.js';
 import type { DeviceId, LogId, NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, type FieldPath, type NodeType } from '../../core/model/op.js';
 import {
-  FieldStates,
-  fieldType,
+  FieldStateByType,
+  fieldTypeByNumber,
   pathKey,
   type AnyFieldType,
-  type FieldsState,
+  type NodeFieldStates,
   type PathKey,
 } from '../../crdt/registry.js';
 import type { Placement } from '../../crdt/tree.js';
 import type { StrongChange, StrongEffect } from '../../core/model/strong.js';
 
 /** Stands for the log's id in the stamps of strong writes. No real log has this id. */
-export const STRONG_LOG: LogId = '0'.repeat(32);
+export const STRONG_LOG_ID: LogId = '0'.repeat(32);
 
 export interface StrongField {
   readonly path: FieldPath;
@@ -82,7 +82,7 @@ export interface StrongNode {
   readonly claim: FoldedClaim | null;
 }
 
-export const NO_STRONG: StrongNode = {
+export const EMPTY_STRONG_NODE: StrongNode = {
   created: null,
   deleted: false,
   fields: new Map(),
@@ -91,7 +91,7 @@ export const NO_STRONG: StrongNode = {
 
 /** The stamp of an accepted entry's writes. */
 function strongStamp({ hlc }: Pick<StrongChange, 'hlc'>): Stamp {
-  return stamp(hlc, STRONG_LOG);
+  return stamp(hlc, STRONG_LOG_ID);
 }
 
 /** A mutable copy, because thousands of effects may concern one worknode. */
@@ -103,7 +103,7 @@ interface StrongDraft extends StrongNode {
 }
 
 function draftOf(node: StrongNode | null): StrongDraft {
-  const { created, deleted, fields, claim } = node ?? NO_STRONG;
+  const { created, deleted, fields, claim } = node ?? EMPTY_STRONG_NODE;
   return { created, deleted, fields: new Map(fields), claim };
 }
 
@@ -160,7 +160,7 @@ function applyEffect(
  * Applies changes to their worknodes, whose previous states `before` returns. `tokens` has the
  * fencing tokens of new claims by entry.
  */
-export function applyChanges(
+export function applyStrongChanges(
   changes: Iterable<StrongChange>,
   before: (node: NodeId) => StrongNode | null,
   tokens: ReadonlyMap<number, number> = new Map(),
@@ -179,7 +179,11 @@ export function applyChanges(
 }
 
 /** Checks whether a device wrote a field with this entry, as its first or its last strong write. */
-export function wroteAt(node: StrongNode | null, entry: number, by: DeviceId): boolean {
+export function deviceWroteFieldInEntry(
+  node: StrongNode | null,
+  entry: number,
+  by: DeviceId,
+): boolean {
   return [...(node?.fields.values() ?? [])].some(({ index, author, taken }) =>
     [{ index, author }, taken].some((write) => write.index === entry && write.author === by),
   );
@@ -187,7 +191,7 @@ export function wroteAt(node: StrongNode | null, entry: number, by: DeviceId): b
 
 /** The author of a write with a strong stamp. Null if there is no such write here. */
 export function strongAuthor(node: StrongNode | null, at: Stamp): DeviceId | null {
-  if (node === null || stampLog(at) !== STRONG_LOG) return null;
+  if (node === null || stampLog(at) !== STRONG_LOG_ID) return null;
   if (node.created?.at === at) return node.created.author;
   for (const field of node.fields.values()) if (field.at === at) return field.author;
   return null;
@@ -197,7 +201,7 @@ export function strongAuthor(node: StrongNode | null, at: Stamp): DeviceId | nul
  * Checks whether the strong log created the worknode or owns a field of it. Ordinary deletes can't
  * hide it then.
  */
-export function ownsAny({ created, fields }: StrongNode): boolean {
+export function isCreatedOrOwnedByStrongLog({ created, fields }: StrongNode): boolean {
   if (created !== null) return true;
   for (const field of fields.values()) if (field.released === null) return true;
   return false;
@@ -207,7 +211,11 @@ export function ownsAny({ created, fields }: StrongNode): boolean {
  * Checks whether an ordinary write to a path counts. `seen` returns the last entry that its author
  * had folded.
  */
-export function counts(node: StrongNode, path: FieldPath, seen: () => number): boolean {
+export function ordinaryWriteCounts(
+  node: StrongNode,
+  path: FieldPath,
+  seen: () => number,
+): boolean {
   if (node.fields.size === 0) return true;
   const field = node.fields.get(pathKey(path));
   if (field === undefined) return true;
@@ -215,7 +223,7 @@ export function counts(node: StrongNode, path: FieldPath, seen: () => number): b
 }
 
 /** The newest entry that an op on a worknode may depend on; 0 for none. */
-export function newestDependency(node: StrongNode | null): number {
+export function newestStrongDependency(node: StrongNode | null): number {
   if (node === null) return 0;
   let index = node.created?.index ?? 0;
   for (const { released } of node.fields.values()) index = Math.max(index, released ?? 0);
@@ -232,7 +240,7 @@ export function isOwned(node: StrongNode | null, path: FieldPath): boolean {
  * Sets a field's `ignored` flag if the ordinary write at `at` is newer than the strong write, or if
  * the strong write's author hadn't seen it (`missed`).
  */
-export function withIgnored(
+export function flagIgnoredWrite(
   node: StrongNode,
   path: FieldPath,
   at: Stamp,
@@ -244,14 +252,14 @@ export function withIgnored(
   return { ...node, fields };
 }
 
-export function hasIgnored(strong: StrongNode | null): boolean {
+export function hasIgnoredWrite(strong: StrongNode | null): boolean {
   if (strong === null) return false;
   for (const field of strong.fields.values()) if (field.ignored) return true;
   return false;
 }
 
 /** Clears the `ignored` flag of every field, so that a refold can compute the flags again. */
-export function withoutIgnored(node: StrongNode): StrongNode {
+export function clearIgnoredWriteFlags(node: StrongNode): StrongNode {
   const fields = [...node.fields].map(
     ([key, field]) => [key, { ...field, ignored: false }] as const,
   );
@@ -262,7 +270,10 @@ export function withoutIgnored(node: StrongNode): StrongNode {
  * Lays the strong log's values over `under`, as CRDT states to which the fold can apply later
  * ordinary writes.
  */
-export function strongFields({ fields }: StrongNode, under: FieldsState): FieldsState {
+export function overlayStrongFields(
+  { fields }: StrongNode,
+  under: NodeFieldStates,
+): NodeFieldStates {
   if (fields.size === 0) return under;
   const all = new Map(under);
   for (const [key, field] of fields) all.set(key, statesOf(field));
@@ -280,9 +291,9 @@ const BODY_KEY = pathKey([ATTRIBUTE.body]);
 const FORMAT = [ATTRIBUTE.format];
 
 /** Builds the CRDT state that a field would have if the strong write had been its only write. */
-function statesOf(field: StrongField): FieldStates {
-  const none = new FieldStates(field.path, []);
-  const type = fieldType(field.type);
+function statesOf(field: StrongField): FieldStateByType {
+  const none = new FieldStateByType(field.path, []);
+  const type = fieldTypeByNumber(field.type);
   if (type === undefined) return none;
   const state = wholeState(type, field);
   return state === null ? none : none.with(type, state);
@@ -291,7 +302,7 @@ function statesOf(field: StrongField): FieldStates {
 /** Null if the field type can't hold the value. Such a write shows nothing. */
 function wholeState(type: AnyFieldType, { value, at }: StrongField): unknown {
   try {
-    const arg = type.decode(wholeArg(type, value), STRONG_LOG);
+    const arg = type.decode(wholeArg(type, value), STRONG_LOG_ID);
     return type.apply(type.empty(), arg, at);
   } catch (error) {
     if (error instanceof WnError) return null;
@@ -309,7 +320,7 @@ function wholeArg(type: AnyFieldType, value: Canonical | undefined): Canonical {
 
 // Index encoding
 
-export function encodeStrong(node: StrongNode | null): Canonical {
+export function encodeStrongNode(node: StrongNode | null): Canonical {
   if (node === null) return null;
   const { created, deleted, fields, claim } = node;
   return [
@@ -350,7 +361,7 @@ export function encodeStrong(node: StrongNode | null): Canonical {
 
 const NODE_TYPES: readonly NodeType[] = ['folder', 'file', 'symlink'];
 
-export function decodeStrong(value: Canonical): StrongNode | null {
+export function decodeStrongNode(value: Canonical): StrongNode | null {
   if (value === null) return null;
   const [created, deleted, fields, claim] = asArray(value, 'strong part of a worknode', 4);
   return {

@@ -7,11 +7,11 @@
 import { stamp, type Stamp } from '../../core/model/hlc.js';
 import type { DeviceId, NodeId } from '../../core/model/ids.js';
 import type { CommitRef, History } from '../history/history.js';
-import { PRESENT } from '../index/records.js';
+import { PRESENCE_MARKER } from '../index/records.js';
 import { key, seqOfKey, type Tables } from '../index/tables.js';
 import type { StrongField } from './strong.js';
 
-export class UnseenChanges {
+export class OverruledChangeDetector {
   constructor(
     private readonly tables: Tables,
     private readonly history: History,
@@ -19,7 +19,7 @@ export class UnseenChanges {
 
   /** Notes that an entry wrote a field of a worknode. */
   wrote(index: number, node: NodeId): void {
-    this.tables.put(key.strongWrite(index, node), PRESENT);
+    this.tables.put(key.strongWrite(index, node), PRESENCE_MARKER);
   }
 
   /**
@@ -31,7 +31,7 @@ export class UnseenChanges {
     const number = this.history.log(at.log)?.number;
     if (number === undefined) return [];
     for (const _ of this.tables.prefix(key.strongWitnessesIn(index, number))) return [];
-    this.tables.put(key.strongWitness(index, number, at.seq), PRESENT);
+    this.tables.put(key.strongWitness(index, number, at.seq), PRESENCE_MARKER);
     return [...this.tables.prefix(key.strongWritesOf(index))].map(([written]) =>
       written.slice(-32),
     );

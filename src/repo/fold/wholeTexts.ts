@@ -10,19 +10,19 @@ import { decodeCanonical, encodeCanonical, type Canonical } from '../../core/enc
 import { stampLog, stampTime, type Stamp } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { register } from '../../crdt/register.js';
-import type { Head } from '../../crdt/text/op.js';
+import type { TextOpId } from '../../crdt/text/op.js';
 import { decodeBlobRef, type BlobRef } from '../blobs/blobs.js';
 import type { History } from '../history/history.js';
 import { key, seqOfKey, type Tables } from '../index/tables.js';
-import { touchesOf } from '../index/touches.js';
-import { readOp, type GroupCache } from './ops.js';
-import { STRONG_LOG } from './strong.js';
+import { opRefsOfNode } from '../index/touches.js';
+import { readOp, type OpGroupCache } from './ops.js';
+import { STRONG_LOG_ID } from './strong.js';
 
-export class WholeTexts {
+export class WholeTextVersions {
   constructor(
     private readonly tables: Tables,
     private readonly history: History,
-    private readonly groups: GroupCache,
+    private readonly groups: OpGroupCache,
   ) {}
 
   /** Stores a file's content from the strong log. For long content, stores the chunk references. */
@@ -50,10 +50,10 @@ export class WholeTexts {
   }
 
   /** The version written at a stamp. `index` is the strong log's last write. */
-  headsAt(node: NodeId, at: Stamp, index: number): readonly Head[] {
+  headsAt(node: NodeId, at: Stamp, index: number): readonly TextOpId[] {
     const [log, time] = [stampLog(at), stampTime(at)];
-    if (log === STRONG_LOG) return [{ log, seq: index, index: 0 }];
-    return touchesOf(this.tables, node).flatMap((touch): readonly Head[] => {
+    if (log === STRONG_LOG_ID) return [{ log, seq: index, index: 0 }];
+    return opRefsOfNode(this.tables, node).flatMap((touch): readonly TextOpId[] => {
       if (touch.time !== time || this.history.logOfNumber(touch.log) !== log) return [];
       const record = this.history.record({ log, seq: touch.seq });
       return record === null ? [] : [{ log, seq: touch.seq, index: Number(time - record.hlc) }];
@@ -61,10 +61,10 @@ export class WholeTexts {
   }
 
   /** The text of a version. Null if the heads belong to the text document. */
-  textAt(node: NodeId, heads: readonly Head[]): string | null {
+  textAt(node: NodeId, heads: readonly TextOpId[]): string | null {
     const [head] = heads;
     if (head === undefined || heads.length > 1) return null;
-    if (head.log === STRONG_LOG) {
+    if (head.log === STRONG_LOG_ID) {
       const bytes = this.tables.get(key.strongText(node, head.seq));
       return bytes === undefined ? null : Buffer.from(bytes).toString('utf8');
     }

@@ -15,7 +15,7 @@ export function commitsOfChange(history: Records, { log, seq }: CommitRef): read
 }
 
 /** Checks whether two commits belong to one change. */
-export function isOneChange(history: Records, a: CommitRef, b: CommitRef): boolean {
+export function belongToSameChange(history: Records, a: CommitRef, b: CommitRef): boolean {
   if (a.log !== b.log) return false;
   for (let seq = Math.min(a.seq, b.seq); seq < Math.max(a.seq, b.seq); seq++)
     if (history.record({ log: a.log, seq })?.part !== true) return false;

@@ -20,8 +20,8 @@ export function frontierNow(history: History): Frontier {
 /**
  * All commits stamped at or before a time. Their past is included, because its stamps are smaller.
  */
-export function frontierAt(history: History, time: Hlc): Frontier {
-  return frontierBy(history, (_record, log) => seqAt(history, log, time));
+export function frontierAtTime(history: History, time: Hlc): Frontier {
+  return frontierBy(history, (_record, log) => lastSeqAtTime(history, log, time));
 }
 
 function frontierBy(history: History, seqOf: (record: LogRecord, log: LogId) => number): Frontier {
@@ -42,7 +42,7 @@ export function includes(frontier: Frontier, { log, seq }: CommitRef): boolean {
  * The newest folded commit of a log stamped at or before a time. Returns its seq, or `firstSeq - 1`
  * if there is no such commit.
  */
-export function seqAt(history: History, log: LogId, time: Hlc): number {
+export function lastSeqAtTime(history: History, log: LogId, time: Hlc): number {
   const record = history.log(log);
   if (record === null) return -1;
   const { firstSeq, folded } = record;
@@ -52,13 +52,13 @@ export function seqAt(history: History, log: LogId, time: Hlc): number {
 }
 
 /** The commit that an op's stamp belongs to. Null if that commit isn't stored here. */
-export function commitOf(history: History, at: Stamp): CommitRef | null {
-  const ref = { log: stampLog(at), seq: seqAt(history, stampLog(at), stampTime(at)) };
+export function commitOfStamp(history: History, at: Stamp): CommitRef | null {
+  const ref = { log: stampLog(at), seq: lastSeqAtTime(history, stampLog(at), stampTime(at)) };
   return history.record(ref) === null ? null : ref;
 }
 
 /** Commits in `frontier` but not in `other`, log by log. */
-export function* beyond(
+export function* commitsBeyond(
   history: History,
   frontier: Frontier,
   other: Frontier,
@@ -71,14 +71,14 @@ export function* beyond(
 }
 
 /** The live commits that the frontier `before` doesn't include, log by log. */
-export function* liveAfter(history: History, before: Frontier): Generator<Commit> {
-  for (const ref of beyond(history, frontierNow(history), before)) {
+export function* liveCommitsAfter(history: History, before: Frontier): Generator<Commit> {
+  for (const ref of commitsBeyond(history, frontierNow(history), before)) {
     if (history.record(ref)?.state === 'live') yield history.commit(ref);
   }
 }
 
 /** Number of commits in `frontier` but not in `other`. */
-export function countBeyond(history: History, frontier: Frontier, other: Frontier): number {
+export function countCommitsBeyond(history: History, frontier: Frontier, other: Frontier): number {
   let count = 0;
   for (const [log, last] of frontier) {
     const first = history.log(log)?.firstSeq ?? 0;
@@ -87,16 +87,16 @@ export function countBeyond(history: History, frontier: Frontier, other: Frontie
   return count;
 }
 
-export interface StampedCommit extends CommitRef {
+export interface CommitRefWithRecord extends CommitRef {
   readonly record: CommitRecord;
 }
 
 /** Commits in `frontier` but not in `other`, newest first by stamp. Reads them lazily. */
-export function newestFirst(
+export function commitsNewestFirst(
   history: History,
   frontier: Frontier,
   other: Frontier = new Map(),
-): Generator<StampedCommit> {
+): Generator<CommitRefWithRecord> {
   const logs = [...frontier].map(([log, seq]) => backwards(history, { log, seq }, other));
   return mergeSorted(logs, isNewer);
 }
@@ -105,7 +105,7 @@ function* backwards(
   history: History,
   { log, seq: last }: CommitRef,
   other: Frontier,
-): Generator<StampedCommit> {
+): Generator<CommitRefWithRecord> {
   for (let seq = last; seq > (other.get(log) ?? -1); seq--) {
     const record = history.record({ log, seq });
     if (record === null) return;
@@ -113,6 +113,6 @@ function* backwards(
   }
 }
 
-function isNewer(a: StampedCommit, b: StampedCommit): boolean {
+function isNewer(a: CommitRefWithRecord, b: CommitRefWithRecord): boolean {
   return a.record.hlc > b.record.hlc || (a.record.hlc === b.record.hlc && a.log > b.log);
 }

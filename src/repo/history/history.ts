@@ -3,25 +3,25 @@
  * commit is in another's past, because `deps` name every head that moved since the previous commit,
  * not only the minimal ones.
  */
-import { lastTime, type Commit } from '../../core/model/commit.js';
+import { lastOpTime, type Commit } from '../../core/model/commit.js';
 import { assert, WnError } from '../../core/errors.js';
 import { decodePayload, type FramePosition } from '../../core/model/frame.js';
 import type { CommitId, LogId, WorkspaceId } from '../../core/model/ids.js';
-import { capAt, noteCap } from '../index/citations.js';
+import { capCitedAt, recordCitedCap } from '../index/citations.js';
 import { commitRecord, commitRecords, putCommitRecord } from '../index/commits.js';
-import { CommitIds } from '../index/ids.js';
+import { CommitIdIndex } from '../index/ids.js';
 import {
   decodeLogRecord,
   decodeSeq,
   encodeLogRecord,
   encodeSeq,
-  logWith,
+  copyLogRecordWith,
   type CommitRecord,
   type CommitState,
   type LogNumber,
   type LogRecord,
 } from '../index/records.js';
-import { endOf, type RecordPosition } from '../log/segment.js';
+import { offsetAfterRecord, type RecordPosition } from '../log/segment.js';
 import { key, type Tables } from '../index/tables.js';
 
 /** A commit's position: its log and seq. */
@@ -30,7 +30,7 @@ export interface CommitRef {
   readonly seq: number;
 }
 
-export type ReadPayload = (record: LogRecord, position: RecordPosition) => Uint8Array;
+export type PayloadReader = (record: LogRecord, position: RecordPosition) => Uint8Array;
 
 interface Unwritten {
   readonly commit: Commit;
@@ -38,7 +38,7 @@ interface Unwritten {
 }
 
 /** A commit with its position on disk. */
-export interface PlacedCommit {
+export interface CommitWithDiskPosition {
   readonly commit: Commit;
   readonly position: RecordPosition;
 }
@@ -59,15 +59,15 @@ export class History {
   /** Recently read records. Folding a worknode reads the record of each of its ops. */
   private readonly cachedRecords = new Map<string, CommitRecord>();
   private readonly changedLogs = new Set<LogId>();
-  private readonly ids: CommitIds;
+  private readonly ids: CommitIdIndex;
   private logsComplete = false;
 
   constructor(
     readonly tables: Tables,
     readonly ws: WorkspaceId,
-    private readonly readPayload: ReadPayload,
+    private readonly readPayload: PayloadReader,
   ) {
-    this.ids = new CommitIds(tables);
+    this.ids = new CommitIdIndex(tables);
   }
 
   /** Clears the caches, because another process may have changed the index. */
@@ -254,7 +254,7 @@ export class History {
     const previous = { log: at.log, seq: at.seq - 1 };
     const before = at.seq > log.firstSeq ? this.record(previous) : null;
     const prev = before?.id ?? null;
-    const cap = before && capAt(this.tables, previous);
+    const cap = before && capCitedAt(this.tables, previous);
     return { ws: this.ws, dev, epoch, seq: at.seq, prev, cap };
   }
 
@@ -280,11 +280,11 @@ export class History {
     }
     this.ids.note(commit.id, { log: log.number, seq: header.seq });
     if (header.cap !== null && header.cap !== log.cap) {
-      noteCap(this.tables, { log: commit.log, seq: header.seq }, header.cap);
+      recordCitedCap(this.tables, { log: commit.log, seq: header.seq }, header.cap);
     }
-    const stored = { seq: header.seq, id: commit.id, lastTime: lastTime(header) };
-    const end = position === null ? log.end : endOf(position);
-    this.putLog(commit.log, logWith(log, { stored, cap: header.cap, end }));
+    const stored = { seq: header.seq, id: commit.id, lastTime: lastOpTime(header) };
+    const end = position === null ? log.end : offsetAfterRecord(position);
+    this.putLog(commit.log, copyLogRecordWith(log, { stored, cap: header.cap, end }));
   }
 
   /** Adds a stored commit to the frontier, and records which commits its author knew. */
@@ -306,11 +306,11 @@ export class History {
     }
     if (state === 'dead') this.voided += 1;
     const held = log.held + (state === 'held' ? 1 : 0);
-    this.putLog(commit.log, logWith(log, { folded: header.seq, held }));
+    this.putLog(commit.log, copyLogRecordWith(log, { folded: header.seq, held }));
   }
 
   /** Records the disk positions of all unwritten commits. */
-  written(log: LogId, placed: readonly PlacedCommit[]): void {
+  written(log: LogId, placed: readonly CommitWithDiskPosition[]): void {
     const record = this.log(log);
     const last = placed.at(-1);
     assert(
@@ -323,7 +323,7 @@ export class History {
       const { seq } = commit.header;
       this.putRecord(record.number, seq, recordOf(commit, state, position));
     }
-    this.putLog(log, logWith(record, { end: endOf(last.position) }));
+    this.putLog(log, copyLogRecordWith(record, { end: offsetAfterRecord(last.position) }));
     this.unwritten = [];
   }
 

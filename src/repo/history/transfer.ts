@@ -17,7 +17,7 @@ export interface CommitRun {
 }
 
 /** `until` is the time of the last commit. Sorting runs by it puts them in causal order. */
-export interface TimedRun extends CommitRun {
+export interface RunWithEndTime extends CommitRun {
   readonly until: bigint;
 }
 
@@ -25,7 +25,7 @@ export interface TimedRun extends CommitRun {
  * The newest commit that a replica has of one log, as reported to a peer. A forked log has one
  * entry for each branch.
  */
-export interface HaveEntry {
+export interface AdvertisedLogHead {
   readonly dev: DeviceId;
   readonly epoch: Epoch;
   readonly seq: number;
@@ -39,17 +39,17 @@ export interface Chunk {
   readonly bytes: Uint8Array;
 }
 
-export interface Rejection {
+export interface RejectedRun {
   readonly what: string;
   readonly why: string;
 }
 
-export interface Ingested {
+export interface IngestResult {
   /** New commits that were stored. */
   readonly added: number;
   /** Commits that are pending because of their time or missing dependencies. */
   readonly pending: number;
-  readonly rejected: readonly Rejection[];
+  readonly rejected: readonly RejectedRun[];
   /** Newly detected forks. */
   readonly forks: number;
 }

@@ -12,11 +12,11 @@ interface Boot {
   readonly bootId: string;
 }
 
-export async function isOfThisBoot({ storage, bootId }: Boot): Promise<boolean> {
+export async function isIndexFromThisBoot({ storage, bootId }: Boot): Promise<boolean> {
   const boot = await storage.read(PATH);
   return boot !== null && Buffer.from(boot).toString('utf8') === bootId;
 }
 
-export function noteBoot({ storage, bootId }: Boot): Promise<void> {
+export function writeBootId({ storage, bootId }: Boot): Promise<void> {
   return storage.replace(PATH, utf8(bootId));
 }

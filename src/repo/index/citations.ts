@@ -11,7 +11,7 @@ interface Place {
 }
 
 /** A range of a log's commits that cite the same capability. */
-export interface Citation {
+export interface CitedCapRange {
   readonly cap: CapId;
   readonly first: number;
   readonly last: number;
@@ -24,17 +24,17 @@ function citationKey({ log, seq }: Place): string {
 }
 
 /** Notes that the commit at `at` cites another capability than the previous one. */
-export function noteCap(tables: Tables, at: Place, cap: CapId): void {
+export function recordCitedCap(tables: Tables, at: Place, cap: CapId): void {
   tables.put(citationKey(at), fromHex(cap));
 }
 
-export function capAt(tables: Tables, at: Place): CapId | null {
+export function capCitedAt(tables: Tables, at: Place): CapId | null {
   const pair = tables.floor(key.meta(`cap/${at.log}/`), citationKey(at));
   return pair === undefined ? null : toHex(pair[1]);
 }
 
 /** All capabilities that a log's commits cite, in order. */
-export function citationsIn(tables: Tables, log: LogId): readonly Citation[] {
+export function citedCapRanges(tables: Tables, log: LogId): readonly CitedCapRange[] {
   const starts = [...tables.prefix(key.meta(`cap/${log}/`))].map(([at, cap]) => ({
     cap: toHex(cap),
     first: Number(Buffer.from(at, 'hex').toString('latin1').slice(-SEQ_DIGITS)),

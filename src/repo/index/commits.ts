@@ -6,7 +6,7 @@ import {
   COMMIT_RECORD_BYTES,
   decodeCommitRecord,
   encodeCommitRecord,
-  hasRecord,
+  hasCommitRecordAt,
   type CommitRecord,
   type LogNumber,
 } from './records.js';
@@ -66,7 +66,7 @@ export function* commitRecords(
 
 function recordIn(block: Uint8Array, seq: number): CommitRecord | null {
   const offset = offsetOf(seq);
-  return hasRecord(block, offset) ? decodeCommitRecord(block, offset) : null;
+  return hasCommitRecordAt(block, offset) ? decodeCommitRecord(block, offset) : null;
 }
 
 function firstOfBlock(seq: number): number {

@@ -13,7 +13,7 @@ import type { LogNumber } from './records.js';
 import { key, type Tables } from './tables.js';
 
 /** A commit's position, with the log given by its number. */
-export interface NumberedRef {
+export interface CommitRefByLogNumber {
   readonly log: LogNumber;
   readonly seq: number;
 }
@@ -25,15 +25,15 @@ const BUFFER_BYTES_MAX = 256 * ENTRY_BYTES;
 const ID_DIGITS = 64;
 const DIGITS_MAX = 8;
 
-export class CommitIds {
+export class CommitIdIndex {
   /** Ids added since the last `save`. */
-  private fresh: { readonly id: CommitId; readonly at: NumberedRef }[] = [];
+  private fresh: { readonly id: CommitId; readonly at: CommitRefByLogNumber }[] = [];
   /** Lookup table for the first entries of `fresh`, extended on demand. */
-  private readonly byId = new Map<CommitId, NumberedRef>();
+  private readonly byId = new Map<CommitId, CommitRefByLogNumber>();
 
   constructor(private readonly tables: Tables) {}
 
-  note(id: CommitId, at: NumberedRef): void {
+  note(id: CommitId, at: CommitRefByLogNumber): void {
     this.fresh.push({ id, at });
   }
 
@@ -51,7 +51,7 @@ export class CommitIds {
    * Commits whose id begins with these hex digits. May rarely include others, so callers must
    * compare the whole id.
    */
-  *startingWith(digits: string): Iterable<NumberedRef> {
+  *startingWith(digits: string): Iterable<CommitRefByLogNumber> {
     if (digits.length === ID_DIGITS) {
       const at = this.freshAt(digits);
       if (at !== undefined) yield at;
@@ -69,7 +69,7 @@ export class CommitIds {
     }
   }
 
-  private freshAt(id: CommitId): NumberedRef | undefined {
+  private freshAt(id: CommitId): CommitRefByLogNumber | undefined {
     for (const { id: noted, at } of this.fresh.slice(this.byId.size)) this.byId.set(noted, at);
     return this.byId.get(id);
   }
@@ -108,7 +108,7 @@ export class CommitIds {
 }
 
 /** Entries of a buffer whose ids begin with `digits`, which are eight at most. */
-function* entriesOf(buffer: Uint8Array, digits: string): Iterable<NumberedRef> {
+function* entriesOf(buffer: Uint8Array, digits: string): Iterable<CommitRefByLogNumber> {
   const least = parseInt(digits.padEnd(DIGITS_MAX, '0'), 16);
   const greatest = parseInt(digits.padEnd(DIGITS_MAX, 'f'), 16);
   for (let at = 0; at < buffer.length; at += ENTRY_BYTES) {

@@ -16,7 +16,7 @@ import {
   id,
   list,
   nullable,
-  plain,
+  identityCodec,
   record,
   text,
   uint,
@@ -58,7 +58,7 @@ export function encodeCommitRecord(record: CommitRecord, block: Buffer, at: numb
   block[at + FLAGS_AT] = IS_RECORD | state | (record.signed ? 4 : 0) | (record.part ? 8 : 0);
 }
 
-export function hasRecord(block: Uint8Array, offset: number): boolean {
+export function hasCommitRecordAt(block: Uint8Array, offset: number): boolean {
   return (block[offset + FLAGS_AT] ?? 0) >= IS_RECORD;
 }
 
@@ -102,7 +102,7 @@ const LOG_RECORD = record('log record', {
   stored: record('head', {
     seq: SEQ,
     id: { encode: fromHex, decode: (value) => toHex(asBytes(value, 'commit')) },
-    lastTime: plain((value) => asUint64(value, 'time')),
+    lastTime: identityCodec((value) => asUint64(value, 'time')),
   }),
   /** The newest commit in the frontier. */
   folded: SEQ,
@@ -121,7 +121,7 @@ type LogChange = Partial<Pick<LogRecord, 'stored' | 'folded' | 'held' | 'cap' | 
  * Returns a copy of a log's record with some parts changed. Lists every property for speed, as in
  * `fold/node.ts`.
  */
-export function logWith(log: LogRecord, change: LogChange): LogRecord {
+export function copyLogRecordWith(log: LogRecord, change: LogChange): LogRecord {
   return {
     number: log.number,
     dev: log.dev,
@@ -155,7 +155,7 @@ export function decodeSeq(bytes: Uint8Array): number {
   return uintAt(bytes, 0, 6);
 }
 
-export const PRESENT = Uint8Array.of(1);
+export const PRESENCE_MARKER = Uint8Array.of(1);
 
 const HEAD = record('op', { log: id('log', 16), seq: uint('seq'), index: uint('index') });
 const CLASH = record('clash', {

@@ -4,7 +4,7 @@
  * be rebuilt from the logs.
  */
 import { fromHex, toHex, utf8 } from '../../core/bytes.js';
-import { timeDigits } from '../../core/model/hlc.js';
+import { hlcToHex } from '../../core/model/hlc.js';
 import type { CapId, LogId, NodeId } from '../../core/model/ids.js';
 import { INDEX_KEY_BYTES_MAX } from '../../core/limits.js';
 import type { KeyValue } from '../../core/ports.js';
@@ -105,7 +105,7 @@ export const key = {
     `${TABLE.namesakes}${parent}${toHex(utf8(name))}`,
   /** A run of ops on a worknode, by the time of the first one. */
   touches: (node: NodeId, time: bigint, log: LogNumber): Key =>
-    TABLE.touch + node + timeDigits(time) + uint(log, 4),
+    TABLE.touch + node + hlcToHex(time) + uint(log, 4),
   touchesOf: (node: NodeId): Key => TABLE.touch + node,
   text: (node: NodeId): Key => TABLE.text + node,
   /** Open conflicts of a text that was merged by units. */
@@ -119,7 +119,7 @@ export const key = {
   dirty: (node: NodeId): Key => TABLE.dirty + node,
   conflict: (node: NodeId): Key => TABLE.conflict + node,
   folderMove: (time: bigint, log: LogNumber): Key =>
-    TABLE.folderMove + timeDigits(time) + uint(log, 4),
+    TABLE.folderMove + hlcToHex(time) + uint(log, 4),
   cap: (cap: CapId): Key => TABLE.cap + cap,
   device: (device: string): Key => TABLE.device + device,
   blob: (hash: string): Key => TABLE.blob + hash,
@@ -130,7 +130,7 @@ export const key = {
 } as const;
 
 /** Parses the key of a child into folder, name and worknode. */
-export function parseChild(child: Key): { parent: NodeId; name: string; node: NodeId } {
+export function parseChildKey(child: Key): { parent: NodeId; name: string; node: NodeId } {
   return {
     parent: child.slice(2, 34),
     name: Buffer.from(child.slice(34, -34), 'hex').toString('utf8'),
@@ -139,16 +139,16 @@ export function parseChild(child: Key): { parent: NodeId; name: string; node: No
 }
 
 /** Converts a key of `namesakes` to the prefix of these worknodes in the table `child`. */
-export function childrenOfNamesakes(namesakes: Key): Key {
+export function childPrefixForSharedName(namesakes: Key): Key {
   return `${TABLE.child}${namesakes.slice(TABLE_DIGITS)}00`;
 }
 
 /** Reads the log's number from a key of the table `touch`. */
-export function parseTouches(at: Key): LogNumber {
+export function logNumberOfTouchKey(at: Key): LogNumber {
   return parseInt(at.slice(50), 16);
 }
 
-export function parseFolderMove(at: Key): { time: bigint; log: LogNumber } {
+export function parseFolderMoveKey(at: Key): { time: bigint; log: LogNumber } {
   return { time: BigInt(`0x${at.slice(2, 18)}`), log: parseInt(at.slice(18), 16) };
 }
 
@@ -383,10 +383,10 @@ export class Tables {
 }
 
 /** Stored in place of the version while the index is being rebuilt. */
-export const RENEWING = 0;
+export const INDEX_VERSION_REBUILDING = 0;
 
 /** The version that the index was written with. Null if it was never completed. */
-export function versionOf(tables: Tables): number | null {
+export function storedIndexVersion(tables: Tables): number | null {
   const version = tables.get(key.meta('version'));
   return version === undefined ? null : decodeSeq(version);
 }

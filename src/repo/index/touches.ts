@@ -8,9 +8,9 @@
 import { uintAt, writeUint64 } from '../../core/bytes.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { LogNumber } from './records.js';
-import { key, parseTouches, type Key, type Tables } from './tables.js';
+import { key, logNumberOfTouchKey, type Key, type Tables } from './tables.js';
 
-export interface Touch {
+export interface NodeOpRef {
   readonly time: bigint;
   readonly log: LogNumber;
   readonly seq: number;
@@ -20,11 +20,11 @@ const TOUCH_BYTES = 14;
 const RUN_TOUCHES_MAX = 64;
 
 /** All ops on a worknode, ordered by time and then by the log's number. */
-export function touchesOf(tables: Tables, node: NodeId): readonly Touch[] {
-  const touches: Touch[] = [];
+export function opRefsOfNode(tables: Tables, node: NodeId): readonly NodeOpRef[] {
+  const touches: NodeOpRef[] = [];
   let sorted = true;
   for (const [at, run] of tables.prefix(key.touchesOf(node))) {
-    const log = parseTouches(at);
+    const log = logNumberOfTouchKey(at);
     const view = Buffer.from(run.buffer, run.byteOffset, run.byteLength);
     for (let from = 0; from < view.length; from += TOUCH_BYTES) {
       const touch = { time: view.readBigUInt64BE(from), log, seq: uintAt(run, from + 8, 6) };
@@ -36,13 +36,13 @@ export function touchesOf(tables: Tables, node: NodeId): readonly Touch[] {
   return sorted ? touches : touches.sort(compare);
 }
 
-function compare(a: Touch, b: Touch): number {
+function compare(a: NodeOpRef, b: NodeOpRef): number {
   if (a.time !== b.time) return a.time < b.time ? -1 : 1;
   return a.log - b.log;
 }
 
 /** Adds touches. The latest run grows until it is full or written to disk. */
-export class TouchLog {
+export class NodeOpIndexWriter {
   private node: NodeId = '';
   private log: LogNumber = 0;
   private at: Key = '';
@@ -52,7 +52,7 @@ export class TouchLog {
 
   constructor(private readonly tables: Tables) {}
 
-  add(node: NodeId, { time, log, seq }: Touch): void {
+  add(node: NodeId, { time, log, seq }: NodeOpRef): void {
     if (!this.continues(node, log)) {
       [this.node, this.log, this.at] = [node, log, key.touches(node, time, log)];
       // This key is already in use only if the log's times go backwards, which makes it void.

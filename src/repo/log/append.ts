@@ -8,7 +8,7 @@ import {
   RECORD_HEAD_BYTES,
   writeRecord,
   type FramePosition,
-  type RecordRead,
+  type ReadRecordResult,
 } from '../../core/model/frame.js';
 import { FRAME_BYTES_MAX, SEGMENT_BYTES_MAX } from '../../core/limits.js';
 import type { FileAppend } from '../../core/ports.js';
@@ -85,7 +85,7 @@ export class AppendBuffer {
   }
 
   /** Reads a waiting record. Null if the position was already on disk. */
-  read({ segment, offset }: RecordPosition): RecordRead | null {
+  read({ segment, offset }: RecordPosition): ReadRecordResult | null {
     const part = this.parts.find((each) => each.segment === segment && each.start <= offset);
     return part === undefined
       ? null

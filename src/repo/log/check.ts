@@ -9,9 +9,9 @@ import { decodePayload, type FramePosition } from '../../core/model/frame.js';
 import type { CommitId, WorkspaceId } from '../../core/model/ids.js';
 import { LOG_PROBLEMS_MAX } from '../../core/limits.js';
 import type { Path } from '../../core/ports.js';
-import { REMEDY } from './records.js';
-import type { CommitItem, Damage, SegmentItem, Torn } from './scan.js';
-import { placeAfter, type LogKey, type LogOffset } from './segment.js';
+import { LOG_DAMAGE_HINT } from './records.js';
+import type { ScannedCommit, LogDamage, ScannedSegmentStart, TornTail } from './scan.js';
+import { nextFramePosition, type LogKey, type LogOffset } from './segment.js';
 import type { LogStore } from './store.js';
 
 export interface LogProblem {
@@ -27,14 +27,14 @@ interface Head extends LogKey {
   readonly id: CommitId;
 }
 
-export interface LogCheck {
+export interface LogCheckResult {
   readonly logs: number;
   readonly commits: number;
   /** At most `LOG_PROBLEMS_MAX`. */
   readonly problems: readonly LogProblem[];
   readonly problemsTotal: number;
   /** Torn tails aren't problems: the next writer cuts them. */
-  readonly torn: readonly Torn[];
+  readonly torn: readonly TornTail[];
   /** The last commit of each log that was readable to its end. */
   readonly heads: readonly Head[];
 }
@@ -52,7 +52,7 @@ export interface CheckOptions {
   readonly onProgress?: (progress: { readonly commits: number; readonly file: Path }) => void;
 }
 
-export async function checkLogs(store: LogStore, options: CheckOptions): Promise<LogCheck> {
+export async function checkLogs(store: LogStore, options: CheckOptions): Promise<LogCheckResult> {
   const check = new LogChecker(options);
   const logs = await store.logs();
   for (const log of logs) await check.log(store, log);
@@ -63,7 +63,7 @@ class LogChecker {
   private commits = 0;
   private problemsTotal = 0;
   private readonly problems: LogProblem[] = [];
-  private readonly torn: Torn[] = [];
+  private readonly torn: TornTail[] = [];
   private readonly heads: Head[] = [];
   private file: Path = '';
   /** The place of the next commit. Null after damage that broke the chain. */
@@ -71,7 +71,7 @@ class LogChecker {
 
   constructor(private readonly options: CheckOptions) {}
 
-  result(): Omit<LogCheck, 'logs'> {
+  result(): Omit<LogCheckResult, 'logs'> {
     const { commits, problems, problemsTotal, torn, heads } = this;
     return { commits, problems, problemsTotal, torn, heads };
   }
@@ -92,13 +92,13 @@ class LogChecker {
     this.heads.push({ ...log, seq: this.place.seq - 1, id: this.place.prev });
   }
 
-  private damage({ file, offset, what }: Damage): void {
+  private damage({ file, offset, what }: LogDamage): void {
     this.place = null;
     this.report(file, offset, what);
   }
 
   /** Checks that a segment's header continues the chain. After damage, the header is trusted. */
-  private segment({ place, file }: SegmentItem): void {
+  private segment({ place, file }: ScannedSegmentStart): void {
     const before = this.place;
     this.file = file;
     this.place = place;
@@ -111,7 +111,7 @@ class LogChecker {
     }
   }
 
-  private commit({ seq, payload, position }: CommitItem): void {
+  private commit({ seq, payload, position }: ScannedCommit): void {
     if (this.place === null) return;
     const { place } = this;
     let commit: Commit;
@@ -124,7 +124,7 @@ class LogChecker {
       return;
     }
     this.commits += 1;
-    this.place = placeAfter(commit, place);
+    this.place = nextFramePosition(commit, place);
     const wrong =
       commit.header.kind === 'genesis' && commit.id !== this.options.ws
         ? 'is the genesis of another workspace'
@@ -140,7 +140,7 @@ class LogChecker {
   private report(file: Path, offset: number, what: string): void {
     this.problemsTotal += 1;
     if (this.problems.length < LOG_PROBLEMS_MAX) {
-      this.problems.push({ file, offset, what, remedy: REMEDY });
+      this.problems.push({ file, offset, what, remedy: LOG_DAMAGE_HINT });
     }
   }
 }

@@ -12,8 +12,13 @@ import {
   SEALED_HEADS_CACHED_MAX,
 } from '../../core/limits.js';
 import type { Deflate, Path, Storage } from '../../core/ports.js';
-import { inflateBlock, readSealedHead, type SealedHead } from './sealed.js';
-import { segmentPath, STREAM_BYTES_MAX, type LogKey, type RecordPosition } from './segment.js';
+import { inflateBlock, readSealedSegmentHeader, type SealedSegmentHeader } from './sealed.js';
+import {
+  segmentPath,
+  SEGMENT_STREAM_BYTES_MAX,
+  type LogKey,
+  type RecordPosition,
+} from './segment.js';
 
 const NONE = new Uint8Array(0);
 
@@ -21,7 +26,7 @@ export class RecordReader {
   /** Keyed by the sealed file's path and the block's number. Least recently used first. */
   private readonly blocks = new Map<string, Uint8Array>();
   private blockBytes = 0;
-  private readonly heads = new Map<Path, SealedHead>();
+  private readonly heads = new Map<Path, SealedSegmentHeader>();
 
   constructor(
     private readonly storage: Storage,
@@ -71,7 +76,7 @@ export class RecordReader {
   private whole(log: LogKey, positions: readonly RecordPosition[]): Uint8Array | null {
     const [first, last] = [positions[0], positions.at(-1)];
     const end = last === undefined ? Infinity : last.offset + last.length;
-    if (first === undefined || end > STREAM_BYTES_MAX) return null;
+    if (first === undefined || end > SEGMENT_STREAM_BYTES_MAX) return null;
     return orNull(() => this.range(log, { ...first, length: end - first.offset }));
   }
 
@@ -89,7 +94,7 @@ export class RecordReader {
   }
 
   private read(log: LogKey, position: RecordPosition): Uint8Array {
-    const inBounds = position.offset + position.length <= STREAM_BYTES_MAX;
+    const inBounds = position.offset + position.length <= SEGMENT_STREAM_BYTES_MAX;
     const record = readRecord(inBounds ? this.range(log, position) : NONE, 0);
     if (!record.ok || record.next !== position.length) {
       const form = this.heads.has(segmentPath(log, position.segment, 'sealed')) ? 'sealed' : 'tail';
@@ -162,12 +167,12 @@ export class RecordReader {
     return bytes;
   }
 
-  private head(file: Path): SealedHead {
+  private head(file: Path): SealedSegmentHeader {
     const kept = this.heads.get(file);
     if (kept !== undefined) return kept;
     const start = this.storage.readSync(file, 0, SEALED_HEAD_BYTES_MAX);
     if (start === null) throw damage(file, 0, 'the segment is missing');
-    const head = readSealedHead(start);
+    const head = readSealedSegmentHeader(start);
     if (head === null) throw damage(file, 0, 'the head of the sealed segment is damaged');
     if (this.heads.size >= SEALED_HEADS_CACHED_MAX) {
       this.heads.delete(this.heads.keys().next().value ?? '');
@@ -193,9 +198,10 @@ function stretchFrom(
 }
 
 /** The remedy for all damage to logs. */
-export const REMEDY = 'run: wn fsck --repair (it fetches what is damaged again from a remote)';
+export const LOG_DAMAGE_HINT =
+  'run: wn fsck --repair (it fetches what is damaged again from a remote)';
 
 export function damage(file: Path, offset: number, what: string): WnError {
   const message = `${file} at byte ${offset}: ${what}; nothing else was touched`;
-  return new WnError('damage', message, { hint: REMEDY, details: { file, offset } });
+  return new WnError('damage', message, { hint: LOG_DAMAGE_HINT, details: { file, offset } });
 }

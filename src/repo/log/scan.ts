@@ -10,7 +10,7 @@ import {
   isBefore,
   readSegmentHeader,
   segmentPath,
-  STREAM_BYTES_MAX,
+  SEGMENT_STREAM_BYTES_MAX,
   type LogKey,
   type LogOffset,
   type RecordPosition,
@@ -19,13 +19,13 @@ import {
 import { isTorn } from './torn.js';
 
 /** The beginning of a segment. After damage, decoding can restart here. */
-export interface SegmentItem {
+export interface ScannedSegmentStart {
   readonly kind: 'segment';
   readonly place: FramePosition;
   readonly file: Path;
 }
 
-export interface CommitItem {
+export interface ScannedCommit {
   readonly kind: 'commit';
   readonly seq: number;
   /** A copy, so that keeping it doesn't keep the whole segment in memory. */
@@ -37,7 +37,7 @@ export interface CommitItem {
  * Bytes at the end of a log that an interrupted append left behind. The holder of the writer lock
  * may truncate them.
  */
-export interface Torn extends LogOffset {
+export interface TornTail extends LogOffset {
   readonly kind: 'torn';
   readonly file: Path;
   /** From `offset` to the end of the file. */
@@ -48,7 +48,7 @@ export interface Torn extends LogOffset {
  * Damaged bytes. Unlike a torn tail, they are never truncated. Peers may still have the lost
  * commits.
  */
-export interface Damage {
+export interface LogDamage {
   readonly kind: 'damage';
   readonly file: Path;
   /** Offset in the file. 0 if the damage concerns the whole file. */
@@ -58,7 +58,7 @@ export interface Damage {
   readonly lost: { readonly from: number; readonly to: number | null };
 }
 
-export type ScanItem = SegmentItem | CommitItem | Torn | Damage;
+export type ScanItem = ScannedSegmentStart | ScannedCommit | TornTail | LogDamage;
 
 /** A record's position, and its commit's seq. */
 interface Start extends LogOffset {
@@ -72,14 +72,14 @@ export interface LogScanOptions {
   readonly acknowledged?: LogOffset | null | undefined;
 }
 
-export interface LogSource {
+export interface LogScanPorts {
   readonly storage: Storage;
   readonly deflate: Deflate;
 }
 
 /** `list` returns the segments to read, in order. */
 export async function* scanSegments(
-  source: LogSource,
+  source: LogScanPorts,
   log: LogKey,
   list: () => Promise<readonly SegmentInfo[]>,
   { from, acknowledged = null }: LogScanOptions,
@@ -114,14 +114,20 @@ export async function* scanSegments(
   }
 }
 
-/** `from` and `to`: see `Damage.lost`. */
-function lost(file: Path, offset: number, what: string, from: number, to: number | null): Damage {
+/** `from` and `to`: see `LogDamage.lost`. */
+function lost(
+  file: Path,
+  offset: number,
+  what: string,
+  from: number,
+  to: number | null,
+): LogDamage {
   return { kind: 'damage', file, offset, what, lost: { from, to } };
 }
 
 const MISSING = 'the segment is missing';
 
-function misplaced(info: SegmentInfo, expected: number): Damage {
+function misplaced(info: SegmentInfo, expected: number): LogDamage {
   const what =
     info.first > expected
       ? `the commits from seq ${expected} on, before this segment, are missing`
@@ -141,7 +147,7 @@ interface Part {
 }
 
 async function readPart(
-  source: LogSource,
+  source: LogScanPorts,
   log: LogKey,
   info: SegmentInfo,
   offset: number,
@@ -150,7 +156,7 @@ async function readPart(
   if (tail !== null) return tail;
   // Another process has just sealed the missing tail. Offsets stay the same.
   const file = segmentPath(log, info.first, 'sealed');
-  const bytes = await source.storage.read(file, 0, 2 * STREAM_BYTES_MAX);
+  const bytes = await source.storage.read(file, 0, 2 * SEGMENT_STREAM_BYTES_MAX);
   if (bytes === null) {
     const damage = { offset: 0, what: MISSING };
     return { file, sealed: true, bytes: new Uint8Array(0), commits: null, damage };
@@ -167,11 +173,11 @@ async function readPart(
 }
 
 async function readTail(storage: Storage, file: Path, offset: number): Promise<Part | null> {
-  const bytes = await storage.read(file, offset, STREAM_BYTES_MAX + 1);
+  const bytes = await storage.read(file, offset, SEGMENT_STREAM_BYTES_MAX + 1);
   if (bytes === null) return null;
   let damage: Part['damage'] = null;
-  if (offset + bytes.byteLength > STREAM_BYTES_MAX) {
-    damage = { offset: STREAM_BYTES_MAX, what: 'the file is longer than a segment can be' };
+  if (offset + bytes.byteLength > SEGMENT_STREAM_BYTES_MAX) {
+    damage = { offset: SEGMENT_STREAM_BYTES_MAX, what: 'the file is longer than a segment can be' };
   } else if (bytes.byteLength === 0 && offset > 0) {
     const size = await storage.size(file);
     if (size === null) return null;

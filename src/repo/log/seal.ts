@@ -7,7 +7,12 @@ import { equalBytes } from '../../core/bytes.js';
 import { readRecord } from '../../core/model/frame.js';
 import type { Deflate, Path, Storage } from '../../core/ports.js';
 import { encodeSealed, unseal, type UnsealResult } from './sealed.js';
-import { readSegmentHeader, segmentPath, STREAM_BYTES_MAX, type LogKey } from './segment.js';
+import {
+  readSegmentHeader,
+  segmentPath,
+  SEGMENT_STREAM_BYTES_MAX,
+  type LogKey,
+} from './segment.js';
 
 export type SealResult =
   | {
@@ -30,9 +35,9 @@ export async function sealTail(
 ): Promise<SealResult | null> {
   const tail = segmentPath(log, first, 'tail');
   const file = segmentPath(log, first, 'sealed');
-  const stream = await storage.read(tail, 0, STREAM_BYTES_MAX + 1);
+  const stream = await storage.read(tail, 0, SEGMENT_STREAM_BYTES_MAX + 1);
   if (stream === null) return null;
-  const { commits, end } = measure(stream);
+  const { commits, end } = countIntactRecords(stream);
   const found = await readSealed(storage, deflate, file);
   let bytes: Uint8Array;
   if (found !== null && holds(found, stream, end)) {
@@ -72,7 +77,7 @@ export function startsWith(bytes: Uint8Array, start: Uint8Array): boolean {
 }
 
 /** Counts intact records from the stream's start, and returns where they end. */
-export function measure(stream: Uint8Array): { commits: number; end: number } {
+export function countIntactRecords(stream: Uint8Array): { commits: number; end: number } {
   const header = readSegmentHeader(stream);
   if (header === null) return { commits: 0, end: 0 };
   let commits = 0;
@@ -90,6 +95,6 @@ async function readSealed(
   deflate: Deflate,
   file: Path,
 ): Promise<(UnsealResult & { readonly file: Uint8Array }) | null> {
-  const bytes = await storage.read(file, 0, 2 * STREAM_BYTES_MAX);
+  const bytes = await storage.read(file, 0, 2 * SEGMENT_STREAM_BYTES_MAX);
   return bytes === null ? null : { ...unseal(bytes, deflate), file: bytes };
 }

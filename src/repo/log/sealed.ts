@@ -17,7 +17,7 @@ import { crc32c } from '../../core/encoding/crc32c.js';
 import { encodeRecord, readRecord } from '../../core/model/frame.js';
 import { SEALED_BLOCK_BYTES, SEALED_HEAD_BYTES_MAX } from '../../core/limits.js';
 import type { Deflate } from '../../core/ports.js';
-import { STREAM_BYTES_MAX } from './segment.js';
+import { SEGMENT_STREAM_BYTES_MAX } from './segment.js';
 import { list, record, uint } from '../../core/encoding/codec.js';
 
 const SEALED_MAGIC = utf8('wnsegz1\n');
@@ -41,7 +41,7 @@ export interface SealedBlock {
   readonly streamBytes: number;
 }
 
-export interface SealedHead {
+export interface SealedSegmentHeader {
   readonly streamBytes: number;
   readonly commits: number;
   readonly blocks: readonly SealedBlock[];
@@ -54,8 +54,9 @@ export async function encodeSealed(
   deflate: Deflate,
 ): Promise<Uint8Array> {
   assert(
-    stream.byteLength > 0 && stream.byteLength <= STREAM_BYTES_MAX,
-    () => `a segment to seal must have 1 to ${STREAM_BYTES_MAX} bytes, got ${stream.byteLength}`,
+    stream.byteLength > 0 && stream.byteLength <= SEGMENT_STREAM_BYTES_MAX,
+    () =>
+      `a segment to seal must have 1 to ${SEGMENT_STREAM_BYTES_MAX} bytes, got ${stream.byteLength}`,
   );
   const blocks: Uint8Array[] = [];
   for (let at = 0; at < stream.byteLength; at += SEALED_BLOCK_BYTES) {
@@ -72,16 +73,16 @@ export async function encodeSealed(
 }
 
 /** Parses the first `SEALED_HEAD_BYTES_MAX` bytes of a file. Null if they are no valid head. */
-export function readSealedHead(start: Uint8Array): SealedHead | null {
+export function readSealedSegmentHeader(start: Uint8Array): SealedSegmentHeader | null {
   if (!equalBytes(start.subarray(0, SEALED_MAGIC.byteLength), SEALED_MAGIC)) return null;
   const read = readRecord(start, SEALED_MAGIC.byteLength, SEALED_HEAD_BYTES_MAX);
   return read.ok ? orNull(() => decodeHead(read.payload, read.next)) : null;
 }
 
-function decodeHead(payload: Uint8Array, firstBlock: number): SealedHead {
+function decodeHead(payload: Uint8Array, firstBlock: number): SealedSegmentHeader {
   const { streamBytes, commits, table } = HEAD.decode(decodeCanonical(payload));
   const isWhole = table.length === Math.ceil(streamBytes / SEALED_BLOCK_BYTES);
-  if (streamBytes === 0 || streamBytes > STREAM_BYTES_MAX || !isWhole) {
+  if (streamBytes === 0 || streamBytes > SEGMENT_STREAM_BYTES_MAX || !isWhole) {
     throw new WnError('invalid', `a sealed stream of ${streamBytes} bytes`);
   }
   let offset = firstBlock;
@@ -117,7 +118,7 @@ export interface UnsealResult {
 
 /** Reads a whole sealed file. Never throws. */
 export function unseal(file: Uint8Array, deflate: Deflate): UnsealResult {
-  const head = readSealedHead(file.subarray(0, SEALED_HEAD_BYTES_MAX));
+  const head = readSealedSegmentHeader(file.subarray(0, SEALED_HEAD_BYTES_MAX));
   if (head === null) {
     const damage = { offset: 0, what: 'the head of the sealed segment is damaged' };
     return { stream: new Uint8Array(0), commits: null, damage };

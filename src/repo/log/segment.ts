@@ -50,7 +50,7 @@ export interface SegmentInfo {
 export const SEGMENT_MAGIC = utf8('wnseg-1\n');
 
 /** A tail accepts records until it has `SEGMENT_BYTES_MAX`. The last record may go beyond that. */
-export const STREAM_BYTES_MAX = SEGMENT_BYTES_MAX + RECORD_HEAD_BYTES + FRAME_BYTES_MAX;
+export const SEGMENT_STREAM_BYTES_MAX = SEGMENT_BYTES_MAX + RECORD_HEAD_BYTES + FRAME_BYTES_MAX;
 
 const HEADER: Codec<FramePosition> = record('segment header', {
   ws: id('workspace'),
@@ -62,7 +62,7 @@ const HEADER: Codec<FramePosition> = record('segment header', {
 });
 
 /** The position of the next record. */
-export function endOf(position: RecordPosition): LogOffset {
+export function offsetAfterRecord(position: RecordPosition): LogOffset {
   return { segment: position.segment, offset: position.offset + position.length };
 }
 
@@ -75,7 +75,10 @@ export function isBefore(a: LogOffset, b: LogOffset): boolean {
  * The header fields that the frame after `commit` leaves out, which are needed to encode or decode
  * it.
  */
-export function placeAfter(commit: Commit, { ws, dev, epoch, seq }: FramePosition): FramePosition {
+export function nextFramePosition(
+  commit: Commit,
+  { ws, dev, epoch, seq }: FramePosition,
+): FramePosition {
   // No spread: it takes ten times as long, and this runs for each commit read.
   return { ws, dev, epoch, seq: seq + 1, prev: commit.id, cap: commit.header.cap };
 }

@@ -14,18 +14,18 @@ import {
   scanSegments,
   type ScanItem,
   type LogScanOptions,
-  type LogSource,
-  type Torn,
+  type LogScanPorts,
+  type TornTail,
 } from './scan.js';
-import { measure, sealTail, startsWith, type SealResult } from './seal.js';
-import { readSealedHead, unseal } from './sealed.js';
+import { countIntactRecords, sealTail, startsWith, type SealResult } from './seal.js';
+import { readSealedSegmentHeader, unseal } from './sealed.js';
 import {
   logFolder,
   LOGS_FOLDER,
   parseSegmentPath,
   readSegmentHeader,
   segmentPath,
-  STREAM_BYTES_MAX,
+  SEGMENT_STREAM_BYTES_MAX,
   type LogKey,
   type LogOffset,
   type RecordPosition,
@@ -42,7 +42,7 @@ export class LogStore {
    */
   readonly beside: FileAppend[] = [];
   private readonly records: RecordReader;
-  private readonly source: LogSource;
+  private readonly source: LogScanPorts;
   /** Unwritten records, by the log's folder. */
   private readonly appending = new Map<Path, AppendBuffer>();
   /** Buffer for reuse: touching new memory costs more than encoding the records. */
@@ -172,7 +172,7 @@ export class LogStore {
 
   private async checkContinues(sealed: Path, first: number, seq: number): Promise<void> {
     const start = await this.storage.read(sealed, 0, SEALED_HEAD_BYTES_MAX);
-    const head = start === null ? null : readSealedHead(start);
+    const head = start === null ? null : readSealedSegmentHeader(start);
     if (head === null) throw damage(sealed, 0, 'the head of the sealed segment is damaged');
     assert(
       first + head.commits === seq,
@@ -193,7 +193,8 @@ export class LogStore {
   /** Cuts the bytes after `end` if they are torn. Throws `damage` if they aren't. */
   private async cutRest(log: LogKey, end: LogOffset, known: LogOffset | null): Promise<void> {
     const file = segmentPath(log, end.segment, 'tail');
-    const stream = (await this.storage.read(file, end.offset, STREAM_BYTES_MAX + 1)) ?? NONE;
+    const stream =
+      (await this.storage.read(file, end.offset, SEGMENT_STREAM_BYTES_MAX + 1)) ?? NONE;
     const first = end.offset === 0 ? (readSegmentHeader(stream)?.next ?? 0) : 0;
     assert(
       !readRecord(stream, first).ok,
@@ -209,7 +210,7 @@ export class LogStore {
   }
 
   /** Cuts the torn end of a log's last segment, if there is one. `scan` decides what is torn. */
-  async cutTorn(log: LogKey, acknowledged: LogOffset | null): Promise<Torn | null> {
+  async cutTorn(log: LogKey, acknowledged: LogOffset | null): Promise<TornTail | null> {
     const last = async (): Promise<readonly SegmentInfo[]> => (await this.segments(log)).slice(-1);
     for await (const item of scanSegments(this.source, log, last, { acknowledged })) {
       if (item.kind !== 'torn') continue;
@@ -245,7 +246,7 @@ export class LogStore {
 
   /** The file of a sealed segment, for sending it. Null if it isn't sealed here. */
   readSealed(log: LogKey, first: number): Promise<Uint8Array | null> {
-    return this.storage.read(segmentPath(log, first, 'sealed'), 0, 2 * STREAM_BYTES_MAX);
+    return this.storage.read(segmentPath(log, first, 'sealed'), 0, 2 * SEGMENT_STREAM_BYTES_MAX);
   }
 
   /**
@@ -260,7 +261,7 @@ export class LogStore {
     if (place === undefined || place.dev !== log.dev || place.epoch !== log.epoch) {
       throw new WnError('invalid', 'a sealed segment of another log');
     }
-    const measured = measure(stream);
+    const measured = countIntactRecords(stream);
     if (measured.end !== stream.byteLength || measured.commits !== commits || commits === 0) {
       throw new WnError('invalid', 'a sealed segment with a wrong count of commits');
     }
@@ -282,8 +283,8 @@ export class LogStore {
     const stream =
       sealed !== null
         ? unseal(sealed, this.deflate).stream
-        : ((await this.storage.read(tail, 0, STREAM_BYTES_MAX + 1)) ?? NONE);
-    return stream.subarray(0, measure(stream).end);
+        : ((await this.storage.read(tail, 0, SEGMENT_STREAM_BYTES_MAX + 1)) ?? NONE);
+    return stream.subarray(0, countIntactRecords(stream).end);
   }
 }
 

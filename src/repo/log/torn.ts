@@ -7,7 +7,7 @@
  * flipped bit doesn't. In doubt it is damage, so that an acknowledged commit is never cut.
  */
 import { equalBytes } from '../../core/bytes.js';
-import { holdsRecord, isCutShort, looksTorn } from '../../core/model/tornTail.js';
+import { hasLaterIntactRecord, isCutShort, looksTorn } from '../../core/model/tornTail.js';
 import { isBefore, SEGMENT_MAGIC, type LogOffset } from './segment.js';
 
 /**
@@ -17,7 +17,7 @@ import { isBefore, SEGMENT_MAGIC, type LogOffset } from './segment.js';
  */
 export function isTorn(rest: Uint8Array, at: LogOffset, acknowledged: LogOffset | null): boolean {
   if (acknowledged !== null && isBefore(at, acknowledged)) return false;
-  return (acknowledged !== null || tailLooksTorn(rest, at.offset)) && !holdsRecord(rest);
+  return (acknowledged !== null || tailLooksTorn(rest, at.offset)) && !hasLaterIntactRecord(rest);
 }
 
 function tailLooksTorn(rest: Uint8Array, fileOffset: number): boolean {

@@ -19,22 +19,27 @@ import {
 } from '../../core/model/ids.js';
 import { CREATION_CHAIN_IDS_MAX } from '../../core/limits.js';
 import type { Op } from '../../core/model/op.js';
-import { countActs } from '../../caps/acts.js';
-import { covers, isSigned, verifyChain, type Chain } from '../../caps/attenuate.js';
+import { countRights } from '../../caps/acts.js';
+import { capCovers, isSignedByIssuer, verifyChain, type CapChain } from '../../caps/attenuate.js';
 import { orNull } from '../../core/errors.js';
 import {
   decodeCap,
   recoveryCap,
   rootCap,
   type Cap,
-  type CarriedCap,
+  type ReceivedCap,
   type SignedCap,
 } from '../../caps/cap.js';
 import type { Revocation } from '../../caps/revocation.js';
-import { fieldType } from '../../crdt/registry.js';
-import { authorize, authorizeUnrevoked, permits, type AuthorityView } from '../../caps/verdict.js';
+import { fieldTypeByNumber } from '../../crdt/registry.js';
+import {
+  authorizeCommit,
+  authorizeIgnoringRevocations,
+  capPermits,
+  type AuthorizationLookup,
+} from '../../caps/verdict.js';
 import type { Fold } from '../fold/fold.js';
-import { noteSeen } from '../fold/seen.js';
+import { recordSeenStrongIndex } from '../fold/seen.js';
 import type { CommitRef, History } from '../history/history.js';
 import { key, type Tables } from '../index/tables.js';
 import { Revocations } from './revocations.js';
@@ -58,21 +63,21 @@ export type DeviceRecord = Decoded<typeof DEVICE>;
  * A null state means that dependencies are missing. Judging without them would make the result
  * depend on the order of arrival.
  */
-export type Judgement =
+export type CommitVerdict =
   { readonly state: 'live' } | { readonly state: 'dead' | 'held' | null; readonly why: string };
 
 const CREATION_CHAINS_CACHED_MAX = 4_096;
 
-export class Authority implements AuthorityView {
+export class Authority implements AuthorizationLookup {
   private genesisCache: Genesis | null = null;
   private rootsCache: readonly SignedCap[] | null = null;
-  private readonly caps = new Map<CapId, CarriedCap>();
+  private readonly caps = new Map<CapId, ReceivedCap>();
   private readonly devices = new Map<DeviceId, DeviceRecord>();
   private readonly creationChains = new Map<NodeId, readonly NodeId[]>();
   /** Capabilities of each device, widest first. Cached until they change. */
   private readonly given = new Map<DeviceId, readonly SignedCap[]>();
   /** Chains of valid capabilities. */
-  private readonly chains = new Map<CapId, Chain>();
+  private readonly chains = new Map<CapId, CapChain>();
   readonly revocations: Revocations;
 
   constructor(
@@ -102,7 +107,7 @@ export class Authority implements AuthorityView {
     return this.rootsCache;
   }
 
-  capOf(id: CapId): CarriedCap | null {
+  capOf(id: CapId): ReceivedCap | null {
     const known = this.caps.get(id);
     if (known !== undefined) return known;
     const bytes = this.tables.get(key.cap(id));
@@ -138,8 +143,8 @@ export class Authority implements AuthorityView {
   }
 
   /** Decides whether a commit counts, based on its past. */
-  judge(commit: Commit, groups: readonly (OpGroup | null)[]): Judgement {
-    const verdict = authorize({ id: commit.id, header: commit.header, groups }, this);
+  judge(commit: Commit, groups: readonly (OpGroup | null)[]): CommitVerdict {
+    const verdict = authorizeCommit({ id: commit.id, header: commit.header, groups }, this);
     // Checked even if revoked, so that a held commit stays held whatever comes later.
     if (verdict.ok || verdict.why === 'revoked') {
       const unknown = groups.some((group) => group?.ops.some(isOfUnknownType) ?? false);
@@ -174,12 +179,17 @@ export class Authority implements AuthorityView {
       } else if (op.op === 'revoke') {
         isRevoking = true;
       } else if (op.op === 'seen') {
-        noteSeen(this.tables, this.history, { log: commit.log, seq: commit.header.seq }, op.index);
+        recordSeenStrongIndex(
+          this.tables,
+          this.history,
+          { log: commit.log, seq: commit.header.seq },
+          op.index,
+        );
       }
     }
     // Ignores other revocations here. `revocations` checks whether they void this commit.
     const facts = { id: commit.id, header: commit.header, groups };
-    const counts = isRevoking && hasPast() && authorizeUnrevoked(facts, this).ok;
+    const counts = isRevoking && hasPast() && authorizeIgnoringRevocations(facts, this).ok;
     return counts ? this.revocations.take(commit, groups) : [];
   }
 
@@ -189,7 +199,7 @@ export class Authority implements AuthorityView {
   private takeGrant(bytes: Uint8Array, sig: Uint8Array): void {
     // Malformed bytes make the commit void.
     const carried = orNull(() => decodeCap(bytes, sig));
-    if (carried === null || (carried.known && !isSigned(carried))) return;
+    if (carried === null || (carried.known && !isSignedByIssuer(carried))) return;
     this.tables.put(key.cap(carried.id), encodeCanonical([bytes, sig]));
     if (carried.known) this.holdCap(carried);
   }
@@ -236,7 +246,7 @@ export class Authority implements AuthorityView {
   *actingCaps(device: DeviceId, nowMs: number): Iterable<SignedCap> {
     const wider: SignedCap[] = [];
     for (const signed of this.givenTo(device)) {
-      if (wider.some(({ cap }) => covers(cap, signed.cap)) || !this.isInForce(signed, nowMs)) {
+      if (wider.some(({ cap }) => capCovers(cap, signed.cap)) || !this.isInForce(signed, nowMs)) {
         continue;
       }
       wider.push(signed);
@@ -253,7 +263,7 @@ export class Authority implements AuthorityView {
   }
 
   private isInForce(signed: SignedCap, nowMs: number): boolean {
-    const chain = holdsAt(signed, nowMs) ? this.chainOf(signed.id) : null;
+    const chain = isWithinValidityPeriod(signed, nowMs) ? this.chainOf(signed.id) : null;
     return chain !== null && !this.isRevoked(chain, null);
   }
 
@@ -284,7 +294,7 @@ export class Authority implements AuthorityView {
   }
 
   /** The chain of a capability. Null if it is invalid or not here. */
-  chainOf(id: CapId): Chain | null {
+  chainOf(id: CapId): CapChain | null {
     const known = this.chains.get(id);
     if (known !== undefined) return known;
     const signed = this.signedCap(id);
@@ -294,7 +304,7 @@ export class Authority implements AuthorityView {
     return verified.chain;
   }
 
-  isRevoked(chain: Chain, at: CommitRef | null): boolean {
+  isRevoked(chain: CapChain, at: CommitRef | null): boolean {
     return this.revocations.of(chain, at) !== null;
   }
 
@@ -306,8 +316,8 @@ export class Authority implements AuthorityView {
   mayDeleteIn(folder: NodeId, device: DeviceId, nowMs: number): boolean {
     const creationChain = this.creationChainOf(folder);
     if (creationChain === null) return true;
-    const acting = this.actingCap(device, nowMs, (cap) => permits(cap, 'delete', creationChain));
-    return acting === null || permits(acting.cap, 'delete', creationChain);
+    const acting = this.actingCap(device, nowMs, (cap) => capPermits(cap, 'delete', creationChain));
+    return acting === null || capPermits(acting.cap, 'delete', creationChain);
   }
 
   refresh(): void {
@@ -323,16 +333,16 @@ export class Authority implements AuthorityView {
 }
 
 function isOfUnknownType(op: Op): boolean {
-  return op.op === 'field' && fieldType(op.type) === undefined;
+  return op.op === 'field' && fieldTypeByNumber(op.type) === undefined;
 }
 
-export function holdsAt({ cap }: SignedCap, nowMs: number): boolean {
+export function isWithinValidityPeriod({ cap }: SignedCap, nowMs: number): boolean {
   return nowMs >= (cap.nbf ?? 0) && nowMs < (cap.exp ?? Infinity);
 }
 
 function widestFirst({ cap: a }: SignedCap, { cap: b }: SignedCap): number {
   if (a.scope.length !== b.scope.length) return a.scope.length - b.scope.length;
-  const more = countActs(b.act) - countActs(a.act);
+  const more = countRights(b.act) - countRights(a.act);
   if (more !== 0) return more;
   const [ends, otherEnds] = [a.exp ?? Infinity, b.exp ?? Infinity];
   return ends === otherEnds ? 0 : otherEnds - ends;

@@ -4,7 +4,10 @@ import { WnError } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
 
 /** Throws `denied` if this copy was made with another key. */
-export function checkOwnKey(copy: DeviceId, signer: Signer | null): asserts signer is Signer {
+export function checkSignerOwnsCopy(
+  copy: DeviceId,
+  signer: Signer | null,
+): asserts signer is Signer {
   if (signer?.publicKey === copy) return;
   throw new WnError('denied', "this folder is another device's copy of the workspace", {
     hint: 'nothing was written; ask a member for a ticket (wn invite), and make a copy for this device with it: wn join TICKET NEW-FOLDER',

@@ -3,12 +3,12 @@
  * allows needs several commits. This class decides where the next one begins.
  */
 import type { SignedCap } from '../../caps/cap.js';
-import { whyOpDenied, type AuthorityView } from '../../caps/verdict.js';
+import { whyOpDenied, type AuthorizationLookup } from '../../caps/verdict.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { Op } from '../../core/model/op.js';
 import { denied } from './denied.js';
 
-export class DraftRights {
+export class DraftCapSplitter {
   /** Capabilities that allow all ops of the current commit. */
   private able: readonly SignedCap[];
   /** Creation chains of worknodes that the draft creates. */
@@ -16,7 +16,7 @@ export class DraftRights {
 
   constructor(
     private readonly caps: readonly SignedCap[],
-    private readonly authority: AuthorityView,
+    private readonly authority: AuthorizationLookup,
   ) {
     this.able = caps;
   }

@@ -27,7 +27,7 @@ interface Pending {
 }
 
 /** Limits the pending commits of each device while new ones arrive. */
-export class PendingQuota {
+export class PendingCommitQuota {
   private readonly pending = new Map<DeviceId, Pending>();
 
   constructor(private readonly history: History) {}

@@ -2,14 +2,14 @@
  * The revocations in the commits stored here: which of them count, which commits they void, and
  * which verdicts change when a new one arrives. `caps/revocation.ts` has the rules.
  */
-import type { Chain } from '../../caps/attenuate.js';
+import type { CapChain } from '../../caps/attenuate.js';
 import {
-  addTo,
-  cutIn,
-  endedBy,
-  ends,
-  isRedundant,
-  isVoid,
+  addRevocation,
+  lastValidSeq,
+  findVoidingRevocation,
+  revokesChain,
+  isRevocationRedundant,
+  isRevocationVoid,
   effectiveRevocations,
   type RevocationsByCap,
   type Revocation,
@@ -17,9 +17,9 @@ import {
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
 import type { Commit, OpGroup } from '../../core/model/commit.js';
 import type { CapId, LogId } from '../../core/model/ids.js';
-import { decodeOp, encodeOp, type CutEntry, type Op } from '../../core/model/op.js';
+import { decodeOp, encodeOp, type LogPosition, type Op } from '../../core/model/op.js';
 import type { CommitRef, History } from '../history/history.js';
-import { citationsIn } from '../index/citations.js';
+import { citedCapRanges } from '../index/citations.js';
 import { key, type Tables } from '../index/tables.js';
 import { id, record, uint } from '../../core/encoding/codec.js';
 
@@ -33,7 +33,7 @@ const KEPT = record('revocation', {
 });
 
 /** A position after all commits. Stands for future commits. */
-const FUTURE: CutEntry = { log: '', seq: Number.MAX_SAFE_INTEGER };
+const FUTURE: LogPosition = { log: '', seq: Number.MAX_SAFE_INTEGER };
 
 export class Revocations {
   /**
@@ -45,7 +45,7 @@ export class Revocations {
   constructor(
     private readonly tables: Tables,
     private readonly history: History,
-    private readonly chainOf: (cap: CapId) => Chain | null,
+    private readonly chainOf: (cap: CapId) => CapChain | null,
   ) {}
 
   /** The revocations that count. */
@@ -56,7 +56,7 @@ export class Revocations {
   private get known(): Map<CapId, Revocation[]> {
     if (this.held !== null) return this.held;
     this.held = new Map();
-    for (const one of this.read()) addTo(this.held, one);
+    for (const one of this.read()) addRevocation(this.held, one);
     return this.held;
   }
 
@@ -65,7 +65,7 @@ export class Revocations {
     return this.standing;
   }
 
-  private readonly knows = (at: CutEntry, log: LogId): number => this.history.knows(at, log);
+  private readonly knows = (at: LogPosition, log: LogId): number => this.history.knows(at, log);
 
   private *read(): Iterable<Revocation> {
     for (const [, bytes] of this.tables.prefix(key.table('revocation'))) {
@@ -81,11 +81,11 @@ export class Revocations {
    * Null if the commit counts.
    */
   of(
-    chain: Chain,
-    at: CutEntry | null,
+    chain: CapChain,
+    at: LogPosition | null,
     concerns?: (one: Revocation) => boolean,
   ): Revocation | null {
-    return endedBy(this.counting, chain, at ?? FUTURE, this.knows, concerns);
+    return findVoidingRevocation(this.counting, chain, at ?? FUTURE, this.knows, concerns);
   }
 
   /**
@@ -102,13 +102,13 @@ export class Revocations {
     for (const op of groups.flatMap((group) => group?.ops ?? [])) {
       if (op.op !== 'revoke') continue;
       const one = { at, by, cap: op.cap, cut: op.cut, spared: op.spared };
-      if (isRedundant(one, known)) continue;
+      if (isRevocationRedundant(one, known)) continue;
       const value = KEPT.encode({ ...at, by: header.cap ?? '', op });
       this.tables.put(key.revocation(number, header.seq, added.length), encodeCanonical(value));
-      addTo(known, one);
+      addRevocation(known, one);
       added.push(one);
     }
-    return this.addCounting(added.filter((one) => !isVoid(one, counting, this.knows)));
+    return this.addCounting(added.filter((one) => !isRevocationVoid(one, counting, this.knows)));
   }
 
   /** Returns the revocations that change because `more` now count. */
@@ -117,8 +117,8 @@ export class Revocations {
     const byCap = effectiveRevocations(more, this.knows);
     // Usually nobody whose rights end has revoked anything. Then the other revocations keep their
     // effect.
-    if (!before.some((one) => isVoid(one, byCap, this.knows))) {
-      for (const one of more) addTo(counting, one);
+    if (!before.some((one) => isRevocationVoid(one, byCap, this.knows))) {
+      for (const one of more) addRevocation(counting, one);
       return more;
     }
     this.standing = effectiveRevocations(allIn(this.known), this.knows);
@@ -133,14 +133,14 @@ export class Revocations {
    */
   *concerned(
     changed: readonly Revocation[],
-  ): Iterable<{ readonly at: CommitRef; readonly chain: Chain }> {
+  ): Iterable<{ readonly at: CommitRef; readonly chain: CapChain }> {
     for (const record of this.history.allLogs()) {
       const log = this.history.logIdOf(record);
-      for (const { cap, first, last } of citationsIn(this.tables, log)) {
+      for (const { cap, first, last } of citedCapRanges(this.tables, log)) {
         const chain = this.chainOf(cap);
         if (chain === null) continue;
-        const ending = changed.filter((one) => ends(one, chain));
-        const cut = Math.min(...ending.map((one) => cutIn(one, log, this.knows)));
+        const ending = changed.filter((one) => revokesChain(one, chain));
+        const cut = Math.min(...ending.map((one) => lastValidSeq(one, log, this.knows)));
         for (let seq = Math.max(first, cut + 1); seq <= Math.min(last, record.folded); seq++) {
           yield { at: { log, seq }, chain };
         }

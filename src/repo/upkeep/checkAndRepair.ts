@@ -12,22 +12,22 @@ import {
   RECORD_HEAD_BYTES,
 } from '../../core/model/frame.js';
 import { logId, showId, type CommitId } from '../../core/model/ids.js';
-import { SAVED_BYTES_MAX } from '../../core/limits.js';
+import { OVERWRITTEN_FILES_BYTES_MAX } from '../../core/limits.js';
 import type { Path } from '../../core/ports.js';
 import { checkLogs, type LogProblem } from '../log/check.js';
-import type { Damage } from '../log/scan.js';
+import type { LogDamage } from '../log/scan.js';
 import { encodeSealed } from '../log/sealed.js';
 import {
   encodeSegment,
   parseSegmentPath,
-  placeAfter,
-  STREAM_BYTES_MAX,
+  nextFramePosition,
+  SEGMENT_STREAM_BYTES_MAX,
   type LogKey,
 } from '../log/segment.js';
-import { PACKS_FOLDER, readPacked, readPackTable, writePack } from '../blobs/packs.js';
+import { PACKS_FOLDER, readPackRange, readPackTable, writePack } from '../blobs/packs.js';
 import type { Replica } from '../replica.js';
 
-export interface Check {
+export interface FsckResult {
   readonly ok: boolean;
   readonly logs: number;
   readonly commits: number;
@@ -36,14 +36,14 @@ export interface Check {
   readonly problems: readonly LogProblem[];
 }
 
-export interface InspectOptions {
+export interface FsckOptions {
   /** Also checks every signature, all authority and every chunk. */
   readonly full: boolean;
   readonly progress?: (commits: number) => void;
 }
 
 /** Checks every record and the chain of every log. Changes nothing. */
-export async function fsck(replica: Replica, { full, progress }: InspectOptions): Promise<Check> {
+export async function fsck(replica: Replica, { full, progress }: FsckOptions): Promise<FsckResult> {
   const { history, store } = replica;
   const check = await checkLogs(store, {
     ws: replica.ws,
@@ -112,7 +112,7 @@ async function checkBlobs(replica: Replica): Promise<readonly LogProblem[]> {
   for (const file of await storage.list('blobs')) {
     if (isPack(file)) {
       const table = readPackTable(storage, file);
-      const bad = table?.find((packed) => !isGood(packed.hash, readPacked(storage, packed)));
+      const bad = table?.find((packed) => !isGood(packed.hash, readPackRange(storage, packed)));
       if (table !== null && bad === undefined) continue;
       const what = 'a pack with a chunk that does not match its hash';
       problems.push({ file, offset: bad?.offset ?? 0, what, remedy });
@@ -136,7 +136,7 @@ function isGood(hash: string, bytes: Uint8Array | null): bytes is Uint8Array {
 }
 
 /** Checks whether a peer could supply the damaged part. Other problems have their own remedies. */
-export function isRepairable({ file }: LogProblem): boolean {
+export function isRepairableFromPeer({ file }: LogProblem): boolean {
   return parseSegmentPath(file) !== null || file.startsWith('blobs/');
 }
 
@@ -144,7 +144,7 @@ export function isRepairable({ file }: LogProblem): boolean {
  * Repairs damaged segments and chunks with data from a peer. Keeps intact records; the others must
  * chain to known commits. Returns the repaired files. The index must be rebuilt afterwards.
  */
-export async function repairFrom(
+export async function repairFromPeer(
   replica: Replica,
   peer: Replica,
   problems: readonly LogProblem[],
@@ -175,7 +175,7 @@ async function repairPack(replica: Replica, peer: Replica, file: Path): Promise<
   const { storage } = replica.ports;
   const table = readPackTable(storage, file) ?? [];
   const chunks = table.flatMap((packed) => {
-    const own = readPacked(storage, packed);
+    const own = readPackRange(storage, packed);
     const bytes = isGood(packed.hash, own) ? own : peer.blobs.read(packed.hash);
     return isGood(packed.hash, bytes) ? { hash: packed.hash, bytes } : [];
   });
@@ -221,7 +221,7 @@ async function repairSegment(
     if (own === null && known === null) isProven = false;
     if (!isProven && commit.sig !== null) isProven = verifyCommit(commit);
     payloads.push(encodePayload(commit, place));
-    place = placeAfter(commit, place);
+    place = nextFramePosition(commit, place);
   }
   // Unverified commits are accepted only if a segment follows, whose header chains to them.
   if (!isProven && following === undefined) return false;
@@ -234,7 +234,7 @@ async function repairSegment(
 }
 
 /** The seq of the last commit that is unreadable because of a damage. */
-async function lastLost(replica: Replica, damage: Damage): Promise<number> {
+async function lastLost(replica: Replica, damage: LogDamage): Promise<number> {
   const { from, to } = damage.lost;
   if (to !== null) return to - 1;
   // The damage is in the segment's header, before all records, or in one record.
@@ -245,8 +245,12 @@ async function lastLost(replica: Replica, damage: Damage): Promise<number> {
 /**
  * Counts intact records after a damage at the end of a log. The index may not know these commits.
  */
-async function recordsAfterDamage({ ports }: Replica, { file, offset }: Damage): Promise<number> {
-  const rest = (await ports.storage.read(file, offset, STREAM_BYTES_MAX)) ?? new Uint8Array(0);
+async function recordsAfterDamage(
+  { ports }: Replica,
+  { file, offset }: LogDamage,
+): Promise<number> {
+  const rest =
+    (await ports.storage.read(file, offset, SEGMENT_STREAM_BYTES_MAX)) ?? new Uint8Array(0);
   let count = 0;
   for (let at = 1; at < rest.byteLength;) {
     // Every payload is a CBOR list, so other offsets are skipped without computing a checksum.
@@ -269,7 +273,7 @@ export async function gc(
   replica: Replica,
   bytesMin: number,
   savedOlderThanMs: number,
-  savedBytesMax = SAVED_BYTES_MAX,
+  savedBytesMax = OVERWRITTEN_FILES_BYTES_MAX,
 ): Promise<CompactionResult> {
   return replica.transact(async () => {
     let [sealed, before, after] = [0, 0, 0];

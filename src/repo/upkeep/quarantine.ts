@@ -3,7 +3,7 @@
  * on every device. Some of this is honest work, which another member can adopt
  * (`tree/history/adopt.ts`).
  */
-import { authorize, whyOpDenied } from '../../caps/verdict.js';
+import { authorizeCommit, whyOpDenied } from '../../caps/verdict.js';
 import { changesWorknodes } from '../../core/model/commit.js';
 import type { Hlc } from '../../core/model/hlc.js';
 import type { CommitId, LogId, NodeId } from '../../core/model/ids.js';
@@ -30,7 +30,9 @@ export function revokedChanges(replica: ReplicaState): readonly RevokedChange[] 
   if (authority.revocations.all.length === 0) return [];
   const changes = history.allLogs().flatMap((record) => [...revokedIn(replica, record)]);
   return changes
-    .filter((change) => commitsOf(change).some((ref) => changesWorknodes(history.commit(ref))))
+    .filter((change) =>
+      commitsOfRevokedChange(change).some((ref) => changesWorknodes(history.commit(ref))),
+    )
     .sort((a, b) => (a.hlc === b.hlc ? (a.id < b.id ? 1 : -1) : a.hlc < b.hlc ? 1 : -1));
 }
 
@@ -54,16 +56,16 @@ function* revokedIn(replica: ReplicaState, log: LogRecord): Iterable<RevokedChan
 function isRevoked({ history, fold, authority }: ReplicaState, ref: CommitRef): boolean {
   const commit = history.commit(ref);
   const { id, header } = commit;
-  const verdict = authorize({ id, header, groups: fold.groups.of(commit) }, authority);
+  const verdict = authorizeCommit({ id, header, groups: fold.groups.of(commit) }, authority);
   return !verdict.ok && verdict.why === 'revoked';
 }
 
-export function commitsOf({ log, first, last }: RevokedChange): readonly CommitRef[] {
+export function commitsOfRevokedChange({ log, first, last }: RevokedChange): readonly CommitRef[] {
   return Array.from({ length: last - first + 1 }, (_, index) => ({ log, seq: first + index }));
 }
 
 /** The reason why this device isn't allowed to make a change itself. Null if it is. */
-export function whyDenied({ author, authority }: Replica, op: Op): string | null {
+export function whyDeviceMayNotApply({ author, authority }: Replica, op: Op): string | null {
   const view = {
     ws: authority.ws,
     creationChainOf: (node: NodeId) => authority.creationChainOf(node),

@@ -16,7 +16,7 @@ const INSTANCE = /^[0-9a-f]{32}$/;
 const TAG = /^[0-9a-f]{32}$/;
 
 /** Returns 32 bytes derived from the genesis commit, which contains 16 random bytes. */
-export function lanKey(genesis: Uint8Array): Uint8Array {
+export function deriveLanKey(genesis: Uint8Array): Uint8Array {
   return hash('wn/lan-key/1', genesis);
 }
 
@@ -26,7 +26,7 @@ export function lanHandshakeKey(key: Uint8Array, device: DeviceId): Uint8Array {
 }
 
 /** Creates an announcement with a new random name. */
-export function announcementOf(
+export function createAnnouncement(
   key: Uint8Array,
   device: DeviceId,
   port: number,
@@ -49,7 +49,7 @@ export type AnnouncementSender =
  * Identifies an announcement. The result is only a hint: members can forge announcements, and
  * anyone can repeat one.
  */
-export function recognise(
+export function identifyAnnouncer(
   key: Uint8Array,
   members: readonly DeviceId[],
   { instance, tag, port }: Announcement,
@@ -91,7 +91,7 @@ function instanceAndPort(instance: string, port: number): Uint8Array {
 export function lanKeyOf({ history, ws }: Replica): Uint8Array | null {
   const genesis = history.find(ws);
   const [group] = genesis === null ? [] : history.commit(genesis).groups;
-  return group == null ? null : lanKey(group);
+  return group == null ? null : deriveLanKey(group);
 }
 
 /** Returns other devices that have written here and still have a right. */

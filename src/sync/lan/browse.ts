@@ -4,18 +4,18 @@
  */
 import type { DeviceId } from '../../core/model/ids.js';
 import {
-  LAN_COUNTED_MAX,
-  LAN_LOOK_MS,
+  LAN_EXTRA_PEERS_COUNTED_MAX,
+  LAN_SEARCH_MS_MAX,
   LAN_QUIET_MS,
   LAN_SIGHTINGS_MAX,
-  PEERS_MAX,
+  LAN_PEERS_MAX,
 } from '../../core/limits.js';
-import type { Clock, LocalNetwork, Sighting } from '../../core/ports.js';
-import { recognise } from './announcement.js';
+import type { Clock, LocalNetwork, ReceivedAnnouncement } from '../../core/ports.js';
+import { identifyAnnouncer } from './announcement.js';
 
 /** Options of a search. */
 export interface LanQuery {
-  /** The result of `lanKey`. */
+  /** The result of `deriveLanKey`. */
   readonly key: Uint8Array;
   /** Devices of the members, without this one. */
   readonly members: readonly DeviceId[];
@@ -28,9 +28,9 @@ export interface LanQuery {
   readonly waitsFullTime: boolean;
 }
 
-export type LanEndpoint = Pick<Sighting, 'host' | 'port'>;
+export type LanEndpoint = Pick<ReceivedAnnouncement, 'host' | 'port'>;
 
-export interface Neighbour {
+export interface LanMember {
   readonly device: DeviceId;
   /**
    * Announced addresses, at least one. A device may be in several networks, and others may forge
@@ -41,10 +41,10 @@ export interface Neighbour {
 
 export interface LanSearchResult {
   /** In the order of discovery. */
-  readonly neighbours: readonly Neighbour[];
-  /** Number of announcements used, at most `PEERS_MAX`. */
+  readonly neighbours: readonly LanMember[];
+  /** Number of announcements used, at most `LAN_PEERS_MAX`. */
   readonly used: number;
-  /** Number of members' announcements dropped over that limit, up to `LAN_COUNTED_MAX`. */
+  /** Number of members' announcements dropped over that limit, up to `LAN_EXTRA_PEERS_COUNTED_MAX`. */
   readonly left: number;
   /** Number of peers in this workspace that aren't known as members. */
   readonly unknown: number;
@@ -53,7 +53,7 @@ export interface LanSearchResult {
 }
 
 /**
- * Searches until no new members appear, at most `LAN_LOOK_MS`. Throws `unreachable` without a
+ * Searches until no new members appear, at most `LAN_SEARCH_MS_MAX`. Throws `unreachable` without a
  * network.
  */
 export async function searchLan(
@@ -62,12 +62,12 @@ export async function searchLan(
   query: LanQuery,
   signal?: AbortSignal,
 ): Promise<LanSearchResult> {
-  const look = new LanSightings(query);
+  const look = new LanSearchCollector(query);
   let settle = (): void => undefined;
   const settled = new Promise<void>((resolve) => (settle = resolve));
-  const endMs = clock.monotonicMs() + LAN_LOOK_MS;
-  let cancel = clock.after(LAN_LOOK_MS, settle);
-  const seen = (sighting: Sighting): void => {
+  const endMs = clock.monotonicMs() + LAN_SEARCH_MS_MAX;
+  let cancel = clock.after(LAN_SEARCH_MS_MAX, settle);
+  const seen = (sighting: ReceivedAnnouncement): void => {
     if (!look.handleSighting(sighting)) return;
     const leftMs = Math.max(0, endMs - clock.monotonicMs());
     cancel();
@@ -86,7 +86,7 @@ export async function searchLan(
 }
 
 /** The announcements seen so far. */
-export class LanSightings {
+export class LanSearchCollector {
   private readonly endpoints = new Map<DeviceId, LanEndpoint[]>();
   private readonly known = new Set<string>();
   private readonly beyond = new Set<string>();
@@ -96,20 +96,20 @@ export class LanSightings {
   constructor(private readonly query: LanQuery) {}
 
   /** Handles an announcement. Returns true for a new member or a new address. */
-  handleSighting(sighting: Sighting): boolean {
+  handleSighting(sighting: ReceivedAnnouncement): boolean {
     const name = `${sighting.host} ${sighting.port} ${sighting.instance}`;
     if (this.known.has(name) || this.sightings >= LAN_SIGHTINGS_MAX) return false;
     this.sightings += 1;
     const { key, members, wanted } = this.query;
-    const recognised = recognise(key, members, sighting);
-    if (recognised.who === 'unknown' && this.unknown.size < LAN_COUNTED_MAX) {
+    const recognised = identifyAnnouncer(key, members, sighting);
+    if (recognised.who === 'unknown' && this.unknown.size < LAN_EXTRA_PEERS_COUNTED_MAX) {
       this.unknown.add(sighting.instance);
     }
     if (recognised.who !== 'member') return false;
     const { device } = recognised;
     if (wanted !== null && device !== wanted) return false;
-    if (this.known.size >= PEERS_MAX) {
-      if (this.beyond.size < LAN_COUNTED_MAX) this.beyond.add(name);
+    if (this.known.size >= LAN_PEERS_MAX) {
+      if (this.beyond.size < LAN_EXTRA_PEERS_COUNTED_MAX) this.beyond.add(name);
       return false;
     }
     this.known.add(name);

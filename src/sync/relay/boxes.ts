@@ -12,7 +12,7 @@ import {
 import type { Rng, Storage } from '../../core/ports.js';
 import { ITEM_ID_BYTES } from './wire.js';
 
-export interface ItemInfo {
+export interface MailItemInfo {
   /** Hex, 16 bytes. */
   readonly id: string;
   readonly bytes: number;
@@ -29,7 +29,7 @@ export type MailRequest =
 export type MailAnswer =
   | { readonly type: 'stored'; readonly item: string }
   | { readonly type: 'full' }
-  | { readonly type: 'items'; readonly items: readonly ItemInfo[] }
+  | { readonly type: 'items'; readonly items: readonly MailItemInfo[] }
   | { readonly type: 'item'; readonly bytes: Uint8Array | null }
   | { readonly type: 'done' }
   /** The relay's disk failed, and nothing was acknowledged. */
@@ -38,7 +38,7 @@ export type MailAnswer =
 interface Box {
   bytes: number;
   /** Oldest first. */
-  items: readonly ItemInfo[];
+  items: readonly MailItemInfo[];
 }
 
 export class MailboxStore {
@@ -107,7 +107,7 @@ export class MailboxStore {
     return { type: 'stored', item: info.id };
   }
 
-  private find(box: string, id: string): ItemInfo | undefined {
+  private find(box: string, id: string): MailItemInfo | undefined {
     return this.boxes.get(box)?.items.find((item) => item.id === id);
   }
 
@@ -118,18 +118,18 @@ export class MailboxStore {
     }
   }
 
-  private async remove(box: string, info: ItemInfo): Promise<void> {
+  private async remove(box: string, info: MailItemInfo): Promise<void> {
     await this.storage.remove(pathOf(box, info));
     this.strike(box, info);
   }
 
-  private enter(box: string, info: ItemInfo): void {
+  private enter(box: string, info: MailItemInfo): void {
     const { bytes, items } = this.boxes.get(box) ?? { bytes: 0, items: [] };
     this.boxes.set(box, { bytes: bytes + info.bytes, items: [...items, info] });
     this.total += info.bytes;
   }
 
-  private strike(box: string, { id }: ItemInfo): void {
+  private strike(box: string, { id }: MailItemInfo): void {
     const held = this.boxes.get(box);
     const info = held?.items.find((item) => item.id === id);
     if (held === undefined || info === undefined) return;
@@ -141,6 +141,6 @@ export class MailboxStore {
 }
 
 /** Returns an item's path. The time is zero-padded, so that file names sort by arrival. */
-function pathOf(box: string, { id, atMs }: ItemInfo): string {
+function pathOf(box: string, { id, atMs }: MailItemInfo): string {
   return `${box}/${String(atMs).padStart(15, '0')}-${id}`;
 }

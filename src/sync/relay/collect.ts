@@ -8,9 +8,9 @@ import { WnError } from '../../core/errors.js';
 import type { Rng } from '../../core/ports.js';
 import { readBundle, type BundleTarget } from '../bundle.js';
 import { vectorHash, vectorOf } from '../session/have.js';
-import type { SyncReads } from '../session/store.js';
-import { listItems, type OpenMailbox, type MailboxEnd } from './mailClient.js';
-import { sealReceipt, unseal, type DepositPart } from './seal.js';
+import type { SyncStoreQueries } from '../session/store.js';
+import { listItems, type MailboxClient, type MailboxSession } from './mailClient.js';
+import { sealReceipt, unsealDepositPart, type DepositPart } from './seal.js';
 
 interface PartialDeposit {
   readonly ids: string[];
@@ -18,9 +18,9 @@ interface PartialDeposit {
 }
 
 /** Stores the mailbox's complete deposits, and returns the number of new commits. */
-export async function collect(
-  target: BundleTarget & Pick<SyncReads, 'have'>,
-  end: MailboxEnd,
+export async function importMailDeposits(
+  target: BundleTarget & Pick<SyncStoreQueries, 'have'>,
+  end: MailboxSession,
   rng: Rng,
 ): Promise<number> {
   const { mailbox, seed, open, useless } = end;
@@ -39,7 +39,7 @@ export async function collect(
   for (const id of listed) {
     const item = await open.get(id);
     if (item === null) continue;
-    const part = unseal(mailbox, seed, item);
+    const part = unsealDepositPart(mailbox, seed, item);
     if (part === null) {
       others.push(id);
       continue;
@@ -95,7 +95,7 @@ async function storeBundle(target: BundleTarget, bundle: Uint8Array): Promise<nu
 async function replaceReceipt(
   before: readonly string[],
   receipt: Uint8Array | null,
-  open: OpenMailbox,
+  open: MailboxClient,
 ): Promise<readonly string[] | null> {
   try {
     const put = receipt === null ? [] : [await open.put(receipt)];

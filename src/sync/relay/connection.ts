@@ -6,10 +6,10 @@ import type { ChannelBinding } from './proof.js';
 import {
   ITEM_ID_BYTES,
   KEY_BYTES,
-  KIND,
+  RELAY_RECORD_KIND,
   SIGNATURE_BYTES,
   TOKEN_BYTES,
-  type NoCode,
+  type RelayRefusalCode,
 } from './wire.js';
 import type { StreamReader } from '../../core/recordStream.js';
 
@@ -42,10 +42,10 @@ export type HubEffect =
       readonly box: string;
       readonly request: MailRequest;
     }
-  | { readonly type: 'log'; readonly entry: LogEntry };
+  | { readonly type: 'log'; readonly entry: RelayLogEntry };
 
 /** Log entries for the operator: addresses, sizes and reasons, but never keys. */
-export interface LogEntry {
+export interface RelayLogEntry {
   readonly event: 'refused' | 'listening' | 'left' | 'piped' | 'ended' | 'mail';
   readonly id: ConnectionId;
   readonly from: string;
@@ -87,20 +87,20 @@ export interface CallPair {
 }
 
 const LENGTHS: ReadonlyMap<number, number> = new Map([
-  [KIND.listen, KEY_BYTES + SIGNATURE_BYTES],
-  [KIND.connect, 2 * KEY_BYTES + SIGNATURE_BYTES],
-  [KIND.join, TOKEN_BYTES],
-  [KIND.ping, 0],
-  [KIND.box, KEY_BYTES + SIGNATURE_BYTES],
-  [KIND.list, 0],
-  [KIND.get, ITEM_ID_BYTES],
-  [KIND.ack, ITEM_ID_BYTES + SIGNATURE_BYTES],
+  [RELAY_RECORD_KIND.listen, KEY_BYTES + SIGNATURE_BYTES],
+  [RELAY_RECORD_KIND.connect, 2 * KEY_BYTES + SIGNATURE_BYTES],
+  [RELAY_RECORD_KIND.join, TOKEN_BYTES],
+  [RELAY_RECORD_KIND.ping, 0],
+  [RELAY_RECORD_KIND.box, KEY_BYTES + SIGNATURE_BYTES],
+  [RELAY_RECORD_KIND.list, 0],
+  [RELAY_RECORD_KIND.get, ITEM_ID_BYTES],
+  [RELAY_RECORD_KIND.ack, ITEM_ID_BYTES + SIGNATURE_BYTES],
 ]);
 
 /** Ends a connection, with a code for the client and a reason for the log. */
 export class RelayRefusal extends Error {
   constructor(
-    readonly code: NoCode,
+    readonly code: RelayRefusalCode,
     readonly why: string,
   ) {
     super(why);
@@ -108,9 +108,9 @@ export class RelayRefusal extends Error {
 }
 
 /** Returns `length` if a record of this kind may have it now. Otherwise throws `invalid`. */
-export function bodyBytes({ state }: HubConnection, kind: number, length: number): number {
+export function checkedBodyLength({ state }: HubConnection, kind: number, length: number): number {
   if (LENGTHS.get(kind) === length) return length;
-  const item = kind === KIND.put && length > 0 && length <= MAILBOX_ITEM_BYTES_MAX;
+  const item = kind === RELAY_RECORD_KIND.put && length > 0 && length <= MAILBOX_ITEM_BYTES_MAX;
   if (item && state.at === 'box' && !state.busy) return length;
   throw new WnError('invalid', `a record of kind ${kind} and ${length} bytes`);
 }

@@ -11,12 +11,12 @@ import {
 } from '../../core/limits.js';
 import type { Rng } from '../../core/ports.js';
 import { writeBundle } from '../bundle.js';
-import { covers, entriesOf, merged, vectorOf } from '../session/have.js';
-import type { BundleSource, HaveEntry } from '../session/store.js';
-import type { ItemInfo } from './boxes.js';
-import { refused } from './client.js';
-import { listItems, type MailboxEnd } from './mailClient.js';
-import { openReceipt, PART_BYTES_MAX, seal, type Mailbox } from './seal.js';
+import { vectorCovers, vectorEntries, mergeVectors, vectorOf } from '../session/have.js';
+import type { BundleSource, AdvertisedLogHead } from '../session/store.js';
+import type { MailItemInfo } from './boxes.js';
+import { relayRefusedError } from './client.js';
+import { listItems, type MailboxSession } from './mailClient.js';
+import { unsealReceipt, PART_BYTES_MAX, sealDepositPart, type MailboxKeys } from './seal.js';
 
 /**
  * What this device has put into a mailbox. It keeps this record because the items are sealed for
@@ -27,45 +27,45 @@ export interface DepositedItems {
   readonly atMs: number;
   readonly items: readonly string[];
   /** The reader's vector after it has read these items. */
-  readonly have: readonly HaveEntry[];
+  readonly have: readonly AdvertisedLogHead[];
   /** Parts that were replaced or belong to an unfinished deposit; they can be removed. */
   readonly spent: readonly string[];
 }
 
 export const NOTHING_DEPOSITED: DepositedItems = { atMs: 0, items: [], have: [], spent: [] };
 
-export interface SenderMemory {
+export interface MailSenderState {
   /** The reader's vector according to its last receipt. */
-  readonly known: readonly HaveEntry[];
+  readonly known: readonly AdvertisedLogHead[];
   readonly left: DepositedItems;
 }
 
 export interface DepositSource {
-  readonly have: readonly HaveEntry[];
-  /** Returns a bundle of everything beyond `since`, as `bundleBeyond` does. */
-  readonly bundle: (since: readonly HaveEntry[]) => Promise<Uint8Array | null>;
-  readonly keep: (memory: SenderMemory) => Promise<void>;
+  readonly have: readonly AdvertisedLogHead[];
+  /** Returns a bundle of everything beyond `since`, as `bundleForMailbox` does. */
+  readonly bundle: (since: readonly AdvertisedLogHead[]) => Promise<Uint8Array | null>;
+  readonly keep: (memory: MailSenderState) => Promise<void>;
   readonly nowMs: number;
   readonly rng: Rng;
 }
 
-type ListedItem = Pick<ItemInfo, 'id' | 'bytes'>;
+type ListedItem = Pick<MailItemInfo, 'id' | 'bytes'>;
 
 /**
  * Makes sure that the mailbox has everything that the reader lacks. Returns false if it lacks
  * nothing. Throws `unreachable` with the reason `full` if there isn't enough space.
  */
-export async function deposit(
-  end: MailboxEnd,
-  memory: SenderMemory,
+export async function depositMail(
+  end: MailboxSession,
+  memory: MailSenderState,
   source: DepositSource,
 ): Promise<boolean> {
   const { have, bundle, nowMs, rng } = source;
   const listed = await listItems(end);
   const { known, left } = await readReceipts(end, listed, memory, source);
-  if (covers(vectorOf(known), vectorOf(have))) return false;
-  const canContinue = left.items.length > 0 && covers(vectorOf(left.have), vectorOf(known));
-  if (canContinue && covers(vectorOf(left.have), vectorOf(have))) {
+  if (vectorCovers(vectorOf(known), vectorOf(have))) return false;
+  const canContinue = left.items.length > 0 && vectorCovers(vectorOf(left.have), vectorOf(known));
+  if (canContinue && vectorCovers(vectorOf(left.have), vectorOf(have))) {
     await remove(end, among(listed, left.spent));
     return true;
   }
@@ -82,23 +82,23 @@ export async function deposit(
     await put(end, parts, { basis, have, listed, replaced }, keep);
     return true;
   }
-  throw refused('the mailbox there is full', 'full');
+  throw relayRefusedError('the mailbox there is full', 'full');
 }
 
 /** Reads the receipts that arrived since the last time. */
 async function readReceipts(
-  { mailbox, seed, open, useless }: MailboxEnd,
+  { mailbox, seed, open, useless }: MailboxSession,
   listed: readonly ListedItem[],
-  memory: SenderMemory,
+  memory: MailSenderState,
   { keep, nowMs }: DepositSource,
-): Promise<SenderMemory> {
+): Promise<MailSenderState> {
   const own = new Set([...memory.left.items, ...memory.left.spent]);
   const receipts: string[] = [];
-  let held: readonly HaveEntry[] | null = null;
+  let held: readonly AdvertisedLogHead[] | null = null;
   for (const { id } of listed) {
     if (own.has(id) || useless.has(id)) continue;
     const item = await open.get(id);
-    const receipt = item && openReceipt(mailbox, seed, item);
+    const receipt = item && unsealReceipt(mailbox, seed, item);
     if (receipt === null) {
       useless.set(id, '');
       continue;
@@ -114,11 +114,11 @@ async function readReceipts(
 
 /** Updates the sender's state. `held` is the reader's vector from a new receipt, or null without one. */
 function updatedMemory(
-  { known, left }: SenderMemory,
-  held: readonly HaveEntry[] | null,
+  { known, left }: MailSenderState,
+  held: readonly AdvertisedLogHead[] | null,
   listed: readonly ListedItem[],
   nowMs: number,
-): SenderMemory {
+): MailSenderState {
   const isThere = left.items.length > 0 && among(listed, left.items).length === left.items.length;
   // All items are replaced before the first one expires, because later ones build on it.
   const isFresh = Math.abs(nowMs - left.atMs) < MAILBOX_KEPT_MS / 2;
@@ -127,16 +127,16 @@ function updatedMemory(
   if (held === null) return { known, left: spent };
   // If the reader left all items there, it couldn't use them. It may be another copy of the device,
   // or restored from a backup.
-  const all = entriesOf(merged(vectorOf(held), vectorOf(known)));
+  const all = vectorEntries(mergeVectors(vectorOf(held), vectorOf(known)));
   return { known: isThere ? held : all, left: spent };
 }
 
-function sealInParts(bytes: Uint8Array, mailbox: Mailbox, rng: Rng): readonly Uint8Array[] {
+function sealInParts(bytes: Uint8Array, mailbox: MailboxKeys, rng: Rng): readonly Uint8Array[] {
   const count = Math.ceil(bytes.byteLength / PART_BYTES_MAX);
   const deposit = rng.bytes(16);
   return Array.from({ length: count }, (_, index) => {
     const part = bytes.subarray(index * PART_BYTES_MAX, (index + 1) * PART_BYTES_MAX);
-    return seal(mailbox, { deposit, index, count, bytes: part }, rng);
+    return sealDepositPart(mailbox, { deposit, index, count, bytes: part }, rng);
   });
 }
 
@@ -156,7 +156,7 @@ function fit(
 interface DepositPlan {
   /** The items that stay and that the new ones continue. */
   readonly basis: DepositedItems;
-  readonly have: readonly HaveEntry[];
+  readonly have: readonly AdvertisedLogHead[];
   readonly listed: readonly ListedItem[];
   readonly replaced: readonly ListedItem[];
 }
@@ -166,7 +166,7 @@ interface DepositPlan {
  * removes first.
  */
 async function put(
-  end: MailboxEnd,
+  end: MailboxSession,
   parts: readonly Uint8Array[],
   { basis, have, listed, replaced }: DepositPlan,
   keep: (left: DepositedItems) => Promise<void>,
@@ -184,7 +184,7 @@ async function put(
 }
 
 /** Deletes items from the mailbox. An item that is gone already is no error. */
-async function remove({ open }: MailboxEnd, items: readonly ListedItem[]): Promise<void> {
+async function remove({ open }: MailboxSession, items: readonly ListedItem[]): Promise<void> {
   for (const { id } of items) await open.acknowledge(id);
 }
 
@@ -193,9 +193,9 @@ function among(listed: readonly ListedItem[], ids: readonly string[]): readonly 
 }
 
 /** Returns a bundle of everything beyond `since`; null if it exceeds the size of a mailbox. */
-export async function bundleBeyond(
+export async function bundleForMailbox(
   source: BundleSource,
-  since: readonly HaveEntry[],
+  since: readonly AdvertisedLogHead[],
 ): Promise<Uint8Array | null> {
   const pieces: Uint8Array[] = [];
   let size = 0;

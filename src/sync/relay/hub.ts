@@ -13,7 +13,7 @@ import {
   RELAY_IDLE_MS,
   RELAY_PENDING_PER_ADDRESS_MAX,
   RELAY_PER_ADDRESS_MAX,
-  RELAY_PROOF_MS,
+  RELAY_AUTH_TIMEOUT_MS,
   RELAY_SESSIONS_PER_KEY_MAX,
   RELAY_SESSIONS_PER_LISTENER_MAX,
   RELAY_TOKEN_MS,
@@ -21,7 +21,7 @@ import {
 import type { Rng } from '../../core/ports.js';
 import type { MailAnswer } from './boxes.js';
 import {
-  bodyBytes,
+  checkedBodyLength,
   KeyedCounter,
   networkOfAddress,
   RelayRefusal,
@@ -30,16 +30,16 @@ import {
   type HubConnection,
   type HubEffect,
   type HubEvent,
-  type LogEntry,
+  type RelayLogEntry,
 } from './connection.js';
-import { decodeRequest, encodeAnswer } from './mail.js';
-import { boxId, isProven, listenerName } from './proof.js';
+import { decodeMailRequest, encodeMailAnswer } from './mail.js';
+import { mailboxIdOf, verifyRelayProof, listenerName } from './proof.js';
 import {
   encodeRecord,
   ITEM_ID_BYTES,
   KEY_BYTES,
-  KIND,
-  NO,
+  RELAY_RECORD_KIND,
+  RELAY_REFUSAL,
   NONCE_BYTES,
   RELAY_MAGIC,
   TOKEN_BYTES,
@@ -94,18 +94,18 @@ export class RelayHub {
       address,
       source,
       reader: new StreamReader(RELAY_MAGIC, 'not the protocol of a relay', (kind, length) =>
-        bodyBytes(connection, kind, length),
+        checkedBodyLength(connection, kind, length),
       ),
       channel: { nonce: this.rng.bytes(NONCE_BYTES), exporter: null },
       greeted: false,
       state: { at: 'unproven' },
-      deadlineMs: nowMs + RELAY_PROOF_MS,
+      deadlineMs: nowMs + RELAY_AUTH_TIMEOUT_MS,
     };
     const why = this.overBound(source);
     this.connections.set(id, connection);
     this.perSource.add(source);
     this.pending.add(source);
-    if (why !== null) this.refuse(connection, new RelayRefusal(NO.tooMuch, why));
+    if (why !== null) this.refuse(connection, new RelayRefusal(RELAY_REFUSAL.tooMuch, why));
   }
 
   private overBound(source: string): string | null {
@@ -126,7 +126,7 @@ export class RelayHub {
     } catch (error) {
       if (error instanceof RelayRefusal) this.refuse(connection, error);
       else if (error instanceof WnError) {
-        this.refuse(connection, new RelayRefusal(NO.malformed, error.message));
+        this.refuse(connection, new RelayRefusal(RELAY_REFUSAL.malformed, error.message));
       } else throw error;
     }
   }
@@ -136,36 +136,40 @@ export class RelayHub {
     const binding = Uint8Array.of(exporter === null ? 0 : 1);
     connection.greeted = true;
     this.effects.push({ type: 'send', id: connection.id, bytes: RELAY_MAGIC });
-    this.send(connection, KIND.challenge, binding, nonce);
+    this.send(connection, RELAY_RECORD_KIND.challenge, binding, nonce);
   }
 
   private onRecord(connection: HubConnection, record: StreamRecord, nowMs: number): void {
     const { kind, body } = record;
     const { at } = connection.state;
-    if (kind === KIND.listen && at === 'unproven') this.onListen(connection, body, nowMs);
-    else if (kind === KIND.connect && at === 'unproven') this.onConnect(connection, body, nowMs);
-    else if (kind === KIND.join && (at === 'unproven' || at === 'called')) {
+    if (kind === RELAY_RECORD_KIND.listen && at === 'unproven')
+      this.onListen(connection, body, nowMs);
+    else if (kind === RELAY_RECORD_KIND.connect && at === 'unproven')
+      this.onConnect(connection, body, nowMs);
+    else if (kind === RELAY_RECORD_KIND.join && (at === 'unproven' || at === 'called')) {
       this.onJoin(connection, toHex(body));
-    } else if (kind === KIND.ping && at === 'listening') {
+    } else if (kind === RELAY_RECORD_KIND.ping && at === 'listening') {
       connection.deadlineMs = nowMs + RELAY_IDLE_MS;
-      this.send(connection, KIND.pong);
-    } else if (kind === KIND.box && at === 'unproven') this.onBox(connection, body, nowMs);
+      this.send(connection, RELAY_RECORD_KIND.pong);
+    } else if (kind === RELAY_RECORD_KIND.box && at === 'unproven')
+      this.onBox(connection, body, nowMs);
     else if (at === 'box') this.onRequest(connection, record, nowMs);
-    else throw new RelayRefusal(NO.malformed, `record ${kind} while ${at}`);
+    else throw new RelayRefusal(RELAY_REFUSAL.malformed, `record ${kind} while ${at}`);
   }
 
   private onListen(connection: HubConnection, body: Uint8Array, nowMs: number): void {
     const key = body.subarray(0, KEY_BYTES);
-    checkProof(connection, KIND.listen, key, body.subarray(KEY_BYTES));
+    checkProof(connection, RELAY_RECORD_KIND.listen, key, body.subarray(KEY_BYTES));
     const name = listenerName(toHex(key));
     const before = this.listeners.get(name);
     // The earlier connection may be dead without the relay knowing, so the new one replaces it.
-    if (before !== undefined) this.refuse(before, new RelayRefusal(NO.replaced, 'replaced'));
+    if (before !== undefined)
+      this.refuse(before, new RelayRefusal(RELAY_REFUSAL.replaced, 'replaced'));
     this.pending.remove(connection.source);
     connection.state = { at: 'listening', name };
     connection.deadlineMs = nowMs + RELAY_IDLE_MS;
     this.listeners.set(name, connection);
-    this.send(connection, KIND.ok);
+    this.send(connection, RELAY_RECORD_KIND.ok);
     this.log('listening', connection);
   }
 
@@ -173,15 +177,15 @@ export class RelayHub {
     const key = body.subarray(0, KEY_BYTES);
     const target = body.subarray(KEY_BYTES, 2 * KEY_BYTES);
     const signature = body.subarray(2 * KEY_BYTES);
-    checkProof(connection, KIND.connect, key, signature, target);
+    checkProof(connection, RELAY_RECORD_KIND.connect, key, signature, target);
     const [caller, name] = [toHex(key), toHex(target)];
     if (this.sessions.of(caller) >= RELAY_SESSIONS_PER_KEY_MAX) {
-      throw new RelayRefusal(NO.tooMuch, 'sessions of a key');
+      throw new RelayRefusal(RELAY_REFUSAL.tooMuch, 'sessions of a key');
     }
     const listener = this.listeners.get(name);
-    if (listener === undefined) throw new RelayRefusal(NO.unavailable, 'nobody listens');
+    if (listener === undefined) throw new RelayRefusal(RELAY_REFUSAL.unavailable, 'nobody listens');
     if (this.sessions.of(name) >= RELAY_SESSIONS_PER_LISTENER_MAX) {
-      throw new RelayRefusal(NO.unavailable, 'sessions of a listener');
+      throw new RelayRefusal(RELAY_REFUSAL.unavailable, 'sessions of a listener');
     }
     const tokens = [this.rng.bytes(TOKEN_BYTES), this.rng.bytes(TOKEN_BYTES)] as const;
     const [forCaller, forListener] = tokens;
@@ -198,14 +202,14 @@ export class RelayHub {
     this.sessions.add(name);
     connection.state = { at: 'called' };
     connection.deadlineMs = pair.expiresMs;
-    this.send(connection, KIND.token, forCaller);
-    this.send(listener, KIND.offer, forListener);
+    this.send(connection, RELAY_RECORD_KIND.token, forCaller);
+    this.send(listener, RELAY_RECORD_KIND.offer, forListener);
   }
 
   /** A one-time key can be used only once, even if the call then fails. */
   private onJoin(connection: HubConnection, token: string): void {
     const pair = this.tokens.get(token);
-    if (pair === undefined) throw new RelayRefusal(NO.unavailable, 'no such token');
+    if (pair === undefined) throw new RelayRefusal(RELAY_REFUSAL.unavailable, 'no such token');
     this.tokens.delete(token);
     pair.joined[pair.tokens.indexOf(token)] = connection;
     connection.state = { at: 'joining', pair };
@@ -214,11 +218,11 @@ export class RelayHub {
     if (!caller || !listener) return;
     const hasty = [caller, listener].find((end) => end.reader.partial);
     if (hasty !== undefined) {
-      this.refuse(hasty, new RelayRefusal(NO.malformed, 'bytes before the pipe'));
+      this.refuse(hasty, new RelayRefusal(RELAY_REFUSAL.malformed, 'bytes before the pipe'));
       return;
     }
     for (const end of [caller, listener]) {
-      this.send(end, KIND.ok);
+      this.send(end, RELAY_RECORD_KIND.ok);
       end.state = { at: 'piped', pair };
       end.deadlineMs = Infinity;
       this.pending.remove(end.source);
@@ -229,24 +233,32 @@ export class RelayHub {
 
   private onBox(connection: HubConnection, body: Uint8Array, nowMs: number): void {
     const key = body.subarray(0, KEY_BYTES);
-    checkProof(connection, KIND.box, key, body.subarray(KEY_BYTES));
-    if (this.boxes >= MAILBOX_CONNECTIONS_MAX) throw new RelayRefusal(NO.tooMuch, 'mailboxes open');
+    checkProof(connection, RELAY_RECORD_KIND.box, key, body.subarray(KEY_BYTES));
+    if (this.boxes >= MAILBOX_CONNECTIONS_MAX)
+      throw new RelayRefusal(RELAY_REFUSAL.tooMuch, 'mailboxes open');
     this.boxes += 1;
     this.pending.remove(connection.source);
-    connection.state = { at: 'box', key, box: boxId(toHex(key)), busy: false };
+    connection.state = { at: 'box', key, box: mailboxIdOf(toHex(key)), busy: false };
     connection.deadlineMs = nowMs + MAILBOX_REQUEST_MS;
-    this.send(connection, KIND.ok);
+    this.send(connection, RELAY_RECORD_KIND.ok);
   }
 
   /** Handles one request at a time. The client must wait for the answer. */
   private onRequest(connection: HubConnection, record: StreamRecord, nowMs: number): void {
     const { id, state, source } = connection;
     assert(state.at === 'box', () => `got a mailbox request on a connection in state ${state.at}`);
-    const request = decodeRequest(record);
-    if (request === null || state.busy) throw new RelayRefusal(NO.malformed, 'out of turn');
+    const request = decodeMailRequest(record);
+    if (request === null || state.busy)
+      throw new RelayRefusal(RELAY_REFUSAL.malformed, 'out of turn');
     if (request.type === 'ack') {
       const item = record.body.subarray(0, ITEM_ID_BYTES);
-      checkProof(connection, KIND.ack, state.key, record.body.subarray(ITEM_ID_BYTES), item);
+      checkProof(
+        connection,
+        RELAY_RECORD_KIND.ack,
+        state.key,
+        record.body.subarray(ITEM_ID_BYTES),
+        item,
+      );
     } else if (request.type === 'put') {
       this.countPut(source, request.bytes.byteLength, nowMs);
       this.log('mail', connection, { bytes: request.bytes.byteLength });
@@ -262,7 +274,7 @@ export class RelayHub {
       this.put = new KeyedCounter();
     }
     if (this.put.of(source) + bytes > MAILBOX_BYTES_PER_ADDRESS_PER_DAY) {
-      throw new RelayRefusal(NO.full, 'mailbox bytes of an address');
+      throw new RelayRefusal(RELAY_REFUSAL.full, 'mailbox bytes of an address');
     }
     this.put.add(source, bytes);
   }
@@ -271,12 +283,13 @@ export class RelayHub {
     const { id, state } = connection;
     if (state.at !== 'box') return;
     state.busy = false;
-    if (answer.type === 'full') this.refuse(connection, new RelayRefusal(NO.full, 'mailbox full'));
+    if (answer.type === 'full')
+      this.refuse(connection, new RelayRefusal(RELAY_REFUSAL.full, 'mailbox full'));
     else if (answer.type === 'failed') {
-      this.refuse(connection, new RelayRefusal(NO.failed, 'the disk failed'));
+      this.refuse(connection, new RelayRefusal(RELAY_REFUSAL.failed, 'the disk failed'));
     } else {
       connection.deadlineMs = nowMs + MAILBOX_REQUEST_MS;
-      this.effects.push({ type: 'send', id, bytes: encodeAnswer(answer) });
+      this.effects.push({ type: 'send', id, bytes: encodeMailAnswer(answer) });
     }
   }
 
@@ -285,10 +298,14 @@ export class RelayHub {
       if (connection.deadlineMs > nowMs) continue;
       const { at } = connection.state;
       if (at === 'unproven')
-        this.refuse(connection, new RelayRefusal(NO.tooSlow, 'no proof in time'));
+        this.refuse(connection, new RelayRefusal(RELAY_REFUSAL.tooSlow, 'no proof in time'));
       else if (at === 'listening' || at === 'box') {
-        this.refuse(connection, new RelayRefusal(NO.tooSlow, 'idle'));
-      } else this.refuse(connection, new RelayRefusal(NO.unavailable, 'nobody joined in time'));
+        this.refuse(connection, new RelayRefusal(RELAY_REFUSAL.tooSlow, 'idle'));
+      } else
+        this.refuse(
+          connection,
+          new RelayRefusal(RELAY_REFUSAL.unavailable, 'nobody joined in time'),
+        );
     }
     for (const pair of new Set(this.tokens.values())) if (pair.expiresMs <= nowMs) this.drop(pair);
   }
@@ -297,7 +314,7 @@ export class RelayHub {
     this.draining = true;
     for (const connection of this.connections.values()) {
       if (connection.state.at === 'piped') continue;
-      this.refuse(connection, new RelayRefusal(NO.draining, 'draining'));
+      this.refuse(connection, new RelayRefusal(RELAY_REFUSAL.draining, 'draining'));
     }
   }
 
@@ -314,7 +331,7 @@ export class RelayHub {
     if (!connection.greeted) {
       this.effects.push({ type: 'send', id: connection.id, bytes: RELAY_MAGIC });
     }
-    this.send(connection, KIND.no, Uint8Array.of(code));
+    this.send(connection, RELAY_RECORD_KIND.no, Uint8Array.of(code));
     this.effects.push({ type: 'close', id: connection.id });
   }
 
@@ -346,7 +363,8 @@ export class RelayHub {
     this.endSession(pair);
     for (const token of pair.tokens) this.tokens.delete(token);
     for (const end of pair.joined) {
-      if (end) this.refuse(end, new RelayRefusal(NO.unavailable, 'the other side never came'));
+      if (end)
+        this.refuse(end, new RelayRefusal(RELAY_REFUSAL.unavailable, 'the other side never came'));
     }
   }
 
@@ -361,9 +379,9 @@ export class RelayHub {
   }
 
   private log(
-    event: LogEntry['event'],
+    event: RelayLogEntry['event'],
     { id, address }: HubConnection,
-    more: Pick<LogEntry, 'why' | 'bytes'> = {},
+    more: Pick<RelayLogEntry, 'why' | 'bytes'> = {},
   ): void {
     this.effects.push({ type: 'log', entry: { event, id, from: address, ...more } });
   }
@@ -376,7 +394,7 @@ function checkProof(
   signature: Uint8Array,
   ...fields: readonly Uint8Array[]
 ): void {
-  if (!isProven(key, signature, kind, channel, ...fields)) {
-    throw new RelayRefusal(NO.proof, 'bad proof');
+  if (!verifyRelayProof(key, signature, kind, channel, ...fields)) {
+    throw new RelayRefusal(RELAY_REFUSAL.proof, 'bad proof');
   }
 }

@@ -1,45 +1,50 @@
 /** Encoding of mailbox requests and their answers as records. */
 import { concat, fromHex, toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
-import type { ItemInfo, MailAnswer, MailRequest } from './boxes.js';
-import { encodeRecord, ITEM_ID_BYTES, KIND } from './wire.js';
+import type { MailItemInfo, MailAnswer, MailRequest } from './boxes.js';
+import { encodeRecord, ITEM_ID_BYTES, RELAY_RECORD_KIND } from './wire.js';
 import type { StreamRecord } from '../../core/recordStream.js';
 
 /** Size of an item in a list: its id, and its length as u32. */
 export const ITEM_INFO_BYTES = ITEM_ID_BYTES + 4;
 
 /** Returns null for other records. The caller must check the signature of an ACK. */
-export function decodeRequest({ kind, body }: StreamRecord): MailRequest | null {
-  if (kind === KIND.put) return { type: 'put', bytes: body };
-  if (kind === KIND.list) return { type: 'list' };
-  if (kind === KIND.get) return { type: 'get', item: toHex(body) };
-  if (kind === KIND.ack) return { type: 'ack', item: toHex(body.subarray(0, ITEM_ID_BYTES)) };
+export function decodeMailRequest({ kind, body }: StreamRecord): MailRequest | null {
+  if (kind === RELAY_RECORD_KIND.put) return { type: 'put', bytes: body };
+  if (kind === RELAY_RECORD_KIND.list) return { type: 'list' };
+  if (kind === RELAY_RECORD_KIND.get) return { type: 'get', item: toHex(body) };
+  if (kind === RELAY_RECORD_KIND.ack)
+    return { type: 'ack', item: toHex(body.subarray(0, ITEM_ID_BYTES)) };
   return null;
 }
 
 /** `full` and `failed` are sent as refusals, which end the connection. */
-export function encodeAnswer(answer: Exclude<MailAnswer, { type: 'full' | 'failed' }>): Uint8Array {
+export function encodeMailAnswer(
+  answer: Exclude<MailAnswer, { type: 'full' | 'failed' }>,
+): Uint8Array {
   switch (answer.type) {
     case 'stored':
-      return encodeRecord(KIND.stored, fromHex(answer.item));
+      return encodeRecord(RELAY_RECORD_KIND.stored, fromHex(answer.item));
     case 'items':
-      return encodeRecord(KIND.items, ...answer.items.map(encodeInfo));
+      return encodeRecord(RELAY_RECORD_KIND.items, ...answer.items.map(encodeInfo));
     case 'item':
       // An empty item means that it is gone or never existed.
-      return encodeRecord(KIND.item, answer.bytes ?? new Uint8Array());
+      return encodeRecord(RELAY_RECORD_KIND.item, answer.bytes ?? new Uint8Array());
     case 'done':
-      return encodeRecord(KIND.ok);
+      return encodeRecord(RELAY_RECORD_KIND.ok);
   }
 }
 
-function encodeInfo({ id, bytes }: ItemInfo): Uint8Array {
+function encodeInfo({ id, bytes }: MailItemInfo): Uint8Array {
   const size = Buffer.alloc(4);
   size.writeUInt32BE(bytes);
   return concat([fromHex(id), size]);
 }
 
 /** Decodes a list of ids and sizes. Throws `invalid`. */
-export function decodeItems(body: Uint8Array): readonly Pick<ItemInfo, 'id' | 'bytes'>[] {
+export function decodeMailItemList(
+  body: Uint8Array,
+): readonly Pick<MailItemInfo, 'id' | 'bytes'>[] {
   if (body.byteLength % ITEM_INFO_BYTES !== 0) throw new WnError('invalid', 'a list cut short');
   const view = Buffer.from(body.buffer, body.byteOffset, body.byteLength);
   return Array.from({ length: body.byteLength / ITEM_INFO_BYTES }, (_, index) => {

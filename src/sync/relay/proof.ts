@@ -31,7 +31,7 @@ export function listenerKey(device: DeviceId, workspace: WorkspaceId): Signer {
  * Returns the 32-byte key that hides the handshake within a pipe from the relay. Anyone who knows
  * the called device and the workspace can compute it.
  */
-export function handshakeKey(device: DeviceId, workspace: WorkspaceId): Uint8Array {
+export function relayHandshakeKey(device: DeviceId, workspace: WorkspaceId): Uint8Array {
   return hash('wn/relay-veil/1', fromHex(device), fromHex(workspace));
 }
 
@@ -46,12 +46,12 @@ export function listenerName(publicKey: string): string {
 }
 
 /** Returns a mailbox's id (hex, 32 bytes) from its public key. */
-export function boxId(publicKey: string): string {
+export function mailboxIdOf(publicKey: string): string {
   return toHex(hash('wn/mailbox-id/1', fromHex(publicKey)));
 }
 
 /** Returns a proof of 64 bytes. `fields` are the record's contents besides the key. */
-export function prove(
+export function signRelayProof(
   signer: Signer,
   kind: number,
   channel: ChannelBinding,
@@ -60,7 +60,7 @@ export function prove(
   return signer.sign(transcript(fromHex(signer.publicKey), kind, channel, fields));
 }
 
-export function isProven(
+export function verifyRelayProof(
   key: Uint8Array,
   signature: Uint8Array,
   kind: number,

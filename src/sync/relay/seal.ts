@@ -12,13 +12,13 @@
 import { concat, fromHex } from '../../core/bytes.js';
 import {
   AEAD_TAG_BYTES,
-  agree,
-  exchangePublic,
-  exchangePublicOf,
-  exchangeSecret,
+  x25519SharedSecret,
+  x25519PublicFromEd25519,
+  x25519PublicFromSecret,
+  x25519SecretFromSeed,
   hash,
-  openOnce,
-  sealOnce,
+  decryptWithOneTimeKey,
+  encryptWithOneTimeKey,
   signerFromSeed,
   type Signer,
 } from '../../core/model/crypto.js';
@@ -32,9 +32,9 @@ import {
 } from '../../core/limits.js';
 import type { Rng } from '../../core/ports.js';
 import { decodeMessage } from '../session/frames.js';
-import { entriesOf, vectorOf } from '../session/have.js';
-import { HaveReader, havePages } from '../session/havePages.js';
-import type { HaveEntry } from '../session/store.js';
+import { vectorEntries, vectorOf } from '../session/have.js';
+import { HaveReader, encodeHavePages } from '../session/havePages.js';
+import type { AdvertisedLogHead } from '../session/store.js';
 
 /** A part of a deposit. */
 export interface DepositPart {
@@ -52,7 +52,7 @@ const OVERHEAD_BYTES = FRESH_BYTES + HEAD_BYTES + AEAD_TAG_BYTES;
 export const PART_BYTES_MAX = MAILBOX_ITEM_BYTES_MAX - OVERHEAD_BYTES;
 
 /** A mailbox for one direction between two devices of a workspace. Both can compute it. */
-export interface Mailbox {
+export interface MailboxKeys {
   /** The key of the mailbox, held by both devices. The hash of its public key is the mailbox's id. */
   readonly key: Signer;
   readonly from: DeviceId;
@@ -65,15 +65,15 @@ export interface Mailbox {
  * Derives the keys of the mailbox from one device to another. `seed` is the secret of this device,
  * which is one of the two. Returns null if the other device's key is invalid.
  */
-export function mailboxOf(
+export function deriveMailboxKeys(
   seed: Uint8Array,
   from: DeviceId,
   to: DeviceId,
   workspace: WorkspaceId,
-): Mailbox | null {
+): MailboxKeys | null {
   const own = signerFromSeed(seed).publicKey;
-  const other = exchangePublic(own === from ? to : from);
-  const agreed = other === null ? null : agree(exchangeSecret(seed), other);
+  const other = x25519PublicFromEd25519(own === from ? to : from);
+  const agreed = other === null ? null : x25519SharedSecret(x25519SecretFromSeed(seed), other);
   if (agreed === null) return null;
   const parts = [agreed, fromHex(from), fromHex(to), fromHex(workspace)];
   return { key: signerFromSeed(hash('wn/mailbox-key/1', ...parts)), from, to, agreed };
@@ -83,11 +83,12 @@ export function mailboxOf(
  * Returns an item of at most `MAILBOX_ITEM_BYTES_MAX`. Padding to a few sizes hides the content's
  * length.
  */
-export function seal(mailbox: Mailbox, part: DepositPart, rng: Rng): Uint8Array {
+export function sealDepositPart(mailbox: MailboxKeys, part: DepositPart, rng: Rng): Uint8Array {
   const fresh = rng.bytes(FRESH_BYTES);
-  const freshPublicKey = exchangePublicOf(fresh);
-  const reader = exchangePublic(mailbox.to);
-  const key = reader === null ? null : sealKey(mailbox, agree(fresh, reader), freshPublicKey);
+  const freshPublicKey = x25519PublicFromSecret(fresh);
+  const reader = x25519PublicFromEd25519(mailbox.to);
+  const key =
+    reader === null ? null : sealKey(mailbox, x25519SharedSecret(fresh, reader), freshPublicKey);
   assert(key !== null, 'the recipient of a mailbox must have a valid public key');
   const head = Buffer.alloc(8);
   head.writeUInt16BE(part.index, 0);
@@ -96,15 +97,23 @@ export function seal(mailbox: Mailbox, part: DepositPart, rng: Rng): Uint8Array 
   const plain = concat([part.deposit, head, part.bytes]);
   const size = paddedSize(plain.byteLength + FRESH_BYTES + AEAD_TAG_BYTES);
   const zeros = new Uint8Array(size - FRESH_BYTES - AEAD_TAG_BYTES - plain.byteLength);
-  return concat([freshPublicKey, sealOnce(key, concat([plain, zeros]))]);
+  return concat([freshPublicKey, encryptWithOneTimeKey(key, concat([plain, zeros]))]);
 }
 
 /** Returns null if the item wasn't sealed for this mailbox. `seed` is the reader's. */
-export function unseal(mailbox: Mailbox, seed: Uint8Array, item: Uint8Array): DepositPart | null {
+export function unsealDepositPart(
+  mailbox: MailboxKeys,
+  seed: Uint8Array,
+  item: Uint8Array,
+): DepositPart | null {
   if (item.byteLength < OVERHEAD_BYTES || item.byteLength > MAILBOX_ITEM_BYTES_MAX) return null;
   const freshPublicKey = item.subarray(0, FRESH_BYTES);
-  const key = sealKey(mailbox, agree(exchangeSecret(seed), freshPublicKey), freshPublicKey);
-  const plain = key === null ? null : openOnce(key, item.subarray(FRESH_BYTES));
+  const key = sealKey(
+    mailbox,
+    x25519SharedSecret(x25519SecretFromSeed(seed), freshPublicKey),
+    freshPublicKey,
+  );
+  const plain = key === null ? null : decryptWithOneTimeKey(key, item.subarray(FRESH_BYTES));
   if (plain === null) return null;
   const head = Buffer.from(plain.buffer, plain.byteOffset + DEPOSIT_BYTES, 8);
   const [index, count, length] = [head.readUInt16BE(0), head.readUInt16BE(2), head.readUInt32BE(4)];
@@ -114,7 +123,7 @@ export function unseal(mailbox: Mailbox, seed: Uint8Array, item: Uint8Array): De
 }
 
 function sealKey(
-  { key, agreed }: Mailbox,
+  { key, agreed }: MailboxKeys,
   fresh: Uint8Array | null,
   freshPublicKey: Uint8Array,
 ): Uint8Array | null {
@@ -138,34 +147,34 @@ function paddedSize(bytes: number): number {
 
 /** Returns null if the vector doesn't fit an item, which takes thousands of logs. */
 export function sealReceipt(
-  mailbox: Mailbox,
-  have: readonly HaveEntry[],
+  mailbox: MailboxKeys,
+  have: readonly AdvertisedLogHead[],
   rng: Rng,
 ): Uint8Array | null {
-  const bytes = concat(havePages(vectorOf(have), null).map(encodeRecord));
+  const bytes = concat(encodeHavePages(vectorOf(have), null).map(encodeRecord));
   if (bytes.byteLength > PART_BYTES_MAX) return null;
   const back = { ...mailbox, from: mailbox.to, to: mailbox.from };
-  return seal(back, { deposit: rng.bytes(16), index: 0, count: 1, bytes }, rng);
+  return sealDepositPart(back, { deposit: rng.bytes(16), index: 0, count: 1, bytes }, rng);
 }
 
 /** Returns null if the item isn't a receipt. `seed` is that of the mailbox's sender. */
-export function openReceipt(
-  mailbox: Mailbox,
+export function unsealReceipt(
+  mailbox: MailboxKeys,
   seed: Uint8Array,
   item: Uint8Array,
-): readonly HaveEntry[] | null {
-  const part = unseal(mailbox, seed, item);
+): readonly AdvertisedLogHead[] | null {
+  const part = unsealDepositPart(mailbox, seed, item);
   return part && orNull(() => readHave(part.bytes));
 }
 
-function readHave(bytes: Uint8Array): readonly HaveEntry[] | null {
+function readHave(bytes: Uint8Array): readonly AdvertisedLogHead[] | null {
   const reader = new HaveReader();
   for (let at = 0; ;) {
     const read = readRecord(bytes, at, SYNC_FRAME_BYTES_MAX);
     const page = read.ok ? decodeMessage(read.payload) : null;
     if (!read.ok || page?.type !== 'have') return null;
     const vector = reader.add(page);
-    if (vector !== null) return entriesOf(vector.delta);
+    if (vector !== null) return vectorEntries(vector.delta);
     at = read.next;
   }
 }

@@ -36,7 +36,7 @@ export const TOKEN_BYTES = 32;
 export const ITEM_ID_BYTES = 16;
 
 /** Kinds below 128 are from clients, the others from relays. */
-export const KIND = {
+export const RELAY_RECORD_KIND = {
   listen: 0x01,
   connect: 0x02,
   join: 0x03,
@@ -58,7 +58,7 @@ export const KIND = {
 } as const;
 
 /** Reasons that a relay gives a client when it ends a connection. */
-export const NO = {
+export const RELAY_REFUSAL = {
   /** Offline, not allowed or not answering. The same code for all, so that callers can't tell which. */
   unavailable: 1,
   /** The proof is invalid. */
@@ -77,7 +77,7 @@ export const NO = {
   failed: 9,
 } as const;
 
-export type NoCode = (typeof NO)[keyof typeof NO];
+export type RelayRefusalCode = (typeof RELAY_REFUSAL)[keyof typeof RELAY_REFUSAL];
 
 export function encodeRecord(kind: number, ...parts: readonly Uint8Array[]): Uint8Array {
   const body = concat(parts);

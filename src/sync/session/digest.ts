@@ -11,7 +11,7 @@ const TAG: HashTag = 'wn/file/1';
 const DOMAIN = utf8('wn/sync/1\0');
 
 /** The digest before the first frame: 32 zero bytes. */
-export const NO_FRAMES: Uint8Array = new Uint8Array(32);
+export const INITIAL_DIGEST: Uint8Array = new Uint8Array(32);
 
 /** Returns the digest after one more frame. */
 export function extendDigest(digest: Uint8Array, frame: Uint8Array): Uint8Array {
@@ -22,7 +22,7 @@ export function extendDigest(digest: Uint8Array, frame: Uint8Array): Uint8Array 
  * Returns the bytes that replace a BLOB frame in a session's digest. The receiver checks the blob's
  * own hash anyway. Hashing it twice would take a third of a large file's transfer time.
  */
-export function blobMark(hash: string, bytes: Uint8Array | null): Uint8Array {
+export function blobDigestInput(hash: string, bytes: Uint8Array | null): Uint8Array {
   return encodeCanonical([fromHex(hash), bytes === null ? null : bytes.byteLength]);
 }
 
@@ -30,6 +30,9 @@ export function blobMark(hash: string, bytes: Uint8Array | null): Uint8Array {
  * Returns the digest for END and DONE: the stream together with both greetings, which contain
  * versions and nonces. So a recorded stream is never valid in another session.
  */
-export function bindToGreetings(greetings: readonly Uint8Array[], stream: Uint8Array): Uint8Array {
+export function digestWithGreetings(
+  greetings: readonly Uint8Array[],
+  stream: Uint8Array,
+): Uint8Array {
   return hash(TAG, DOMAIN, encodeCanonical([...greetings, stream]));
 }

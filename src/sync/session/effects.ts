@@ -6,7 +6,14 @@
 import type { WnError } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { ForkEvidence } from './have.js';
-import type { Checkpoint, Chunk, HaveEntry, Ingested, Rejection, CommitRun } from './store.js';
+import type {
+  Checkpoint,
+  Chunk,
+  AdvertisedLogHead,
+  IngestResult,
+  RejectedRun,
+  CommitRun,
+} from './store.js';
 
 /** Events of the strong log's part of a session (`strong.ts`). */
 export type StrongEvent =
@@ -22,7 +29,7 @@ export type SyncEvent =
   | { readonly on: 'open' }
   | { readonly on: 'frame'; readonly frame: Uint8Array }
   /** Result of `ingest`, once durable. */
-  | { readonly on: 'ingested'; readonly result: Ingested }
+  | { readonly on: 'ingested'; readonly result: IngestResult }
   /** Result of `keep`, once durable. `refused` counts chunks that don't match their hash. */
   | { readonly on: 'kept'; readonly refused: number }
   /** The store failed, which is this side's fault. */
@@ -56,7 +63,7 @@ export type SyncEffect =
   | {
       readonly do: 'settled';
       readonly outcome: SyncOutcome;
-      readonly peerHolds: () => readonly HaveEntry[];
+      readonly peerHolds: () => readonly AdvertisedLogHead[];
     }
   /**
    * Progress since the last such effect: commits stored here, and own commits stored by the peer.
@@ -90,7 +97,7 @@ export interface SyncOutcome {
   readonly received: number;
   readonly pending: number;
   /** At most `SYNC_REJECTED_MAX`, plus those of one more batch. */
-  readonly rejected: readonly Rejection[];
+  readonly rejected: readonly RejectedRun[];
   readonly blobsSent: number;
   readonly blobsReceived: number;
   /** Chunks that the peer doesn't hold either. */
@@ -100,5 +107,5 @@ export interface SyncOutcome {
   /** The peer holds less than after the last sync. It was restored from a backup, or is lying. */
   readonly wentBack: boolean;
   /** The peer's commits as far as known; null if it hasn't sent its vector. */
-  readonly peerHave: readonly HaveEntry[] | null;
+  readonly peerHave: readonly AdvertisedLogHead[] | null;
 }

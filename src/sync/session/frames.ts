@@ -27,9 +27,9 @@ import {
   asArray,
   asText,
   asUint,
-  boundItems,
+  checkCborItemCount,
   encodeCanonical,
-  viewCanonical,
+  decodeCanonicalNoCopy,
   type Canonical,
 } from '../../core/encoding/canonical.js';
 import {
@@ -38,12 +38,12 @@ import {
   id,
   list,
   nullable,
-  plain,
+  identityCodec,
   record,
   uint,
   union,
-  where,
-  word,
+  validated,
+  enumByIndex,
   type Codec,
   type Decoded,
 } from '../../core/encoding/codec.js';
@@ -62,7 +62,7 @@ import {
   SYNC_REASON_CHARS_MAX,
   SYNC_RUN_BYTES_MAX,
   SYNC_RUN_COMMITS_MAX,
-  SYNC_VERSIONS_MAX,
+  SYNC_PROTOCOL_VERSIONS_MAX,
   SYNC_WANTS_PER_PAGE,
 } from '../../core/limits.js';
 import {
@@ -70,7 +70,7 @@ import {
   encodeSuccessions,
   type Succession,
 } from '../../core/model/successions.js';
-import { EPOCH_BYTES, LOG_HEADS, logKey, countHeads, type LogHeads } from './have.js';
+import { EPOCH_BYTES, LOG_HEADS_CODEC, logKey, countHeads, type LogHeads } from './have.js';
 import type { CommitRun } from './store.js';
 
 /**
@@ -79,7 +79,7 @@ import type { CommitRun } from './store.js';
  * - 4 supports groups that were recovered.
  */
 export const SYNC_VERSIONS: readonly number[] = [1, 2, 3, 4];
-export const RECOVERED_FROM = 4;
+export const FIRST_VERSION_WITH_RECOVERY = 4;
 
 /** Returns the largest credit in a protocol version. */
 export function creditMax(version: number): number {
@@ -92,7 +92,7 @@ const HASH_BYTES = 32;
 /** The workspace id in the HELLO of a member that doesn't know the real id yet. */
 export const ANY_WORKSPACE: WorkspaceId = '0'.repeat(64);
 /** A receiver ignores unknown message types from this number on, and refuses lower ones. */
-export const ADVISORY_FROM = 128;
+export const FIRST_IGNORABLE_TYPE = 128;
 
 /**
  * The dialler's options: send, receive, or both. `follow` does both and then stays connected
@@ -105,9 +105,9 @@ const CALL_KINDS = ['group', 'member', 'host'] as const;
  * Other uses of a channel after the greetings (`handover.ts`): ask the consensus group, connect as
  * its member, or have an anchor host a workspace.
  */
-export type CallKind = (typeof CALL_KINDS)[number];
+export type ChannelPurpose = (typeof CALL_KINDS)[number];
 
-export function isCallKind(mode: SyncMode | CallKind): mode is CallKind {
+export function isChannelPurpose(mode: SyncMode | ChannelPurpose): mode is ChannelPurpose {
   return (CALL_KINDS as readonly string[]).includes(mode);
 }
 
@@ -126,30 +126,30 @@ export type RefusalCode = (typeof REFUSALS)[number];
 const DIGEST = bytes('digest', HASH_BYTES);
 const COMMITS = uint('commits');
 const INDEX = uint('index');
-const YES_NO: Codec<boolean> = plain((value) => {
+const YES_NO: Codec<boolean> = identityCodec((value) => {
   if (typeof value === 'boolean') return value;
   throw bad('a value that is neither true nor false');
 });
 
 /** A codec for a byte string that must not be empty. */
 function filled(what: string, bytesMax = Infinity): Codec<Uint8Array> {
-  const any = where(bytes(what), ({ byteLength }) => byteLength > 0, `an empty ${what}`);
-  return where(any, ({ byteLength }) => byteLength <= bytesMax, `a ${what} that is too long`);
+  const any = validated(bytes(what), ({ byteLength }) => byteLength > 0, `an empty ${what}`);
+  return validated(any, ({ byteLength }) => byteLength <= bytesMax, `a ${what} that is too long`);
 }
 
 function some<T>(items: Codec<readonly T[]>, name: string): Codec<readonly T[]> {
-  return where(items, ({ length }) => length > 0, `an empty ${name}`);
+  return validated(items, ({ length }) => length > 0, `an empty ${name}`);
 }
 
-const CREDENTIAL = where(
+const CREDENTIAL = validated(
   bytes('credential'),
   ({ byteLength }) => byteLength <= SYNC_CREDENTIAL_BYTES_MAX,
   'a credential that is too long',
 );
 
-const LOGS: Codec<readonly LogHeads[]> = where(
-  where(
-    list('logs', LOG_HEADS),
+const LOGS: Codec<readonly LogHeads[]> = validated(
+  validated(
+    list('logs', LOG_HEADS_CODEC),
     (logs) => countHeads(logs) <= SYNC_HEADS_PER_PAGE,
     'too many heads on one page',
   ),
@@ -168,7 +168,7 @@ const PACKED_RUN = record('run', {
   prev: nullable(hex('prev')),
   cap: nullable(id('capability')),
   lengths: some(list('commits in one run', uint('length'), SYNC_RUN_COMMITS_MAX), 'run'),
-  content: where(
+  content: validated(
     bytes('payloads'),
     ({ byteLength }) => byteLength <= SYNC_RUN_BYTES_MAX,
     'too many bytes in one run',
@@ -196,12 +196,12 @@ const RUN: Codec<CommitRun> = {
 };
 
 /** A reason that this version doesn't know counts as a failure. */
-const REFUSAL: Codec<RefusalCode> = plain(
+const REFUSAL: Codec<RefusalCode> = identityCodec(
   (value) => REFUSALS.find((known) => known === asText(value, 'code')) ?? 'failed',
 );
 
 /** The text is shown to people, so control characters that could steer a terminal are removed. */
-const REASON: Codec<string> = plain((value) =>
+const REASON: Codec<string> = identityCodec((value) =>
   asText(value, 'reason').slice(0, SYNC_REASON_CHARS_MAX).replace(/\p{C}/gu, ' '),
 );
 
@@ -212,10 +212,10 @@ const SUCCESSIONS: Codec<readonly Succession[]> = {
 
 const MESSAGES = {
   hello: {
-    versions: list('versions', uint('version'), SYNC_VERSIONS_MAX),
+    versions: list('versions', uint('version'), SYNC_PROTOCOL_VERSIONS_MAX),
     workspace: id('workspace'),
     device: id('device'),
-    mode: word('mode', ['push', 'pull', 'sync', 'follow', ...CALL_KINDS]),
+    mode: enumByIndex('mode', ['push', 'pull', 'sync', 'follow', ...CALL_KINDS]),
     credential: CREDENTIAL,
     nonce: bytes('nonce', NONCE_BYTES),
   },
@@ -251,7 +251,7 @@ const ADVISORIES = {
 };
 
 const MESSAGE = union('message', 'type', MESSAGES);
-const ADVISORY = union('message', 'type', ADVISORIES, ADVISORY_FROM);
+const ADVISORY = union('message', 'type', ADVISORIES, FIRST_IGNORABLE_TYPE);
 
 export type StrongLogMessage = Decoded<typeof ADVISORY>;
 export type SyncMessage = Decoded<typeof MESSAGE> | StrongLogMessage;
@@ -259,11 +259,11 @@ export type MessageOf<Type extends SyncMessage['type']> = Extract<
   SyncMessage,
   { readonly type: Type }
 >;
-export type Hello = MessageOf<'hello'>;
-export type Have = MessageOf<'have'>;
-export type End = MessageOf<'end'>;
+export type HelloMessage = MessageOf<'hello'>;
+export type HaveMessage = MessageOf<'have'>;
+export type EndMessage = MessageOf<'end'>;
 export type BlobMessage = MessageOf<'blob'>;
-export type Done = MessageOf<'done'>;
+export type DoneMessage = MessageOf<'done'>;
 
 export function isStrongLogMessage(message: SyncMessage): message is StrongLogMessage {
   return message.type in ADVISORIES;
@@ -298,12 +298,12 @@ export function decodeMessage(
   bytesMax: number = SYNC_MESSAGE_BYTES_MAX,
 ): SyncMessage | null {
   if (encoded.byteLength > bytesMax) throw bad(`a message of ${encoded.byteLength} bytes`);
-  boundItems(encoded, SYNC_MESSAGE_ITEMS_MAX);
-  const value: Canonical = viewCanonical(encoded, bytesMax);
+  checkCborItemCount(encoded, SYNC_MESSAGE_ITEMS_MAX);
+  const value: Canonical = decodeCanonicalNoCopy(encoded, bytesMax);
   const type = asUint(asArray(value, 'message')[0], 'type of message');
   if (type < Object.keys(MESSAGES).length) return MESSAGE.decode(value);
-  if (type < ADVISORY_FROM) throw bad(`a message of unknown type ${type}`);
-  const isKnown = type < ADVISORY_FROM + Object.keys(ADVISORIES).length;
+  if (type < FIRST_IGNORABLE_TYPE) throw bad(`a message of unknown type ${type}`);
+  const isKnown = type < FIRST_IGNORABLE_TYPE + Object.keys(ADVISORIES).length;
   return isKnown ? ADVISORY.decode(value) : null;
 }
 

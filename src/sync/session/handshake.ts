@@ -4,23 +4,23 @@
  */
 import { equalBytes } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
-import { encodeMessage, type Have, type Hello, type SyncMode } from './frames.js';
-import { admitted, makeHello, type GreetingConfig } from './hello.js';
+import { encodeMessage, type HaveMessage, type HelloMessage, type SyncMode } from './frames.js';
+import { admitAndPickVersion, makeHello, type GreetingConfig } from './hello.js';
 import {
   applyDifference,
-  compare,
-  covers,
+  compareWithStore,
+  vectorCovers,
   EMPTY_VECTOR,
   logKey,
   vectorHash,
   vectorOf,
-  without,
+  withoutLogs,
   type ForkEvidence,
-  type Vector,
-  entriesOf,
-  merged,
+  type HeadsVector,
+  vectorEntries,
+  mergeVectors,
 } from './have.js';
-import { HaveReader, havePages, type ReceivedVector } from './havePages.js';
+import { HaveReader, encodeHavePages, type ReceivedVector } from './havePages.js';
 import type { Checkpoint } from './store.js';
 
 export interface HandshakeConfig extends GreetingConfig {
@@ -31,8 +31,8 @@ export interface HandshakeConfig extends GreetingConfig {
 }
 
 /** An admitted peer. */
-export interface Peer {
-  readonly hello: Hello;
+export interface AdmittedPeer {
+  readonly hello: HelloMessage;
   readonly version: number;
   /** HELLO of the dialler, then of the answering side. */
   readonly greetings: readonly Uint8Array[];
@@ -45,8 +45,8 @@ export interface Peer {
 /** Result of comparing the two vectors. */
 export interface VectorComparison {
   /** The vectors as exchanged, without forked logs, so that both branches are sent whole. */
-  readonly ours: Vector;
-  readonly theirs: Vector;
+  readonly ours: HeadsVector;
+  readonly theirs: HeadsVector;
   readonly forks: readonly ForkEvidence[];
   /** True if everything that the peer holds is held here, too. */
   readonly allHeld: boolean;
@@ -59,27 +59,30 @@ export interface VectorComparison {
  * one, so the next session can refer to it by its hash. Returns null if the two sides don't hold the
  * same, or if the earlier checkpoint is still correct.
  */
-export function checkpointOf({ ours, theirs }: VectorComparison, peer: Peer): Checkpoint | null {
+export function checkpointAfterSession(
+  { ours, theirs }: VectorComparison,
+  peer: AdmittedPeer,
+): Checkpoint | null {
   const { version, checkpoint: known } = peer;
   const { credential } = peer.hello;
-  if (!peer.receiving && !covers(ours, theirs)) return null;
-  if (!peer.sending && !covers(theirs, ours)) return null;
-  const both = merged(ours, theirs);
+  if (!peer.receiving && !vectorCovers(ours, theirs)) return null;
+  if (!peer.sending && !vectorCovers(theirs, ours)) return null;
+  const both = mergeVectors(ours, theirs);
   const same =
     known !== null &&
     known.version === version &&
     equalBytes(known.credential, credential) &&
     equalBytes(vectorHash(vectorOf(known.have)), vectorHash(both));
-  return same ? null : { version, credential, have: entriesOf(both) };
+  return same ? null : { version, credential, have: vectorEntries(both) };
 }
 
 export class Handshake {
   private reader = new HaveReader();
   private helloFrame: Uint8Array | null = null;
-  private ours: Vector = EMPTY_VECTOR;
+  private ours: HeadsVector = EMPTY_VECTOR;
   private asked = false;
 
-  peer: Peer | null = null;
+  peer: AdmittedPeer | null = null;
   compared: VectorComparison | null = null;
 
   constructor(private readonly config: HandshakeConfig) {}
@@ -95,7 +98,7 @@ export class Handshake {
     this.helloFrame = helloSent ?? encodeMessage(makeHello(this.config, mode));
     this.ours = vectorOf(store.have());
     const basis = checkpoint === null ? null : vectorOf(checkpoint.have);
-    const pages = havePages(this.ours, basis);
+    const pages = encodeHavePages(this.ours, basis);
     return helloSent === null ? [this.helloFrame, ...pages] : pages;
   }
 
@@ -118,8 +121,8 @@ export class Handshake {
   }
 
   /** Admits the peer, or throws a refusal. The answering side returns its HELLO. */
-  greet(hello: Hello, frame: Uint8Array): readonly Uint8Array[] {
-    const version = admitted(this.config, hello);
+  greet(hello: HelloMessage, frame: Uint8Array): readonly Uint8Array[] {
+    const version = admitAndPickVersion(this.config, hello);
     const { answering } = this;
     if (!answering && hello.mode !== this.config.mode) {
       throw new WnError('invalid', 'an answer that doesn’t match the question');
@@ -143,14 +146,14 @@ export class Handshake {
       throw new WnError('invalid', 'a question out of turn');
     }
     this.asked = true;
-    return havePages(this.ours, null);
+    return encodeHavePages(this.ours, null);
   }
 
   /**
    * Handles a page of the peer's vector and returns the answer. After the last page, `compared` is
    * set.
    */
-  have(peer: Peer, page: Have): readonly Uint8Array[] {
+  have(peer: AdmittedPeer, page: HaveMessage): readonly Uint8Array[] {
     if (this.compared !== null) throw new WnError('invalid', 'a second vector');
     const received = this.reader.add(page);
     if (received === null) return [];
@@ -165,21 +168,21 @@ export class Handshake {
   }
 
   /** Returns the vector that the peer's difference refers to; null if it is unknown. */
-  private basisOf(peer: Peer, received: ReceivedVector): Vector | null {
+  private basisOf(peer: AdmittedPeer, received: ReceivedVector): HeadsVector | null {
     if (received.basis === null) return EMPTY_VECTOR;
     const vector = this.answering ? vectorOf(peer.checkpoint?.have ?? []) : this.ours;
     return equalBytes(vectorHash(vector), received.basis) ? vector : null;
   }
 
-  private compare(peer: Peer, received: Vector): readonly Uint8Array[] {
+  private compare(peer: AdmittedPeer, received: HeadsVector): readonly Uint8Array[] {
     const { store } = this.config;
-    const { forks, allHeld } = compare(store, received);
+    const { forks, allHeld } = compareWithStore(store, received);
     const forked = new Set(forks.map(logKey));
-    if (this.answering) this.ours = without(vectorOf(store.have()), forked);
+    if (this.answering) this.ours = withoutLogs(vectorOf(store.have()), forked);
     const before = peer.checkpoint === null ? EMPTY_VECTOR : vectorOf(peer.checkpoint.have);
-    const wentBack = !covers(received, before);
-    const theirs = without(received, forked);
+    const wentBack = !vectorCovers(received, before);
+    const theirs = withoutLogs(received, forked);
     this.compared = { ours: this.ours, theirs, forks, allHeld, wentBack };
-    return this.answering ? havePages(this.ours, received) : [];
+    return this.answering ? encodeHavePages(this.ours, received) : [];
   }
 }

@@ -6,9 +6,9 @@
 import { encodeCanonical } from '../../core/encoding/canonical.js';
 import { hash } from '../../core/model/crypto.js';
 import type { DeviceId, Epoch } from '../../core/model/ids.js';
-import { SYNC_BRANCHES_MAX } from '../../core/limits.js';
-import type { HaveEntry, SyncReads } from './store.js';
-import { hex, id, list, record, uint, where, type Codec } from '../../core/encoding/codec.js';
+import { SYNC_FORK_BRANCHES_MAX } from '../../core/limits.js';
+import type { AdvertisedLogHead, SyncStoreQueries } from './store.js';
+import { hex, id, list, record, uint, validated, type Codec } from '../../core/encoding/codec.js';
 import { groupBy } from '../../core/collections.js';
 
 export const EPOCH_BYTES = 8;
@@ -31,48 +31,48 @@ export interface LogHeads {
 }
 
 /** A version vector: the heads of each log, sorted by `logKey`. */
-export type Vector = ReadonlyMap<string, LogHeads>;
+export type HeadsVector = ReadonlyMap<string, LogHeads>;
 
-export const EMPTY_VECTOR: Vector = new Map();
+export const EMPTY_VECTOR: HeadsVector = new Map();
 
 export function logKey(log: Pick<LogHeads, 'dev' | 'epoch'>): string {
   return log.dev + log.epoch;
 }
 
-/** Orders heads by descending seq, so that cutting to `SYNC_BRANCHES_MAX` keeps the newest. */
+/** Orders heads by descending seq, so that cutting to `SYNC_FORK_BRANCHES_MAX` keeps the newest. */
 export function compareHeads(a: LogTip, b: LogTip): number {
   return b.seq - a.seq || (a.head < b.head ? -1 : a.head > b.head ? 1 : 0);
 }
 
-function inOrder(logs: Iterable<LogHeads>): Vector {
+function inOrder(logs: Iterable<LogHeads>): HeadsVector {
   const sorted = [...logs].map((log) => [logKey(log), log] as const);
   return new Map(sorted.sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
-export function vectorOf(entries: readonly HaveEntry[]): Vector {
+export function vectorOf(entries: readonly AdvertisedLogHead[]): HeadsVector {
   const logs = [...groupBy(entries, logKey).values()].map((ofLog) => {
     const { dev, epoch } = ofLog[0]!;
     const heads = ofLog.map(({ seq, head }) => ({ seq, head: head.slice(0, 2 * HEAD_BYTES) }));
-    return { dev, epoch, heads: heads.sort(compareHeads).slice(0, SYNC_BRANCHES_MAX) };
+    return { dev, epoch, heads: heads.sort(compareHeads).slice(0, SYNC_FORK_BRANCHES_MAX) };
   });
   return inOrder(logs);
 }
 
-export function entriesOf(vector: Vector): readonly HaveEntry[] {
+export function vectorEntries(vector: HeadsVector): readonly AdvertisedLogHead[] {
   return [...vector.values()].flatMap(({ dev, epoch, heads }) =>
     heads.map(({ seq, head }) => ({ dev, epoch, seq, head })),
   );
 }
 
 /** Encodes a log's heads for messages and for the hash of a vector. */
-export const LOG_HEADS: Codec<LogHeads> = record('log', {
+export const LOG_HEADS_CODEC: Codec<LogHeads> = record('log', {
   dev: id('device'),
   epoch: id('epoch', EPOCH_BYTES),
-  heads: where(
+  heads: validated(
     list(
       'branches of one log',
       record('head', { seq: uint('seq'), head: hex('head', HEAD_BYTES) }),
-      SYNC_BRANCHES_MAX,
+      SYNC_FORK_BRANCHES_MAX,
     ),
     (heads) => heads.every((head, at) => at === 0 || compareHeads(heads[at - 1]!, head) < 0),
     'heads out of order',
@@ -80,8 +80,8 @@ export const LOG_HEADS: Codec<LogHeads> = record('log', {
 });
 
 /** Returns 32 bytes that identify a vector. */
-export function vectorHash(vector: Vector): Uint8Array {
-  return hash('wn/frontier/1', encodeCanonical([...vector.values()].map(LOG_HEADS.encode)));
+export function vectorHash(vector: HeadsVector): Uint8Array {
+  return hash('wn/frontier/1', encodeCanonical([...vector.values()].map(LOG_HEADS_CODEC.encode)));
 }
 
 function sameHeads(a: readonly LogTip[], b: readonly LogTip[]): boolean {
@@ -92,7 +92,7 @@ function sameHeads(a: readonly LogTip[], b: readonly LogTip[]): boolean {
 }
 
 /** Returns the logs in which `vector` differs from `basis`. Logs missing in `vector` have no heads. */
-export function difference(vector: Vector, basis: Vector): Vector {
+export function vectorDifference(vector: HeadsVector, basis: HeadsVector): HeadsVector {
   const changed = [...vector].flatMap(([key, log]) =>
     sameHeads(log.heads, basis.get(key)?.heads ?? []) ? [] : [log],
   );
@@ -101,7 +101,7 @@ export function difference(vector: Vector, basis: Vector): Vector {
 }
 
 /** Applies a difference to `basis`. */
-export function applyDifference(basis: Vector, delta: Vector): Vector {
+export function applyDifference(basis: HeadsVector, delta: HeadsVector): HeadsVector {
   const logs = new Map([...basis, ...delta]);
   return inOrder([...logs.values()].filter((log) => log.heads.length > 0));
 }
@@ -113,7 +113,7 @@ export function countHeads(logs: Iterable<LogHeads>): number {
   return sum;
 }
 
-export function without(vector: Vector, keys: ReadonlySet<string>): Vector {
+export function withoutLogs(vector: HeadsVector, keys: ReadonlySet<string>): HeadsVector {
   return new Map([...vector].filter(([key]) => !keys.has(key)));
 }
 
@@ -124,7 +124,7 @@ function coversHeads(a: readonly LogTip[], b: readonly LogTip[]): boolean {
 }
 
 /** Returns true if a replica with vector `a` holds everything in `b`. */
-export function covers(a: Vector, b: Vector): boolean {
+export function vectorCovers(a: HeadsVector, b: HeadsVector): boolean {
   return [...b].every(([key, log]) => coversHeads(a.get(key)?.heads ?? [], log.heads));
 }
 
@@ -132,7 +132,7 @@ export function covers(a: Vector, b: Vector): boolean {
  * Returns the vector that both sides hold after a full exchange. Logs with different branches are
  * omitted. That is safe, because the result is only a basis for differences.
  */
-export function merged(a: Vector, b: Vector): Vector {
+export function mergeVectors(a: HeadsVector, b: HeadsVector): HeadsVector {
   const logs = [...new Map([...a, ...b])].flatMap(([key, either]) => {
     const [mine, theirs] = [a.get(key) ?? either, b.get(key) ?? either];
     if (coversHeads(mine.heads, theirs.heads)) return mine;
@@ -155,13 +155,13 @@ export interface ForkEvidence {
  * Compares the peer's vector with the store. Returns forks, and whether everything in it is held
  * here.
  */
-export function compare(
-  store: Pick<SyncReads, 'headsAt'>,
-  peer: Vector,
+export function compareWithStore(
+  store: Pick<SyncStoreQueries, 'headsAt'>,
+  peer: HeadsVector,
 ): { readonly forks: readonly ForkEvidence[]; readonly allHeld: boolean } {
   const forks: ForkEvidence[] = [];
   let allHeld = true;
-  for (const { dev, epoch, seq, head } of entriesOf(peer)) {
+  for (const { dev, epoch, seq, head } of vectorEntries(peer)) {
     const held = store.headsAt(dev, epoch, seq);
     if (held.some((id) => id.startsWith(head))) continue;
     allHeld = false;

@@ -5,24 +5,34 @@
 import { equalBytes } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import { SYNC_HEADS_MAX, SYNC_HEADS_PER_PAGE } from '../../core/limits.js';
-import { encodeMessage, type Have } from './frames.js';
-import { difference, logKey, vectorHash, countHeads, type LogHeads, type Vector } from './have.js';
+import { encodeMessage, type HaveMessage } from './frames.js';
+import {
+  vectorDifference,
+  logKey,
+  vectorHash,
+  countHeads,
+  type LogHeads,
+  type HeadsVector,
+} from './have.js';
 
 /**
  * Returns the frames for `vector`, whole or as a difference, whichever is shorter. Throws
  * `too_large` over `SYNC_HEADS_MAX`.
  */
-export function havePages(vector: Vector, basis: Vector | null): readonly Uint8Array[] {
+export function encodeHavePages(
+  vector: HeadsVector,
+  basis: HeadsVector | null,
+): readonly Uint8Array[] {
   const whole = countHeads(vector.values());
   if (whole > SYNC_HEADS_MAX) {
     throw new WnError('too_large', `more than ${SYNC_HEADS_MAX} logs: too many to compare`);
   }
-  const delta = basis === null ? vector : difference(vector, basis);
+  const delta = basis === null ? vector : vectorDifference(vector, basis);
   if (basis === null || countHeads(delta.values()) > whole) return pages(vector, null);
   return pages(delta, vectorHash(basis));
 }
 
-function pages(logs: Vector, basis: Uint8Array | null): readonly Uint8Array[] {
+function pages(logs: HeadsVector, basis: Uint8Array | null): readonly Uint8Array[] {
   const cut: LogHeads[][] = [[]];
   let room = SYNC_HEADS_PER_PAGE;
   for (const log of logs.values()) {
@@ -41,17 +51,17 @@ function pages(logs: Vector, basis: Uint8Array | null): readonly Uint8Array[] {
 /** A received vector: a difference from the basis with this hash. A null basis means an empty vector. */
 export interface ReceivedVector {
   readonly basis: Uint8Array | null;
-  readonly delta: Vector;
+  readonly delta: HeadsVector;
 }
 
 export class HaveReader {
   private readonly logs = new Map<string, LogHeads>();
-  private first: Have | null = null;
+  private first: HaveMessage | null = null;
   private lastKey = '';
   private weight = 0;
 
   /** Adds a page. Returns the vector after the last page, null before. Throws `invalid`. */
-  add(page: Have): ReceivedVector | null {
+  add(page: HaveMessage): ReceivedVector | null {
     this.first ??= page;
     const { basis } = this.first;
     const same =

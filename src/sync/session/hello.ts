@@ -1,16 +1,16 @@
 /**
  * HELLO messages: identity, versions and rights. Peers are admitted only here, with the verdict of
- * `SyncReads.admit`.
+ * `SyncStoreQueries.admit`.
  */
 import type { DeviceId } from '../../core/model/ids.js';
 import { SYNC_CREDENTIAL_BYTES_MAX } from '../../core/limits.js';
 import { assert, type WnError } from '../../core/errors.js';
-import { ANY_WORKSPACE, type Hello } from './frames.js';
-import { refusal, UPDATE_HINT } from './refusal.js';
-import type { SyncReads } from './store.js';
+import { ANY_WORKSPACE, type HelloMessage } from './frames.js';
+import { refusalError, UPDATE_HINT } from './refusal.js';
+import type { SyncStoreQueries } from './store.js';
 
 export interface GreetingConfig {
-  readonly store: SyncReads;
+  readonly store: SyncStoreQueries;
   /** The device proven by the transport; null if there is no proof. */
   readonly peer: DeviceId | null;
   /** The device that the dialler wants to reach; null for any. */
@@ -25,11 +25,11 @@ export interface GreetingConfig {
  * Returns the same refusal for every reason. It reveals neither whether the workspace exists nor
  * which right is missing.
  */
-export function notAdmitted(): WnError {
-  return refusal('denied', 'no such workspace here, or no right to it');
+export function notAdmittedError(): WnError {
+  return refusalError('denied', 'no such workspace here, or no right to it');
 }
 
-export function makeHello(config: GreetingConfig, mode: Hello['mode']): Hello {
+export function makeHello(config: GreetingConfig, mode: HelloMessage['mode']): HelloMessage {
   const { store, versions, nonce } = config;
   const credential = store.credential();
   assert(
@@ -47,11 +47,11 @@ export function makeHello(config: GreetingConfig, mode: Hello['mode']): Hello {
  * for every other reason. The store is asked even for a wrong workspace, so that timing reveals
  * nothing.
  */
-export function admitted(config: GreetingConfig, hello: Hello): number {
+export function admitAndPickVersion(config: GreetingConfig, hello: HelloMessage): number {
   const { store, peer, expected, versions } = config;
   const common = hello.versions.filter((version) => versions.includes(version));
   if (common.length === 0) {
-    throw refusal(
+    throw refusalError(
       'version',
       `no protocol version in common: ${versions.join(', ')} here`,
       UPDATE_HINT,
@@ -62,12 +62,12 @@ export function admitted(config: GreetingConfig, hello: Hello): number {
   // A member that wants another copy may not know the workspace's id (see `askWorkspace.ts`).
   const same = hello.workspace === store.workspace || hello.workspace === ANY_WORKSPACE;
   if (!verdict.ok || !meant || !same) {
-    throw notAdmitted();
+    throw notAdmittedError();
   }
   const version = Math.max(...common);
   const spoken = store.checkpoint(hello.device)?.version ?? 0;
   if (version < Math.min(spoken, Math.max(...versions))) {
-    throw refusal(
+    throw refusalError(
       'version',
       `this device now uses version ${version} of the protocol, but used ${spoken} before`,
       'update wn on that device',

@@ -8,22 +8,22 @@ import { WnError } from '../../core/errors.js';
 import {
   PENDING_COMMITS_MAX,
   SYNC_ABSENT_BLOBS_MAX,
-  SYNC_ASKED_AGAIN_MAX,
+  SYNC_BLOBS_REQUESTED_AGAIN_MAX,
   SYNC_CREDIT_BYTES,
   SYNC_CREDIT_STEP_BYTES,
   SYNC_REJECTED_MAX,
   SYNC_WANTS_PER_PAGE,
 } from '../../core/limits.js';
-import { blobMark, bindToGreetings, extendDigest, NO_FRAMES } from './digest.js';
+import { blobDigestInput, digestWithGreetings, extendDigest, INITIAL_DIGEST } from './digest.js';
 import type { SyncEffect } from './effects.js';
-import { encodeMessage, type BlobMessage, type End, type MessageOf } from './frames.js';
-import { PartAssembly, commitsIn } from './pack.js';
-import { refusal } from './refusal.js';
-import type { Chunk, Ingested, Rejection, CommitRun, SyncReads } from './store.js';
+import { encodeMessage, type BlobMessage, type EndMessage, type MessageOf } from './frames.js';
+import { PartAssembler, countCommitsInRuns } from './pack.js';
+import { refusalError } from './refusal.js';
+import type { Chunk, IngestResult, RejectedRun, CommitRun, SyncStoreQueries } from './store.js';
 import type { StrongLogTransfer } from './strong.js';
 
 export interface IncomingConfig {
-  readonly store: Pick<SyncReads, 'blobsWanted'>;
+  readonly store: Pick<SyncStoreQueries, 'blobsWanted'>;
   /** False if the session's mode excludes this direction. */
   readonly receiving: boolean;
   /** If false, chunks are fetched only when needed. */
@@ -38,7 +38,7 @@ export interface IncomingConfig {
 }
 
 export class IncomingStream {
-  private readonly assembly = new PartAssembly();
+  private readonly assembly = new PartAssembler();
   private readonly asked = new Set<string>();
   private readonly absent = new Set<string>();
   /** Bytes that the peer may still send, and the total that it may have in flight. */
@@ -53,7 +53,7 @@ export class IncomingStream {
   private storing = 0;
   private keeping = 0;
   private falseBlobs = 0;
-  private digest: Uint8Array = NO_FRAMES;
+  private digest: Uint8Array = INITIAL_DIGEST;
   private commits = 0;
   /** True once the exchange is complete and commits arrive as they are made. */
   private live = false;
@@ -64,7 +64,7 @@ export class IncomingStream {
   private batchEnd = 0;
 
   /** The peer's END, once it has arrived. */
-  end: End | null = null;
+  end: EndMessage | null = null;
   /** True once everything is stored, nothing else is wanted, and DONE was sent. */
   done = false;
   /** Commits that the store has handled, including refused ones. */
@@ -73,7 +73,7 @@ export class IncomingStream {
   pending = 0;
   forksProven = 0;
   blobs = 0;
-  readonly rejected: Rejection[] = [];
+  readonly rejected: RejectedRun[] = [];
 
   /** Set once the peer's vector is known. True if no commit is missing and no chunk is wanted. */
   satisfied = false;
@@ -93,7 +93,7 @@ export class IncomingStream {
     if (!this.config.receiving) throw new WnError('invalid', 'content in the wrong direction');
     if (frame.byteLength > this.window) throw new WnError('invalid', 'content beyond the credit');
     this.window -= frame.byteLength;
-    const mark = message.type === 'blob' ? blobMark(message.hash, message.bytes) : frame;
+    const mark = message.type === 'blob' ? blobDigestInput(message.hash, message.bytes) : frame;
     this.digest = extendDigest(this.digest, mark);
     if (message.type === 'blob') {
       this.takeBlob(message, frame.byteLength);
@@ -110,7 +110,7 @@ export class IncomingStream {
       this.owed += frame.byteLength;
       return [];
     }
-    this.commits += commitsIn(runs);
+    this.commits += countCommitsInRuns(runs);
     this.runs.push(...runs);
     this.runsWaiting += frame.byteLength;
     return runs;
@@ -128,19 +128,19 @@ export class IncomingStream {
   }
 
   /** Handles END. Throws `invalid` if it doesn't match the frames before it. */
-  takeEnd(end: End, greetings: readonly Uint8Array[]): void {
+  takeEnd(end: EndMessage, greetings: readonly Uint8Array[]): void {
     if (this.end !== null) throw new WnError('invalid', 'a second end');
     if (this.assembly.open) throw new WnError('invalid', 'an end amid parts');
     if (
       end.commits !== this.commits ||
-      !equalBytes(end.digest, bindToGreetings(greetings, this.digest))
+      !equalBytes(end.digest, digestWithGreetings(greetings, this.digest))
     ) {
       throw new WnError('invalid', 'an end that doesn’t match the content before it');
     }
     this.end = end;
   }
 
-  ingested(result: Ingested): void {
+  ingested(result: IngestResult): void {
     this.stored();
     this.storedCommits = this.batchEnd;
     this.unasked = true;
@@ -166,15 +166,15 @@ export class IncomingStream {
 
   /** Throws a refusal if the peer has sent too much unusable data. */
   checkStored(): void {
-    if (this.falseBlobs > 0) throw refusal('protocol', 'a blob that doesn’t match its hash');
+    if (this.falseBlobs > 0) throw refusalError('protocol', 'a blob that doesn’t match its hash');
     if (this.live && this.rejected.length > this.rejectedBefore) {
-      throw refusal('protocol', `invalid commits: ${this.rejected.at(-1)?.why ?? ''}`);
+      throw refusalError('protocol', `invalid commits: ${this.rejected.at(-1)?.why ?? ''}`);
     }
     if (this.rejected.length > SYNC_REJECTED_MAX) {
-      throw refusal('protocol', `more than ${SYNC_REJECTED_MAX} runs with invalid commits`);
+      throw refusalError('protocol', `more than ${SYNC_REJECTED_MAX} runs with invalid commits`);
     }
     if (this.pending > PENDING_COMMITS_MAX) {
-      throw refusal('later', `more than ${PENDING_COMMITS_MAX} commits that wait for others`);
+      throw refusalError('later', `more than ${PENDING_COMMITS_MAX} commits that wait for others`);
     }
   }
 
@@ -223,7 +223,7 @@ export class IncomingStream {
 
   /** Requests absent chunks again, since the peer may hold them by now. */
   askAgain(): void {
-    const again = [...this.absent].slice(0, SYNC_ASKED_AGAIN_MAX);
+    const again = [...this.absent].slice(0, SYNC_BLOBS_REQUESTED_AGAIN_MAX);
     for (const hash of again) this.absent.delete(hash);
     this.unasked ||= again.length > 0;
   }
@@ -254,7 +254,7 @@ export class IncomingStream {
     return [{ do: 'keep', chunks: this.chunks.splice(0) }];
   }
 
-  private wantOrSettle(end: End, greetings: readonly Uint8Array[]): readonly SyncEffect[] {
+  private wantOrSettle(end: EndMessage, greetings: readonly Uint8Array[]): readonly SyncEffect[] {
     const hasGrown = this.config.strong?.isPeerWaiting === true;
     const nothingDue = this.satisfied && end.commits === 0 && !hasGrown;
     const wanted = this.ask(nothingDue ? [] : this.wants());
@@ -266,7 +266,7 @@ export class IncomingStream {
       commits: this.commits,
       blobs: this.blobs,
       heldBack: this.heldBack,
-      digest: bindToGreetings(greetings, this.digest),
+      digest: digestWithGreetings(greetings, this.digest),
     });
     return [{ do: 'send', frame }];
   }

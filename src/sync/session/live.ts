@@ -12,35 +12,35 @@
 import { WnError } from '../../core/errors.js';
 import type { SyncEffect, SyncOutcome } from './effects.js';
 import { creditMax, encodeMessage, type SyncMessage } from './frames.js';
-import { entriesOf, logKey, type Vector } from './have.js';
+import { vectorEntries, logKey, type HeadsVector } from './have.js';
 import type { IncomingStream } from './incoming.js';
-import type { Peer } from './handshake.js';
+import type { AdmittedPeer } from './handshake.js';
 import type { OutgoingStream } from './outgoing.js';
 import { packBlobs, packRuns, type PackedFrame } from './pack.js';
-import { refusal } from './refusal.js';
-import type { HaveEntry, CommitRun, SyncReads } from './store.js';
+import { refusalError } from './refusal.js';
+import type { AdvertisedLogHead, CommitRun, SyncStoreQueries } from './store.js';
 
 const RIGHT_ENDED = 'your right to this workspace has ended';
 
 export interface FollowPhaseConfig {
-  readonly store: SyncReads;
-  readonly peer: Peer;
+  readonly store: SyncStoreQueries;
+  readonly peer: AdmittedPeer;
   readonly out: OutgoingStream;
   readonly incoming: IncomingStream;
   /** The vector that both sides hold after the exchange. */
-  readonly both: Vector;
+  readonly both: HeadsVector;
 }
 
 interface Unconfirmed {
   /** The run is stored once the peer has confirmed this many commits. */
   readonly upTo: number;
   readonly key: string;
-  readonly before: HaveEntry | undefined;
+  readonly before: AdvertisedLogHead | undefined;
 }
 
 export class FollowPhase {
   /** The peer's commits, including those in flight. A forked log is included once it was sent whole. */
-  private readonly peerHolds: Map<string, HaveEntry>;
+  private readonly peerHolds: Map<string, AdvertisedLogHead>;
   /** Runs that the peer hasn't confirmed, in order, with its previous state of each log. */
   private unconfirmed: Unconfirmed[] = [];
   private commitsRead: number;
@@ -62,7 +62,7 @@ export class FollowPhase {
 
   constructor(private readonly config: FollowPhaseConfig) {
     const { out, incoming, both } = config;
-    this.peerHolds = new Map(entriesOf(both).map((entry) => [logKey(entry), entry]));
+    this.peerHolds = new Map(vectorEntries(both).map((entry) => [logKey(entry), entry]));
     this.confirmedStored = incoming.storedCommits;
     this.reportedCommits = incoming.storedCommits;
     this.reportedBlobs = incoming.blobs;
@@ -71,7 +71,7 @@ export class FollowPhase {
   }
 
   /** The commits that the peer has confirmed. Those in flight may never arrive. */
-  get peerHave(): readonly HaveEntry[] {
+  get peerHave(): readonly AdvertisedLogHead[] {
     const held = new Map(this.peerHolds);
     for (const { key, before } of this.unconfirmed.toReversed()) {
       if (before === undefined) held.delete(key);
@@ -163,7 +163,7 @@ export class FollowPhase {
     const { device, credential } = peer.hello;
     // Checks the peer's right before each send, so that a revoked peer gets no new commits. The
     // error may name the reason, since the peer was admitted before.
-    if (!store.admit(device, credential).ok) throw refusal('denied', RIGHT_ENDED);
+    if (!store.admit(device, credential).ok) throw refusalError('denied', RIGHT_ENDED);
     if (!out.drained) return false;
     this.hasNews = false;
     out.add(packRuns(this.trackSent(store.since([...this.peerHolds.values()]))));

@@ -4,7 +4,7 @@
  */
 import { WnError } from '../../core/errors.js';
 import { SYNC_CREDIT_BYTES } from '../../core/limits.js';
-import { extendDigest, NO_FRAMES } from './digest.js';
+import { extendDigest, INITIAL_DIGEST } from './digest.js';
 import type { PackedFrame } from './pack.js';
 
 export class OutgoingStream {
@@ -13,7 +13,7 @@ export class OutgoingStream {
   private credit = SYNC_CREDIT_BYTES;
 
   /** Digest of all frames sent, with marks in place of blobs. */
-  digest: Uint8Array = NO_FRAMES;
+  digest: Uint8Array = INITIAL_DIGEST;
   commits = 0;
   blobs = 0;
   /** Number of requested chunks that aren't held here. */

@@ -10,9 +10,9 @@ import {
   SYNC_RUN_BYTES_MAX,
   SYNC_RUN_COMMITS_MAX,
 } from '../../core/limits.js';
-import { blobMark } from './digest.js';
+import { blobDigestInput } from './digest.js';
 import { decodeMessage, encodeMessage } from './frames.js';
-import type { CommitRun, SyncReads } from './store.js';
+import type { CommitRun, SyncStoreQueries } from './store.js';
 
 /** A frame that uses credit, with the number of commits and blobs that it completes. */
 export interface PackedFrame {
@@ -23,7 +23,7 @@ export interface PackedFrame {
   readonly mark?: Uint8Array;
 }
 
-export function commitsIn(runs: readonly CommitRun[]): number {
+export function countCommitsInRuns(runs: readonly CommitRun[]): number {
   return runs.reduce((sum, run) => sum + run.payloads.length, 0);
 }
 
@@ -72,7 +72,7 @@ function sizeOf(run: CommitRun): number {
 }
 
 function* framesOf(runs: readonly CommitRun[]): Generator<PackedFrame> {
-  const commits = commitsIn(runs);
+  const commits = countCommitsInRuns(runs);
   const whole = encodeMessage({ type: 'runs', runs });
   if (whole.byteLength <= SYNC_FRAME_BYTES_MAX) {
     yield { frame: whole, commits, blobs: 0 };
@@ -88,18 +88,18 @@ function* framesOf(runs: readonly CommitRun[]): Generator<PackedFrame> {
 
 /** Yields a BLOB frame for each hash, in order. Missing chunks are reported as absent. */
 export function* packBlobs(
-  store: Pick<SyncReads, 'readBlob'>,
+  store: Pick<SyncStoreQueries, 'readBlob'>,
   hashes: Iterable<string>,
 ): Generator<PackedFrame> {
   for (const hash of hashes) {
     const bytes = store.readBlob(hash);
     const frame = encodeMessage({ type: 'blob', hash, bytes });
-    yield { frame, commits: 0, blobs: bytes === null ? 0 : 1, mark: blobMark(hash, bytes) };
+    yield { frame, commits: 0, blobs: bytes === null ? 0 : 1, mark: blobDigestInput(hash, bytes) };
   }
 }
 
 /** Joins PARTs into a RUNS message of at most `SYNC_MESSAGE_BYTES_MAX`. */
-export class PartAssembly {
+export class PartAssembler {
   private parts: Uint8Array[] = [];
   private bytes = 0;
 

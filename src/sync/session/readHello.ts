@@ -5,13 +5,18 @@
 import { WnError } from '../../core/errors.js';
 import { SYNC_ADMISSION_MS, SYNC_UNPROVEN_FRAME_BYTES } from '../../core/limits.js';
 import type { Clock, SecureChannel } from '../../core/ports.js';
-import { decodeMessage, encodeMessage, type Hello } from './frames.js';
-import { notAdmitted } from './hello.js';
-import { cutShort, refusal, refusalOf, withoutLocalDetails } from './refusal.js';
+import { decodeMessage, encodeMessage, type HelloMessage } from './frames.js';
+import { notAdmittedError } from './hello.js';
+import {
+  connectionLostError,
+  refusalError,
+  refusalCodeOf,
+  withoutLocalDetails,
+} from './refusal.js';
 import { overrideChannel, prependFrames } from '../../core/channels.js';
 
 export interface Greeting {
-  readonly hello: Hello;
+  readonly hello: HelloMessage;
   /** The channel including the greeting, for a session. */
   readonly channel: SecureChannel;
   /** The channel after the greeting, for code that admits the caller itself. Use only one of the two. */
@@ -33,25 +38,28 @@ export async function readGreeting(
   let late: WnError | null = null;
   const cutOff = (why: WnError) => (): void => {
     late ??= why;
-    void refuse(channel, late);
+    void sendErrorAndClose(channel, late);
   };
-  const cancel = clock.after(SYNC_ADMISSION_MS, cutOff(refusal('timeout', 'no greeting in time')));
-  const stop = cutOff(refusal('interrupted', 'this program is stopping'));
+  const cancel = clock.after(
+    SYNC_ADMISSION_MS,
+    cutOff(refusalError('timeout', 'no greeting in time')),
+  );
+  const stop = cutOff(refusalError('interrupted', 'this program is stopping'));
   signal?.addEventListener('abort', stop);
   if (signal?.aborted === true) stop();
   try {
     const first = await frames.next();
-    if (first.done === true) return { fault: late ?? cutShort(null) };
+    if (first.done === true) return { fault: late ?? connectionLostError(null) };
     const message = decodeMessage(first.value, SYNC_UNPROVEN_FRAME_BYTES);
     if (message?.type !== 'hello') throw new WnError('invalid', 'a message before the greeting');
     return {
       hello: message,
-      channel: replayFrames(channel, [first.value], frames),
-      rest: replayFrames(channel, [], frames),
+      channel: channelWithReplay(channel, [first.value], frames),
+      rest: channelWithReplay(channel, [], frames),
     };
   } catch (error) {
     if (!(error instanceof WnError)) throw error;
-    if (late === null) await refuse(channel, error);
+    if (late === null) await sendErrorAndClose(channel, error);
     return { fault: late ?? error };
   } finally {
     cancel();
@@ -60,14 +68,14 @@ export async function readGreeting(
 }
 
 /** Sends the refusal that all unwelcome callers get, and closes the channel. */
-export function refuseCaller(channel: SecureChannel): Promise<void> {
-  return refuse(channel, notAdmitted());
+export function denyAndClose(channel: SecureChannel): Promise<void> {
+  return sendErrorAndClose(channel, notAdmittedError());
 }
 
 /** Sends the reason without details of this machine, and closes the channel. */
-export async function refuse(channel: SecureChannel, why: WnError): Promise<void> {
+export async function sendErrorAndClose(channel: SecureChannel, why: WnError): Promise<void> {
   const reason = withoutLocalDetails(why);
-  const frame = encodeMessage({ type: 'error', code: refusalOf(reason), text: reason.message });
+  const frame = encodeMessage({ type: 'error', code: refusalCodeOf(reason), text: reason.message });
   try {
     await channel.send(frame);
   } catch (error) {
@@ -78,7 +86,7 @@ export async function refuse(channel: SecureChannel, why: WnError): Promise<void
 }
 
 /** Wraps a partly read channel, so that the frames in `before` are read again. */
-export function replayFrames(
+export function channelWithReplay(
   channel: SecureChannel,
   before: readonly Uint8Array[],
   rest: AsyncIterator<Uint8Array>,

@@ -20,7 +20,7 @@ const CODE: Partial<Record<RefusalCode, ErrorCode>> = {
 };
 
 /** Creates the error for a session that this side ends. */
-export function refusal(kind: RefusalCode, message: string, hint?: string): WnError {
+export function refusalError(kind: RefusalCode, message: string, hint?: string): WnError {
   return new WnError(CODE[kind] ?? 'unreachable', message, {
     details: { refusal: kind },
     ...(hint === undefined ? {} : { hint }),
@@ -28,7 +28,7 @@ export function refusal(kind: RefusalCode, message: string, hint?: string): WnEr
 }
 
 /** Returns the kind of a refusal made here; `protocol` for a malformed frame. */
-export function refusalOf(error: WnError): RefusalCode {
+export function refusalCodeOf(error: WnError): RefusalCode {
   const kind = error.details['refusal'];
   return kind === undefined ? 'protocol' : (kind as RefusalCode);
 }
@@ -41,8 +41,8 @@ const STORE_FAULTS: Partial<Record<ErrorCode, string>> = {
 };
 
 /** Returns the error to send when this side's store has failed. */
-export function storeFailed({ code }: WnError): WnError {
-  return refusal('failed', STORE_FAULTS[code] ?? 'its store failed');
+export function storeFailedError({ code }: WnError): WnError {
+  return refusalError('failed', STORE_FAULTS[code] ?? 'its store failed');
 }
 
 /**
@@ -51,7 +51,7 @@ export function storeFailed({ code }: WnError): WnError {
  */
 export function withoutLocalDetails(error: WnError): WnError {
   const aboutPeer = error.code === 'invalid' || error.details['refusal'] !== undefined;
-  return aboutPeer ? error : storeFailed(error);
+  return aboutPeer ? error : storeFailedError(error);
 }
 
 /**
@@ -71,7 +71,7 @@ const FORKED =
   'if it has none, stop wn on the other side, move its folder .wn/strong away (on an anchor: ROOT/WORKSPACE/.wn/strong), and try again';
 
 /** Creates the error for a session that the peer ended, with the peer's text. */
-export function refusedByPeer(kind: RefusalCode, text: string): WnError {
+export function refusedByPeerError(kind: RefusalCode, text: string): WnError {
   const hint = text.startsWith(OF_STRONG_LOG) ? FORKED : (HINTS[kind] ?? RESUME_HINT);
   return new WnError(
     kind === 'denied' ? 'denied' : 'unreachable',
@@ -81,7 +81,7 @@ export function refusedByPeer(kind: RefusalCode, text: string): WnError {
 }
 
 /** Creates the error for a connection that was lost during the session. */
-export function cutShort(why: string | null): WnError {
+export function connectionLostError(why: string | null): WnError {
   const cause = why === null ? '' : `: ${why}`;
   return new WnError('unreachable', `the connection ended too early${cause}`, {
     hint: RESUME_HINT,

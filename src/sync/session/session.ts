@@ -14,44 +14,44 @@ import { assert, WnError } from '../../core/errors.js';
 import {
   SYNC_FORKS_REPORTED_MAX,
   SYNC_FRAME_BYTES_MAX,
-  SYNC_IGNORED_MAX,
+  SYNC_UNKNOWN_FRAMES_MAX,
   SYNC_UNPROVEN_FRAME_BYTES,
 } from '../../core/limits.js';
-import { bindToGreetings } from './digest.js';
+import { digestWithGreetings } from './digest.js';
 import type { SyncEffect, SyncEvent, SyncOutcome } from './effects.js';
 import {
   decodeMessage,
   creditMax,
-  isCallKind,
+  isChannelPurpose,
   encodeMessage,
-  type Done,
-  type Have,
-  type Hello,
+  type DoneMessage,
+  type HaveMessage,
+  type HelloMessage,
   type SyncMessage,
   isStrongLogMessage,
 } from './frames.js';
-import { covers, entriesOf, merged, vectorOf, type Vector } from './have.js';
+import { vectorCovers, vectorEntries, mergeVectors, vectorOf, type HeadsVector } from './have.js';
 import { IncomingStream } from './incoming.js';
 import { FollowPhase } from './live.js';
 import {
   Handshake,
   type VectorComparison,
   type HandshakeConfig,
-  type Peer,
-  checkpointOf,
+  type AdmittedPeer,
+  checkpointAfterSession,
 } from './handshake.js';
 import { OutgoingStream } from './outgoing.js';
 import { packBlobs, packRuns } from './pack.js';
 import {
-  cutShort,
+  connectionLostError,
   RESUME_HINT,
-  refusal,
-  refusalOf,
-  refusedByPeer,
-  storeFailed,
+  refusalError,
+  refusalCodeOf,
+  refusedByPeerError,
+  storeFailedError,
   withoutLocalDetails,
 } from './refusal.js';
-import type { HaveEntry } from './store.js';
+import type { AdvertisedLogHead } from './store.js';
 import { StrongLogTransfer } from './strong.js';
 
 export interface SessionConfig extends HandshakeConfig {
@@ -63,7 +63,7 @@ export interface SessionConfig extends HandshakeConfig {
 
 /** State that exists once the peer is admitted. */
 interface Halves {
-  readonly peer: Peer;
+  readonly peer: AdmittedPeer;
   readonly incoming: IncomingStream;
 }
 
@@ -72,9 +72,9 @@ export class SyncSession {
   readonly out = new OutgoingStream();
   private halves: Halves | null = null;
   /** The vector assumed for the peer when commits were sent before its answer. */
-  private assumed: Vector | null = null;
+  private assumed: HeadsVector | null = null;
   private endSent = false;
-  private receipt: Done | null = null;
+  private receipt: DoneMessage | null = null;
   private live: FollowPhase | null = null;
   private readonly strong: StrongLogTransfer;
   private ignored = 0;
@@ -127,9 +127,11 @@ export class SyncSession {
         return [...this.strong.settle(event), ...this.advance()];
       case 'storeFailed':
         this.settle(event);
-        return this.fail(event.error, storeFailed(event.error));
+        return this.fail(event.error, storeFailedError(event.error));
       case 'closed':
-        return this.salvage(this.following && event.why === null ? null : cutShort(event.why));
+        return this.salvage(
+          this.following && event.why === null ? null : connectionLostError(event.why),
+        );
       case 'news':
         this.live?.news();
         return this.advance();
@@ -138,7 +140,7 @@ export class SyncSession {
       case 'timeout':
         return this.timeout();
       case 'abort':
-        throw refusal(
+        throw refusalError(
           'interrupted',
           'interrupted; wn keeps what has arrived',
           'to continue, run the command again',
@@ -163,7 +165,7 @@ export class SyncSession {
     if (message?.type === 'error') {
       // An `interrupted` from a side that follows is its normal way to leave.
       const leaves = this.following && message.code === 'interrupted';
-      return this.salvage(leaves ? null : refusedByPeer(message.code, message.text));
+      return this.salvage(leaves ? null : refusedByPeerError(message.code, message.text));
     }
     if (this.halves === null) {
       if (message?.type !== 'hello') throw new WnError('invalid', 'a message before the greeting');
@@ -178,18 +180,19 @@ export class SyncSession {
     }
     if (message !== null) return this.onMessage(this.halves, message, frame);
     this.ignored += 1;
-    if (this.ignored > SYNC_IGNORED_MAX) throw new WnError('invalid', 'too many unknown messages');
+    if (this.ignored > SYNC_UNKNOWN_FRAMES_MAX)
+      throw new WnError('invalid', 'too many unknown messages');
     return [];
   }
 
-  private greet(hello: Hello, frame: Uint8Array): readonly SyncEffect[] {
+  private greet(hello: HelloMessage, frame: Uint8Array): readonly SyncEffect[] {
     if (hello.mode === 'follow' && !this.config.mayFollow) {
-      throw refusal(
+      throw refusalError(
         'version',
         'this side doesn’t keep connections open; sync from time to time instead',
       );
     }
-    if (isCallKind(hello.mode)) throw refusal('version', 'this side only answers syncs');
+    if (isChannelPurpose(hello.mode)) throw refusalError('version', 'this side only answers syncs');
     const flight = this.opening.greet(hello, frame);
     const { peer } = this.opening;
     assert(peer !== null, 'the peer must be known once its greeting is accepted');
@@ -240,7 +243,11 @@ export class SyncSession {
     }
   }
 
-  private onHave(peer: Peer, incoming: IncomingStream, page: Have): readonly SyncEffect[] {
+  private onHave(
+    peer: AdmittedPeer,
+    incoming: IncomingStream,
+    page: HaveMessage,
+  ): readonly SyncEffect[] {
     const flight = sends(this.opening.have(peer, page));
     const { compared } = this.opening;
     if (compared === null) return flight;
@@ -248,29 +255,30 @@ export class SyncSession {
     const { store, wantsBlobs } = this.config;
     const blobsWanted = wantsBlobs && store.blobsWanted(1).length > 0;
     incoming.satisfied = !peer.receiving || (allHeld && !blobsWanted);
-    const rightly = this.assumed !== null && forks.length === 0 && covers(theirs, this.assumed);
-    if (peer.sending && !rightly) this.out.add(packRuns(store.since(entriesOf(theirs))));
+    const rightly =
+      this.assumed !== null && forks.length === 0 && vectorCovers(theirs, this.assumed);
+    if (peer.sending && !rightly) this.out.add(packRuns(store.since(vectorEntries(theirs))));
     const reports = forks
       .slice(0, SYNC_FORKS_REPORTED_MAX)
       .map((evidence): SyncEffect => ({ do: 'reportFork', evidence }));
     return [...reports, ...flight, ...this.advance()];
   }
 
-  private onWant(peer: Peer, hashes: readonly string[]): readonly SyncEffect[] {
+  private onWant(peer: AdmittedPeer, hashes: readonly string[]): readonly SyncEffect[] {
     const inTurn = this.endSent && peer.sending && this.out.drained && this.receipt === null;
     if (!inTurn) throw new WnError('invalid', 'a WANT out of turn');
     this.out.add(packBlobs(this.config.store, hashes));
     return this.advance();
   }
 
-  private onDone(peer: Peer, done: Done): readonly SyncEffect[] {
+  private onDone(peer: AdmittedPeer, done: DoneMessage): readonly SyncEffect[] {
     const { out } = this;
     const same =
       this.endSent &&
       out.drained &&
       done.commits === out.commits &&
       done.blobs === out.blobs &&
-      equalBytes(done.digest, bindToGreetings(peer.greetings, out.digest));
+      equalBytes(done.digest, digestWithGreetings(peer.greetings, out.digest));
     if (!same || this.receipt !== null) {
       throw new WnError('invalid', 'a receipt that doesn’t match the commits that were sent');
     }
@@ -291,7 +299,7 @@ export class SyncSession {
     if (compared !== null && !this.endSent && out.drained) {
       this.endSent = true;
       const { satisfied } = incoming;
-      const digest = bindToGreetings(peer.greetings, out.digest);
+      const digest = digestWithGreetings(peer.greetings, out.digest);
       const frame = encodeMessage({ type: 'end', commits: out.commits, satisfied, digest });
       effects.push({ do: 'send', frame });
     }
@@ -308,7 +316,7 @@ export class SyncSession {
     { peer, incoming }: Halves,
     { ours, theirs }: VectorComparison,
   ): readonly SyncEffect[] {
-    const both = merged(ours, theirs);
+    const both = mergeVectors(ours, theirs);
     this.live = new FollowPhase({ store: this.config.store, peer, out: this.out, incoming, both });
     return [this.live.settled(this.outcome(null)), ...this.live.effects()];
   }
@@ -321,7 +329,7 @@ export class SyncSession {
   private remember({ peer, incoming }: Halves, compared: VectorComparison): readonly SyncEffect[] {
     const heldBack = incoming.heldBack + (this.receipt?.heldBack ?? 0);
     if (compared.forks.length > 0 || heldBack > 0) return [];
-    const checkpoint = checkpointOf(compared, peer);
+    const checkpoint = checkpointAfterSession(compared, peer);
     return checkpoint === null ? [] : [{ do: 'remember', peer: peer.hello.device, checkpoint }];
   }
 
@@ -330,14 +338,18 @@ export class SyncSession {
     this.failure = error;
     this.ending = true;
     this.out.stop();
-    const frame = encodeMessage({ type: 'error', code: refusalOf(reason), text: reason.message });
+    const frame = encodeMessage({
+      type: 'error',
+      code: refusalCodeOf(reason),
+      text: reason.message,
+    });
     return [{ do: 'send', frame }, ...this.whenIdle()];
   }
 
   private timeout(): readonly SyncEffect[] {
     const text = this.admitted ? 'no message for too long' : 'no greeting in time';
     const frame = encodeMessage({ type: 'error', code: 'timeout', text });
-    return [{ do: 'send', frame }, ...this.salvage(refusal('timeout', text, RESUME_HINT))];
+    return [{ do: 'send', frame }, ...this.salvage(refusalError('timeout', text, RESUME_HINT))];
   }
 
   /** Ends because the peer is gone, after storing everything that arrived complete. */
@@ -381,10 +393,10 @@ export class SyncSession {
   private peerHave(
     { ours, theirs }: VectorComparison,
     error: WnError | null,
-  ): readonly HaveEntry[] {
+  ): readonly AdvertisedLogHead[] {
     if (this.live !== null) return this.live.peerHave;
     const took = error === null && this.opening.peer?.sending === true;
-    return entriesOf(took ? merged(ours, theirs) : theirs);
+    return vectorEntries(took ? mergeVectors(ours, theirs) : theirs);
   }
 
   private end(error: WnError | null): SyncEffect {

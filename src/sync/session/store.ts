@@ -4,16 +4,16 @@
  */
 import type { CommitId, DeviceId, Epoch, WorkspaceId } from '../../core/model/ids.js';
 import type { Succession } from '../../core/model/successions.js';
-import type { StrongBatch } from '../../repo/strongLog.js';
+import type { StrongRecordBatch } from '../../repo/strongLog.js';
 import type {
   Chunk,
-  HaveEntry,
-  Ingested,
-  Rejection,
+  AdvertisedLogHead,
+  IngestResult,
+  RejectedRun,
   CommitRun,
 } from '../../repo/history/transfer.js';
 
-export type { StrongBatch, Chunk, HaveEntry, Ingested, Rejection, CommitRun };
+export type { StrongRecordBatch, Chunk, AdvertisedLogHead, IngestResult, RejectedRun, CommitRun };
 
 /**
  * Sync checkpoint: saved after a successful session, so that the next one exchanges only
@@ -25,19 +25,19 @@ export interface Checkpoint {
   /** The credential that the peer showed. */
   readonly credential: Uint8Array;
   /** Commits that both sides hold at least. */
-  readonly have: readonly HaveEntry[];
+  readonly have: readonly AdvertisedLogHead[];
 }
 
-export type Admission = { readonly ok: true } | { readonly ok: false; readonly why: string };
+export type AdmissionVerdict = { readonly ok: true } | { readonly ok: false; readonly why: string };
 
 /** The strong log as seen by a session, which doesn't interpret its records. */
-export interface StrongExchange {
+export interface StrongLogStore {
   /** Index of the last entry held here; null if entries can't be stored yet. */
   index(): number | null;
   /** Returns the recoveries that the consensus group has gone through. */
   successions(): readonly Succession[];
   /** Returns some of the records after an entry, in the format of `take`; none at the end. */
-  read(after: number): Promise<StrongBatch>;
+  read(after: number): Promise<StrongRecordBatch>;
   /**
    * Verifies, stores and applies records; durable when resolved. Returns the number of new entries
    * and the index of the last one. Throws `invalid` for records that no honest peer sends, and
@@ -49,12 +49,12 @@ export interface StrongExchange {
   ): Promise<{ readonly count: number; readonly upTo: number }>;
 }
 
-export interface SyncReads {
+export interface SyncStoreQueries {
   /** Missing if there is no strong log, as with older versions. */
-  readonly strong?: StrongExchange | undefined;
+  readonly strong?: StrongLogStore | undefined;
   readonly workspace: WorkspaceId;
   readonly device: DeviceId;
-  have(): readonly HaveEntry[];
+  have(): readonly AdvertisedLogHead[];
   /**
    * Returns the commits held at one position: none if it is beyond the log's end, several if the
    * log is forked.
@@ -68,7 +68,7 @@ export interface SyncReads {
    * `SYNC_RUN_BYTES_MAX` or `SYNC_RUN_COMMITS_MAX`. An entry of `have` with an unknown head beyond
    * the log's end covers the whole log.
    */
-  since(have: readonly HaveEntry[]): Iterable<CommitRun>;
+  since(have: readonly AdvertisedLogHead[]): Iterable<CommitRun>;
   /**
    * Returns up to `limit` hashes (hex, 32 bytes) of chunks that current content refers to and that
    * are missing.
@@ -78,17 +78,17 @@ export interface SyncReads {
   /** Returns the credential of this device: its capability's id and chain. */
   credential(): Uint8Array;
   /** Checks a peer's credential. `device` is the one proven by the transport, or null. */
-  admit(device: DeviceId | null, credential: Uint8Array): Admission;
+  admit(device: DeviceId | null, credential: Uint8Array): AdmissionVerdict;
   /** Returns the checkpoint of the last successful sync with this peer, or null. */
   checkpoint(peer: DeviceId): Checkpoint | null;
 }
 
-export interface SyncStore extends SyncReads {
+export interface SyncStore extends SyncStoreQueries {
   /**
    * Verifies and stores runs; durable when resolved. Throws only for faults of this side, such as a
    * full disk.
    */
-  ingest(runs: readonly CommitRun[]): Promise<Ingested>;
+  ingest(runs: readonly CommitRun[]): Promise<IngestResult>;
   /**
    * Stores chunks that match their hash; durable when resolved. Returns the number of chunks that
    * don't.
@@ -100,9 +100,9 @@ export interface SyncStore extends SyncReads {
 
 /** The queries needed to write a bundle. */
 export interface BundleSource extends Pick<
-  SyncReads,
+  SyncStoreQueries,
   'workspace' | 'since' | 'readBlob' | 'strong'
 > {
   /** Yields hashes of held chunks that commits beyond `have` and the strong log refer to. */
-  blobsSince(have: readonly HaveEntry[]): AsyncIterable<string> | Iterable<string>;
+  blobsSince(have: readonly AdvertisedLogHead[]): AsyncIterable<string> | Iterable<string>;
 }

@@ -6,15 +6,20 @@
 import { concat } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import { encodeRecord, readRecord } from '../../core/model/frame.js';
-import { STRONG_TAKEN_BYTES_MAX, SYNC_FRAME_BYTES_MAX } from '../../core/limits.js';
+import { STRONG_RECEIVED_BYTES_MAX, SYNC_FRAME_BYTES_MAX } from '../../core/limits.js';
 import {
   compareSuccessions,
-  type Agreement,
+  type SuccessionComparison,
   type Succession,
 } from '../../core/model/successions.js';
 import type { StrongEvent, SyncEffect } from './effects.js';
-import { encodeMessage, RECOVERED_FROM, type MessageOf, type StrongLogMessage } from './frames.js';
-import type { StrongExchange } from './store.js';
+import {
+  encodeMessage,
+  FIRST_VERSION_WITH_RECOVERY,
+  type MessageOf,
+  type StrongLogMessage,
+} from './frames.js';
+import type { StrongLogStore } from './store.js';
 
 /** Upper bound of the bytes that a RECORDS message adds. */
 const OVERHEAD_BYTES = 32;
@@ -42,13 +47,14 @@ export class StrongLogTransfer {
   /** True while the store reads, or stores records. */
   private reading = false;
   private isStoring = false;
-  private readonly assembly = new RecordAssembly();
+  private readonly assembly = new StrongRecordAssembler();
 
-  constructor(private store: StrongExchange | undefined) {}
+  constructor(private store: StrongLogStore | undefined) {}
 
   /** Disables the exchange if the group was recovered and the peer's version doesn't support that. */
   setPeerVersion(version: number): void {
-    const isReadable = version >= RECOVERED_FROM || this.store?.successions().length === 0;
+    const isReadable =
+      version >= FIRST_VERSION_WITH_RECOVERY || this.store?.successions().length === 0;
     if (!isReadable) this.store = undefined;
   }
 
@@ -103,7 +109,7 @@ export class StrongLogTransfer {
     return Math.min(this.announcedIndex ?? ours, ours);
   }
 
-  private agreement(): Agreement {
+  private agreement(): SuccessionComparison {
     return compareSuccessions(this.store?.successions() ?? [], this.successions);
   }
 
@@ -137,7 +143,7 @@ export class StrongLogTransfer {
     switch (event.on) {
       case 'strongRead':
         this.reading = false;
-        return [...recordFrames(event.after, event.records)].map((frame) => ({
+        return [...encodeRecordFrames(event.after, event.records)].map((frame) => ({
           do: 'send',
           frame,
         }));
@@ -198,15 +204,15 @@ export class StrongLogTransfer {
   }
 }
 
-/** Joins frames into records of at most `STRONG_TAKEN_BYTES_MAX`. */
-export class RecordAssembly {
+/** Joins frames into records of at most `STRONG_RECEIVED_BYTES_MAX`. */
+export class StrongRecordAssembler {
   private parts: Uint8Array[] = [];
   private bytes = 0;
 
   /** Returns null before the last part. Throws `invalid`. */
   add({ bytes, last }: MessageOf<'records'>): readonly Uint8Array[] | null {
     this.bytes += bytes.byteLength;
-    if (this.bytes > STRONG_TAKEN_BYTES_MAX) throw new WnError('invalid', 'too many records');
+    if (this.bytes > STRONG_RECEIVED_BYTES_MAX) throw new WnError('invalid', 'too many records');
     this.parts.push(bytes);
     if (!last) return null;
     const whole = concat(this.parts);
@@ -231,21 +237,21 @@ function recordsIn(bytes: Uint8Array): readonly Uint8Array[] {
  * Reads the strong log after an entry, up to its current end; it may grow meanwhile. `upTo` is the
  * last entry of each batch.
  */
-export async function* strongFrames(
-  strong: StrongExchange | undefined,
+export async function* readStrongLogFrames(
+  strong: StrongLogStore | undefined,
   after: number,
 ): AsyncGenerator<{ readonly frame: Uint8Array; readonly upTo: number }> {
   const end = strong?.index() ?? 0;
   for (let at = after; strong !== undefined && at < end;) {
     const { records, upTo } = await strong.read(at);
     if (records.length === 0) return;
-    for (const frame of recordFrames(at, records)) yield { frame, upTo };
+    for (const frame of encodeRecordFrames(at, records)) yield { frame, upTo };
     at = upTo;
   }
 }
 
 /** Yields the frames for the records after entry `after`. Without records, yields one empty frame. */
-export function* recordFrames(
+export function* encodeRecordFrames(
   after: number,
   records: readonly Uint8Array[],
 ): Generator<Uint8Array, void, undefined> {

@@ -6,22 +6,27 @@
 import { toHex } from '../../core/bytes.js';
 import type { WnError } from '../../core/errors.js';
 import { vectorHash, vectorOf } from '../session/have.js';
-import type { HaveEntry } from '../session/store.js';
+import type { AdvertisedLogHead } from '../session/store.js';
 import { Keyring } from './keyring.js';
 import type { KnownSegment } from './memory.js';
-import { isSame, partsIn, spans, type ListedPart } from './names.js';
-import { publish } from './publish.js';
-import { readSegments, type OpenedSegment, type SegmentReadResult } from './reading.js';
-import { SessionIntake } from '../intake.js';
+import {
+  isSameSegmentRange,
+  segmentsInListing,
+  containsSegmentRange,
+  type ListedSegment,
+} from './names.js';
+import { uploadSegments } from './publish.js';
+import { importSegments, type SegmentOrFailure, type SegmentReadResult } from './reading.js';
+import { FrameImporter } from '../intake.js';
 import type { SegmentHeader } from './segment.js';
-import { StorageSession, type StorageExchange } from './session.js';
-import { coveredCommits, survey } from './survey.js';
-import type { StorageStore } from './writing.js';
+import { StorageSession, type StorageSyncInputs } from './session.js';
+import { vectorHeldByStorage, compareListing } from './survey.js';
+import type { StorageSyncReplica } from './writing.js';
 
-export type { StorageExchange };
+export type { StorageSyncInputs };
 
 /** Numbers of files that couldn't be used, for messages. */
-export interface UnusableFiles {
+export interface UnusableFileCounts {
   /** Listed at an earlier exchange, and missing now. */
   readonly gone: number;
   /** Not whole yet, damaged or swapped. */
@@ -32,39 +37,39 @@ export interface UnusableFiles {
   readonly locked: number;
 }
 
-export interface StorageOutcome extends Pick<
-  SessionIntake,
+export interface StorageSyncOutcome extends Pick<
+  FrameImporter,
   'added' | 'pending' | 'forks' | 'chunks' | 'rejected'
 > {
   /** An error of the storage, such as `unreachable`. Progress before the error is kept. */
   readonly error: WnError | null;
   readonly sent: number;
-  readonly troubles: UnusableFiles;
+  readonly troubles: UnusableFileCounts;
   /** The commits that the storage holds. */
-  readonly have: readonly HaveEntry[];
+  readonly have: readonly AdvertisedLogHead[];
 }
 
-export type StorageMode = 'sync' | 'push' | 'pull';
+export type StorageSyncMode = 'sync' | 'push' | 'pull';
 
 /** Throws errors of this side, such as a full disk. */
-export async function exchangeFiles(
-  given: StorageExchange,
-  mode: StorageMode,
-): Promise<StorageOutcome> {
+export async function syncWithStorage(
+  given: StorageSyncInputs,
+  mode: StorageSyncMode,
+): Promise<StorageSyncOutcome> {
   const exchange = new Exchange(new StorageSession(given));
   return exchange.run(mode);
 }
 
 class Exchange {
-  private readonly intake: SessionIntake;
+  private readonly intake: FrameImporter;
   private readonly troubles = { gone: 0, damaged: 0, late: 0, locked: 0 };
   private sent = 0;
 
   constructor(private readonly session: StorageSession) {
-    this.intake = new SessionIntake(session.given.store);
+    this.intake = new FrameImporter(session.given.store);
   }
 
-  async run(mode: StorageMode): Promise<StorageOutcome> {
+  async run(mode: StorageSyncMode): Promise<StorageSyncOutcome> {
     const { session, troubles } = this;
     let error: WnError | null = null;
     try {
@@ -73,35 +78,35 @@ class Exchange {
       if (!session.isFault(fault)) throw fault;
       error = fault;
     }
-    const have = coveredCommits(session.memory.segments, session.given.store);
+    const have = vectorHeldByStorage(session.memory.segments, session.given.store);
     const { added, pending, forks, chunks, rejected } = this.intake;
     const taken = { added, pending, forks, chunks, rejected };
     return { ...taken, error, sent: this.sent, troubles, have };
   }
 
-  private async exchange(mode: StorageMode): Promise<void> {
+  private async exchange(mode: StorageSyncMode): Promise<void> {
     const { session } = this;
     const files = await session.request((storage) => storage.list(session.folder));
     session.prune(files);
     const keyring = new Keyring(session);
     await keyring.read(files);
-    const listed = partsIn(files);
+    const listed = segmentsInListing(files);
     const own = listed.filter(({ writer }) => writer === session.self);
     // This copy's record of used segment numbers may be lost or outdated, so the list counts too.
     const next = Math.max(session.memory.next, ...own.map(({ last }) => last + 1));
     session.memory = { ...session.memory, next };
     await this.readNew(listed, mode !== 'push');
     if (mode === 'pull' || session.given.readers().length === 0) return;
-    this.sent = await publish(session, keyring, own);
+    this.sent = await uploadSegments(session, keyring, own);
   }
 
   /** Fetches new segments. If `isTaking`, stores their commits; else only notes what they hold. */
-  private async readNew(listed: readonly ListedPart[], isTaking: boolean): Promise<void> {
+  private async readNew(listed: readonly ListedSegment[], isTaking: boolean): Promise<void> {
     const { session, troubles } = this;
     const { store, clock } = session.given;
     const good = listed.filter((part) => !session.isHopeless(session.nameOf(part), part.tag));
     troubles.damaged = listed.length - good.length;
-    const found = survey(session.memory.segments, good, heldBy(store), clock.wallMs());
+    const found = compareListing(session.memory.segments, good, heldBy(store), clock.wallMs());
     troubles.gone = found.gone;
     session.memory = { ...session.memory, segments: found.known };
     if (!isTaking) await this.readHeaders(found.unread);
@@ -109,9 +114,9 @@ class Exchange {
     for (let next = isTaking ? found.unread : []; next.length > 0;) {
       await this.take(next);
       const held = heldBy(store);
-      const isReady = (part: ListedPart): boolean =>
+      const isReady = (part: ListedSegment): boolean =>
         session.memory.segments.some(
-          (each) => isSame(each, part) && Boolean(each.tried) && each.tried !== held,
+          (each) => isSameSegmentRange(each, part) && Boolean(each.tried) && each.tried !== held,
         );
       next = good.filter(isReady);
     }
@@ -119,11 +124,11 @@ class Exchange {
     troubles.late += waiting.length;
   }
 
-  private async take(unread: readonly ListedPart[]): Promise<void> {
+  private async take(unread: readonly ListedSegment[]): Promise<void> {
     const { session } = this;
     const { store } = session.given;
-    const fetch = (part: ListedPart): Promise<OpenedSegment> => session.fetch(part);
-    const { read, fault } = await readSegments(unread, fetch, this.intake);
+    const fetch = (part: ListedSegment): Promise<SegmentOrFailure> => session.fetch(part);
+    const { read, fault } = await importSegments(unread, fetch, this.intake);
     const held = heldBy(store);
     await this.note(read, (header) => (holds(store, header) ? undefined : held));
     if (fault !== null) throw fault;
@@ -132,11 +137,13 @@ class Exchange {
   /**
    * Records which commits these segments hold, without storing them. A later pull reads them again.
    */
-  private async readHeaders(unread: readonly ListedPart[]): Promise<void> {
+  private async readHeaders(unread: readonly ListedSegment[]): Promise<void> {
     const { session } = this;
     const fresh = unread.filter(
       (part) =>
-        !session.memory.segments.some((each) => isSame(each, part) && each.tag === part.tag),
+        !session.memory.segments.some(
+          (each) => isSameSegmentRange(each, part) && each.tag === part.tag,
+        ),
     );
     if (fresh.length === 0) return;
     const read = fresh.map(async (part) => [part, await session.fetch(part)] as const);
@@ -165,7 +172,7 @@ class Exchange {
           ...{ ...part, spans: commits, strong },
           ...(tried !== undefined && { tried }),
         };
-        segments = [...segments.filter((each) => !spans(part, each)), known];
+        segments = [...segments.filter((each) => !containsSegmentRange(part, each)), known];
       }
     }
     for (const chunk of this.intake.chunks) absent.delete(chunk);
@@ -173,7 +180,7 @@ class Exchange {
   }
 }
 
-function holds(store: StorageStore, { spans: commits, strong }: SegmentHeader): boolean {
+function holds(store: StorageSyncReplica, { spans: commits, strong }: SegmentHeader): boolean {
   return (
     commits.every(({ dev, epoch, to }) => store.headsAt(dev, epoch, to).length > 0) &&
     (strong === null || (store.strong?.index() ?? Infinity) >= strong.upTo)
@@ -181,7 +188,7 @@ function holds(store: StorageStore, { spans: commits, strong }: SegmentHeader): 
 }
 
 /** Returns a short fingerprint of the store's commits and strong log, to detect new content. */
-function heldBy(store: StorageStore): string {
+function heldBy(store: StorageSyncReplica): string {
   const strong = store.strong?.index() ?? 0;
   return `${toHex(vectorHash(vectorOf(store.have())).subarray(0, 8))}/${strong}`;
 }

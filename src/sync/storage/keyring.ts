@@ -1,11 +1,17 @@
 /** The keys that this copy knows: reads them from the storage, and gives them to members. */
 import { toHex } from '../../core/bytes.js';
 import type { StoredFile } from '../../core/ports.js';
-import { ACT, hasActs } from '../../caps/acts.js';
+import { RIGHT_BITS, hasRights } from '../../caps/acts.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
-import { currentKey, openKeys, sealKeys, withGiven, type StorageKey } from './keys.js';
-import { keyFilesIn, keysName } from './names.js';
+import {
+  currentKey,
+  unsealKeysFile,
+  sealKeysFile,
+  withKeysFromFile,
+  type StorageKey,
+} from './keys.js';
+import { keyFilesIn, keysFileName } from './names.js';
 import type { StorageSession } from './session.js';
 
 export class Keyring {
@@ -25,13 +31,13 @@ export class Keyring {
     const seed = await seedOf();
     for (const { name, writer, tag } of fresh) {
       const file = await session.request((storage) => storage.get(name));
-      const opened = file && openKeys(file, seed);
+      const opened = file && unsealKeysFile(file, seed);
       if (opened?.workspace === store.workspace) {
         const keyFiles = { ...session.memory.keyFiles, [writer]: tag };
         session.memory = {
           ...session.memory,
           keyFiles,
-          keys: withGiven(session.memory.keys, opened),
+          keys: withKeysFromFile(session.memory.keys, opened),
         };
       } else if (file !== null) session.noteUnreadable(name, tag);
     }
@@ -68,7 +74,7 @@ export class Keyring {
       key: Buffer.from(key.key, 'hex'),
       older: others.map((each) => Buffer.from(each.key, 'hex')),
     };
-    return [keysName(session.folder, session.self), sealKeys(given, await signer(), rng)];
+    return [keysFileName(session.folder, session.self), sealKeysFile(given, await signer(), rng)];
   }
 
   /** Records that all current readers have this key. Call it after uploading the `keys` file. */
@@ -84,9 +90,9 @@ export class Keyring {
  * The devices and tickets for which the keys are sealed. Returns none before the genesis commit has
  * arrived.
  */
-export function readersOf({ authority, ports }: Replica): readonly DeviceId[] {
+export function devicesWithReadRight({ authority, ports }: Replica): readonly DeviceId[] {
   const nowMs = ports.clock.wallMs();
   const mayRead = (device: DeviceId): boolean =>
-    authority.capsInForce(device, nowMs).some(({ cap }) => hasActs(cap.act, ACT.read));
+    authority.capsInForce(device, nowMs).some(({ cap }) => hasRights(cap.act, RIGHT_BITS.read));
   return authority.genesis() === null ? [] : authority.allDevices().filter(mayRead);
 }

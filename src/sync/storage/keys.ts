@@ -16,14 +16,14 @@ import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.
 import { concat, equalBytes, toHex, utf8 } from '../../core/bytes.js';
 import {
   AEAD_TAG_BYTES,
-  agree,
-  exchangePublic,
-  exchangePublicOf,
-  exchangeSecret,
+  x25519SharedSecret,
+  x25519PublicFromEd25519,
+  x25519PublicFromSecret,
+  x25519SecretFromSeed,
   hash,
   mac,
-  openOnce,
-  sealOnce,
+  decryptWithOneTimeKey,
+  encryptWithOneTimeKey,
   verify,
   type Signer,
 } from '../../core/model/crypto.js';
@@ -58,23 +58,29 @@ const CONTENT = record('content', {
   writer: id('writer'),
 });
 type OpenedKeys = Decoded<typeof CONTENT>;
-export type GivenKeys = Omit<OpenedKeys, 'writer'>;
+export type KeysFileContent = Omit<OpenedKeys, 'writer'>;
 const BODY = record('keys', { content: bytes('content'), signature: bytes('signature', 64) });
 
-export function sealKeys(given: GivenKeys, signer: Signer, rng: Rng): Uint8Array {
+export function sealKeysFile(given: KeysFileContent, signer: Signer, rng: Rng): Uint8Array {
   const content = encodeCanonical(CONTENT.encode({ ...given, writer: signer.publicKey }));
   const signature = signer.sign(hash('wn/storage-keys/1', content));
   const body = encodeCanonical(BODY.encode({ content, signature }));
   const [bodyKey, fresh] = [rng.bytes(KEY_BYTES), rng.bytes(KEY_BYTES)];
   const boxes = given.readers.flatMap((reader) => {
-    const theirs = exchangePublic(reader);
-    const agreed = theirs && agree(fresh, theirs);
+    const theirs = x25519PublicFromEd25519(reader);
+    const agreed = theirs && x25519SharedSecret(fresh, theirs);
     if (agreed === null) return [];
-    return [hintOf(agreed), sealOnce(boxKey(agreed), bodyKey)];
+    return [hintOf(agreed), encryptWithOneTimeKey(boxKey(agreed), bodyKey)];
   });
   const count = Buffer.alloc(2);
   count.writeUInt16BE(boxes.length / 2);
-  return concat([MAGIC, exchangePublicOf(fresh), count, ...boxes, sealOnce(bodyKey, body)]);
+  return concat([
+    MAGIC,
+    x25519PublicFromSecret(fresh),
+    count,
+    ...boxes,
+    encryptWithOneTimeKey(bodyKey, body),
+  ]);
 }
 
 const hintOf = (agreed: Uint8Array): Uint8Array =>
@@ -85,20 +91,20 @@ const boxKey = (agreed: Uint8Array): Uint8Array => mac('wn/storage-box/1', agree
  * Opens a `keys` file with the seed of a device or ticket. Returns null if it isn't sealed for it.
  * Also returns who signed it.
  */
-export function openKeys(file: Uint8Array, seed: Uint8Array): OpenedKeys | null {
+export function unsealKeysFile(file: Uint8Array, seed: Uint8Array): OpenedKeys | null {
   if (file.byteLength < BOXES_AT || !equalBytes(file.subarray(0, MAGIC.byteLength), MAGIC)) {
     return null;
   }
   const fresh = file.subarray(MAGIC.byteLength, MAGIC.byteLength + KEY_BYTES);
-  const agreed = agree(exchangeSecret(seed), fresh);
+  const agreed = x25519SharedSecret(x25519SecretFromSeed(seed), fresh);
   if (agreed === null) return null;
   const bodyAt = BOXES_AT + BOX_BYTES * Buffer.from(file).readUInt16BE(BOXES_AT - 2);
   const hint = hintOf(agreed);
   for (let at = BOXES_AT; at < Math.min(bodyAt, file.byteLength); at += BOX_BYTES) {
     const box = file.subarray(at, at + BOX_BYTES);
     if (!equalBytes(box.subarray(0, HINT_BYTES), hint)) continue;
-    const bodyKey = openOnce(boxKey(agreed), box.subarray(HINT_BYTES));
-    const body = bodyKey && openOnce(bodyKey, file.subarray(bodyAt));
+    const bodyKey = decryptWithOneTimeKey(boxKey(agreed), box.subarray(HINT_BYTES));
+    const body = bodyKey && decryptWithOneTimeKey(bodyKey, file.subarray(bodyAt));
     return body && orNull(() => decodeBody(body));
   }
   return null;
@@ -111,7 +117,7 @@ function decodeBody(body: Uint8Array): OpenedKeys | null {
 }
 
 /** Adds the keys of a file to those known. */
-export function withGiven(
+export function withKeysFromFile(
   known: readonly StorageKey[],
   { key, older, readers, writer }: OpenedKeys,
 ): readonly StorageKey[] {

@@ -7,7 +7,7 @@ import type { CacheFile, Path, Storage } from '../../core/ports.js';
 import type { StorageKey } from './keys.js';
 import type { SegmentRange } from './names.js';
 import type { CommitSpan, StrongSpan } from './segment.js';
-import { recall, remember, remoteFile } from '../remoteFiles.js';
+import { readJsonCache, writeJsonCache, remoteStatePath } from '../remoteFiles.js';
 
 export interface KnownSegment extends SegmentRange {
   /** Null for a segment that was just written. */
@@ -24,7 +24,7 @@ export interface KnownSegment extends SegmentRange {
   readonly goneMs?: number;
 }
 
-export interface StorageMemory {
+export interface KnownStorageState {
   /** The number for this copy's next segment. Numbers are never reused. */
   readonly next: number;
   readonly segments: readonly KnownSegment[];
@@ -37,7 +37,7 @@ export interface StorageMemory {
   readonly absent: readonly string[];
 }
 
-export const NOTHING_KNOWN: StorageMemory = {
+export const EMPTY_STORAGE_STATE: KnownStorageState = {
   next: 0,
   segments: [],
   unreadable: {},
@@ -54,15 +54,18 @@ export function cacheFile(storage: Storage, path: Path): CacheFile {
   };
 }
 
-export async function recallStorage(storage: Storage, remote: string): Promise<StorageMemory> {
-  const known = await recall<StorageMemory>(storage, remoteFile(remote, 'storage'));
-  return { ...NOTHING_KNOWN, ...known };
-}
-
-export function rememberStorage(
+export async function loadStorageState(
   storage: Storage,
   remote: string,
-  memory: StorageMemory,
+): Promise<KnownStorageState> {
+  const known = await readJsonCache<KnownStorageState>(storage, remoteStatePath(remote, 'storage'));
+  return { ...EMPTY_STORAGE_STATE, ...known };
+}
+
+export function saveStorageState(
+  storage: Storage,
+  remote: string,
+  memory: KnownStorageState,
 ): Promise<void> {
-  return remember(storage, remoteFile(remote, 'storage'), memory);
+  return writeJsonCache(storage, remoteStatePath(remote, 'storage'), memory);
 }

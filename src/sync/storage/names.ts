@@ -18,17 +18,17 @@ export interface SegmentRange {
   readonly last: number;
 }
 
-export interface ListedPart extends SegmentRange {
+export interface ListedSegment extends SegmentRange {
   readonly size: number;
   readonly tag: string;
 }
 
-export function folderOf(ws: WorkspaceId): string {
+export function workspaceFolderName(ws: WorkspaceId): string {
   return toHex(hash('wn/storage-folder/1', fromHex(ws)).subarray(0, 16));
 }
 
 /** Returns the name of a copy's folder in a storage. `mark` tells a device's copies apart. */
-export function writerOf(ws: WorkspaceId, device: DeviceId, mark: string): string {
+export function writerFolderName(ws: WorkspaceId, device: DeviceId, mark: string): string {
   const parts = [fromHex(ws), fromHex(device), utf8(mark)];
   return toHex(hash('wn/storage-writer/1', ...parts).subarray(0, 16));
 }
@@ -38,12 +38,12 @@ export function segmentName(folder: string, { writer, first, last }: SegmentRang
   return `${folder}/${writer}/${digits(first)}-${digits(last)}`;
 }
 
-export function keysName(folder: string, writer: string): string {
+export function keysFileName(folder: string, writer: string): string {
   return `${folder}/${writer}/keys`;
 }
 
 /** Picks the segments from a listing, and ignores other files, like Dropbox's conflict copies. */
-export function partsIn(files: readonly StoredFile[]): readonly ListedPart[] {
+export function segmentsInListing(files: readonly StoredFile[]): readonly ListedSegment[] {
   return files.flatMap(({ name, size, tag }) => {
     const [, , writer, first, last] = SEGMENT.exec(name) ?? [];
     if (writer === undefined || Number(first) > Number(last)) return [];
@@ -51,14 +51,14 @@ export function partsIn(files: readonly StoredFile[]): readonly ListedPart[] {
   });
 }
 
-export interface ListedKeys {
+export interface ListedKeysFile {
   readonly folder: string;
   readonly writer: string;
   readonly name: string;
   readonly tag: string;
 }
 
-export function keyFilesIn(files: readonly StoredFile[]): readonly ListedKeys[] {
+export function keyFilesIn(files: readonly StoredFile[]): readonly ListedKeysFile[] {
   return files.flatMap(({ name, tag }) => {
     const [, folder, writer] = KEYS.exec(name) ?? [];
     return folder === undefined || writer === undefined ? [] : [{ folder, writer, name, tag }];
@@ -66,10 +66,10 @@ export function keyFilesIn(files: readonly StoredFile[]): readonly ListedKeys[] 
 }
 
 /** True if range `a` contains range `b`, and both are of the same writer. */
-export function spans(a: SegmentRange, b: SegmentRange): boolean {
+export function containsSegmentRange(a: SegmentRange, b: SegmentRange): boolean {
   return a.writer === b.writer && a.first <= b.first && a.last >= b.last;
 }
 
-export function isSame(a: SegmentRange, b: SegmentRange): boolean {
+export function isSameSegmentRange(a: SegmentRange, b: SegmentRange): boolean {
   return a.writer === b.writer && a.first === b.first && a.last === b.last;
 }

@@ -13,7 +13,7 @@ const SEGMENTS = list(
   record('segment', { name: text('name'), content: bytes('content') }),
 );
 
-export class OwnSegments {
+export class OwnSegmentCache {
   private loaded: Promise<Map<string, Uint8Array>> | null = null;
 
   constructor(private readonly file: CacheFile) {}

@@ -6,11 +6,21 @@ import { toHex, utf8 } from '../../core/bytes.js';
 import { hash } from '../../core/model/crypto.js';
 import type { Keyring } from './keyring.js';
 import type { KnownSegment } from './memory.js';
-import { isSame, spans, type ListedPart, type SegmentRange } from './names.js';
+import {
+  isSameSegmentRange,
+  containsSegmentRange,
+  type ListedSegment,
+  type SegmentRange,
+} from './names.js';
 import { sealSegment, type Segment } from './segment.js';
 import type { StorageSession } from './session.js';
-import { coveredCommits, coveredStrong } from './survey.js';
-import { mergeSegments, partsToMerge, segmentsBeyond, type StorageStore } from './writing.js';
+import { vectorHeldByStorage, strongIndexHeldByStorage } from './survey.js';
+import {
+  mergeSegments,
+  chooseSegmentsToMerge,
+  buildMissingSegments,
+  type StorageSyncReplica,
+} from './writing.js';
 
 /** Bytes of segments, before compression, that are written together. */
 const STORED_BATCH_BYTES = 32 * 1024 * 1024;
@@ -19,10 +29,10 @@ const STORED_BATCH_BYTES = 32 * 1024 * 1024;
  * Uploads what the storage lacks, and returns the number of commits uploaded. `listed` has this
  * copy's own segments in the storage.
  */
-export async function publish(
+export async function uploadSegments(
   session: StorageSession,
   keyring: Keyring,
-  listed: readonly ListedPart[],
+  listed: readonly ListedSegment[],
 ): Promise<number> {
   const publisher = new Publisher(session, keyring, listed);
   await publisher.write();
@@ -38,20 +48,20 @@ class Publisher {
   constructor(
     private readonly session: StorageSession,
     private readonly keyring: Keyring,
-    private readonly listed: readonly ListedPart[],
+    private readonly listed: readonly ListedSegment[],
   ) {}
 
   async write(): Promise<void> {
     const { memory, given } = this.session;
     const branch = branchOf(given.store);
     const lacking = {
-      have: coveredCommits(memory.segments, given.store),
-      strong: coveredStrong(memory.segments, branch),
+      have: vectorHeldByStorage(memory.segments, given.store),
+      strong: strongIndexHeldByStorage(memory.segments, branch),
       absent: memory.absent,
     };
     let batch: Segment[] = [];
     let bytes = 0;
-    for await (const segment of segmentsBeyond(lacking, given.store, branch)) {
+    for await (const segment of buildMissingSegments(lacking, given.store, branch)) {
       batch.push(segment);
       bytes += segment.frames.reduce((sum, { frame }) => sum + frame.byteLength, 0);
       if (bytes < STORED_BATCH_BYTES) continue;
@@ -130,7 +140,7 @@ class Publisher {
       .sort((a, b) => a.first - b.first);
     // The merged segment replaces all numbers in its range, so this copy has to know each of them.
     const isSure = own.every(({ goneMs, tried }) => goneMs === undefined && tried === undefined);
-    const parts = isSure ? partsToMerge(own) : [];
+    const parts = isSure ? chooseSegmentsToMerge(own) : [];
     const [first, last] = [parts[0], parts.at(-1)];
     if (first === undefined || last === undefined) return;
     const segments = await this.reread(parts);
@@ -142,7 +152,7 @@ class Publisher {
       parts.map((each) => session.nameOf(each)),
       [file],
     );
-    const others = session.memory.segments.filter((each) => !spans(part, each));
+    const others = session.memory.segments.filter((each) => !containsSegmentRange(part, each));
     await session.keep({ segments: [...others, known] });
   }
 
@@ -155,7 +165,8 @@ class Publisher {
     const opened = await Promise.all(parts.map((part) => session.fetchOwn(part)));
     const bad = parts.filter((_, at) => typeof opened[at] === 'string');
     if (bad.length > 0) {
-      const isGood = (each: KnownSegment): boolean => !bad.some((part) => isSame(part, each));
+      const isGood = (each: KnownSegment): boolean =>
+        !bad.some((part) => isSameSegmentRange(part, each));
       await session.keep({ segments: session.memory.segments.filter(isGood) });
       return null;
     }
@@ -170,7 +181,7 @@ class Publisher {
     const { memory } = this.session;
     const seen = memory.segments.filter(({ tag }) => tag !== null);
     const isSpent = (part: SegmentRange): boolean =>
-      seen.some((each) => spans(each, part) && !isSame(each, part));
+      seen.some((each) => containsSegmentRange(each, part) && !isSameSegmentRange(each, part));
     const names = this.listed.filter(isSpent).map((part) => this.session.nameOf(part));
     if (names.length > 0) await this.session.request((storage) => storage.delete(names));
   }
@@ -180,7 +191,7 @@ class Publisher {
  * Returns a hash of the consensus group's recoveries, or '' without any. A recovery may replace
  * entries of the strong log, so segments record which history their entries belong to.
  */
-function branchOf({ strong }: StorageStore): string {
+function branchOf({ strong }: StorageSyncReplica): string {
   const successions = strong?.successions() ?? [];
   if (successions.length === 0) return '';
   return toHex(hash('wn/storage-branch/1', utf8(JSON.stringify(successions))).subarray(0, 8));

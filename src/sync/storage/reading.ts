@@ -5,26 +5,26 @@
 import { WnError } from '../../core/errors.js';
 import type { Deflate, FileStorage } from '../../core/ports.js';
 import { decodeMessage } from '../session/frames.js';
-import type { ListedPart } from './names.js';
-import { openSegment, type Segment, type SegmentHeader, type TimedFrame } from './segment.js';
-import { type SessionIntake, PartialMessages } from '../intake.js';
+import type { ListedSegment } from './names.js';
+import { unsealSegment, type Segment, type SegmentHeader, type TimedFrame } from './segment.js';
+import { type FrameImporter, PartialMessages } from '../intake.js';
 import { groupBy } from '../../core/collections.js';
 
 /**
  * A decrypted segment, or why there is none. `missing`: listed, but the file isn't there. `locked`:
  * this device lacks its key. `damaged`: it fails to decrypt or parse.
  */
-export type OpenedSegment = Segment | 'missing' | 'locked' | 'damaged';
+export type SegmentOrFailure = Segment | 'missing' | 'locked' | 'damaged';
 
 export async function fetchSegment(
   storage: FileStorage,
   name: string,
   keys: readonly Uint8Array[],
   deflate: Deflate,
-): Promise<OpenedSegment> {
+): Promise<SegmentOrFailure> {
   try {
     const bytes = await storage.get(name);
-    return bytes === null ? 'missing' : openSegment(bytes, name, keys, deflate);
+    return bytes === null ? 'missing' : unsealSegment(bytes, name, keys, deflate);
   } catch (error) {
     if (error instanceof WnError && error.code === 'too_large') return 'damaged';
     throw error;
@@ -33,18 +33,18 @@ export async function fetchSegment(
 
 /** A listed segment and the result of reading it. */
 export type SegmentReadResult = readonly [
-  ListedPart,
-  SegmentHeader | Exclude<OpenedSegment, Segment>,
+  ListedSegment,
+  SegmentHeader | Exclude<SegmentOrFailure, Segment>,
 ];
 
 /**
  * Stores the content of these segments, which are in the order of their numbers. Fetches the next
  * one of each writer ahead. If `fetch` fails, returns its error with all that was read before.
  */
-export async function readSegments(
-  parts: readonly ListedPart[],
-  fetch: (part: ListedPart) => Promise<OpenedSegment>,
-  intake: SessionIntake,
+export async function importSegments(
+  parts: readonly ListedSegment[],
+  fetch: (part: ListedSegment) => Promise<SegmentOrFailure>,
+  intake: FrameImporter,
 ): Promise<{ readonly read: readonly SegmentReadResult[]; readonly fault: Error | null }> {
   const read: SegmentReadResult[] = [];
   const lanes = [...groupBy(parts, ({ writer }) => writer).values()].map((own): Lane => {
@@ -86,11 +86,11 @@ async function advance(lane: Lane): Promise<void> {
 }
 
 async function* framesOf(
-  parts: readonly ListedPart[],
-  fetch: (part: ListedPart) => Promise<OpenedSegment>,
+  parts: readonly ListedSegment[],
+  fetch: (part: ListedSegment) => Promise<SegmentOrFailure>,
   read: SegmentReadResult[],
 ): AsyncGenerator<TimedFrame, void, undefined> {
-  let ahead: Promise<OpenedSegment> | null = null;
+  let ahead: Promise<SegmentOrFailure> | null = null;
   for (const [at, part] of parts.entries()) {
     const opened = await (ahead ?? fetch(part));
     const following = parts[at + 1];
@@ -110,7 +110,7 @@ async function* framesOf(
 const FAULTS_OF_WRITER: ReadonlySet<string> = new Set(['invalid', 'damage', 'unknown_format']);
 
 /** Skips frames that can't be used, because a newer or dishonest program of a member wrote them. */
-async function take({ parts }: Lane, frame: Uint8Array, intake: SessionIntake): Promise<void> {
+async function take({ parts }: Lane, frame: Uint8Array, intake: FrameImporter): Promise<void> {
   try {
     const message = decodeMessage(frame);
     if (message !== null) intake.gather(message, parts, frame.byteLength);

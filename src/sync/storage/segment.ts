@@ -11,7 +11,13 @@
  */
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
 import { concat, equalBytes, utf8 } from '../../core/bytes.js';
-import { AEAD_TAG_BYTES, hash, mac, openOnce, sealOnce } from '../../core/model/crypto.js';
+import {
+  AEAD_TAG_BYTES,
+  hash,
+  mac,
+  decryptWithOneTimeKey,
+  encryptWithOneTimeKey,
+} from '../../core/model/crypto.js';
 import { WnError } from '../../core/errors.js';
 import { STORED_ABSENT_CHUNKS_MAX, STORED_SEGMENT_PLAIN_BYTES_MAX } from '../../core/limits.js';
 import type { Deflate } from '../../core/ports.js';
@@ -25,7 +31,7 @@ import {
   uint,
   type Decoded,
 } from '../../core/encoding/codec.js';
-import type { StatePorts } from '../../repo/replicaState.js';
+import type { ReplicaStatePorts } from '../../repo/replicaState.js';
 
 const MAGIC = utf8('wn-seg1\n');
 const KEY_ID_BYTES = 8;
@@ -80,7 +86,7 @@ export async function sealSegment(
   segment: Segment,
   name: string,
   key: Uint8Array,
-  { deflate, rng }: Pick<StatePorts, 'deflate' | 'rng'>,
+  { deflate, rng }: Pick<ReplicaStatePorts, 'deflate' | 'rng'>,
 ): Promise<Uint8Array> {
   const header = encodeCanonical(HEADER.encode(segment));
   const length = Buffer.alloc(4);
@@ -93,14 +99,19 @@ export async function sealSegment(
   });
   const plain = await deflate.deflateRaw(concat([length, header, ...frames]));
   const random = rng.bytes(RANDOM_BYTES);
-  return concat([MAGIC, keyId(key), random, sealOnce(fileKey(key, random, name), plain)]);
+  return concat([
+    MAGIC,
+    keyId(key),
+    random,
+    encryptWithOneTimeKey(fileKey(key, random, name), plain),
+  ]);
 }
 
 /**
  * Returns `locked` if none of `keys` fits, and `damaged` for anything that wasn't sealed under this
  * name.
  */
-export function openSegment(
+export function unsealSegment(
   bytes: Uint8Array,
   name: string,
   keys: readonly Uint8Array[],
@@ -112,7 +123,7 @@ export function openSegment(
   const key = keys.find((each) => equalBytes(keyId(each), id));
   if (key === undefined) return 'locked';
   const random = bytes.subarray(HEAD_BYTES - RANDOM_BYTES, HEAD_BYTES);
-  const packed = openOnce(fileKey(key, random, name), bytes.subarray(HEAD_BYTES));
+  const packed = decryptWithOneTimeKey(fileKey(key, random, name), bytes.subarray(HEAD_BYTES));
   const plain = packed && deflate.inflateRaw(packed, STORED_SEGMENT_PLAIN_BYTES_MAX);
   if (plain === null) return 'damaged';
   try {

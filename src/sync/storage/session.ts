@@ -3,21 +3,21 @@ import { WnError } from '../../core/errors.js';
 import type { Signer } from '../../core/model/crypto.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { CacheFile, Clock, Deflate, FileStorage, Rng, StoredFile } from '../../core/ports.js';
-import type { StorageMemory } from './memory.js';
-import { folderOf, segmentName, writerOf, type SegmentRange } from './names.js';
-import { OwnSegments } from './ownSegments.js';
-import { fetchSegment, type OpenedSegment } from './reading.js';
-import { openSegment } from './segment.js';
-import type { StorageStore } from './writing.js';
+import type { KnownStorageState } from './memory.js';
+import { workspaceFolderName, segmentName, writerFolderName, type SegmentRange } from './names.js';
+import { OwnSegmentCache } from './ownSegments.js';
+import { fetchSegment, type SegmentOrFailure } from './reading.js';
+import { unsealSegment } from './segment.js';
+import type { StorageSyncReplica } from './writing.js';
 import { semaphore } from '../../core/pool.js';
 
 /** A file that can't be opened is read again this often. Afterwards, only once it has changed. */
 const STORED_FILE_TRIES_MAX = 5;
 const STORAGE_REQUESTS_AT_ONCE_MAX = 8;
 
-export interface StorageExchange {
+export interface StorageSyncInputs {
   readonly storage: FileStorage;
-  readonly store: StorageStore;
+  readonly store: StorageSyncReplica;
   readonly clock: Pick<Clock, 'wallMs'>;
   readonly rng: Rng;
   readonly deflate: Deflate;
@@ -29,29 +29,29 @@ export interface StorageExchange {
   readonly readers: () => readonly DeviceId[];
   readonly seed: () => Promise<Uint8Array>;
   readonly signer: () => Promise<Signer>;
-  readonly memory: StorageMemory;
+  readonly memory: KnownStorageState;
   /** Stores what is known now, so that an interrupted exchange can resume. */
-  readonly keep: (memory: StorageMemory) => Promise<void>;
+  readonly keep: (memory: KnownStorageState) => Promise<void>;
   /** Keeps this copy's newest segments. */
   readonly own: CacheFile;
   readonly signal?: AbortSignal;
 }
 
 export class StorageSession {
-  memory: StorageMemory;
+  memory: KnownStorageState;
   /** The workspace's folder in the storage, and this copy's folder in there. */
   readonly folder: string;
   readonly self: string;
-  readonly own: OwnSegments;
+  readonly own: OwnSegmentCache;
   private readonly inTurn = semaphore(STORAGE_REQUESTS_AT_ONCE_MAX);
   private readonly faults = new Set<unknown>();
 
-  constructor(readonly given: StorageExchange) {
+  constructor(readonly given: StorageSyncInputs) {
     const { store, mark, memory } = given;
     this.memory = memory;
-    this.folder = folderOf(store.workspace);
-    this.self = writerOf(store.workspace, store.device, mark);
-    this.own = new OwnSegments(given.own);
+    this.folder = workspaceFolderName(store.workspace);
+    this.self = writerFolderName(store.workspace, store.device, mark);
+    this.own = new OwnSegmentCache(given.own);
   }
 
   /**
@@ -75,7 +75,7 @@ export class StorageSession {
     return error instanceof WnError && this.faults.has(error);
   }
 
-  async keep(changes: Partial<StorageMemory>): Promise<void> {
+  async keep(changes: Partial<KnownStorageState>): Promise<void> {
     this.memory = { ...this.memory, ...changes };
     await this.given.keep(this.memory);
   }
@@ -84,17 +84,17 @@ export class StorageSession {
     return segmentName(this.folder, part);
   }
 
-  fetch(part: SegmentRange): Promise<OpenedSegment> {
+  fetch(part: SegmentRange): Promise<SegmentOrFailure> {
     return this.request((storage) =>
       fetchSegment(storage, this.nameOf(part), this.keys(), this.given.deflate),
     );
   }
 
   /** Fetches a segment that this copy wrote, from the local cache if it is there. */
-  async fetchOwn(part: SegmentRange): Promise<OpenedSegment> {
+  async fetchOwn(part: SegmentRange): Promise<SegmentOrFailure> {
     const name = this.nameOf(part);
     const bytes = await this.own.get(name);
-    const opened = bytes && openSegment(bytes, name, this.keys(), this.given.deflate);
+    const opened = bytes && unsealSegment(bytes, name, this.keys(), this.given.deflate);
     return opened === null || typeof opened === 'string' ? this.fetch(part) : opened;
   }
 

@@ -3,32 +3,34 @@
  * disappeared, and which commits the storage holds.
  */
 import { logId, type DeviceId, type Epoch, type LogId } from '../../core/model/ids.js';
-import { STORED_FILE_GONE_MS } from '../../core/limits.js';
-import type { HaveEntry, SyncReads } from '../session/store.js';
+import { STORED_FILE_REUPLOAD_AFTER_MS } from '../../core/limits.js';
+import type { AdvertisedLogHead, SyncStoreQueries } from '../session/store.js';
 import type { KnownSegment } from './memory.js';
-import { spans, type ListedPart, type SegmentRange } from './names.js';
+import { containsSegmentRange, type ListedSegment, type SegmentRange } from './names.js';
 import type { CommitSpan, SegmentHeader } from './segment.js';
 
-export interface Survey {
+export interface ListingComparison {
   readonly known: readonly KnownSegment[];
   /** Segments to read, in the order of their numbers. */
-  readonly unread: readonly ListedPart[];
+  readonly unread: readonly ListedSegment[];
   /** The number of segments that were there before and have disappeared. */
   readonly gone: number;
 }
 
 /** Leaves out segments that were merged into others of the list. */
-export function wholeParts(listed: readonly ListedPart[]): readonly ListedPart[] {
+export function withoutSupersededSegments(
+  listed: readonly ListedSegment[],
+): readonly ListedSegment[] {
   const sorted = [...listed].sort(
     (a, b) =>
       (a.writer < b.writer ? -1 : a.writer > b.writer ? 1 : 0) ||
       a.first - b.first ||
       b.last - a.last,
   );
-  const whole: ListedPart[] = [];
+  const whole: ListedSegment[] = [];
   for (const part of sorted) {
     const before = whole.at(-1);
-    if (before === undefined || !spans(before, part)) whole.push(part);
+    if (before === undefined || !containsSegmentRange(before, part)) whole.push(part);
   }
   return whole;
 }
@@ -37,17 +39,17 @@ export function wholeParts(listed: readonly ListedPart[]): readonly ListedPart[]
  * Compares the storage's listing with the known segments. `held` is a fingerprint of this copy's
  * content: a segment that couldn't be stored is read again once it has changed.
  */
-export function survey(
+export function compareListing(
   known: readonly KnownSegment[],
-  listed: readonly ListedPart[],
+  listed: readonly ListedSegment[],
   held: string,
   nowMs: number,
-): Survey {
+): ListingComparison {
   const kept: KnownSegment[] = [];
-  const unread: ListedPart[] = [];
-  const parts = wholeParts(listed);
+  const unread: ListedSegment[] = [];
+  const parts = withoutSupersededSegments(listed);
   for (const part of parts) {
-    const within = known.filter((segment) => spans(part, segment));
+    const within = known.filter((segment) => containsSegmentRange(part, segment));
     const same = within.find(({ first, last }) => first === part.first && last === part.last);
     if (same !== undefined && isUnchanged(same, part)) {
       const { goneMs: _, ...segment } = same;
@@ -60,16 +62,18 @@ export function survey(
       kept.push(...within);
     }
   }
-  const others = known.filter((segment) => !parts.some((part) => spans(part, segment)));
+  const others = known.filter(
+    (segment) => !parts.some((part) => containsSegmentRange(part, segment)),
+  );
   // No known segment is left: the storage was emptied, or the address leads to another one.
   const isNew = kept.length === 0 && others.length > 0;
   const gone = others.map((segment) => ({ ...segment, goneMs: segment.goneMs ?? nowMs }));
-  const recent = gone.filter(({ goneMs }) => nowMs - goneMs < STORED_FILE_GONE_MS);
+  const recent = gone.filter(({ goneMs }) => nowMs - goneMs < STORED_FILE_REUPLOAD_AFTER_MS);
   return { known: isNew ? [] : [...kept, ...recent], unread, gone: others.length };
 }
 
 /** A segment that was just written has no tag yet. */
-function isUnchanged(known: KnownSegment, listed: ListedPart): boolean {
+function isUnchanged(known: KnownSegment, listed: ListedSegment): boolean {
   return known.tag === null ? known.size === listed.size : known.tag === listed.tag;
 }
 
@@ -83,12 +87,12 @@ function hasAll(within: readonly KnownSegment[], part: SegmentRange): boolean {
   return next > part.last;
 }
 
-function merged(within: readonly KnownSegment[], part: ListedPart): KnownSegment {
-  return { ...part, ...contentOf(within) };
+function merged(within: readonly KnownSegment[], part: ListedSegment): KnownSegment {
+  return { ...part, ...combinedSpansOf(within) };
 }
 
 /** The commits in all of these segments, and their part of the strong log. */
-export function contentOf(
+export function combinedSpansOf(
   segments: readonly Pick<SegmentHeader, 'spans' | 'strong'>[],
 ): Pick<SegmentHeader, 'spans' | 'strong'> {
   const strong = segments.flatMap((segment) => segment.strong ?? []);
@@ -118,12 +122,12 @@ export function joinSpans(all: readonly CommitSpan[]): readonly CommitSpan[] {
 }
 
 /** The commits of each log that the storage holds from its beginning on without a gap. */
-export function coveredCommits(
+export function vectorHeldByStorage(
   known: readonly KnownSegment[],
-  store: Pick<SyncReads, 'headsAt'>,
-): readonly HaveEntry[] {
+  store: Pick<SyncStoreQueries, 'headsAt'>,
+): readonly AdvertisedLogHead[] {
   const seen = new Set<LogId>();
-  const entries: HaveEntry[] = [];
+  const entries: AdvertisedLogHead[] = [];
   for (const { dev, epoch, from, to } of joinSpans(known.flatMap((segment) => segment.spans))) {
     const log = logId(dev, epoch);
     if (seen.has(log)) continue;
@@ -136,7 +140,7 @@ export function coveredCommits(
 }
 
 function headAt(
-  store: Pick<SyncReads, 'headsAt'>,
+  store: Pick<SyncStoreQueries, 'headsAt'>,
   dev: DeviceId,
   epoch: Epoch,
   seq: number,
@@ -145,7 +149,7 @@ function headAt(
 }
 
 /** The last entry of the strong log that the storage holds without a gap. */
-export function coveredStrong(known: readonly KnownSegment[], branch: string): number {
+export function strongIndexHeldByStorage(known: readonly KnownSegment[], branch: string): number {
   const own = known
     .flatMap(({ strong }) => strong ?? [])
     .filter((strong) => strong.branch === branch)

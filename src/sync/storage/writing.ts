@@ -5,32 +5,32 @@ import {
   STORED_SMALL_SEGMENTS_MAX,
   SYNC_FRAME_BYTES_MAX,
 } from '../../core/limits.js';
-import type { TimedRun } from '../../repo/history/transfer.js';
+import type { RunWithEndTime } from '../../repo/history/transfer.js';
 import { packBlobs, packRuns } from '../session/pack.js';
-import { strongFrames } from '../session/strong.js';
-import type { HaveEntry, SyncStore } from '../session/store.js';
+import { readStrongLogFrames } from '../session/strong.js';
+import type { AdvertisedLogHead, SyncStore } from '../session/store.js';
 import type { Segment, CommitSpan, StrongSpan, TimedFrame } from './segment.js';
-import { joinSpans, contentOf } from './survey.js';
+import { joinSpans, combinedSpansOf } from './survey.js';
 
 /** Length of a new segment before compression. */
 const STORED_SEGMENT_BYTES_TARGET = 8 * 1024 * 1024;
 
-export interface StorageStore extends SyncStore {
-  since(have: readonly HaveEntry[]): Iterable<TimedRun>;
-  blobsSince(have: readonly HaveEntry[], strongAfter?: number): AsyncIterable<string>;
+export interface StorageSyncReplica extends SyncStore {
+  since(have: readonly AdvertisedLogHead[]): Iterable<RunWithEndTime>;
+  blobsSince(have: readonly AdvertisedLogHead[], strongAfter?: number): AsyncIterable<string>;
 }
 
 /** The parts of the workspace that the storage holds. */
 export interface StorageCoverage {
-  readonly have: readonly HaveEntry[];
+  readonly have: readonly AdvertisedLogHead[];
   readonly strong: number;
   readonly absent: readonly string[];
 }
 
 /** Yields segments with everything that the storage lacks, as far as this copy holds it. */
-export async function* segmentsBeyond(
+export async function* buildMissingSegments(
   covered: StorageCoverage,
-  store: StorageStore,
+  store: StorageSyncReplica,
   branch: string,
 ): AsyncGenerator<Segment, void, undefined> {
   const draft = new Draft();
@@ -47,14 +47,17 @@ export async function* segmentsBeyond(
     if (draft.isFull) yield draft.finish(absent);
   }
   const after = covered.strong;
-  for await (const { frame, upTo } of strongFrames(store.strong, after)) {
+  for await (const { frame, upTo } of readStrongLogFrames(store.strong, after)) {
     draft.add({ time: draft.lastTime, frame });
     draft.strong = { branch, after, upTo };
   }
   if (draft.hasContent) yield draft.finish(absent);
 }
 
-async function* chunksBeyond(covered: StorageCoverage, store: StorageStore): AsyncIterable<string> {
+async function* chunksBeyond(
+  covered: StorageCoverage,
+  store: StorageSyncReplica,
+): AsyncIterable<string> {
   const sent = new Set<string>();
   for (const hash of covered.absent) {
     if (store.readBlob(hash) === null) continue;
@@ -72,8 +75,8 @@ interface Batch {
 }
 
 /** Packs runs into frames. A batch can't be divided between segments. */
-function* batches(runs: Iterable<TimedRun>): Generator<Batch> {
-  let batch: TimedRun[] = [];
+function* batches(runs: Iterable<RunWithEndTime>): Generator<Batch> {
+  let batch: RunWithEndTime[] = [];
   let bytes = 0;
   for (const run of runs) {
     batch.push(run);
@@ -85,7 +88,7 @@ function* batches(runs: Iterable<TimedRun>): Generator<Batch> {
   if (batch.length > 0) yield batchOf(batch);
 }
 
-function batchOf(runs: readonly TimedRun[]): Batch {
+function batchOf(runs: readonly RunWithEndTime[]): Batch {
   const time = runs.at(-1)?.until ?? 0n;
   return {
     frames: [...packRuns(runs)].map(({ frame }) => ({ time, frame })),
@@ -129,7 +132,9 @@ class Draft {
  * Chooses this copy's newest small segments for a merge; none while there are few. Much larger,
  * older segments are left out, so that each commit is uploaded again only a few times.
  */
-export function partsToMerge<T extends { readonly size: number }>(own: readonly T[]): readonly T[] {
+export function chooseSegmentsToMerge<T extends { readonly size: number }>(
+  own: readonly T[],
+): readonly T[] {
   const firstSmall = own.findLastIndex(({ size }) => size >= STORED_SMALL_SEGMENT_BYTES) + 1;
   const small = own.slice(firstSmall);
   if (small.length <= STORED_SMALL_SEGMENTS_MAX) return [];
@@ -142,7 +147,7 @@ export function partsToMerge<T extends { readonly size: number }>(own: readonly 
 export function mergeSegments(segments: readonly Segment[]): Segment {
   const absent = new Set(segments.flatMap((segment) => segment.absent));
   return {
-    ...contentOf(segments),
+    ...combinedSpansOf(segments),
     frames: segments.flatMap(({ frames }) => frames),
     absent: [...absent].slice(0, STORED_ABSENT_CHUNKS_MAX),
   };

@@ -8,16 +8,16 @@
 import { utf8 } from '../../core/bytes.js';
 import type { FileStat, Storage, WorkDir } from '../../core/ports.js';
 import type { Replica } from '../../repo/replica.js';
-import type { Entry } from '../../repo/view.js';
+import type { ViewEntry } from '../../repo/view.js';
 import { statSignatureOf, type TreeEntry } from '../snapshot/entry.js';
-import { whyInvalid } from '../text/invalid.js';
+import { whyFieldsInvalid } from '../text/invalid.js';
 import { IGNORE_FILES, isIgnored } from '../scan/scan.js';
-import { looksSecret } from '../scan/secrets.js';
-import { savedPath, type MaterialiseInput } from '../write/materialise.js';
-import { badPath, baseName, joinPath, parentPath } from '../paths/names.js';
-import { attempt, statOf } from '../write/onDisk.js';
+import { describeLikelySecret } from '../scan/secrets.js';
+import { savedCopyPath, type MaterialiseInput } from '../write/materialise.js';
+import { whyBadPath, baseName, joinPath, parentPath } from '../paths/names.js';
+import { catchPathFault, statOf } from '../write/onDisk.js';
 import { fileHash, renderNode, type RenderedFile } from '../text/renderFile.js';
-import { uniteCopies } from './uniteCopies.js';
+import { mergeCopiesWithoutBase } from './uniteCopies.js';
 
 /** A file that differs: the workspace's version keeps the name, and the local one gets another. */
 export interface RenamedCopy {
@@ -50,12 +50,12 @@ interface AdoptionMarker extends AdoptedFiles {
 }
 
 /** Starts comparing everything that arrives with the files in the folder. */
-export async function beginAdoptingFiles(storage: Storage, name: string): Promise<void> {
+export async function beginReconcilingFiles(storage: Storage, name: string): Promise<void> {
   await note(storage, { name, equal: 0, merged: [], apart: [], newThere: 0 });
 }
 
 /** Ends the comparison and returns its results; null if the folder was empty. */
-export async function endAdoptingFiles(storage: Storage): Promise<AdoptedFiles | null> {
+export async function endReconcilingFiles(storage: Storage): Promise<AdoptedFiles | null> {
   const noted = readMarker(storage);
   if (noted === null) return null;
   await storage.remove(NOTED);
@@ -78,7 +78,7 @@ function readMarker(storage: Storage): AdoptionMarker | null {
  * Compares the workspace's files with the local files at the same paths. Call it under the writer
  * lock. If the process is killed, the next call continues where this one stopped.
  */
-export async function adoptFiles(input: MaterialiseInput): Promise<void> {
+export async function reconcileExistingFiles(input: MaterialiseInput): Promise<void> {
   const { replica, state } = input;
   const { storage } = replica.ports;
   const noted = readMarker(storage);
@@ -98,9 +98,9 @@ export async function adoptFiles(input: MaterialiseInput): Promise<void> {
   };
   for (const entry of replica.view.walk()) {
     const { path } = entry;
-    if (state.entries.has(path) || badPath(path) !== null) continue;
+    if (state.entries.has(path) || whyBadPath(path) !== null) continue;
     // A file that can't be read or written waits, like anything else that is in the way.
-    const met = attempt(faults, path, () => compareWithLocal(input, entry, noted.name));
+    const met = catchPathFault(faults, path, () => compareWithLocal(input, entry, noted.name));
     if (met === null || met === 'left') continue;
     if (met === 'free') seen.newThere += entry.type === 'folder' ? 0 : 1;
     else if ('kept' in met) seen.apart.push(met);
@@ -117,7 +117,7 @@ export async function adoptFiles(input: MaterialiseInput): Promise<void> {
 type Comparison =
   'free' | 'left' | RenamedCopy | { readonly entry: TreeEntry; readonly isMerged: boolean };
 
-function compareWithLocal(input: MaterialiseInput, entry: Entry, name: string): Comparison {
+function compareWithLocal(input: MaterialiseInput, entry: ViewEntry, name: string): Comparison {
   const { replica, dir, nowMs } = input;
   const { path, node, type } = entry;
   const stat = statOf(dir, path) ?? respelled(input, path);
@@ -138,10 +138,10 @@ function compareWithLocal(input: MaterialiseInput, entry: Entry, name: string): 
   const isPrivate = (): boolean =>
     !IGNORE_FILES.includes(baseName(path)) &&
     (isIgnored(dir, path, stat.kind === 'folder') ||
-      (bytes !== null && looksSecret(path, bytes) !== null));
+      (bytes !== null && describeLikelySecret(path, bytes) !== null));
   if (shown.type === 'file' && bytes !== null) {
     const isEqual = fileHash(bytes) === shown.hash;
-    const united = isEqual ? bytes : uniteCopies(input, entry, shown, bytes);
+    const united = isEqual ? bytes : mergeCopiesWithoutBase(input, entry, shown, bytes);
     // The next commit would send the lines of a private file as an edit.
     if (united !== null && (isEqual || fileHash(united) === shown.hash || !isPrivate())) {
       return { entry: put(input, entry, shown, bytes, united), isMerged: !isEqual };
@@ -167,19 +167,19 @@ function respelled({ replica, dir }: MaterialiseInput, path: string): FileStat |
  */
 function put(
   { replica, dir, schema, nowMs }: MaterialiseInput,
-  { path, node }: Entry,
+  { path, node }: ViewEntry,
   { hash, base, executable }: RenderedFile,
   bytes: Uint8Array,
   united: Uint8Array,
 ): TreeEntry {
-  const saveAs = savedPath(replica.ports.storage, nowMs(), node);
+  const saveAs = savedCopyPath(replica.ports.storage, nowMs(), node);
   const isThere = fileHash(bytes) === fileHash(united);
   const stat = isThere
     ? dir.setExecutable(path, executable)
     : dir.write(path, united, { executable, saveAs });
   const isEdited = fileHash(united) !== hash;
   const stamp = { ...statSignatureOf(stat, nowMs()), executable, ...(isEdited && { mtimeMs: -1 }) };
-  const invalid = whyInvalid(path, united, schema) !== null;
+  const invalid = whyFieldsInvalid(path, united, schema) !== null;
   return { path, node, type: 'file', stamp, hash, base, invalid };
 }
 
@@ -204,7 +204,7 @@ function keepApart(
 }
 
 function isFree({ view }: Replica, dir: WorkDir, path: string): boolean {
-  return badPath(path) === null && view.entry(path) === null && dir.stat(path) === null;
+  return whyBadPath(path) === null && view.entry(path) === null && dir.stat(path) === null;
 }
 
 /** `todo (lap).md`, or `todo (lap 2).md` if that is taken. */
@@ -223,7 +223,7 @@ function freeName(path: string, device: string, isFree: (path: string) => boolea
     for (let length = stem.length; length >= 0; length -= 8) {
       const other = joinPath(parentPath(path), stem.slice(0, length) + suffix);
       if (isFree(other)) return other;
-      if (badPath(other) === null) break;
+      if (whyBadPath(other) === null) break;
     }
   }
 }

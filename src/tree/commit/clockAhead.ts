@@ -2,7 +2,7 @@
  * Handles commits from the future, which a clock that was ahead has stamped. Another process with
  * such a clock may have folded them here, and nobody could commit on top of them before their time.
  * So they are set aside before each commit. Commits of other devices become pending; this copy's
- * own are made again with the right time (`repo/upkeep/remake.ts`). `repo/intake.ts` holds back those
+ * own are made again with the right time (`repo/upkeep/restamp.ts`). `repo/intake.ts` holds back those
  * that arrive.
  */
 import type { Signer } from '../../core/model/crypto.js';
@@ -10,7 +10,7 @@ import { hlcMs, type Hlc } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { CLOCK_AHEAD_MAX_MS, CLOCK_DRIFT_MAX_MS } from '../../core/limits.js';
 import type { CommitRef } from '../../repo/history/history.js';
-import { remake, wasRemade, type Remade } from '../../repo/upkeep/remake.js';
+import { restampCommits, wasRestamped, type RestampResult } from '../../repo/upkeep/restamp.js';
 import type { Replica } from '../../repo/replica.js';
 import { renderNode } from '../text/renderFile.js';
 import type { WorkCopy } from './workCopy.js';
@@ -41,7 +41,7 @@ function findFutureCommits(replica: Replica, isTrusted: boolean): FutureCommits 
 /** Whether another device's commits suggest that this copy's own ones have the right time. */
 function confirms(replica: Replica, other: CommitRef, own: CommitRef): boolean {
   const { history, device, ports } = replica;
-  if (history.log(other.log)?.dev === device || wasRemade(replica, other)) return false;
+  if (history.log(other.log)?.dev === device || wasRestamped(replica, other)) return false;
   const lastMs = ({ log }: CommitRef): number => hlcMs(history.log(log)?.stored.lastTime ?? 0n);
   const [theirs, ours] = [lastMs(other), lastMs(own)];
   // If the earlier of the two times is only minutes ahead, it will soon be in the past. Then it
@@ -75,7 +75,7 @@ function counts({ history }: Replica, { log, seq }: CommitRef): boolean {
 export async function dropRestampedCommits(work: WorkCopy): Promise<void> {
   const { replica } = work;
   const isTwice = firstAhead(replica).some(
-    (ref) => counts(replica, ref) && wasRemade(replica, ref),
+    (ref) => counts(replica, ref) && wasRestamped(replica, ref),
   );
   if (!isTwice) return;
   await work.updateFiles();
@@ -99,22 +99,22 @@ export async function restampFutureCommits(work: WorkCopy, isTrusted = false): P
   });
 }
 
-const NOTHING: Remade = { commits: 0, left: new Set() };
+const NOTHING: RestampResult = { commits: 0, left: new Set() };
 
 async function setAside(
   replica: Replica,
   signer: () => Promise<Signer>,
   isTrusted: boolean,
-): Promise<Remade> {
+): Promise<RestampResult> {
   const ahead = findFutureCommits(replica, isTrusted);
   if (ahead === null) return NOTHING;
   const { own } = ahead;
   const last = own === null ? 0 : (replica.history.log(own.log)?.stored.seq ?? 0);
   await replica.renew();
   if (own === null) return NOTHING;
-  const isDone = wasRemade(replica, own);
+  const isDone = wasRestamped(replica, own);
   await replica.author.startNewLog();
-  const remade = isDone ? NOTHING : remake(replica, own, last);
+  const remade = isDone ? NOTHING : restampCommits(replica, own, last);
   await replica.flush(isDone ? null : await signer());
   await replica.author.keepPlace();
   return remade;

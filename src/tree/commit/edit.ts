@@ -3,28 +3,34 @@
  * alone; uncommitted edits of others stay as they are.
  */
 import { WnError } from '../../core/errors.js';
-import { quotedIfNeeded } from '../../core/text/shellWord.js';
+import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import type { NodeId } from '../../core/model/ids.js';
-import { type Op, BODY } from '../../core/model/op.js';
-import { withLineEnd } from '../../crdt/diff/lines.js';
+import { type Op, BODY_FIELD_PATH } from '../../core/model/op.js';
+import { withFinalNewline } from '../../crdt/diff/lines.js';
 import { denied } from '../../repo/rights/denied.js';
-import type { Edits } from '../../repo/draft.js';
+import type { OpSink } from '../../repo/draft.js';
 import { key } from '../../repo/index/tables.js';
 import type { Replica } from '../../repo/replica.js';
-import type { Entry } from '../../repo/view.js';
-import { fieldOps, writeRegister } from '../fields/fieldOps.js';
-import { badPath, baseName, joinPath, leadsInside, parentPath } from '../paths/names.js';
+import type { ViewEntry } from '../../repo/view.js';
+import { fieldOps, registerWriteOp } from '../fields/fieldOps.js';
+import {
+  whyBadPath,
+  baseName,
+  joinPath,
+  linkStaysInWorkspace,
+  parentPath,
+} from '../paths/names.js';
 import { statOf } from '../write/onDisk.js';
 import { supportsFields } from '../text/renderFields.js';
-import { currentBase, project } from '../text/renderFile.js';
-import { readBack } from '../text/parseFile.js';
-import { quoteLater, refuseFieldless, retypeOps } from './setFields.js';
+import { currentBase, renderDocumentAtPath } from '../text/renderFile.js';
+import { parseSavedFile } from '../text/parseFile.js';
+import { deferDateQuoting, requireFieldSupport, replaceTextOps } from './setFields.js';
 import { textOps } from '../text/textOps.js';
 import { withQuotedDates } from '../text/quotedDate.js';
-import { unreadKeys } from '../fields/unreadValue.js';
+import { keysWithUnsupportedValues } from '../fields/unsupportedValues.js';
 import { applyAssignments, parseAssignment } from '../fields/assignments.js';
-import { addAll, refuseWithoutEffect } from '../fields/owned.js';
-import { nodeAt, type Committed, type WorkCopy } from './workCopy.js';
+import { addOpsUnlessOwned, refuseIgnoredOp } from '../fields/owned.js';
+import { nodeAt, type CommitOutcome, type WorkCopy } from './workCopy.js';
 
 const REMOVE_STRONGLY = 'nothing was deleted; let the group decide: wn rm --strong';
 
@@ -32,13 +38,13 @@ const REMOVE_STRONGLY = 'nothing was deleted; let the group decide: wn rm --stro
  * Commits a change: through the working copy, or through the consensus group for a strong commit.
  */
 export interface ChangeCommitter<Done> {
-  change(message: string | null, fill: (draft: Edits) => void): Done | Promise<Done>;
+  change(message: string | null, fill: (draft: OpSink) => void): Done | Promise<Done>;
 }
 
 /** A working copy without its commit methods, for changes that somebody else commits. */
-export type WorkFolder = Omit<WorkCopy, 'commit' | 'change'>;
+export type WorkCopyWithoutCommit = Omit<WorkCopy, 'commit' | 'change'>;
 
-export interface NewWorknode {
+export interface CreateWorknodeRequest {
   readonly path: string;
   readonly folder: boolean;
   readonly type: string | null;
@@ -50,12 +56,12 @@ export interface NewWorknode {
 
 /** Throws `exists`, or `invalid` for an impossible name or value. */
 export function createWorknode<Done>(
-  work: WorkFolder,
-  made: NewWorknode,
+  work: WorkCopyWithoutCommit,
+  made: CreateWorknodeRequest,
   by: ChangeCommitter<Done>,
 ): Done | Promise<Done> {
   refuseBadPath(made.path);
-  if (made.assignments.length > 0) refuseFieldless(made.path);
+  if (made.assignments.length > 0) requireFieldSupport(made.path);
   return by.change(made.message, (draft) => {
     const { replica } = work;
     if (replica.view.entry(made.path) !== null || work.dir.stat(made.path) !== null) {
@@ -65,8 +71,8 @@ export function createWorknode<Done>(
     }
     const parent = foldersFor(work, draft, parentPath(made.path));
     const node = draft.create(parent, baseName(made.path), made.folder ? 'folder' : 'file');
-    const body = made.body === '' ? '' : withLineEnd(made.body);
-    if (made.assignments.length > 0) unreadKeys(made.path, body);
+    const body = made.body === '' ? '' : withFinalNewline(made.body);
+    if (made.assignments.length > 0) keysWithUnsupportedValues(made.path, body);
     const schema = work.schema();
     const defaults = schema.defaultsOf(made.path, made.type);
     const assigned = made.assignments.map(parseAssignment);
@@ -76,10 +82,11 @@ export function createWorknode<Done>(
     const quoted = withQuotedDates(body, assigned, edits);
     // A strong commit writes the text only if the user gave one. Quotes around dates can follow in
     // an ordinary commit.
-    const isLater = body === '' && quoted !== '' && quoteLater(work, draft, node, assigned, edits);
+    const isLater =
+      body === '' && quoted !== '' && deferDateQuoting(work, draft, node, assigned, edits);
     const text = isLater ? body : quoted;
     if (text !== '' && draft.whole) {
-      draft.add(writeRegister(replica, node, BODY, text, undefined));
+      draft.add(registerWriteOp(replica, node, BODY_FIELD_PATH, text, undefined));
     } else if (text !== '') {
       for (const op of textOps(replica, node, [], [[0, text]])) draft.add(op);
     }
@@ -88,13 +95,13 @@ export function createWorknode<Done>(
 }
 
 function refuseBadPath(path: string): void {
-  const why = badPath(path);
+  const why = whyBadPath(path);
   if (why !== null)
     throw new WnError('invalid', `${path}: ${why}`, { hint: 'choose another name' });
 }
 
 /** Returns the folder at a path and creates missing ones. */
-function foldersFor(work: WorkFolder, draft: Edits, path: string): NodeId {
+function foldersFor(work: WorkCopyWithoutCommit, draft: OpSink, path: string): NodeId {
   if (path === '') return work.replica.root;
   const entry = work.replica.view.entry(path);
   if (entry?.type === 'folder') return entry.node;
@@ -114,7 +121,7 @@ export interface MoveRequest {
 
 /** Throws `not_found`, `exists`, `invalid`. */
 export function moveWorknode<Done>(
-  work: WorkFolder,
+  work: WorkCopyWithoutCommit,
   { from, to, message }: MoveRequest,
   by: ChangeCommitter<Done>,
 ): Done | Promise<Done> {
@@ -151,7 +158,7 @@ export function moveWorknode<Done>(
       refuseMoveOut(work.replica, each, from);
       draft.add({ op: 'place', node: each, parent, name: baseName(path) });
       for (const op of opsForNewExtension(work, draft, each, from, path)) {
-        refuseWithoutEffect(work.replica, op, releaseHint(from, op));
+        refuseIgnoredOp(work.replica, op, releaseHint(from, op));
         draft.add(op);
       }
     }
@@ -161,8 +168,8 @@ export function moveWorknode<Done>(
 /** The hint for a move that would write a field that the strong log owns. */
 function releaseHint(path: string, op: Op): string {
   const [name] = op.op === 'field' ? op.path : [];
-  const field = quotedIfNeeded(typeof name === 'string' ? name : 'body');
-  return `nothing was moved; the move changes that field, so first release it: wn strong release ${quotedIfNeeded(path)} ${field}`;
+  const field = shellQuoteIfNeeded(typeof name === 'string' ? name : 'body');
+  return `nothing was moved; the move changes that field, so first release it: wn strong release ${shellQuoteIfNeeded(path)} ${field}`;
 }
 
 /**
@@ -170,8 +177,8 @@ function releaseHint(path: string, op: Op): string {
  * Fields that no longer show become text; text that now shows as fields sets them.
  */
 function opsForNewExtension(
-  work: WorkFolder,
-  draft: Edits,
+  work: WorkCopyWithoutCommit,
+  draft: OpSink,
   node: NodeId,
   from: string,
   to: string,
@@ -181,10 +188,16 @@ function opsForNewExtension(
   if (content.kind !== 'text' || supportsFields(from) === supportsFields(to)) return [];
   const { text: docText } = content;
   const { fields } = currentBase(replica, node);
-  const { text } = project(docText, from, fields);
-  const read = readBack(to, project(docText, to, fields), docText, text, work.schema());
+  const { text } = renderDocumentAtPath(docText, from, fields);
+  const read = parseSavedFile(
+    to,
+    renderDocumentAtPath(docText, to, fields),
+    docText,
+    text,
+    work.schema(),
+  );
   const changes = fieldOps(replica, node, fields, read.fields);
-  return [...retypeOps(work, draft, node, read.docText), ...changes];
+  return [...replaceTextOps(work, draft, node, read.docText), ...changes];
 }
 
 /**
@@ -202,7 +215,10 @@ function refuseMoveOut(replica: Replica, node: NodeId, from: string): void {
  * Refuses to move into a folder that the user has moved or deleted on disk, though the workspace
  * still has it.
  */
-function refuseMissingFolder({ replica, dir }: WorkFolder, { path, node }: Entry): void {
+function refuseMissingFolder(
+  { replica, dir }: WorkCopyWithoutCommit,
+  { path, node }: ViewEntry,
+): void {
   // In a batch, the folder may not be written to disk yet.
   if (statOf(dir, path)?.kind === 'folder' || replica.tables.has(key.dirty(node))) return;
   throw new WnError('exists', `${path} was moved or deleted on disk, which isn’t committed yet`, {
@@ -214,12 +230,16 @@ function refuseMissingFolder({ replica, dir }: WorkFolder, { path, node }: Entry
  * Refuses a move after which a link would lead out of the workspace, since no copy would write that
  * link.
  */
-function refuseEscapingLink({ replica: { view } }: WorkFolder, from: string, to: string): void {
+function refuseEscapingLink(
+  { replica: { view } }: WorkCopyWithoutCommit,
+  from: string,
+  to: string,
+): void {
   const top = view.entry(from);
   for (const { path, node, type } of [...(top === null ? [] : [top]), ...view.walk(from)]) {
     const content = type === 'symlink' ? view.content(node) : null;
-    if (content?.kind !== 'link' || !leadsInside(path, content.target)) continue;
-    if (leadsInside(`${to}${path.slice(from.length)}`, content.target)) continue;
+    if (content?.kind !== 'link' || !linkStaysInWorkspace(path, content.target)) continue;
+    if (linkStaysInWorkspace(`${to}${path.slice(from.length)}`, content.target)) continue;
     throw new WnError('invalid', `${path} is a link that would lead out of the workspace there`, {
       hint: 'nothing was moved; change the link or take it away, commit that, and move again',
     });
@@ -227,11 +247,11 @@ function refuseEscapingLink({ replica: { view } }: WorkFolder, from: string, to:
 }
 
 /** Whether two paths differ only in case, on a file system that ignores case. */
-function sameFile(work: WorkFolder, a: string, b: string): boolean {
+function sameFile(work: WorkCopyWithoutCommit, a: string, b: string): boolean {
   return work.dir.traits.caseInsensitive && a.toLowerCase() === b.toLowerCase();
 }
 
-export interface Removal {
+export interface RemoveWorknodeRequest {
   readonly path: string;
   readonly force: boolean;
   readonly message: string | null;
@@ -243,9 +263,9 @@ export interface Removal {
  */
 export async function removeWorknode(
   work: WorkCopy,
-  { path, force, message }: Removal,
-  by: ChangeCommitter<Committed>,
-): Promise<Committed> {
+  { path, force, message }: RemoveWorknodeRequest,
+  by: ChangeCommitter<CommitOutcome>,
+): Promise<CommitOutcome> {
   nodeAt(work.replica, path);
   if (path === '')
     throw new WnError('invalid', 'the workspace itself is not a file', {
@@ -254,7 +274,7 @@ export async function removeWorknode(
   if (!force) await refuseUncommitted(work, path);
   const saved = force ? await work.commit({ message, under: [path] }) : null;
   const removed = await by.change(message, (draft) => {
-    addAll(draft, work.replica, deleteOps(work.replica, path), REMOVE_STRONGLY);
+    addOpsUnlessOwned(draft, work.replica, deleteOps(work.replica, path), REMOVE_STRONGLY);
   });
   // If the file was already gone from disk, the first commit has deleted it.
   return removed.commit === null && saved !== null ? saved : removed;
@@ -263,12 +283,12 @@ export async function removeWorknode(
 /** Deletes the worknode at a path and everything in it, from the inside out. */
 export function deleteOps({ view }: Replica, path: string): readonly Op[] {
   const entry = view.entry(path);
-  const below: Entry[] = entry?.type === 'folder' ? [...view.walk(path)] : [];
+  const below: ViewEntry[] = entry?.type === 'folder' ? [...view.walk(path)] : [];
   const all = [...below.reverse(), ...(entry === null ? [] : [entry])];
   return all.flatMap(({ united }) => united.map((node): Op => ({ op: 'delete', node })));
 }
 
-async function refuseUncommitted(work: WorkFolder, path: string): Promise<void> {
+async function refuseUncommitted(work: WorkCopyWithoutCommit, path: string): Promise<void> {
   const { changes } = await work.status([path]);
   const [first] = changes.filter((change) => change.change !== 'deleted');
   if (first === undefined) return;

@@ -5,49 +5,49 @@
 import { orNull, WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
-import type { Entry } from '../../repo/view.js';
+import type { ViewEntry } from '../../repo/view.js';
 import { fieldOps } from '../fields/fieldOps.js';
-import { addAll } from '../fields/owned.js';
-import { unpackBase, type Base } from '../snapshot/entry.js';
-import { readBack } from '../text/parseFile.js';
+import { addOpsUnlessOwned } from '../fields/owned.js';
+import { unpackBase, type BaseVersion } from '../snapshot/entry.js';
+import { parseSavedFile } from '../text/parseFile.js';
 import { bodyText } from '../text/readFile.js';
-import { project, textAt, wholeTextAt } from '../text/renderFile.js';
-import type { ChangeCommitter, WorkFolder } from './edit.js';
-import { retypeOps } from './setFields.js';
+import { renderDocumentAtPath, textAt, strongTextAt } from '../text/renderFile.js';
+import type { ChangeCommitter, WorkCopyWithoutCommit } from './edit.js';
+import { replaceTextOps } from './setFields.js';
 
 const EDIT_STRONGLY = 'nothing was changed; edit the file, and commit it with: wn commit --strong';
 
 export interface BodyEdit {
-  readonly entry: Entry;
-  readonly base: Base;
+  readonly entry: ViewEntry;
+  readonly base: BaseVersion;
   readonly body: string;
   readonly message: string | null;
 }
 
 export function editBody<Done>(
-  work: WorkFolder,
+  work: WorkCopyWithoutCommit,
   { entry: { node, path }, base, body, message }: BodyEdit,
   by: ChangeCommitter<Done>,
 ): Done | Promise<Done> {
   return by.change(message, (draft) => {
     const { replica } = work;
     const docText = textAt(replica, node, base.heads);
-    const projection = project(docText, path, base.fields);
+    const projection = renderDocumentAtPath(docText, path, base.fields);
     const { text } = projection;
     const front = text.slice(0, text.length - bodyText(path, text).length);
-    const read = readBack(path, projection, docText, front + body, work.schema());
-    const retyped = retypeOps(work, draft, node, read.docText, base.heads);
+    const read = parseSavedFile(path, projection, docText, front + body, work.schema());
+    const retyped = replaceTextOps(work, draft, node, read.docText, base.heads);
     const changed = fieldOps(replica, node, base.fields, read.fields);
-    addAll(draft, replica, [...retyped, ...changed], EDIT_STRONGLY);
+    addOpsUnlessOwned(draft, replica, [...retyped, ...changed], EDIT_STRONGLY);
   });
 }
 
 /** Unpacks a base version that a client sent. Throws `invalid` if this copy doesn't have it. */
-export function knownBase(replica: Replica, node: NodeId, packed: Uint8Array): Base {
+export function unpackKnownBase(replica: Replica, node: NodeId, packed: Uint8Array): BaseVersion {
   const base = orNull(() => unpackBase(packed));
   const isKnown =
     base?.heads.every(({ log, seq }) => seq <= (replica.history.log(log)?.folded ?? -1)) === true ||
-    (base !== null && wholeTextAt(replica, node, base.heads) !== null);
+    (base !== null && strongTextAt(replica, node, base.heads) !== null);
   if (base !== null && isKnown) return base;
   throw new WnError('invalid', 'this copy doesn’t know the version that was edited', {
     hint: 'nothing was changed; open the file again, and repeat the edit',

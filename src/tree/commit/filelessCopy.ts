@@ -1,7 +1,7 @@
 /** The working copy of an anchor: it commits changes, and has no files on disk. */
 import { committedSchema } from '../fields/committedSchema.js';
 import type { Schema } from '../fields/schema.js';
-import { NOTHING, type Materialised } from '../write/materialise.js';
+import { NOTHING_MATERIALISED, type MaterialiseResult } from '../write/materialise.js';
 import { WorkCopy } from './workCopy.js';
 
 export class FilelessCopy extends WorkCopy {
@@ -9,7 +9,7 @@ export class FilelessCopy extends WorkCopy {
     return committedSchema(this.replica);
   }
 
-  protected override materialise(): Promise<Materialised> {
-    return Promise.resolve(NOTHING);
+  protected override materialise(): Promise<MaterialiseResult> {
+    return Promise.resolve(NOTHING_MATERIALISED);
   }
 }

@@ -4,28 +4,28 @@
  */
 import { WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
-import { pathWord } from '../../core/text/shellWord.js';
-import { CHANGING, type CommitAuthor } from '../../repo/author.js';
+import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { FILE_CHANGE_RIGHTS, type CommitAuthor } from '../../repo/author.js';
 import { denied } from '../../repo/rights/denied.js';
 import type { Replica } from '../../repo/replica.js';
 import type { TreeEntry } from '../snapshot/entry.js';
-import type { Moves } from '../scan/moves.js';
-import { baseName, parentPath, type Refused } from '../paths/names.js';
-import type { Found, Scan } from '../scan/scan.js';
-import type { PlanInput } from '../write/plan.js';
+import type { DetectedMoves } from '../scan/moves.js';
+import { baseName, parentPath, type SkippedPath } from '../paths/names.js';
+import type { ScannedItem, ScanResult } from '../scan/scan.js';
+import type { WritePlanInput } from '../write/plan.js';
 
-type RightsInput = Pick<PlanInput, 'replica' | 'state'>;
+type RightsInput = Pick<WritePlanInput, 'replica' | 'state'>;
 
 /**
  * Moves changes beyond this device's rights to `refused`. Throws `denied` if there are any and the
  * device may change nothing at all, unless `leavesAll`.
  */
-export function withoutForbidden(
+export function withoutForbiddenChanges(
   places: RightsInput,
-  found: Scan,
-  moves: Moves,
+  found: ScanResult,
+  moves: DetectedMoves,
   leavesAll = false,
-): Scan {
+): ScanResult {
   const refused = new Map(forbiddenChanges(places, found, moves).map((each) => [each.path, each]));
   const { author } = places.replica;
   if (refused.size > 0 && !author.mayChange && !leavesAll)
@@ -40,7 +40,10 @@ export function withoutForbidden(
   };
 }
 
-function nothingAllowedError(author: CommitAuthor, refused: ReadonlyMap<string, Refused>): WnError {
+function nothingAllowedError(
+  author: CommitAuthor,
+  refused: ReadonlyMap<string, SkippedPath>,
+): WnError {
   const { code, message, hint } = denied(whyNone(author));
   return new WnError(code, message, {
     hint: `${hint}; to drop a change: wn restore PATH --at @`,
@@ -51,11 +54,11 @@ function nothingAllowedError(author: CommitAuthor, refused: ReadonlyMap<string, 
 /** Changes that no right of this device allows, each with a way to resolve it. */
 export function forbiddenChanges(
   places: RightsInput,
-  found: Scan,
-  { moved }: Moves,
-): readonly Refused[] {
+  found: ScanResult,
+  { moved }: DetectedMoves,
+): readonly SkippedPath[] {
   const { replica, state } = places;
-  if (replica.author.may(CHANGING, [replica.root])) return [];
+  if (replica.author.may(FILE_CHANGE_RIGHTS, [replica.root])) return [];
   const hasMoved = new Set(moved.values());
   const judged = [
     ...found.added.map((item) => [item.path, whyNotHere(places, item, moved)] as const),
@@ -71,7 +74,11 @@ export function forbiddenChanges(
 }
 
 /** Why an item may not be new at a path, or have moved there; null if it may. */
-function whyNotHere(places: RightsInput, item: Found, moved: Moves['moved']): string | null {
+function whyNotHere(
+  places: RightsInput,
+  item: ScannedItem,
+  moved: DetectedMoves['moved'],
+): string | null {
   const { author, authority } = places.replica;
   const folder = folderOf(places, item.path, moved);
   const from = moved.get(item.path);
@@ -88,7 +95,7 @@ function whyNotHere(places: RightsInput, item: Found, moved: Moves['moved']): st
   if (wentAlong) return isEdited ? whyNotChanged(places, from) : null;
   // Moving a worknode requires the right to delete in the folder where it was created.
   const madeIn = authority.creationChainOf(from.node)?.at(-2) ?? from.node;
-  if (author.may(CHANGING, [folder, madeIn])) return null;
+  if (author.may(FILE_CHANGE_RIGHTS, [folder, madeIn])) return null;
   if (!author.may(['create'], [folder])) return whyNoWriteRight(places.replica) ?? NOT_IN_FOLDER;
   if (!author.may(['write', 'delete'], [madeIn])) return whyNotDeleted(places, from);
   return 'no single right of this device covers both folders; copy it there and commit, then delete the old one';
@@ -115,7 +122,7 @@ function whyLeftOut(replica: Replica, path: string, isDeleted = false): string {
 export function discardHint(path: string, isDeleted: boolean): string {
   return isDeleted
     ? 'somebody has deleted the file: to drop the change, delete it here, too'
-    : `to drop the change: wn restore ${pathWord(path)} --at @`;
+    : `to drop the change: wn restore ${pathAsShellArgument(path)} --at @`;
 }
 
 /**
@@ -132,7 +139,7 @@ function whyNone({ held }: CommitAuthor): string {
 }
 
 /** The nearest known folder above a path. */
-function folderOf(places: RightsInput, path: string, moved: Moves['moved']): NodeId {
+function folderOf(places: RightsInput, path: string, moved: DetectedMoves['moved']): NodeId {
   const folder = parentPath(path);
   if (folder === '') return places.replica.root;
   const known = moved.get(folder) ?? places.state.entries.get(folder);

@@ -5,51 +5,60 @@
  */
 import type { NodeId } from '../../core/model/ids.js';
 import { WnError } from '../../core/errors.js';
-import { ATTRIBUTE, type FieldPath, BODY } from '../../core/model/op.js';
+import { ATTRIBUTE, type FieldPath, BODY_FIELD_PATH } from '../../core/model/op.js';
 import type { WorkDir } from '../../core/ports.js';
 import { decodeText } from '../../core/text/textForm.js';
-import { diffText } from '../../crdt/diff/diff.js';
+import { diffToTextRuns } from '../../crdt/diff/diff.js';
 import { register } from '../../crdt/register.js';
 import { fieldState } from '../../crdt/registry.js';
 import type { Value } from '../../crdt/value.js';
-import type { Edits } from '../../repo/draft.js';
-import { PRESENT } from '../../repo/index/records.js';
+import type { OpSink } from '../../repo/draft.js';
+import { PRESENCE_MARKER } from '../../repo/index/records.js';
 import { key } from '../../repo/index/tables.js';
 import type { Replica } from '../../repo/replica.js';
 import { packBase, statSignatureOf, type TreeEntry } from '../snapshot/entry.js';
-import { isSeen, knownFolder, recordCrossed, worknodesAt } from '../write/crossed.js';
-import { namedBase, openedBase } from '../text/editedBase.js';
-import { fieldOps, op, writeRegister } from '../fields/fieldOps.js';
+import {
+  hadSeenCurrentVersion,
+  recordedFolderNode,
+  addConflictingDeletesAndMoves,
+  nodesUnitedWithEntry,
+} from '../write/conflictingDeletes.js';
+import { recordedOrCurrentBase, inferEditedBase } from '../text/editedBase.js';
+import { fieldOps, makeFieldOp, registerWriteOp } from '../fields/fieldOps.js';
 import { bodyHash, isUpToDate } from '../write/upToDate.js';
-import { invalidFields, whyTextInvalid } from '../text/invalid.js';
-import { readReplaced, type Replaced } from '../text/staleSave.js';
-import { listedEntries } from '../scan/listedFolders.js';
-import { mergeMoved } from '../write/mergeEdits.js';
-import type { Moves } from '../scan/moves.js';
-import { baseName, parentPath, type Refused } from '../paths/names.js';
-import { declaredStrong, whyDeleteIgnored, whyWriteIgnored } from '../fields/owned.js';
+import { filesWithInvalidFields, whyFrontMatterInvalid } from '../text/invalid.js';
+import { readReplacedVersions, type ReplacedVersionsByNode } from '../text/staleSave.js';
+import { fullyTrackedFolderEntries } from '../scan/listedFolders.js';
+import { mergeMovedFile } from '../write/mergeEdits.js';
+import type { DetectedMoves } from '../scan/moves.js';
+import { baseName, parentPath, type SkippedPath } from '../paths/names.js';
+import { firstStrongOnlyField, whyDeleteIgnored, whyWriteIgnored } from '../fields/owned.js';
 import { supportsFields } from '../text/renderFields.js';
 import {
   currentBase,
   EMPTY_BASE,
-  isTextOf,
-  project,
+  matchesEntryHash,
+  renderDocumentAtPath,
   renderNode,
   textAt,
 } from '../text/renderFile.js';
-import { readBack } from '../text/parseFile.js';
-import { isOneValue, readContent, type ScannedContent } from '../scan/readContent.js';
-import type { Found, Scan } from '../scan/scan.js';
+import { parseSavedFile } from '../text/parseFile.js';
+import {
+  isTextWrittenWhole,
+  readScannedContent,
+  type ScannedContent,
+} from '../scan/readContent.js';
+import type { ScannedItem, ScanResult } from '../scan/scan.js';
 import type { Schema } from '../fields/schema.js';
-import type { SnapshotChanges, TreeState } from '../snapshot/state.js';
-import { textOps, textOpsAfter } from '../text/textOps.js';
+import type { TreeStateChanges, TreeState } from '../snapshot/state.js';
+import { textOps, initialTextOps } from '../text/textOps.js';
 
-export interface RecordInput {
+export interface ScanToDraftInput {
   readonly replica: Replica;
   readonly dir: WorkDir;
   readonly state: TreeState;
   readonly schema: Schema;
-  readonly draft: Edits;
+  readonly draft: OpSink;
   readonly nowMs: number;
   /** Whether to take files literally: text that they lack was deleted on purpose. */
   readonly literal: boolean;
@@ -59,8 +68,8 @@ export interface RecordInput {
  * Changes to the tree state, to store once the draft is committed. The bases of edited texts are
  * only known then (`rebased`).
  */
-export interface RecordedEntries extends SnapshotChanges {
-  readonly refused: readonly Refused[];
+export interface ScanToDraftResult extends TreeStateChanges {
+  readonly refused: readonly SkippedPath[];
   /**
    * Files saved by an editor that hadn't loaded incoming changes. The commit keeps those changes.
    */
@@ -71,7 +80,11 @@ export interface RecordedEntries extends SnapshotChanges {
 
 type RecordState = ReturnType<typeof begin>;
 
-function begin(input: RecordInput, replaced: Replaced, refused: readonly Refused[]) {
+function begin(
+  input: ScanToDraftInput,
+  replaced: ReplacedVersionsByNode,
+  refused: readonly SkippedPath[],
+) {
   return {
     ...input,
     replaced,
@@ -88,16 +101,16 @@ function begin(input: RecordInput, replaced: Replaced, refused: readonly Refused
 const STRONGLY = 'commit that with: wn commit --strong';
 
 /** Adds the operations of a scan to a draft, and stores new blobs. */
-export async function record(
-  input: RecordInput,
-  found: Scan,
-  moves: Moves,
-): Promise<RecordedEntries> {
+export async function addScanToDraft(
+  input: ScanToDraftInput,
+  found: ScanResult,
+  moves: DetectedMoves,
+): Promise<ScanToDraftResult> {
   const { storage } = input.replica.ports;
   const mayBeLate = !input.literal && !input.draft.whole && found.modified.length > 0;
-  const replaced = mayBeLate ? await readReplaced(storage, input.nowMs) : new Map();
+  const replaced = mayBeLate ? await readReplacedVersions(storage, input.nowMs) : new Map();
   const recording = begin(input, replaced, found.refused);
-  const staying = recordCrossed(input, input.draft, found, moves);
+  const staying = addConflictingDeletesAndMoves(input, input.draft, found, moves);
   const byDepth = [...found.added].sort((a, b) => (a.path < b.path ? -1 : 1));
   for (const item of byDepth) {
     const from = moves.moved.get(item.path);
@@ -112,7 +125,7 @@ export async function record(
   const { put, removed, refused, late, texts, state } = recording;
   const kept = new Set(put.map((entry) => entry.path));
   const nodeOf = (folder: string): NodeId | null => folderAt(recording, folder);
-  const listed = listedEntries(found.listed, put, state.entries, nodeOf);
+  const listed = fullyTrackedFolderEntries(found.listed, put, state.entries, nodeOf);
   return {
     put: [...put, ...found.restamped, ...listed],
     removed: [...removed].filter((path) => !kept.has(path)),
@@ -124,10 +137,10 @@ export async function record(
 
 /** The worknode of the folder at a path: known, or created earlier in this draft. */
 function folderAt(recording: RecordState, path: string): NodeId | null {
-  return recording.folders.get(path) ?? knownFolder(recording, path);
+  return recording.folders.get(path) ?? recordedFolderNode(recording, path);
 }
 
-async function recordNew(recording: RecordState, item: Found): Promise<void> {
+async function recordNew(recording: RecordState, item: ScannedItem): Promise<void> {
   const { draft } = recording;
   const parent = folderAt(recording, parentPath(item.path));
   if (parent === null) {
@@ -140,19 +153,23 @@ async function recordNew(recording: RecordState, item: Found): Promise<void> {
     keep(recording, item, node, null);
     return;
   }
-  const content = await readContent(recording, item, null);
+  const content = await readScannedContent(recording, item, null);
   if (content === null) return;
   const node = draft.create(parent, baseName(item.path), item.type);
   await writeContent(recording, node, item, content, null);
 }
 
-async function recordMove(recording: RecordState, item: Found, from: TreeEntry): Promise<void> {
+async function recordMove(
+  recording: RecordState,
+  item: ScannedItem,
+  from: TreeEntry,
+): Promise<void> {
   const parent = folderAt(recording, parentPath(item.path));
   if (parent === null) return;
   const { node } = from;
   const name = baseName(item.path);
   const { view } = recording.replica;
-  const folder = knownFolder(recording, parentPath(from.path));
+  const folder = recordedFolderNode(recording, parentPath(from.path));
   const isMoved = parent !== folder || name !== baseName(from.path);
   // An item that went along with its folder needs no move. But if others have deleted that folder,
   // the item must be placed there again, or it would be gone.
@@ -168,11 +185,11 @@ async function recordMove(recording: RecordState, item: Found, from: TreeEntry):
   } else if (isUnchanged(item, from)) {
     keep(recording, item, node, from.base, isInvalidAt(recording, item.path, from));
   } else {
-    const found = await readContent(recording, item, node);
+    const found = await readScannedContent(recording, item, node);
     if (found === null) return;
     const { replica, schema, literal, draft } = recording;
     const isMerged = !literal && !draft.whole && !showsAlike(item.path, from.path);
-    const seen = isMerged ? await mergeMoved(replica, schema, from, found) : null;
+    const seen = isMerged ? await mergeMovedFile(replica, schema, from, found) : null;
     await writeContent(recording, node, item, seen?.content ?? found, seen?.from ?? from);
   }
 }
@@ -182,14 +199,14 @@ async function recordMove(recording: RecordState, item: Found, from: TreeEntry):
  */
 function isInvalidAt({ dir, schema }: RecordState, path: string, from: TreeEntry): boolean {
   if (from.base === null || schema.typeOf(path) === schema.typeOf(from.path)) return from.invalid;
-  return invalidFields(dir, [path], schema).length > 0;
+  return filesWithInvalidFields(dir, [path], schema).length > 0;
 }
 
 /**
  * Whether a moved file needs no content ops. It does need them if its new extension turns fields on
  * or off.
  */
-function isUnchanged({ path, hash, stat }: Found, from: TreeEntry): boolean {
+function isUnchanged({ path, hash, stat }: ScannedItem, from: TreeEntry): boolean {
   if (hash !== from.hash || stat.executable !== from.stamp?.executable) return false;
   return from.base === null || showsAlike(path, from.path);
 }
@@ -198,7 +215,7 @@ function showsAlike(path: string, other: string): boolean {
   return supportsFields(path) === supportsFields(other);
 }
 
-async function recordEdit(recording: RecordState, item: Found): Promise<void> {
+async function recordEdit(recording: RecordState, item: ScannedItem): Promise<void> {
   const entry = recording.state.entries.get(item.path);
   if (entry === undefined) return;
   const { node, path } = entry;
@@ -207,12 +224,12 @@ async function recordEdit(recording: RecordState, item: Found): Promise<void> {
   const { strong, created } = recording.replica.view.record(node);
   if (strong?.deleted === true || created === null) return recordNew(recording, item);
   if (recording.draft.whole && !recording.literal) refuseUnseen(recording.replica, entry);
-  const content = await readContent(recording, item, node);
+  const content = await readScannedContent(recording, item, node);
   if (content === null) return;
   const rewritten = content.kind !== 'text' && item.hash !== entry.hash;
-  if (rewritten && refusesOwned(recording, node, path, [BODY])) return;
+  if (rewritten && refusesOwned(recording, node, path, [BODY_FIELD_PATH])) return;
   await writeContent(recording, node, item, content, entry);
-  const [, ...twins] = worknodesAt(recording, entry);
+  const [, ...twins] = nodesUnitedWithEntry(recording, entry);
   for (const twin of twins) recording.draft.add({ op: 'delete', node: twin });
 }
 
@@ -246,7 +263,7 @@ function refuseUnseen(replica: Replica, entry: TreeEntry): void {
 function recordDelete(recording: RecordState, entry: TreeEntry, stays: boolean): void {
   const { replica, draft, refused, removed } = recording;
   const { shown, strong } = replica.view.record(entry.node);
-  const isMeant = shown && isSeen(recording, entry);
+  const isMeant = shown && hadSeenCurrentVersion(recording, entry);
   const why = draft.whole || !isMeant ? null : whyDeleteIgnored(strong);
   if (why !== null) {
     refused.push({ path: entry.path, why: `${why}; ${STRONGLY}` });
@@ -254,15 +271,15 @@ function recordDelete(recording: RecordState, entry: TreeEntry, stays: boolean):
   }
   removed.add(entry.path);
   // Somebody else's version, which couldn't be merged with the user's, can be written now.
-  if (shown && !isMeant) replica.tables.put(key.dirty(entry.node), PRESENT);
+  if (shown && !isMeant) replica.tables.put(key.dirty(entry.node), PRESENCE_MARKER);
   if (!isMeant && !stays) return;
   const op = stays ? 'revive' : 'delete';
-  for (const node of worknodesAt(recording, entry)) draft.add({ op, node });
+  for (const node of nodesUnitedWithEntry(recording, entry)) draft.add({ op, node });
 }
 
 function keep(
   recording: RecordState,
-  item: Found,
+  item: ScannedItem,
   node: NodeId,
   base: Uint8Array | null,
   invalid = false,
@@ -275,7 +292,7 @@ function keep(
 async function writeContent(
   recording: RecordState,
   node: NodeId,
-  item: Found,
+  item: ScannedItem,
   content: ScannedContent,
   from: TreeEntry | null,
 ): Promise<void> {
@@ -295,7 +312,7 @@ async function writeContent(
       setAttribute(recording, node, ATTRIBUTE.format, 'whole');
     }
     const { dir, schema } = recording;
-    keep(recording, item, node, null, invalidFields(dir, [item.path], schema).length > 0);
+    keep(recording, item, node, null, filesWithInvalidFields(dir, [item.path], schema).length > 0);
   } else {
     writeText(recording, node, item, content, from);
   }
@@ -304,27 +321,27 @@ async function writeContent(
 function writeText(
   recording: RecordState,
   node: NodeId,
-  item: Found,
+  item: ScannedItem,
   content: Extract<ScannedContent, { kind: 'text' }>,
   from: TreeEntry | null,
 ): void {
   const { replica, schema, draft } = recording;
   const packed = from?.base ?? null;
   const wasWhole = from !== null && packed === null;
-  const isValue = isOneValue(recording, node);
+  const isValue = isTextWrittenWhole(recording, node);
   const base =
     packed !== null
-      ? openedBase(recording, item.path, node, packed, content.text)
+      ? inferEditedBase(recording, item.path, node, packed, content.text)
       : from === null
         ? EMPTY_BASE
         : currentBase(replica, node);
   const docText = textAt(replica, node, base.heads);
-  const projection = project(docText, item.path, base.fields);
-  const read = readBack(item.path, projection, docText, content.text, schema);
+  const projection = renderDocumentAtPath(docText, item.path, base.fields);
+  const read = parseSavedFile(item.path, projection, docText, content.text, schema);
   const changes = fieldOps(replica, node, base.fields, read.fields);
   const edited = read.docText !== docText;
   const paths = changes.flatMap((op) => (op.op === 'field' ? [op.path] : []));
-  const written = edited || wasWhole ? [BODY, ...paths] : paths;
+  const written = edited || wasWhole ? [BODY_FIELD_PATH, ...paths] : paths;
   if (refusesOwned(recording, node, item.path, written)) return;
   if (from !== null && refusesDeclared(recording, item.path, paths)) return;
   const { eol, bom } = content.form;
@@ -335,13 +352,13 @@ function writeText(
     setBody(recording, node, isValue ? read.docText : undefined, from);
   }
   if (edited && isValue && !wasWhole) {
-    draft.add(writeRegister(replica, node, BODY, read.docText, docText));
+    draft.add(registerWriteOp(replica, node, BODY_FIELD_PATH, read.docText, docText));
   } else if (edited && !isValue) {
     const whole = wasWhole && docText === '' ? textOfWhole(replica, from) : null;
     const ops =
       whole === null
-        ? textOps(replica, node, base.heads, diffText(docText, read.docText))
-        : textOpsAfter(replica, node, whole, read.docText);
+        ? textOps(replica, node, base.heads, diffToTextRuns(docText, read.docText))
+        : initialTextOps(replica, node, whole, read.docText);
     for (const op of ops) draft.add(op);
     recording.texts.add(node);
   }
@@ -349,12 +366,12 @@ function writeText(
   const next = { heads: base.heads, fields: read.shown, form: content.form };
   // The file can lack fields that were set while its front matter didn't parse. If it was moved, it
   // can lack later changes.
-  const exact = currentBase(replica, node).exact && isTextOf(item, next, read.docText);
-  const invalid = whyTextInvalid(item.path, content.text, schema) !== null;
+  const exact = currentBase(replica, node).exact && matchesEntryHash(item, next, read.docText);
+  const invalid = whyFrontMatterInvalid(item.path, content.text, schema) !== null;
   keep(recording, item, node, packBase({ ...next, exact }), invalid);
   // If the user reverted an uncommitted edit, the incoming changes that it blocked can be written.
   const isTakenBack = from !== null && !edited && changes.length === 0;
-  if (isTakenBack) replica.tables.put(key.dirty(node), PRESENT);
+  if (isTakenBack) replica.tables.put(key.dirty(node), PRESENCE_MARKER);
 }
 
 /**
@@ -377,7 +394,7 @@ function hasUnseenText(
 ): boolean {
   const isText = from?.base != null && replica.view.content(node).kind === 'text';
   if (!isText || literal || replica.view.record(node).strong !== null) return false;
-  const { heads } = namedBase(replica, node, from.base);
+  const { heads } = recordedOrCurrentBase(replica, node, from.base);
   return textAt(replica, node, heads) !== replica.view.text(node);
 }
 
@@ -404,7 +421,7 @@ function refusesDeclared(
   written: readonly FieldPath[],
 ): boolean {
   const names = written.map(([name]) => name);
-  const name = draft.whole ? null : declaredStrong(schema, path, names);
+  const name = draft.whole ? null : firstStrongOnlyField(schema, path, names);
   if (name === null) return false;
   refused.push({ path, why: `wn.yaml wants ${name} strong; ${STRONGLY}` });
   return true;
@@ -421,15 +438,15 @@ function setBody(
   from: TreeEntry | null,
 ): void {
   const { replica, draft } = recording;
-  const { entries } = fieldState(replica.view.record(node).fields, BODY, register);
+  const { entries } = fieldState(replica.view.record(node).fields, BODY_FIELD_PATH, register);
   const seen = entries.find((entry) => bodyHash(entry.value) === from?.hash);
   if (seen !== undefined || from === null || from.base !== null) {
-    draft.add(writeRegister(replica, node, BODY, value, seen?.value));
-  } else draft.add(op(replica, node, BODY, register, { replaces: [], value }));
+    draft.add(registerWriteOp(replica, node, BODY_FIELD_PATH, value, seen?.value));
+  } else draft.add(makeFieldOp(replica, node, BODY_FIELD_PATH, register, { replaces: [], value }));
 }
 
 function setAttribute(recording: RecordState, node: NodeId, attribute: number, value: Value): void {
   const { replica, draft } = recording;
   const seen = replica.view.attribute(node, attribute);
-  draft.add(writeRegister(replica, node, [attribute], value, seen));
+  draft.add(registerWriteOp(replica, node, [attribute], value, seen));
 }

@@ -3,11 +3,11 @@
  * revives the worknodes, and compares each file with the last content of its worknode. So their
  * history goes on, in one commit.
  */
-import type { Edits } from '../../repo/draft.js';
+import type { OpSink } from '../../repo/draft.js';
 import type { Replica } from '../../repo/replica.js';
-import type { Entry } from '../../repo/view.js';
+import type { ViewEntry } from '../../repo/view.js';
 import type { TreeEntry } from '../snapshot/entry.js';
-import { lastPath } from '../paths/lastPath.js';
+import { lastKnownPath } from '../paths/lastPath.js';
 import { renderNode } from '../text/renderFile.js';
 import type { TreeState } from '../snapshot/state.js';
 
@@ -19,13 +19,16 @@ export interface RestoredFiles {
 }
 
 /** Entries among `wanted` that can be revived at their path, as if their files had stayed. */
-export function deletedAmong(replica: Replica, wanted: Iterable<Entry>): readonly TreeEntry[] {
+export function revivableEntries(
+  replica: Replica,
+  wanted: Iterable<ViewEntry>,
+): readonly TreeEntry[] {
   const { view, author } = replica;
   return [...wanted]
     .filter(({ node, path }) => {
       const { shown, strong } = view.record(node);
       const isGone = view.entry(path) === null && !shown && strong?.deleted !== true;
-      return isGone && lastPath(view, node) === path && author.may(['write'], [node]);
+      return isGone && lastKnownPath(view, node) === path && author.may(['write'], [node]);
     })
     .map((entry) => staleEntry(replica, entry));
 }
@@ -33,7 +36,7 @@ export function deletedAmong(replica: Replica, wanted: Iterable<Entry>): readonl
 /** A stat signature that matches no file, so the next scan reads the file's content. */
 const UNREAD = { size: 0, mtimeMs: -1, ctimeMs: 0, birthtimeMs: 0, ino: 0 };
 
-function staleEntry(replica: Replica, { node, path, type }: Entry): TreeEntry {
+function staleEntry(replica: Replica, { node, path, type }: ViewEntry): TreeEntry {
   const entry = { path, node, type, stamp: null, hash: '', base: null, invalid: false };
   const last = renderNode(replica, node, path);
   if (last === null || last.type === 'folder') return entry;
@@ -46,8 +49,8 @@ function staleEntry(replica: Replica, { node, path, type }: Entry): TreeEntry {
  * content. Returns the revived entries. Files that another process has committed as new meanwhile
  * are left out.
  */
-export function revive(
-  draft: Edits,
+export function reviveInDraft(
+  draft: OpSink,
   state: TreeState,
   deleted: readonly TreeEntry[],
 ): readonly TreeEntry[] {

@@ -1,22 +1,26 @@
 /** Changes fields of one file, as `wn set` does. `assignments.ts` reads the assignments. */
 import { WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
-import { type Op, BODY } from '../../core/model/op.js';
-import { diffText } from '../../crdt/diff/diff.js';
-import type { Head } from '../../crdt/text/op.js';
-import type { Edits } from '../../repo/draft.js';
-import type { ChangeCommitter, WorkFolder } from './edit.js';
-import { equalShown, type FieldEdits, type FieldResult } from '../fields/field.js';
-import { fieldOps, writeRegister } from '../fields/fieldOps.js';
+import { type Op, BODY_FIELD_PATH } from '../../core/model/op.js';
+import { diffToTextRuns } from '../../crdt/diff/diff.js';
+import type { TextOpId } from '../../crdt/text/op.js';
+import type { OpSink } from '../../repo/draft.js';
+import type { ChangeCommitter, WorkCopyWithoutCommit } from './edit.js';
+import { equalFieldsOrUnset, type FieldEdits, type FieldOrUnset } from '../fields/field.js';
+import { fieldOps, registerWriteOp } from '../fields/fieldOps.js';
 import { joinPath } from '../paths/names.js';
 import { supportsFields } from '../text/renderFields.js';
-import { addAll, whyWriteIgnored } from '../fields/owned.js';
-import { fieldShown, headsOf, textAt } from '../text/renderFile.js';
+import { addOpsUnlessOwned, whyWriteIgnored } from '../fields/owned.js';
+import { fieldShown, textHeadsOf, textAt } from '../text/renderFile.js';
 import { withQuotedDates } from '../text/quotedDate.js';
-import { isOneValue } from '../scan/readContent.js';
+import { isTextWrittenWhole } from '../scan/readContent.js';
 import { textOps } from '../text/textOps.js';
-import { valuesInText } from '../text/unclaimed.js';
-import { refuseUnread, unreadKeys, withoutUnread } from '../fields/unreadValue.js';
+import { frontMatterValuesInText } from '../text/readFields.js';
+import {
+  refuseUnsupportedValues,
+  keysWithUnsupportedValues,
+  withoutUnsupportedValues,
+} from '../fields/unsupportedValues.js';
 import { applyAssignments, type Assignment } from '../fields/assignments.js';
 import { nodeAt } from './workCopy.js';
 
@@ -27,30 +31,31 @@ export interface SetFieldsRequest {
   readonly assignments: readonly Assignment[];
   readonly message: string | null;
   /** The fields as the user saw them. Default: as they are now. */
-  readonly seen?: ReadonlyMap<string, FieldResult>;
+  readonly seen?: ReadonlyMap<string, FieldOrUnset>;
 }
 
 /** Throws `not_found`, or `invalid` for a value that the schema refuses. */
 export function setFields<Done>(
-  work: WorkFolder,
+  work: WorkCopyWithoutCommit,
   change: SetFieldsRequest,
   by: ChangeCommitter<Done>,
 ): Done | Promise<Done> {
   return by.change(change.message, (draft) => {
     const { path, node } = fieldHolder(work, change.path);
     const docText = work.replica.view.text(node);
-    const unread = unreadKeys(path, docText);
+    const unread = keysWithUnsupportedValues(path, docText);
     const overUnread = change.assignments.filter(({ key }) => unread.has(key));
-    refuseUnread(docText, overUnread, draft.whole);
+    refuseUnsupportedValues(docText, overUnread, draft.whole);
     if (draft.whole) refuseUnseen(work, node, change);
     const before = assignedFields(work, node, change);
     const edits = applyAssignments(change.assignments, before, work.schema(), path, null);
-    const cleared = overUnread.length === 0 ? docText : withoutUnread(docText, edits);
+    const cleared = overUnread.length === 0 ? docText : withoutUnsupportedValues(docText, edits);
     const quoted = withQuotedDates(cleared, change.assignments, edits);
-    const isLater = quoted !== cleared && quoteLater(work, draft, node, change.assignments, edits);
-    const retyped = retypeOps(work, draft, node, isLater ? cleared : quoted);
+    const isLater =
+      quoted !== cleared && deferDateQuoting(work, draft, node, change.assignments, edits);
+    const retyped = replaceTextOps(work, draft, node, isLater ? cleared : quoted);
     const changed = fieldOps(work.replica, node, before, edits);
-    addAll(draft, work.replica, [...retyped, ...changed], SET_STRONGLY);
+    addOpsUnlessOwned(draft, work.replica, [...retyped, ...changed], SET_STRONGLY);
   });
 }
 
@@ -59,20 +64,21 @@ export function setFields<Done>(
  * follows. Otherwise the strong log would own the text, and ordinary edits of it would have no
  * effect. Returns false if the caller should add the edit to this draft.
  */
-export function quoteLater(
-  work: WorkFolder,
-  draft: Edits,
+export function deferDateQuoting(
+  work: WorkCopyWithoutCommit,
+  draft: OpSink,
   node: NodeId,
   assignments: readonly Assignment[],
   edits: FieldEdits,
 ): boolean {
   const { view } = work.replica;
-  const isOwned = (): boolean => whyWriteIgnored(view.record(node).strong, [BODY]) !== null;
+  const isOwned = (): boolean =>
+    whyWriteIgnored(view.record(node).strong, [BODY_FIELD_PATH]) !== null;
   if (draft.afterwards === undefined || isOwned()) return false;
   draft.afterwards((later) => {
     if (isOwned()) return;
     const text = withQuotedDates(view.text(node), assignments, edits);
-    for (const op of retypeOps(work, later, node, text)) later.add(op);
+    for (const op of replaceTextOps(work, later, node, text)) later.add(op);
   });
   return true;
 }
@@ -82,12 +88,13 @@ export function quoteLater(
  * unseen value without listing a conflict.
  */
 function refuseUnseen(
-  { replica }: WorkFolder,
+  { replica }: WorkCopyWithoutCommit,
   node: NodeId,
   { path, assignments, seen }: SetFieldsRequest,
 ): void {
   const changed = assignments.find(
-    ({ key }) => seen !== undefined && !equalShown(seen.get(key), fieldShown(replica, node, key)),
+    ({ key }) =>
+      seen !== undefined && !equalFieldsOrUnset(seen.get(key), fieldShown(replica, node, key)),
   );
   if (changed === undefined) return;
   throw new WnError('conflict', `${path}: somebody else has changed ${changed.key} meanwhile`, {
@@ -100,53 +107,53 @@ function refuseUnseen(
  * as text in the front matter, so that `+=` keeps their items.
  */
 function assignedFields(
-  { replica }: WorkFolder,
+  { replica }: WorkCopyWithoutCommit,
   node: NodeId,
   { assignments, seen }: SetFieldsRequest,
-): ReadonlyMap<string, FieldResult> {
-  const fields = new Map<string, FieldResult>();
+): ReadonlyMap<string, FieldOrUnset> {
+  const fields = new Map<string, FieldOrUnset>();
   const unclaimed: string[] = [];
   for (const { key } of assignments) {
     const shown = fieldShown(replica, node, key);
     if (shown === undefined) unclaimed.push(key);
     else fields.set(key, seen === undefined ? shown : (seen.get(key) ?? 'unset'));
   }
-  for (const [key, value] of valuesInText(replica, node, unclaimed)) {
+  for (const [key, value] of frontMatterValuesInText(replica, node, unclaimed)) {
     fields.set(key, { crdt: 'register', value });
   }
   return fields;
 }
 
 /** Operations that replace the text of a file's document, by default of the version that shows. */
-export function retypeOps(
-  { replica }: Pick<WorkFolder, 'replica'>,
-  draft: Edits,
+export function replaceTextOps(
+  { replica }: Pick<WorkCopyWithoutCommit, 'replica'>,
+  draft: OpSink,
   node: NodeId,
   text: string,
-  heads: readonly Head[] | null = null,
+  heads: readonly TextOpId[] | null = null,
 ): readonly Op[] {
   const before = heads === null ? replica.view.text(node) : textAt(replica, node, heads);
   if (text === before) return [];
-  if (isOneValue({ replica, draft }, node)) {
-    return [writeRegister(replica, node, BODY, text, before)];
+  if (isTextWrittenWhole({ replica, draft }, node)) {
+    return [registerWriteOp(replica, node, BODY_FIELD_PATH, text, before)];
   }
-  return textOps(replica, node, heads ?? headsOf(replica, node), diffText(before, text));
+  return textOps(replica, node, heads ?? textHeadsOf(replica, node), diffToTextRuns(before, text));
 }
 
 /** A folder's fields are in its README.md. */
 function fieldHolder(
-  work: WorkFolder,
+  work: WorkCopyWithoutCommit,
   path: string,
 ): { readonly path: string; readonly node: NodeId } {
   const entry = path === '' ? null : work.replica.view.entry(path);
   const isFolder = path === '' || entry?.type === 'folder';
   const file = isFolder ? joinPath(path, 'README.md') : path;
-  refuseFieldless(file);
+  requireFieldSupport(file);
   const node = isFolder || entry === null ? nodeAt(work.replica, file) : entry.node;
   return { path: file, node };
 }
 
-export function refuseFieldless(path: string): void {
+export function requireFieldSupport(path: string): void {
   if (supportsFields(path)) return;
   throw new WnError('invalid', `${path} can’t hold fields; Markdown files can`, {
     hint: 'nothing was changed; put the fields in a .md file beside it',

@@ -9,30 +9,30 @@ import { nodeId, type NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, type FieldPath, type NodeType, type Op } from '../../core/model/op.js';
 import { namePlaceholderId, type StrongWrite } from '../../core/model/strong.js';
 import {
-  applyField,
+  applyFieldOp,
   emptyFields,
   pathKey,
-  shownAt,
-  type FieldsState,
+  shownFieldAt,
+  type NodeFieldStates,
 } from '../../crdt/registry.js';
 import { register } from '../../crdt/register.js';
-import type { Edits } from '../../repo/draft.js';
+import type { OpSink } from '../../repo/draft.js';
 import type { Replica } from '../../repo/replica.js';
 
 /** Half of the greatest HLC value. Later than any real time, so this draft's writes win. */
 const LATER = 1n << 63n;
 
-export class StrongDraft implements Edits {
+export class StrongDraft implements OpSink {
   readonly whole = true;
   private readonly creates: StrongWrite[] = [];
   private readonly names: StrongWrite[] = [];
   private readonly made = new Set<NodeId>();
   private readonly deletes: NodeId[] = [];
-  private readonly fields = new Map<NodeId, FieldsState>();
+  private readonly fields = new Map<NodeId, NodeFieldStates>();
   private readonly written = new Map<string, { node: NodeId; path: FieldPath }>();
   private edits = 0;
   /** Edits for the ordinary commit that follows. */
-  readonly later: ((draft: Edits) => void)[] = [];
+  readonly later: ((draft: OpSink) => void)[] = [];
 
   constructor(
     private readonly replica: Replica,
@@ -58,7 +58,7 @@ export class StrongDraft implements Edits {
     return node;
   }
 
-  afterwards(fill: (draft: Edits) => void): void {
+  afterwards(fill: (draft: OpSink) => void): void {
     this.later.push(fill);
   }
 
@@ -80,7 +80,7 @@ export class StrongDraft implements Edits {
     const own = author.writingLog();
     const before =
       this.fields.get(node) ?? (this.made.has(node) ? emptyFields() : view.record(node).fields);
-    const after = applyField(before, path, type, arg, own, this.at(own));
+    const after = applyFieldOp(before, path, type, arg, own, this.at(own));
     if (after === null) throw notStrong();
     this.fields.set(node, after);
     this.written.set(node + pathKey(path), { node, path });
@@ -93,7 +93,7 @@ export class StrongDraft implements Edits {
   /** The request's actions in order: creates, name reservations, field writes, deletes. */
   get writes(): readonly StrongWrite[] {
     const sets = [...this.written.values()].map(({ node, path }): StrongWrite => {
-      const shown = shownAt(this.fields.get(node) ?? emptyFields(), path);
+      const shown = shownFieldAt(this.fields.get(node) ?? emptyFields(), path);
       const type = shown?.type.number ?? register.number;
       return { action: 'set', node, path, type, value: shown?.value };
     });

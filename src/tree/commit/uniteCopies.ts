@@ -4,31 +4,36 @@
  * are left to people. Earlier versions of the file show which lines are merely out of date.
  */
 import { ATTRIBUTE } from '../../core/model/op.js';
-import { diffByLine, withLineEnd } from '../../crdt/diff/lines.js';
-import { similarity } from '../../crdt/diff/diff.js';
+import { diffByLine, withFinalNewline } from '../../crdt/diff/lines.js';
+import { lineSimilarity } from '../../crdt/diff/diff.js';
 import { register } from '../../crdt/register.js';
 import { applyRuns } from '../../crdt/text/buffer.js';
-import { sameHeads, type Head } from '../../crdt/text/op.js';
+import { sameHeads, type TextOpId } from '../../crdt/text/op.js';
 import { mergeFile } from '../../crdt/merge/mergeFile.js';
 import type { Replica } from '../../repo/replica.js';
-import type { Entry } from '../../repo/view.js';
+import type { ViewEntry } from '../../repo/view.js';
 import { isProse } from '../text/content.js';
 import { decodeText, encodeText } from '../../core/text/textForm.js';
-import type { FieldResult } from '../fields/field.js';
+import type { FieldOrUnset } from '../fields/field.js';
 import { baseName } from '../paths/names.js';
 import { IGNORE_FILES } from '../scan/scan.js';
 import { bodyHash } from '../write/upToDate.js';
-import { whyInvalid } from '../text/invalid.js';
-import type { PlanInput } from '../write/plan.js';
-import { fieldsShown, fileHash, project, type RenderedFile } from '../text/renderFile.js';
+import { whyFieldsInvalid } from '../text/invalid.js';
+import type { WritePlanInput } from '../write/plan.js';
+import {
+  fieldsShown,
+  fileHash,
+  renderDocumentAtPath,
+  type RenderedFile,
+} from '../text/renderFile.js';
 
 /** The limit for comparing a text's earlier versions with a file, in characters. */
 const VERSIONS_CHARS_MAX = 16 * 2 ** 20;
 
 /** The merge of the local `bytes` with the workspace's file; null if the user must choose. */
-export function uniteCopies(
-  { replica, schema }: Pick<PlanInput, 'replica' | 'schema'>,
-  { path, node }: Pick<Entry, 'path' | 'node'>,
+export function mergeCopiesWithoutBase(
+  { replica, schema }: Pick<WritePlanInput, 'replica' | 'schema'>,
+  { path, node }: Pick<ViewEntry, 'path' | 'node'>,
   shown: RenderedFile,
   bytes: Uint8Array,
 ): Uint8Array | null {
@@ -47,14 +52,14 @@ export function uniteCopies(
   // Only in prose do additions from both sides make sense together.
   if (text !== there.text && text !== here.text && !isProse(path)) return null;
   const united = text === there.text ? theirs : encodeText(text, there);
-  const isBroken = whyInvalid(path, united, schema) !== null;
-  return isBroken && whyInvalid(path, theirs, schema) === null ? null : united;
+  const isBroken = whyFieldsInvalid(path, united, schema) !== null;
+  return isBroken && whyFieldsInvalid(path, theirs, schema) === null ? null : united;
 }
 
 /** Merges two ignore files. The local rules must stay, or ignored files would be committed. */
 function withRulesOf(theirs: string, mine: string): string {
-  const first = theirs && withLineEnd(theirs);
-  if (withLineEnd(mine).startsWith(first)) return mine;
+  const first = theirs && withFinalNewline(theirs);
+  if (withFinalNewline(mine).startsWith(first)) return mine;
   // The last rule that matches decides. So with exceptions (`!`), all own rules have to come last.
   const hasExceptions = /^!/m.test(`${first}${mine}`);
   const known = new Set(theirs.split('\n'));
@@ -78,12 +83,12 @@ function wasBody({ view }: Replica, node: string, bytes: Uint8Array): boolean {
 function nearestVersion(replica: Replica, node: string, path: string, text: string): string | null {
   // Tries each version with the current fields and without fields, since the copy may be older than
   // the fields.
-  const fields = [fieldsShown(replica, node), new Map<string, FieldResult>()];
+  const fields = [fieldsShown(replica, node), new Map<string, FieldOrUnset>()];
   let nearest: string | null = null;
   let best = 0;
   for (const version of earlierTexts(replica, node)) {
-    for (const shown of fields.map((some) => project(version, path, some).text)) {
-      const likeness = similarity(shown, text);
+    for (const shown of fields.map((some) => renderDocumentAtPath(version, path, some).text)) {
+      const likeness = lineSimilarity(shown, text);
       if (likeness < best || likeness === 0) continue;
       [nearest, best] = [shown, likeness];
     }
@@ -96,7 +101,7 @@ function* earlierTexts({ view, fold }: Replica, node: string): Iterable<string> 
   const { document } = view.record(node);
   if (document === null) return;
   let [text, chars] = ['', 0];
-  let last: readonly Head[] = [];
+  let last: readonly TextOpId[] = [];
   for (const op of fold.documents.ops(node, document)) {
     if (!op.live || op.tombstones || !sameHeads(op.base, last)) return;
     text = applyRuns(text, op.runs);
@@ -109,7 +114,7 @@ function* earlierTexts({ view, fold }: Replica, node: string): Iterable<string> 
 
 /** The lines of both texts; null if they differ in the same place, or if a line was moved. */
 function unionText(one: string, other: string): string | null {
-  const [a, b] = [withLineEnd(one), withLineEnd(other)];
+  const [a, b] = [withFinalNewline(one), withFinalNewline(other)];
   const { edits, aStarts, bStarts } = diffByLine(a, b);
   const isChoice = edits.some((edit) => edit.aStart < edit.aEnd && edit.bStart < edit.bEnd);
   const onlyA = new Set(

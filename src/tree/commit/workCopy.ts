@@ -9,36 +9,40 @@ import { orNull, WnError } from '../../core/errors.js';
 import type { Hlc } from '../../core/model/hlc.js';
 import type { CommitId, NodeId } from '../../core/model/ids.js';
 import type { WorkDir } from '../../core/ports.js';
-import type { Draft, Edits } from '../../repo/draft.js';
+import type { Draft, OpSink } from '../../repo/draft.js';
 import type { Replica } from '../../repo/replica.js';
 import { restampFutureCommits } from './clockAhead.js';
-import { stopMassChange, withoutLargeOrSecret } from '../scan/accidents.js';
+import { refuseMassChange, withoutLargeOrSecret } from '../scan/accidents.js';
 import { decodeText, decodeSettingsFile } from '../../core/text/textForm.js';
 import { SCHEMA_PATH } from '../fields/committedSchema.js';
 import {
-  invalidFields,
-  invalidSchema,
+  filesWithInvalidFields,
+  schemaErrorsOf,
   filesToValidate,
   type InvalidFile,
 } from '../text/invalid.js';
-import { changesOf, type TreeStatus } from '../scan/uncommitted.js';
-import { isSeen } from '../write/crossed.js';
-import { materialise, since, type Materialised } from '../write/materialise.js';
-import { findMoves, type Moves } from '../scan/moves.js';
-import { forbiddenChanges, withoutForbidden } from './forbidden.js';
-import { rebased, textOfEntry } from '../text/editedBase.js';
-import { record, type RecordedEntries } from './record.js';
-import { recoverIntents } from '../write/recover.js';
-import { revive, type RestoredFiles } from './revival.js';
+import { uncommittedChangesOf, type TreeStatus } from '../scan/uncommitted.js';
+import { hadSeenCurrentVersion } from '../write/conflictingDeletes.js';
+import {
+  materialise,
+  withoutEarlierFailures,
+  type MaterialiseResult,
+} from '../write/materialise.js';
+import { findMoves, type DetectedMoves } from '../scan/moves.js';
+import { forbiddenChanges, withoutForbiddenChanges } from './forbidden.js';
+import { withBasesAfterCommit, textOfEntry } from '../text/editedBase.js';
+import { addScanToDraft, type ScanToDraftResult } from './record.js';
+import { recoverInterruptedWrites } from '../write/recover.js';
+import { reviveInDraft, type RestoredFiles } from './revival.js';
 import { withoutCaseCollisions } from '../write/caseCollisions.js';
-import { scan, type Scan } from '../scan/scan.js';
+import { scan, type ScanResult } from '../scan/scan.js';
 import type { Schema } from '../fields/schema.js';
-import { noteSent } from '../text/sent.js';
-import { adoptFiles } from './adoptFiles.js';
+import { noteStrongSentFiles } from '../text/strongSentFiles.js';
+import { reconcileExistingFiles } from './adoptFiles.js';
 import { parseSchema } from '../fields/parseSchema.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { TreeState } from '../snapshot/state.js';
-import { isUnder, type Refused } from '../paths/names.js';
+import { matchesPathFilter, type SkippedPath } from '../paths/names.js';
 
 export interface CommitOptions {
   readonly message: string | null;
@@ -58,7 +62,7 @@ export interface CommitOptions {
 }
 
 /** The part of a commit that the consensus group decided. */
-export interface StrongPart {
+export interface StrongCommitInfo {
   /** The index of the entry in the strong log. */
   readonly index: number;
   readonly term: number;
@@ -69,12 +73,12 @@ export interface StrongPart {
   readonly receipt: string | null;
 }
 
-export interface Committed {
+export interface CommitOutcome {
   /** Null if there was nothing to do, or if the group decided everything. */
   readonly commit: Commit | null;
-  readonly strong?: StrongPart;
+  readonly strong?: StrongCommitInfo;
   readonly ops: number;
-  readonly refused: readonly Refused[];
+  readonly refused: readonly SkippedPath[];
   /**
    * Files saved by an editor that hadn't loaded incoming changes. They have those changes again.
    */
@@ -83,7 +87,7 @@ export interface Committed {
   readonly invalid?: readonly InvalidFile[];
   /** The number of earlier commits that were made again because the clock had been ahead. */
   readonly remade?: number;
-  readonly materialised: Materialised | null;
+  readonly materialised: MaterialiseResult | null;
 }
 
 type Fill = (draft: Draft) => void;
@@ -135,19 +139,21 @@ export class WorkCopy {
   }
 
   /** Takes the lock, completes interrupted or outstanding writes to the files, then runs `work`. */
-  async transact<T>(work: (state: TreeState, finished: Materialised) => Promise<T>): Promise<T> {
+  async transact<T>(
+    work: (state: TreeState, finished: MaterialiseResult) => Promise<T>,
+  ): Promise<T> {
     await this.flushGroup();
     return this.replica.transact(() => this.settled(work), this.lockTimeoutMs);
   }
 
   private async settled<T>(
-    work: (state: TreeState, finished: Materialised) => Promise<T>,
+    work: (state: TreeState, finished: MaterialiseResult) => Promise<T>,
   ): Promise<T> {
     const state = await this.treeState();
     await state.cutTornEnd();
     const schemaHash = hashOfSchema(state);
-    await recoverIntents(this.materialiseInput(state));
-    await adoptFiles(this.materialiseInput(state));
+    await recoverInterruptedWrites(this.materialiseInput(state));
+    await reconcileExistingFiles(this.materialiseInput(state));
     const result = await work(state, await this.materialise(state));
     if (hashOfSchema(state) !== schemaHash) await this.revalidateFields(state);
     await state.compact();
@@ -158,7 +164,7 @@ export class WorkCopy {
   private async revalidateFields(state: TreeState): Promise<void> {
     const schema = this.schemaOrNone();
     const judged = filesToValidate(state, schema).map((entry) => {
-      const invalid = invalidFields(this.dir, [entry.path], schema).length > 0;
+      const invalid = filesWithInvalidFields(this.dir, [entry.path], schema).length > 0;
       return invalid === entry.invalid ? entry : { ...entry, invalid };
     });
     const put = judged.filter((entry) => state.entries.get(entry.path) !== entry);
@@ -175,12 +181,12 @@ export class WorkCopy {
     return orNull(() => this.schema()) ?? parseSchema('');
   }
 
-  protected materialise(state: TreeState): Promise<Materialised> {
+  protected materialise(state: TreeState): Promise<MaterialiseResult> {
     return materialise(this.materialiseInput(state));
   }
 
   /** Makes the files match the view. */
-  async updateFiles(): Promise<Materialised> {
+  async updateFiles(): Promise<MaterialiseResult> {
     return this.transact((_state, finished) => Promise.resolve(finished));
   }
 
@@ -199,7 +205,7 @@ export class WorkCopy {
     const vanished = limited.vanished.filter(({ node }) => this.replica.view.record(node).shown);
     const files = limited.added.filter(({ type }) => type !== 'folder');
     return {
-      changes: changesOf({ ...limited, vanished }, moves),
+      changes: uncommittedChangesOf({ ...limited, vanished }, moves),
       refused: limited.refused,
       denied: forbiddenChanges({ replica: this.replica, state }, limited, moves),
       ambiguous: moves.ambiguous,
@@ -212,10 +218,10 @@ export class WorkCopy {
 
   private invalid(
     state: TreeState,
-    { added, modified, vanished }: Scan,
+    { added, modified, vanished }: ScanResult,
     under?: readonly string[],
   ): readonly InvalidFile[] {
-    const broken = invalidSchema(SCHEMA_PATH, () => this.schema());
+    const broken = schemaErrorsOf(SCHEMA_PATH, () => this.schema());
     const schema = this.schemaOrNone();
     const edited = [...added, ...modified].filter(({ type }) => type === 'file');
     const changed = new Set([...edited, ...vanished].map(({ path }) => path));
@@ -224,22 +230,22 @@ export class WorkCopy {
     const others = changed.has(SCHEMA_PATH)
       ? filesToValidate(state, schema).map(({ path }) => path)
       : state.entries.invalidPaths();
-    const paths = others.filter((path) => isUnder(path, under));
+    const paths = others.filter((path) => matchesPathFilter(path, under));
     const all = [...edited.map(({ path }) => path), ...paths.filter((path) => !changed.has(path))];
-    return [...broken, ...invalidFields(this.dir, all.sort(), schema)];
+    return [...broken, ...filesWithInvalidFields(this.dir, all.sort(), schema)];
   }
 
   private scan(
     state: TreeState,
     under?: readonly string[],
     progress?: (files: number) => void,
-  ): Scan {
+  ): ScanResult {
     const options = { nowMs: this.now(), ...(under && { under }), ...(progress && { progress }) };
     const { replica, dir } = this;
     return withoutCaseCollisions({ replica, dir, state }, scan(dir, state, options));
   }
 
-  private moves(found: Scan): Moves {
+  private moves(found: ScanResult): DetectedMoves {
     if (found.added.length === 0 || found.vanished.length === 0) {
       return { moved: new Map(), ambiguous: [] };
     }
@@ -254,16 +260,16 @@ export class WorkCopy {
   }
 
   /** Commits changes on disk; durable when resolved. */
-  async commit(options: CommitOptions): Promise<Committed> {
+  async commit(options: CommitOptions): Promise<CommitOutcome> {
     const remade = await restampFutureCommits(this);
     return this.transact(async (state) => {
       const { replica } = this;
       const draft = await replica.author.draft(options.message);
-      const revived = revive(draft, state, options.restored?.deleted ?? []);
+      const revived = reviveInDraft(draft, state, options.restored?.deleted ?? []);
       const recorded = await this.record(state, draft, options);
       const { refused, late } = recorded;
       const { last, ops } = draft.isEmpty ? NO_COMMIT : replica.author.commit(draft);
-      const changes = last === null ? recorded : rebased(replica, recorded);
+      const changes = last === null ? recorded : withBasesAfterCommit(replica, recorded);
       // Records new stat signatures even without a commit, so that the next scan can skip those
       // files.
       if (last !== null || changes.put.length + changes.removed.length > 0) {
@@ -276,7 +282,7 @@ export class WorkCopy {
       const marked = recorded.put.flatMap(({ path, invalid }) => (invalid ? [path] : []));
       const notices = last && {
         late,
-        invalid: invalidFields(this.dir, marked, this.schemaOrNone()),
+        invalid: filesWithInvalidFields(this.dir, marked, this.schemaOrNone()),
       };
       return { commit: last, ops, refused, remade, materialised, ...notices };
     });
@@ -285,9 +291,9 @@ export class WorkCopy {
   /** Adds changes on disk to a draft. */
   private async record(
     state: TreeState,
-    draft: Edits,
+    draft: OpSink,
     options: CommitOptions,
-  ): Promise<RecordedEntries> {
+  ): Promise<ScanToDraftResult> {
     const { replica, dir } = this;
     const { force = false, restored, undeleted = NONE, unattended = false } = options;
     const found = this.scan(state, options.under, options.progress);
@@ -295,37 +301,37 @@ export class WorkCopy {
     const meant = force ? found : withoutLargeOrSecret(this, found, moves, restored?.paths);
     // A restore must not fail because of files that it didn't write.
     const leavesAll = options.leavesAll ?? (restored && !isAnyChanged(meant, restored.paths));
-    const allowed = withoutForbidden({ replica, state }, meant, moves, leavesAll);
+    const allowed = withoutForbiddenChanges({ replica, state }, meant, moves, leavesAll);
     const isLeft = ({ path }: TreeEntry): boolean => undeleted.has(path);
     const isAsLeft = (entry: TreeEntry): boolean =>
-      isSeen({ replica, state }, entry) && !isElsewhere(replica, entry);
+      hadSeenCurrentVersion({ replica, state }, entry) && !isElsewhere(replica, entry);
     const isCrossed = allowed.vanished.some((entry) => isLeft(entry) && !isAsLeft(entry));
     const vanished = allowed.vanished.filter((entry) => isCrossed || !isLeft(entry));
     const limited = { ...allowed, vanished };
-    if (unattended && !force) stopMassChange(state.entries.size, limited, moves);
+    if (unattended && !force) refuseMassChange(state.entries.size, limited, moves);
     const literal = force || restored !== undefined;
     const schema = this.schemaOrNone();
     const input = { replica, dir, state, schema, draft, nowMs: this.now(), literal };
-    return record(input, limited, moves);
+    return addScanToDraft(input, limited, moves);
   }
 
   /** Adds a change, or the changes on disk, to the caller's draft; commits nothing. */
   async plan(
-    draft: Edits,
-    change: CommitOptions | ((draft: Edits) => void),
-  ): Promise<readonly Refused[]> {
+    draft: OpSink,
+    change: CommitOptions | ((draft: OpSink) => void),
+  ): Promise<readonly SkippedPath[]> {
     await restampFutureCommits(this);
     return this.transact(async (state) => {
       await this.replica.author.ownLog();
       if (typeof change === 'function') return (change(draft), []);
       const { put, refused } = await this.record(state, draft, change);
-      await noteSent(this.replica, state, put);
+      await noteStrongSentFiles(this.replica, state, put);
       return refused;
     });
   }
 
   /** Commits a change that doesn't come from a scan, and updates the files. */
-  change(message: string | null, fill: Fill): Committed | Promise<Committed> {
+  change(message: string | null, fill: Fill): CommitOutcome | Promise<CommitOutcome> {
     if (!this.grouped) return this.changeAlone(message, fill);
     // Skips the awaits for state that is loaded already. A batch makes thousands of changes a
     // second.
@@ -333,18 +339,21 @@ export class WorkCopy {
     return this.beginGroup().then(() => this.commitFilled(message, fill));
   }
 
-  private async changeAlone(message: string | null, fill: Fill): Promise<Committed> {
+  private async changeAlone(message: string | null, fill: Fill): Promise<CommitOutcome> {
     await restampFutureCommits(this);
     return this.transact(async (state, before) => {
       await this.replica.author.ownLog();
       const committed = this.commitFilled(message, fill);
       if (committed.commit === null) return committed;
       await this.replica.flush(await this.signer());
-      return { ...committed, materialised: since(before, await this.materialise(state)) };
+      return {
+        ...committed,
+        materialised: withoutEarlierFailures(before, await this.materialise(state)),
+      };
     });
   }
 
-  private commitFilled(message: string | null, fill: Fill): Committed {
+  private commitFilled(message: string | null, fill: Fill): CommitOutcome {
     const draft = this.replica.author.draftInLog(message);
     fill(draft);
     const { last, ops } = draft.isEmpty ? NO_COMMIT : this.replica.author.commit(draft);
@@ -389,7 +398,7 @@ export class WorkCopy {
   }
 }
 
-function isAnyChanged({ added, modified }: Scan, paths: ReadonlySet<string>): boolean {
+function isAnyChanged({ added, modified }: ScanResult, paths: ReadonlySet<string>): boolean {
   return [...added, ...modified].some(({ path }) => paths.has(path));
 }
 

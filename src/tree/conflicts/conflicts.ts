@@ -10,17 +10,17 @@ import { ATTRIBUTE } from '../../core/model/op.js';
 import { shownFields, type ShownField } from '../../crdt/registry.js';
 import type { Placement } from '../../crdt/tree.js';
 import type { CommitRef } from '../../repo/history/history.js';
-import { childrenOfNamesakes, key, parseChild } from '../../repo/index/tables.js';
+import { childPrefixForSharedName, key, parseChildKey } from '../../repo/index/tables.js';
 import type { Replica } from '../../repo/replica.js';
-import type { Entry } from '../../repo/view.js';
-import { clashesIn } from './coveredClashes.js';
-import { contentSides, mayBeText } from './contentSides.js';
-import { withLatest } from '../fields/latestDate.js';
-import { joinPath, parentPath, isUnder } from '../paths/names.js';
+import type { ViewEntry } from '../../repo/view.js';
+import { groupClashesByField } from './coveredClashes.js';
+import { contentConflictSides, isFileWithoutStrongState } from './contentSides.js';
+import { resolveByLatestDate } from '../fields/latestDate.js';
+import { joinPath, parentPath, matchesPathFilter } from '../paths/names.js';
 import { textClashes, type TextClash } from './textClashes.js';
-import { overruled } from '../fields/owned.js';
-import { losingMoves, undoneDeletes } from './treeConflicts.js';
-import { contestedNodes } from '../fields/contested.js';
+import { fieldsWithIgnoredWrites } from '../fields/owned.js';
+import { losingMoves, conflictingDeletes } from './treeConflicts.js';
+import { possiblyConflictedNodes } from '../fields/contested.js';
 
 export type Conflict = { readonly node: NodeId; readonly path: string } & (
   | {
@@ -36,7 +36,7 @@ export type Conflict = { readonly node: NodeId; readonly path: string } & (
   /**
    * `node` keeps the name. `others` show with a suffix, in the order in which they got the name.
    */
-  | { readonly kind: 'name'; readonly others: readonly Entry[] }
+  | { readonly kind: 'name'; readonly others: readonly ViewEntry[] }
   /** Moves without effect, newest first: a later move won, or they would have made a cycle. */
   | { readonly kind: 'move'; readonly moves: readonly Placement[] }
 );
@@ -48,7 +48,7 @@ export function countConflicts(replica: Replica): number {
 /** Conflicts at or below the given paths, sorted by path. */
 export function listConflicts(replica: Replica, under?: readonly string[]): readonly Conflict[] {
   return [...inWorknodes(replica), ...inNames(replica)]
-    .filter((conflict) => namesOf(conflict).some((path) => isUnder(path, under)))
+    .filter((conflict) => pathsOfConflict(conflict).some((path) => matchesPathFilter(path, under)))
     .sort((a, b) => (a.path === b.path ? (a.kind < b.kind ? -1 : 1) : a.path < b.path ? -1 : 1));
 }
 
@@ -59,7 +59,10 @@ export function hasConflict(replica: Replica, node: NodeId): boolean {
 }
 
 /** Whether a worknode has conflicts of its own, or another one has its name. */
-export function isConflicted(replica: Replica, { node, path, united }: Entry): boolean {
+export function hasConflictOrSharedName(
+  replica: Replica,
+  { node, path, united }: ViewEntry,
+): boolean {
   const { view } = replica;
   const { placed } = view.record(node);
   if (hasConflict(replica, node)) return true;
@@ -68,32 +71,34 @@ export function isConflicted(replica: Replica, { node, path, united }: Entry): b
 }
 
 /** The paths by which a user can select a conflict. */
-export function namesOf(conflict: Conflict): readonly string[] {
+export function pathsOfConflict(conflict: Conflict): readonly string[] {
   const others = conflict.kind === 'name' ? conflict.others.map((other) => other.path) : [];
   return [conflict.path, ...others];
 }
 
 function* inWorknodes(replica: Replica): Iterable<Conflict> {
-  for (const node of contestedNodes(replica)) {
+  for (const node of possiblyConflictedNodes(replica)) {
     const path = replica.view.pathOf(node);
     if (path !== null) yield* inWorknode(replica, node, path);
   }
 }
 
 function* inWorknode(replica: Replica, node: NodeId, path: string): Iterable<Conflict> {
-  const { open, covered } = clashesIn(replica, node, path);
+  const { open, covered } = groupClashesByField(replica, node, path);
   for (const place of open) yield { node, path, kind: 'text', place };
   for (const shown of shownFields(replica.view.record(node).fields)) {
-    const isContent = shown.path[0] === ATTRIBUTE.body && mayBeText(replica, node);
-    const own = isContent ? contentSides(replica, node, shown) : withLatest(replica, node, shown);
+    const isContent = shown.path[0] === ATTRIBUTE.body && isFileWithoutStrongState(replica, node);
+    const own = isContent
+      ? contentConflictSides(replica, node, shown)
+      : resolveByLatestDate(replica, node, shown);
     const { losers = [], places = [] } = covered.get(shown.path.join('.')) ?? {};
     const field = { ...own, losers: [...own.losers, ...losers] };
     if (field.losers.length > 0) yield { node, path, kind: kindOf(field), field, places };
   }
-  for (const field of overruled(replica, node)) {
+  for (const field of fieldsWithIgnoredWrites(replica, node)) {
     yield { node, path, kind: kindOf(field), field };
   }
-  const deletes = undoneDeletes(replica, node);
+  const deletes = conflictingDeletes(replica, node);
   if (deletes.length > 0) yield { node, path, kind: 'delete', deletes };
   const moves = losingMoves(replica, node);
   if (moves.length > 0) yield { node, path, kind: 'move', moves };
@@ -106,7 +111,7 @@ function kindOf({ path, type, losers }: ShownField): 'field' | 'type' | 'body' {
 
 function* inNames(replica: Replica): Iterable<Conflict> {
   const { view } = replica;
-  const wanted = ({ node, path, name }: Entry): string =>
+  const wanted = ({ node, path, name }: ViewEntry): string =>
     joinPath(parentPath(path), view.record(node).placed?.name ?? name);
   for (const [path, others] of groupBy(suffixed(replica), wanted)) {
     const keeper = view.entry(path);
@@ -115,10 +120,10 @@ function* inNames(replica: Replica): Iterable<Conflict> {
 }
 
 /** Entries that show under another name than their own, because a sibling has it. */
-function* suffixed(replica: Replica): Iterable<Entry> {
+function* suffixed(replica: Replica): Iterable<ViewEntry> {
   const { view } = replica;
   const united = new Set<string>();
-  const shownOf = (nodes: readonly NodeId[]): Map<string, Entry> => {
+  const shownOf = (nodes: readonly NodeId[]): Map<string, ViewEntry> => {
     const entries = nodes.flatMap((node) => view.entryOf(node) ?? []);
     return new Map(entries.map((entry) => [entry.path, entry]));
   };
@@ -130,9 +135,9 @@ function* suffixed(replica: Replica): Iterable<Entry> {
 
 function* differing(
   { view }: Replica,
-  entries: Iterable<Entry>,
+  entries: Iterable<ViewEntry>,
   united: Set<string>,
-): Iterable<Entry> {
+): Iterable<ViewEntry> {
   for (const entry of entries) {
     if (entry.type === 'folder' && entry.united.length > 1) united.add(entry.path);
     if (entry.name !== view.record(entry.node).placed?.name) yield entry;
@@ -142,6 +147,8 @@ function* differing(
 /** Groups of shown worknodes with the same name in the same folder. */
 function* namesakes({ tables }: Replica): Iterable<readonly NodeId[]> {
   for (const [at] of tables.prefix(key.table('namesakes'))) {
-    yield [...tables.prefix(childrenOfNamesakes(at))].map(([child]) => parseChild(child).node);
+    yield [...tables.prefix(childPrefixForSharedName(at))].map(
+      ([child]) => parseChildKey(child).node,
+    );
   }
 }

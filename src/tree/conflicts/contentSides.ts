@@ -5,24 +5,28 @@
  * such conflicts.
  */
 import type { NodeId } from '../../core/model/ids.js';
-import { ATTRIBUTE, type Op, BODY } from '../../core/model/op.js';
+import { ATTRIBUTE, type Op, BODY_FIELD_PATH } from '../../core/model/op.js';
 import { register } from '../../crdt/register.js';
 import { fieldState, type FieldLoser, type ShownField } from '../../crdt/registry.js';
 import type { Value } from '../../crdt/value.js';
-import { hiddenText, newestEdit, newestUnseenEdit } from '../../repo/fold/hiddenText.js';
+import {
+  newestHiddenEditStamp,
+  newestEditStamp,
+  newestUnseenEditStamp,
+} from '../../repo/fold/hiddenText.js';
 import type { Replica } from '../../repo/replica.js';
-import { settleField } from '../fields/fieldOps.js';
+import { resolveFieldOps } from '../fields/fieldOps.js';
 
 /** Whether a worknode is a file that the strong log hasn't touched, so that its text can merge. */
-export function mayBeText({ view }: Replica, node: NodeId): boolean {
+export function isFileWithoutStrongState({ view }: Replica, node: NodeId): boolean {
   return view.typeOf(node) === 'file' && view.record(node).strong === null;
 }
 
 /** The content that a file shows, and those that lost against it, newest first. */
-export function contentSides(replica: Replica, node: NodeId, body: ShownField): ShownField {
+export function contentConflictSides(replica: Replica, node: NodeId, body: ShownField): ShownField {
   const { view, history } = replica;
   const record = view.record(node);
-  const written = fieldState(record.fields, BODY, register).entries;
+  const written = fieldState(record.fields, BODY_FIELD_PATH, register).entries;
   const losers = written.flatMap(({ value, at }): FieldLoser[] =>
     value === undefined ? [] : [{ value, at, type: register }],
   );
@@ -32,27 +36,27 @@ export function contentSides(replica: Replica, node: NodeId, body: ShownField): 
     const typedAt =
       document === null || loser === undefined
         ? null
-        : newestUnseenEdit(history, document, loser.at);
+        : newestUnseenEditStamp(history, document, loser.at);
     const madeText = written.find(({ value }) => value === undefined);
-    const newestAt = document && newestEdit(history, document);
+    const newestAt = document && newestEditStamp(history, document);
     const at = typedAt ?? madeText?.at ?? newestAt ?? body.at;
     return { ...body, value: view.text(node), at, losers };
   }
-  const typedAt = hiddenText(history, record);
+  const typedAt = newestHiddenEditStamp(history, record);
   const whole = body.losers.filter(({ value }) => value !== undefined);
   if (typedAt === null) return { ...body, losers: whole };
   return { ...body, losers: [{ value: view.text(node), at: typedAt, type: register }, ...whole] };
 }
 
 /** Operations that make a file show `value` and settle its conflicts. */
-export function settleContent(
+export function resolveContentOps(
   replica: Replica,
   node: NodeId,
   value: Value | undefined,
 ): readonly Op[] {
   const isText = typeof value === 'string';
   return [
-    ...settleField(replica, node, BODY, register, isText ? undefined : value),
-    ...settleField(replica, node, [ATTRIBUTE.format], register, isText ? 'text' : 'whole'),
+    ...resolveFieldOps(replica, node, BODY_FIELD_PATH, register, isText ? undefined : value),
+    ...resolveFieldOps(replica, node, [ATTRIBUTE.format], register, isText ? 'text' : 'whole'),
   ];
 }

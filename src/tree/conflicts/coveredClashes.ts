@@ -9,12 +9,12 @@ import type { FieldLoser } from '../../crdt/registry.js';
 import { set } from '../../crdt/set.js';
 import type { Replica } from '../../repo/replica.js';
 import { isScalar } from '../fields/field.js';
-import { parseFields } from '../fields/frontMatter.js';
-import { readFieldOf } from '../fields/latestDate.js';
+import { parseFrontMatterFields } from '../fields/frontMatter.js';
+import { fieldWithDateResolved } from '../fields/latestDate.js';
 import { supportsFields } from '../text/renderFields.js';
-import { stampOf, textClashes, type TextClash } from './textClashes.js';
+import { stampOfTextOp, textClashes, type TextClash } from './textClashes.js';
 
-export interface CoveredClashes {
+export interface FieldTextClashes {
   readonly losers: readonly FieldLoser[];
   /** Text clashes that are settled together with the field. */
   readonly places: readonly TextClash[];
@@ -24,20 +24,23 @@ export interface CoveredClashes {
  * Splits a file's text clashes. Those within a field's value are in `covered`, by field name; the
  * rest are in `open`.
  */
-export function clashesIn(
+export function groupClashesByField(
   replica: Replica,
   node: NodeId,
   path: string,
-): { readonly open: readonly TextClash[]; readonly covered: ReadonlyMap<string, CoveredClashes> } {
-  const covered = new Map<string, CoveredClashes>();
+): {
+  readonly open: readonly TextClash[];
+  readonly covered: ReadonlyMap<string, FieldTextClashes>;
+} {
+  const covered = new Map<string, FieldTextClashes>();
   const all = textClashes(replica, node);
   const matter =
-    all.length > 0 && supportsFields(path) ? parseFields(replica.view.text(node)) : null;
+    all.length > 0 && supportsFields(path) ? parseFrontMatterFields(replica.view.text(node)) : null;
   if (matter?.ok !== true) return { open: all, covered };
   const open = all.filter((place) => {
     const [start, end] = place.clash.range;
     const entry = matter.entries.find(({ slot }) => slot[0] <= start && end <= slot[1]);
-    const field = entry && readFieldOf(replica, node, entry.key);
+    const field = entry && fieldWithDateResolved(replica, node, entry.key);
     // A set shows the items of both sides.
     if (field?.type.number === set.number) return false;
     const losers = field?.value === undefined ? [] : listsIn(replica, place);
@@ -58,9 +61,9 @@ function listsIn(replica: Replica, { clash, kept }: TextClash): readonly FieldLo
     { text: clash.lost, by: clash.lostBy },
   ];
   return sides.flatMap(({ text, by }) => {
-    const matter = parseFields(`---\nvalue: ${text}\n---\n`);
+    const matter = parseFrontMatterFields(`---\nvalue: ${text}\n---\n`);
     const value = matter.ok ? matter.entries[0]?.value : undefined;
     if (value === undefined || isScalar(value)) return [];
-    return [{ value, at: stampOf(replica, by), type: register }];
+    return [{ value, at: stampOfTextOp(replica, by), type: register }];
   });
 }

@@ -10,11 +10,11 @@ import { commitsOfChange } from '../../repo/history/change.js';
 import type { CommitRef } from '../../repo/history/history.js';
 import type { Replica } from '../../repo/replica.js';
 import { listConflicts, type Conflict } from './conflicts.js';
-import { lastPath } from '../paths/lastPath.js';
+import { lastKnownPath } from '../paths/lastPath.js';
 import { joinPath } from '../paths/names.js';
-import { unseenChildOf } from './treeConflicts.js';
+import { childUnseenByDelete } from './treeConflicts.js';
 
-export interface Overridden {
+export interface OverriddenChange {
   readonly node: NodeId;
   readonly kind: 'delete' | 'move' | 'name';
   /** The path at which it shows. */
@@ -28,10 +28,10 @@ export interface Overridden {
 }
 
 /** At most one for each worknode. */
-export function overriddenHere(replica: Replica): readonly Overridden[] {
+export function overriddenOwnChanges(replica: Replica): readonly OverriddenChange[] {
   const own = replica.author.log;
   if (own === null) return [];
-  const found = new Map<NodeId, Overridden>();
+  const found = new Map<NodeId, OverriddenChange>();
   for (const conflict of listConflicts(replica)) {
     const each = overriddenIn(replica, conflict, (at) => stampLog(at) === own);
     if (each !== null && found.get(each.node)?.kind !== 'delete') found.set(each.node, each);
@@ -43,7 +43,7 @@ function overriddenIn(
   replica: Replica,
   conflict: Conflict,
   isOwn: (at: Stamp) => boolean,
-): Overridden | null {
+): OverriddenChange | null {
   const { view } = replica;
   const { node, path } = conflict;
   const by = view.record(node).placed?.at ?? '';
@@ -69,14 +69,19 @@ function overriddenIn(
   }
 }
 
-function deleteIn(replica: Replica, node: NodeId, path: string, deleted: CommitRef): Overridden {
+function deleteIn(
+  replica: Replica,
+  node: NodeId,
+  path: string,
+  deleted: CommitRef,
+): OverriddenChange {
   const { fold, history } = replica;
   // The user saw the state before this change. The change's own past may include commits that
-  // weren't written to disk yet (`crossed.ts`).
+  // weren't written to disk yet (`conflictingDeletes.ts`).
   const [first = deleted] = commitsOfChange(history, deleted);
   const before = { log: first.log, seq: first.seq - 1 };
   const was = fold.deletes.placementBy(node, before);
-  const news = unseenChildOf(replica, node, deleted);
+  const news = childUnseenByDelete(replica, node, deleted);
   return {
     node,
     kind: 'delete',
@@ -104,7 +109,7 @@ function lastWorkOn(replica: Replica, node: NodeId, before: CommitRef): Stamp | 
 }
 
 function pathOf({ view }: Replica, { parent, name }: Placement): string {
-  return joinPath(lastPath(view, parent), name);
+  return joinPath(lastKnownPath(view, parent), name);
 }
 
 function stampOf({ history }: Replica, ref: CommitRef): Stamp {

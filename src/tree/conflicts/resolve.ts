@@ -8,27 +8,27 @@ import { groupBy } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { showId, type NodeId } from '../../core/model/ids.js';
 import type { Op } from '../../core/model/op.js';
-import { pathWord, quotedIfNeeded } from '../../core/text/shellWord.js';
+import { pathAsShellArgument, shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import { suffixedName } from '../../crdt/names.js';
 import { fieldTypeNamed, type AnyFieldType } from '../../crdt/registry.js';
 import { makesCycle } from '../../crdt/tree.js';
 import type { Replica } from '../../repo/replica.js';
-import type { Entry } from '../../repo/view.js';
+import type { ViewEntry } from '../../repo/view.js';
 import { chooseSide } from './chooseSide.js';
 import { listConflicts, type Conflict } from './conflicts.js';
-import { mayBeText, settleContent } from './contentSides.js';
-import { deleteOps, type ChangeCommitter, type WorkFolder } from '../commit/edit.js';
-import { asField, type Crdt, type FieldValue } from '../fields/field.js';
-import { settleField } from '../fields/fieldOps.js';
+import { isFileWithoutStrongState, resolveContentOps } from './contentSides.js';
+import { deleteOps, type ChangeCommitter, type WorkCopyWithoutCommit } from '../commit/edit.js';
+import { asField, type CrdtName, type FieldValue } from '../fields/field.js';
+import { resolveFieldOps } from '../fields/fieldOps.js';
 import { crdtOfKind } from '../fields/fieldSpec.js';
-import { badName, baseName, joinPath, parentPath } from '../paths/names.js';
-import { addAll } from '../fields/owned.js';
+import { whyBadName, baseName, joinPath, parentPath } from '../paths/names.js';
+import { addOpsUnlessOwned } from '../fields/owned.js';
 import { fieldsShown } from '../text/renderFile.js';
-import { settleClashes, versionOf } from './textClashes.js';
+import { resolveClashOps, chosenClashText } from './textClashes.js';
 import { parseValue } from '../fields/assignments.js';
-import type { Committed } from '../commit/workCopy.js';
+import type { CommitOutcome } from '../commit/workCopy.js';
 
-export type Choice =
+export type ConflictChoice =
   | { readonly take: 'mine' | 'theirs' }
   /** As typed; the schema decides how to read it. */
   | { readonly take: 'value'; readonly text: string };
@@ -37,10 +37,10 @@ export interface ResolveRequest {
   readonly path: string;
   /** Selects among the conflicts at the path. */
   readonly matches: (conflict: Conflict) => boolean;
-  readonly choice: Choice;
+  readonly choice: ConflictChoice;
 }
 
-export interface Resolved extends Committed {
+export interface ResolveOutcome extends CommitOutcome {
   readonly resolved: number;
   readonly remaining: number;
 }
@@ -50,11 +50,11 @@ const ROUNDS_MAX = 3;
 
 /** Throws `not_found` if there is nothing to settle; `usage`, `invalid`, `exists`, `conflict`. */
 export async function resolveConflicts(
-  work: WorkFolder,
+  work: WorkCopyWithoutCommit,
   options: ResolveRequest,
-  by: ChangeCommitter<Committed>,
+  by: ChangeCommitter<CommitOutcome>,
   rounds = ROUNDS_MAX,
-): Promise<Resolved> {
+): Promise<ResolveOutcome> {
   const { replica } = work;
   const { path, choice } = options;
   const matching = (): readonly Conflict[] =>
@@ -69,7 +69,7 @@ export async function resolveConflicts(
     for (const op of textOpsOf(replica, conflicts, choice)) draft.add(op);
     for (const conflict of conflicts) {
       const ops = resolutionOps(work, conflict, choice, path);
-      addAll(draft, replica, ops, strongResolutionHint(conflict, choice));
+      addOpsUnlessOwned(draft, replica, ops, strongResolutionHint(conflict, choice));
     }
   });
   // Resolving can cause a new conflict: a renamed folder may reappear when its last file is
@@ -81,12 +81,19 @@ export async function resolveConflicts(
 }
 
 /** A typed value applies only to the conflicts that can take a value, if there are any. */
-function conflictsForChoice({ take }: Choice, conflicts: readonly Conflict[]): readonly Conflict[] {
+function conflictsForChoice(
+  { take }: ConflictChoice,
+  conflicts: readonly Conflict[],
+): readonly Conflict[] {
   const valued = conflicts.filter(({ kind }) => kind !== 'delete' && kind !== 'move');
   return take === 'value' && valued.length > 0 ? valued : conflicts;
 }
 
-function checkMatches(path: string, { take }: Choice, conflicts: readonly Conflict[]): void {
+function checkMatches(
+  path: string,
+  { take }: ConflictChoice,
+  conflicts: readonly Conflict[],
+): void {
   if (conflicts.length === 0) {
     throw new WnError('not_found', `nothing to resolve at ${path}`, { hint: 'see: wn conflicts' });
   }
@@ -102,17 +109,17 @@ function checkMatches(path: string, { take }: Choice, conflicts: readonly Confli
 }
 
 /** Only the group can settle conflicts about its own decisions. */
-function strongResolutionHint(conflict: Conflict, choice: Choice): string {
-  const answer = quotedIfNeeded(choice.take === 'value' ? choice.text : choice.take);
+function strongResolutionHint(conflict: Conflict, choice: ConflictChoice): string {
+  const answer = shellQuoteIfNeeded(choice.take === 'value' ? choice.text : choice.take);
   const key = 'field' in conflict ? conflict.field.path : [];
-  const field = typeof key[0] === 'string' ? ` --field ${quotedIfNeeded(key.join('.'))}` : '';
-  return `nothing was changed; let the consensus group decide: wn conflicts ${pathWord(conflict.path)}${field} --resolve ${answer} --strong`;
+  const field = typeof key[0] === 'string' ? ` --field ${shellQuoteIfNeeded(key.join('.'))}` : '';
+  return `nothing was changed; let the consensus group decide: wn conflicts ${pathAsShellArgument(conflict.path)}${field} --resolve ${answer} --strong`;
 }
 
 function resolutionOps(
-  work: WorkFolder,
+  work: WorkCopyWithoutCommit,
   conflict: Conflict,
-  choice: Choice,
+  choice: ConflictChoice,
   path: string,
 ): readonly Op[] {
   const { replica } = work;
@@ -138,7 +145,7 @@ function resolutionOps(
 function textOpsOf(
   replica: Replica,
   conflicts: readonly Conflict[],
-  choice: Choice,
+  choice: ConflictChoice,
 ): readonly Op[] {
   const chosen = conflicts.flatMap((conflict) => {
     const { node } = conflict;
@@ -150,16 +157,16 @@ function textOpsOf(
     return places.map((place) => ({ node, place, version: place.kept }));
   });
   return [...groupBy(chosen, ({ node }) => node)].flatMap(([node, clashes]) =>
-    settleClashes(replica, node, clashes),
+    resolveClashOps(replica, node, clashes),
   );
 }
 
 function textChosen(
   replica: Replica,
   { node, place }: Extract<Conflict, { kind: 'text' }>,
-  choice: Choice,
+  choice: ConflictChoice,
 ): string {
-  if (choice.take !== 'value') return versionOf(replica, node, place, choice.take);
+  if (choice.take !== 'value') return chosenClashText(replica, node, place, choice.take);
   // Adds the newline that a value typed in a shell lacks, if the value replaces whole lines.
   return place.kept.endsWith('\n') && !choice.text.endsWith('\n')
     ? `${choice.text}\n`
@@ -174,22 +181,26 @@ function noValue(what: string): WnError {
 
 type FieldConflict = Extract<Conflict, { kind: 'field' | 'type' | 'body' }>;
 
-function fieldOps(work: WorkFolder, conflict: FieldConflict, choice: Choice): readonly Op[] {
+function fieldOps(
+  work: WorkCopyWithoutCommit,
+  conflict: FieldConflict,
+  choice: ConflictChoice,
+): readonly Op[] {
   const { node, field } = conflict;
   if (choice.take === 'value') {
     const [type, value] = typedValue(work, conflict, choice.text);
-    return settleField(work.replica, node, field.path, type, value);
+    return resolveFieldOps(work.replica, node, field.path, type, value);
   }
   const { type, value } = chooseSide(work.replica, node, [field, ...field.losers], choice.take);
-  if (conflict.kind === 'body' && mayBeText(work.replica, node)) {
-    return settleContent(work.replica, node, value);
+  if (conflict.kind === 'body' && isFileWithoutStrongState(work.replica, node)) {
+    return resolveContentOps(work.replica, node, value);
   }
-  return settleField(work.replica, node, field.path, type, value);
+  return resolveFieldOps(work.replica, node, field.path, type, value);
 }
 
 /** Throws `invalid` for a value that the schema refuses. */
 function typedValue(
-  work: WorkFolder,
+  work: WorkCopyWithoutCommit,
   { node, path, field }: FieldConflict,
   text: string,
 ): [AnyFieldType, FieldValue] {
@@ -197,7 +208,7 @@ function typedValue(
   if (field.path.length > 1 || typeof name !== 'string') throw noValue('this');
   const schema = work.schema();
   const kind = schema.kindOf(path, null, name);
-  const crdt = kind === null ? (field.type.name as Crdt) : crdtOfKind(kind);
+  const crdt = kind === null ? (field.type.name as CrdtName) : crdtOfKind(kind);
   const typed = asField(parseValue(text, kind), crdt);
   schema.check(path, null, name, typed.value, fieldsShown(work.replica, node).get(name));
   return [fieldTypeNamed(typed.crdt) ?? field.type, typed.value];
@@ -209,7 +220,7 @@ type NameConflict = Extract<Conflict, { kind: 'name' }>;
 function nameOps(
   replica: Replica,
   conflict: NameConflict,
-  choice: Choice,
+  choice: ConflictChoice,
   path: string,
 ): readonly Op[] {
   const { view } = replica;
@@ -241,8 +252,8 @@ function nameOps(
 }
 
 /** Throws `invalid` for an impossible name, `exists` for a taken one. */
-function freeName({ view }: Replica, entry: Entry, name: string): string {
-  const why = badName(name);
+function freeName({ view }: Replica, entry: ViewEntry, name: string): string {
+  const why = whyBadName(name);
   if (why !== null)
     throw new WnError('invalid', `the name ${name} ${why}`, {
       hint: 'nothing was changed; choose another',
@@ -254,7 +265,7 @@ function freeName({ view }: Replica, entry: Entry, name: string): string {
   });
 }
 
-function rename({ view }: Replica, entry: Entry, name: string): readonly Op[] {
+function rename({ view }: Replica, entry: ViewEntry, name: string): readonly Op[] {
   return entry.united.flatMap((node): Op[] => {
     const { placed } = view.record(node);
     return placed === null ? [] : [{ op: 'place', node, parent: placed.parent, name }];
@@ -266,7 +277,7 @@ type MoveConflict = Extract<Conflict, { kind: 'move' }>;
 function moveOps(
   { view }: Replica,
   { node, path, moves }: MoveConflict,
-  choice: Choice,
+  choice: ConflictChoice,
 ): readonly Op[] {
   if (choice.take === 'value') throw noValue('a move');
   const [lost] = moves;

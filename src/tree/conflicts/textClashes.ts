@@ -6,13 +6,13 @@ import { stamp, type Stamp } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { Op, TextRun } from '../../core/model/op.js';
 import { countCodePoints } from '../../crdt/diff/codepoints.js';
-import type { Head } from '../../crdt/text/op.js';
+import type { TextOpId } from '../../crdt/text/op.js';
 import type { OpenClash } from '../../crdt/text/clashes.js';
 import type { CommitRef } from '../../repo/history/history.js';
 import { key } from '../../repo/index/tables.js';
 import type { Replica } from '../../repo/replica.js';
 import { chooseSide } from './chooseSide.js';
-import { headsOf } from '../text/renderFile.js';
+import { textHeadsOf } from '../text/renderFile.js';
 import { textOps } from '../text/textOps.js';
 
 /** A clash and its surroundings. */
@@ -45,8 +45,11 @@ export function textClashes({ view, fold }: Replica, node: NodeId): readonly Tex
 }
 
 /** Files in which a commit clashes with somebody else's work. */
-export function clashingIn(replica: Replica, { log, seq }: CommitRef): readonly string[] {
-  const isOwn = (head: Head): boolean => head.log === log && head.seq === seq;
+export function pathsClashingInCommit(
+  replica: Replica,
+  { log, seq }: CommitRef,
+): readonly string[] {
+  const isOwn = (head: TextOpId): boolean => head.log === log && head.seq === seq;
   return [...replica.tables.prefix(key.table('clashes'))].flatMap(([at]) => {
     const node = at.slice(2);
     const clashes = replica.fold.documents.clashes(node);
@@ -61,18 +64,18 @@ function isNotBlank(line: string): boolean {
 }
 
 /** The version of a clash that `--resolve mine` keeps, or the other. */
-export function versionOf(
+export function chosenClashText(
   replica: Replica,
   node: NodeId,
   { clash, kept }: TextClash,
   take: 'mine' | 'theirs',
 ): string {
-  const shown = { at: stampOf(replica, clash.keptBy), text: kept };
-  const other = { at: stampOf(replica, clash.lostBy), text: clash.lost };
+  const shown = { at: stampOfTextOp(replica, clash.keptBy), text: kept };
+  const other = { at: stampOfTextOp(replica, clash.lostBy), text: clash.lost };
   return chooseSide(replica, node, [shown, other], take).text;
 }
 
-export function stampOf({ history }: Replica, { log, seq, index }: Head): Stamp {
+export function stampOfTextOp({ history }: Replica, { log, seq, index }: TextOpId): Stamp {
   return stamp((history.record({ log, seq })?.hlc ?? 0n) + BigInt(index), log);
 }
 
@@ -80,7 +83,7 @@ export function stampOf({ history }: Replica, { log, seq, index }: Head): Stamp 
  * Text ops that write the chosen version at each clash. A version that already shows is deleted and
  * inserted again, since only an edit resolves a clash.
  */
-export function settleClashes(
+export function resolveClashOps(
   replica: Replica,
   node: NodeId,
   chosen: readonly { readonly place: TextClash; readonly version: string }[],
@@ -105,5 +108,5 @@ export function settleClashes(
         ...(version === '' ? [] : [[at, version] as const]),
       ];
     });
-  return textOps(replica, node, headsOf(replica, node), runs);
+  return textOps(replica, node, textHeadsOf(replica, node), runs);
 }

@@ -5,13 +5,13 @@
 import { stampLog } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { Placement } from '../../crdt/tree.js';
-import { isOneChange } from '../../repo/history/change.js';
+import { belongToSameChange } from '../../repo/history/change.js';
 import { lostMoves } from '../../repo/fold/deletes.js';
 import type { PlaceOp, NodeRecord } from '../../repo/fold/node.js';
-import { commitOf } from '../../repo/history/frontier.js';
+import { commitOfStamp } from '../../repo/history/frontier.js';
 import type { CommitRef } from '../../repo/history/history.js';
-import { key, parseChild } from '../../repo/index/tables.js';
-import { opsOn } from '../../repo/nodeOps.js';
+import { key, parseChildKey } from '../../repo/index/tables.js';
+import { liveOpsOnNode } from '../../repo/nodeOps.js';
 import type { Replica } from '../../repo/replica.js';
 
 /**
@@ -19,7 +19,7 @@ import type { Replica } from '../../repo/replica.js';
  * the folder's delete, not those of its content. If a folder shows only because it has children,
  * lists its delete only if the author hadn't seen one of them.
  */
-export function undoneDeletes(replica: Replica, node: NodeId): readonly CommitRef[] {
+export function conflictingDeletes(replica: Replica, node: NodeId): readonly CommitRef[] {
   const { view, fold } = replica;
   const record = view.record(node);
   if (!record.shown) return [];
@@ -27,18 +27,22 @@ export function undoneDeletes(replica: Replica, node: NodeId): readonly CommitRe
   return fold.deletes
     .undecided(record)
     .filter((deleted) => !staysWithFolder(replica, record, deleted))
-    .filter((deleted) => open.has(deleted) || unseenChildOf(replica, node, deleted) !== null)
+    .filter((deleted) => open.has(deleted) || childUnseenByDelete(replica, node, deleted) !== null)
     .toSorted((a, b) => (a.log === b.log ? a.seq - b.seq : a.log < b.log ? -1 : 1));
 }
 
 /** A child of a deleted folder that the deleting person hadn't seen; null if there is none. */
-export function unseenChildOf(replica: Replica, folder: NodeId, deleted: CommitRef): NodeId | null {
+export function childUnseenByDelete(
+  replica: Replica,
+  folder: NodeId,
+  deleted: CommitRef,
+): NodeId | null {
   const { tables, view, fold, history } = replica;
   if (view.typeOf(folder) !== 'folder') return null;
   for (const [at] of tables.prefix(key.children(folder))) {
-    const { node } = parseChild(at);
+    const { node } = parseChildKey(at);
     const child = view.record(node);
-    const came = child.placed === null ? null : commitOf(history, child.placed.at);
+    const came = child.placed === null ? null : commitOfStamp(history, child.placed.at);
     if (came === null || history.inPast(deleted, came)) continue;
     if (fold.deletes.sameIn(child, deleted) === undefined) return node;
   }
@@ -66,7 +70,7 @@ export function losingMoves(replica: Replica, node: NodeId): readonly Placement[
 
 /**
  * A losing move with the stamp of its original op. If a user moves a file that others have moved
- * meanwhile, the user's commit first repeats their move (`crossed.ts`). The conflict should name
+ * meanwhile, the user's commit first repeats their move (`conflictingDeletes.ts`). The conflict should name
  * the original author.
  */
 function firstMoveTo(
@@ -77,10 +81,10 @@ function firstMoveTo(
 ): Placement {
   const ref = refOf(move);
   const isRepeated = others.some(
-    (other) => other.at > move.at && isOneChange(replica.history, ref, refOf(other)),
+    (other) => other.at > move.at && belongToSameChange(replica.history, ref, refOf(other)),
   );
   let first: Placement = move;
-  for (const { op, at } of isRepeated ? opsOn(replica, node) : []) {
+  for (const { op, at } of isRepeated ? liveOpsOnNode(replica, node) : []) {
     const isAlike = op.op === 'place' && op.parent === move.parent && op.name === move.name;
     if (isAlike && at < move.at) first = { ...first, at };
   }

@@ -6,18 +6,18 @@
 import { WnError } from '../../core/errors.js';
 import {
   asField,
-  isFieldKey,
+  isValidFieldKey,
   isList,
   isScalar,
-  type Crdt,
+  type CrdtName,
   type Field,
-  type FieldResult,
+  type FieldOrUnset,
   type FieldValue,
   type FieldEdits,
 } from './field.js';
 import { crdtOfKind, type FieldKind } from './fieldSpec.js';
 import type { Schema } from './schema.js';
-import { nodeValue, numeral, parseYaml, plainValue } from './yaml.js';
+import { yamlNodeValue, numericValueOf, parseYaml, parsePlainScalar } from './yaml.js';
 
 export interface Assignment {
   readonly key: string;
@@ -35,7 +35,7 @@ export function parseAssignment(argument: string): Assignment {
   const isWithout = text === '' && (operator === '+=' || operator === '-=');
   // A page or chat has changed the quotes. Unsetting such a key stays possible.
   const isPasted = /^[“”„]/.test(key) && (operator !== '=' || text !== '');
-  if (isFieldKey(key) && key.trim() === key && !isWithout && !isPasted) {
+  if (isValidFieldKey(key) && key.trim() === key && !isWithout && !isPasted) {
     return { key, operator, text };
   }
   throw new WnError('usage', `not an assignment: ${argument}`, {
@@ -49,7 +49,7 @@ export function parseAssignment(argument: string): Assignment {
  */
 export function applyAssignments(
   assignments: readonly Assignment[],
-  before: ReadonlyMap<string, FieldResult>,
+  before: ReadonlyMap<string, FieldOrUnset>,
   schema: Schema,
   path: string,
   type: string | null,
@@ -106,7 +106,7 @@ function assigned(run: Run, now: Field | null, kind: FieldKind | null): Field | 
         parseValue(each.text, kind === 'refs' ? 'string' : null);
       if (crdt !== 'counter') return withElements(key, operator, now, run.map(valueOf), kind);
       return run.reduce((field, each) => {
-        const by = numeral(valueOf(each));
+        const by = numericValueOf(valueOf(each));
         if (by === null || !Number.isSafeInteger(by))
           throw typeMismatchError(key, `${each.text} isn’t a whole number`);
         return counted(key, field, kind, operator === '+=' ? by : -by);
@@ -124,7 +124,7 @@ function counted(key: string, now: Field | null, kind: FieldKind | null, by: num
   if (typeof count !== 'number' || !Number.isSafeInteger(count + by)) {
     throw typeMismatchError(key, 'it isn’t a whole number');
   }
-  const crdt: Crdt = kind === null ? 'counter' : crdtOfKind(kind);
+  const crdt: CrdtName = kind === null ? 'counter' : crdtOfKind(kind);
   return asField(count + by, crdt);
 }
 
@@ -159,7 +159,7 @@ function identityOf(value: FieldValue): string {
 /** A file may have a link without quotes, `[[note]]`, which YAML reads as a list in a list. */
 function formsOf(value: FieldValue): readonly FieldValue[] {
   const parsed = typeof value === 'string' && isWikiLink(value) ? parseYaml(value) : null;
-  return parsed?.ok === true ? [value, nodeValue(parsed.doc.contents) ?? value] : [value];
+  return parsed?.ok === true ? [value, yamlNodeValue(parsed.doc.contents) ?? value] : [value];
 }
 
 function typeMismatchError(key: string, why: string): WnError {
@@ -177,7 +177,7 @@ const BRACKETED = /^(?:\[[^]*\]|\{[^]*\})$/;
  */
 function isWikiLink(text: string): boolean {
   const name = /^\[\[([^[\]{}"',|][^[\],|]*)(?:\|[^[\]]*)?\]\]$/.exec(text)?.[1];
-  return name !== undefined && typeof plainValue(name) === 'string';
+  return name !== undefined && typeof parsePlainScalar(name) === 'string';
 }
 
 /**
@@ -191,18 +191,18 @@ export function parseValue(text: string, kind: FieldKind | null = null): FieldVa
   if (kind === 'string') return text;
   if (isWikiLink(text)) return kind === 'set' || kind === 'refs' ? [text] : text;
   if (BRACKETED.test(text)) return parseEnclosed(text);
-  const value = plainValue(text);
+  const value = parsePlainScalar(text);
   // For other kinds, `3.50` is text, to keep its last digit.
-  if (kind === 'number') return numeral(value) ?? value;
+  if (kind === 'number') return numericValueOf(value) ?? value;
   if (kind !== 'set' && kind !== 'refs') return value;
   const words = text.split(',').map((word) => word.trim());
   const elements = words.filter((word) => word !== '');
-  return kind === 'refs' ? elements : elements.map(plainValue);
+  return kind === 'refs' ? elements : elements.map(parsePlainScalar);
 }
 
 function parseEnclosed(text: string): FieldValue {
   const parsed = parseYaml(text);
-  const value = parsed.ok ? nodeValue(parsed.doc.contents) : undefined;
+  const value = parsed.ok ? yamlNodeValue(parsed.doc.contents) : undefined;
   if (value !== undefined) return value;
   throw new WnError('invalid', `not a value: ${text}`, {
     hint: `${parsed.ok ? 'a field can’t hold it' : parsed.why}; quote it to make it text`,

@@ -3,7 +3,7 @@
  * The file on disk can have uncommitted edits, and only guides commands.
  */
 import { orNull } from '../../core/errors.js';
-import type { Folded } from '../../repo/past.js';
+import type { FoldedState } from '../../repo/past.js';
 import type { View } from '../../repo/view.js';
 import { Schema } from './schema.js';
 import { parseSchema } from './parseSchema.js';
@@ -13,7 +13,7 @@ export const SCHEMA_PATH = 'wn.yaml';
 const parsed = new WeakMap<View, { readonly text: string; readonly schema: Schema }>();
 
 /** An invalid schema declares nothing. */
-export function committedSchema({ view }: Folded): Schema {
+export function committedSchema({ view }: FoldedState): Schema {
   const entry = view.entry(SCHEMA_PATH);
   const content = entry === null ? null : view.content(entry.node);
   const text = content?.kind === 'text' ? content.text : '';

@@ -7,7 +7,7 @@ import type { Replica } from '../../repo/replica.js';
  * Worknodes that may have conflicts of their own. Some have none, since a later date can settle a
  * conflict.
  */
-export function contestedNodes({ tables }: Replica): ReadonlySet<NodeId> {
+export function possiblyConflictedNodes({ tables }: Replica): ReadonlySet<NodeId> {
   const keys = (['conflict', 'clashes'] as const).flatMap((name) => [
     ...tables.prefix(key.table(name)),
   ]);

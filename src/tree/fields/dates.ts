@@ -52,7 +52,7 @@ export function parseDate(text: string): number | null {
  * Like `parseDate`, but reads a time with only the name of a zone, such as `CET`, as UTC. That is near
  * enough for queries and sorting, if the user is told.
  */
-export function parseDateRoughly(text: string): number | null {
+export function parseDateIgnoringZoneName(text: string): number | null {
   return (
     parseDate(text) ?? (NAMED_ZONE.test(text) ? parseDate(text.replace(NAMED_ZONE, '')) : null)
   );
@@ -107,7 +107,7 @@ const UNIT_MS: Readonly<Record<string, number>> = {
  * Milliseconds that `7d` or `1h30m` lies ahead of now, or `2h ago` before it (negative); null
  * otherwise.
  */
-export function parseSpan(text: string): number | null {
+export function parseRelativeTimeMs(text: string): number | null {
   const match = SPAN.exec(text);
   if (match === null) return null;
   let ms = 0;
@@ -119,7 +119,7 @@ export function parseSpan(text: string): number | null {
 
 /** `500ms`, `5s`, `15m`, `8h`, `7d`, `2w`, `1h30m`, `0` to milliseconds. Throws `usage`. */
 export function parseDuration(text: string): number {
-  const ms = text === '0' ? 0 : parseSpan(text);
+  const ms = text === '0' ? 0 : parseRelativeTimeMs(text);
   if (ms !== null && !text.endsWith(' ago')) return ms;
   throw new WnError('usage', `not a duration: ${text}`, { hint: 'write 500ms, 5s, 15m, 8h or 7d' });
 }

@@ -5,7 +5,7 @@
 import { toBase32 } from '../../core/bytes.js';
 import { assert } from '../../core/errors.js';
 import type { Value } from '../../crdt/value.js';
-import { numeral } from './yaml.js';
+import { numericValueOf } from './yaml.js';
 
 export type Scalar = null | boolean | number | string;
 
@@ -17,7 +17,7 @@ export type Scalar = null | boolean | number | string;
 export type FieldValue = Scalar | readonly FieldValue[] | ReadonlyMap<string, FieldValue>;
 
 /** A merge type for concurrent writes of a field, named as in the registry in `crdt`. */
-export type Crdt = 'register' | 'set' | 'counter';
+export type CrdtName = 'register' | 'set' | 'counter';
 
 export type Field =
   | { readonly crdt: 'register'; readonly value: FieldValue }
@@ -26,14 +26,14 @@ export type Field =
   | { readonly crdt: 'counter'; readonly value: number };
 
 /** A field as shown: its value, or that it was unset. */
-export type FieldResult = Field | 'unset';
+export type FieldOrUnset = Field | 'unset';
 
 const KEY_BYTES_MAX = 255;
 // eslint-disable-next-line no-control-regex -- control characters are what it looks for
 const NOT_IN_KEY = /[\u0000-\u001f\u007f-\u009f\u2028\u2029\ufeff\ufffe\uffff]|[\ud800-\udfff]/u;
 
 /** Whether a field can have this name: one line of text, at most 255 bytes. */
-export function isFieldKey(key: string): boolean {
+export function isValidFieldKey(key: string): boolean {
   return key !== '' && !NOT_IN_KEY.test(key) && Buffer.byteLength(key) <= KEY_BYTES_MAX;
 }
 
@@ -111,7 +111,10 @@ export function equalFields(a: Field, b: Field): boolean {
 }
 
 /** Like `equalFields`, but a field may also be unset, or undefined if it was never written. */
-export function equalShown(a: FieldResult | undefined, b: FieldResult | undefined): boolean {
+export function equalFieldsOrUnset(
+  a: FieldOrUnset | undefined,
+  b: FieldOrUnset | undefined,
+): boolean {
   if (a === undefined || a === 'unset' || b === undefined || b === 'unset') return a === b;
   return equalFields(a, b);
 }
@@ -121,8 +124,8 @@ export function equalShown(a: FieldResult | undefined, b: FieldResult | undefine
  * and null means empty. A value that doesn't fit, such as a word for a counter, becomes a register:
  * it is kept, and the schema check reports it.
  */
-export function asField(value: FieldValue, crdt: Crdt): Field {
-  const count = crdt === 'counter' ? numeral(value) : null;
+export function asField(value: FieldValue, crdt: CrdtName): Field {
+  const count = crdt === 'counter' ? numericValueOf(value) : null;
   if (crdt === 'counter' && Number.isSafeInteger(count)) return { crdt, value: Number(count) };
   if (crdt === 'set' && !isMap(value)) {
     return { crdt, value: isList(value) ? value : value === null ? [] : [value] };
@@ -134,12 +137,12 @@ export function asField(value: FieldValue, crdt: Crdt): Field {
  * Converts a value that any peer may have written into one that a file can show. Bytes become
  * base32.
  */
-export function fromValue(value: Value): FieldValue {
+export function toFieldValue(value: Value): FieldValue {
   if (value instanceof Uint8Array) return toBase32(value);
-  if (Array.isArray(value)) return (value as readonly Value[]).map(fromValue);
+  if (Array.isArray(value)) return (value as readonly Value[]).map(toFieldValue);
   if (value instanceof Map) {
     const map = value as ReadonlyMap<string, Value>;
-    return new Map([...map].map(([key, part]) => [key, fromValue(part)]));
+    return new Map([...map].map(([key, part]) => [key, toFieldValue(part)]));
   }
   return value as Scalar;
 }

@@ -5,22 +5,22 @@
 import type { Canonical } from '../../core/encoding/canonical.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, type FieldPath, type Op } from '../../core/model/op.js';
-import { counter, increment } from '../../crdt/counter.js';
-import { register, write } from '../../crdt/register.js';
+import { counter, counterIncrementArg } from '../../crdt/counter.js';
+import { register, registerWriteArg } from '../../crdt/register.js';
 import { FIELD_TYPES, fieldState, type AnyFieldType } from '../../crdt/registry.js';
 import { add, remove, set } from '../../crdt/set.js';
 import type { FieldType } from '../../crdt/types.js';
 import { sameValue, valueKey, type Value } from '../../crdt/value.js';
 import type { Replica } from '../../repo/replica.js';
-import type { Crdt, Field, FieldResult, FieldEdits } from './field.js';
-import { registerOf } from './latestDate.js';
-import { numeral } from './yaml.js';
+import type { CrdtName, Field, FieldOrUnset, FieldEdits } from './field.js';
+import { registerWithWinnerFirst } from './latestDate.js';
+import { numericValueOf } from './yaml.js';
 
 /** Operations that apply `edits`, made by a writer who saw `seen`. */
 export function fieldOps(
   replica: Replica,
   node: NodeId,
-  seen: ReadonlyMap<string, FieldResult>,
+  seen: ReadonlyMap<string, FieldOrUnset>,
   { set, unset }: FieldEdits,
 ): readonly Op[] {
   return [
@@ -34,31 +34,31 @@ function setOps(
   node: NodeId,
   path: FieldPath,
   { crdt, value }: Field,
-  seen: FieldResult | undefined,
+  seen: FieldOrUnset | undefined,
 ): readonly Op[] {
   const had = seen === 'unset' ? undefined : seen;
   if (had === undefined || had.crdt === crdt) {
     const isCounted = crdt === 'counter' && had?.value === value;
-    return isCounted ? [] : changeOps(replica, node, path, crdt, had?.value, value);
+    return isCounted ? [] : fieldChangeOps(replica, node, path, crdt, had?.value, value);
   }
   // If two devices each made a counter of a plain number, the sum would include the number twice.
   // So it stays plain, and a step of 0 records that it was counted (`registry.ts`).
   if (crdt === 'counter' && isPlainNumber(had)) {
     return [
-      ...changeOps(replica, node, path, crdt, 0, 0),
-      ...changeOps(replica, node, path, 'register', had.value, value),
+      ...fieldChangeOps(replica, node, path, crdt, 0, 0),
+      ...fieldChangeOps(replica, node, path, 'register', had.value, value),
     ];
   }
   // Removes the value that the writer saw; else it would conflict with this write.
   return [
-    ...changeOps(replica, node, path, had.crdt, had.value, undefined),
-    ...changeOps(replica, node, path, crdt, undefined, value),
+    ...fieldChangeOps(replica, node, path, had.crdt, had.value, undefined),
+    ...fieldChangeOps(replica, node, path, crdt, undefined, value),
   ];
 }
 
 /** Whether a field is a register with a number other than 0. A counter can safely replace a 0. */
 function isPlainNumber({ crdt, value }: Field): boolean {
-  return crdt === 'register' && (numeral(value) ?? 0) !== 0;
+  return crdt === 'register' && (numericValueOf(value) ?? 0) !== 0;
 }
 
 /** Unsets a field and empties the state of its type, so that no hidden value remains. */
@@ -66,31 +66,39 @@ function unsetOps(
   replica: Replica,
   node: NodeId,
   path: FieldPath,
-  seen: FieldResult | undefined,
+  seen: FieldOrUnset | undefined,
 ): readonly Op[] {
   if (seen === undefined || seen === 'unset') return [];
-  const emptied = changeOps(replica, node, path, seen.crdt, seen.value, undefined);
+  const emptied = fieldChangeOps(replica, node, path, seen.crdt, seen.value, undefined);
   if (seen.crdt === 'register') return emptied;
-  return [...emptied, writeRegister(replica, node, path, undefined, undefined)];
+  return [...emptied, registerWriteOp(replica, node, path, undefined, undefined)];
 }
 
 /**
  * Operations under one field type that change a value from `from`, as the writer saw it, to `to`.
  * Undefined stands for no value.
  */
-export function changeOps(
+export function fieldChangeOps(
   replica: Replica,
   node: NodeId,
   path: FieldPath,
-  crdt: Crdt,
+  crdt: CrdtName,
   from: Value | undefined,
   to: Value | undefined,
 ): readonly Op[] {
   switch (crdt) {
     case 'register':
-      return [writeRegister(replica, node, path, to, from)];
+      return [registerWriteOp(replica, node, path, to, from)];
     case 'counter':
-      return [op(replica, node, path, counter, increment(Number(to ?? 0) - Number(from ?? 0)))];
+      return [
+        makeFieldOp(
+          replica,
+          node,
+          path,
+          counter,
+          counterIncrementArg(Number(to ?? 0) - Number(from ?? 0)),
+        ),
+      ];
     case 'set': {
       const [had, has] = [from ?? [], to ?? []] as [readonly Value[], readonly Value[]];
       const [hadKeys, hasKeys] = [new Set(had.map(valueKey)), new Set(has.map(valueKey))];
@@ -102,7 +110,7 @@ export function changeOps(
       };
       if (arg.adds.length + arg.removes.length === 0) return [];
       set.check(state, arg);
-      return [op(replica, node, path, set, arg)];
+      return [makeFieldOp(replica, node, path, set, arg)];
     }
   }
 }
@@ -111,14 +119,14 @@ export function changeOps(
  * A write that replaces the value shown as `seen`, if there was one. `value` undefined unsets the
  * field.
  */
-export function writeRegister(
+export function registerWriteOp(
   replica: Replica,
   node: NodeId,
   path: FieldPath,
   value: Value | undefined,
   seen: Value | undefined,
 ): Op {
-  const state = registerOf(replica, node, path);
+  const state = registerWithWinnerFirst(replica, node, path);
   const [winner] = state.entries;
   const sawAll = winner === undefined || sameValue(winner.value, seen);
   const replaced = sawAll
@@ -127,14 +135,14 @@ export function writeRegister(
   const arg = { replaces: replaced.map((entry) => entry.at), value };
   // A file's content has its own size limits, which `record.ts` checks.
   if (path[0] !== ATTRIBUTE.body) register.check(state, arg);
-  return op(replica, node, path, register, arg);
+  return makeFieldOp(replica, node, path, register, arg);
 }
 
 /**
  * Operations after which a field shows one value without conflicts, whatever was written there
  * under any type. `value` undefined unsets the field.
  */
-export function settleField(
+export function resolveFieldOps(
   replica: Replica,
   node: NodeId,
   path: FieldPath,
@@ -159,18 +167,24 @@ function writeOps(
   value: Value | undefined,
 ): readonly Op[] {
   const shown = valueUnder(replica, node, path, type);
-  const changed = changeOps(replica, node, path, type.name as Crdt, shown, value);
-  return changed.length > 0 ? changed : [showType(replica, node, path, type)];
+  const changed = fieldChangeOps(replica, node, path, type.name as CrdtName, shown, value);
+  return changed.length > 0 ? changed : [selectFieldTypeOp(replica, node, path, type)];
 }
 
 /**
  * An op that makes a field show its value of this type, and changes no value. It works because a
  * field shows the type of its newest write.
  */
-export function showType(replica: Replica, node: NodeId, path: FieldPath, type: AnyFieldType): Op {
-  if (type.number === set.number) return op(replica, node, path, set, add([]));
-  if (type.number === counter.number) return op(replica, node, path, counter, increment(0));
-  return overwrite(replica, node, path, valueUnder(replica, node, path, type));
+export function selectFieldTypeOp(
+  replica: Replica,
+  node: NodeId,
+  path: FieldPath,
+  type: AnyFieldType,
+): Op {
+  if (type.number === set.number) return makeFieldOp(replica, node, path, set, add([]));
+  if (type.number === counter.number)
+    return makeFieldOp(replica, node, path, counter, counterIncrementArg(0));
+  return registerOverwriteOp(replica, node, path, valueUnder(replica, node, path, type));
 }
 
 function valueUnder(
@@ -179,22 +193,23 @@ function valueUnder(
   path: FieldPath,
   type: AnyFieldType,
 ): Value | undefined {
-  if (type.number === register.number) return registerOf(replica, node, path).entries[0]?.value;
+  if (type.number === register.number)
+    return registerWithWinnerFirst(replica, node, path).entries[0]?.value;
   return type.value(fieldState(replica.view.record(node).fields, path, type));
 }
 
 /** A write that replaces all others. `value` undefined unsets the field. */
-export function overwrite(
+export function registerOverwriteOp(
   replica: Replica,
   node: NodeId,
   path: FieldPath,
   value: Value | undefined,
 ): Op {
-  const arg = write(fieldState(replica.view.record(node).fields, path, register), value);
-  return op(replica, node, path, register, arg);
+  const arg = registerWriteArg(fieldState(replica.view.record(node).fields, path, register), value);
+  return makeFieldOp(replica, node, path, register, arg);
 }
 
-export function op<State, Arg>(
+export function makeFieldOp<State, Arg>(
   replica: Replica,
   node: NodeId,
   path: FieldPath,

@@ -3,12 +3,12 @@
  * between them. Plain data and pure checks. `schema.ts` reads the declaration.
  */
 import { parseDate } from './dates.js';
-import { equalValues, isList, isScalar, type Crdt, type FieldValue } from './field.js';
+import { equalValues, isList, isScalar, type CrdtName, type FieldValue } from './field.js';
 import { flowText, valueForMessage } from './yamlText.js';
-import { numeral } from './yaml.js';
+import { numericValueOf } from './yaml.js';
 
 const isText = (value: FieldValue): value is string => typeof value === 'string';
-const isWhole = (value: FieldValue): boolean => Number.isSafeInteger(numeral(value));
+const isWhole = (value: FieldValue): boolean => Number.isSafeInteger(numericValueOf(value));
 
 /** Each kind of field: which values or elements it takes, and their description. */
 const KINDS = {
@@ -20,7 +20,7 @@ const KINDS = {
     'a date like 2026-12-31 or 2026-12-31T10:00Z',
   ],
   refs: [(value: FieldValue) => isText(value) && value !== '', 'paths or ids of worknodes'],
-  number: [(value: FieldValue) => numeral(value) !== null, 'a number'],
+  number: [(value: FieldValue) => numericValueOf(value) !== null, 'a number'],
   boolean: [(value: FieldValue) => typeof value === 'boolean', 'true or false'],
   string: [isText, 'text'],
 } as const satisfies Record<string, readonly [(value: FieldValue) => boolean, string]>;
@@ -48,7 +48,7 @@ export interface FieldSpec {
   readonly latest: boolean | null;
 }
 
-export function crdtOfKind(kind: FieldKind): Crdt {
+export function crdtOfKind(kind: FieldKind): CrdtName {
   if (kind === 'set' || kind === 'refs') return 'set';
   return kind === 'counter' ? 'counter' : 'register';
 }

@@ -4,9 +4,9 @@
  * end)`. `renderFields.ts` decides which keys are fields.
  */
 import { isMap, isScalar, type Pair, type YAMLMap } from 'yaml';
-import { isFieldKey, type FieldValue } from './field.js';
-import { simpleEntries } from './simpleFrontMatter.js';
-import { keyText, nodeValue, parseYaml } from './yaml.js';
+import { isValidFieldKey, type FieldValue } from './field.js';
+import { parseSimpleFrontMatter } from './simpleFrontMatter.js';
+import { yamlKeyText, yamlNodeValue, parseYaml } from './yaml.js';
 
 export type Range = readonly [start: number, end: number];
 
@@ -43,7 +43,7 @@ export interface FrontMatterBlock {
   readonly newline: '\n' | '\r\n';
 }
 
-export type FrontMatter =
+export type FrontMatterParseResult =
   | {
       readonly ok: true;
       /** Null if the text has no YAML front matter. */
@@ -64,7 +64,12 @@ export type FrontMatter =
       readonly end: number;
     };
 
-const NONE: FrontMatter & { ok: true } = { ok: true, block: null, entries: [], repeated: [] };
+const NONE: FrontMatterParseResult & { ok: true } = {
+  ok: true,
+  block: null,
+  entries: [],
+  repeated: [],
+};
 const OPENING = /^---[ \t]*(\r?\n)/;
 /**
  * A key after an opening fence. Such a text is front matter, not prose, even if the closing fence
@@ -99,7 +104,7 @@ function foreignLanguage(text: string): string | undefined {
 }
 
 /** Reads the front matter of a text without byte order mark. Never throws. */
-export function parseFrontMatter(text: string): FrontMatter {
+export function parseFrontMatter(text: string): FrontMatterParseResult {
   const foreign = foreignLanguage(text);
   if (foreign !== undefined) return { ...NONE, foreign };
   if (OLD_MAC.test(text)) {
@@ -126,7 +131,7 @@ export function parseFrontMatter(text: string): FrontMatter {
     indent: 0,
     newline,
   };
-  const simple = simpleEntries(text, block.content);
+  const simple = parseSimpleFrontMatter(text, block.content);
   return simple === null ? parseContent(text, block) : withEntries(block, simple);
 }
 
@@ -142,17 +147,17 @@ const DOTS = /^\.\.\.[ \t]*\r?$/m;
  * The line of the `...` that closes a text's front matter, as Pandoc and Jekyll allow; else null.
  * `parseFrontMatter` must not read such front matter: every version has to render the same bytes.
  */
-export function closingDots(text: string): number | null {
+export function closingDotsLine(text: string): number | null {
   const start = OPENING.exec(text)?.[0].length;
   if (start === undefined) return null;
   const length = text.slice(start, findClosing(text, start)?.[0]).search(DOTS);
   if (length < 0) return null;
   const parsed = parseYaml(text.slice(start, start + length));
-  return parsed.ok && isMap(parsed.doc.contents) ? lineAt(text, start + length) : null;
+  return parsed.ok && isMap(parsed.doc.contents) ? lineNumberAt(text, start + length) : null;
 }
 
 /** Like `parseFrontMatter`, but a repeated key holds the list of its values, as fields do. */
-export function parseFields(text: string): FrontMatter {
+export function parseFrontMatterFields(text: string): FrontMatterParseResult {
   const matter = parseFrontMatter(text);
   if (!matter.ok || matter.repeated.length === 0) return matter;
   const entries = matter.entries.map((entry) => {
@@ -184,10 +189,11 @@ function findClosing(text: string, from: number): Range | null {
 const COMMENTS = /(?:(?:[ \t]*\r?\n)*[ \t]+#.*\n)*/y;
 const HALF_TYPED = /^\s*\S*\s*$/;
 
-function parseContent(text: string, block: FrontMatterBlock): FrontMatter {
+function parseContent(text: string, block: FrontMatterBlock): FrontMatterParseResult {
   const [start, end] = block.content;
   const source = text.slice(start, end);
-  const bad = (at: number, why: string): FrontMatter => invalid(text, block.bodyStart, at, why);
+  const bad = (at: number, why: string): FrontMatterParseResult =>
+    invalid(text, block.bodyStart, at, why);
   const parsed = parseYaml(source);
   if (!parsed.ok) return bad(start + parsed.at, parsed.why);
   const { contents, directives } = parsed.doc;
@@ -209,15 +215,18 @@ function parseContent(text: string, block: FrontMatterBlock): FrontMatter {
   );
 }
 
-function invalid(text: string, end: number, at: number, why: string): FrontMatter {
-  return { ok: false, why, line: lineAt(text, at), end };
+function invalid(text: string, end: number, at: number, why: string): FrontMatterParseResult {
+  return { ok: false, why, line: lineNumberAt(text, at), end };
 }
 
-export function lineAt(text: string, at: number): number {
+export function lineNumberAt(text: string, at: number): number {
   return text.slice(0, at).split('\n').length;
 }
 
-function withEntries(block: FrontMatterBlock, all: readonly FrontMatterEntry[]): FrontMatter {
+function withEntries(
+  block: FrontMatterBlock,
+  all: readonly FrontMatterEntry[],
+): FrontMatterParseResult {
   const first = new Map<string, FrontMatterEntry>();
   for (const entry of all) if (!first.has(entry.key)) first.set(entry.key, entry);
   const repeated = all.filter((entry) => first.get(entry.key) !== entry);
@@ -238,13 +247,13 @@ function readEntry(
   base: number,
   pair: Pair<unknown, unknown>,
 ): FrontMatterEntry | null {
-  if (!isScalar(pair.key) || !isFieldKey(String(pair.key.value))) return null;
+  if (!isScalar(pair.key) || !isValidFieldKey(String(pair.key.value))) return null;
   const key = String(pair.key.value);
   const keyStart = base + (pair.key.range?.[0] ?? 0);
   const lineStart = text.lastIndexOf('\n', keyStart - 1) + 1;
   const colon = pair.srcToken?.sep?.find((part) => part.type === 'map-value-ind');
   const isPlainPair =
-    keyText(pair.key) !== undefined &&
+    yamlKeyText(pair.key) !== undefined &&
     colon !== undefined &&
     text.slice(lineStart, keyStart).trim() === '' &&
     !isKept(text, base, pair.value);
@@ -257,14 +266,14 @@ function readEntry(
   const lineEnd = COMMENTS.lastIndex + (COMMENTS.exec(text)?.[0].length ?? 0);
   const entry: FrontMatterEntry = {
     key,
-    value: isPlainPair ? nodeValue(pair.value) : undefined,
+    value: isPlainPair ? yamlNodeValue(pair.value) : undefined,
     style: styleOf(pair.value),
     scalar: isScalar(pair.value) || pair.value === null,
     slot: [slotStart, valueEnd],
     valueRange: [valueStart, valueEnd],
     lineRange: [lineStart, lineEnd],
   };
-  return itemBelow(text, entry) === null ? entry : { ...entry, value: undefined };
+  return strayListItemOffset(text, entry) === null ? entry : { ...entry, value: undefined };
 }
 
 /** A block scalar that keeps its blank lines (`|+`) changes with the lines below it. */
@@ -279,7 +288,10 @@ function isKept(text: string, base: number, node: unknown): boolean {
  * This happens when two people insert a key and an item in the same place. Rendering a field there
  * would delete the item.
  */
-export function itemBelow(text: string, { style, valueRange }: FrontMatterEntry): number | null {
+export function strayListItemOffset(
+  text: string,
+  { style, valueRange }: FrontMatterEntry,
+): number | null {
   const item = style === 'plain' ? /\n\s*- /.exec(text.slice(...valueRange)) : null;
   return item === null ? null : valueRange[0] + item.index + 1;
 }

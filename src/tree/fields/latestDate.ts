@@ -8,50 +8,73 @@ import type { Stamp } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { FieldPath } from '../../core/model/op.js';
 import { register, type RegisterEntry, type RegisterState } from '../../crdt/register.js';
-import { fieldState, pathKey, shownAt, type ShownField } from '../../crdt/registry.js';
+import { fieldState, pathKey, shownFieldAt, type ShownField } from '../../crdt/registry.js';
 import type { Value } from '../../crdt/value.js';
-import { covers, join, NO_VERSIONS, seenBy, type VersionVector } from '../../crdt/versions.js';
+import {
+  covers,
+  join,
+  EMPTY_VERSION_VECTOR,
+  stampsEarlierThan,
+  type VersionVector,
+} from '../../crdt/versions.js';
 import { isOwned } from '../../repo/fold/strong.js';
-import type { Folded } from '../../repo/past.js';
+import type { FoldedState } from '../../repo/past.js';
 import { committedSchema } from './committedSchema.js';
 import { parseDate } from './dates.js';
-import { lastPath } from '../paths/lastPath.js';
+import { lastKnownPath } from '../paths/lastPath.js';
 
 /** The user's fields of a worknode, like `View.fields`, but with date conflicts settled. */
-export function readFieldsOf(folded: Folded, node: NodeId): ReadonlyMap<string, ShownField> {
+export function fieldsWithDatesResolved(
+  folded: FoldedState,
+  node: NodeId,
+): ReadonlyMap<string, ShownField> {
   const fields = folded.view.fields(node);
   if ([...fields.values()].every(({ losers }) => losers.length === 0)) return fields;
-  return new Map([...fields].map(([name, field]) => [name, withLatest(folded, node, field)]));
+  return new Map(
+    [...fields].map(([name, field]) => [name, resolveByLatestDate(folded, node, field)]),
+  );
 }
 
-/** Like `readFieldsOf`, for one field; undefined if it was never written. */
-export function readFieldOf(folded: Folded, node: NodeId, name: string): ShownField | undefined {
-  const field = shownAt(folded.view.record(node).fields, [name]);
-  return field === undefined ? undefined : withLatest(folded, node, field);
+/** Like `fieldsWithDatesResolved`, for one field; undefined if it was never written. */
+export function fieldWithDateResolved(
+  folded: FoldedState,
+  node: NodeId,
+  name: string,
+): ShownField | undefined {
+  const field = shownFieldAt(folded.view.record(node).fields, [name]);
+  return field === undefined ? undefined : resolveByLatestDate(folded, node, field);
 }
 
 /** A field without its conflict, if the later date settles it. */
-export function withLatest(folded: Folded, node: NodeId, field: ShownField): ShownField {
+export function resolveByLatestDate(
+  folded: FoldedState,
+  node: NodeId,
+  field: ShownField,
+): ShownField {
   const { path, type, losers } = field;
   const isOfOneType = losers.every((loser) => loser.type === type);
   if (losers.length === 0 || type.number !== register.number || !isOfOneType) return field;
   const state = fieldState(folded.view.record(node).fields, path, register);
-  const latest = latestOf(folded, node, path, state.entries);
+  const latest = writeWithLatestDate(folded, node, path, state.entries);
   return latest === null ? field : { ...field, value: latest.value, at: latest.at, losers: [] };
 }
 
 /** The writes of a register; the one that shows comes first. */
-export function registerOf(folded: Folded, node: NodeId, path: FieldPath): RegisterState {
+export function registerWithWinnerFirst(
+  folded: FoldedState,
+  node: NodeId,
+  path: FieldPath,
+): RegisterState {
   const state = fieldState(folded.view.record(node).fields, path, register);
-  const latest = latestOf(folded, node, path, state.entries);
+  const latest = writeWithLatestDate(folded, node, path, state.entries);
   if (latest === null) return state;
   const others = state.entries.filter((entry) => entry !== latest);
   return { ...state, entries: [latest, ...others] };
 }
 
 /** The concurrent write with the latest date; null if the writes are a conflict. */
-export function latestOf(
-  folded: Folded,
+export function writeWithLatestDate(
+  folded: FoldedState,
   node: NodeId,
   path: FieldPath,
   writes: readonly RegisterEntry[],
@@ -85,17 +108,17 @@ export function isModifiedTimeField(name: string): boolean {
   return LAST_CHANGE.test(name.toLowerCase().replace(/[\s_-]/g, ''));
 }
 
-function takesLatest(folded: Folded, node: NodeId, name: string): boolean {
+function takesLatest(folded: FoldedState, node: NodeId, name: string): boolean {
   const { view } = folded;
   const { strong } = view.record(node);
   if (strong !== null && isOwned(strong, [name])) return false;
-  const declared = committedSchema(folded).fieldOf(lastPath(view, node), null, name)?.latest;
+  const declared = committedSchema(folded).fieldOf(lastKnownPath(view, node), null, name)?.latest;
   return declared ?? isModifiedTimeField(name);
 }
 
 /** The last value that all the writers had seen; undefined if it can't be determined. */
 function lastCommon(
-  { view }: Folded,
+  { view }: FoldedState,
   node: NodeId,
   path: FieldPath,
   writes: readonly RegisterEntry[],
@@ -110,10 +133,10 @@ function lastCommon(
     const arg = orNull(() => register.decode(op.arg, ref.log));
     if (arg === null) continue;
     if (seers.length === writes.length) return arg.value;
-    const before = seenBy(at, arg.replaces);
+    const before = stampsEarlierThan(at, arg.replaces);
     if (writes.some((write) => write.at === at)) {
       if (before.length === 0) return undefined;
-      seen.set(at, join(NO_VERSIONS, before));
+      seen.set(at, join(EMPTY_VERSION_VECTOR, before));
     }
     for (const [seer, versions] of seers) seen.set(seer, join(versions, before));
   }

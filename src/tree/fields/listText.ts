@@ -4,11 +4,11 @@
  */
 import { isSeq } from 'yaml';
 import { equalValues, type FieldValue } from './field.js';
-import { nodeValue, parseYaml, plainValue } from './yaml.js';
-import { flowText, itemText, type Quote } from './yamlText.js';
+import { yamlNodeValue, parseYaml, parsePlainScalar } from './yaml.js';
+import { flowText, flowItemText, type QuoteStyle } from './yamlText.js';
 
 /** A list as it is spelled: `[a, b]`, or lines that begin with a dash. */
-export interface ListText {
+export interface YamlListSource {
   readonly text: string;
   /** Number of spaces before its dashes. */
   readonly column: number;
@@ -26,7 +26,7 @@ interface Item {
  * Rewrites a list's text to hold the items `after`. Null if no old item stays, or if the old items
  * can't be parsed.
  */
-export function withItems(list: ListText, after: readonly FieldValue[]): string | null {
+export function rewriteYamlList(list: YamlListSource, after: readonly FieldValue[]): string | null {
   const { text, column, newline } = list;
   const isFlow = text.startsWith('[');
   const items = isFlow ? (wordsOf(text) ?? itemsOf(list)) : itemsOf(list);
@@ -42,7 +42,7 @@ export function withItems(list: ListText, after: readonly FieldValue[]): string 
   const quote = quoteOf(items.map(({ start, end }) => text.slice(start, end)));
   for (const value of after.slice(kept)) {
     changed += isFlow
-      ? `, ${itemText(value, quote)}`
+      ? `, ${flowItemText(value, quote)}`
       : `${newline}${' '.repeat(column)}- ${flowText(value, quote)}`;
   }
   return changed + text.slice(items.at(-1)?.end);
@@ -57,13 +57,13 @@ const WORDS = /^\[\s*[\w./-]+(?:\s*,\s*[\w./-]+)*\s*\]$/;
 function wordsOf(text: string): readonly Item[] | null {
   if (!WORDS.test(text)) return null;
   return [...text.matchAll(/[\w./-]+/g)].map(({ 0: word, index }) => ({
-    value: plainValue(word),
+    value: parsePlainScalar(word),
     start: index,
     end: index + word.length,
   }));
 }
 
-function itemsOf({ text, column }: ListText): readonly Item[] {
+function itemsOf({ text, column }: YamlListSource): readonly Item[] {
   const isFlow = text.startsWith('[');
   const margin = isFlow ? 0 : column;
   const parsed = parseYaml(' '.repeat(margin) + text);
@@ -72,7 +72,7 @@ function itemsOf({ text, column }: ListText): readonly Item[] {
   const { srcToken } = list;
   const items: Item[] = [];
   for (const [index, node] of list.items.entries()) {
-    const value = nodeValue(node);
+    const value = yamlNodeValue(node);
     const [from, to] = node.range ?? [];
     if (value === undefined || from === undefined || to === undefined) return [];
     if (isFlow) {
@@ -95,7 +95,7 @@ function endOfLine(text: string, end: number): number {
 }
 
 /** The quotes that all items share. */
-function quoteOf(items: readonly string[]): Quote {
+function quoteOf(items: readonly string[]): QuoteStyle {
   const marks = new Set(items.map((item) => item.replace(/^- +/, '')[0]));
   if (marks.size > 1) return 'plain';
   return marks.has('"') ? 'double' : marks.has("'") ? 'single' : 'plain';

@@ -4,11 +4,11 @@
  */
 import { isMap, isScalar, isSeq, type Pair } from 'yaml';
 import { WnError } from '../../core/errors.js';
-import { isFieldKey, isList, type FieldValue } from './field.js';
+import { isValidFieldKey, isList, type FieldValue } from './field.js';
 import { FIELD_KINDS, whyValueRefused, type FieldSpec } from './fieldSpec.js';
-import { compilePatterns, isBounded } from './patterns.js';
-import { Schema, type TypeSpec } from './schema.js';
-import { keyText, nodeValue, parseYaml, plainValue } from './yaml.js';
+import { compilePatterns, isPatternWithinLimits } from './patterns.js';
+import { Schema, type WorknodeTypeSpec } from './schema.js';
+import { yamlKeyText, yamlNodeValue, parseYaml, parsePlainScalar } from './yaml.js';
 import { flowText, valueForMessage } from './yamlText.js';
 
 /** A value in the file, with its text and its position for messages. */
@@ -32,7 +32,7 @@ export function parseSchema(text: string): Schema {
   return new Schema([...entriesOf(types, 'types')].map(([name, node]) => readType(name, node)));
 }
 
-function readType(name: string, node: Node): TypeSpec {
+function readType(name: string, node: Node): WorknodeTypeSpec {
   const parts = entriesOf(node, `type ${name}`, ['match', 'fields', 'merge']);
   const match = parts.get('match');
   if (match === undefined) throw schemaError(node, `type ${name} needs \`match: "tasks/**/*.md"\``);
@@ -55,13 +55,14 @@ function readPatterns(node: Node): readonly string[] {
       throw schemaError(node, 'match isn’t a pattern');
     if (pattern.includes('{'))
       throw schemaError(node, 'match doesn’t support braces; give a list of patterns');
-    if (!isBounded(pattern)) throw schemaError(node, `the pattern ${pattern} would take too long`);
+    if (!isPatternWithinLimits(pattern))
+      throw schemaError(node, `the pattern ${pattern} would take too long`);
     return pattern;
   });
 }
 
 function readField(what: string, key: string, node: Node): FieldSpec {
-  if (!isFieldKey(key)) throw schemaError(node, 'a field can’t have this name');
+  if (!isValidFieldKey(key)) throw schemaError(node, 'a field can’t have this name');
   const known = ['type', 'values', 'transitions', 'default', 'strong', 'latest'];
   const parts = entriesOf(node, what, known);
   const [kind, values, transitions] = ['type', 'values', 'transitions'].map((k) => parts.get(k));
@@ -98,7 +99,7 @@ function readTransitions(
   const steps = [...entriesOf(node, `transitions of ${what}`)];
   return new Map(
     steps.map(([from, to]) => [
-      flowText(asListed(plainValue(from), listed)),
+      flowText(asListed(parsePlainScalar(from), listed)),
       listOf(to, `transitions of ${what}`).map((next) => asListed(next, listed)),
     ]),
   );
@@ -125,7 +126,7 @@ function entriesOf(
     throw schemaError({ source, node, at }, `${what} is no mapping`);
   const entries = new Map<string, Node>();
   for (const pair of node.items) {
-    const key = keyText(pair.key);
+    const key = yamlKeyText(pair.key);
     const here: Node = { source, node: pair.value, at: startOf(pair) };
     if (key === undefined) throw schemaError(here, `a key of ${what} is no word`);
     if (entries.has(key)) throw schemaError(here, `${what} has ${key} twice`);
@@ -143,7 +144,7 @@ function startOf({ key, value }: Pair<unknown, unknown>): number {
 }
 
 function valueOf(node: Node, what: string): FieldValue {
-  const value = nodeValue(node.node);
+  const value = yamlNodeValue(node.node);
   if (value === undefined) throw schemaError(node, `${what} is nothing that a field can hold`);
   return value;
 }

@@ -8,7 +8,7 @@ import { IGNORE_GLOBSTARS_MAX, IGNORE_PATTERN_CHARS_MAX } from '../../core/limit
 /** The most paths whose results one matcher caches. */
 const IGNORE_CACHED_PATHS_MAX = 10_000;
 
-export interface Patterns {
+export interface PathMatcher {
   /**
    * The result of the last pattern that matches: true, or false if it is negated. Null if none
    * matches.
@@ -16,11 +16,11 @@ export interface Patterns {
   match(path: string, isFolder: boolean): boolean | null;
 }
 
-/** `lines` in the order of the file; those that `isBounded` refuses must be left out. */
+/** `lines` in the order of the file; those that `isPatternWithinLimits` refuses must be left out. */
 export function compilePatterns(
   lines: readonly string[],
   { caseInsensitive = false }: { readonly caseInsensitive?: boolean } = {},
-): Patterns {
+): PathMatcher {
   const options = { ignorecase: caseInsensitive };
   let rules: Ignore = ignore(options).add(lines);
   let cached = 0;
@@ -41,7 +41,7 @@ export function compilePatterns(
  * Whether a pattern can be matched in reasonable time. A double star between slashes makes the
  * library try every depth: with five of them, one path 64 folders deep took 15 s.
  */
-export function isBounded(pattern: string): boolean {
+export function isPatternWithinLimits(pattern: string): boolean {
   if (pattern.length > IGNORE_PATTERN_CHARS_MAX) return false;
   const inner = pattern.split('/').slice(1, -1);
   const globstars = inner.filter(

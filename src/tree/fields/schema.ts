@@ -5,7 +5,7 @@
  * reads `wn.yaml`.
  */
 import { WnError } from '../../core/errors.js';
-import { asField, type Crdt, type Field, type FieldResult, type FieldValue } from './field.js';
+import { asField, type CrdtName, type Field, type FieldOrUnset, type FieldValue } from './field.js';
 import {
   whyTransitionRefused,
   crdtOfKind,
@@ -13,12 +13,12 @@ import {
   type FieldKind,
   type FieldSpec,
 } from './fieldSpec.js';
-import type { Patterns } from './patterns.js';
+import type { PathMatcher } from './patterns.js';
 import { valueForMessage } from './yamlText.js';
 
-export interface TypeSpec {
+export interface WorknodeTypeSpec {
   readonly name: string;
-  readonly patterns: Patterns;
+  readonly patterns: PathMatcher;
   readonly fields: ReadonlyMap<string, FieldSpec>;
   readonly merge: 'text' | 'whole' | undefined;
 }
@@ -28,16 +28,16 @@ const TAGS = /^(?:tags|labels|aliases|categories|keywords|cssclasses)$/i;
 
 /** `types` has the order of the file. */
 export class Schema {
-  constructor(readonly types: readonly TypeSpec[]) {}
+  constructor(readonly types: readonly WorknodeTypeSpec[]) {}
 
   /** The first type whose pattern matches a path. */
-  typeOf(path: string): TypeSpec | null {
+  typeOf(path: string): WorknodeTypeSpec | null {
     if (path === '') return null;
     return this.types.find((type) => type.patterns.match(path, false) === true) ?? null;
   }
 
   /** Throws `not_found` for a name that the schema doesn't have. */
-  typeNamed(name: string): TypeSpec {
+  typeNamed(name: string): WorknodeTypeSpec {
     const found = this.types.find((type) => type.name === name);
     if (found !== undefined) return found;
     const known = this.types.map((type) => type.name).join(', ');
@@ -62,7 +62,7 @@ export class Schema {
   }
 
   /** The merge type for that kind. */
-  crdtOf(path: string, key: string): Crdt | null {
+  crdtOf(path: string, key: string): CrdtName | null {
     const kind = this.kindOf(path, null, key);
     return kind === null ? null : crdtOfKind(kind);
   }
@@ -83,7 +83,7 @@ export class Schema {
     type: string | null,
     key: string,
     value: FieldValue,
-    before: FieldResult | undefined,
+    before: FieldOrUnset | undefined,
   ): void {
     const spec = this.fieldOf(path, type, key);
     if (spec === null) return;

@@ -6,7 +6,7 @@
  */
 import type { FrontMatterEntry, Range, YamlStyle } from './frontMatter.js';
 import type { FieldValue } from './field.js';
-import { plainValue } from './yaml.js';
+import { parsePlainScalar } from './yaml.js';
 
 /** A scalar that starts no other node, and holds neither `: ` nor ` #`. */
 const PLAIN = String.raw`-?[\p{L}\p{N}/](?:(?:[\p{L}\p{M}\p{N}_./+,;()'"!?&*@=~$%|<> -]|:(?! ))*[\p{L}\p{M}\p{N}_./+,;()'"!?&*@=~$%|<>-])?`;
@@ -29,7 +29,10 @@ let unicodePattern: RegExp | undefined;
 const SKIPPED = /^(?:#[^\r]*)?$/;
 
 /** Every entry of the lines in `content`, even repeated ones; null if the library must read it. */
-export function simpleEntries(text: string, content: Range): readonly FrontMatterEntry[] | null {
+export function parseSimpleFrontMatter(
+  text: string,
+  content: Range,
+): readonly FrontMatterEntry[] | null {
   const entries: FrontMatterEntry[] = [];
   let [at] = content;
   while (at < content[1]) {
@@ -59,8 +62,8 @@ function entryOf(match: RegExpExecArray, lineRange: Range): FrontMatterEntry {
   let style: YamlStyle = 'plain';
   if (double !== undefined) [value, style] = [double, 'double'];
   else if (single !== undefined) [value, style] = [single, 'single'];
-  else if (list !== undefined) [value, style] = [list.split(', ').map(plainValue), 'flow'];
-  else value = plainValue(spelled);
+  else if (list !== undefined) [value, style] = [list.split(', ').map(parsePlainScalar), 'flow'];
+  else value = parsePlainScalar(spelled);
   return {
     key,
     value,

@@ -15,7 +15,7 @@ import {
 } from '../../core/limits.js';
 import type { FieldValue, Scalar } from './field.js';
 
-export type ParsedYaml =
+export type YamlParseResult =
   | { readonly ok: true; readonly doc: Document.Parsed }
   /** `at`: the position in the source, in UTF-16 units. */
   | { readonly ok: false; readonly why: string; readonly at: number };
@@ -27,7 +27,7 @@ export type ParsedYaml =
 const NO_BREAK_SPACE = /^[ -]*[\w-]+:[\u00a0\u2007\u202f]/m;
 
 /** Parses one document. Duplicate keys are let through; the caller sees both. */
-export function parseYaml(source: string): ParsedYaml {
+export function parseYaml(source: string): YamlParseResult {
   const why = tooComplex(source);
   if (why !== null) return { ok: false, why, at: 0 };
   const doc = parseDocument(source, {
@@ -85,7 +85,7 @@ const NUMBER_CHARS_MAX = 64;
  * wouldn't print the same (`1.10`, `007`, `+1`, an integer beyond 2^53) is a string, so that it
  * keeps every digit. `numeral` still counts with it.
  */
-export function plainValue(source: string): Scalar {
+export function parsePlainScalar(source: string): Scalar {
   if (NULL.test(source)) return null;
   if (BOOLEAN.test(source)) return source.toLowerCase() === 'true';
   const number = numberIn(source);
@@ -102,24 +102,24 @@ function numberIn(source: string): number | null {
 }
 
 /** A number, even one that is a string to keep its spelling; null for anything else. */
-export function numeral(value: FieldValue): number | null {
+export function numericValueOf(value: FieldValue): number | null {
   if (typeof value === 'number') return value;
-  return typeof value === 'string' && plainValue(value) === value ? numberIn(value) : null;
+  return typeof value === 'string' && parsePlainScalar(value) === value ? numberIn(value) : null;
 }
 
 /** The value of a node; undefined if a field can't hold it. */
-export function nodeValue(node: unknown, depth = 0): FieldValue | undefined {
+export function yamlNodeValue(node: unknown, depth = 0): FieldValue | undefined {
   if (node === null) return null;
   if (!isPlainNode(node)) return undefined;
   if (isScalar(node)) {
     const text = typeof node.value === 'string' ? node.value : '';
-    return node.type === 'PLAIN' ? plainValue(text) : text;
+    return node.type === 'PLAIN' ? parsePlainScalar(text) : text;
   }
   if (depth === VALUE_DEPTH_MAX) return undefined;
   if (isSeq(node)) {
     const list: FieldValue[] = [];
     for (const item of node.items) {
-      const value = nodeValue(item, depth + 1);
+      const value = yamlNodeValue(item, depth + 1);
       if (value === undefined) return undefined;
       list.push(value);
     }
@@ -128,8 +128,8 @@ export function nodeValue(node: unknown, depth = 0): FieldValue | undefined {
   if (!isMap(node)) return undefined;
   const map = new Map<string, FieldValue>();
   for (const pair of node.items) {
-    const key = keyText(pair.key);
-    const value = nodeValue(pair.value, depth + 1);
+    const key = yamlKeyText(pair.key);
+    const value = yamlNodeValue(pair.value, depth + 1);
     if (key === undefined || value === undefined || map.has(key)) return undefined;
     map.set(key, value);
   }
@@ -137,7 +137,7 @@ export function nodeValue(node: unknown, depth = 0): FieldValue | undefined {
 }
 
 /** A key as text: `1` and `"1"` are one key, though plain scalars differ. */
-export function keyText(node: unknown): string | undefined {
+export function yamlKeyText(node: unknown): string | undefined {
   return isPlainNode(node) && isScalar(node) && typeof node.value === 'string'
     ? node.value
     : undefined;

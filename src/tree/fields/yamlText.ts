@@ -6,38 +6,38 @@
  */
 import { parseDate } from './dates.js';
 import { isList, isMap, sortedEntries, type FieldValue, type Scalar } from './field.js';
-import { plainValue } from './yaml.js';
+import { parsePlainScalar } from './yaml.js';
 
-export type Quote = 'plain' | 'single' | 'double';
+export type QuoteStyle = 'plain' | 'single' | 'double';
 
 /** Longer keys need a mark (`?`) in a flow map. The library's own limit is 1,024. */
 const IMPLICIT_KEY_CHARS_MAX = 1_000;
 
 /** Writes flow style, in one line. `quote`: the style for strings, if it is possible. */
-export function flowText(value: FieldValue, quote: Quote = 'plain'): string {
+export function flowText(value: FieldValue, quote: QuoteStyle = 'plain'): string {
   return isList(value) || isMap(value) ? collectionText(value) : scalarText(value, false, quote);
 }
 
 /** For messages: quotes a word only if `wn` itself would read it as something else. */
 export function valueForMessage(value: FieldValue): string {
   const isWord =
-    typeof value === 'string' && isPlainSafe(value, false) && plainValue(value) === value;
+    typeof value === 'string' && isPlainSafe(value, false) && parsePlainScalar(value) === value;
   return isWord ? value : flowText(value);
 }
 
 function collectionText(value: FieldValue): string {
-  if (isList(value)) return `[${value.map((part) => itemText(part)).join(', ')}]`;
+  if (isList(value)) return `[${value.map((part) => flowItemText(part)).join(', ')}]`;
   if (!isMap(value)) return scalarText(value, true, 'plain');
   const pairs = sortedEntries(value).map(([key, part]) => {
     const spelled = scalarText(key, true, 'plain');
     const mark = spelled.length > IMPLICIT_KEY_CHARS_MAX ? '? ' : '';
-    return `${mark}${spelled}: ${itemText(part)}`;
+    return `${mark}${spelled}: ${flowItemText(part)}`;
   });
   return `{${pairs.join(', ')}}`;
 }
 
 /** As an item between brackets, where commas and colons need quotes. */
-export function itemText(value: FieldValue, quote: Quote = 'plain'): string {
+export function flowItemText(value: FieldValue, quote: QuoteStyle = 'plain'): string {
   return isList(value) || isMap(value) ? collectionText(value) : scalarText(value, true, quote);
 }
 
@@ -51,7 +51,7 @@ export function blockListText(list: readonly FieldValue[], indent: number): stri
  * A literal block (`|`) with its lines indented by `indent`, without its last line end. Null for a
  * string that such a block can't hold unchanged.
  */
-export function literalText(text: string, indent: number): string | null {
+export function literalBlockText(text: string, indent: number): string | null {
   if (!/^[^\s\p{C}][\n\p{L}\p{M}\p{N}\p{P}\p{S} ]*[^\s\p{C}]\n?$/u.test(text)) return null;
   const header = text.endsWith('\n') ? '|' : '|-';
   const lines = text.replace(/\n$/, '').split('\n');
@@ -60,11 +60,11 @@ export function literalText(text: string, indent: number): string | null {
 }
 
 /** A key of a block map. */
-export function keySpelling(key: string): string {
+export function formatYamlKey(key: string): string {
   return scalarText(key, false, 'plain');
 }
 
-function scalarText(value: Scalar, inFlow: boolean, quote: Quote): string {
+function scalarText(value: Scalar, inFlow: boolean, quote: QuoteStyle): string {
   if (typeof value !== 'string') return String(value);
   if (quote === 'single' && isPrintable(value)) return `'${value.replaceAll("'", "''")}'`;
   const isPlain = quote === 'plain' && isPlainSafe(value, inFlow) && !readsAsOtherType(value);

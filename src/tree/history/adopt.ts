@@ -8,31 +8,35 @@ import { WnError } from '../../core/errors.js';
 import { showId, type LogId, type NodeId } from '../../core/model/ids.js';
 import type { Op } from '../../core/model/op.js';
 import { pathKey } from '../../crdt/registry.js';
-import { diffText } from '../../crdt/diff/diff.js';
-import { sameOp, type Head } from '../../crdt/text/op.js';
+import { diffToTextRuns } from '../../crdt/diff/diff.js';
+import { sameTextOpId, type TextOpId } from '../../crdt/text/op.js';
 import { mergeFile } from '../../crdt/merge/mergeFile.js';
 import type { Placement } from '../../crdt/tree.js';
 import { denied } from '../../repo/rights/denied.js';
 import type { Draft } from '../../repo/draft.js';
-import { commitOf } from '../../repo/history/frontier.js';
+import { commitOfStamp } from '../../repo/history/frontier.js';
 import { commitKey, type CommitRef } from '../../repo/history/history.js';
-import { presentIf, touches, type Folded } from '../../repo/past.js';
-import { commitsOf, whyDenied, type RevokedChange } from '../../repo/upkeep/quarantine.js';
+import { stateWithVerdicts, nodeOpsInCommits, type FoldedState } from '../../repo/past.js';
+import {
+  commitsOfRevokedChange,
+  whyDeviceMayNotApply,
+  type RevokedChange,
+} from '../../repo/upkeep/quarantine.js';
 import type { Replica } from '../../repo/replica.js';
-import { blobsIn } from '../../repo/blobs/wanted.js';
-import { adoptField } from './adoptField.js';
+import { blobRefsInOps } from '../../repo/blobs/wanted.js';
+import { adoptFieldOps } from './adoptField.js';
 import { adoptionMessage, quarantineOf, type Quarantine } from './adoptions.js';
 import { restampFutureCommits } from '../commit/clockAhead.js';
-import { hasEffect, reportNotUndone, type NotUndone } from './inverse.js';
-import { lastPath } from '../paths/lastPath.js';
+import { hasEffectElseReport, reportNotUndone, type NotUndonePart } from './inverse.js';
+import { lastKnownPath } from '../paths/lastPath.js';
 import { textOps } from '../text/textOps.js';
-import { nameOf } from './undo.js';
-import type { Committed, WorkCopy } from '../commit/workCopy.js';
+import { shortCommitId } from './undo.js';
+import type { CommitOutcome, WorkCopy } from '../commit/workCopy.js';
 
-export interface Adopted extends Committed {
+export interface AdoptionOutcome extends CommitOutcome {
   readonly adopted: readonly RevokedChange[];
   /** Parts that others have changed meanwhile; those stay as they are. */
-  readonly notAdopted: readonly NotUndone[];
+  readonly notAdopted: readonly NotUndonePart[];
   /** Changes that can't be adopted here; they stay where they are. */
   readonly left: readonly { readonly change: RevokedChange; readonly why: string }[];
 }
@@ -43,38 +47,38 @@ export interface AdoptionState {
    * The current view, but folded with the originals of earlier adoptions in place of the commits
    * that adopted them.
    */
-  readonly before: Folded;
+  readonly before: FoldedState;
   /** `before` with the changes that are adopted now. */
-  readonly after: Folded;
+  readonly after: FoldedState;
   /** Whether a commit belongs to the changes that are adopted now. */
   readonly isOwn: (ref: CommitRef) => boolean;
-  readonly notUndone: NotUndone[];
+  readonly notUndone: NotUndonePart[];
 }
 
 /**
  * Adopts the changes that `choose` picks. `choose` may throw. If no chosen change can be adopted,
  * throws the first reason.
  */
-export async function adopt(
+export async function adoptRevokedChanges(
   work: WorkCopy,
   choose: (quarantine: Quarantine) => readonly RevokedChange[],
-): Promise<Adopted> {
+): Promise<AdoptionOutcome> {
   await restampFutureCommits(work);
   return work.transact(async () => {
     const { replica } = work;
     const quarantine = quarantineOf(replica);
     const wanted = choose(quarantine);
-    const earlier = quarantine.adopted.flatMap(commitsOf);
-    const before = presentIf(replica, earlier, quarantine.standIns);
+    const earlier = quarantine.adopted.flatMap(commitsOfRevokedChange);
+    const before = stateWithVerdicts(replica, earlier, quarantine.standIns);
     const { adopted, left } = sort(replica, before, wanted);
     const [first] = left;
     if (adopted.length === 0 && first !== undefined) throw first.error;
-    const own = adopted.flatMap(commitsOf);
+    const own = adopted.flatMap(commitsOfRevokedChange);
     const names = new Set(own.map(commitKey));
     const adopting: AdoptionState = {
       replica,
       before,
-      after: presentIf(replica, [...earlier, ...own], quarantine.standIns),
+      after: stateWithVerdicts(replica, [...earlier, ...own], quarantine.standIns),
       isOwn: (ref) => names.has(commitKey(ref)),
       notUndone: [],
     };
@@ -97,12 +101,12 @@ interface Sorted {
 }
 
 /** Oldest first, since a change may depend on earlier ones. */
-function sort(replica: Replica, before: Folded, chosen: readonly RevokedChange[]): Sorted {
+function sort(replica: Replica, before: FoldedState, chosen: readonly RevokedChange[]): Sorted {
   const adopted: RevokedChange[] = [];
   const left: { change: RevokedChange; error: WnError }[] = [];
   const names = new Set<string>();
   for (const change of chosen.toSorted((a, b) => (a.hlc < b.hlc ? -1 : 1))) {
-    const commits = commitsOf(change).map(commitKey);
+    const commits = commitsOfRevokedChange(change).map(commitKey);
     for (const name of commits) names.add(name);
     const error = whyNotAdoptable(replica, before, change, names);
     if (error === null) {
@@ -117,40 +121,46 @@ function sort(replica: Replica, before: Folded, chosen: readonly RevokedChange[]
 
 function whyNotAdoptable(
   replica: Replica,
-  before: Folded,
+  before: FoldedState,
   change: RevokedChange,
   adopted: ReadonlySet<string>,
 ): WnError | null {
   const { history, view, fold } = replica;
-  const groups = commitsOf(change).flatMap((ref) => fold.groups.of(history.commit(ref)));
-  if (![...blobsIn(groups)].every((ref) => view.holdsBlob(ref))) {
-    return new WnError('not_found', `not all content of ${nameOf(change.id)} is here`, {
+  const groups = commitsOfRevokedChange(change).flatMap((ref) =>
+    fold.groups.of(history.commit(ref)),
+  );
+  if (![...blobRefsInOps(groups)].every((ref) => view.holdsBlob(ref))) {
+    return new WnError('not_found', `not all content of ${shortCommitId(change.id)} is here`, {
       hint: 'nothing was changed; first run wn sync, or ask for a bundle from the device that made it',
     });
   }
-  for (const { node, op } of touches(replica, commitsOf(change))) {
-    const path = lastPath(view, node);
-    const why = whyDenied(replica, op.op === 'create' ? { op: 'revive', node } : op);
-    if (why !== null) return denied(`${nameOf(change.id)} changes ${path}: ${why}`);
+  for (const { node, op } of nodeOpsInCommits(replica, commitsOfRevokedChange(change))) {
+    const path = lastKnownPath(view, node);
+    const why = whyDeviceMayNotApply(replica, op.op === 'create' ? { op: 'revive', node } : op);
+    if (why !== null) return denied(`${shortCommitId(change.id)} changes ${path}: ${why}`);
     // If a void commit made the worknode and nobody has touched it since, there is nothing to
     // change. An adoption that was undone doesn't count as touching it.
     const { created } = view.record(node);
     const isTouched = before.view.record(node).touches.size > 0;
-    const maker = created === null || isTouched ? null : commitOf(history, created.at);
+    const maker = created === null || isTouched ? null : commitOfStamp(history, created.at);
     if (op.op === 'delete' || maker === null || adopted.has(commitKey(maker))) continue;
     const made = showId(history.record(maker)?.id ?? '').slice(0, 10);
-    return new WnError('invalid', `${nameOf(change.id)} changes ${path}, which ${made} made`, {
-      hint: `nothing was changed; adopt both: wn quarantine adopt ${made} ${nameOf(change.id)}`,
-    });
+    return new WnError(
+      'invalid',
+      `${shortCommitId(change.id)} changes ${path}, which ${made} made`,
+      {
+        hint: `nothing was changed; adopt both: wn quarantine adopt ${made} ${shortCommitId(change.id)}`,
+      },
+    );
   }
   return null;
 }
 
 function fill(draft: Draft, adopting: AdoptionState, adopted: readonly RevokedChange[]): void {
-  const changes = touches(adopting.replica, adopted.flatMap(commitsOf));
+  const changes = nodeOpsInCommits(adopting.replica, adopted.flatMap(commitsOfRevokedChange));
   // Parents come first. Otherwise a folder could be moved into one that is still inside it.
   const { view } = adopting.after;
-  const depthOf = (node: NodeId): number => lastPath(view, node).split('/').length;
+  const depthOf = (node: NodeId): number => lastKnownPath(view, node).split('/').length;
   const planned = [...groupBy(changes, ({ node }) => node)]
     .map(([node, ofNode]) => ({ node, ops: ofNode.map(({ op }) => op), depth: depthOf(node) }))
     .sort((a, b) => a.depth - b.depth)
@@ -158,7 +168,7 @@ function fill(draft: Draft, adopting: AdoptionState, adopted: readonly RevokedCh
   // Deletes come last: touching a worknode after its delete would revive it.
   const isDelete = ({ op }: Op): boolean => op === 'delete';
   const ops = [...planned.filter((op) => !isDelete(op)), ...planned.filter(isDelete)];
-  for (const op of ops) if (hasEffect(adopting, op)) draft.add(op);
+  for (const op of ops) if (hasEffectElseReport(adopting, op)) draft.add(op);
   // Commits even without operations, since the message marks these changes as adopted.
   if (adopted.length > 0) draft.keep();
 }
@@ -187,7 +197,7 @@ function opsFor(adopting: AdoptionState, node: NodeId, changes: readonly Op[]): 
 function fieldOps(adopting: AdoptionState, node: NodeId, changes: readonly Op[]): readonly Op[] {
   const written = changes.filter((op) => op.op === 'field');
   return [...groupBy(written, ({ path }) => pathKey(path)).values()].flatMap((ops) =>
-    adoptField(adopting, node, ops[0]!.path, ops),
+    adoptFieldOps(adopting, node, ops[0]!.path, ops),
   );
 }
 
@@ -212,18 +222,18 @@ function textChange(adopting: AdoptionState, node: NodeId): readonly Op[] {
   const heads = replica.view.record(node).document?.heads ?? [];
   const done = lastTyped(adopting, node);
   // Others who typed since didn't see the adopted text, and may have typed it again.
-  const isNewest = done.every((head) => heads.some((other) => sameOp(head, other)));
+  const isNewest = done.every((head) => heads.some((other) => sameTextOpId(head, other)));
   const at = isNewest ? undefined : done;
   const [was, is, now] = [textOf(before, node, at), textOf(after, node, at), textOf(replica, node)];
-  const { text, clashes } = mergeFile(lastPath(replica.view, node), was, is, now);
+  const { text, clashes } = mergeFile(lastKnownPath(replica.view, node), was, is, now);
   if (clashes.length > 0) reportNotUndone(adopting, node, 'changed since');
-  return text === now ? [] : textOps(replica, node, heads, diffText(now, text));
+  return text === now ? [] : textOps(replica, node, heads, diffToTextRuns(now, text));
 }
 
 /** For each log, the last text op that is adopted, or whose author saw adopted text. */
-function lastTyped({ replica, after, isOwn }: AdoptionState, node: NodeId): readonly Head[] {
+function lastTyped({ replica, after, isOwn }: AdoptionState, node: NodeId): readonly TextOpId[] {
   const { document } = after.view.record(node);
-  const [first, last] = [new Map<LogId, Head>(), new Map<LogId, Head>()];
+  const [first, last] = [new Map<LogId, TextOpId>(), new Map<LogId, TextOpId>()];
   for (const op of document === null ? [] : after.fold.documents.ops(node, document)) {
     if (isOwn(op) && !first.has(op.log)) first.set(op.log, op);
     const isOnTop = op.live && [...first.values()].some((own) => sawLive(replica, op, own));
@@ -239,7 +249,7 @@ function sawLive({ history, authority }: Replica, later: CommitRef, seen: Commit
   return history.inPast(seen, later) && !authority.revocations.all.some(isNews);
 }
 
-function textOf({ view, fold }: Folded, node: NodeId, at?: readonly Head[]): string {
+function textOf({ view, fold }: FoldedState, node: NodeId, at?: readonly TextOpId[]): string {
   const { document } = view.record(node);
   return fold.documents.textAt(node, document, at ?? document?.heads ?? []);
 }

@@ -6,36 +6,41 @@ import { WnError } from '../../core/errors.js';
 import type { Stamp } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { FieldPath, Op } from '../../core/model/op.js';
-import { counter, increment } from '../../crdt/counter.js';
+import { counter, counterIncrementArg } from '../../crdt/counter.js';
 import { register } from '../../crdt/register.js';
-import { fieldState, shownAt, type AnyFieldType } from '../../crdt/registry.js';
+import { fieldState, shownFieldAt, type AnyFieldType } from '../../crdt/registry.js';
 import { set } from '../../crdt/set.js';
 import { sameValue } from '../../crdt/value.js';
-import { commitOf } from '../../repo/history/frontier.js';
+import { commitOfStamp } from '../../repo/history/frontier.js';
 import type { Replica } from '../../repo/replica.js';
 import type { AdoptionState } from './adopt.js';
-import { changeOps, op, showType, writeRegister } from '../fields/fieldOps.js';
+import {
+  fieldChangeOps,
+  makeFieldOp,
+  selectFieldTypeOp,
+  registerWriteOp,
+} from '../fields/fieldOps.js';
 import { reportNotUndone } from './inverse.js';
-import { withLast } from './inverseField.js';
+import { fieldTypesEndingWith } from './inverseField.js';
 
 type FieldOp = Extract<Op, { op: 'field' }>;
 
 /** `changes`: the adopted writes to this field, in order. */
-export function adoptField(
+export function adoptFieldOps(
   adopting: AdoptionState,
   node: NodeId,
   path: FieldPath,
   changes: readonly FieldOp[],
 ): readonly Op[] {
-  const shown = shownAt(adopting.after.view.record(node).fields, path);
+  const shown = shownFieldAt(adopting.after.view.record(node).fields, path);
   if (shown === undefined) return [];
-  const ops = withLast(shown.type).flatMap((type) => {
+  const ops = fieldTypesEndingWith(shown.type).flatMap((type) => {
     const written = changes.findLast((change) => change.type === type.number);
     return written === undefined ? [] : attempt(adopting, written, type);
   });
   const last = ops.at(-1);
   if (last?.op !== 'field' || last.type === shown.type.number) return ops;
-  return [...ops, showType(adopting.replica, node, path, shown.type)];
+  return [...ops, selectFieldTypeOp(adopting.replica, node, path, shown.type)];
 }
 
 /** Reports a malformed write, which no honest program makes, and goes on with the other changes. */
@@ -56,18 +61,20 @@ function stepOf(adopting: AdoptionState, written: FieldOp, type: AnyFieldType): 
   const [was, is] = [before.view.record(node).fields, after.view.record(node).fields];
   if (type.number === set.number) {
     const [had, has] = [was, is].map((fields) => set.value(fieldState(fields, path, set)));
-    return changeOps(replica, node, path, 'set', had, has);
+    return fieldChangeOps(replica, node, path, 'set', had, has);
   }
   // Incrementing a plain number also writes a counter step of 0, which needs no adoption.
   const delta = fieldState(is, path, counter).sum - fieldState(was, path, counter).sum;
-  return delta === 0n ? [] : [op(replica, node, path, counter, increment(Number(delta)))];
+  return delta === 0n
+    ? []
+    : [makeFieldOp(replica, node, path, counter, counterIncrementArg(Number(delta)))];
 }
 
 function writeOps(adopting: AdoptionState, { node, path, arg }: FieldOp): readonly Op[] {
   const { replica, after, isOwn } = adopting;
   const { entries } = fieldState(after.view.record(node).fields, path, register);
   const [shown] = entries;
-  const writer = shown === undefined ? null : commitOf(replica.history, shown.at);
+  const writer = shown === undefined ? null : commitOfStamp(replica.history, shown.at);
   const isShown = shown !== undefined && writer !== null && isOwn(writer);
   // Only the value matters here, not the writes that it replaced.
   const { value } = isShown ? shown : register.decode(arg, replica.author.writingLog());
@@ -77,12 +84,12 @@ function writeOps(adopting: AdoptionState, { node, path, arg }: FieldOp): readon
   const isUnseen = entries.some(
     (each) => counts(replica, each.at) && !sameValue(each.value, value),
   );
-  if (isShown && !isUnseen) return [writeRegister(replica, node, path, value, now?.value)];
+  if (isShown && !isUnseen) return [registerWriteOp(replica, node, path, value, now?.value)];
   reportNotUndone(adopting, node, 'written again since', path);
   return [];
 }
 
 function counts({ history }: Replica, at: Stamp): boolean {
-  const ref = commitOf(history, at);
+  const ref = commitOfStamp(history, at);
   return ref !== null && history.record(ref)?.state === 'live';
 }

@@ -3,11 +3,11 @@
  * adopting commit names the changes. An adoption that was undone doesn't count.
  */
 import { commitsOfChange } from '../../repo/history/change.js';
-import { frontierNow, newestFirst } from '../../repo/history/frontier.js';
+import { frontierNow, commitsNewestFirst } from '../../repo/history/frontier.js';
 import type { CommitRef } from '../../repo/history/history.js';
 import { revokedChanges, type RevokedChange } from '../../repo/upkeep/quarantine.js';
 import type { Replica } from '../../repo/replica.js';
-import { messageOf, nameOf, undoneBy, withoutUndos } from './undo.js';
+import { commitMessageOf, shortCommitId, undoTargetPrefix, withoutUndoPrefixes } from './undo.js';
 
 export interface Quarantine {
   /** Newest first. */
@@ -24,14 +24,16 @@ export function quarantineOf(replica: Replica): Quarantine {
   const undone = new Set<string>();
   const adopted = new Set<RevokedChange>();
   const standIns: CommitRef[] = [];
-  for (const commit of oldest === undefined ? [] : newestFirst(history, frontierNow(history))) {
+  for (const commit of oldest === undefined
+    ? []
+    : commitsNewestFirst(history, frontierNow(history))) {
     // A commit that adopts a change is later than that change.
     if (commit.record.hlc < (oldest ?? 0n)) break;
     if (commit.record.part || commit.record.state !== 'live') continue;
-    const isVoid = undone.has(nameOf(commit.record.id));
-    const undoes = undoneBy(replica, commit);
+    const isVoid = undone.has(shortCommitId(commit.record.id));
+    const undoes = undoTargetPrefix(replica, commit);
     if (undoes !== null && !isVoid) undone.add(undoes);
-    const named = MESSAGE.exec(withoutUndos(messageOf(replica, commit)))?.[1];
+    const named = MESSAGE.exec(withoutUndoPrefixes(commitMessageOf(replica, commit)))?.[1];
     if (named === undefined) continue;
     standIns.push(...commitsOfChange(replica.history, commit));
     if (undoes !== null || isVoid) continue;
@@ -65,7 +67,9 @@ export function adoptionMessage(replica: Replica, changes: readonly RevokedChang
     else runs.push({ first: change, last: change });
   }
   const names = runs.map(({ first, last }) =>
-    first === last ? nameOf(first.id) : `${nameOf(first.id)}..${nameOf(last.id)}`,
+    first === last
+      ? shortCommitId(first.id)
+      : `${shortCommitId(first.id)}..${shortCommitId(last.id)}`,
   );
   const [only, ...others] = changes;
   const about = only === undefined || others.length > 0 ? '' : aboutOf(replica, only);
@@ -73,13 +77,13 @@ export function adoptionMessage(replica: Replica, changes: readonly RevokedChang
 }
 
 function aboutOf(replica: Replica, { log, last }: RevokedChange): string {
-  return messageOf(replica, { log, seq: last }).split('\n', 1)[0] ?? '';
+  return commitMessageOf(replica, { log, seq: last }).split('\n', 1)[0] ?? '';
 }
 
 function namedBy(changes: readonly RevokedChange[], run: string): readonly RevokedChange[] {
   const [first, last] = run
     .split('..')
-    .map((name) => changes.find(({ id }) => nameOf(id) === name))
+    .map((name) => changes.find(({ id }) => shortCommitId(id) === name))
     .filter((change) => change !== undefined);
   const end = last ?? first;
   if (first === undefined || end === undefined) return [];

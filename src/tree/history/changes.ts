@@ -5,22 +5,22 @@
 import { utf8 } from '../../core/bytes.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE } from '../../core/model/op.js';
-import type { Folded } from '../../repo/past.js';
+import type { FoldedState } from '../../repo/past.js';
 import { compareFiles, type FileDiff, type ComparedFile } from './compare.js';
-import type { FieldResult } from '../fields/field.js';
-import type { WorkFolder } from '../commit/edit.js';
-import { fileOf, fileOfBytes, type FileContent } from '../text/readFile.js';
-import { project, fieldsShown } from '../text/renderFile.js';
-import { readBack } from '../text/parseFile.js';
+import type { FieldOrUnset } from '../fields/field.js';
+import type { WorkCopyWithoutCommit } from '../commit/edit.js';
+import { fileContentOf, fileContentOfBytes, type FileContent } from '../text/readFile.js';
+import { renderDocumentAtPath, fieldsShown } from '../text/renderFile.js';
+import { parseSavedFile } from '../text/parseFile.js';
 import type { Schema } from '../fields/schema.js';
-import { isUnder } from '../paths/names.js';
+import { matchesPathFilter } from '../paths/names.js';
 
 type Paths = readonly string[] | undefined;
 
 /** Differences of the worknodes in `touched`, from one view to another. */
 export function compareViews(
-  before: Folded,
-  after: Folded,
+  before: FoldedState,
+  after: FoldedState,
   touched: Iterable<NodeId>,
   under: Paths,
 ): readonly FileDiff[] {
@@ -36,10 +36,10 @@ export function compareViews(
  * Differences from a view to the working directory. `touched`: worknodes that differ
  * between that view and today's. Takes no lock, writes nothing.
  */
-export async function compareWorking(
-  work: WorkFolder,
+export async function compareViewWithDisk(
+  work: WorkCopyWithoutCommit,
   schema: Schema,
-  before: Folded,
+  before: FoldedState,
   touched: Iterable<NodeId>,
   under: Paths,
 ): Promise<readonly FileDiff[]> {
@@ -71,7 +71,9 @@ function compareSides(
   after: ComparedFile | null,
   under: Paths,
 ): FileDiff | null {
-  const inside = [before, after].some((side) => side !== null && isUnder(side.path, under));
+  const inside = [before, after].some(
+    (side) => side !== null && matchesPathFilter(side.path, under),
+  );
   if (!inside) return null;
   const isFolder = (side: ComparedFile | null): boolean => side === null || side.type === 'folder';
   if (isFolder(before) && isFolder(after) && (before === null || after === null)) return null;
@@ -83,7 +85,7 @@ function sorted(diffs: readonly FileDiff[]): readonly FileDiff[] {
 }
 
 /** A worknode as a view shows it. Null if it is hidden, or if another worknode represents it. */
-function sideIn(folded: Folded, node: NodeId): ComparedFile | null {
+function sideIn(folded: FoldedState, node: NodeId): ComparedFile | null {
   const { view } = folded;
   const entry = view.entryOf(node);
   if (entry === null || entry.node !== node) return null;
@@ -92,14 +94,14 @@ function sideIn(folded: Folded, node: NodeId): ComparedFile | null {
     path,
     type,
     executable: view.attribute(node, ATTRIBUTE.executable) === true,
-    file: fileOf(folded, node, path),
+    file: fileContentOf(folded, node, path),
     fields: fieldsShown(folded, node),
   };
 }
 
 /** A file on disk; its fields are read as an edit of `was`. Null if there is none. */
 function sideOnDisk(
-  { dir }: WorkFolder,
+  { dir }: WorkCopyWithoutCommit,
   schema: Schema,
   path: string,
   was: ComparedFile | null,
@@ -111,7 +113,7 @@ function sideOnDisk(
   const executable = type === 'file' && stat.executable;
   const target = type === 'symlink' ? utf8(dir.readLink(path) ?? '') : null;
   const bytes = type === 'file' ? dir.read(path) : target;
-  const file = bytes === null ? null : fileOfBytes(bytes);
+  const file = bytes === null ? null : fileContentOfBytes(bytes);
   return { path, type, executable, file, fields: fieldsIn(path, file, was, schema) };
 }
 
@@ -120,9 +122,9 @@ function fieldsIn(
   file: FileContent | null,
   was: ComparedFile | null,
   schema: Schema,
-): ReadonlyMap<string, FieldResult> {
+): ReadonlyMap<string, FieldOrUnset> {
   if (file?.text == null) return new Map();
-  const document = was?.file?.document ?? { text: '', fields: new Map<string, FieldResult>() };
-  const projection = project(document.text, was?.path ?? path, document.fields);
-  return readBack(path, projection, document.text, file.text, schema).shown;
+  const document = was?.file?.document ?? { text: '', fields: new Map<string, FieldOrUnset>() };
+  const projection = renderDocumentAtPath(document.text, was?.path ?? path, document.fields);
+  return parseSavedFile(path, projection, document.text, file.text, schema).shown;
 }

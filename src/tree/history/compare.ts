@@ -1,7 +1,7 @@
 /** Compares two states of one file: fields, attributes, lines. `changes.ts` chooses the files. */
-import { diffLines, type Hunk } from '../../crdt/diff/diff.js';
+import { unifiedDiffHunks, type Hunk } from '../../crdt/diff/diff.js';
 import type { NodeType } from '../../core/model/op.js';
-import { equalShown, type FieldResult, type FieldValue } from '../fields/field.js';
+import { equalFieldsOrUnset, type FieldOrUnset, type FieldValue } from '../fields/field.js';
 import type { FileContent } from '../text/readFile.js';
 
 /** A file on one side of a comparison. */
@@ -11,7 +11,7 @@ export interface ComparedFile {
   readonly executable: boolean;
   /** Null for a folder. */
   readonly file: FileContent | null;
-  readonly fields: ReadonlyMap<string, FieldResult>;
+  readonly fields: ReadonlyMap<string, FieldOrUnset>;
 }
 
 /** A value before and after; null if there was none. */
@@ -77,12 +77,12 @@ function compareFields(
   const names = new Set([...(before?.fields.keys() ?? []), ...(after?.fields.keys() ?? [])]);
   return [...names].sort().flatMap((field) => {
     const [was, is] = [before?.fields.get(field) ?? 'unset', after?.fields.get(field) ?? 'unset'];
-    if (equalShown(was, is)) return [];
+    if (equalFieldsOrUnset(was, is)) return [];
     return [{ field, from: valueOf(was), to: valueOf(is) }];
   });
 }
 
-function valueOf(field: FieldResult): FieldValue {
+function valueOf(field: FieldOrUnset): FieldValue {
   return field === 'unset' ? null : field.value;
 }
 
@@ -117,7 +117,7 @@ function compareContents(before: FileContent | null, after: FileContent | null):
   if (before?.text === null || after?.text === null) {
     return { hunks: [], binary: { from: blobOf(before), to: blobOf(after) } };
   }
-  return { hunks: diffLines(before?.text ?? '', after?.text ?? '') };
+  return { hunks: unifiedDiffHunks(before?.text ?? '', after?.text ?? '') };
 }
 
 function blobOf(file: FileContent | null): BlobSummary | null {

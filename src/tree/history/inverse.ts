@@ -10,30 +10,30 @@ import type { NodeId } from '../../core/model/ids.js';
 import type { FieldPath, Op } from '../../core/model/op.js';
 import { pathKey } from '../../crdt/registry.js';
 import { makesCycle, type Placement } from '../../crdt/tree.js';
-import { nodeOf } from '../../repo/fold/fold.js';
-import { commitOf } from '../../repo/history/frontier.js';
+import { nodeAffectedByOp } from '../../repo/fold/fold.js';
+import { commitOfStamp } from '../../repo/history/frontier.js';
 import { commitKey, type CommitRef } from '../../repo/history/history.js';
 import { key } from '../../repo/index/tables.js';
-import { opsOn, opLocationsOn, type NodeOp } from '../../repo/nodeOps.js';
+import { liveOpsOnNode, liveOpLocationsOnNode, type NodeOp } from '../../repo/nodeOps.js';
 import type { Replica } from '../../repo/replica.js';
 import { inverseField } from './inverseField.js';
 import { inverseText } from './inverseText.js';
-import { lastPath } from '../paths/lastPath.js';
-import { whyNoEffect } from '../fields/owned.js';
+import { lastKnownPath } from '../paths/lastPath.js';
+import { whyOpIgnored } from '../fields/owned.js';
 
-export interface NotUndone {
+export interface NotUndonePart {
   readonly path: string;
   readonly field?: FieldPath;
   readonly why: string;
 }
 
-export interface Inverse {
+export interface InverseOfChange {
   readonly ops: readonly Op[];
-  readonly notUndone: readonly NotUndone[];
+  readonly notUndone: readonly NotUndonePart[];
 }
 
 /** An operation of the change, and the worknode that it affects. */
-export interface ChangeOp<O extends Op = Op> extends NodeOp {
+export interface OpOfChange<O extends Op = Op> extends NodeOp {
   readonly op: O;
   readonly node: NodeId;
 }
@@ -64,7 +64,7 @@ function begin(replica: Replica, chain: readonly CommitRef[], neutral: ReadonlyS
     /** Fields, texts and placements whose ops are all undone already. */
     done: new Set<string>(),
     ops: [] as Op[],
-    notUndone: [] as NotUndone[],
+    notUndone: [] as NotUndonePart[],
   };
 }
 
@@ -76,14 +76,14 @@ export function inverseOf(
   replica: Replica,
   chain: readonly CommitRef[],
   neutral: ReadonlySet<string>,
-): Inverse {
+): InverseOfChange {
   const taking = begin(replica, chain, neutral);
   for (const change of taking.changes.toReversed()) invertOp(taking, change);
   hideEmptied(taking);
   // Deletes come last, even across several commits: touching a worknode after its delete would
   // revive it.
   const deletes = [...taking.deleting].map((node): Op => ({ op: 'delete', node }));
-  const ops = [...taking.ops, ...deletes].filter((op) => hasEffect(taking, op));
+  const ops = [...taking.ops, ...deletes].filter((op) => hasEffectElseReport(taking, op));
   if (ops.length === 0 && taking.notUndone.length === 0) reportSettled(taking);
   return { ops, notUndone: taking.notUndone };
 }
@@ -101,23 +101,26 @@ function reportSettled(taking: InverseState): void {
 }
 
 /** Whether an operation has any effect. If the strong log owns its target, reports why not. */
-export function hasEffect(taking: Pick<InverseState, 'replica' | 'notUndone'>, op: Op): boolean {
-  const why = whyNoEffect(taking.replica, op);
+export function hasEffectElseReport(
+  taking: Pick<InverseState, 'replica' | 'notUndone'>,
+  op: Op,
+): boolean {
+  const why = whyOpIgnored(taking.replica, op);
   if (why !== null && 'node' in op) reportNotUndone(taking, op.node, why);
   return why === null;
 }
 
-function changesIn({ history, fold }: Replica, ref: CommitRef): readonly ChangeOp[] {
+function changesIn({ history, fold }: Replica, ref: CommitRef): readonly OpOfChange[] {
   const commit = history.commit(ref);
   return stampedOps(commit, fold.groups.of(commit)).flatMap((stamped) => {
-    const node = nodeOf(commit, stamped);
+    const node = nodeAffectedByOp(commit, stamped);
     const index = Number(stampTime(stamped.at) - commit.header.hlc);
     return node === null ? [] : [{ op: stamped.op, at: stamped.at, ref, index, node }];
   });
 }
 
-/** Worknodes that the change deleted and revived, since others had worked on them (`crossed.ts`). */
-function revivedByOthers(changes: readonly ChangeOp[]): ReadonlySet<NodeId> {
+/** Worknodes that the change deleted and revived, since others had worked on them (`conflictingDeletes.ts`). */
+function revivedByOthers(changes: readonly OpOfChange[]): ReadonlySet<NodeId> {
   const deleted = new Set<NodeId>();
   const stayed = new Set<NodeId>();
   for (const { op, node } of changes) {
@@ -127,7 +130,7 @@ function revivedByOthers(changes: readonly ChangeOp[]): ReadonlySet<NodeId> {
   return stayed;
 }
 
-function invertOp(taking: InverseState, change: ChangeOp): void {
+function invertOp(taking: InverseState, change: OpOfChange): void {
   const { op, node } = change;
   if (taking.stayed.has(node) && (op.op === 'delete' || op.op === 'revive')) return;
   switch (op.op) {
@@ -160,10 +163,10 @@ function invertOp(taking: InverseState, change: ChangeOp): void {
 }
 
 function isOn<Kind extends Op['op']>(
-  change: ChangeOp,
+  change: OpOfChange,
   node: NodeId,
   kind: Kind,
-): change is ChangeOp<OpOf<Kind>> {
+): change is OpOfChange<OpOf<Kind>> {
   return change.node === node && change.op.op === kind;
 }
 
@@ -189,9 +192,9 @@ function once(taking: InverseState, node: NodeId, what: string, work: () => void
 function isAdopted({ replica, last, isPassedOver }: InverseState, node: NodeId): boolean {
   const { history, view } = replica;
   const { created } = view.record(node);
-  const maker = created === null ? null : commitOf(history, created.at);
+  const maker = created === null ? null : commitOfStamp(history, created.at);
   if (maker === null || history.record(maker)?.state === 'live') return false;
-  return [...opLocationsOn(replica, node)].every(
+  return [...liveOpLocationsOnNode(replica, node)].every(
     ({ ref }) => isPassedOver(ref) || !history.inPast(ref, last),
   );
 }
@@ -209,7 +212,7 @@ function liveDeletes({ replica, isPassedOver }: InverseState, node: NodeId): rea
   const { deletes } = replica.view.record(node);
   const isDelete = ({ log, seq }: CommitRef): boolean =>
     deletes.some((deleted) => deleted.log === log && deleted.seq === seq);
-  const places = deletes.length === 0 ? [] : [...opLocationsOn(replica, node)];
+  const places = deletes.length === 0 ? [] : [...liveOpLocationsOnNode(replica, node)];
   const touches = places.filter(({ ref }) => !isDelete(ref) && !isPassedOver(ref));
   return deletes.filter((deleted) =>
     touches.every(({ ref }) => replica.history.inPast(ref, deleted)),
@@ -227,8 +230,8 @@ export function reportNotUndone(
   why: string,
   field?: FieldPath,
 ): void {
-  const path = lastPath(replica.view, node);
-  const same = (each: NotUndone): boolean =>
+  const path = lastKnownPath(replica.view, node);
+  const same = (each: NotUndonePart): boolean =>
     each.path === path && each.why === why && field === undefined;
   if (!notUndone.some(same)) notUndone.push({ path, why, ...(field && { field }) });
 }
@@ -263,7 +266,7 @@ function hideEmptied(taking: InverseState): void {
 
 /** Whether a commit that the change hadn't seen, or that came after it, touched the worknode. */
 function isTouchedSince({ replica, last, isPassedOver }: InverseState, node: NodeId): boolean {
-  for (const { ref } of opLocationsOn(replica, node)) {
+  for (const { ref } of liveOpLocationsOnNode(replica, node)) {
     if (!replica.history.inPast(ref, last) && !isPassedOver(ref)) return true;
   }
   return false;
@@ -278,7 +281,7 @@ function hasOtherChildren({ replica, deleting, leaving }: InverseState, node: No
 }
 
 /** Revives what the change deleted, unless another delete hides it too. */
-function reviveDeleted(taking: InverseState, { node, ref }: ChangeOp): void {
+function reviveDeleted(taking: InverseState, { node, ref }: OpOfChange): void {
   const { isPassedOver, reviving } = taking;
   const hiding = liveDeletes(taking, node);
   if (!hiding.some((deleted) => deleted.log === ref.log && deleted.seq === ref.seq)) return;
@@ -288,7 +291,7 @@ function reviveDeleted(taking: InverseState, { node, ref }: ChangeOp): void {
   taking.ops.push({ op: 'revive', node });
 }
 
-function moveBack(taking: InverseState, { node }: ChangeOp): void {
+function moveBack(taking: InverseState, { node }: OpOfChange): void {
   const { replica } = taking;
   const { placed } = replica.view.record(node);
   const own = taking.changes.filter((each) => isOn(each, node, 'place'));
@@ -308,11 +311,11 @@ function moveBack(taking: InverseState, { node }: ChangeOp): void {
 function isWhereItWasPut(
   { replica, isPassedOver }: InverseState,
   placed: Placement | null,
-  last: ChangeOp<OpOf<'place'>> | undefined,
+  last: OpOfChange<OpOf<'place'>> | undefined,
 ): boolean {
   if (placed === null || last === undefined || placed.at === last.at)
     return placed?.at === last?.at;
-  const since = commitOf(replica.history, placed.at);
+  const since = commitOfStamp(replica.history, placed.at);
   const { parent, name } = last.op;
   return since !== null && isPassedOver(since) && placed.parent === parent && placed.name === name;
 }
@@ -320,7 +323,7 @@ function isWhereItWasPut(
 /** The newest create or place op before `at`. */
 function placementBefore(replica: Replica, node: NodeId, at: Stamp): Placement | null {
   let newest: Placement | null = null;
-  for (const each of opsOn(replica, node)) {
+  for (const each of liveOpsOnNode(replica, node)) {
     if (each.at >= at) break;
     const { op } = each;
     if (op.op !== 'create' && op.op !== 'place') continue;

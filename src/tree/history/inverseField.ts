@@ -8,28 +8,28 @@ import type { NodeId } from '../../core/model/ids.js';
 import type { Op } from '../../core/model/op.js';
 import { register, type RegisterArg, type RegisterState } from '../../crdt/register.js';
 import {
-  applyField,
+  applyFieldOp,
   emptyFields,
   fieldState,
   FIELD_TYPES,
   pathKey,
   shownFields,
   type AnyFieldType,
-  type FieldsState,
+  type NodeFieldStates,
 } from '../../crdt/registry.js';
 import { set, type SetArg } from '../../crdt/set.js';
 import { sameValue, valueKey } from '../../crdt/value.js';
-import { commitOf } from '../../repo/history/frontier.js';
+import { commitOfStamp } from '../../repo/history/frontier.js';
 import type { CommitRef } from '../../repo/history/history.js';
-import { opsOn } from '../../repo/nodeOps.js';
+import { liveOpsOnNode } from '../../repo/nodeOps.js';
 import type { Replica } from '../../repo/replica.js';
 import type { FieldValue } from '../fields/field.js';
-import { op, overwrite, showType } from '../fields/fieldOps.js';
-import type { ChangeOp } from './inverse.js';
-import { latestOf, registerOf } from '../fields/latestDate.js';
-import { valuesInText } from '../text/unclaimed.js';
+import { makeFieldOp, registerOverwriteOp, selectFieldTypeOp } from '../fields/fieldOps.js';
+import type { OpOfChange } from './inverse.js';
+import { writeWithLatestDate, registerWithWinnerFirst } from '../fields/latestDate.js';
+import { frontMatterValuesInText } from '../text/readFields.js';
 
-type FieldChange = ChangeOp<Extract<Op, { op: 'field' }>>;
+type FieldChange = OpOfChange<Extract<Op, { op: 'field' }>>;
 
 export interface FieldInverse {
   readonly ops: readonly Op[];
@@ -61,10 +61,10 @@ export function inverseField(options: UndoneField): FieldInverse {
   const ops: Op[] = [];
   let missed = false;
   let left: { readonly type: AnyFieldType; readonly isBlank: boolean } | null = null;
-  for (const type of withLast(shownType)) {
+  for (const type of fieldTypesEndingWith(shownType)) {
     let state =
       type.number === register.number
-        ? registerOf(replica, node, path)
+        ? registerWithWinnerFirst(replica, node, path)
         : fieldState(replica.view.record(node).fields, path, type);
     for (const inversion of inversions(options, type)) {
       const { arg, before } = inversion;
@@ -76,7 +76,7 @@ export function inverseField(options: UndoneField): FieldInverse {
         if (type.number === register.number) {
           ops.push(...reopened(options, before as RegisterState, inverse as RegisterArg));
         }
-        ops.push(op(replica, node, path, type, inverse));
+        ops.push(makeFieldOp(replica, node, path, type, inverse));
         state = type.apply(state, inverse, LATEST);
         left = { type, isBlank: type.isEmpty(state) };
       }
@@ -89,12 +89,15 @@ export function inverseField(options: UndoneField): FieldInverse {
     // This write replaces all values that show. A second write in the same change would count as
     // concurrent.
     const others = ops.filter((each) => each.op !== 'field' || each.type !== register.number);
-    return { ops: [...others, overwrite(replica, node, path, inText)], missed };
+    return { ops: [...others, registerOverwriteOp(replica, node, path, inText)], missed };
   }
   if (left.type.number === shownType.number) return { ops, missed };
   if (was?.value !== undefined)
-    return { ops: [...ops, showType(replica, node, path, was.type)], missed };
-  return { ops: left.isBlank ? [...ops, overwrite(replica, node, path, undefined)] : ops, missed };
+    return { ops: [...ops, selectFieldTypeOp(replica, node, path, was.type)], missed };
+  return {
+    ops: left.isBlank ? [...ops, registerOverwriteOp(replica, node, path, undefined)] : ops,
+    missed,
+  };
 }
 
 /**
@@ -113,13 +116,13 @@ function reopened(
   const lost = others.filter(({ value }) => !sameValue(value, shown?.value));
   return lost
     .toReversed()
-    .map(({ value }) => op(replica, node, path, register, { replaces, value }));
+    .map(({ value }) => makeFieldOp(replica, node, path, register, { replaces, value }));
 }
 
 /**
  * Field types with `last` at the end, since the type that is written last is the one that shows.
  */
-export function withLast(last: { readonly number: number }): readonly AnyFieldType[] {
+export function fieldTypesEndingWith(last: { readonly number: number }): readonly AnyFieldType[] {
   const others = FIELD_TYPES.filter((type) => type.number !== last.number);
   return [...others, ...FIELD_TYPES.filter((type) => type.number === last.number)];
 }
@@ -158,7 +161,7 @@ function stateBefore(options: UndoneField, first: FieldChange, type: AnyFieldTyp
   const fields = fieldBefore(options, first);
   if (type.number !== register.number) return fieldState(fields, path, type);
   const state = fieldState(fields, path, register);
-  const latest = latestOf(options.replica, options.node, path, state.entries);
+  const latest = writeWithLatestDate(options.replica, options.node, path, state.entries);
   return latest === null ? state : { ...state, entries: [latest] };
 }
 
@@ -178,11 +181,11 @@ function standIns(
   const { fields } = replica.view.record(node);
   const { path } = changes[0].op;
   const since = (other: Stamp): boolean => {
-    const ref = other === at ? null : commitOf(replica.history, other);
+    const ref = other === at ? null : commitOfStamp(replica.history, other);
     return ref !== null && isPassedOver(ref);
   };
   if (type.number === register.number) {
-    const [shown] = registerOf(replica, node, path).entries;
+    const [shown] = registerWithWinnerFirst(replica, node, path).entries;
     const same = shown !== undefined && sameValue(shown.value, (arg as RegisterArg).value);
     return same && since(shown.at) ? [at, shown.at] : [at];
   }
@@ -198,17 +201,17 @@ function standIns(
 function fieldBefore(
   { replica, node }: UndoneField,
   { op: own, ref, index }: FieldChange,
-): FieldsState {
+): NodeFieldStates {
   const name = pathKey(own.path);
   let fields = emptyFields();
-  for (const each of opsOn(replica, node)) {
+  for (const each of liveOpsOnNode(replica, node)) {
     const { op: other, at } = each;
     const same = each.ref.log === ref.log && each.ref.seq === ref.seq;
     const seen = same ? each.index < index : replica.history.inPast(each.ref, ref);
     if (!seen || other.op !== 'field' || pathKey(other.path) !== name) continue;
     const before = fields;
-    const applied = (): FieldsState | null =>
-      applyField(before, own.path, other.type, other.arg, each.ref.log, at);
+    const applied = (): NodeFieldStates | null =>
+      applyFieldOp(before, own.path, other.type, other.arg, each.ref.log, at);
     fields = orNull(applied) ?? fields;
   }
   return fields;
@@ -221,5 +224,5 @@ function fieldBefore(
 function valueInText({ replica, node, changes, textStays }: UndoneField): FieldValue | undefined {
   const [key, ...nested] = changes[0].op.path;
   if (!textStays || typeof key !== 'string' || nested.length > 0) return undefined;
-  return valuesInText(replica, node, [key]).get(key);
+  return frontMatterValuesInText(replica, node, [key]).get(key);
 }

@@ -4,15 +4,15 @@
  */
 import type { NodeId } from '../../core/model/ids.js';
 import type { Op } from '../../core/model/op.js';
-import { diffText } from '../../crdt/diff/diff.js';
+import { diffToTextRuns } from '../../crdt/diff/diff.js';
 import { mergeFile } from '../../crdt/merge/mergeFile.js';
-import { sameOp, type Head } from '../../crdt/text/op.js';
+import { sameTextOpId, type TextOpId } from '../../crdt/text/op.js';
 import type { Replica } from '../../repo/replica.js';
-import type { ChangeOp } from './inverse.js';
-import { lastPath } from '../paths/lastPath.js';
+import type { OpOfChange } from './inverse.js';
+import { lastKnownPath } from '../paths/lastPath.js';
 import { textOps } from '../text/textOps.js';
 
-type TextChange = ChangeOp<Extract<Op, { op: 'text' }>>;
+type TextChange = OpOfChange<Extract<Op, { op: 'text' }>>;
 
 interface TextInverse {
   readonly ops: readonly Op[];
@@ -32,18 +32,18 @@ export function inverseText(
   if (document === null || first === undefined || last === undefined) {
     return { ops: [], isPartial: false };
   }
-  const textAt = (heads: readonly Head[]): string => documents.textAt(node, document, heads);
-  const typed = [...documents.ops(node, document)].find((op) => sameOp(op, headOf(first)));
+  const textAt = (heads: readonly TextOpId[]): string => documents.textAt(node, document, heads);
+  const typed = [...documents.ops(node, document)].find((op) => sameTextOpId(op, headOf(first)));
   const [before, after, now] = [
     textAt(typed?.base ?? []),
     textAt([headOf(last)]),
     textAt(document.heads),
   ];
-  const { text, clashes } = mergeFile(lastPath(replica.view, node), after, before, now);
-  const ops = text === now ? [] : textOps(replica, node, document.heads, diffText(now, text));
+  const { text, clashes } = mergeFile(lastKnownPath(replica.view, node), after, before, now);
+  const ops = text === now ? [] : textOps(replica, node, document.heads, diffToTextRuns(now, text));
   return { ops, isPartial: clashes.length > 0 };
 }
 
-function headOf({ ref, index }: TextChange): Head {
+function headOf({ ref, index }: TextChange): TextOpId {
   return { log: ref.log, seq: ref.seq, index };
 }

@@ -10,24 +10,35 @@
  */
 import { WnError } from '../../core/errors.js';
 import type { WorkDir } from '../../core/ports.js';
-import { pathWord } from '../../core/text/shellWord.js';
-import { pastAt, type Folded } from '../../repo/past.js';
+import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { stateAtMoment, type FoldedState } from '../../repo/past.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Moment } from '../../repo/strongPast.js';
-import type { Entry } from '../../repo/view.js';
+import type { ViewEntry } from '../../repo/view.js';
 import type { TreeEntry } from '../snapshot/entry.js';
-import { savedPath } from '../write/materialise.js';
-import { compareWithDisk, obstacle, statOf } from '../write/onDisk.js';
+import { savedCopyPath } from '../write/materialise.js';
+import { compareWithDisk, blockingPath, statOf } from '../write/onDisk.js';
 import { fileHash, renderNode, type RenderedNode } from '../text/renderFile.js';
-import { deletedAmong } from '../commit/revival.js';
+import { revivableEntries } from '../commit/revival.js';
 import type { TreeState } from '../snapshot/state.js';
-import { nodeAt, type Committed, type CommitOptions, type WorkCopy } from '../commit/workCopy.js';
-import { badTarget, isUnder, leadsInside, parentPath, type Refused } from '../paths/names.js';
+import {
+  nodeAt,
+  type CommitOutcome,
+  type CommitOptions,
+  type WorkCopy,
+} from '../commit/workCopy.js';
+import {
+  whyBadLinkTarget,
+  matchesPathFilter,
+  linkStaysInWorkspace,
+  parentPath,
+  type SkippedPath,
+} from '../paths/names.js';
 
 /** Makes the commit of restored files: this device, or the consensus group on request. */
 type Committer = Pick<WorkCopy, 'commit'>;
 
-export interface Restoration {
+export interface RestoreRequest {
   /** A file, or a folder with all that was in it; '' is the workspace. */
   readonly path: string;
   readonly message: string | null;
@@ -41,17 +52,17 @@ export interface Restoration {
  */
 export async function restoreAt(
   work: WorkCopy,
-  { path, message, strong }: Restoration,
+  { path, message, strong }: RestoreRequest,
   moment: Moment,
   by: Committer,
-): Promise<Committed> {
+): Promise<CommitOutcome> {
   const { replica, dir } = work;
-  const before = await pastAt(replica, moment);
+  const before = await stateAtMoment(replica, moment);
   const wanted = entriesAt(before, path);
   for (const { node, path: at } of wanted) checkReadable(dir, at, renderNode(before, node, at));
   const under = path === '' ? {} : { under: [path] };
   const unkept = await keepUncommitted(work, wanted, under);
-  const past = await pastAt(replica, moment);
+  const past = await stateAtMoment(replica, moment);
   refuseLoss(
     unkept.filter(
       ({ entry }) => !isThere(dir, entry.path, renderNode(past, entry.node, entry.path)),
@@ -73,20 +84,21 @@ export async function restoreAt(
 
 function reviveFirst(
   work: WorkCopy,
-  wanted: readonly Entry[],
+  wanted: readonly ViewEntry[],
   message: string | null,
-): Promise<Committed> | Committed {
+): Promise<CommitOutcome> | CommitOutcome {
   return work.change(message, (draft) => {
-    for (const { node } of deletedAmong(work.replica, wanted)) draft.add({ op: 'revive', node });
+    for (const { node } of revivableEntries(work.replica, wanted))
+      draft.add({ op: 'revive', node });
   });
 }
 
 /** Restores the newest uncommitted version that a pull replaced. Throws `not_found`, `exists`. */
-export async function restoreSaved(
+export async function restoreReplacedVersion(
   work: WorkCopy,
-  { path, message }: Restoration,
+  { path, message }: RestoreRequest,
   by: Committer,
-): Promise<Committed> {
+): Promise<CommitOutcome> {
   const { replica, dir } = work;
   const { storage } = replica.ports;
   const node = nodeAt(replica, path);
@@ -109,12 +121,12 @@ export async function restoreSaved(
 async function commitRestored(
   by: Committer,
   replica: Replica,
-  written: readonly Entry[],
+  written: readonly ViewEntry[],
   options: CommitOptions,
-): Promise<Committed> {
+): Promise<CommitOutcome> {
   const paths = new Set(written.map(({ path }) => path));
   try {
-    const restored = { paths, deleted: deletedAmong(replica, written) };
+    const restored = { paths, deleted: revivableEntries(replica, written) };
     return await by.commit({ ...options, restored });
   } catch (error) {
     const next = error instanceof WnError ? NEXT.get(error.code) : undefined;
@@ -133,7 +145,7 @@ const NEXT: ReadonlyMap<string, string> = new Map([
   ['clock', 'once the clocks agree: wn commit'],
 ]);
 
-function entriesAt({ view }: Folded, path: string): readonly Entry[] {
+function entriesAt({ view }: FoldedState, path: string): readonly ViewEntry[] {
   const entry = path === '' ? null : view.entry(path);
   if (entry === null && path !== '') {
     throw new WnError('not_found', `there was nothing at ${path} then`, {
@@ -150,7 +162,7 @@ function entriesAt({ view }: Folded, path: string): readonly Entry[] {
  */
 async function keepUncommitted(
   work: WorkCopy,
-  wanted: readonly Entry[],
+  wanted: readonly ViewEntry[],
   under: { readonly under?: readonly string[] },
 ): Promise<readonly UncommittableFile[]> {
   for (const entry of wanted) checkKind(work.dir, entry);
@@ -166,7 +178,7 @@ async function keepUncommitted(
     const isFile = (statOf(work.dir, path)?.kind ?? 'folder') !== 'folder';
     if (!isFile || isCommitted(work.dir, entries.get(path)) || isSaved(work, path)) return [];
     // The refused path may be a folder above this one.
-    const left = refused.find((each) => isUnder(path, [each.path]));
+    const left = refused.find((each) => matchesPathFilter(path, [each.path]));
     const why = entries.has(path) ? 'wn status tells why' : 'it is ignored';
     return [{ entry, left: left ?? { path, why } }];
   });
@@ -174,8 +186,8 @@ async function keepUncommitted(
 
 /** A file that no commit takes, and the reason. */
 interface UncommittableFile {
-  readonly entry: Entry;
-  readonly left: Refused;
+  readonly entry: ViewEntry;
+  readonly left: SkippedPath;
 }
 
 function isCommitted(dir: WorkDir, known: TreeEntry | undefined): boolean {
@@ -192,8 +204,8 @@ function refuseLoss([lost]: readonly UncommittableFile[]): void {
 }
 
 /** Throws `exists` if a folder is in a file's place, or something else in a folder's. */
-function checkKind(dir: WorkDir, { path, type }: Entry): void {
-  const at = obstacle(dir, path, type);
+function checkKind(dir: WorkDir, { path, type }: ViewEntry): void {
+  const at = blockingPath(dir, path, type);
   if (at === null) return;
   const isFolder = dir.stat(at)?.kind === 'folder';
   if (at === path && type !== 'folder' && !isFolder) return;
@@ -232,9 +244,9 @@ function isThere(dir: WorkDir, path: string, shown: RenderedNode | null): boolea
 function writeOut(
   work: WorkCopy,
   state: TreeState,
-  past: Folded,
-  entry: Entry,
-): readonly Refused[] {
+  past: FoldedState,
+  entry: ViewEntry,
+): readonly SkippedPath[] {
   const { dir } = work;
   const { node, path } = entry;
   const shown = renderNode(past, node, path);
@@ -246,7 +258,7 @@ function writeOut(
   }
   const why = shown.type === 'symlink' ? whyNoLink(path, shown.target) : null;
   if (why !== null)
-    return [{ path, why: `${why}; choose another version: wn log ${pathWord(path)}` }];
+    return [{ path, why: `${why}; choose another version: wn log ${pathAsShellArgument(path)}` }];
   const saved = backupOptions(work, state, entry);
   if (shown.type === 'symlink' || dir.stat(path)?.kind === 'symlink') dir.remove(path, saved);
   if (shown.type === 'symlink') dir.symlink(path, shown.target);
@@ -255,7 +267,9 @@ function writeOut(
 }
 
 function whyNoLink(path: string, target: string): string | null {
-  return leadsInside(path, target) ? badTarget(target) : 'it is a link out of the workspace';
+  return linkStaysInWorkspace(path, target)
+    ? whyBadLinkTarget(target)
+    : 'it is a link out of the workspace';
 }
 
 /**
@@ -265,10 +279,10 @@ function whyNoLink(path: string, target: string): string | null {
 function backupOptions(
   { dir, replica }: WorkCopy,
   { entries }: TreeState,
-  { node, path }: Entry,
+  { node, path }: ViewEntry,
 ): { readonly saveAs?: string } {
   if (isCommitted(dir, entries.get(path))) return {};
   const { storage, clock } = replica.ports;
   const there = replica.view.entry(path)?.node ?? node;
-  return { saveAs: savedPath(storage, clock.wallMs(), there) };
+  return { saveAs: savedCopyPath(storage, clock.wallMs(), there) };
 }

@@ -8,25 +8,29 @@ import { changesWorknodes, stampedOps } from '../../core/model/commit.js';
 import { WnError } from '../../core/errors.js';
 import { showId, type CommitId } from '../../core/model/ids.js';
 import { commitsOfChange } from '../../repo/history/change.js';
-import { frontierNow, newestFirst, type StampedCommit } from '../../repo/history/frontier.js';
+import {
+  frontierNow,
+  commitsNewestFirst,
+  type CommitRefWithRecord,
+} from '../../repo/history/frontier.js';
 import { commitKey, type CommitRef } from '../../repo/history/history.js';
-import { commitByPrefix } from '../../repo/prefix.js';
+import { commitByPrefix } from '../../repo/idPrefix.js';
 import type { Replica } from '../../repo/replica.js';
 import { restampFutureCommits } from '../commit/clockAhead.js';
-import { inverseOf, type NotUndone } from './inverse.js';
-import type { Committed, WorkCopy } from '../commit/workCopy.js';
+import { inverseOf, type NotUndonePart } from './inverse.js';
+import type { CommitOutcome, WorkCopy } from '../commit/workCopy.js';
 
-export interface UndoCommit extends Committed {
+export interface UndoOutcome extends CommitOutcome {
   readonly undone: CommitId;
   /** Parts that were changed again since; those stay as they are. */
-  readonly notUndone: readonly NotUndone[];
+  readonly notUndone: readonly NotUndonePart[];
 }
 
 /**
  * Undoes `chosen`, or the newest change of this device if that is null. Throws `not_found` if there
  * is none, `invalid` for a commit that is undone or never counted.
  */
-export function undo(work: WorkCopy, chosen: CommitRef | null): Promise<UndoCommit> {
+export function undo(work: WorkCopy, chosen: CommitRef | null): Promise<UndoOutcome> {
   const { replica } = work;
   const whole =
     chosen === null ? null : (commitsOfChange(replica.history, chosen).at(-1) ?? chosen);
@@ -34,12 +38,12 @@ export function undo(work: WorkCopy, chosen: CommitRef | null): Promise<UndoComm
 }
 
 /** Undoes the newest undo of this device. Throws `not_found`. */
-export function redo(work: WorkCopy): Promise<UndoCommit> {
+export function redo(work: WorkCopy): Promise<UndoOutcome> {
   return undoTarget(work, () => targetOf(work.replica, null, 'undo'));
 }
 
 /** The change that `wn undo` takes back by default: this device's newest one that isn't undone. */
-export function newestChange(replica: Replica): StampedCommit | null {
+export function newestUndoableChange(replica: Replica): CommitRefWithRecord | null {
   for (const commit of ownCommits(replica)) if (commit.stands === 'change') return commit;
   return null;
 }
@@ -50,12 +54,12 @@ interface Target {
   readonly neutral: ReadonlySet<string>;
 }
 
-async function undoTarget(work: WorkCopy, find: () => Target): Promise<UndoCommit> {
+async function undoTarget(work: WorkCopy, find: () => Target): Promise<UndoOutcome> {
   const { replica } = work;
   await restampFutureCommits(work);
   const { ref } = find();
   const id = replica.history.record(ref)?.id ?? '';
-  let notUndone: readonly NotUndone[] = [];
+  let notUndone: readonly NotUndonePart[] = [];
   const committed = await work.change(undoMessage(replica, ref, id), (draft) => {
     // Found again under the lock: another process may have committed meanwhile.
     const target = find();
@@ -107,8 +111,8 @@ function cancellingCommits(replica: Replica, since: readonly OwnCommit[]): Reado
   return new Set(commits.map(commitKey));
 }
 
-function alreadyUndone({ record }: StampedCommit): WnError {
-  return new WnError('invalid', `${nameOf(record.id)} is undone already`, {
+function alreadyUndone({ record }: CommitRefWithRecord): WnError {
+  return new WnError('invalid', `${shortCommitId(record.id)} is undone already`, {
     hint: 'nothing was changed; to have it back: wn redo, or wn undo the commit that undid it',
   });
 }
@@ -120,7 +124,7 @@ function checkedTarget({ history }: Replica, ref: CommitRef): CommitRef {
   });
 }
 
-interface OwnCommit extends StampedCommit {
+interface OwnCommit extends CommitRefWithRecord {
   /** The first characters of its id. */
   readonly name: string;
   /** The name of the commit that this one undoes; null if it isn't an undo. */
@@ -134,7 +138,7 @@ function* ownCommits(replica: Replica): Iterable<OwnCommit> {
   const { history, device } = replica;
   const own = [...frontierNow(history)].filter(([log]) => history.log(log)?.dev === device);
   const undone = new Set<string>();
-  for (const commit of newestFirst(history, new Map(own))) {
+  for (const commit of commitsNewestFirst(history, new Map(own))) {
     if (
       commit.record.part ||
       commit.record.state !== 'live' ||
@@ -142,8 +146,8 @@ function* ownCommits(replica: Replica): Iterable<OwnCommit> {
     )
       continue;
     if (isDeduplication(replica, commit)) continue;
-    const name = nameOf(commit.record.id);
-    const undoes = undoneBy(replica, commit);
+    const name = shortCommitId(commit.record.id);
+    const undoes = undoTargetPrefix(replica, commit);
     const isVoid = undone.has(name);
     if (undoes !== null && !isVoid) undone.add(undoes);
     const stands = isVoid ? 'void' : isUndo(replica, commit) ? 'undo' : 'change';
@@ -166,7 +170,7 @@ function isDeduplication({ history, fold }: Replica, ref: CommitRef): boolean {
 function isUndo(replica: Replica, ref: CommitRef): boolean {
   let undos = 0;
   for (let at: CommitRef | null = ref; at !== null; undos += 1) {
-    const target = undoneBy(replica, at);
+    const target = undoTargetPrefix(replica, at);
     if (target === null) break;
     at = commitByPrefix(replica.history, target);
   }
@@ -175,7 +179,7 @@ function isUndo(replica: Replica, ref: CommitRef): boolean {
 
 const NAME_CHARS = 10;
 
-export function nameOf(id: CommitId): string {
+export function shortCommitId(id: CommitId): string {
   return showId(id).slice(0, NAME_CHARS);
 }
 
@@ -183,23 +187,23 @@ const MESSAGE = /^undo ([0-9a-hjkmnp-tv-z]{10})(?:: |$)/;
 const PREFIXES = /^(?:undo [0-9a-hjkmnp-tv-z]{10}(?:: |$))+/;
 
 function undoMessage(replica: Replica, ref: CommitRef, id: CommitId): string {
-  const [first = ''] = messageOf(replica, ref).split('\n');
-  const about = withoutUndos(first);
-  const name = `undo ${nameOf(id)}`;
+  const [first = ''] = commitMessageOf(replica, ref).split('\n');
+  const about = withoutUndoPrefixes(first);
+  const name = `undo ${shortCommitId(id)}`;
   return about === '' ? name : `${name}: ${about}`;
 }
 
 /** A message without its `undo` prefixes. */
-export function withoutUndos(message: string): string {
+export function withoutUndoPrefixes(message: string): string {
   return message.replace(PREFIXES, '');
 }
 
 /** The beginning of the id of the commit that this one undoes; null if it isn't an undo. */
-export function undoneBy(replica: Replica, ref: CommitRef): string | null {
-  return MESSAGE.exec(messageOf(replica, ref))?.[1] ?? null;
+export function undoTargetPrefix(replica: Replica, ref: CommitRef): string | null {
+  return MESSAGE.exec(commitMessageOf(replica, ref))?.[1] ?? null;
 }
 
-export function messageOf({ history, fold }: Replica, ref: CommitRef): string {
+export function commitMessageOf({ history, fold }: Replica, ref: CommitRef): string {
   const groups = fold.groups.of(history.commit(ref));
   return groups.find((group) => typeof group?.msg === 'string')?.msg ?? '';
 }

@@ -10,7 +10,7 @@ import { joinPath } from './names.js';
 /**
  * Starts the path with `?` if a folder is unknown, for example because its create op isn't here.
  */
-export function lastPath(view: View, node: NodeId): string {
+export function lastKnownPath(view: View, node: NodeId): string {
   const names: string[] = [];
   for (let at = node; names.length < CREATION_CHAIN_IDS_MAX;) {
     const shown = view.pathOf(at);

@@ -20,7 +20,7 @@ const MAYBE_OWN_NAME = /^[.gGwW]|[^\u0000-\u007f]/;
 const ASCII = /^[\u0000-\u007f]*$/;
 
 /** Why no worknode may have this name, to complete "the name …"; null if one may. */
-export function badName(name: string): string | null {
+export function whyBadName(name: string): string | null {
   if (name === '') return 'is empty';
   if (name === '.' || name === '..') return `is '${name}'`;
   if (name.includes('/') || name.includes('\\')) return 'holds a slash or backslash';
@@ -29,7 +29,7 @@ export function badName(name: string): string | null {
   if (LONE_SURROGATE.test(name)) return 'is not valid Unicode';
   if (Buffer.byteLength(name) > NAME_BYTES_MAX) return `is over ${NAME_BYTES_MAX} bytes`;
   if (name.endsWith('.') || name.endsWith(' ')) return 'ends in a dot or space';
-  if (isOwnName(name)) return 'is reserved for Git or wn';
+  if (isGitOrWnName(name)) return 'is reserved for Git or wn';
   if (name.includes(':')) return 'holds a colon (a stream of a file on Windows)';
   const stem = name.split('.', 1)[0] ?? '';
   if (WINDOWS_DEVICE.test(stem.trimEnd())) return 'is a device on Windows';
@@ -41,7 +41,7 @@ export function badName(name: string): string | null {
  * trailing dots and spaces, full width and other compatibility forms. HFS+ also ignores some code
  * points, and NTFS has streams (`.git::$INDEX_ALLOCATION`).
  */
-export function isOwnName(name: string): boolean {
+export function isGitOrWnName(name: string): boolean {
   if (!MAYBE_OWN_NAME.test(name)) return false;
   let folded = name;
   if (!ASCII.test(name)) {
@@ -70,14 +70,14 @@ const SUFFIX = /~([0-9a-hjkmnp-tv-z]{10,26})(?:~[0-9]+)?(\.[A-Za-z0-9_-]{1,16})?
  * makes it). Null if there is no suffix. A user may have chosen such a name, so the caller checks
  * that a worknode with this id is there.
  */
-export function parseDisplayName(shown: string): { name: string; idPrefix: string } | null {
+export function parseSuffixedName(shown: string): { name: string; idPrefix: string } | null {
   const match = SUFFIX.exec(shown);
   if (match === null || match.index === 0) return null;
   return { name: shown.slice(0, match.index) + (match[2] ?? ''), idPrefix: match[1] ?? '' };
 }
 
 /** A file system's treatment of names (`WorkDir.traits`). */
-export interface NameTraits {
+export interface FileSystemNameTraits {
   readonly caseInsensitive: boolean;
   readonly normalises: boolean;
 }
@@ -86,7 +86,7 @@ export interface NameTraits {
  * A key that is equal for names which this file system may treat as the same. In doubt it is equal
  * (`ß` and `SS`): a needless `~` suffix is better than an overwritten file.
  */
-export function foldName(name: string, traits: NameTraits): string {
+export function nameCollisionKey(name: string, traits: FileSystemNameTraits): string {
   const normal = traits.normalises ? name.normalize('NFC') : name;
   if (!traits.caseInsensitive) return normal;
   const folded = normal.toUpperCase().toLowerCase();
@@ -109,13 +109,13 @@ export function parentPath(path: string): string {
 }
 
 /** Whether `path` lies below one of the folders. */
-export function isWithin(path: string, folders: ReadonlySet<string>): boolean {
+export function isBelowAnyFolder(path: string, folders: ReadonlySet<string>): boolean {
   const parent = parentPath(path);
-  return parent !== '' && (folders.has(parent) || isWithin(parent, folders));
+  return parent !== '' && (folders.has(parent) || isBelowAnyFolder(parent, folders));
 }
 
 /** Whether a symlink at `path` with this target stays inside the tree. The target needn't exist. */
-export function leadsInside(path: string, target: string): boolean {
+export function linkStaysInWorkspace(path: string, target: string): boolean {
   if (/^(?:[/\\]|[A-Za-z]:)/.test(target)) return false;
   const at = [...splitPath(parentPath(path))];
   for (const part of target.split(/[/\\]/)) {
@@ -123,11 +123,11 @@ export function leadsInside(path: string, target: string): boolean {
     if (part !== '..') at.push(part);
     else if (at.pop() === undefined) return false;
   }
-  return !at.some(isOwnName);
+  return !at.some(isGitOrWnName);
 }
 
 /** Why no file system can make a link with this target; null if one can. */
-export function badTarget(target: string): string | null {
+export function whyBadLinkTarget(target: string): string | null {
   if (target === '') return 'it is a link without a target';
   if (target.includes('\0')) return 'it is a link with a NUL character in its target';
   const isLong = Buffer.byteLength(target) > LINK_TARGET_BYTES_MAX;
@@ -139,18 +139,18 @@ export function baseName(path: string): string {
 }
 
 /** Why no worknode may be at this path, because of its depth or a name; null if one may. */
-export function badPath(path: string): string | null {
+export function whyBadPath(path: string): string | null {
   const parts = splitPath(path);
   if (parts.length > TREE_DEPTH_MAX) return `lies over ${TREE_DEPTH_MAX} folders deep`;
-  return parts.map(badName).find((why) => why !== null) ?? null;
+  return parts.map(whyBadName).find((why) => why !== null) ?? null;
 }
 
-export function isUnder(path: string, under: readonly string[] | undefined): boolean {
+export function matchesPathFilter(path: string, under: readonly string[] | undefined): boolean {
   if (under === undefined) return true;
   return under.some((top) => top === '' || path === top || path.startsWith(`${top}/`));
 }
 
-export interface Refused {
+export interface SkippedPath {
   readonly path: string;
   readonly why: string;
 }

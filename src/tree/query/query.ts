@@ -10,7 +10,7 @@
  */
 import { WnError } from '../../core/errors.js';
 import { QUERY_BYTES_MAX, QUERY_DEPTH_MAX } from '../../core/limits.js';
-import { parseDate, parseDateRoughly, parseSpan } from '../fields/dates.js';
+import { parseDate, parseDateIgnoringZoneName, parseRelativeTimeMs } from '../fields/dates.js';
 import {
   compareValues,
   isList,
@@ -19,7 +19,7 @@ import {
   type FieldValue,
   type Scalar,
 } from '../fields/field.js';
-import { numeral, plainValue } from '../fields/yaml.js';
+import { numericValueOf, parsePlainScalar } from '../fields/yaml.js';
 
 const STATES = ['ready', 'blocked', 'conflicted'] as const;
 const OPERATORS = ['<=', '>=', '!=', '!~', '=', '<', '>', '~'] as const;
@@ -201,11 +201,11 @@ function parseLiteral(parser: Parser): Literal {
   const isPast = isWord(peek(parser), 'ago');
   if (isPast) parser.at++;
   const text = isPast ? `${token.text} ago` : token.text + restOfDate(parser, token.text);
-  const spanMs = parseSpan(text);
+  const spanMs = parseRelativeTimeMs(text);
   if (isPast && spanMs === null) throw expected(token, 'a span like 2h before `ago`');
   return {
     text,
-    value: plainValue(text),
+    value: parsePlainScalar(text),
     timeMs: spanMs ?? parseDate(text),
     isSpan: spanMs !== null,
   };
@@ -232,14 +232,14 @@ function expected(token: Token, what: string): WnError {
 }
 
 /** Whether the query holds of `item` at the time `nowMs`. */
-export function matches(query: Query, item: QueryItem, nowMs: number): boolean {
+export function matchesQuery(query: Query, item: QueryItem, nowMs: number): boolean {
   switch (query.kind) {
     case 'and':
-      return query.parts.every((part) => matches(part, item, nowMs));
+      return query.parts.every((part) => matchesQuery(part, item, nowMs));
     case 'or':
-      return query.parts.some((part) => matches(part, item, nowMs));
+      return query.parts.some((part) => matchesQuery(part, item, nowMs));
     case 'not':
-      return !matches(query.part, item, nowMs);
+      return !matchesQuery(query.part, item, nowMs);
     case 'state':
       return item[query.state];
     case 'text':
@@ -256,7 +256,7 @@ function leavesOf(query: Query): readonly Query[] {
 }
 
 /** Whether the answer depends on which tasks are ready. */
-export function asksForReady(query: Query): boolean {
+export function queryUsesReadiness(query: Query): boolean {
   return leavesOf(query).some(
     (leaf) =>
       (leaf.kind === 'state' && leaf.state === 'ready') ||
@@ -265,7 +265,7 @@ export function asksForReady(query: Query): boolean {
 }
 
 /** Whether the answer depends on front matter. */
-export function asksForFields(query: Query): boolean {
+export function queryUsesFields(query: Query): boolean {
   return leavesOf(query).some(
     (leaf) => leaf.kind === 'state' || (leaf.kind === 'compare' && !isProperty(leaf.key)),
   );
@@ -290,7 +290,11 @@ const LIKE_A_TIME = /^\d{4}(?:-\d\d(?:-\d\d(?:\D.*)?)?)?$/s;
 
 /** Whether a value can be compared with a time. `01/02/2026` can't. */
 export function isComparableToTime(value: FieldValue): boolean {
-  return typeof value !== 'string' || parseDateRoughly(value) !== null || LIKE_A_TIME.test(value);
+  return (
+    typeof value !== 'string' ||
+    parseDateIgnoringZoneName(value) !== null ||
+    LIKE_A_TIME.test(value)
+  );
 }
 
 /** A field of that name; else a property that every worknode has. */
@@ -344,12 +348,12 @@ function holdsOrder(
  * between kinds.
  */
 function orderOf(value: FieldValue, literal: Literal, nowMs: number): number {
-  const timeMs = typeof value === 'string' ? parseDateRoughly(value) : null;
+  const timeMs = typeof value === 'string' ? parseDateIgnoringZoneName(value) : null;
   if (timeMs !== null && literal.timeMs !== null) {
     return timeMs - (literal.isSpan ? nowMs + literal.timeMs : literal.timeMs);
   }
   if (literal.isSpan || (literal.timeMs !== null && !isComparableToTime(value))) return Number.NaN;
-  const [number, limit] = [numeral(value), numeral(literal.value)];
+  const [number, limit] = [numericValueOf(value), numericValueOf(literal.value)];
   if (number !== null && limit !== null) return number - limit;
   const other = typeof value === 'string' ? literal.text : literal.value;
   return typeof other === typeof value ? compareValues(value, other) : Number.NaN;

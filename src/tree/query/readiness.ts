@@ -15,13 +15,13 @@ import { parseId, type NodeId } from '../../core/model/ids.js';
 import { orNull } from '../../core/errors.js';
 import { key } from '../../repo/index/tables.js';
 import type { Replica } from '../../repo/replica.js';
-import type { Entry } from '../../repo/view.js';
+import type { ViewEntry } from '../../repo/view.js';
 import { isList, type FieldValue } from '../fields/field.js';
 import { FormerPaths, placementsOf } from '../history/formerPath.js';
-import { lastPath } from '../paths/lastPath.js';
+import { lastKnownPath } from '../paths/lastPath.js';
 import { baseName, joinPath, parentPath } from '../paths/names.js';
 import type { Schema } from '../fields/schema.js';
-import { readField } from '../text/unclaimed.js';
+import { readField } from '../text/readFields.js';
 
 const STATUS = 'status';
 const BLOCKED_BY = 'blocked_by';
@@ -32,9 +32,9 @@ const MARKDOWN_LINK = /^\[[^\]]*\]\(<?([^#>]+)(?:#[^>]*)?>?\)$/;
 const ID = /^[0-9a-hjkmnp-tv-z]{26}$/;
 
 /** A worknode and the path at which it shows. */
-type Task = Pick<Entry, 'node' | 'path'>;
+type Task = Pick<ViewEntry, 'node' | 'path'>;
 
-export class Readiness {
+export class TaskReadiness {
   private readonly former: FormerPaths;
   /** All files by name in lower case. Null where several have the name. */
   private named: ReadonlyMap<string, Task | null> | null = null;
@@ -117,7 +117,7 @@ export class Readiness {
       if (last != null) return last;
     }
     const deleted = left.map((nodes) => nodes.at(-1)).find((found) => found !== undefined);
-    return deleted === undefined ? null : { node: deleted, path: lastPath(view, deleted) };
+    return deleted === undefined ? null : { node: deleted, path: lastKnownPath(view, deleted) };
   }
 
   private statuses(path: string): readonly FieldValue[] {
@@ -150,7 +150,7 @@ function isWord(value: FieldValue | undefined, word: FieldValue | undefined): bo
   return value.trim().toLowerCase() === word.toLowerCase();
 }
 
-export function isFree({ view, author }: Replica, node: NodeId): boolean {
+export function isClaimable({ view, author }: Replica, node: NodeId): boolean {
   if (view.record(node).strong?.claim != null) return false;
   return author.reaches([node], 'write') && author.reaches([node], 'strong');
 }
@@ -159,7 +159,7 @@ export function isFree({ view, author }: Replica, node: NodeId): boolean {
  * Whether some claim's lease has expired by this device's clock. The group may not have ended it
  * yet.
  */
-export function isAnyClaimOver({ tables, view }: Replica, nowMs: number): boolean {
+export function hasExpiredClaim({ tables, view }: Replica, nowMs: number): boolean {
   for (const [at] of tables.prefix(key.table('claim'))) {
     const claim = view.record(at.slice(2)).strong?.claim;
     if (claim != null && claim.sinceMs + claim.leaseMs <= nowMs) return true;
@@ -167,7 +167,7 @@ export function isAnyClaimOver({ tables, view }: Replica, nowMs: number): boolea
   return false;
 }
 
-function byId(view: Replica['view'], name: string): Entry | null {
+function byId(view: Replica['view'], name: string): ViewEntry | null {
   // A word may look like an id and be none.
   const id = ID.test(name) ? orNull(() => parseId(name)) : null;
   return id === null ? null : view.entryOf(id);

@@ -6,10 +6,10 @@ import { WnError } from '../../core/errors.js';
 import type { WorkDir } from '../../core/ports.js';
 import type { Replica } from '../../repo/replica.js';
 import { settingOf } from '../../repo/config/setting.js';
-import type { Moves } from './moves.js';
-import type { Found, Scan } from './scan.js';
-import { looksSecret } from './secrets.js';
-import type { Refused } from '../paths/names.js';
+import type { DetectedMoves } from './moves.js';
+import type { ScannedItem, ScanResult } from './scan.js';
+import { describeLikelySecret } from './secrets.js';
+import type { SkippedPath } from '../paths/names.js';
 
 const MASS_CHANGE_NODES = 200;
 const MASS_CHANGE_SHARE = 0.2;
@@ -25,12 +25,12 @@ interface GuardInput {
  */
 export function withoutLargeOrSecret(
   { replica, dir }: GuardInput,
-  found: Scan,
-  { moved }: Moves,
+  found: ScanResult,
+  { moved }: DetectedMoves,
   meant: ReadonlySet<string> = new Set(),
-): Scan {
+): ScanResult {
   const bytesMax = settingOf(replica.config, 'commit.newFileBytesMax');
-  const refused: Refused[] = [...found.refused];
+  const refused: SkippedPath[] = [...found.refused];
   const added = found.added.filter((item) => {
     const isMeant = moved.has(item.path) || meant.has(item.path);
     const why = isMeant ? null : whyLargeOrSecret(dir, item, bytesMax);
@@ -42,7 +42,7 @@ export function withoutLargeOrSecret(
 
 function whyLargeOrSecret(
   dir: WorkDir,
-  { path, type, stat }: Found,
+  { path, type, stat }: ScannedItem,
   bytesMax: number,
 ): string | null {
   if (type !== 'file') return null;
@@ -50,7 +50,7 @@ function whyLargeOrSecret(
     return `a new file of ${stat.size} bytes, over ${bytesMax}; wn commit --force takes it, .wnignore leaves it out for good`;
   }
   const bytes = dir.read(path);
-  const secret = bytes === null ? null : looksSecret(path, bytes);
+  const secret = bytes === null ? null : describeLikelySecret(path, bytes);
   return secret === null
     ? null
     : `looks like ${secret}; wn commit --force takes it, .wnignore leaves it out for good`;
@@ -60,10 +60,10 @@ function whyLargeOrSecret(
  * Throws `mass_change` if a large part of the tree has changed, which in an unattended commit is
  * likely an accident. `known` is the number of tracked files and folders.
  */
-export function stopMassChange(
+export function refuseMassChange(
   known: number,
-  { modified, vanished }: Scan,
-  { moved }: Moves,
+  { modified, vanished }: ScanResult,
+  { moved }: DetectedMoves,
 ): void {
   const changed = modified.length + vanished.length - moved.size;
   if (changed <= MASS_CHANGE_NODES || changed <= known * MASS_CHANGE_SHARE) return;

@@ -7,9 +7,9 @@
 import { utf8 } from '../../core/bytes.js';
 import { hashHex } from '../../core/model/crypto.js';
 import { IGNORE_PATTERNS_MAX } from '../../core/limits.js';
-import type { OuterRules } from '../../core/ports.js';
-import { baseName, isOwnName, splitPath } from '../paths/names.js';
-import { compilePatterns, isBounded, type Patterns } from '../fields/patterns.js';
+import type { OuterIgnoreFile } from '../../core/ports.js';
+import { baseName, isGitOrWnName, splitPath } from '../paths/names.js';
+import { compilePatterns, isPatternWithinLimits, type PathMatcher } from '../fields/patterns.js';
 import { isTemporaryName } from './temporaryNames.js';
 
 /** Prefix of files that are being written; they are renamed when complete. */
@@ -28,7 +28,7 @@ interface Level {
   /** Prefix for paths in `folder` if the rules come from outside the workspace; else ''. */
   readonly outside: string;
   readonly lines: readonly string[];
-  readonly patterns: Patterns;
+  readonly patterns: PathMatcher;
   /** Whether some lines (`!…`) re-include what others ignore. */
   readonly hasBack: boolean;
 }
@@ -50,7 +50,7 @@ export class IgnoreRules {
   ) {}
 
   /** Rules from outside the workspace, the weakest first. `enter('', …)` adds the root's own. */
-  static root(options: IgnoreOptions = {}, outer: readonly OuterRules[] = []): IgnoreRules {
+  static root(options: IgnoreOptions = {}, outer: readonly OuterIgnoreFile[] = []): IgnoreRules {
     const levels = outer.map(({ folder, place, text }): Level => {
       const lines = boundedLines(linesOf(text), folder, options);
       const outside = place === '' ? '' : `${place}/`;
@@ -137,7 +137,7 @@ export class IgnoreRules {
    */
   ignores(path: string, isFolder: boolean, named = false): boolean {
     const name = baseName(path);
-    if (isOwnName(name) || name.startsWith(TEMPORARY_PREFIX)) return true;
+    if (isGitOrWnName(name) || name.startsWith(TEMPORARY_PREFIX)) return true;
     for (let at = this.levels.length - 1; at >= 0; at--) {
       const matched = matchIn(this.levels[at] as Level, path, isFolder);
       if (matched !== null) return matched;
@@ -179,7 +179,7 @@ function boundedLines(
   where: string,
   { onSkipped }: IgnoreOptions,
 ): readonly string[] {
-  const bounded = lines.filter(isBounded).slice(0, IGNORE_PATTERNS_MAX);
+  const bounded = lines.filter(isPatternWithinLimits).slice(0, IGNORE_PATTERNS_MAX);
   if (onSkipped !== undefined && bounded.length < lines.length) {
     const applied = new Set(bounded);
     for (const line of lines) if (!applied.has(line)) onSkipped(where, line);

@@ -29,7 +29,7 @@ export interface ListedFolder {
  * Tree entries that let later scans skip listing a folder, for each folder whose new names are all
  * in `put`. Leaves out folders that have such an entry already.
  */
-export function listedEntries(
+export function fullyTrackedFolderEntries(
   listed: readonly ListedFolder[],
   put: readonly TreeEntry[],
   entries: TreeEntries,

@@ -5,36 +5,36 @@
  */
 import { groupBy } from '../../core/collections.js';
 import { SIMILARITY_CANDIDATES_MAX } from '../../core/limits.js';
-import { keptShare, similarity } from '../../crdt/diff/diff.js';
+import { fractionOfLinesKept, lineSimilarity } from '../../crdt/diff/diff.js';
 import type { StatSignature, TreeEntry } from '../snapshot/entry.js';
 import { baseName, joinPath, parentPath } from '../paths/names.js';
-import type { Found, Scan } from './scan.js';
+import type { ScannedItem, ScanResult } from './scan.js';
 
-export interface Moves {
+export interface DetectedMoves {
   /** New path to the entry that moved there. */
   readonly moved: ReadonlyMap<string, TreeEntry>;
   /** New paths that match several vanished ones. */
   readonly ambiguous: readonly string[];
 }
 
-export interface Texts {
+export interface MoveTextReader {
   /** The file's text when it last matched its worknode; null if it wasn't text. */
   before(entry: TreeEntry): string | null;
   /** The new file's text; null if it isn't text. */
-  now(found: Found): string | null;
+  now(found: ScannedItem): string | null;
 }
 
 /** A new file with at least this share of a vanished file's lines counts as the same file. */
-export const LIKENESS_MIN = 0.6;
+export const MOVE_SIMILARITY_MIN = 0.6;
 
-export function findMoves({ added, vanished }: Scan, texts: Texts): Moves {
+export function findMoves({ added, vanished }: ScanResult, texts: MoveTextReader): DetectedMoves {
   const moved = new Map<string, TreeEntry>();
   const left = new Set(vanished);
-  const take = (found: Found, entry: TreeEntry): void => {
+  const take = (found: ScannedItem, entry: TreeEntry): void => {
     moved.set(found.path, entry);
     left.delete(entry);
   };
-  const open = (): Found[] => added.filter((found) => !moved.has(found.path));
+  const open = (): ScannedItem[] => added.filter((found) => !moved.has(found.path));
   pairBy(open(), left, inodeKey, take);
   const ambiguous = pairBy(open(), left, contentKey, take);
   pairFolders(open(), left, moved, take);
@@ -44,17 +44,20 @@ export function findMoves({ added, vanished }: Scan, texts: Texts): Moves {
   return { moved, ambiguous: ambiguous.filter((path) => !moved.has(path)) };
 }
 
-type Take = (found: Found, entry: TreeEntry) => void;
+type Take = (found: ScannedItem, entry: TreeEntry) => void;
 
 /** An item's key, for comparing what vanished with what is new. Null if it has none. */
-type KeyOf = (item: Pick<Found, 'type' | 'hash'>, stat: StatSignature | null) => string | null;
+type KeyOf = (
+  item: Pick<ScannedItem, 'type' | 'hash'>,
+  stat: StatSignature | null,
+) => string | null;
 
 /**
  * Pairs items whose key occurs once on each side. Returns the new paths whose keys occur more
  * often.
  */
 function pairBy(
-  added: readonly Found[],
+  added: readonly ScannedItem[],
   vanished: ReadonlySet<TreeEntry>,
   keyOf: KeyOf,
   take: Take,
@@ -78,9 +81,9 @@ function pairBy(
  * Of several files with the same content, pairs those that kept a name which is unique among them.
  */
 function sameNames(
-  founds: readonly Found[],
+  founds: readonly ScannedItem[],
   entries: readonly TreeEntry[],
-): (readonly [Found, TreeEntry])[] {
+): (readonly [ScannedItem, TreeEntry])[] {
   return founds.flatMap((found) => {
     const name = baseName(found.path);
     const same = entries.filter((entry) => baseName(entry.path) === name);
@@ -100,7 +103,7 @@ const contentKey: KeyOf = ({ type, hash }, stat) =>
 
 /** Pairs items that kept their name in a folder that moved, whatever their content is now. */
 function pairInFolders(
-  added: readonly Found[],
+  added: readonly ScannedItem[],
   vanished: ReadonlySet<TreeEntry>,
   moved: ReadonlyMap<string, TreeEntry>,
   take: Take,
@@ -118,15 +121,15 @@ function pairInFolders(
  * Pairs files that were moved and edited: those with the same name first, then the most similar.
  */
 function pairSimilar(
-  added: readonly Found[],
+  added: readonly ScannedItem[],
   vanished: ReadonlySet<TreeEntry>,
-  texts: Texts,
+  texts: MoveTextReader,
   take: Take,
 ): void {
   const files = added.filter((found) => found.type === 'file');
   const gone = [...vanished].filter((entry) => entry.type === 'file' && entry.base !== null);
   if (files.length === 0 || gone.length === 0) return;
-  const candidates: { found: Found; entry: TreeEntry; likeness: number }[] = [];
+  const candidates: { found: ScannedItem; entry: TreeEntry; likeness: number }[] = [];
   let tried = 0;
   for (const sameName of [true, false]) {
     for (const found of files) {
@@ -137,8 +140,8 @@ function pairSimilar(
         const now = before === null || before === '' ? null : texts.now(found);
         if (before === null || now === null) continue;
         // Added text doesn't count against a match: otherwise the old text would exist twice.
-        if (keptShare(before, now) < LIKENESS_MIN) continue;
-        const likeness = similarity(before, now);
+        if (fractionOfLinesKept(before, now) < MOVE_SIMILARITY_MIN) continue;
+        const likeness = lineSimilarity(before, now);
         candidates.push({ found, entry, likeness: likeness + (sameName ? 1 : 0) });
       }
     }
@@ -154,7 +157,7 @@ function pairSimilar(
 
 /** Pairs a vanished folder with the new folder that got most of the items moved out of it. */
 function pairFolders(
-  added: readonly Found[],
+  added: readonly ScannedItem[],
   vanished: ReadonlySet<TreeEntry>,
   moved: ReadonlyMap<string, TreeEntry>,
   take: Take,

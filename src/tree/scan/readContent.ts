@@ -7,14 +7,14 @@ import type { NodeId } from '../../core/model/ids.js';
 import type { WorkDir } from '../../core/ports.js';
 import { pathKey } from '../../crdt/registry.js';
 import { encodeBlobRef } from '../../repo/blobs/blobs.js';
-import type { Edits } from '../../repo/draft.js';
+import type { OpSink } from '../../repo/draft.js';
 import type { Replica } from '../../repo/replica.js';
-import { classify, HEAD_BYTES } from '../text/content.js';
-import { decodeText, type TextForm } from '../../core/text/textForm.js';
-import type { Found } from './scan.js';
+import { classifyContent, CLASSIFY_HEAD_BYTES } from '../text/content.js';
+import { decodeText, type EolAndBom } from '../../core/text/textForm.js';
+import type { ScannedItem } from './scan.js';
 import type { Schema } from '../fields/schema.js';
-import { BODY } from '../../core/model/op.js';
-import type { Refused } from '../paths/names.js';
+import { BODY_FIELD_PATH } from '../../core/model/op.js';
+import type { SkippedPath } from '../paths/names.js';
 
 /** Larger contents are stored as a blob instead of in the op itself. */
 const WHOLE_INLINE_BYTES_MAX = 16 * 1024;
@@ -25,19 +25,19 @@ interface Reading {
   readonly replica: Replica;
   readonly dir: WorkDir;
   readonly schema: Schema;
-  readonly draft: Edits;
-  readonly refused: Refused[];
+  readonly draft: OpSink;
+  readonly refused: SkippedPath[];
 }
 
 export type ScannedContent =
-  | { readonly kind: 'text'; readonly text: string; readonly form: TextForm }
+  | { readonly kind: 'text'; readonly text: string; readonly form: EolAndBom }
   | { readonly kind: 'whole'; readonly value: Canonical }
   | { readonly kind: 'link'; readonly target: string };
 
 /** Reads and classifies a file; null if it can't be read any more, or has changed meanwhile. */
-export async function readContent(
+export async function readScannedContent(
   reading: Reading,
-  item: Found,
+  item: ScannedItem,
   node: NodeId | null,
 ): Promise<ScannedContent | null> {
   const { dir, replica, schema } = reading;
@@ -56,9 +56,12 @@ export async function readContent(
     reading.refused.push({ path: item.path, why: 'changed while it was read; commit again' });
     return null;
   }
-  const isTooLong = bytes.byteLength > STRONG_TEXT_BYTES_MAX && isOneValue(reading, node);
+  const isTooLong = bytes.byteLength > STRONG_TEXT_BYTES_MAX && isTextWrittenWhole(reading, node);
   const merge = isTooLong ? 'whole' : schema.mergeOf(item.path);
-  if (classify(item.path, bytes.byteLength, bytes.subarray(0, HEAD_BYTES), merge) === 'text') {
+  if (
+    classifyContent(item.path, bytes.byteLength, bytes.subarray(0, CLASSIFY_HEAD_BYTES), merge) ===
+    'text'
+  ) {
     const decoded = decodeText(bytes);
     if (decoded.ok) {
       const { text, eol, bom } = decoded;
@@ -73,10 +76,10 @@ export async function readContent(
  * Whether a text is written as one value. Text that the strong log sets, or has set before, doesn't
  * merge.
  */
-export function isOneValue(
+export function isTextWrittenWhole(
   { replica, draft }: Pick<Reading, 'replica' | 'draft'>,
   node: NodeId | null,
 ): boolean {
   if (draft.whole || node === null) return draft.whole;
-  return replica.view.record(node).strong?.fields.has(pathKey(BODY)) === true;
+  return replica.view.record(node).strong?.fields.has(pathKey(BODY_FIELD_PATH)) === true;
 }

@@ -3,7 +3,7 @@
  * whose stamp has changed. `moves.ts` and `record.ts` interpret the differences.
  */
 import { hashHex } from '../../core/model/crypto.js';
-import { faultOfPath } from '../../core/errors.js';
+import { pathFaultOrThrow } from '../../core/errors.js';
 import { utf8 } from '../../core/bytes.js';
 import type { NodeType } from '../../core/model/op.js';
 import { TREE_DEPTH_MAX, WORKDIR_FILE_BYTES_MAX, WORKNODES_MAX } from '../../core/limits.js';
@@ -13,20 +13,20 @@ import { decodeSettingsFile } from '../../core/text/textForm.js';
 import { IgnoreRules } from './ignore.js';
 import type { ListedFolder } from './listedFolders.js';
 import {
-  badName,
-  foldName,
-  isOwnName,
+  whyBadName,
+  nameCollisionKey,
+  isGitOrWnName,
   joinPath,
   splitPath,
-  leadsInside,
-  isUnder,
-  type Refused,
+  linkStaysInWorkspace,
+  matchesPathFilter,
+  type SkippedPath,
 } from '../paths/names.js';
 import { isVimProbe } from './temporaryNames.js';
 import type { TreeState } from '../snapshot/state.js';
 
 /** Something on disk that is new, or differs from its entry. */
-export interface Found {
+export interface ScannedItem {
   readonly path: string;
   readonly type: NodeType;
   readonly stat: FileStat;
@@ -35,21 +35,21 @@ export interface Found {
 }
 
 /** Ignore patterns of a folder that are skipped: there are too many, or they take too long. */
-export interface SkippedPatterns {
+export interface SkippedIgnorePatterns {
   readonly folder: string;
   readonly first: string;
   readonly count: number;
 }
 
-export interface Scan {
-  readonly added: readonly Found[];
-  readonly modified: readonly Found[];
+export interface ScanResult {
+  readonly added: readonly ScannedItem[];
+  readonly modified: readonly ScannedItem[];
   /** Entries whose path holds nothing now, or something of another kind. */
   readonly vanished: readonly TreeEntry[];
   /** Entries with the same content but another stamp, which is worth recording. */
   readonly restamped: readonly TreeEntry[];
-  readonly refused: readonly Refused[];
-  readonly skippedPatterns: readonly SkippedPatterns[];
+  readonly refused: readonly SkippedPath[];
+  readonly skippedPatterns: readonly SkippedIgnorePatterns[];
   /** Folders that need no listing any more once their new names are tracked. */
   readonly listed: readonly ListedFolder[];
 }
@@ -75,18 +75,18 @@ function begin(dir: WorkDir, state: TreeState, options: ScanOptions) {
     seen: new Uint8Array(state.entries.bound),
     // Looking ahead helps only with many files, and the size of a part of the tree is unknown.
     ahead: options.under === undefined ? dir.lookAhead(state.entries.shared()) : null,
-    added: [] as Found[],
-    modified: [] as Found[],
+    added: [] as ScannedItem[],
+    modified: [] as ScannedItem[],
     restamped: [] as TreeEntry[],
-    refused: [] as Refused[],
-    skippedPatterns: new Map<string, SkippedPatterns>(),
+    refused: [] as SkippedPath[],
+    skippedPatterns: new Map<string, SkippedIgnorePatterns>(),
     listed: [] as ListedFolder[],
     files: 0,
   };
 }
 
 /** Throws only if the root itself can't be read. */
-export function scan(dir: WorkDir, state: TreeState, options: ScanOptions): Scan {
+export function scan(dir: WorkDir, state: TreeState, options: ScanOptions): ScanResult {
   const walk = begin(dir, state, options);
   try {
     enter(walk, '', ignoreRules(walk), 0);
@@ -117,7 +117,7 @@ function vanished({ state, options, seen }: Walk): readonly TreeEntry[] {
   for (const number of state.entries.numbers()) {
     if (seen[number] === 1) continue;
     const path = state.entries.pathAt(number);
-    if (!state.leftovers.has(path) && isUnder(path, options.under)) {
+    if (!state.leftovers.has(path) && matchesPathFilter(path, options.under)) {
       gone.push(state.entries.at(number));
     }
   }
@@ -143,7 +143,7 @@ function enter(walk: Walk, folder: string, above: IgnoreRules, depth: number): N
     return listFolder(walk, folder, above, depth);
   } catch (error) {
     if (folder === '') throw error;
-    faultOfPath(error);
+    pathFaultOrThrow(error);
     refuse(walk, folder, 'can’t be read');
     keepKnown(walk, folder);
     return 'new';
@@ -236,7 +236,7 @@ function visitName(
   const known = walk.state.entries.findIn(folder, name);
   if (kind !== 'folder' && known >= 0 && wasSeenUntouched(walk, known)) return 'tracked';
   const path = joinPath(folder, name);
-  const inside = isUnder(path, walk.options.under);
+  const inside = matchesPathFilter(path, walk.options.under);
   if (!inside && !leadsTo(path, walk.options.under)) return 'open';
   // Temporary files of programs aren't new files, unless the user names them.
   const isNamed = known < 0 && walk.options.under?.includes(path) === true;
@@ -271,13 +271,13 @@ function visitName(
  */
 function keepKnown({ state: { entries }, seen }: Walk, folder: string): void {
   for (const number of entries.numbers()) {
-    if (isUnder(entries.pathAt(number), [folder])) seen[number] = 1;
+    if (matchesPathFilter(entries.pathAt(number), [folder])) seen[number] = 1;
   }
 }
 
 /** Another spelling of `.git` or `.wn`. Those two themselves are left out silently. */
 function isOddSpelling(name: string): boolean {
-  return name !== '.git' && name !== '.wn' && isOwnName(name);
+  return name !== '.git' && name !== '.wn' && isGitOrWnName(name);
 }
 
 function readText(dir: WorkDir, path: string): string | undefined {
@@ -293,7 +293,7 @@ function acceptable(
   depth: number,
   taken: Map<string, string>,
 ): boolean {
-  const why = badName(name);
+  const why = whyBadName(name);
   if (why !== null) {
     // A name that isn't UTF-8 is listed with its bytes spelled out, and nothing is at that path.
     const decoded = walk.dir.stat(path) !== null;
@@ -309,7 +309,7 @@ function acceptable(
   if (walk.state.entries.size + walk.added.length >= WORKNODES_MAX) {
     return refuse(walk, path, `over ${WORKNODES_MAX} worknodes`);
   }
-  const folded = foldName(name, { caseInsensitive: true, normalises: true });
+  const folded = nameCollisionKey(name, { caseInsensitive: true, normalises: true });
   const other = taken.get(folded);
   taken.set(folded, name);
   if (other !== undefined && walk.dir.traits.caseInsensitive) {
@@ -319,7 +319,7 @@ function acceptable(
 }
 
 function refuse(walk: Walk, path: string, why: string): false {
-  if (isUnder(path, walk.options.under)) walk.refused.push({ path, why });
+  if (matchesPathFilter(path, walk.options.under)) walk.refused.push({ path, why });
   return false;
 }
 
@@ -381,7 +381,7 @@ function visitTouched(walk: Walk, path: string, at: number, stat: FileStat): voi
   if (
     type === 'symlink' &&
     known?.hash !== hash &&
-    !leadsInside(path, walk.dir.readLink(path) ?? '')
+    !linkStaysInWorkspace(path, walk.dir.readLink(path) ?? '')
   ) {
     markSeen(walk, at);
     refuse(

@@ -3,7 +3,7 @@
  * synced file can't be called back. Few false alarms matter more than finding all; `--force`
  * commits them. Tracked files aren't checked.
  */
-import { SECRET_HEAD_BYTES } from '../../core/limits.js';
+import { SECRET_SCAN_BYTES } from '../../core/limits.js';
 
 type SecretPattern = readonly [pattern: RegExp, what: string];
 
@@ -38,12 +38,12 @@ const CONTENTS: readonly SecretPattern[] = [
 
 /**
  * Describes a suspicious file, to complete "looks like …"; null for an ordinary one. Checks the
- * name and the first `SECRET_HEAD_BYTES` of `content`.
+ * name and the first `SECRET_SCAN_BYTES` of `content`.
  */
-export function looksSecret(path: string, content: Uint8Array): string | null {
+export function describeLikelySecret(path: string, content: Uint8Array): string | null {
   const name = path.slice(path.lastIndexOf('/') + 1);
   for (const [pattern, what] of NAMES) if (pattern.test(name)) return what;
-  const text = Buffer.from(content.subarray(0, SECRET_HEAD_BYTES)).toString('latin1');
+  const text = Buffer.from(content.subarray(0, SECRET_SCAN_BYTES)).toString('latin1');
   for (const [pattern, what] of CONTENTS) if (pattern.test(text)) return what;
   return null;
 }

@@ -1,8 +1,8 @@
 /** Uncommitted changes as `wn status` lists them. A move is one change. */
 import type { InvalidFile } from '../text/invalid.js';
-import type { Moves } from './moves.js';
-import type { Scan, SkippedPatterns } from './scan.js';
-import type { Refused } from '../paths/names.js';
+import type { DetectedMoves } from './moves.js';
+import type { ScanResult, SkippedIgnorePatterns } from './scan.js';
+import type { SkippedPath } from '../paths/names.js';
 
 export interface UncommittedChange {
   readonly path: string;
@@ -12,21 +12,24 @@ export interface UncommittedChange {
 
 export interface TreeStatus {
   readonly changes: readonly UncommittedChange[];
-  readonly refused: readonly Refused[];
+  readonly refused: readonly SkippedPath[];
   /** Changes that no right of this device allows, each with a way to resolve it. */
-  readonly denied: readonly Refused[];
+  readonly denied: readonly SkippedPath[];
   /** New paths that could be moves of several vanished ones. They count as new. */
   readonly ambiguous: readonly string[];
   /** Files whose fields can't be read or aren't allowed, and a broken `wn.yaml`. */
   readonly invalid: readonly InvalidFile[];
   /** By folder, ignore patterns that are skipped because they are too many or too slow. */
-  readonly skippedPatterns: readonly SkippedPatterns[];
+  readonly skippedPatterns: readonly SkippedIgnorePatterns[];
   /** The number of new files that a commit takes. */
   readonly files: number;
   readonly bytes: number;
 }
 
-export function changesOf(found: Scan, { moved }: Moves): readonly UncommittedChange[] {
+export function uncommittedChangesOf(
+  found: ScanResult,
+  { moved }: DetectedMoves,
+): readonly UncommittedChange[] {
   const changes: UncommittedChange[] = [];
   const sources = new Set([...moved.values()].map((entry) => entry.path));
   for (const item of found.added) {

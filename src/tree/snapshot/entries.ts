@@ -8,10 +8,10 @@
 import { groupBy } from '../../core/collections.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { NodeType } from '../../core/model/op.js';
-import type { FileStat, PackedFiles } from '../../core/ports.js';
+import type { FileStat, PackedFileStats } from '../../core/ports.js';
 import { isUntouched, packEntry, type TreeEntry } from './entry.js';
 import { joinPath, parentPath } from '../paths/names.js';
-import { inTreeOrder, mergePacked, PackedEntries } from './packedEntries.js';
+import { compareInTreeOrder, mergePacked, PackedEntries } from './packedEntries.js';
 
 export class TreeEntries {
   private snapshot = PackedEntries.none();
@@ -154,7 +154,7 @@ export class TreeEntries {
   }
 
   /** The snapshot's entries by number, in a form that threads can read. */
-  shared(): PackedFiles {
+  shared(): PackedFileStats {
     return this.snapshot.shared();
   }
 
@@ -191,6 +191,6 @@ export class TreeEntries {
       if (this.replaced[number] === 0) kept.push(this.snapshot.packed(number));
     }
     const put = this.later.flatMap((entry) => (entry === null ? [] : [packEntry(entry)]));
-    return mergePacked(kept, put.sort(inTreeOrder));
+    return mergePacked(kept, put.sort(compareInTreeOrder));
   }
 }

@@ -13,20 +13,20 @@ import {
 import type { NodeId } from '../../core/model/ids.js';
 import type { NodeType } from '../../core/model/op.js';
 import {
-  BASE_LENGTH_AT,
-  FIXED_BYTES,
-  FLAG,
+  BASE_LENGTH_OFFSET,
+  PACKED_HEADER_BYTES,
+  PACKED_FLAG_BITS,
   packedEnd,
   packedPath,
   packedType,
-  PATH_LENGTH_AT,
-  STAMP_AT,
-  TYPES,
+  PATH_LENGTH_OFFSET,
+  PACKED_STAT_OFFSET,
+  PACKED_NODE_TYPES,
 } from '../../core/model/packedFile.js';
 import type { FileStat } from '../../core/ports.js';
-import type { Head } from '../../crdt/text/op.js';
-import type { Eol, TextForm } from '../../core/text/textForm.js';
-import type { Crdt, Field, FieldResult, FieldValue } from '../fields/field.js';
+import type { TextOpId } from '../../crdt/text/op.js';
+import type { Eol, EolAndBom } from '../../core/text/textForm.js';
+import type { CrdtName, Field, FieldOrUnset, FieldValue } from '../fields/field.js';
 
 /** Attributes that must be equal for a file to count as untouched. */
 export type StatSignature = Pick<
@@ -51,10 +51,10 @@ export function statSignatureOf(stat: FileStat, nowMs: number): StatSignature {
 }
 
 /** The document version that was on disk, and the fields rendered over it. */
-export interface Base {
-  readonly heads: readonly Head[];
-  readonly fields: ReadonlyMap<string, FieldResult>;
-  readonly form: TextForm;
+export interface BaseVersion {
+  readonly heads: readonly TextOpId[];
+  readonly fields: ReadonlyMap<string, FieldOrUnset>;
+  readonly form: EolAndBom;
   /**
    * Whether heads, fields and form determine the file's content. False if some ops of the document
    * were dead.
@@ -73,7 +73,7 @@ export interface TreeEntry {
    * its ignore rules if a scan may skip listing it (`listedFolders.ts`), else ''.
    */
   readonly hash: string;
-  /** Packed `Base`, which `unpackBase` reads; null if the file isn't a text document. */
+  /** Packed `BaseVersion`, which `unpackBase` reads; null if the file isn't a text document. */
   readonly base: Uint8Array | null;
   /** Its front matter can't be read, or has a value that the schema didn't allow. */
   readonly invalid: boolean;
@@ -82,26 +82,26 @@ export interface TreeEntry {
 export function packEntry(entry: TreeEntry): Buffer {
   const path = utf8(entry.path);
   const base = entry.base ?? new Uint8Array();
-  const bytes = Buffer.alloc(FIXED_BYTES + path.byteLength + base.byteLength);
+  const bytes = Buffer.alloc(PACKED_HEADER_BYTES + path.byteLength + base.byteLength);
   const { stamp } = entry;
   const flags =
-    TYPES.indexOf(entry.type) |
-    (stamp === null ? 0 : FLAG.stamped) |
-    (stamp?.executable === true ? FLAG.executable : 0) |
-    (entry.invalid ? FLAG.invalid : 0);
+    PACKED_NODE_TYPES.indexOf(entry.type) |
+    (stamp === null ? 0 : PACKED_FLAG_BITS.stamped) |
+    (stamp?.executable === true ? PACKED_FLAG_BITS.executable : 0) |
+    (entry.invalid ? PACKED_FLAG_BITS.invalid : 0);
   bytes.writeUInt8(flags, 0);
   bytes.set(fromHex(entry.node), 1);
   bytes.set(fromHex(entry.hash), 17);
   if (stamp !== null) {
     const { size, mtimeMs, ctimeMs, birthtimeMs, ino } = stamp;
     [size, mtimeMs, ctimeMs, birthtimeMs, ino].forEach((value, index) =>
-      bytes.writeDoubleLE(value, STAMP_AT + index * 8),
+      bytes.writeDoubleLE(value, PACKED_STAT_OFFSET + index * 8),
     );
   }
-  bytes.writeUInt16LE(path.byteLength, PATH_LENGTH_AT);
-  bytes.writeUInt32LE(base.byteLength, BASE_LENGTH_AT);
-  bytes.set(path, FIXED_BYTES);
-  bytes.set(base, FIXED_BYTES + path.byteLength);
+  bytes.writeUInt16LE(path.byteLength, PATH_LENGTH_OFFSET);
+  bytes.writeUInt32LE(base.byteLength, BASE_LENGTH_OFFSET);
+  bytes.set(path, PACKED_HEADER_BYTES);
+  bytes.set(base, PACKED_HEADER_BYTES + path.byteLength);
   return bytes;
 }
 
@@ -112,14 +112,14 @@ export function unpackEntry(bytes: Buffer, at: number): TreeEntry | null {
   const next = packedEnd(bytes, at);
   if (next === null) return null;
   const flags = bytes.readUInt8(at);
-  const baseLength = bytes.readUInt32LE(at + BASE_LENGTH_AT);
-  const double = (index: number): number => bytes.readDoubleLE(at + STAMP_AT + index * 8);
+  const baseLength = bytes.readUInt32LE(at + BASE_LENGTH_OFFSET);
+  const double = (index: number): number => bytes.readDoubleLE(at + PACKED_STAT_OFFSET + index * 8);
   return {
     path: packedPath(bytes, at),
-    node: packedNode(bytes, at),
+    node: packedEntryNodeId(bytes, at),
     type: packedType(bytes, at),
     stamp:
-      (flags & FLAG.stamped) === 0
+      (flags & PACKED_FLAG_BITS.stamped) === 0
         ? null
         : {
             size: double(0),
@@ -127,17 +127,17 @@ export function unpackEntry(bytes: Buffer, at: number): TreeEntry | null {
             ctimeMs: double(2),
             birthtimeMs: double(3),
             ino: double(4),
-            executable: (flags & FLAG.executable) !== 0,
+            executable: (flags & PACKED_FLAG_BITS.executable) !== 0,
           },
-    hash: packedHash(bytes, at),
+    hash: packedEntryHash(bytes, at),
     base: baseLength === 0 ? null : bytes.subarray(next - baseLength, next),
-    invalid: isPackedInvalid(bytes, at),
+    invalid: hasPackedInvalidFlag(bytes, at),
   };
 }
 
-const CRDTS: readonly Crdt[] = ['register', 'set', 'counter'];
+const CRDTS: readonly CrdtName[] = ['register', 'set', 'counter'];
 
-export function packBase(base: Base): Uint8Array {
+export function packBase(base: BaseVersion): Uint8Array {
   return encodeCanonical([
     base.heads.map((head): Canonical => [fromHex(head.log), head.seq, head.index]),
     [...base.fields].map(([name, field]): Canonical =>
@@ -147,7 +147,7 @@ export function packBase(base: Base): Uint8Array {
   ]);
 }
 
-export function unpackBase(bytes: Uint8Array): Base {
+export function unpackBase(bytes: Uint8Array): BaseVersion {
   const [heads, fields, form] = asArray(decodeCanonical(bytes), 'base', 3);
   const [eol, bom, exact] = asArray(form, 'form', 3);
   return {
@@ -165,7 +165,7 @@ export function unpackBase(bytes: Uint8Array): Base {
   };
 }
 
-function unpackField(part: Canonical): [string, FieldResult] {
+function unpackField(part: Canonical): [string, FieldOrUnset] {
   const [name, crdt, value] = asArray(part, 'field');
   if (crdt === undefined) return [name as string, 'unset'];
   const field = { crdt: CRDTS[asUint(crdt, 'type')] ?? 'register', value: value as FieldValue };
@@ -185,15 +185,15 @@ export function isUntouched({ type, stamp }: TreeEntry, now: FileStat): boolean 
   );
 }
 
-export function packedNode(bytes: Buffer, at: number): NodeId {
+export function packedEntryNodeId(bytes: Buffer, at: number): NodeId {
   return bytes.toString('hex', at + 1, at + 17);
 }
 
-export function packedHash(bytes: Buffer, at: number): string {
+export function packedEntryHash(bytes: Buffer, at: number): string {
   const hash = bytes.toString('hex', at + 17, at + 49);
   return hash === NO_HASH ? '' : hash;
 }
 
-export function isPackedInvalid(bytes: Buffer, at: number): boolean {
-  return (bytes.readUInt8(at) & FLAG.invalid) !== 0;
+export function hasPackedInvalidFlag(bytes: Buffer, at: number): boolean {
+  return (bytes.readUInt8(at) & PACKED_FLAG_BITS.invalid) !== 0;
 }

@@ -9,15 +9,21 @@ import { assert } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { NodeType } from '../../core/model/op.js';
 import {
-  isPackedUntouched,
+  matchesPackedStat,
   packedEnd,
   packedPath,
   packedPathEnd,
   packedPathStart,
   packedType,
 } from '../../core/model/packedFile.js';
-import type { FileStat, PackedFiles } from '../../core/ports.js';
-import { isPackedInvalid, packedHash, packedNode, unpackEntry, type TreeEntry } from './entry.js';
+import type { FileStat, PackedFileStats } from '../../core/ports.js';
+import {
+  hasPackedInvalidFlag,
+  packedEntryHash,
+  packedEntryNodeId,
+  unpackEntry,
+  type TreeEntry,
+} from './entry.js';
 import { joinPath } from '../paths/names.js';
 
 const SLASH = 0x2f;
@@ -65,7 +71,7 @@ export class PackedEntries {
       const end = packedEnd(bytes, at);
       if (end === null || end > to) return null;
       offsets[number] = at;
-      if (isPackedInvalid(bytes, at)) invalid.push(packedPath(bytes, at));
+      if (hasPackedInvalidFlag(bytes, at)) invalid.push(packedPath(bytes, at));
       if (inOrder && number > 0) inOrder = compare(bytes, offsets[number - 1] ?? 0, bytes, at) < 0;
       at = end;
     }
@@ -165,7 +171,7 @@ export class PackedEntries {
   }
 
   node(number: number): NodeId {
-    return packedNode(this.bytes, this.offset(number));
+    return packedEntryNodeId(this.bytes, this.offset(number));
   }
 
   type(number: number): NodeType {
@@ -173,11 +179,11 @@ export class PackedEntries {
   }
 
   hash(number: number): string {
-    return packedHash(this.bytes, this.offset(number));
+    return packedEntryHash(this.bytes, this.offset(number));
   }
 
   isUntouched(number: number, now: FileStat): boolean {
-    return isPackedUntouched(this.view, this.offset(number), now);
+    return matchesPackedStat(this.view, this.offset(number), now);
   }
 
   /** The entry's bytes in the snapshot. */
@@ -187,7 +193,7 @@ export class PackedEntries {
   }
 
   /** Copies the entries into memory that threads can share. */
-  shared(): PackedFiles {
+  shared(): PackedFileStats {
     const bytes = Buffer.from(new SharedArrayBuffer(this.bytes.length));
     const offsets = new Uint32Array(new SharedArrayBuffer(4 * this.count));
     bytes.set(this.bytes);
@@ -201,7 +207,11 @@ export function mergePacked(a: readonly Buffer[], b: readonly Buffer[]): readonl
   const merged: Buffer[] = [];
   let at = 0;
   for (const packed of a) {
-    for (let next = b[at]; next !== undefined && inTreeOrder(next, packed) < 0; next = b[++at]) {
+    for (
+      let next = b[at];
+      next !== undefined && compareInTreeOrder(next, packed) < 0;
+      next = b[++at]
+    ) {
       merged.push(next);
     }
     merged.push(packed);
@@ -210,7 +220,7 @@ export function mergePacked(a: readonly Buffer[], b: readonly Buffer[]): readonl
 }
 
 /** For sorting packed entries. */
-export function inTreeOrder(a: Buffer, b: Buffer): number {
+export function compareInTreeOrder(a: Buffer, b: Buffer): number {
   return compare(a, 0, b, 0);
 }
 

@@ -32,14 +32,14 @@ import { PackedEntries } from './packedEntries.js';
 import { NodePaths } from './nodePaths.js';
 
 /** A file that is about to be written. */
-export interface Intent {
+export interface FileWriteIntent {
   /** The entry to record afterwards. */
   readonly entry: TreeEntry;
   /** Tagged hash of the content, which may include the user's own edits; '' for folders. */
   readonly hash: string;
 }
 
-export interface SnapshotChanges {
+export interface TreeStateChanges {
   readonly put: readonly TreeEntry[];
   readonly removed: readonly string[];
 }
@@ -52,7 +52,7 @@ const NOTHING = new Uint8Array();
 const SNAPSHOT_END_BYTES_MAX = 64;
 
 /** Forgets which files wn wrote, so that they can be compared with the workspace's again. */
-export async function removeTreeRecord(storage: Storage): Promise<void> {
+export async function removeTreeState(storage: Storage): Promise<void> {
   for (const file of [JOURNAL, SNAPSHOT]) await storage.remove(file);
 }
 
@@ -60,7 +60,7 @@ export class TreeState {
   readonly entries = new TreeEntries();
   private readonly whereabouts = new NodePaths(this.entries);
   /** Files that were about to be written when the process ended, by path. */
-  readonly intents = new Map<string, Intent>();
+  readonly intents = new Map<string, FileWriteIntent>();
   /** Paths whose files were about to be removed then. */
   readonly removals = new Set<string>();
   private journalBytes = 0;
@@ -122,7 +122,7 @@ export class TreeState {
     return this.whereabouts.leftovers;
   }
 
-  private apply({ put, removed }: SnapshotChanges): void {
+  private apply({ put, removed }: TreeStateChanges): void {
     this.entries.unlist([
       ...removed,
       ...put.map(({ path }) => path).filter((path) => !this.entries.has(path)),
@@ -151,7 +151,7 @@ export class TreeState {
    * Applies changes and returns their journal record. `commit` is the commit that the record goes
    * with; null for none.
    */
-  record(changes: SnapshotChanges, commit: CommitId | null): FileAppend {
+  record(changes: TreeStateChanges, commit: CommitId | null): FileAppend {
     this.apply(changes);
     return this.journaled([
       0,
@@ -165,13 +165,13 @@ export class TreeState {
    * Returns a journal record of the files that are about to be written or removed, for recovery
    * after a crash. The next `record` cancels it.
    */
-  intentRecord(writes: readonly Intent[], removals: readonly string[]): FileAppend {
+  intentRecord(writes: readonly FileWriteIntent[], removals: readonly string[]): FileAppend {
     this.plan(writes, removals);
     const intents = writes.map(({ entry, hash }) => [packEntry(entry), fromHex(hash)]);
     return this.journaled([1, intents, removals]);
   }
 
-  private plan(writes: readonly Intent[], removals: readonly string[]): void {
+  private plan(writes: readonly FileWriteIntent[], removals: readonly string[]): void {
     for (const intent of writes) this.intents.set(intent.entry.path, intent);
     for (const path of removals) this.removals.add(path);
   }
@@ -282,7 +282,7 @@ function damaged(file: string): WnError {
   });
 }
 
-function decodeIntent(value: Canonical): Intent {
+function decodeIntent(value: Canonical): FileWriteIntent {
   const [entry = null, hash] = asArray(value, 'intent', 2);
   return { entry: decodeEntry(entry), hash: toHex(hash as Uint8Array) };
 }

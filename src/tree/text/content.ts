@@ -4,13 +4,13 @@
  * first bytes count. A tracked file keeps its kind, so that a growing line never changes how the
  * file merges.
  */
-import { LINE_BYTES_MAX, TEXT_BYTES_MAX } from '../../core/limits.js';
+import { HANDWRITTEN_LINE_BYTES_MAX, TEXT_BYTES_MAX } from '../../core/limits.js';
 import { baseName } from '../paths/names.js';
 
 export type ContentKind = 'text' | 'whole' | 'blob';
 
 /** Number of leading bytes that `classify` needs. */
-export const HEAD_BYTES = 8 * 1024;
+export const CLASSIFY_HEAD_BYTES = 8 * 1024;
 
 /** Lock files that don't end in `.lock`. */
 const WHOLE_NAMES = new Set([
@@ -40,7 +40,7 @@ const GENERATED_MARK_BYTES = 1024;
  * for this path. A `text` may still turn out invalid further on: then `decodeText` refuses it, and
  * it becomes a blob.
  */
-export function classify(
+export function classifyContent(
   path: string,
   size: number,
   head: Uint8Array,
@@ -73,7 +73,7 @@ function looksGenerated(head: Uint8Array): boolean {
   while (lineStart < head.byteLength) {
     const newline = head.indexOf(0x0a, lineStart);
     const lineEnd = newline < 0 ? head.byteLength : newline;
-    if (lineEnd - lineStart > LINE_BYTES_MAX) return true;
+    if (lineEnd - lineStart > HANDWRITTEN_LINE_BYTES_MAX) return true;
     lineStart = lineEnd + 1;
   }
   return GENERATED_MARK.test(Buffer.from(head.subarray(0, GENERATED_MARK_BYTES)).toString('utf8'));

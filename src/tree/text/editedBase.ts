@@ -5,19 +5,23 @@
  */
 import type { NodeId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
-import { packBase, unpackBase, type Base, type TreeEntry } from '../snapshot/entry.js';
+import { packBase, unpackBase, type BaseVersion, type TreeEntry } from '../snapshot/entry.js';
 import { bodyText } from './readFile.js';
-import { baseVersionOf, type SaveVersions, type Replaced } from './staleSave.js';
-import { currentBase, project, textAt } from './renderFile.js';
-import type { SnapshotChanges } from '../snapshot/state.js';
+import {
+  indexOfEditedVersion,
+  type StaleSaveCandidate,
+  type ReplacedVersionsByNode,
+} from './staleSave.js';
+import { currentBase, renderDocumentAtPath, textAt } from './renderFile.js';
+import type { TreeStateChanges } from '../snapshot/state.js';
 
 /** Whether a version rests on pending commits. */
-function isPending({ history }: Replica, { heads }: Pick<Base, 'heads'>): boolean {
+function isPending({ history }: Replica, { heads }: Pick<BaseVersion, 'heads'>): boolean {
   return heads.some(({ log, seq }) => seq > (history.log(log)?.folded ?? seq));
 }
 
 /** Whether the base of an entry rests on pending commits. */
-export function dependsOnPending(replica: Replica, entry: TreeEntry | null): boolean {
+export function baseHasPendingCommits(replica: Replica, entry: TreeEntry | null): boolean {
   return entry?.base != null && isPending(replica, unpackBase(entry.base));
 }
 
@@ -26,12 +30,16 @@ export function dependsOnPending(replica: Replica, entry: TreeEntry | null): boo
  * with the right time; until then the file must not be overwritten.
  */
 export function willBeRestamped(replica: Replica, entry: TreeEntry | null): boolean {
-  if (entry?.base == null || !dependsOnPending(replica, entry)) return false;
+  if (entry?.base == null || !baseHasPendingCommits(replica, entry)) return false;
   return unpackBase(entry.base).heads.some(({ log }) => log === replica.author.log);
 }
 
 /** The base that a file's entry names, or the version shown if that base is pending. */
-export function namedBase(replica: Replica, node: NodeId, packed: Uint8Array): Base {
+export function recordedOrCurrentBase(
+  replica: Replica,
+  node: NodeId,
+  packed: Uint8Array,
+): BaseVersion {
   const named = unpackBase(packed);
   return isPending(replica, named) ? currentBase(replica, node) : named;
 }
@@ -39,31 +47,31 @@ export function namedBase(replica: Replica, node: NodeId, packed: Uint8Array): B
 /** Text of a file that is unchanged since its entry was recorded; null if it isn't text. */
 export function textOfEntry(replica: Replica, { node, path, base }: TreeEntry): string | null {
   if (base === null) return null;
-  const { heads, fields } = namedBase(replica, node, base);
-  return project(textAt(replica, node, heads), path, fields).text;
+  const { heads, fields } = recordedOrCurrentBase(replica, node, base);
+  return renderDocumentAtPath(textAt(replica, node, heads), path, fields).text;
 }
 
 /**
  * Infers from the `saved` text which version was on disk when the file was opened. If that isn't
  * the last version, adds the path to `late`.
  */
-export function openedBase(
+export function inferEditedBase(
   { replica, replaced, late }: Opened,
   path: string,
   node: NodeId,
   packed: Uint8Array,
   saved: string,
-): Base {
-  const current = namedBase(replica, node, packed);
+): BaseVersion {
+  const current = recordedOrCurrentBase(replica, node, packed);
   const earlier = (replaced.get(node) ?? [])
     .map(({ base, isRecent }) => ({ base: unpackBase(base), isRecent }))
     .filter(({ base }) => !isPending(replica, base));
   if (earlier.length === 0) return current;
-  const textOf = ({ heads, fields }: Base): string =>
-    project(textAt(replica, node, heads), path, fields).text;
+  const textOf = ({ heads, fields }: BaseVersion): string =>
+    renderDocumentAtPath(textAt(replica, node, heads), path, fields).text;
   const now = textOf(current);
   const body = (text: string): string => bodyText(path, text);
-  const openings = earlier.map(({ base, isRecent }): SaveVersions => {
+  const openings = earlier.map(({ base, isRecent }): StaleSaveCandidate => {
     const text = textOf(base);
     // Normally compares only the bodies, since a field set back to its old value is likely
     // deliberate. But if the field has only just changed and the user also edited the body, the
@@ -72,22 +80,22 @@ export function openedBase(
     const part = isWhole ? (whole: string): string => whole : body;
     return { opened: part(text), current: part(now), saved: part(saved), isRecent };
   });
-  const opened = earlier[baseVersionOf(openings)]?.base;
+  const opened = earlier[indexOfEditedVersion(openings)]?.base;
   if (opened !== undefined) late.push(path);
   return opened ?? current;
 }
 
 interface Opened {
   readonly replica: Replica;
-  readonly replaced: Replaced;
+  readonly replaced: ReplacedVersionsByNode;
   readonly late: string[];
 }
 
 /** After a commit, bases each changed text on the author's own last op. */
-export function rebased(
+export function withBasesAfterCommit(
   { author, view }: Replica,
-  { put, removed, texts }: SnapshotChanges & { readonly texts: ReadonlySet<NodeId> },
-): SnapshotChanges {
+  { put, removed, texts }: TreeStateChanges & { readonly texts: ReadonlySet<NodeId> },
+): TreeStateChanges {
   const own = author.writingLog();
   const entries = put.map((entry) => {
     if (entry.base === null || !texts.has(entry.node)) return entry;

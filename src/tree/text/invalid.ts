@@ -10,11 +10,11 @@ import { decodeText, type DecodedText, type Eol } from '../../core/text/textForm
 import type { TreeEntry } from '../snapshot/entry.js';
 import { whyValueRefused } from '../fields/fieldSpec.js';
 import {
-  closingDots,
-  itemBelow,
-  lineAt,
-  parseFields,
-  type FrontMatter,
+  closingDotsLine,
+  strayListItemOffset,
+  lineNumberAt,
+  parseFrontMatterFields,
+  type FrontMatterParseResult,
 } from '../fields/frontMatter.js';
 import { supportsFields } from './renderFields.js';
 import type { Schema } from '../fields/schema.js';
@@ -28,7 +28,7 @@ export interface InvalidFile {
 }
 
 /** The files among `paths` whose fields can't be read or aren't allowed. */
-export function invalidFields(
+export function filesWithInvalidFields(
   dir: WorkDir,
   paths: Iterable<string>,
   schema: Schema,
@@ -36,7 +36,7 @@ export function invalidFields(
   const found: InvalidFile[] = [];
   for (const path of paths) {
     const bytes = supportsFields(path) ? dir.read(path) : null;
-    const why = bytes === null ? null : whyInvalid(path, bytes, schema);
+    const why = bytes === null ? null : whyFieldsInvalid(path, bytes, schema);
     if (why !== null) found.push({ path, code: 'invalid-fields', why });
   }
   return found;
@@ -54,10 +54,10 @@ const WHY_NO_TEXT: Readonly<Record<Extract<DecodedText, { ok: false }>['why'], s
  * Describes the error in the fields of a file that holds `bytes`; null if there is none, or if the
  * file has no fields.
  */
-export function whyInvalid(path: string, bytes: Uint8Array, schema: Schema): string | null {
+export function whyFieldsInvalid(path: string, bytes: Uint8Array, schema: Schema): string | null {
   if (!supportsFields(path)) return null;
   const decoded = decodeText(bytes);
-  return decoded.ok ? whyTextInvalid(path, decoded.text, schema) : WHY_NO_TEXT[decoded.why];
+  return decoded.ok ? whyFrontMatterInvalid(path, decoded.text, schema) : WHY_NO_TEXT[decoded.why];
 }
 
 /**
@@ -72,7 +72,7 @@ export function whyFieldsCannotShow(
   const decoded = decodeText(bytes);
   if (!decoded.ok) return WHY_NO_TEXT[decoded.why];
   if (decoded.eol === 'cr' && eol === 'raw') return 'its lines end in CR; save it with LF';
-  const matter = parseFields(decoded.text);
+  const matter = parseFrontMatterFields(decoded.text);
   if (matter.ok && matter.foreign !== undefined) {
     return `its front matter is in ${matter.foreign}, not in YAML`;
   }
@@ -80,19 +80,19 @@ export function whyFieldsCannotShow(
 }
 
 /** Describes the error in the fields of a text; null if there is none. */
-export function whyTextInvalid(path: string, text: string, schema: Schema): string | null {
+export function whyFrontMatterInvalid(path: string, text: string, schema: Schema): string | null {
   if (!supportsFields(path)) return null;
-  const matter = parseFields(text);
+  const matter = parseFrontMatterFields(text);
   const why = whyUnread(text, matter);
   if (why !== null || !matter.ok) return why;
   const [again] = matter.repeated;
   if (again !== undefined) {
-    return `line ${lineAt(text, again.lineRange[0])}: ${again.key} is there already; keep one`;
+    return `line ${lineNumberAt(text, again.lineRange[0])}: ${again.key} is there already; keep one`;
   }
   const below = matter.block === null ? '' : text.slice(matter.block.bodyStart);
-  const second = below.startsWith('---') ? parseFields(below) : null;
+  const second = below.startsWith('---') ? parseFrontMatterFields(below) : null;
   if (second?.ok === true && second.entries.length > 0) {
-    return `line ${lineAt(text, text.length - below.length)}: a second front matter; put both into one`;
+    return `line ${lineNumberAt(text, text.length - below.length)}: a second front matter; put both into one`;
   }
   const specs = matter.entries.length === 0 ? undefined : schema.typeOf(path)?.fields;
   if (specs === undefined) return null;
@@ -106,19 +106,24 @@ export function whyTextInvalid(path: string, text: string, schema: Schema): stri
 }
 
 /** Why the front matter can't be read as fields; null if it can. `keys` limits the check. */
-function whyUnread(text: string, matter: FrontMatter, keys?: readonly string[]): string | null {
-  const dots = matter.ok && matter.block !== null ? null : closingDots(text);
+function whyUnread(
+  text: string,
+  matter: FrontMatterParseResult,
+  keys?: readonly string[],
+): string | null {
+  const dots = matter.ok && matter.block !== null ? null : closingDotsLine(text);
   if (dots !== null) return `line ${dots}: the front matter ends with \`...\`; write \`---\` there`;
   if (!matter.ok) return `line ${matter.line}: ${matter.why}`;
   for (const entry of matter.entries) {
-    const at = keys?.includes(entry.key) === false ? null : itemBelow(text, entry);
-    if (at !== null) return `line ${lineAt(text, at)}: a list item, but ${entry.key} is no list`;
+    const at = keys?.includes(entry.key) === false ? null : strayListItemOffset(text, entry);
+    if (at !== null)
+      return `line ${lineNumberAt(text, at)}: a list item, but ${entry.key} is no list`;
   }
   return null;
 }
 
 /** Calls `read` and reports the `invalid` that it throws for an unreadable schema. */
-export function invalidSchema(path: string, read: () => unknown): readonly InvalidFile[] {
+export function schemaErrorsOf(path: string, read: () => unknown): readonly InvalidFile[] {
   try {
     read();
     return [];

@@ -3,23 +3,23 @@
  * field op and leaves the document alone. This works by key and by line, not by a diff, since a
  * value may be moved and its line edited. `parseFile.ts` finds the changed fields.
  */
-import type { Field, FieldResult } from '../fields/field.js';
+import type { Field, FieldOrUnset } from '../fields/field.js';
 import {
-  parseFields,
+  parseFrontMatterFields,
   type FrontMatterBlock,
   type FrontMatterEntry,
 } from '../fields/frontMatter.js';
 import {
   applyEdits,
-  lineText,
-  render,
-  slotText,
+  fieldLineText,
+  renderFieldsIntoText,
+  fieldValueText,
   type RangeEdit,
-  type Projection,
+  type RenderedDocument,
 } from './renderFields.js';
 
 /** A text with front matter that parses. */
-export interface ParsedFrontMatter {
+export interface TextWithFrontMatter {
   readonly text: string;
   readonly block: FrontMatterBlock;
   readonly entries: readonly FrontMatterEntry[];
@@ -30,22 +30,23 @@ export interface ParsedFrontMatter {
  * The inputs of `documentOf`: a document, the file that wn rendered from it (`projection`,
  * `written`), and that file as the user saved it.
  */
-export interface Save {
+export interface SavedFileEdit {
   readonly docText: string;
-  readonly projection: Projection;
-  readonly written: ParsedFrontMatter;
-  readonly saved: ParsedFrontMatter;
+  readonly projection: RenderedDocument;
+  readonly written: TextWithFrontMatter;
+  readonly saved: TextWithFrontMatter;
   /** Every field as the saved file has it. */
-  readonly shown: ReadonlyMap<string, FieldResult>;
+  readonly shown: ReadonlyMap<string, FieldOrUnset>;
 }
 
 /** The document that renders as the saved file, with as few changes as possible. */
-export function documentOf(save: Save): string {
+export function documentOfSavedFile(save: SavedFileEdit): string {
   const { docText, written, saved, shown } = save;
-  const matter = parseFields(docText);
+  const matter = parseFrontMatterFields(docText);
   if (!matter.ok) return saved.text;
   const body = saved.text.slice(saved.block.bodyStart);
-  const showsSaved = (text: string): boolean => render(text, shown).text === saved.text;
+  const showsSaved = (text: string): boolean =>
+    renderFieldsIntoText(text, shown).text === saved.text;
   if (matter.block === null) return showsSaved(body) ? body : saved.text;
   if (frontOf(written) === frontOf(saved)) return docText.slice(0, matter.block.bodyStart) + body;
   const doc = { text: docText, ...matter, block: matter.block };
@@ -56,12 +57,12 @@ export function documentOf(save: Save): string {
   return showsSaved(front + body) ? front + body : saved.text;
 }
 
-function frontOf({ text, block }: ParsedFrontMatter): string {
+function frontOf({ text, block }: TextWithFrontMatter): string {
   return text.slice(0, block.bodyStart);
 }
 
 /** The saved front matter as text of the document, still without lines that don't show. */
-function withoutOverlay(save: Save, doc: ParsedFrontMatter): string {
+function withoutOverlay(save: SavedFileEdit, doc: TextWithFrontMatter): string {
   const edits = [...ownSpellings(save, doc), ...appendedLines(save, doc)];
   return applyEdits(
     frontOf(save.saved),
@@ -71,15 +72,15 @@ function withoutOverlay(save: Save, doc: ParsedFrontMatter): string {
 
 /** Keeps the document's own spelling if rendering the field over it gives the saved text. */
 function ownSpellings(
-  { projection, saved, shown }: Save,
-  doc: ParsedFrontMatter,
+  { projection, saved, shown }: SavedFileEdit,
+  doc: TextWithFrontMatter,
 ): readonly RangeEdit[] {
   const own = new Map(doc.entries.map((entry) => [entry.key, entry]));
   return saved.entries.flatMap((entry) => {
     const docEntry = own.get(entry.key);
     const field = shownBefore(projection, shown, entry.key);
     if (docEntry?.value === undefined || entry.value === undefined || field === null) return [];
-    const slot = slotText(doc.text, docEntry, field, doc.block);
+    const slot = fieldValueText(doc.text, docEntry, field, doc.block);
     if (slot !== saved.text.slice(...entry.slot)) return [];
     return [{ range: entry.slot, text: doc.text.slice(...docEntry.slot) }];
   });
@@ -87,8 +88,8 @@ function ownSpellings(
 
 /** Removes lines at the end that rendering would append again in the same order. */
 function appendedLines(
-  { projection, saved, shown }: Save,
-  doc: ParsedFrontMatter,
+  { projection, saved, shown }: SavedFileEdit,
+  doc: TextWithFrontMatter,
 ): readonly RangeEdit[] {
   const own = new Set(doc.entries.map((entry) => entry.key));
   const edits: RangeEdit[] = [];
@@ -98,7 +99,7 @@ function appendedLines(
     const field = shownBefore(projection, shown, key);
     if (own.has(key) || field === null) break;
     if (lineRange[1] !== end || (keyBelow !== null && key > keyBelow)) break;
-    if (saved.text.slice(...lineRange) !== lineText(key, field, doc.block)) break;
+    if (saved.text.slice(...lineRange) !== fieldLineText(key, field, doc.block)) break;
     edits.push({ range: lineRange, text: '' });
     [end] = lineRange;
     keyBelow = key;
@@ -108,8 +109,8 @@ function appendedLines(
 
 /** A field's value, if it had one when the file was written and has one now. */
 function shownBefore(
-  projection: Projection,
-  shown: ReadonlyMap<string, FieldResult>,
+  projection: RenderedDocument,
+  shown: ReadonlyMap<string, FieldOrUnset>,
   key: string,
 ): Field | null {
   const before = projection.fields.get(key);
@@ -122,7 +123,11 @@ function shownBefore(
  * Puts back lines of the document that don't show: those of unset fields, and repeated ones. Such a
  * line stays if the lines around it are unchanged, and goes if they were edited.
  */
-function withHiddenLines({ projection }: Save, doc: ParsedFrontMatter, front: string): string {
+function withHiddenLines(
+  { projection }: SavedFileEdit,
+  doc: TextWithFrontMatter,
+  front: string,
+): string {
   const hidden = projection.segments.filter(({ out }) => out[0] === out[1]);
   const removals = hidden.map(({ doc: range }): RangeEdit => ({ range, text: '' }));
   const { text: before, segments } = applyEdits(frontOf(doc), removals);

@@ -8,46 +8,50 @@ import {
   asField,
   equalFields,
   equalValues,
-  type Crdt,
+  type CrdtName,
   type Field,
-  type FieldResult,
+  type FieldOrUnset,
   type FieldEdits,
 } from '../fields/field.js';
-import { parseFields, type FrontMatterEntry, type FrontMatter } from '../fields/frontMatter.js';
+import {
+  parseFrontMatterFields,
+  type FrontMatterEntry,
+  type FrontMatterParseResult,
+} from '../fields/frontMatter.js';
 import type { Schema } from '../fields/schema.js';
-import { render, supportsFields, type Projection } from './renderFields.js';
-import { documentOf } from './parseFields.js';
+import { renderFieldsIntoText, supportsFields, type RenderedDocument } from './renderFields.js';
+import { documentOfSavedFile } from './parseFields.js';
 
-export interface ReadBack {
+export interface ParsedSavedFile {
   /** The new document. */
   readonly docText: string;
   readonly fields: FieldEdits;
   /** Every field after the edits. `render(docText, shown)` gives the saved file. */
-  readonly shown: ReadonlyMap<string, FieldResult>;
+  readonly shown: ReadonlyMap<string, FieldOrUnset>;
 }
 
-type Fields = ReadonlyMap<string, FieldResult>;
-type CrdtOf = (key: string) => Crdt | null;
+type Fields = ReadonlyMap<string, FieldOrUnset>;
+type CrdtOf = (key: string) => CrdtName | null;
 
 /**
  * Reads the saved `newText` as an edit of `projection`, which was rendered from `docText`. If the
  * front matter doesn't parse, the whole file becomes the document. A field then changes only if its
  * lines were changed and parse alone.
  */
-export function readBack(
+export function parseSavedFile(
   path: string,
-  projection: Projection,
+  projection: RenderedDocument,
   docText: string,
   newText: string,
   schema: Pick<Schema, 'crdtOf'>,
-): ReadBack {
+): ParsedSavedFile {
   const { text, fields: known } = projection;
   const nothing: FieldEdits = { set: new Map(), unset: new Set() };
   if (newText === text) return { docText, fields: nothing, shown: known };
   if (!supportsFields(path)) return { docText: newText, fields: nothing, shown: known };
   const crdtOf: CrdtOf = (key) => schema.crdtOf(path, key);
-  const before = parseFields(text);
-  const after = parseFields(newText);
+  const before = parseFrontMatterFields(text);
+  const after = parseFrontMatterFields(newText);
   if (!before.ok || !after.ok) {
     const [old, saved] = [
       { text, matter: before },
@@ -65,12 +69,16 @@ export function readBack(
     const body = after.block === null ? newText : newText.slice(after.block.bodyStart);
     // Keeps new front matter out of the document if the fields alone render it. Otherwise, if two
     // people added front matter to the same note, the merged text would have it twice.
-    const isAllFields = text !== '' && render(body, shown).text === newText;
+    const isAllFields = text !== '' && renderFieldsIntoText(body, shown).text === newText;
     return { docText: isAllFields ? body : newText, fields, shown };
   }
   const written = { text, ...before, block: before.block };
   const saved = { text: newText, ...after, block: after.block };
-  return { docText: documentOf({ docText, projection, written, saved, shown }), fields, shown };
+  return {
+    docText: documentOfSavedFile({ docText, projection, written, saved, shown }),
+    fields,
+    shown,
+  };
 }
 
 /**
@@ -90,7 +98,7 @@ function fieldsIn(
   return fields;
 }
 
-function knownCrdt(shown: FieldResult | undefined): Crdt | undefined {
+function knownCrdt(shown: FieldOrUnset | undefined): CrdtName | undefined {
   return shown === 'unset' ? 'register' : shown?.crdt;
 }
 
@@ -112,12 +120,12 @@ function fieldEdits(
 }
 
 function withEdits(known: Fields, { set, unset }: FieldEdits): Fields {
-  const shown = new Map<string, FieldResult>([...known, ...set]);
+  const shown = new Map<string, FieldOrUnset>([...known, ...set]);
   for (const key of unset) shown.set(key, 'unset');
   return shown;
 }
 
-function valued(shown: FieldResult | undefined): Field | null {
+function valued(shown: FieldOrUnset | undefined): Field | null {
   return shown === undefined || shown === 'unset' ? null : shown;
 }
 
@@ -147,7 +155,7 @@ function goneKeys(before: Source, after: Source, known: Fields): readonly string
 
 interface Source {
   readonly text: string;
-  readonly matter: FrontMatter;
+  readonly matter: FrontMatterParseResult;
 }
 
 /** The entries of a source. If it doesn't parse, only those that parse alone. */
@@ -164,6 +172,6 @@ function partsOf({ text, matter }: Source): readonly string[] {
 const KEY = /^[^:\n]+:(?=\s|$)/;
 
 function readAlone(part: string): readonly FrontMatterEntry[] {
-  const matter = parseFields(`---\n${part.trimEnd()}\n---\n`);
+  const matter = parseFrontMatterFields(`---\n${part.trimEnd()}\n---\n`);
   return matter.ok ? matter.entries : [];
 }

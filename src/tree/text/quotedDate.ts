@@ -10,7 +10,7 @@ import type { Assignment } from '../fields/assignments.js';
 import { parseYaml } from '../fields/yaml.js';
 import { flowText } from '../fields/yamlText.js';
 import type { Field, FieldEdits } from '../fields/field.js';
-import { applyEdits, render } from './renderFields.js';
+import { applyEdits, renderFieldsIntoText } from './renderFields.js';
 
 /** The document with the dates that were assigned in quotes. */
 export function withQuotedDates(
@@ -39,7 +39,7 @@ function quotedDates(typed: string): readonly string[] {
 
 /** Writes the field into the document, unless the file would show the quotes anyway. */
 function withQuoted(docText: string, key: string, field: Field, dates: readonly string[]): string {
-  const { text } = render(docText, new Map([[key, field]]));
+  const { text } = renderFieldsIntoText(docText, new Map([[key, field]]));
   const matter = parseFrontMatter(text);
   if (!matter.ok || matter.block === null) return docText;
   const [from, to] = matter.entries.find((entry) => entry.key === key)?.slot ?? [0, 0];

@@ -4,55 +4,55 @@
  */
 import { utf8 } from '../../core/bytes.js';
 import type { NodeId } from '../../core/model/ids.js';
-import type { Folded } from '../../repo/past.js';
-import { decodeText, encodeText, type TextForm } from '../../core/text/textForm.js';
-import type { FieldResult } from '../fields/field.js';
+import type { FoldedState } from '../../repo/past.js';
+import { decodeText, encodeText, type EolAndBom } from '../../core/text/textForm.js';
+import type { FieldOrUnset } from '../fields/field.js';
 import { parseFrontMatter } from '../fields/frontMatter.js';
 import { supportsFields } from './renderFields.js';
-import { fieldsShown, fileHash, formOf, project } from './renderFile.js';
+import { fieldsShown, fileHash, textFormOf, renderDocumentAtPath } from './renderFile.js';
 
 export interface FileContent {
   /** The text with its fields and with LF as line ends; null if the file isn't text. */
   readonly text: string | null;
   /** Applies only to text. */
-  readonly form: TextForm;
+  readonly form: EolAndBom;
   readonly size: number;
   /** Tagged hash of the bytes. */
   readonly hash: string;
   /** Some chunks are missing here. Then `text` is null, even for a text file. */
   readonly missing: boolean;
   /** The text document behind `text`; null for other contents. */
-  readonly document: Document | null;
+  readonly document: DocumentWithFields | null;
 }
 
-export interface Document {
+export interface DocumentWithFields {
   readonly text: string;
-  readonly fields: ReadonlyMap<string, FieldResult>;
+  readonly fields: ReadonlyMap<string, FieldOrUnset>;
 }
 
-const PLAIN: TextForm = { eol: 'lf', bom: false };
+const PLAIN: EolAndBom = { eol: 'lf', bom: false };
 
 /** The file of a worknode at a path; null for a folder. */
-export function fileOf(folded: Folded, node: NodeId, path: string): FileContent | null {
+export function fileContentOf(folded: FoldedState, node: NodeId, path: string): FileContent | null {
   const content = folded.view.content(node);
   switch (content.kind) {
     case 'folder':
       return null;
     case 'link':
-      return fileOfBytes(utf8(content.target));
+      return fileContentOfBytes(utf8(content.target));
     case 'bytes':
-      return fileOfBytes(content.bytes);
+      return fileContentOfBytes(content.bytes);
     case 'blob': {
       const bytes = folded.view.blob(content.ref);
       const { size, hash } = content.ref;
       return bytes === null
         ? { text: null, form: PLAIN, size, hash, missing: true, document: null }
-        : fileOfBytes(bytes);
+        : fileContentOfBytes(bytes);
     }
     case 'text': {
       const document = { text: content.text, fields: fieldsShown(folded, node) };
-      const { text } = project(document.text, path, document.fields);
-      const form = formOf(folded, node);
+      const { text } = renderDocumentAtPath(document.text, path, document.fields);
+      const form = textFormOf(folded, node);
       const bytes = encodeText(text, form);
       const [size, hash] = [bytes.byteLength, fileHash(bytes)];
       return { text, form, size, hash, missing: false, document };
@@ -61,7 +61,7 @@ export function fileOf(folded: Folded, node: NodeId, path: string): FileContent 
 }
 
 /** A file as it is on disk, or the target of a link. */
-export function fileOfBytes(bytes: Uint8Array): FileContent {
+export function fileContentOfBytes(bytes: Uint8Array): FileContent {
   const decoded = decodeText(bytes);
   const whole = { size: bytes.byteLength, hash: fileHash(bytes), missing: false, document: null };
   if (!decoded.ok) return { ...whole, text: null, form: PLAIN };

@@ -8,25 +8,25 @@
 import {
   asField,
   equalFields,
-  isFieldKey,
+  isValidFieldKey,
   isList,
   isMap,
   isScalar,
   sortedSet,
   type Field,
-  type FieldResult,
+  type FieldOrUnset,
   type FieldValue,
 } from '../fields/field.js';
 import {
-  parseFields,
+  parseFrontMatterFields,
   type FrontMatterBlock,
   type FrontMatterEntry,
-  type FrontMatter,
+  type FrontMatterParseResult,
   type Range,
 } from '../fields/frontMatter.js';
-import { withItems } from '../fields/listText.js';
-import { numeral } from '../fields/yaml.js';
-import { blockListText, flowText, keySpelling, literalText } from '../fields/yamlText.js';
+import { rewriteYamlList } from '../fields/listText.js';
+import { numericValueOf } from '../fields/yaml.js';
+import { blockListText, flowText, formatYamlKey, literalBlockText } from '../fields/yamlText.js';
 
 /** A range of the document and the range of the file that shows it. Offsets are in UTF-16 units. */
 export interface RenderedRange {
@@ -35,13 +35,13 @@ export interface RenderedRange {
 }
 
 /** A document with its fields rendered. */
-export interface Projection {
+export interface RenderedDocument {
   /** The text of the file. */
   readonly text: string;
   /** Ranges in which the file differs from the document, in order. */
   readonly segments: readonly RenderedRange[];
   /** The fields that were rendered. */
-  readonly fields: ReadonlyMap<string, FieldResult>;
+  readonly fields: ReadonlyMap<string, FieldOrUnset>;
 }
 
 const MARKDOWN = /\.(?:md|markdown|mdx)$/i;
@@ -55,8 +55,11 @@ export function supportsFields(path: string): boolean {
  * `fields`: every field of the worknode that was ever written. A document whose front matter
  * doesn't parse is returned unchanged.
  */
-export function render(docText: string, fields: ReadonlyMap<string, FieldResult>): Projection {
-  const matter = fields.size === 0 ? null : parseFields(docText);
+export function renderFieldsIntoText(
+  docText: string,
+  fields: ReadonlyMap<string, FieldOrUnset>,
+): RenderedDocument {
+  const matter = fields.size === 0 ? null : parseFrontMatterFields(docText);
   if (matter === null || !matter.ok) return { text: docText, segments: [], fields };
   return { ...applyEdits(docText, overlayEdits(docText, matter, fields)), fields };
 }
@@ -68,8 +71,8 @@ export interface RangeEdit {
 
 function overlayEdits(
   docText: string,
-  matter: FrontMatter & { ok: true },
-  fields: ReadonlyMap<string, FieldResult>,
+  matter: FrontMatterParseResult & { ok: true },
+  fields: ReadonlyMap<string, FieldOrUnset>,
 ): readonly RangeEdit[] {
   const { block, entries, repeated } = matter;
   if (matter.foreign !== undefined) return [];
@@ -83,7 +86,7 @@ function overlayEdits(
     const shown = fields.get(entry.key);
     if (shown === undefined || entry.value === undefined) continue;
     if (shown === 'unset') edits.push({ range: entry.lineRange, text: '' });
-    else edits.push({ range: entry.slot, text: slotText(docText, entry, shown, block) });
+    else edits.push({ range: entry.slot, text: fieldValueText(docText, entry, shown, block) });
   }
   for (const { key, lineRange } of repeated) {
     const value = byKey.get(key)?.value;
@@ -97,7 +100,7 @@ function overlayEdits(
   edits.sort((a, b) => a.range[0] - b.range[0]);
   const end: Range = [block.content[1], block.content[1]];
   for (const [key, field] of shownFields(fields)) {
-    if (!byKey.has(key)) edits.push({ range: end, text: lineText(key, field, block) });
+    if (!byKey.has(key)) edits.push({ range: end, text: fieldLineText(key, field, block) });
   }
   return edits;
 }
@@ -122,36 +125,36 @@ export function applyEdits(
 
 /** Fields that have a value, by key in UTF-16 order. */
 function shownFields(
-  fields: ReadonlyMap<string, FieldResult>,
+  fields: ReadonlyMap<string, FieldOrUnset>,
 ): readonly (readonly [key: string, field: Field])[] {
   return [...fields]
-    .filter((pair): pair is [string, Field] => pair[1] !== 'unset' && isFieldKey(pair[0]))
+    .filter((pair): pair is [string, Field] => pair[1] !== 'unset' && isValidFieldKey(pair[0]))
     .sort(([a], [b]) => (a < b ? -1 : 1));
 }
 
 const NEW_BLOCK = { indent: 0, newline: '\n' } as const;
 
 /** The front matter for a document that has none; '' if no field has a value. */
-function newBlockText(fields: ReadonlyMap<string, FieldResult>): string {
-  const lines = shownFields(fields).map(([key, field]) => lineText(key, field, NEW_BLOCK));
+function newBlockText(fields: ReadonlyMap<string, FieldOrUnset>): string {
+  const lines = shownFields(fields).map(([key, field]) => fieldLineText(key, field, NEW_BLOCK));
   return lines.length === 0 ? '' : `---\n${lines.join('')}---\n`;
 }
 
 /** A new line for a field that the document lacks. */
-export function lineText(
+export function fieldLineText(
   key: string,
   field: Field,
   { indent, newline }: Pick<FrontMatterBlock, 'indent' | 'newline'>,
 ): string {
   const value = field.crdt === 'set' ? sortedSet(field.value) : field.value;
-  return `${' '.repeat(indent)}${keySpelling(key)}: ${flowText(value)}${newline}`;
+  return `${' '.repeat(indent)}${formatYamlKey(key)}: ${flowText(value)}${newline}`;
 }
 
 /**
  * Spells a field's value for an existing line of the document. Keeps the document's own spelling if
  * it means the same; else uses the style that the document has there.
  */
-export function slotText(
+export function fieldValueText(
   text: string,
   entry: FrontMatterEntry,
   field: Field,
@@ -165,7 +168,8 @@ export function slotText(
   const column = entry.valueRange[0] - text.lastIndexOf('\n', entry.valueRange[0] - 1) - 1;
   const spelled = text.slice(...entry.valueRange);
   const items = entry.value !== null && isList(entry.value) && isList(value) ? value : null;
-  const changed = items && withItems({ text: spelled, column, newline: block.newline }, items);
+  const changed =
+    items && rewriteYamlList({ text: spelled, column, newline: block.newline }, items);
   if (changed !== null) return lead + changed;
   if (entry.style === 'block') {
     const list = items && blockListText(items, column);
@@ -173,7 +177,7 @@ export function slotText(
   }
   if (entry.style === 'literal' || entry.style === 'folded') {
     const indent = literalIndent(spelled) ?? block.indent + 2;
-    const literal = typeof value === 'string' ? literalText(value, indent) : null;
+    const literal = typeof value === 'string' ? literalBlockText(value, indent) : null;
     return lead + (literal ?? flowText(value));
   }
   // The new value gets no quotes, since other programs read such digits as a number.
@@ -199,7 +203,7 @@ function means(value: FieldValue, field: Field): boolean {
 function withNumbers(value: FieldValue): FieldValue {
   if (isList(value)) return value.map(withNumbers);
   if (isMap(value)) return new Map([...value].map(([key, part]) => [key, withNumbers(part)]));
-  return numeral(value) ?? value;
+  return numericValueOf(value) ?? value;
 }
 
 /** Elements that stay keep their places; new ones follow in order. */

@@ -6,15 +6,15 @@ import { utf8 } from '../../core/bytes.js';
 import { hashHex } from '../../core/model/crypto.js';
 import { assert } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
-import { ATTRIBUTE, BODY } from '../../core/model/op.js';
-import { pathKey, shownAt, type ShownField } from '../../crdt/registry.js';
-import type { Head } from '../../crdt/text/op.js';
-import type { Folded } from '../../repo/past.js';
-import { packBase, type Base, type TreeEntry } from '../snapshot/entry.js';
-import { encodeText, EOLS, type TextForm } from '../../core/text/textForm.js';
-import { fromValue, type Field, type FieldResult } from '../fields/field.js';
-import { readFieldOf, readFieldsOf } from '../fields/latestDate.js';
-import { render, supportsFields, type Projection } from './renderFields.js';
+import { ATTRIBUTE, BODY_FIELD_PATH } from '../../core/model/op.js';
+import { pathKey, shownFieldAt, type ShownField } from '../../crdt/registry.js';
+import type { TextOpId } from '../../crdt/text/op.js';
+import type { FoldedState } from '../../repo/past.js';
+import { packBase, type BaseVersion, type TreeEntry } from '../snapshot/entry.js';
+import { encodeText, EOLS, type EolAndBom } from '../../core/text/textForm.js';
+import { toFieldValue, type Field, type FieldOrUnset } from '../fields/field.js';
+import { fieldWithDateResolved, fieldsWithDatesResolved } from '../fields/latestDate.js';
+import { renderFieldsIntoText, supportsFields, type RenderedDocument } from './renderFields.js';
 
 export type RenderedNode =
   | { readonly type: 'folder' }
@@ -29,14 +29,14 @@ export interface RenderedFile {
   readonly pieces: () => Iterable<Uint8Array>;
   readonly executable: boolean;
   readonly hash: string;
-  /** Packed `Base`; null if the file isn't a text document. */
+  /** Packed `BaseVersion`; null if the file isn't a text document. */
   readonly base: Uint8Array | null;
   /** True if the file has nothing but the front matter that `wn` wrote for its fields. */
   readonly isOnlyFields: boolean;
 }
 
 /** A worknode's content as shown at a path; null if part of it isn't here. */
-export function renderNode(replica: Folded, node: NodeId, path: string): RenderedNode | null {
+export function renderNode(replica: FoldedState, node: NodeId, path: string): RenderedNode | null {
   const { view } = replica;
   const content = view.content(node);
   switch (content.kind) {
@@ -46,7 +46,7 @@ export function renderNode(replica: Folded, node: NodeId, path: string): Rendere
       return { type: 'symlink', target: content.target, hash: fileHash(utf8(content.target)) };
     case 'text': {
       const base = currentBase(replica, node);
-      const { text } = project(content.text, path, base.fields);
+      const { text } = renderDocumentAtPath(content.text, path, base.fields);
       const bytes = encodeText(text, base.form);
       const shown = file(replica, node, fileHash(bytes), () => bytes, packBase(base));
       return content.text === '' ? { ...shown, isOnlyFields: true } : shown;
@@ -70,7 +70,7 @@ export function renderNode(replica: Folded, node: NodeId, path: string): Rendere
 }
 
 function file(
-  { view }: Folded,
+  { view }: FoldedState,
   node: NodeId,
   hash: string,
   read: () => Uint8Array,
@@ -86,16 +86,18 @@ export function fileHash(bytes: Uint8Array): string {
 }
 
 /** The document's text as the file at `path` shows it. */
-export function project(
+export function renderDocumentAtPath(
   docText: string,
   path: string,
-  fields: ReadonlyMap<string, FieldResult>,
-): Projection {
-  return supportsFields(path) ? render(docText, fields) : { text: docText, segments: [], fields };
+  fields: ReadonlyMap<string, FieldOrUnset>,
+): RenderedDocument {
+  return supportsFields(path)
+    ? renderFieldsIntoText(docText, fields)
+    : { text: docText, segments: [], fields };
 }
 
 /** The base of a new file. */
-export const EMPTY_BASE: Base = {
+export const EMPTY_BASE: BaseVersion = {
   heads: [],
   fields: new Map(),
   form: { eol: 'lf', bom: false },
@@ -103,35 +105,44 @@ export const EMPTY_BASE: Base = {
 };
 
 /** The current version of a document. */
-export function currentBase(replica: Folded, node: NodeId): Base {
+export function currentBase(replica: FoldedState, node: NodeId): BaseVersion {
   return {
-    heads: headsOf(replica, node),
+    heads: textHeadsOf(replica, node),
     fields: fieldsShown(replica, node),
-    form: formOf(replica, node),
+    form: textFormOf(replica, node),
     exact: replica.view.record(node).document?.whiteout !== true,
   };
 }
 
 /** The version of a file's text that shows; empty if it has no history. */
-export function headsOf({ view, fold }: Folded, node: NodeId): readonly Head[] {
+export function textHeadsOf({ view, fold }: FoldedState, node: NodeId): readonly TextOpId[] {
   const { document, fields, strong } = view.record(node);
-  const written = view.strongText(node) === null ? undefined : shownAt(fields, BODY);
+  const written =
+    view.strongText(node) === null ? undefined : shownFieldAt(fields, BODY_FIELD_PATH);
   if (written === undefined) return document?.heads ?? [];
-  return fold.wholeTexts.headsAt(node, written.at, strong?.fields.get(pathKey(BODY))?.index ?? 0);
+  return fold.wholeTexts.headsAt(
+    node,
+    written.at,
+    strong?.fields.get(pathKey(BODY_FIELD_PATH))?.index ?? 0,
+  );
 }
 
 /** The text of a version, without the fields rendered into it. */
-export function textAt({ view, fold }: Folded, node: NodeId, heads: readonly Head[]): string {
+export function textAt(
+  { view, fold }: FoldedState,
+  node: NodeId,
+  heads: readonly TextOpId[],
+): string {
   const { document, strong } = view.record(node);
   const whole = strong === null ? null : fold.wholeTexts.textAt(node, heads);
   return whole ?? fold.documents.textAt(node, document, heads);
 }
 
 /** The text of a version that the strong log holds; null for any other version. */
-export function wholeTextAt(
-  { view, fold }: Folded,
+export function strongTextAt(
+  { view, fold }: FoldedState,
   node: NodeId,
-  heads: readonly Head[],
+  heads: readonly TextOpId[],
 ): string | null {
   return view.record(node).strong === null ? null : fold.wholeTexts.textAt(node, heads);
 }
@@ -140,9 +151,13 @@ export function wholeTextAt(
  * Whether the strong log wrote the version `heads` or the current text. If so, the two aren't
  * versions of one document.
  */
-export function isWhole(folded: Folded, node: NodeId, heads: readonly Head[]): boolean {
+export function involvesStrongText(
+  folded: FoldedState,
+  node: NodeId,
+  heads: readonly TextOpId[],
+): boolean {
   if (folded.view.record(node).strong === null) return false;
-  return folded.view.strongText(node) !== null || wholeTextAt(folded, node, heads) !== null;
+  return folded.view.strongText(node) !== null || strongTextAt(folded, node, heads) !== null;
 }
 
 /**
@@ -151,11 +166,15 @@ export function isWhole(folded: Folded, node: NodeId, heads: readonly Head[]): b
  * held. Older programs named the document's version, and a recovered strong log renumbers its
  * versions. So the file's hash decides.
  */
-export function textOnDisk(replica: Folded, entry: TreeEntry, base: Base): string | null {
+export function lastTextOnDisk(
+  replica: FoldedState,
+  entry: TreeEntry,
+  base: BaseVersion,
+): string | null {
   const { node } = entry;
   const named = textAt(replica, node, base.heads);
-  if (!isWhole(replica, node, base.heads)) return named;
-  const wasThere = (text: string): boolean => isTextOf(entry, base, text);
+  if (!involvesStrongText(replica, node, base.heads)) return named;
+  const wasThere = (text: string): boolean => matchesEntryHash(entry, base, text);
   if (wasThere(named)) return named;
   const { view, fold } = replica;
   const merged = fold.documents.text(node, view.record(node).document);
@@ -165,35 +184,39 @@ export function textOnDisk(replica: Folded, entry: TreeEntry, base: Base): strin
 }
 
 /** Whether a text, with these fields rendered into it, is what the entry's file held. */
-export function isTextOf(
+export function matchesEntryHash(
   { path, hash }: Pick<TreeEntry, 'path' | 'hash'>,
-  { fields, form }: Pick<Base, 'fields' | 'form'>,
+  { fields, form }: Pick<BaseVersion, 'fields' | 'form'>,
   text: string,
 ): boolean {
-  return fileHash(encodeText(project(text, path, fields).text, form)) === hash;
+  return fileHash(encodeText(renderDocumentAtPath(text, path, fields).text, form)) === hash;
 }
 
 /** Every field of a worknode that was ever written, by name. Nested fields don't show in files. */
-export function fieldsShown(replica: Folded, node: NodeId): ReadonlyMap<string, FieldResult> {
-  const shown = new Map<string, FieldResult>();
-  for (const [name, field] of readFieldsOf(replica, node)) {
+export function fieldsShown(replica: FoldedState, node: NodeId): ReadonlyMap<string, FieldOrUnset> {
+  const shown = new Map<string, FieldOrUnset>();
+  for (const [name, field] of fieldsWithDatesResolved(replica, node)) {
     if (field.path.length === 1) shown.set(name, asShown(field));
   }
   return shown;
 }
 
 /** A single field; undefined if it was never written. */
-export function fieldShown(replica: Folded, node: NodeId, name: string): FieldResult | undefined {
-  const field = readFieldOf(replica, node, name);
+export function fieldShown(
+  replica: FoldedState,
+  node: NodeId,
+  name: string,
+): FieldOrUnset | undefined {
+  const field = fieldWithDateResolved(replica, node, name);
   return field === undefined ? undefined : asShown(field);
 }
 
-function asShown({ type, value }: ShownField): FieldResult {
-  return value === undefined ? 'unset' : ({ crdt: type.name, value: fromValue(value) } as Field);
+function asShown({ type, value }: ShownField): FieldOrUnset {
+  return value === undefined ? 'unset' : ({ crdt: type.name, value: toFieldValue(value) } as Field);
 }
 
 /** Line ends and byte order mark of a worknode's file. */
-export function formOf(replica: Folded, node: NodeId): TextForm {
+export function textFormOf(replica: FoldedState, node: NodeId): EolAndBom {
   const eol = replica.view.attribute(node, ATTRIBUTE.eol);
   return {
     eol: EOLS.find((known) => known === eol) ?? 'lf',

@@ -18,7 +18,7 @@ import {
   TREE_RECORD_BYTES_MAX,
 } from '../../core/limits.js';
 import type { Storage } from '../../core/ports.js';
-import { diffText } from '../../crdt/diff/diff.js';
+import { diffToTextRuns } from '../../crdt/diff/diff.js';
 import type { FileAppend } from '../../repo/log/append.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 
@@ -40,20 +40,20 @@ const TAKEN_BACK_MIN = 16;
 
 /** A version that was on disk until changes arrived. */
 export interface ReplacedVersion {
-  /** Packed `Base`. */
+  /** Packed `BaseVersion`. */
   readonly base: Uint8Array;
   /** Replaced within the last minutes, so that an editor is likely to show it still. */
   readonly isRecent: boolean;
 }
 
 /** By worknode, the newest last. */
-export type Replaced = ReadonlyMap<NodeId, readonly ReplacedVersion[]>;
+export type ReplacedVersionsByNode = ReadonlyMap<NodeId, readonly ReplacedVersion[]>;
 
 /**
  * Records the versions of text files that arriving changes are about to replace. Begins a new
  * record when the old one is full.
  */
-export async function noteReplaced(
+export async function noteReplacedVersions(
   storage: Storage,
   entries: readonly TreeEntry[],
   nowMs: number,
@@ -65,7 +65,10 @@ export async function noteReplaced(
 }
 
 /** Ignores anything unreadable. A late save then counts as an edit of the current version. */
-export async function readReplaced(storage: Storage, nowMs: number): Promise<Replaced> {
+export async function readReplacedVersions(
+  storage: Storage,
+  nowMs: number,
+): Promise<ReplacedVersionsByNode> {
   const replaced = new Map<NodeId, readonly ReplacedVersion[]>();
   const bytes = (await storage.read(REPLACED)) ?? new Uint8Array();
   for (let at = 0; ;) {
@@ -90,7 +93,7 @@ export async function readReplaced(storage: Storage, nowMs: number): Promise<Rep
 }
 
 /** Three states of a text: as an editor may have opened it, as it was on disk, and as saved. */
-export interface SaveVersions {
+export interface StaleSaveCandidate {
   readonly opened: string;
   readonly current: string;
   readonly saved: string;
@@ -101,7 +104,7 @@ export interface SaveVersions {
  * The index of the earlier version that the user edited; -1 for the current version. A save that
  * equals an earlier version exactly is a deliberate revert, so it gives -1, too.
  */
-export function baseVersionOf(openings: readonly SaveVersions[]): number {
+export function indexOfEditedVersion(openings: readonly StaleSaveCandidate[]): number {
   if (openings.some(({ opened, saved }) => opened === saved)) return -1;
   let [best, least] = [-1, Infinity];
   for (const [index, { opened, current, saved, isRecent }] of openings.entries()) {
@@ -140,7 +143,7 @@ function linesIn(text: string): ReadonlyMap<string, number> {
 
 /** Characters that were typed or deleted between two texts. */
 function editLength(before: string, after: string): number {
-  return diffText(before, after).reduce(
+  return diffToTextRuns(before, after).reduce(
     (sum, [, what]) => sum + (typeof what === 'string' ? what.length : Math.abs(what)),
     0,
   );

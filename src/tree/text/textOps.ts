@@ -1,8 +1,8 @@
 /** Turns edits of a text into operations, each small enough for an op group. */
 import type { NodeId } from '../../core/model/ids.js';
 import type { BaseRef, Op, TextRun } from '../../core/model/op.js';
-import { diffText } from '../../crdt/diff/diff.js';
-import { sameHeads, type Head } from '../../crdt/text/op.js';
+import { diffToTextRuns } from '../../crdt/diff/diff.js';
+import { sameHeads, type TextOpId } from '../../crdt/text/op.js';
 import type { Replica } from '../../repo/replica.js';
 
 /** Size of one text op that this program writes. */
@@ -18,7 +18,7 @@ const TEXT_OP_BYTES_TARGET = 256 * 1024;
 export function textOps(
   replica: Replica,
   node: NodeId,
-  heads: readonly Head[],
+  heads: readonly TextOpId[],
   runs: readonly TextRun[],
 ): readonly Op[] {
   const { document } = replica.view.record(node);
@@ -27,7 +27,7 @@ export function textOps(
   const last = document?.last.get(own);
   const implied =
     heads.length === 0 ? last === undefined : last !== undefined && sameHeads(heads, [last]);
-  const refTo = ({ log, seq }: Head): BaseRef => ({ log: log === own ? null : log, seq });
+  const refTo = ({ log, seq }: TextOpId): BaseRef => ({ log: log === own ? null : log, seq });
   const merged = new Map(full.merged.map((head) => [`${head.log}/${head.seq}`, refTo(head)]));
   const parts = [
     ...cutRuns(full.settling).map((part) => ({ runs: part, instead: [...merged.values()] })),
@@ -47,14 +47,14 @@ export function textOps(
  * The first ops of a document, which type `start` and then change it to `text`. Several devices can
  * begin the document concurrently. Their edits merge if all use the same `start`.
  */
-export function textOpsAfter(
+export function initialTextOps(
   replica: Replica,
   node: NodeId,
   start: string,
   text: string,
 ): readonly Op[] {
-  const edits = textOps(replica, node, [], diffText(start, text));
-  const first = start === '' ? [] : textOps(replica, node, [], diffText('', start));
+  const edits = textOps(replica, node, [], diffToTextRuns(start, text));
+  const first = start === '' ? [] : textOps(replica, node, [], diffToTextRuns('', start));
   return [...first, ...edits.map((op) => (first.length > 0 ? { ...op, base: null } : op))];
 }
 

@@ -3,15 +3,15 @@
  * case or Unicode form. Only one such file or folder has its place on disk.
  */
 import type { WorkDir } from '../../core/ports.js';
-import { pathWord } from '../../core/text/shellWord.js';
+import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import type { TreeEntry } from '../snapshot/entry.js';
-import { baseName, foldName, joinPath, parentPath } from '../paths/names.js';
+import { baseName, nameCollisionKey, joinPath, parentPath } from '../paths/names.js';
 import { statOf } from './onDisk.js';
-import type { Scan } from '../scan/scan.js';
+import type { ScanResult } from '../scan/scan.js';
 import type { TreeState } from '../snapshot/state.js';
-import type { PlanInput } from './plan.js';
+import type { WritePlanInput } from './plan.js';
 
-type CollisionInput = Pick<PlanInput, 'replica' | 'dir' | 'state'>;
+type CollisionInput = Pick<WritePlanInput, 'replica' | 'dir' | 'state'>;
 
 /** Why a path can't be written while another name has its place; null if none has. */
 export function whyCaseCollision(
@@ -20,14 +20,14 @@ export function whyCaseCollision(
 ): string | null {
   const rival = collidingPath(dir, state, path);
   if (rival === null) return null;
-  return `this disk can’t tell its name from ${rival}; to have both, rename one: wn mv ${pathWord(path)} NEW-NAME`;
+  return `this disk can’t tell its name from ${rival}; to have both, rename one: wn mv ${pathAsShellArgument(path)} NEW-NAME`;
 }
 
 /**
  * Removes folders from `vanished` that only seem gone because another spelling of their name is on
  * disk. The user didn't delete them.
  */
-export function withoutCaseCollisions(places: CollisionInput, found: Scan): Scan {
+export function withoutCaseCollisions(places: CollisionInput, found: ScanResult): ScanResult {
   const { dir } = places;
   if (!dir.traits.caseInsensitive && !dir.traits.normalises) return found;
   return { ...found, vanished: found.vanished.filter((entry) => !hasCaseCollision(places, entry)) };
@@ -47,10 +47,14 @@ function collidingPath(dir: WorkDir, state: TreeState, path: string): string | n
   if (!dir.traits.caseInsensitive && !dir.traits.normalises) return null;
   if (path === '' || statOf(dir, path) === null) return null;
   const [folder, name] = [parentPath(path), baseName(path)];
-  const folded = foldName(name, dir.traits);
+  const folded = nameCollisionKey(name, dir.traits);
   for (const { name: other } of dir.list(folder) ?? []) {
     const rival = joinPath(folder, other);
-    if (other !== name && foldName(other, dir.traits) === folded && state.entries.has(rival))
+    if (
+      other !== name &&
+      nameCollisionKey(other, dir.traits) === folded &&
+      state.entries.has(rival)
+    )
       return rival;
   }
   return collidingPath(dir, state, folder);

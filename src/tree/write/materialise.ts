@@ -12,48 +12,54 @@
  * `plan.ts` decides what to do; `recover.ts` cleans up after a crash.
  */
 import { assert, WnError } from '../../core/errors.js';
-import { isSameFile } from '../../core/fileStat.js';
+import { isFileUnchanged } from '../../core/fileStat.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { FileStat, FileWrite, WorkDir } from '../../core/ports.js';
 import { statSignatureOf, type StatSignature, type TreeEntry } from '../snapshot/entry.js';
-import { noteReplaced } from '../text/staleSave.js';
-import { attempt, compareWithDisk, obstacle, statOf, permanentObstacleAt } from './onDisk.js';
+import { noteReplacedVersions } from '../text/staleSave.js';
 import {
-  isRespelled,
-  makePlan,
-  type Crossing,
+  catchPathFault,
+  compareWithDisk,
+  blockingPath,
+  statOf,
+  whyPermanentlyBlocked,
+} from './onDisk.js';
+import {
+  isSameNameOnDisk,
+  makeWritePlan,
+  type BlockedIncomingChange,
   type WritePlan,
-  type PlanInput,
+  type WritePlanInput,
   type WriteStep,
 } from './plan.js';
 import { fileHash } from '../text/renderFile.js';
 import { removeFile, removeFolder } from './removal.js';
 import { whyCaseCollision } from './caseCollisions.js';
-import { readSent } from '../text/sent.js';
-import type { Intent, TreeState } from '../snapshot/state.js';
-import type { Refused } from '../paths/names.js';
+import { readStrongSentFiles } from '../text/strongSentFiles.js';
+import type { FileWriteIntent, TreeState } from '../snapshot/state.js';
+import type { SkippedPath } from '../paths/names.js';
 
-export interface Materialised {
+export interface MaterialiseResult {
   readonly written: number;
   readonly removed: number;
   /** Paths where an uncommitted file of the user's stands in the way. */
   readonly waiting: readonly string[];
   /** Incoming changes that wait until the user commits an edit, move or delete of the same file. */
-  readonly crossings: readonly Crossing[];
+  readonly crossings: readonly BlockedIncomingChange[];
   /** Paths that can't be written or removed here, and why; each materialise tries them again. */
-  readonly unwritten: readonly Refused[];
+  readonly unwritten: readonly SkippedPath[];
   /** Paths whose content isn’t all here yet, or that no file may have. */
   readonly incomplete: readonly string[];
   /** Paths whose uncommitted edits were merged with arriving changes. */
   readonly merged: readonly string[];
 }
 
-export interface MaterialiseInput extends PlanInput {
+export interface MaterialiseInput extends WritePlanInput {
   readonly nowMs: () => number;
   readonly progress?: (done: number, total: number) => void;
 }
 
-export const NOTHING: Materialised = {
+export const NOTHING_MATERIALISED: MaterialiseResult = {
   written: 0,
   removed: 0,
   waiting: [],
@@ -86,7 +92,7 @@ const ATTEMPTS = 3;
  * Makes the working directory match the view. Call it under the writer lock. The result is durable
  * when the promise resolves.
  */
-export async function materialise(input: MaterialiseInput): Promise<Materialised> {
+export async function materialise(input: MaterialiseInput): Promise<MaterialiseResult> {
   let [written, removed] = [0, 0];
   const merged = new Set<string>();
   let last: Pass | null = null;
@@ -97,14 +103,14 @@ export async function materialise(input: MaterialiseInput): Promise<Materialised
     for (const path of last?.merged ?? []) merged.add(path);
     if (last === null || last.overtaken.length === 0) break;
   }
-  const done = { ...NOTHING, written, removed, merged: [...merged] };
+  const done = { ...NOTHING_MATERIALISED, written, removed, merged: [...merged] };
   if (last === null) return done;
   const { faults, incomplete, crossings } = last;
   const waiting = [...last.waiting, ...last.overtaken].filter((path) => {
-    const stray = attempt(
+    const stray = catchPathFault(
       faults,
       path,
-      () => permanentObstacleAt(input.dir, path) ?? whyCaseCollision(input, path),
+      () => whyPermanentlyBlocked(input.dir, path) ?? whyCaseCollision(input, path),
     );
     if (stray !== null) faults.set(path, stray);
     return !faults.has(path);
@@ -117,7 +123,10 @@ export async function materialise(input: MaterialiseInput): Promise<Materialised
  * `now` without the `unwritten` paths that `before` has too, so that a command reports only the
  * failures that it caused.
  */
-export function since(before: Materialised, now: Materialised): Materialised {
+export function withoutEarlierFailures(
+  before: MaterialiseResult,
+  now: MaterialiseResult,
+): MaterialiseResult {
   const known = new Set(before.unwritten.map(({ path }) => path));
   return { ...now, unwritten: now.unwritten.filter(({ path }) => !known.has(path)) };
 }
@@ -127,11 +136,15 @@ async function materialiseOnce(input: MaterialiseInput): Promise<Pass | null> {
   const { replica, state } = input;
   const dirty = replica.dirtyNodes();
   if (dirty.length === 0 && state.leftovers.size === 0) return null;
-  const pass = begin(input, makePlan(input, dirty, await readSent(replica.ports.storage)));
+  const pass = begin(
+    input,
+    makeWritePlan(input, dirty, await readStrongSentFiles(replica.ports.storage)),
+  );
   await writeAll(pass, pass.free);
   await clear(pass, [...pass.hidden, ...leftoversOf(state), ...sourcesInTheWay(pass)]);
   const unblocked = pass.blocked.flatMap(
-    (step) => attempt(pass.faults, step.entry.path, () => withReplacedFile(pass, step)) ?? [],
+    (step) =>
+      catchPathFault(pass.faults, step.entry.path, () => withReplacedFile(pass, step)) ?? [],
   );
   await writeAll(pass, unblocked);
   await clear(pass, leftoversOf(state));
@@ -160,7 +173,7 @@ async function writeRound(pass: Pass, steps: readonly WriteStep[]): Promise<read
   const writes = steps.filter((step) => step.writes);
   if (writes.length > 0) {
     const replaced = writes.flatMap(({ from }) => from ?? []);
-    const noted = await noteReplaced(replica.ports.storage, replaced, nowMs());
+    const noted = await noteReplacedVersions(replica.ports.storage, replaced, nowMs());
     await replica.flush(null, [...noted, state.intentRecord(writes.map(intentOf), [])]);
   }
   const { made, failure } = await write(pass, writes);
@@ -169,7 +182,7 @@ async function writeRound(pass: Pass, steps: readonly WriteStep[]): Promise<read
   const removed: string[] = [];
   for (const step of done) {
     const { entry, from, edited } = step;
-    if (from !== null && isRespelled(dir, from.path, entry.path)) removed.push(from.path);
+    if (from !== null && isSameNameOnDisk(dir, from.path, entry.path)) removed.push(from.path);
     // The old path still holds the user's edited file. Recording its hash lets it be removed,
     // instead of counting as a new file.
     else if (from !== null && from.path !== entry.path && edited !== null)
@@ -188,7 +201,7 @@ async function writeRound(pass: Pass, steps: readonly WriteStep[]): Promise<read
   return done;
 }
 
-function intentOf({ entry, shown, mine }: WriteStep): Intent {
+function intentOf({ entry, shown, mine }: WriteStep): FileWriteIntent {
   if (mine !== null) return { entry, hash: fileHash(mine) };
   return { entry, hash: shown.type === 'folder' ? '' : shown.hash };
 }
@@ -208,7 +221,7 @@ function stampAfter(
   const stat = now ?? then;
   if (stat === null || stat.kind === 'folder') return null;
   const stamp = statSignatureOf(stat, nowMs());
-  const isOurs = mine === null && isSameFile(then, now);
+  const isOurs = mine === null && isFileUnchanged(then, now);
   if (shown.type !== 'file') return isOurs ? stamp : { ...stamp, mtimeMs: -1 };
   const { executable } = shown;
   return isOurs && stamp.executable === executable ? stamp : { ...stamp, mtimeMs: -1, executable };
@@ -226,7 +239,7 @@ async function write(
   const made = new Map<WriteStep, FileStat | null>();
   const files: WriteStep[] = [];
   for (const step of steps) {
-    const now = attempt(faults, step.entry.path, () => make(dir, step));
+    const now = catchPathFault(faults, step.entry.path, () => make(dir, step));
     if (now === 'file') files.push(step);
     else if (now !== 'folder') made.set(step, now);
   }
@@ -248,9 +261,9 @@ function make(
   { entry, shown, from, over }: WriteStep,
 ): FileStat | 'file' | 'folder' | null {
   const { path, type } = entry;
-  const isOtherwise = from !== null && isRespelled(dir, from.path, path);
+  const isOtherwise = from !== null && isSameNameOnDisk(dir, from.path, path);
   const there = dir.stat(isOtherwise ? from.path : path);
-  if (type !== 'folder' && !isSameFile(over, there)) return null;
+  if (type !== 'folder' && !isFileUnchanged(over, there)) return null;
   if (isOtherwise) dir.rename(from.path, path);
   if (shown.type === 'file') return 'file';
   if (shown.type === 'folder') {
@@ -282,7 +295,7 @@ function link(dir: WorkDir, path: string, target: string): FileStat | null {
 function fileOf({ replica, nowMs }: MaterialiseInput, step: WriteStep): FileWrite {
   const { entry, shown, over, mine, merged, executable } = step;
   const { path, node } = entry;
-  const saved = merged ? { saveAs: savedPath(replica.ports.storage, nowMs(), node) } : {};
+  const saved = merged ? { saveAs: savedCopyPath(replica.ports.storage, nowMs(), node) } : {};
   const content = (): Iterable<Uint8Array> => {
     if (mine !== null) return [mine];
     assert(shown.type === 'file', () => `only a file has content to write, got a ${shown.type}`);
@@ -294,7 +307,7 @@ function fileOf({ replica, nowMs }: MaterialiseInput, step: WriteStep): FileWrit
 /**
  * The path that keeps a replaced file's bytes for `wn restore --saved`. Its name contains the time.
  */
-export function savedPath(
+export function savedCopyPath(
   storage: MaterialiseInput['replica']['ports']['storage'],
   nowMs: number,
   node: NodeId,
@@ -313,7 +326,7 @@ export function savedPath(
 function withReplacedFile({ dir, state, waiting }: Pass, step: WriteStep): WriteStep | null {
   const { entry, from } = step;
   const { path, type } = entry;
-  const at = obstacle(dir, path, type);
+  const at = blockingPath(dir, path, type);
   if (at === null) return { ...step, over: null };
   const over = statOf(dir, path);
   const there = state.entries.get(path);
@@ -335,7 +348,7 @@ function leftoversOf({ leftovers, entries }: TreeState): readonly TreeEntry[] {
  * or for something in that folder.
  */
 function sourcesInTheWay({ dir, blocked }: Pass): readonly TreeEntry[] {
-  const places = blocked.map(({ entry }) => obstacle(dir, entry.path, entry.type));
+  const places = blocked.map(({ entry }) => blockingPath(dir, entry.path, entry.type));
   return blocked.flatMap(({ from }) => {
     const isInTheWay = places.some(
       (at) => at !== null && `${from?.path ?? ''}/`.startsWith(`${at}/`),
@@ -365,7 +378,7 @@ async function clear(pass: Pass, entries: readonly TreeEntry[]): Promise<void> {
       entry.type === 'folder'
         ? removeFolder(pass, entry, removed, hidden.includes(entry))
         : removeFile(pass, entry);
-    if (attempt(faults, entry.path, remove) === true) removed.push(entry.path);
+    if (catchPathFault(faults, entry.path, remove) === true) removed.push(entry.path);
   }
   pass.removed += files.length;
   await replica.flush(null, [state.record({ put: [], removed }, null)]);

@@ -4,28 +4,38 @@
  */
 import type { NodeId } from '../../core/model/ids.js';
 import { editsBetween } from '../../crdt/diff/diff.js';
-import { shownAt } from '../../crdt/registry.js';
+import { shownFieldAt } from '../../crdt/registry.js';
 import { mergeFile } from '../../crdt/merge/mergeFile.js';
-import { openAfter } from '../../crdt/text/clashes.js';
-import { commitOf } from '../../repo/history/frontier.js';
+import { clashesOpenAfterEdits } from '../../crdt/text/clashes.js';
+import { commitOfStamp } from '../../repo/history/frontier.js';
 import type { CommitRef } from '../../repo/history/history.js';
 import type { Replica } from '../../repo/replica.js';
-import { packBase, unpackBase, type Base, type TreeEntry } from '../snapshot/entry.js';
-import { decodeText, encodeText, mergedForm } from '../../core/text/textForm.js';
-import { equalShown, type FieldResult } from '../fields/field.js';
-import { render, supportsFields } from '../text/renderFields.js';
-import { currentBase, fieldsShown, isWhole, project, textOnDisk } from '../text/renderFile.js';
-import { namedBase } from '../text/editedBase.js';
+import { packBase, unpackBase, type BaseVersion, type TreeEntry } from '../snapshot/entry.js';
+import { decodeText, encodeText, mergeEolAndBom } from '../../core/text/textForm.js';
+import { equalFieldsOrUnset, type FieldOrUnset } from '../fields/field.js';
+import { renderFieldsIntoText, supportsFields } from '../text/renderFields.js';
+import {
+  currentBase,
+  fieldsShown,
+  involvesStrongText,
+  renderDocumentAtPath,
+  lastTextOnDisk,
+} from '../text/renderFile.js';
+import { recordedOrCurrentBase } from '../text/editedBase.js';
 import { isUpToDate } from './upToDate.js';
-import { readBack } from '../text/parseFile.js';
+import { parseSavedFile } from '../text/parseFile.js';
 import type { ScannedContent } from '../scan/readContent.js';
 import type { Schema } from '../fields/schema.js';
-import { readSent, textSent, type Sent } from '../text/sent.js';
+import {
+  readStrongSentFiles,
+  acceptedStrongText,
+  type StrongSentFiles,
+} from '../text/strongSentFiles.js';
 
 interface MergeInput {
   readonly replica: Replica;
   readonly schema: Schema;
-  readonly sent: Sent;
+  readonly sent: StrongSentFiles;
 }
 
 interface Merged {
@@ -48,13 +58,13 @@ export function mergeEdits(
   const { node, path } = entry;
   const decoded = decodeText(edited);
   if (known.base === null || !decoded.ok || replica.view.content(node).kind !== 'text') return null;
-  const named = namedBase(replica, node, known.base);
-  const accepted = textSent(replica, sent, known);
-  const docText = accepted?.text ?? textOnDisk(replica, known, named);
+  const named = recordedOrCurrentBase(replica, node, known.base);
+  const accepted = acceptedStrongText(replica, sent, known);
+  const docText = accepted?.text ?? lastTextOnDisk(replica, known, named);
   if (docText === null) return null;
   const base = { ...named, ...accepted?.base, heads: named.heads };
-  const projection = project(docText, known.path, base.fields);
-  const saved = readBack(known.path, projection, docText, decoded.text, schema);
+  const projection = renderDocumentAtPath(docText, known.path, base.fields);
+  const saved = parseSavedFile(known.path, projection, docText, decoded.text, schema);
   const shown = replica.view.text(node);
   const merged = mergeFile(path, docText, shown, saved.docText);
   if (merged.clashes.length > 0 || hidesClash(replica, node, shown, merged.text)) return null;
@@ -62,16 +72,21 @@ export function mergeEdits(
   const fields = new Map(fieldsOver(replica, entry, known, named));
   const typed =
     supportsFields(path) && !supportsFields(known.path)
-      ? readBack(path, { text: docText, segments: [], fields }, docText, decoded.text, schema)
+      ? parseSavedFile(path, { text: docText, segments: [], fields }, docText, decoded.text, schema)
       : saved;
   for (const [name, field] of typed.fields.set) fields.set(name, field);
   for (const name of typed.fields.unset) fields.set(name, 'unset');
   const changed = [...typed.fields.set.keys(), ...typed.fields.unset];
-  const form = mergedForm(base.form, decoded, now.form);
+  const form = mergeEolAndBom(base.form, decoded, now.form);
   // A text that was written whole is recognised by its file's hash, so its base keeps the rendered
   // fields.
-  const seen = isWhole(replica, node, now.heads) ? now : withSeen(now, base.fields, changed);
-  return { bytes: encodeText(render(merged.text, fields).text, form), base: packBase(seen) };
+  const seen = involvesStrongText(replica, node, now.heads)
+    ? now
+    : withSeen(now, base.fields, changed);
+  return {
+    bytes: encodeText(renderFieldsIntoText(merged.text, fields).text, form),
+    base: packBase(seen),
+  };
 }
 
 /** Whether the merged text settles a clash that arose after the version which the user edited. */
@@ -79,7 +94,7 @@ function hidesClash(replica: Replica, node: NodeId, shown: string, merged: strin
   const clashes = replica.fold.documents.clashes(node);
   if (clashes.length === 0) return false;
   const edits = editsBetween(shown, merged);
-  return openAfter({ text: shown, clashes }, edits, merged).length < clashes.length;
+  return clashesOpenAfterEdits({ text: shown, clashes }, edits, merged).length < clashes.length;
 }
 
 /**
@@ -88,7 +103,7 @@ function hidesClash(replica: Replica, node: NodeId, shown: string, merged: strin
  * shows fields differently, the commit must do so, too: the rename turns fields into text, or text
  * into fields.
  */
-export async function mergeMoved(
+export async function mergeMovedFile(
   replica: Replica,
   schema: Schema,
   known: TreeEntry,
@@ -96,7 +111,7 @@ export async function mergeMoved(
 ): Promise<{ readonly content: ScannedContent; readonly from: TreeEntry }> {
   const asFound = { content, from: known };
   if (content.kind !== 'text' || isUpToDate(replica, known)) return asFound;
-  const sent = await readSent(replica.ports.storage);
+  const sent = await readStrongSentFiles(replica.ports.storage);
   const edited = encodeText(content.text, content.form);
   const merged = mergeEdits({ replica, schema, sent }, known, known, edited);
   const decoded = merged === null ? null : decodeText(merged.bytes);
@@ -112,7 +127,11 @@ export async function mergeMoved(
  * Keeps the values that the user saw in the fields that the user changed. So an edit replaces the
  * value that was on screen, and one that arrived unseen stays beside it as a conflict.
  */
-function withSeen(now: Base, seen: Base['fields'], changed: readonly string[]): Base {
+function withSeen(
+  now: BaseVersion,
+  seen: BaseVersion['fields'],
+  changed: readonly string[],
+): BaseVersion {
   const fields = new Map(now.fields);
   for (const name of changed) {
     const field = seen.get(name);
@@ -127,7 +146,7 @@ function withSeen(now: Base, seen: Base['fields'], changed: readonly string[]): 
  * device's concurrent edits, which the rename would hide. Written to disk, they become an edit for
  * the next commit. Null if there are no such edits.
  */
-export function keepUnseen(
+export function contentWithEditsLostByRename(
   replica: Replica,
   entry: TreeEntry,
   known: TreeEntry,
@@ -137,8 +156,11 @@ export function keepUnseen(
   if (replica.view.content(node).kind !== 'text') return null;
   const text = replica.view.text(node);
   const { fields, form } = currentBase(replica, node);
-  const kept = render(text, fieldsOver(replica, entry, known, unpackBase(known.base))).text;
-  return kept === project(text, path, fields).text ? null : encodeText(kept, form);
+  const kept = renderFieldsIntoText(
+    text,
+    fieldsOver(replica, entry, known, unpackBase(known.base)),
+  ).text;
+  return kept === renderDocumentAtPath(text, path, fields).text ? null : encodeText(kept, form);
 }
 
 /**
@@ -150,11 +172,11 @@ function fieldsOver(
   replica: Replica,
   { node, path }: TreeEntry,
   known: TreeEntry,
-  base: Base,
-): ReadonlyMap<string, FieldResult> {
+  base: BaseVersion,
+): ReadonlyMap<string, FieldOrUnset> {
   const { view, history, device } = replica;
   const { placed, fields, document } = view.record(node);
-  const renamed = placed === null ? null : commitOf(history, placed.at);
+  const renamed = placed === null ? null : commitOfStamp(history, placed.at);
   const isUnseen = (written: CommitRef | null): boolean =>
     written !== null &&
     renamed !== null &&
@@ -164,12 +186,14 @@ function fieldsOver(
   if (!supportsFields(path)) {
     if (!supportsFields(known.path)) return new Map();
     const writtenIn = (name: string): CommitRef | null => {
-      const field = shownAt(fields, [name]);
-      return field === undefined ? null : commitOf(history, field.at);
+      const field = shownFieldAt(fields, [name]);
+      return field === undefined ? null : commitOfStamp(history, field.at);
     };
     return new Map([...shown].filter(([name]) => isUnseen(writtenIn(name))));
   }
   const isTyped = [...(document?.last.values() ?? [])].some(isUnseen);
   if (supportsFields(known.path) || !isTyped) return shown;
-  return new Map([...shown].filter(([name, field]) => !equalShown(field, base.fields.get(name))));
+  return new Map(
+    [...shown].filter(([name, field]) => !equalFieldsOrUnset(field, base.fields.get(name))),
+  );
 }

@@ -2,24 +2,24 @@
  * Reads what is on disk at a file's recorded path, or at a path that a file needs. Changes nothing.
  */
 import { utf8 } from '../../core/bytes.js';
-import { faultOfPath, WnError } from '../../core/errors.js';
+import { pathFaultOrThrow, WnError } from '../../core/errors.js';
 import type { NodeType } from '../../core/model/op.js';
 import type { FileStat, WorkDir } from '../../core/ports.js';
 import { isUntouched, type TreeEntry } from '../snapshot/entry.js';
-import { leadsInside } from '../paths/names.js';
+import { linkStaysInWorkspace } from '../paths/names.js';
 import { fileHash } from '../text/renderFile.js';
 
 /** A file compared with its recorded entry. */
-export type FileState =
+export type DiskComparison =
   | { readonly is: 'same' }
   | { readonly is: 'edited'; readonly bytes: Uint8Array; readonly executable: boolean }
   /** There is nothing to merge: the file is gone, of another kind, or a link to elsewhere. */
   | { readonly is: 'replaced' };
 
-const SAME: FileState = { is: 'same' };
-const REPLACED: FileState = { is: 'replaced' };
+const SAME: DiskComparison = { is: 'same' };
+const REPLACED: DiskComparison = { is: 'replaced' };
 
-export function compareWithDisk(dir: WorkDir, known: TreeEntry): FileState {
+export function compareWithDisk(dir: WorkDir, known: TreeEntry): DiskComparison {
   const stat = statOf(dir, known.path);
   if (stat === null || stat.kind !== known.type) return REPLACED;
   if (known.type === 'folder') return SAME;
@@ -36,7 +36,7 @@ export function compareWithDisk(dir: WorkDir, known: TreeEntry): FileState {
 }
 
 /** The path that blocks a `type` from being placed at `path`; null if nothing does. */
-export function obstacle(dir: WorkDir, path: string, type: NodeType): string | null {
+export function blockingPath(dir: WorkDir, path: string, type: NodeType): string | null {
   for (let slash = path.indexOf('/'); slash >= 0; slash = path.indexOf('/', slash + 1)) {
     const folder = path.slice(0, slash);
     const stat = dir.stat(folder);
@@ -51,11 +51,15 @@ export function obstacle(dir: WorkDir, path: string, type: NodeType): string | n
  * Runs an action on one path. If it fails for a reason of that path alone, returns null and notes
  * the reason in `faults`.
  */
-export function attempt<T>(faults: Map<string, string>, path: string, run: () => T): T | null {
+export function catchPathFault<T>(
+  faults: Map<string, string>,
+  path: string,
+  run: () => T,
+): T | null {
   try {
     return run();
   } catch (error) {
-    faults.set(path, faultOfPath(error));
+    faults.set(path, pathFaultOrThrow(error));
     return null;
   }
 }
@@ -64,11 +68,11 @@ export function attempt<T>(faults: Map<string, string>, path: string, run: () =>
  * Describes something at `path` that blocks it for good, since no commit can take it. Null if there
  * is no such thing.
  */
-export function permanentObstacleAt(dir: WorkDir, path: string): string | null {
-  const at = obstacle(dir, path, 'file');
+export function whyPermanentlyBlocked(dir: WorkDir, path: string): string | null {
+  const at = blockingPath(dir, path, 'file');
   const kind = at === null ? undefined : dir.stat(at)?.kind;
   if (at === null || (kind !== 'other' && kind !== 'symlink')) return null;
-  if (kind === 'symlink' && leadsInside(at, dir.readLink(at) ?? '')) return null;
+  if (kind === 'symlink' && linkStaysInWorkspace(at, dir.readLink(at) ?? '')) return null;
   const what = kind === 'symlink' ? 'a link out of the workspace' : 'neither a file nor a folder';
   return `what stands at ${at} is ${what}, which wn can’t commit: move it away`;
 }

@@ -5,25 +5,37 @@
 import { assert } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { FileStat, WorkDir } from '../../core/ports.js';
-import { pathWord } from '../../core/text/shellWord.js';
+import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import type { Replica } from '../../repo/replica.js';
-import type { Entry } from '../../repo/view.js';
+import type { ViewEntry } from '../../repo/view.js';
 import type { TreeEntry } from '../snapshot/entry.js';
-import { whyInvalid } from '../text/invalid.js';
-import { keepUnseen, mergeEdits } from './mergeEdits.js';
-import { badPath, badTarget, foldName, isWithin, leadsInside } from '../paths/names.js';
-import { attempt, compareWithDisk, obstacle, statOf, type FileState } from './onDisk.js';
+import { whyFieldsInvalid } from '../text/invalid.js';
+import { contentWithEditsLostByRename, mergeEdits } from './mergeEdits.js';
+import {
+  whyBadPath,
+  whyBadLinkTarget,
+  nameCollisionKey,
+  isBelowAnyFolder,
+  linkStaysInWorkspace,
+} from '../paths/names.js';
+import {
+  catchPathFault,
+  compareWithDisk,
+  blockingPath,
+  statOf,
+  type DiskComparison,
+} from './onDisk.js';
 import { isUpToDate } from './upToDate.js';
 import { fileHash, renderNode, type RenderedNode, type RenderedFile } from '../text/renderFile.js';
 import { willBeRestamped } from '../text/editedBase.js';
-import { mergeWhole } from './longText.js';
+import { mergeWithStrongContent } from './mergeStrongContent.js';
 import { supportsFields } from '../text/renderFields.js';
 import type { Schema } from '../fields/schema.js';
-import { wasSentWhole, type Sent } from '../text/sent.js';
+import { showsOwnStrongContent, type StrongSentFiles } from '../text/strongSentFiles.js';
 import type { TreeState } from '../snapshot/state.js';
-import { targetsOf } from './targets.js';
+import { writeTargetsOf } from './targets.js';
 
-export interface PlanInput {
+export interface WritePlanInput {
   readonly replica: Replica;
   readonly dir: WorkDir;
   readonly state: TreeState;
@@ -54,7 +66,7 @@ export interface WriteStep {
  * An incoming change that can't be written, because the user has changed, moved or deleted the same
  * path without committing. The disk stays as it is until the user commits.
  */
-export interface Crossing {
+export interface BlockedIncomingChange {
   /** The path that the tree state records. */
   readonly path: string;
   /** The path after the incoming change. */
@@ -66,18 +78,18 @@ export interface Crossing {
   readonly denied?: true;
 }
 
-export type WritePlan = ReturnType<typeof makePlan>;
+export type WritePlan = ReturnType<typeof makeWritePlan>;
 
 type PlanState = ReturnType<typeof begin>;
 
-function begin(input: PlanInput, dirty: readonly NodeId[], sent: Sent) {
+function begin(input: WritePlanInput, dirty: readonly NodeId[], sent: StrongSentFiles) {
   /** Paths that can't be read or written, and why. */
   const faults = new Map<string, string>();
   return {
     ...input,
     sent,
     faults,
-    targets: targetsOf(input.replica, input.state, dirty),
+    targets: writeTargetsOf(input.replica, input.state, dirty),
     steps: new Map<NodeId, WriteStep>(),
     /** Entries whose files show nowhere any more, by worknode. */
     hiding: new Map<NodeId, TreeEntry>(),
@@ -95,7 +107,7 @@ function begin(input: PlanInput, dirty: readonly NodeId[], sent: Sent) {
     /**
      * Incoming changes that wait until the user commits an edit, move or delete of the same file.
      */
-    crossings: [] as Crossing[],
+    crossings: [] as BlockedIncomingChange[],
     /** Files whose uncommitted edits must be committed before arriving changes can merge. */
     unmerged: [] as string[],
     /** Size of the rendered files that the steps hold. */
@@ -103,7 +115,11 @@ function begin(input: PlanInput, dirty: readonly NodeId[], sent: Sent) {
   };
 }
 
-export function makePlan(input: PlanInput, dirty: readonly NodeId[], sent: Sent) {
+export function makeWritePlan(
+  input: WritePlanInput,
+  dirty: readonly NodeId[],
+  sent: StrongSentFiles,
+) {
   const planning = begin(input, dirty, sent);
   for (const [node, entry] of planning.targets) {
     const path = input.state.pathOf(node);
@@ -128,7 +144,7 @@ function readOrDefer(
   path: string,
   run: () => void,
 ): void {
-  if (attempt(faults, path, () => (run(), true)) === true) return;
+  if (catchPathFault(faults, path, () => (run(), true)) === true) return;
   steps.delete(node);
   staying.set(node, path);
 }
@@ -138,29 +154,33 @@ function readOrDefer(
  * lead out of the tree. No honest program commits one, and none is written to disk.
  */
 function isHostile(path: string, shown: RenderedNode): boolean {
-  if (badPath(path) !== null) return true;
-  return shown.type === 'symlink' && !leadsInside(path, shown.target);
+  if (whyBadPath(path) !== null) return true;
+  return shown.type === 'symlink' && !linkStaysInWorkspace(path, shown.target);
 }
 
 /** Old files of moved worknodes that a killed process didn't remove, and the user edited since. */
-function releasedOf({ state, dir }: PlanInput, faults: Map<string, string>): string[] {
+function releasedOf({ state, dir }: WritePlanInput, faults: Map<string, string>): string[] {
   return [...state.leftovers].filter((path) => {
     const known = state.entries.get(path);
     return (
       known !== undefined &&
-      attempt(faults, path, () => compareWithDisk(dir, known))?.is === 'edited'
+      catchPathFault(faults, path, () => compareWithDisk(dir, known))?.is === 'edited'
     );
   });
 }
 
 /** The entry of a new file in a strong commit, as it was sent. */
-function newlySent({ sent, state, dir }: PlanState, { node, path }: Entry): TreeEntry | null {
+function newlySent({ sent, state, dir }: PlanState, { node, path }: ViewEntry): TreeEntry | null {
   const known = sent.get(node)?.[0]?.entry;
   if (known?.path !== path || state.entries.has(path)) return null;
   return compareWithDisk(dir, known).is === 'replaced' ? null : known;
 }
 
-function withRight({ author }: Replica, node: NodeId, crossing: Crossing): Crossing {
+function withRight(
+  { author }: Replica,
+  node: NodeId,
+  crossing: BlockedIncomingChange,
+): BlockedIncomingChange {
   const isAllowed = author.may([crossing.here === 'gone' ? 'delete' : 'write'], [node]);
   return isAllowed ? crossing : { ...crossing, denied: true };
 }
@@ -184,7 +204,7 @@ function planHidden(
 
 function planShown(
   planning: PlanState,
-  { path, node, type }: Entry,
+  { path, node, type }: ViewEntry,
   known: TreeEntry | null,
 ): void {
   const { replica, dir, schema, state } = planning;
@@ -200,16 +220,16 @@ function planShown(
     planning.staying.set(node, path);
     return;
   }
-  const why = shown.type === 'symlink' ? badTarget(shown.target) : null;
+  const why = shown.type === 'symlink' ? whyBadLinkTarget(shown.target) : null;
   if (why !== null) {
     const who = replica.author.may(['delete'], [node])
       ? 'to remove it'
       : 'a member who may write can remove it';
-    planning.faults.set(path, `${why}; ${who}: wn rm ${pathWord(path)}`);
+    planning.faults.set(path, `${why}; ${who}: wn rm ${pathAsShellArgument(path)}`);
     planning.staying.set(node, path);
     return;
   }
-  const stays = known !== null && (known.path === path || isRespelled(dir, known.path, path));
+  const stays = known !== null && (known.path === path || isSameNameOnDisk(dir, known.path, path));
   const over = stays ? statOf(dir, known.path) : null;
   const seen = known === null ? null : compareWithDisk(dir, known);
   if (known !== null && seen?.is === 'replaced') {
@@ -236,7 +256,9 @@ function isInvalid(path: string, shown: RenderedFile, schema: Schema): boolean {
   // Parsing is the slowest step. Fields that `wn` rendered always parse, so only a schema can make
   // them invalid.
   const isOurs = shown.isOnlyFields && bytes.byteLength <= KEPT_FILE_BYTES_MAX;
-  return !(isOurs && schema.typeOf(path) === null) && whyInvalid(path, bytes, schema) !== null;
+  return (
+    !(isOurs && schema.typeOf(path) === null) && whyFieldsInvalid(path, bytes, schema) !== null
+  );
 }
 
 /** A plan keeps the rendered bytes of small texts, up to a total. */
@@ -271,7 +293,7 @@ function stepTo(
   entry: TreeEntry,
   shown: RenderedNode,
   known: TreeEntry | null,
-  seen: FileState | null,
+  seen: DiskComparison | null,
 ): Omit<WriteStep, 'over'> {
   const { replica, dir, schema, sent } = planning;
   const step = {
@@ -287,13 +309,13 @@ function stepTo(
   if (shown.type !== 'file') {
     const there = shown.type === 'folder' && dir.stat(entry.path)?.kind === 'folder';
     // A disk that ignores case finds the folder under its old name, too.
-    const isOldName = known !== null && isRespelled(dir, known.path, entry.path);
+    const isOldName = known !== null && isSameNameOnDisk(dir, known.path, entry.path);
     return { ...step, writes: !there || isOldName };
   }
   const { executable } = shown;
   if (known === null || seen?.is !== 'edited') {
     const same = known?.path === entry.path && known.hash === entry.hash;
-    const mine = known === null ? null : keepUnseen(replica, entry, known);
+    const mine = known === null ? null : contentWithEditsLostByRename(replica, entry, known);
     return { ...step, executable, mine, writes: !same || known.stamp?.executable !== executable };
   }
   const mode =
@@ -307,11 +329,11 @@ function stepTo(
     return { ...step, executable: mode, writes: seen.executable !== mode };
   }
   // Nor is there anything to merge if this copy sent the content, and the user edited it since.
-  if (known.path === entry.path && wasSentWhole(replica, sent, entry)) {
+  if (known.path === entry.path && showsOwnStrongContent(replica, sent, entry)) {
     return { ...step, executable: mode, mine: seen.bytes, edited, writes: false };
   }
   const { bytes: mine, base } = mergeEdits(planning, entry, known, seen.bytes) ?? {
-    bytes: mergeWhole(replica, schema, known, shown, seen.bytes),
+    bytes: mergeWithStrongContent(replica, schema, known, shown, seen.bytes),
     base: entry.base,
   };
   if (mine !== null) {
@@ -333,10 +355,13 @@ function orderSteps(planning: PlanState) {
   const obstacles = new Map<NodeId, string>();
   for (const [node, step] of [...steps]) {
     const { path, type } = step.entry;
-    if (step.from !== null && (step.from.path === path || isRespelled(dir, step.from.path, path)))
+    if (
+      step.from !== null &&
+      (step.from.path === path || isSameNameOnDisk(dir, step.from.path, path))
+    )
       continue;
     readOrDefer(planning, node, path, () => {
-      const at = obstacle(dir, path, type);
+      const at = blockingPath(dir, path, type);
       if (at === null) return;
       if (at === path && isUnowned(planning, path) && isThere(planning, step)) {
         staying.delete(state.entries.get(path)?.node ?? '');
@@ -361,8 +386,8 @@ function orderSteps(planning: PlanState) {
 }
 
 /** Whether two paths are spellings of one name on this file system. */
-export function isRespelled({ traits }: WorkDir, from: string, to: string): boolean {
-  return from !== to && foldName(from, traits) === foldName(to, traits);
+export function isSameNameOnDisk({ traits }: WorkDir, from: string, to: string): boolean {
+  return from !== to && nameCollisionKey(from, traits) === nameCollisionKey(to, traits);
 }
 
 /** Whether no worknode needs the file at a path. A delete by the strong log is final. */
@@ -386,7 +411,7 @@ function isThere({ dir }: PlanState, { entry, shown, mine }: WriteStep): boolean
 function deferInMissingFolders({ replica, steps, staying, gone, crossings }: PlanState): void {
   const folders = [...staying].filter(([node]) => replica.view.typeOf(node) === 'folder');
   const waiting = new Set([...folders.map(([, path]) => path), ...gone]);
-  const stopped = [...steps].filter(([, { entry }]) => isWithin(entry.path, waiting));
+  const stopped = [...steps].filter(([, { entry }]) => isBelowAnyFolder(entry.path, waiting));
   for (const [node, { entry }] of stopped) {
     steps.delete(node);
     staying.set(node, entry.path);
@@ -405,7 +430,7 @@ function deferCaseCollisions({ dir, steps, staying }: PlanState): void {
   if (!dir.traits.caseInsensitive && !dir.traits.normalises) return;
   const taken = new Set<string>();
   for (const [node, { entry }] of [...steps]) {
-    const folded = foldName(entry.path, dir.traits);
+    const folded = nameCollisionKey(entry.path, dir.traits);
     if (!taken.has(folded)) taken.add(folded);
     else if (steps.delete(node)) staying.set(node, entry.path);
   }

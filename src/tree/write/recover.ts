@@ -9,34 +9,38 @@
  */
 import { SIMILARITY_CANDIDATES_MAX } from '../../core/limits.js';
 import type { FileStat } from '../../core/ports.js';
-import { bytesOfLines, keptShare } from '../../crdt/diff/diff.js';
-import { withLineEnd } from '../../crdt/diff/lines.js';
+import { bytesPerDistinctLine, fractionOfLinesKept } from '../../crdt/diff/diff.js';
+import { withFinalNewline } from '../../crdt/diff/lines.js';
 import { statSignatureOf, type TreeEntry } from '../snapshot/entry.js';
 import { decodeText } from '../../core/text/textForm.js';
-import { attempt, compareWithDisk, statOf } from './onDisk.js';
+import { catchPathFault, compareWithDisk, statOf } from './onDisk.js';
 import type { MaterialiseInput } from './materialise.js';
-import { LIKENESS_MIN } from '../scan/moves.js';
+import { MOVE_SIMILARITY_MIN } from '../scan/moves.js';
 import { parentPath } from '../paths/names.js';
-import { isRespelled } from './plan.js';
+import { isSameNameOnDisk } from './plan.js';
 import { fileHash } from '../text/renderFile.js';
-import { scan, type Found } from '../scan/scan.js';
+import { scan, type ScannedItem } from '../scan/scan.js';
 import { textOfEntry } from '../text/editedBase.js';
-import type { Intent } from '../snapshot/state.js';
+import type { FileWriteIntent } from '../snapshot/state.js';
 
 interface Recovery extends MaterialiseInput {
   /** New files other than those that were being written; null until needed. */
-  strays: readonly Found[] | null;
+  strays: readonly ScannedItem[] | null;
   /** Number of files read to see whether they are an edit of a file that moved away. */
   tried: number;
 }
 
 /** Records the finished part of a killed materialise. */
-export async function recoverIntents(input: MaterialiseInput): Promise<void> {
+export async function recoverInterruptedWrites(input: MaterialiseInput): Promise<void> {
   const { replica, dir, state } = input;
   if (state.intents.size + state.removals.size === 0) return;
   for (const folder of new Set([...state.intents.keys()].map(parentPath))) {
     // Leftovers that can't be removed stay, hidden.
-    attempt(new Map(), folder, () => statOf(dir, folder) !== null && dir.clearLeftovers(folder));
+    catchPathFault(
+      new Map(),
+      folder,
+      () => statOf(dir, folder) !== null && dir.clearLeftovers(folder),
+    );
   }
   const recovery: Recovery = { ...input, strays: null, tried: 0 };
   const put = [...state.intents.values()].flatMap((intent) => written(recovery, intent));
@@ -46,7 +50,7 @@ export async function recoverIntents(input: MaterialiseInput): Promise<void> {
 }
 
 /** Entries to record if the file was written; none if it wasn't. */
-function written(recovery: Recovery, intent: Intent): readonly TreeEntry[] {
+function written(recovery: Recovery, intent: FileWriteIntent): readonly TreeEntry[] {
   const { dir, state, nowMs } = recovery;
   const { entry, hash } = intent;
   if (hasOldSpelling(recovery, entry)) return [];
@@ -66,7 +70,7 @@ function written(recovery: Recovery, intent: Intent): readonly TreeEntry[] {
 /** A disk that ignores case finds a file under its new name before it was renamed. */
 function hasOldSpelling({ dir, state }: Recovery, { node, path }: TreeEntry): boolean {
   const from = state.pathOf(node);
-  if (from === null || !isRespelled(dir, from, path)) return false;
+  if (from === null || !isSameNameOnDisk(dir, from, path)) return false;
   const now = path.split('/');
   return from.split('/').some((old, at) => {
     if (old === now[at]) return false;
@@ -87,7 +91,7 @@ function leftFrom(dir: MaterialiseInput['dir'], from: TreeEntry): TreeEntry {
  * Finds a file that was written before the crash and that the user has moved since. Its entry gets
  * that file's inode, so the next scan detects the move.
  */
-function movedAway(recovery: Recovery, intent: Intent): readonly TreeEntry[] {
+function movedAway(recovery: Recovery, intent: FileWriteIntent): readonly TreeEntry[] {
   const { dir, nowMs } = recovery;
   const { entry } = intent;
   if (entry.type !== 'file' || statOf(dir, entry.path) !== null) return [];
@@ -98,13 +102,17 @@ function movedAway(recovery: Recovery, intent: Intent): readonly TreeEntry[] {
   return [{ ...entry, stamp: { ...statSignatureOf(only.stat, nowMs()), mtimeMs: -1 } }];
 }
 
-function otherNewFiles({ dir, state, nowMs }: Recovery): readonly Found[] {
+function otherNewFiles({ dir, state, nowMs }: Recovery): readonly ScannedItem[] {
   return scan(dir, state, { nowMs: nowMs() }).added.filter(
     ({ path, type, hash }) => type === 'file' && state.intents.get(path)?.hash !== hash,
   );
 }
 
-function isWrittenFile(recovery: Recovery, intent: Intent, { path, hash, stat }: Found): boolean {
+function isWrittenFile(
+  recovery: Recovery,
+  intent: FileWriteIntent,
+  { path, hash, stat }: ScannedItem,
+): boolean {
   if (hash === intent.hash) return true;
   // If another file was being written there, this is rather an edit of that one.
   if (recovery.state.intents.has(path)) return false;
@@ -116,7 +124,7 @@ function isWrittenFile(recovery: Recovery, intent: Intent, { path, hash, stat }:
 /** Whether the file is an edit of the version being written, rather than of the one before it. */
 function isEditOf(
   input: MaterialiseInput,
-  { entry }: Intent,
+  { entry }: FileWriteIntent,
   stat: FileStat,
   bytes: Uint8Array,
 ): boolean {
@@ -126,7 +134,7 @@ function isEditOf(
   const decoded = decodeText(bytes);
   const text = textOfEntry(input.replica, entry);
   if (!decoded.ok || text === null) return false;
-  const isLike = keptShare(text, decoded.text) >= LIKENESS_MIN;
+  const isLike = fractionOfLinesKept(text, decoded.text) >= MOVE_SIMILARITY_MIN;
   const before = known === undefined ? null : textOfEntry(input.replica, known);
   if (known === undefined || before === null) return isLike;
   const balance = versionScore(before, text, decoded.text);
@@ -147,7 +155,7 @@ function isSameInode({ stamp }: TreeEntry, { ino, birthtimeMs }: FileStat): bool
  * nothing, since the author may have removed it.
  */
 function versionScore(before: string, after: string, edited: string): number {
-  const linesOf = (text: string) => bytesOfLines(withLineEnd(text));
+  const linesOf = (text: string) => bytesPerDistinctLine(withFinalNewline(text));
   const [was, is, now] = [linesOf(before), linesOf(after), linesOf(edited)];
   let balance = 0;
   for (const line of new Set([...was.keys(), ...is.keys()])) {

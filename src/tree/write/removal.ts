@@ -1,15 +1,15 @@
 /** Removes files and folders that no longer show at their path, but nothing that the user made. */
 import type { WorkDir } from '../../core/ports.js';
 import type { TreeEntry } from '../snapshot/entry.js';
-import { foldName } from '../paths/names.js';
+import { nameCollisionKey } from '../paths/names.js';
 import { compareWithDisk } from './onDisk.js';
 import { scan } from '../scan/scan.js';
 import type { MaterialiseInput } from './materialise.js';
-import type { PlanInput } from './plan.js';
+import type { WritePlanInput } from './plan.js';
 import type { TreeState } from '../snapshot/state.js';
 
 /** Removes an entry's file. Returns false, and keeps the file, if the user has edited it. */
-export function removeFile({ dir, state }: PlanInput, entry: TreeEntry): boolean {
+export function removeFile({ dir, state }: WritePlanInput, entry: TreeEntry): boolean {
   const seen = compareWithDisk(dir, entry);
   if (seen.is === 'edited') return false;
   if (seen.is === 'same' && !isSpelledElsewhere(dir, state, entry)) dir.remove(entry.path);
@@ -23,9 +23,10 @@ function isSpelledElsewhere(
   { path }: TreeEntry,
 ): boolean {
   if (!traits.caseInsensitive && !traits.normalises) return false;
-  const folded = foldName(path, traits);
+  const folded = nameCollisionKey(path, traits);
   return [...entries.keys()].some(
-    (other) => other !== path && !leftovers.has(other) && foldName(other, traits) === folded,
+    (other) =>
+      other !== path && !leftovers.has(other) && nameCollisionKey(other, traits) === folded,
   );
 }
 

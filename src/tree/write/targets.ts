@@ -8,21 +8,25 @@ import { lowerBound } from '../../core/collections.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { NodeRecord } from '../../repo/fold/node.js';
 import type { Replica } from '../../repo/replica.js';
-import type { Entry } from '../../repo/view.js';
+import type { ViewEntry } from '../../repo/view.js';
 import { SCHEMA_PATH } from '../fields/committedSchema.js';
-import { baseName, parentPath, parseDisplayName } from '../paths/names.js';
+import { baseName, parentPath, parseSuffixedName } from '../paths/names.js';
 import type { TreeState } from '../snapshot/state.js';
-import { contestedNodes } from '../fields/contested.js';
+import { possiblyConflictedNodes } from '../fields/contested.js';
 
 /** Null for a worknode that is hidden, or shows as a part of another. */
-export type Targets = ReadonlyMap<NodeId, Entry | null>;
+export type WriteTargets = ReadonlyMap<NodeId, ViewEntry | null>;
 
-export function targetsOf(replica: Replica, state: TreeState, dirty: readonly NodeId[]): Targets {
+export function writeTargetsOf(
+  replica: Replica,
+  state: TreeState,
+  dirty: readonly NodeId[],
+): WriteTargets {
   const { view, root } = replica;
-  const targets = new Map<NodeId, Entry | null>();
+  const targets = new Map<NodeId, ViewEntry | null>();
   const queue = [...dirty];
   if (dirty.some((node) => isSchema(view.record(node), root)))
-    queue.push(...contestedNodes(replica));
+    queue.push(...possiblyConflictedNodes(replica));
   let sorted: readonly string[] | null = null;
   for (let node = queue.pop(); node !== undefined; node = queue.pop()) {
     if (targets.has(node) || node === root) continue;
@@ -60,7 +64,7 @@ function namesakes(
   const shown = baseName(path);
   const names = new Set([shown, placedName ?? shown]);
   for (const name of [...names]) {
-    const parsed = parseDisplayName(name);
+    const parsed = parseSuffixedName(name);
     if (parsed !== null) names.add(parsed.name);
   }
   return [...names].flatMap((name) => view.namedIn(parentPath(path), name));

@@ -7,12 +7,12 @@ import { sameHeads } from '../../crdt/text/op.js';
 import type { Value } from '../../crdt/value.js';
 import { decodeBlobRef } from '../../repo/blobs/blobs.js';
 import type { Replica } from '../../repo/replica.js';
-import { unpackBase, type Base, type TreeEntry } from '../snapshot/entry.js';
-import { equalShown } from '../fields/field.js';
+import { unpackBase, type BaseVersion, type TreeEntry } from '../snapshot/entry.js';
+import { equalFieldsOrUnset } from '../fields/field.js';
 import { statOf } from './onDisk.js';
-import { currentBase, fileHash, headsOf, renderNode } from '../text/renderFile.js';
+import { currentBase, fileHash, textHeadsOf, renderNode } from '../text/renderFile.js';
 import type { TreeState } from '../snapshot/state.js';
-import { targetsOf } from './targets.js';
+import { writeTargetsOf } from './targets.js';
 
 /** Whether an entry has the content that its worknode shows now, regardless of the path. */
 export function isUpToDate(replica: Replica, known: TreeEntry): boolean {
@@ -31,7 +31,7 @@ export function isUpToDate(replica: Replica, known: TreeEntry): boolean {
   // recovered.
   const isMerged = view.strongText(known.node) === null;
   const isExact = isMerged && base.exact && currentBase(replica, known.node).exact;
-  return isExact || showsSame(replica, known);
+  return isExact || rendersToRecordedHash(replica, known);
 }
 
 /**
@@ -44,7 +44,7 @@ export function unwrittenPaths(
   dir: WorkDir,
 ): readonly string[] {
   const paths = new Set(state.leftovers);
-  for (const [node, entry] of targetsOf(replica, state, replica.dirtyNodes())) {
+  for (const [node, entry] of writeTargetsOf(replica, state, replica.dirtyNodes())) {
     const known = state.entries.get(state.pathOf(node) ?? '');
     const isDone =
       known?.path === entry?.path && (known === undefined || isUpToDate(replica, known));
@@ -56,24 +56,24 @@ export function unwrittenPaths(
 }
 
 /** Whether the file shown at a path lacks some of its chunks. */
-export function isIncomplete({ view }: Replica, path: string): boolean {
+export function lacksChunks({ view }: Replica, path: string): boolean {
   const entry = view.entry(path);
   const content = entry === null ? null : view.content(entry.node);
   return content?.kind === 'blob' && !view.holdsBlob(content.ref);
 }
 
 /** Whether the view renders to the entry's hash. Exact, but slower than comparing versions. */
-export function showsSame(replica: Replica, { node, path, hash }: TreeEntry): boolean {
+export function rendersToRecordedHash(replica: Replica, { node, path, hash }: TreeEntry): boolean {
   const shown = renderNode(replica, node, path);
   return shown?.type === 'file' && shown.hash === hash;
 }
 
-function sameBase(base: Base, replica: Replica, node: NodeId): boolean {
-  if (!sameHeads(base.heads, headsOf(replica, node))) return false;
+function sameBase(base: BaseVersion, replica: Replica, node: NodeId): boolean {
+  if (!sameHeads(base.heads, textHeadsOf(replica, node))) return false;
   const now = currentBase(replica, node);
   if (base.form.eol !== now.form.eol || base.form.bom !== now.form.bom) return false;
   if (base.fields.size !== now.fields.size) return false;
-  return [...now.fields].every(([name, field]) => equalShown(base.fields.get(name), field));
+  return [...now.fields].every(([name, field]) => equalFieldsOrUnset(base.fields.get(name), field));
 }
 
 /** Tagged hash of the file that a body register's value stands for. */

@@ -1,11 +1,11 @@
 /** Commands of `confchange/`: changes to a configuration and its members' progress. */
 import {
-  changeSimply,
+  changeWithoutJoint,
   enterJoint,
   leaveJoint,
   type ChangedConf,
 } from '../../../src/consensus/raft/confChange.js';
-import { Tracker } from '../../../src/consensus/raft/tracker.js';
+import { ProgressTracker } from '../../../src/consensus/raft/tracker.js';
 import type { ConfChangeSingle } from '../../../src/consensus/raft/types.js';
 import { WnError } from '../../../src/core/errors.js';
 import { toNumber, valuesNamed, type Directive } from './datadriven.js';
@@ -39,7 +39,7 @@ export function parseChanges(text: string): readonly ConfChangeSingle[] {
 
 /** Returns a function that runs one file's directives on a shared state. */
 export function confChangeRunner(): (directive: Directive) => string {
-  const tracker = new Tracker(10, Infinity);
+  const tracker = new ProgressTracker(10, Infinity);
   let lastIndex = -1;
   return (directive) => {
     lastIndex++;
@@ -54,11 +54,11 @@ export function confChangeRunner(): (directive: Directive) => string {
   };
 }
 
-function change({ conf }: Tracker, directive: Directive): ChangedConf {
+function change({ conf }: ProgressTracker, directive: Directive): ChangedConf {
   const changes = parseChanges(directive.input.replaceAll('\n', ' '));
   switch (directive.command) {
     case 'simple':
-      return changeSimply(conf, changes);
+      return changeWithoutJoint(conf, changes);
     case 'enter-joint':
       return enterJoint(conf, changes, valuesNamed(directive, 'autoleave').includes('true'));
     case 'leave-joint':

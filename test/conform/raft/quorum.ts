@@ -4,7 +4,7 @@ import {
   majorityVote,
   quorumCommitted,
   quorumVote,
-  type Acked,
+  type AckedIndexLookup,
   type Quorum,
 } from '../../../src/consensus/raft/quorum.js';
 import type { Index, RaftId } from '../../../src/consensus/raft/types.js';
@@ -42,7 +42,7 @@ function committed(quorum: Quorum, isJoint: boolean, given: ReadonlyMap<RaftId, 
   const indexes = new Map(
     [...given].flatMap(([id, text]) => (text === '_' ? [] : [[id, toNumber(text)] as const])),
   );
-  const acked: Acked = (id) => indexes.get(id);
+  const acked: AckedIndexLookup = (id) => indexes.get(id);
   const index = quorumCommitted(quorum, acked);
   const members = [...given.keys()].sort((a, b) => a - b);
   return [
@@ -52,12 +52,20 @@ function committed(quorum: Quorum, isJoint: boolean, given: ReadonlyMap<RaftId, 
   ].join('');
 }
 
-function jointChecks({ voters, votersOutgoing }: Quorum, acked: Acked, index: Index): string[] {
+function jointChecks(
+  { voters, votersOutgoing }: Quorum,
+  acked: AckedIndexLookup,
+  index: Index,
+): string[] {
   const swapped = quorumCommitted({ voters: votersOutgoing, votersOutgoing: voters }, acked);
   return swapped === index ? [] : [`${showIndex(swapped)} <-- via symmetry\n`];
 }
 
-function majorityChecks(voters: readonly RaftId[], acked: Acked, index: Index): string[] {
+function majorityChecks(
+  voters: readonly RaftId[],
+  acked: AckedIndexLookup,
+  index: Index,
+): string[] {
   const lines: string[] = [];
   const check = (other: Index, how: string): void => {
     if (other !== index) lines.push(`${showIndex(other)} <-- ${how}\n`);
@@ -92,7 +100,7 @@ function showIndex(index: Index): string {
 }
 
 /** Draws a bar for each member, as long as the number of members with lower indexes. */
-function describeAcked(members: readonly RaftId[], acked: Acked): string {
+function describeAcked(members: readonly RaftId[], acked: AckedIndexLookup): string {
   if (members.length === 0) return '<empty majority quorum>';
   const n = members.length;
   const indexes = members.map((id) => acked(id) ?? 0);

@@ -3,14 +3,14 @@
  * without an answer. Checks that answers are final and linearizable, and that no claim ends early.
  */
 import assert from 'node:assert/strict';
-import type { Settled } from '../../../src/consensus/ledger/ledgerIndex.js';
+import type { SettledEntry } from '../../../src/consensus/ledger/ledgerIndex.js';
 import { requestId } from '../../../src/consensus/strong/request.js';
 import type {
   Action,
-  Reason,
+  RejectionReason,
   RequestId,
   SignedRequest,
-  Token,
+  ClaimEntryIndex,
 } from '../../../src/consensus/strong/types.js';
 import type { NodeId } from '../../../src/core/model/ids.js';
 import type { Seeded } from '../../sim/random.js';
@@ -22,7 +22,7 @@ const NODES = [A, B, C];
 const TIMEOUT_MS = 5_000;
 const LEASES_MS = [1_000, 3_000, 10_000];
 /** Reasons for which a request isn't remembered, so that a repeat may get another answer. */
-const PASSING: ReadonlySet<Reason> = new Set(['stale', 'ahead', 'time']);
+const PASSING: ReadonlySet<RejectionReason> = new Set(['stale', 'ahead', 'time']);
 
 interface Asked {
   readonly signed: SignedRequest;
@@ -33,7 +33,7 @@ interface Asked {
 }
 
 interface Lease {
-  readonly token: Token;
+  readonly token: ClaimEntryIndex;
   readonly leaseMs: number;
   readonly sentMs: number;
 }
@@ -111,7 +111,7 @@ export class Clients {
     );
   }
 
-  private told(asked: Asked, { request, index, outcome }: Settled): void {
+  private told(asked: Asked, { request, index, outcome }: SettledEntry): void {
     assert.equal(request, asked.id, 'an answer to another request');
     if (outcome.outcome === 'rejected' && PASSING.has(outcome.reason)) return;
     const before = this.answered.get(asked.id);
@@ -138,7 +138,7 @@ export class Clients {
   }
 
   /** Tracks claims; called once for each entry, in order. */
-  private settled({ request, outcome }: Settled): void {
+  private settled({ request, outcome }: SettledEntry): void {
     if (outcome.outcome !== 'accepted' || request === null) return;
     const asked = this.asked.get(request);
     for (const effect of outcome.effects) {

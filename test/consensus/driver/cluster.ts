@@ -4,8 +4,8 @@
  */
 import { hlcFromMs } from '../../../src/core/model/hlc.js';
 import type { RunningMember } from '../../../src/consensus/driver/member.js';
-import type { Settled } from '../../../src/consensus/ledger/ledgerIndex.js';
-import type { Expired } from '../../../src/consensus/strong/leases.js';
+import type { SettledEntry } from '../../../src/consensus/ledger/ledgerIndex.js';
+import type { ExpiredClaim } from '../../../src/consensus/strong/leases.js';
 import { encodeRequest, signRequests } from '../../../src/consensus/strong/request.js';
 import type {
   Action,
@@ -116,7 +116,7 @@ export class Cluster {
     return signed;
   }
 
-  private expiry(id: MemberId, expired: readonly Expired[]): SignedRequest {
+  private expiry(id: MemberId, expired: readonly ExpiredClaim[]): SignedRequest {
     const hlc = hlcFromMs(this.machine(id).clock.wallMs());
     const actions = expired.map((claim) => ({ action: 'expire', ...claim }) as const);
     const transactions = actions.map(() => ({ actions: 1, expects: 0 }));
@@ -124,7 +124,7 @@ export class Cluster {
   }
 
   /** Submits a request at a member and waits for the answer. */
-  async ask(id: MemberId, signed: SignedRequest, timeoutMs = 20_000): Promise<Settled> {
+  async ask(id: MemberId, signed: SignedRequest, timeoutMs = 20_000): Promise<SettledEntry> {
     const [answer] = this.member(id).submit([signed], timeoutMs);
     if (answer === undefined) throw new Error('nothing asked');
     return this.until(answer);
@@ -139,7 +139,7 @@ export class Cluster {
     return watched;
   }
 
-  async done(id: MemberId, actions: readonly Action[], who = CREATOR): Promise<Settled> {
+  async done(id: MemberId, actions: readonly Action[], who = CREATOR): Promise<SettledEntry> {
     const settled = await this.ask(id, this.signed(who, actions));
     if (settled.outcome.outcome !== 'accepted') {
       throw new Error(`entry ${settled.index}: ${JSON.stringify(settled.outcome)}`);

@@ -20,11 +20,11 @@ import {
 import { encodeRequest, signRequests } from '../../../src/consensus/strong/request.js';
 import type {
   Attestation,
-  Inquiry,
+  FreshnessInquiry,
   Request,
   SignedRequest,
 } from '../../../src/consensus/strong/types.js';
-import { joinedChannels } from '../../../src/sync/inProcess.js';
+import { inMemoryChannelPair } from '../../../src/sync/inProcess.js';
 import { seededRng, settle, TestClock } from '../../sync/channels.js';
 import {
   A,
@@ -53,7 +53,7 @@ function signed(change: Partial<Request> = {}, who = ALICE): SignedRequest {
   return one;
 }
 
-const INQUIRY: Inquiry = { nonce: 'told by phone', node: A };
+const INQUIRY: FreshnessInquiry = { nonce: 'told by phone', node: A };
 const WORDS: readonly Attestation[] = [
   { member: 1, configuration: 0, index: 7, last: 4, sig: new Uint8Array(64) },
 ];
@@ -101,7 +101,7 @@ class Host implements Decider {
     return Promise.resolve(STATUS);
   }
 
-  attest(inquiry: Inquiry): Promise<readonly Attestation[]> {
+  attest(inquiry: FreshnessInquiry): Promise<readonly Attestation[]> {
     this.asked.push(inquiry);
     return Promise.resolve(WORDS);
   }
@@ -117,7 +117,7 @@ describe('a group asked over a line', () => {
   beforeEach(() => {
     clock = new TestClock();
     host = new Host();
-    const [near, other] = joinedChannels();
+    const [near, other] = inMemoryChannelPair();
     far = other;
     line = new RpcClient(near, clock);
     mayAsk = true;
@@ -224,7 +224,7 @@ describe('a group asked over a line', () => {
   });
 
   it('cuts off who sends rubbish', async () => {
-    const [near, other] = joinedChannels();
+    const [near, other] = inMemoryChannelPair();
     const answered = serveRpc(other, host, clock, () => Promise.resolve(true));
     await near.send(Uint8Array.of(1, 255, 255));
     await assert.rejects(answered, { code: 'invalid' });

@@ -3,20 +3,20 @@ import assert from 'node:assert/strict';
 import { utf8 } from '../../../src/core/bytes.js';
 import { WnError } from '../../../src/core/errors.js';
 import {
-  REDIAL,
+  REDIAL_BACK_OFF,
   STRONG_FRAME_BYTES_MAX,
-  STRONG_QUEUE_BYTES_MAX,
-  STRONG_SILENT_MS,
+  STRONG_SEND_QUEUE_BYTES_MAX,
+  STRONG_SILENCE_TIMEOUT_MS,
 } from '../../../src/consensus/limits.js';
-import { Links, readCall } from '../../../src/consensus/driver/links.js';
-import { inPieces } from '../../../src/consensus/driver/pieces.js';
+import { MemberLinks, readMemberGreeting } from '../../../src/consensus/driver/links.js';
+import { withFragmentation } from '../../../src/consensus/driver/pieces.js';
 import type { Member, MemberId } from '../../../src/consensus/strong/types.js';
 import { SimLine } from '../../sim/channel.js';
 import { SimClock } from '../../sim/clock.js';
 import { Seeded, SimRng } from '../../sim/random.js';
 import { memberOf } from '../strong/fixtures.js';
 
-function isConnected(links: Links | undefined, to: number): boolean {
+function isConnected(links: MemberLinks | undefined, to: number): boolean {
   return links?.['links'].get(to)?.['connection']?.isSilent === false;
 }
 
@@ -25,13 +25,13 @@ class Street {
   readonly clock = new SimClock();
   readonly lines: SimLine[] = [];
   readonly heard: string[] = [];
-  readonly homes = new Map<MemberId, Links>();
+  readonly homes = new Map<MemberId, MemberLinks>();
   readonly away = new Set<MemberId>();
   private readonly random = new Seeded(7);
 
-  open(id: MemberId, change: Partial<Member> = {}): Links {
+  open(id: MemberId, change: Partial<Member> = {}): MemberLinks {
     const self = { ...memberOf(id), address: `wn://member-${id}`, ...change };
-    const links = new Links({
+    const links = new MemberLinks({
       self,
       clock: this.clock,
       rng: new SimRng(this.random.fork()),
@@ -56,8 +56,8 @@ class Street {
     return links;
   }
 
-  private async answer(home: Links, line: SimLine): Promise<void> {
-    const call = await readCall(line.b, this.clock);
+  private async answer(home: MemberLinks, line: SimLine): Promise<void> {
+    const call = await readMemberGreeting(line.b, this.clock);
     if (call !== null) await home.accept(call);
   }
 
@@ -73,8 +73,8 @@ class Street {
 
 describe('lines between members', () => {
   let street: Street;
-  let one: Links;
-  let two: Links;
+  let one: MemberLinks;
+  let two: MemberLinks;
   beforeEach(() => {
     street = new Street();
     [one, two] = [street.open(1), street.open(2)];
@@ -93,7 +93,7 @@ describe('lines between members', () => {
     const opened = street.lines.length;
     one.send(member(2), utf8('to two'));
     two.send(member(1), utf8('to one'));
-    await street.clock.advance(10 * STRONG_SILENT_MS);
+    await street.clock.advance(10 * STRONG_SILENCE_TIMEOUT_MS);
     assert.deepEqual(street.heard.sort(), ['1>2 to two', '2>1 to one']);
     assert.equal(street.lines.length, opened, 'no line is opened beside one that is good');
   });
@@ -105,7 +105,7 @@ describe('lines between members', () => {
     await street.clock.advance(1_000);
     assert.ok(street.isJoined(1, 2), 'after a break');
     for (const line of street.lines) line.stall();
-    await street.clock.advance(STRONG_SILENT_MS + 2 * REDIAL.maxMs);
+    await street.clock.advance(STRONG_SILENCE_TIMEOUT_MS + 2 * REDIAL_BACK_OFF.maxMs);
     assert.ok(street.isJoined(1, 2), 'after a silence');
   });
 
@@ -118,7 +118,7 @@ describe('lines between members', () => {
     assert.ok(!isConnected(one, 2));
     street.away.delete(2);
     street.open(2);
-    await street.clock.advance(REDIAL.maxMs + 1_000);
+    await street.clock.advance(REDIAL_BACK_OFF.maxMs + 1_000);
     assert.ok(isConnected(one, 2));
   });
 
@@ -128,7 +128,7 @@ describe('lines between members', () => {
     await street.clock.advance(1_000);
     for (const line of street.lines) line.stall();
     const frame = utf8('x'.repeat(STRONG_FRAME_BYTES_MAX));
-    const fits = STRONG_QUEUE_BYTES_MAX / frame.byteLength;
+    const fits = STRONG_SEND_QUEUE_BYTES_MAX / frame.byteLength;
     for (let at = 0; at < 2 * fits; at++) one.send(member(2), frame);
     for (const line of street.lines) line.resume();
     await street.clock.advance(10_000);
@@ -165,11 +165,11 @@ describe('messages in pieces', () => {
     const sizes = [0, 1, 256 * 1024 - 1, 256 * 1024, STRONG_FRAME_BYTES_MAX];
     const got: number[] = [];
     const reading = (async () => {
-      for await (const message of inPieces(b).frames()) got.push(message.byteLength);
+      for await (const message of withFragmentation(b).frames()) got.push(message.byteLength);
     })();
     const refused = assert.rejects(reading, { code: 'invalid' });
-    for (const size of sizes) await inPieces(a).send(new Uint8Array(size));
-    await inPieces(a).send(new Uint8Array(STRONG_FRAME_BYTES_MAX + 1));
+    for (const size of sizes) await withFragmentation(a).send(new Uint8Array(size));
+    await withFragmentation(a).send(new Uint8Array(STRONG_FRAME_BYTES_MAX + 1));
     await clock.runUntilIdle();
     await refused;
     assert.deepEqual(got, sizes);

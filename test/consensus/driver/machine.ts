@@ -5,12 +5,12 @@
  */
 import { WnError } from '../../../src/core/errors.js';
 import { RAFT_INFLIGHT_MSGS_MAX, RAFT_MSG_BYTES_MAX } from '../../../src/consensus/limits.js';
-import { STRONG_REPLAYED_MAX } from '../../../src/consensus/limits.js';
+import { STRONG_REPLAY_ON_OPEN_MAX } from '../../../src/consensus/limits.js';
 import type { Clock, Storage } from '../../../src/core/ports.js';
 import { RunningMember } from '../../../src/consensus/driver/member.js';
 import type { MemberOptions } from '../../../src/consensus/driver/options.js';
 import type { RaftConfig } from '../../../src/consensus/raft/types.js';
-import type { Settled } from '../../../src/consensus/ledger/ledgerIndex.js';
+import type { SettledEntry } from '../../../src/consensus/ledger/ledgerIndex.js';
 import { Ledger } from '../../../src/consensus/ledger/ledger.js';
 import type { MemberId } from '../../../src/consensus/strong/types.js';
 import type { SimClock } from '../../sim/clock.js';
@@ -51,7 +51,7 @@ export interface Surroundings extends Pick<MemberOptions, 'send' | 'expire' | 'r
   readonly onStep?: RaftConfig['onStep'];
   /** Called before the member starts working. */
   readonly started: (machine: Machine, member: RunningMember) => void;
-  readonly settled: (machine: Machine, settled: readonly Settled[]) => void;
+  readonly settled: (machine: Machine, settled: readonly SettledEntry[]) => void;
 }
 
 export class Machine {
@@ -98,7 +98,7 @@ export class Machine {
     try {
       const ledger = await Ledger.open({ storage: port, genesis: GENESIS, writer: true });
       // Every earlier command with the ledger open would have done this, too.
-      if (ledger.unsaved > STRONG_REPLAYED_MAX) await ledger.checkpoint();
+      if (ledger.unsaved > STRONG_REPLAY_ON_OPEN_MAX) await ledger.checkpoint();
       const member = await RunningMember.start(this.options(ledger, port));
       around.mutant.member?.(member);
       around.started(this, member);

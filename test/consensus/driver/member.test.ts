@@ -1,6 +1,6 @@
 /** Tests group members on simulated machines. */
 import assert from 'node:assert/strict';
-import { STRONG_WRITE_DELAY_MS } from '../../../src/consensus/limits.js';
+import { LEDGER_WRITE_DELAY_MS } from '../../../src/consensus/limits.js';
 import { verifyReceipt } from '../../../src/consensus/strong/receipt.js';
 import { A, CREATOR, GENESIS, set } from '../strong/fixtures.js';
 import { Cluster } from './cluster.js';
@@ -13,7 +13,7 @@ describe('a member of a group', function () {
     const settled = await cluster.done(1, [set(A, 'doing')]);
     const { ledger } = cluster.machine(1);
     assert(ledger !== null);
-    await cluster.clock.advance(STRONG_WRITE_DELAY_MS + 50);
+    await cluster.clock.advance(LEDGER_WRITE_DELAY_MS + 50);
     assert.ok(ledger.head().index >= settled.index);
     const receipt = await ledger.receipt(settled.index);
     assert.equal(verifyReceipt(receipt, { from: 'workspace', ws: GENESIS.ws }).ok, true);

@@ -1,7 +1,7 @@
 /** Tests which frames leave at once, and which may be delayed or dropped. */
 import assert from 'node:assert/strict';
 import { Outbox } from '../../../src/consensus/driver/outbox.js';
-import { decodeFrames, type Frame } from '../../../src/consensus/driver/wire.js';
+import { decodeFrames, type MemberFrame } from '../../../src/consensus/driver/wire.js';
 import { newMessage } from '../../../src/consensus/raft/messages.js';
 import { STRONG_PIGGYBACK_MS } from '../../../src/consensus/limits.js';
 import { SimClock } from '../../sim/clock.js';
@@ -9,7 +9,7 @@ import { memberOf } from '../strong/fixtures.js';
 
 const other = memberOf(2);
 
-function certificate(index: number, configuration = 0): Frame {
+function certificate(index: number, configuration = 0): MemberFrame {
   const root = new Uint8Array(32);
   return {
     frame: 'certificate',
@@ -17,14 +17,14 @@ function certificate(index: number, configuration = 0): Frame {
   };
 }
 
-function append(commit: number, ...indexes: readonly number[]): Frame {
+function append(commit: number, ...indexes: readonly number[]): MemberFrame {
   const entries = indexes.map((index) => {
     return { index, term: 1, type: 'normal', data: new Uint8Array() } as const;
   });
   return { frame: 'raft', message: newMessage('MsgApp', { from: 1, to: 2, commit, entries }) };
 }
 
-function said(frame: Frame): string {
+function said(frame: MemberFrame): string {
   if (frame.frame === 'certificate') return `certified ${frame.certificate.index}`;
   if (frame.frame !== 'raft') return frame.frame;
   return `${frame.message.entries.length} entries, committed ${frame.message.commit}`;
@@ -45,7 +45,7 @@ describe('the outbox of a member', () => {
     return { clock, outbox, sent };
   }
 
-  function say(outbox: Outbox, ...frames: readonly Frame[]): void {
+  function say(outbox: Outbox, ...frames: readonly MemberFrame[]): void {
     for (const frame of frames) outbox.add(other, frame);
     outbox.flush();
   }

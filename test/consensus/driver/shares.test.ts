@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { STRONG_WAITING_PER_DEVICE_MAX } from '../../../src/consensus/limits.js';
+import { STRONG_OPEN_REQUESTS_PER_DEVICE_MAX } from '../../../src/consensus/limits.js';
 import type { Decider } from '../../../src/consensus/driver/decider.js';
 import { RequestQuotas } from '../../../src/consensus/driver/quotas.js';
 import type { SignedRequest } from '../../../src/consensus/strong/types.js';
@@ -31,7 +31,7 @@ describe('the share of each device in what may be under way', () => {
     };
     const shares = new RequestQuotas();
     const [one, other] = [shares.of(ONE, host, atOnce), shares.of(OTHER, host, atOnce)];
-    const most = one.submit(requests(STRONG_WAITING_PER_DEVICE_MAX), TERMS);
+    const most = one.submit(requests(STRONG_OPEN_REQUESTS_PER_DEVICE_MAX), TERMS);
     await assert.rejects(shares.of(ONE, host, atOnce).submit(requests(1), TERMS), {
       code: 'busy',
       hint: /try again in a moment/,

@@ -14,7 +14,7 @@ import type { RunningMember } from '../../../src/consensus/driver/member.js';
 import type { EvaluatedEntry } from '../../../src/consensus/driver/overlay.js';
 import type { Raft } from '../../../src/consensus/raft/state.js';
 import type { Index, Term } from '../../../src/consensus/raft/types.js';
-import type { Settled } from '../../../src/consensus/ledger/ledgerIndex.js';
+import type { SettledEntry } from '../../../src/consensus/ledger/ledgerIndex.js';
 import type { Ballot } from '../../../src/consensus/strong/certificate.js';
 import { configurationHash, isMajority } from '../../../src/consensus/strong/configuration.js';
 import { rootOf } from '../../../src/consensus/strong/merkle.js';
@@ -46,11 +46,11 @@ export class Watcher {
   private readonly certified = new Map<Index, { readonly term: Term; readonly root: string }>();
   private readonly seen = new Map<MemberId, Seen>();
   /** Settled entries, as reported by the first member. */
-  readonly settledEntries = new Map<Index, Settled>();
+  readonly settledEntries = new Map<Index, SettledEntry>();
   /** The last entry passed to `onSettled`. */
   private followed: Index = 0;
   /** Called once for each settled entry, in order. */
-  onSettled: (settled: Settled) => void = () => undefined;
+  onSettled: (settled: SettledEntry) => void = () => undefined;
   /** The latest settled state. */
   latest: StrongState | null = null;
 
@@ -168,7 +168,7 @@ export class Watcher {
     assert.equal(has, this.committed[before], `the leader of term ${term} lacks entry ${before}`);
   }
 
-  settled({ id, ledger }: Machine, settled: readonly Settled[]): void {
+  settled({ id, ledger }: Machine, settled: readonly SettledEntry[]): void {
     for (const one of settled) {
       const known = this.settledEntries.get(one.index);
       const said = wordOf(one);
@@ -197,6 +197,6 @@ export class Watcher {
   }
 }
 
-function wordOf({ request, timeMs, outcome }: Settled): string {
+function wordOf({ request, timeMs, outcome }: SettledEntry): string {
   return `${request} ${timeMs} ${outcome.outcome}`;
 }

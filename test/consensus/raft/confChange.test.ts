@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import {
   changeConf,
-  changeSimply,
+  changeWithoutJoint,
   checkConfState,
   enterJoint,
   isJoint,
@@ -72,9 +72,9 @@ describe('raft: changes of configuration', () => {
           (member) => [1, 2, 3].includes(member) !== after.voters.includes(member),
         );
         if (after.voters.length === 0 || moved.length > 1) {
-          assert.throws(() => changeSimply(conf([1, 2, 3]), changes), isInvalid);
+          assert.throws(() => changeWithoutJoint(conf([1, 2, 3]), changes), isInvalid);
         } else {
-          const { conf: changed } = changeSimply(conf([1, 2, 3]), changes);
+          const { conf: changed } = changeWithoutJoint(conf([1, 2, 3]), changes);
           assert.deepEqual(changed, conf(after.voters, after.learners));
         }
       }),
@@ -107,7 +107,7 @@ describe('raft: changes of configuration', () => {
       { type: 'remove', id: 3 },
       { type: 'voter', id: 3 },
     ];
-    assert.deepEqual([...changeSimply(conf([1, 2, 3]), again).kept], [1, 2]);
+    assert.deepEqual([...changeWithoutJoint(conf([1, 2, 3]), again).kept], [1, 2]);
     assert.deepEqual([...enterJoint(conf([1, 2, 3]), again, true).kept], [1, 2, 3]);
   });
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { newMessage, NO_BYTES } from '../../../src/consensus/raft/messages.js';
-import { Reads } from '../../../src/consensus/raft/reads.js';
+import { ReadIndexQueue } from '../../../src/consensus/raft/reads.js';
 import type { ConfChange, RaftEntry, RaftNotice } from '../../../src/consensus/raft/types.js';
 import { utf8 } from '../../../src/core/bytes.js';
 import { WnError } from '../../../src/core/errors.js';
@@ -153,7 +153,7 @@ describe('raft: reads', () => {
   });
 
   it('are not confirmed by a number that nobody was asked about', () => {
-    const reads = new Reads();
+    const reads = new ReadIndexQueue();
     const quorum = { voters: [1, 2, 3], votersOutgoing: [] };
     reads.add(newMessage('MsgReadIndex'), 7);
     for (const id of [1, 2]) reads.acknowledge(id, 100);

@@ -5,7 +5,7 @@
  */
 import { hardStateOf, type Raft } from '../../../src/consensus/raft/state.js';
 import type { RaftConfig, Index, Message, MessageType } from '../../../src/consensus/raft/types.js';
-import type { RaftStep, Term } from '../../../src/consensus/raft/types.js';
+import type { RaftTraceEvent, Term } from '../../../src/consensus/raft/types.js';
 
 /** A step of the machine in the format of `Traceetcdraft.tla`, with ids as decimal text. */
 export interface TraceEvent {
@@ -73,7 +73,10 @@ function roleOf({ role }: Raft, before: TracedRole): TracedRole {
   }
 }
 
-function eventsOf(r: Raft, step: RaftStep): readonly Pick<TraceEvent, 'name' | 'msg' | 'prop'>[] {
+function eventsOf(
+  r: Raft,
+  step: RaftTraceEvent,
+): readonly Pick<TraceEvent, 'name' | 'msg' | 'prop'>[] {
   if (typeof step === 'string') return [{ name: step }];
   if ('sent' in step) {
     const kind = MESSAGES[step.sent.type];

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import {
-  Answers,
-  isForgotten,
-  remember,
-  type Memory,
+  AnsweredRequests,
+  mayBeEvicted,
+  rememberAnswer,
+  type DedupState,
 } from '../../../src/consensus/strong/answered.js';
 import type { AnsweredRequest } from '../../../src/consensus/strong/state.js';
 import { CLOCK_AHEAD_MAX_MS } from '../../../src/core/limits.js';
@@ -12,7 +12,7 @@ import { STRONG_STAMP_AGE_MAX_MS } from '../../../src/consensus/limits.js';
 import { Trie } from '../../../src/consensus/strong/trie.js';
 import { alice, bob } from './fixtures.js';
 
-const NO_MEMORY: Memory = { answered: Answers.none, floors: Trie.empty() };
+const NO_MEMORY: DedupState = { answered: AnsweredRequests.none, floors: Trie.empty() };
 
 const key = (at: number): string => at.toString(16).padStart(4, '0').split('').reverse().join('');
 
@@ -32,12 +32,12 @@ describe('answers remembered', () => {
         fc.array(fc.nat(30_000_000), { maxLength: 60 }),
         fc.integer({ min: 1, max: 40 }),
         (steps, most) => {
-          let memory: Memory = NO_MEMORY;
+          let memory: DedupState = NO_MEMORY;
           let model: AnsweredRequest[] = [];
           let timeMs = 0;
           steps.forEach((step, index) => {
             timeMs += step;
-            memory = remember(memory, item(index, timeMs), most);
+            memory = rememberAnswer(memory, item(index, timeMs), most);
             const since = timeMs - STRONG_STAMP_AGE_MAX_MS - CLOCK_AHEAD_MAX_MS;
             model = [...model, item(index, timeMs)]
               .filter((one) => one.timeMs >= since)
@@ -55,12 +55,12 @@ describe('answers remembered', () => {
   });
 
   it('that go for want of room raise the floor of their author alone', () => {
-    let memory = remember(NO_MEMORY, item(1, 100, { hlcMs: 150 }), 2);
-    memory = remember(memory, item(2, 101, { author: bob.publicKey }), 2);
-    assert.ok(!isForgotten(memory, alice.publicKey, 0));
-    memory = remember(memory, item(3, 102), 2);
-    assert.ok(isForgotten(memory, alice.publicKey, 150));
-    assert.ok(!isForgotten(memory, alice.publicKey, 151));
-    assert.ok(!isForgotten(memory, bob.publicKey, 1));
+    let memory = rememberAnswer(NO_MEMORY, item(1, 100, { hlcMs: 150 }), 2);
+    memory = rememberAnswer(memory, item(2, 101, { author: bob.publicKey }), 2);
+    assert.ok(!mayBeEvicted(memory, alice.publicKey, 0));
+    memory = rememberAnswer(memory, item(3, 102), 2);
+    assert.ok(mayBeEvicted(memory, alice.publicKey, 150));
+    assert.ok(!mayBeEvicted(memory, alice.publicKey, 151));
+    assert.ok(!mayBeEvicted(memory, bob.publicKey, 1));
   });
 });

@@ -1,15 +1,18 @@
 import assert from 'node:assert/strict';
 import { toHex } from '../../../src/core/bytes.js';
 import {
-  castVote,
-  certificateFault,
+  signVote,
+  whyInvalidCertificate,
   decodeCertificate,
   encodeCertificate,
-  VOTE,
+  VOTE_CODEC,
   mayVoteFor,
   type Ballot,
 } from '../../../src/consensus/strong/certificate.js';
-import { encodeEvidence, type Evidence } from '../../../src/consensus/ledger/evidence.js';
+import {
+  encodeEvidence,
+  type EquivocationEvidence,
+} from '../../../src/consensus/ledger/evidence.js';
 import { Tally, type TallyResult } from '../../../src/consensus/ledger/tally.js';
 import type { Configuration, MemberId, Vote } from '../../../src/consensus/strong/types.js';
 import { decodeEvidence, liarOf, proves } from './evidence.js';
@@ -32,7 +35,7 @@ const ROOT = new Uint8Array(32).fill(7);
 
 function vote(member: MemberId, change: Partial<Ballot> = {}, configuration = THREE): Vote {
   const ballot = { configuration: configuration.index, term: 2, index: 9, root: ROOT, ...change };
-  return castVote(GROUP.id, configuration, member, ballot, memberKey(member));
+  return signVote(GROUP.id, configuration, member, ballot, memberKey(member));
 }
 
 const certificate = (...votes: readonly Vote[]): Parameters<typeof encodeCertificate>[0] => {
@@ -65,34 +68,34 @@ describe('what a voter may sign', () => {
 describe('certificates', () => {
   it('hold with a majority of the voters, say the same after encoding, and name what is wrong', () => {
     const fault = (...votes: readonly Vote[]): string | null =>
-      certificateFault(GROUP.id, THREE, certificate(...votes));
+      whyInvalidCertificate(GROUP.id, THREE, certificate(...votes));
     assert.equal(fault(vote(1), vote(3)), null);
     assert.equal(fault(vote(1)), 'minority');
     assert.equal(fault(vote(1), vote(1)), 'duplicate_signer');
     const [made, one] = [certificate(vote(1), vote(2)), vote(1)];
     assert.deepEqual(decodeCertificate(encodeCertificate(made)), made);
-    assert.deepEqual(VOTE.decode(VOTE.encode(one)), one);
+    assert.deepEqual(VOTE_CODEC.decode(VOTE_CODEC.encode(one)), one);
     const as = (member: MemberId): Vote => ({ ...vote(2), member });
     assert.equal(fault(vote(1), as(3)), 'forged_signature');
     assert.equal(fault(vote(1), vote(2), as(4)), 'learner_signer');
     assert.equal(fault(vote(1), vote(2), as(9)), 'unknown_signer');
     const later = { ...made, configuration: 5 };
-    assert.equal(certificateFault(GROUP.id, THREE, later), 'wrong_configuration');
-    assert.equal(certificateFault('ab'.repeat(32), THREE, made), 'forged_signature');
+    assert.equal(whyInvalidCertificate(GROUP.id, THREE, later), 'wrong_configuration');
+    assert.equal(whyInvalidCertificate('ab'.repeat(32), THREE, made), 'forged_signature');
   });
 
   for (const part of ['term', 'index'] as const) {
     it(`sign their ${part}`, () => {
       const made = certificate(vote(1), vote(2));
       const changed = { ...made, [part]: made[part] + 1 };
-      assert.equal(certificateFault(GROUP.id, THREE, changed), 'forged_signature');
+      assert.equal(whyInvalidCertificate(GROUP.id, THREE, changed), 'forged_signature');
     });
   }
 
   it('sign the whole configuration, not its index alone', () => {
     const moved = { ...THREE, learners: [] };
     assert.equal(
-      certificateFault(GROUP.id, moved, certificate(vote(1), vote(2))),
+      whyInvalidCertificate(GROUP.id, moved, certificate(vote(1), vote(2))),
       'forged_signature',
     );
   });
@@ -100,7 +103,7 @@ describe('certificates', () => {
   it('of a joint configuration need both majorities', () => {
     const fault = (...ids: readonly MemberId[]): string | null => {
       const votes = ids.map((id) => vote(id, {}, JOINT));
-      return certificateFault(GROUP.id, JOINT, certificate(...votes));
+      return whyInvalidCertificate(GROUP.id, JOINT, certificate(...votes));
     };
     assert.equal(fault(1, 2, 4, 5), null);
     assert.equal(fault(1, 2, 3, 4), 'one_majority');
@@ -116,7 +119,7 @@ describe('votes', () => {
     assert.equal(kind(tally.take(vote(1))), 'late');
     const taken = tally.take(vote(3));
     assert.ok(taken.taken === 'certified');
-    assert.equal(certificateFault(GROUP.id, THREE, taken.certificate), null);
+    assert.equal(whyInvalidCertificate(GROUP.id, THREE, taken.certificate), null);
     assert.equal(kind(tally.take(vote(2, { index: 8 }))), 'late');
   });
 
@@ -148,7 +151,7 @@ describe('votes', () => {
 
 describe('evidence', () => {
   const other = new Uint8Array(32).fill(8);
-  const against = (first: Vote, second: Vote): Evidence => ({
+  const against = (first: Vote, second: Vote): EquivocationEvidence => ({
     evidence: 'votes',
     group: GROUP.id,
     configuration: THREE,
@@ -167,7 +170,7 @@ describe('evidence', () => {
   it('of two certificates holds only where both hold, for one index and two roots', () => {
     const first = certificate(vote(1), vote(2));
     const second = certificate(vote(2, { root: other }), vote(3, { root: other }));
-    const pair = (certificates: readonly [typeof first, typeof first]): Evidence => ({
+    const pair = (certificates: readonly [typeof first, typeof first]): EquivocationEvidence => ({
       evidence: 'certificates',
       group: GROUP.id,
       configurations: [THREE, THREE],

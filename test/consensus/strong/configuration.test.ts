@@ -4,12 +4,12 @@ import { NO_BYTES } from '../../../src/consensus/raft/messages.js';
 import { changeConf } from '../../../src/consensus/raft/confChange.js';
 import { LEAVE_JOINT } from '../../../src/consensus/raft/confCodec.js';
 import {
-  changed,
-  left,
-  raftChanges,
+  enterJointConfiguration,
+  leaveJointConfiguration,
+  toRaftChanges,
   raftConfState,
 } from '../../../src/consensus/strong/configuration.js';
-import { follows } from '../../../src/consensus/strong/receipt.js';
+import { isValidTransition } from '../../../src/consensus/strong/receipt.js';
 import { STRONG_MEMBERS_MAX } from '../../../src/consensus/limits.js';
 import type { MembershipChange, Member, MemberId } from '../../../src/consensus/strong/types.js';
 import { GROUP, memberOf } from './fixtures.js';
@@ -39,7 +39,7 @@ describe('configurations', () => {
             ...promoted.map((id) => ({ change: 'promote' as const, id })),
             ...gone.map((id) => ({ change: 'remove' as const, id })),
           ];
-          const joint = changed(configuration, changes, ++index, next);
+          const joint = enterJointConfiguration(configuration, changes, ++index, next);
           if (joint === null) {
             refused++;
             continue;
@@ -48,16 +48,16 @@ describe('configurations', () => {
           removed += gone.length;
           const raft = changeConf(raftConfState(configuration), {
             transition: 'explicit',
-            changes: raftChanges(changes),
+            changes: toRaftChanges(changes),
             context: NO_BYTES,
           });
           assert.deepEqual(raftConfState(joint.configuration), raft.conf);
-          const after = left(joint.configuration, ++index);
+          const after = leaveJointConfiguration(joint.configuration, ++index);
           assert.deepEqual(raftConfState(after), changeConf(raft.conf, LEAVE_JOINT).conf);
-          assert.ok(follows(configuration, joint.configuration));
-          assert.ok(follows(joint.configuration, after));
-          assert.ok(!follows(configuration, after));
-          assert.ok(!follows(joint.configuration, { ...after, voters: [memberOf(99)] }));
+          assert.ok(isValidTransition(configuration, joint.configuration));
+          assert.ok(isValidTransition(joint.configuration, after));
+          assert.ok(!isValidTransition(configuration, after));
+          assert.ok(!isValidTransition(joint.configuration, { ...after, voters: [memberOf(99)] }));
           [configuration, next] = [after, joint.nextMember];
         }
       }),
@@ -73,7 +73,7 @@ describe('configurations', () => {
         member: memberOf(2 + at),
         caps: [],
       }));
-    assert.notEqual(changed(GROUP.first, add(STRONG_MEMBERS_MAX), 1, 2), null);
-    assert.equal(changed(GROUP.first, add(STRONG_MEMBERS_MAX + 1), 1, 2), null);
+    assert.notEqual(enterJointConfiguration(GROUP.first, add(STRONG_MEMBERS_MAX), 1, 2), null);
+    assert.equal(enterJointConfiguration(GROUP.first, add(STRONG_MEMBERS_MAX + 1), 1, 2), null);
   });
 });

@@ -5,7 +5,7 @@ import {
   STRONG_REQUEST_BYTES_MAX,
   STRONG_STAMP_AGE_MAX_MS,
 } from '../../../src/consensus/limits.js';
-import { parseActs } from '../../../src/caps/acts.js';
+import { parseRights } from '../../../src/caps/acts.js';
 import { encodeEntryData } from '../../../src/consensus/strong/entry.js';
 import { encodeRequest, signRequests } from '../../../src/consensus/strong/request.js';
 import type { MembershipChange, EntryOutcome } from '../../../src/consensus/strong/types.js';
@@ -180,7 +180,7 @@ describe('evaluation: the configuration', () => {
     const noVote = forge(ROOT_CAP, creator, memberKey(2), { act: STRONG });
     assert.equal(configure(log, { ...member, caps: carried(noVote) }), 'capability');
     assert.equal(configure(log, { ...member, caps: [] }), 'capability');
-    const another = forge(ROOT_CAP, creator, memberKey(3), { act: parseActs('vote') });
+    const another = forge(ROOT_CAP, creator, memberKey(3), { act: parseRights('vote') });
     assert.equal(configure(log, { ...member, caps: carried(another) }), 'capability');
   });
 });

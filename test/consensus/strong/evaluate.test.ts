@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import {
   STRONG_FIELDS_PER_NODE_MAX,
-  STRONG_VALUE_KEPT_BYTES,
+  STRONG_INLINE_VALUE_BYTES_MAX,
 } from '../../../src/consensus/limits.js';
-import { parseActs } from '../../../src/caps/acts.js';
-import { createdId } from '../../../src/consensus/strong/request.js';
+import { parseRights } from '../../../src/caps/acts.js';
+import { createdNodeId } from '../../../src/consensus/strong/request.js';
 import type { Action, EntryOutcome } from '../../../src/consensus/strong/types.js';
-import { changedNode, UNTOUCHED } from '../../../src/consensus/strong/worknodes.js';
+import { storeNodeState, EMPTY_NODE_STATE } from '../../../src/consensus/strong/worknodes.js';
 import { forge, creationChain, node } from '../../caps/fixtures.js';
 import {
   A,
@@ -96,7 +96,7 @@ describe('evaluation: several transactions in one request', () => {
       { ...made, name: 'y' },
     ];
     const effects = effectsOf(log.ask(ALICE, actions, { nonce, transactions }));
-    const ids = [0, 1].map((at) => createdId({ author: alice.publicKey, nonce }, at, A));
+    const ids = [0, 1].map((at) => createdNodeId({ author: alice.publicKey, nonce }, at, A));
     assert.deepEqual(
       (effects as { node: string }[]).map(({ node: id }) => id),
       ids,
@@ -144,7 +144,7 @@ describe('evaluation: fields', () => {
     ['a text', 'todo'],
     ['null', null],
     ['a list', [1, ['x']]],
-    ['a long text', 'x'.repeat(STRONG_VALUE_KEPT_BYTES)],
+    ['a long text', 'x'.repeat(STRONG_INLINE_VALUE_BYTES_MAX)],
     ['a long list', new Array<string>(200).fill('0123456789')],
   ] as const) {
     it(`an expected value, ${what}, is compared whole`, () => {
@@ -153,7 +153,7 @@ describe('evaluation: fields', () => {
       log.ask(ALICE, [write]);
       const holds = { expect: 'value', node: A, path: STATUS, value } as const;
       assert.equal(word(log.expecting(BOB, [set(B, 1)], holds)), 'accepted');
-      for (const other of ['y', undefined, `${'x'.repeat(STRONG_VALUE_KEPT_BYTES - 1)}y`]) {
+      for (const other of ['y', undefined, `${'x'.repeat(STRONG_INLINE_VALUE_BYTES_MAX - 1)}y`]) {
         const wrong = { ...holds, value: other };
         assert.equal(word(log.expecting(BOB, [set(B, 1)], wrong)), 'value');
       }
@@ -203,11 +203,11 @@ describe('evaluation: fields', () => {
 
   it('a group holds at most so many worknodes', () => {
     const { nodes } = new TestLog().state;
-    const state = { ...UNTOUCHED, created: 1 };
-    const one = changedNode(nodes, A, state, [], 1);
+    const state = { ...EMPTY_NODE_STATE, created: 1 };
+    const one = storeNodeState(nodes, A, state, [], 1);
     assert.ok(one.ok);
-    assert.ok(changedNode(one.nodes, A, state, [], 1).ok);
-    const second = changedNode(one.nodes, B, state, [], 1);
+    assert.ok(storeNodeState(one.nodes, A, state, [], 1).ok);
+    const second = storeNodeState(one.nodes, B, state, [], 1);
     assert.equal(second.ok ? '' : second.reason, 'full');
   });
 });
@@ -224,8 +224,8 @@ describe('evaluation: all or none', () => {
     const log = new TestLog();
     const nonce = nextNonce();
     const origin = { author: alice.publicKey, nonce };
-    const folder = createdId(origin, 0, A);
-    const file = createdId(origin, 1, folder);
+    const folder = createdNodeId(origin, 0, A);
+    const file = createdNodeId(origin, 1, folder);
     const outcome = log.ask(
       ALICE,
       [
@@ -383,7 +383,7 @@ describe('evaluation: rights', () => {
   const may = (acts: string, path = '', change = {}): Who => ({
     key: alice,
     cap: forge(ROOT_CAP, creator, alice, {
-      act: parseActs(acts),
+      act: parseRights(acts),
       scope: creationChain(path),
       ...change,
     }),

@@ -6,19 +6,23 @@ import { hlcFromMs } from '../../../src/core/model/hlc.js';
 import type { NodeId } from '../../../src/core/model/ids.js';
 import type { FieldPath } from '../../../src/core/model/op.js';
 import { encodeCap, type SignedCap } from '../../../src/caps/cap.js';
-import { ACT, parseActs } from '../../../src/caps/acts.js';
-import { castVote } from '../../../src/consensus/strong/certificate.js';
+import { RIGHT_BITS, parseRights } from '../../../src/caps/acts.js';
+import { signVote } from '../../../src/consensus/strong/certificate.js';
 import { encodeEntryData } from '../../../src/consensus/strong/entry.js';
 import { evaluate, initialState, type Evaluation } from '../../../src/consensus/strong/evaluate.js';
-import { genesisOf, groupOf } from '../../../src/consensus/strong/group.js';
+import { genesisOf, groupFromGenesis } from '../../../src/consensus/strong/group.js';
 import { rootOf } from '../../../src/consensus/strong/merkle.js';
-import { createdId, encodeRequest, signRequests } from '../../../src/consensus/strong/request.js';
+import {
+  createdNodeId,
+  encodeRequest,
+  signRequests,
+} from '../../../src/consensus/strong/request.js';
 import type { Ledger } from '../../../src/consensus/ledger/ledger.js';
 import { encodeLedgerRecord } from '../../../src/consensus/ledger/records.js';
 import type { StrongState } from '../../../src/consensus/strong/state.js';
 import type {
   Action,
-  CarriedBytes,
+  EncodedSignedCap,
   Certificate,
   MembershipChange,
   StrongEntryType,
@@ -44,9 +48,9 @@ import {
 
 export { alice, bob, creator, NOW_MS, ROOT, ROOT_CAP };
 export const GENESIS = genesisOf(genesisCommit);
-export const GROUP = groupOf(GENESIS);
+export const GROUP = groupFromGenesis(GENESIS);
 
-export const STRONG = parseActs('write,strong');
+export const STRONG = parseRights('write,strong');
 export const ALICE_CAP = forge(ROOT_CAP, creator, alice, { act: STRONG });
 export const BOB_CAP = forge(ROOT_CAP, creator, bob, { act: STRONG });
 
@@ -67,7 +71,7 @@ export function memberOf(id: MemberId): Member {
     : { id, device, seat, address: `wn://member-${id}` };
 }
 
-export function carried(...caps: readonly SignedCap[]): readonly CarriedBytes[] {
+export function carried(...caps: readonly SignedCap[]): readonly EncodedSignedCap[] {
   return caps.map(({ cap, sig }) => ({
     cap: Uint8Array.from(encodeCap(cap)),
     sig: Uint8Array.from(sig ?? []),
@@ -82,7 +86,7 @@ export function voter(id: MemberId): Who {
   const key = memberKey(id);
   const known = voters.get(id) ?? {
     key,
-    cap: forge(ROOT_CAP, creator, key, { act: ACT.vote | ACT.read }),
+    cap: forge(ROOT_CAP, creator, key, { act: RIGHT_BITS.vote | RIGHT_BITS.read }),
   };
   voters.set(id, known);
   return known;
@@ -114,7 +118,7 @@ export function worknode(name: string): { readonly id: NodeId; readonly steps: [
   const salt = Uint8Array.from(hash('wn/file/1', utf8(name)).subarray(0, 16));
   const step = { device: creator.publicKey, salt, index: 0 };
   const author = { author: creator.publicKey, nonce: salt };
-  return { id: createdId(author, 0, ROOT), steps: [step] };
+  return { id: createdNodeId(author, 0, ROOT), steps: [step] };
 }
 
 export const NODES = ['a', 'b', 'c'].map(worknode);
@@ -238,7 +242,7 @@ export class TestLog {
     const signatures = [...(signers ?? all)]
       .sort((a, b) => a - b)
       .map((member) => {
-        const { sig } = castVote(
+        const { sig } = signVote(
           this.state.group.id,
           this.voters,
           member,

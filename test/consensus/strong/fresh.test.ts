@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { attest, lastEntryOn } from '../../../src/consensus/strong/fresh.js';
+import { attestLastChange, lastEntryChanging } from '../../../src/consensus/strong/fresh.js';
 import type { Ledger } from '../../../src/consensus/ledger/ledger.js';
 import { verifyReceipt } from '../../../src/consensus/strong/receipt.js';
 import { decodeReceipt, encodeReceipt } from '../../../src/consensus/strong/receiptText.js';
-import type { Freshness, MemberId, Receipt } from '../../../src/consensus/strong/types.js';
+import type { FreshnessProof, MemberId, Receipt } from '../../../src/consensus/strong/types.js';
 import { A, add, ALICE, B, GENESIS, memberKey, set, type TestLog } from './fixtures.js';
 import { certify, grown, ledgerOn } from './ledgers.js';
 
@@ -22,9 +22,9 @@ describe('receipts of the latest', () => {
     await certify(ledger, log);
   });
 
-  const signedBy = (...members: readonly MemberId[]): Freshness['signatures'] =>
-    members.map((member) => attest(ledger.state, member, INQUIRY, memberKey(member)));
-  const receipt = async (index: number, fresh: Partial<Freshness> = {}): Promise<Receipt> => {
+  const signedBy = (...members: readonly MemberId[]): FreshnessProof['signatures'] =>
+    members.map((member) => attestLastChange(ledger.state, member, INQUIRY, memberKey(member)));
+  const receipt = async (index: number, fresh: Partial<FreshnessProof> = {}): Promise<Receipt> => {
     const signatures = signedBy(2, 4);
     return {
       ...(await ledger.receipt(index)),
@@ -37,7 +37,7 @@ describe('receipts of the latest', () => {
   };
 
   it('hold with the word of a majority, and say the same as text', async () => {
-    const last = lastEntryOn(ledger.state, A) ?? 0;
+    const last = lastEntryChanging(ledger.state, A) ?? 0;
     assert.equal(last, ledger.head().index - 1);
     const latest = await receipt(last);
     assert.equal(verdict(latest), 'holds');
@@ -46,7 +46,7 @@ describe('receipts of the latest', () => {
   });
 
   it('are refused of an entry that was overtaken, on another worknode, for another nonce', async () => {
-    const last = lastEntryOn(ledger.state, A) ?? 0;
+    const last = lastEntryChanging(ledger.state, A) ?? 0;
     assert.equal(verdict(await receipt(last - 1)), 'fresh_forged');
     const other = { ...INQUIRY, node: B };
     assert.equal(verdict(await receipt(last, { inquiry: other })), 'fresh_forged');
@@ -55,10 +55,10 @@ describe('receipts of the latest', () => {
   });
 
   it('are refused with too few signers, one twice, one who does not vote', async () => {
-    const last = lastEntryOn(ledger.state, A) ?? 0;
+    const last = lastEntryChanging(ledger.state, A) ?? 0;
     const [one, two] = signedBy(2, 4);
     assert.ok(one !== undefined && two !== undefined);
-    const of = async (...signatures: Freshness['signatures']): Promise<string> =>
+    const of = async (...signatures: FreshnessProof['signatures']): Promise<string> =>
       verdict(await receipt(last, { signatures }));
     assert.equal(await of(one), 'fresh_minority');
     assert.equal(await of(one, one), 'fresh_signer');
@@ -69,7 +69,7 @@ describe('receipts of the latest', () => {
   });
 
   it('lead on to the voters of now, where the group has changed since', async () => {
-    const last = lastEntryOn(ledger.state, A) ?? 0;
+    const last = lastEntryChanging(ledger.state, A) ?? 0;
     for (const end of [() => log.beginChange(add(5)), () => log.endChange()]) {
       end();
       await certify(ledger, log);

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { Leases } from '../../../src/consensus/strong/leases.js';
+import { LeaseDeadlines } from '../../../src/consensus/strong/leases.js';
 import type { Action, Effect } from '../../../src/consensus/strong/types.js';
 import { A, ALICE, B, BOB, TestLog } from './fixtures.js';
 
@@ -23,13 +23,13 @@ function claimed(): TestLog {
 }
 
 /** The next deadline; undefined without claims. */
-function nextDueMs(leases: Leases): number | undefined {
+function nextDueMs(leases: LeaseDeadlines): number | undefined {
   return [...leases['deadlines'].values()].map(({ endsMs }) => endsMs).sort((a, b) => a - b)[0];
 }
 
 describe('leases', () => {
   it('are due when their time is over, the longest over first', () => {
-    const leases = Leases.restarted(claimed().state, 1_000);
+    const leases = LeaseDeadlines.restarted(claimed().state, 1_000);
     assert.equal(nextDueMs(leases), 6_000);
     assert.deepEqual(leases.due(5_999), []);
     assert.deepEqual(leases.due(6_000), [{ node: B, token: 2, renewal: 0 }]);
@@ -41,7 +41,7 @@ describe('leases', () => {
 
   it('run anew from a renewal, and end with the claim', () => {
     const log = claimed();
-    const leases = Leases.restarted(log.state, 0);
+    const leases = LeaseDeadlines.restarted(log.state, 0);
     log.ask(ALICE, [{ action: 'renew', node: A, token: 1, leaseMs: 3_000 }]);
     leases.observe(effects(log), 9_000);
     assert.deepEqual(
@@ -59,23 +59,23 @@ describe('leases', () => {
 
   it('start again in full with a new leader', () => {
     const { state } = claimed();
-    assert.equal(nextDueMs(Leases.restarted(state, 4_999)), 9_999);
+    assert.equal(nextDueMs(LeaseDeadlines.restarted(state, 4_999)), 9_999);
   });
 
   it('go on where they were within one boot, and start again after another', () => {
     const { state } = claimed();
-    const bytes = Leases.restarted(state, 1_000).encode('boot 1');
-    assert.equal(nextDueMs(Leases.restored(bytes, state, 'boot 1', 5_000)), 6_000);
-    assert.equal(nextDueMs(Leases.restored(bytes, state, 'boot 2', 5_000)), 10_000);
-    assert.equal(nextDueMs(Leases.restored(null, state, 'boot 1', 5_000)), 10_000);
+    const bytes = LeaseDeadlines.restarted(state, 1_000).encode('boot 1');
+    assert.equal(nextDueMs(LeaseDeadlines.restored(bytes, state, 'boot 1', 5_000)), 6_000);
+    assert.equal(nextDueMs(LeaseDeadlines.restored(bytes, state, 'boot 2', 5_000)), 10_000);
+    assert.equal(nextDueMs(LeaseDeadlines.restored(null, state, 'boot 1', 5_000)), 10_000);
   });
 
   it('that were renewed or given up since they were kept are not believed', () => {
     const log = claimed();
-    const bytes = Leases.restarted(log.state, 1_000).encode('boot');
+    const bytes = LeaseDeadlines.restarted(log.state, 1_000).encode('boot');
     log.ask(BOB, [{ action: 'renew', node: B, token: 2, leaseMs: 5_000 }]);
     log.ask(ALICE, [{ action: 'unclaim', node: A, token: 1 }]);
-    const leases = Leases.restored(bytes, log.state, 'boot', 5_000);
+    const leases = LeaseDeadlines.restored(bytes, log.state, 'boot', 5_000);
     assert.deepEqual(leases.due(9_999), []);
     assert.deepEqual(leases.due(60_000), [{ node: B, token: 2, renewal: 1 }]);
   });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { toHex } from '../../../src/core/bytes.js';
 import { WnError } from '../../../src/core/errors.js';
 import { STRONG_CHECKPOINT_ENTRIES } from '../../../src/consensus/limits.js';
-import { castVote } from '../../../src/consensus/strong/certificate.js';
+import { signVote } from '../../../src/consensus/strong/certificate.js';
 import { Ledger } from '../../../src/consensus/ledger/ledger.js';
 import { verifyReceipt } from '../../../src/consensus/strong/receipt.js';
 import { encodeLedgerRecord } from '../../../src/consensus/ledger/records.js';
@@ -273,7 +273,7 @@ describe('ledger: contradictions', () => {
     const { ledger, disk } = await written();
     const root = new Uint8Array(32);
     const ballot = { configuration: 0, term: 1, index: 3, root };
-    const { sig } = castVote(
+    const { sig } = signVote(
       GROUP.id,
       GROUP.first,
       1,

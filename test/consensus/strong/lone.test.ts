@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { toHex } from '../../../src/core/bytes.js';
 import type { Ledger } from '../../../src/consensus/ledger/ledger.js';
-import { decide } from '../../../src/consensus/ledger/loneVoter.js';
+import { decideAsLoneVoter } from '../../../src/consensus/ledger/loneVoter.js';
 import { encodeRequest, signRequests } from '../../../src/consensus/strong/request.js';
 import type { Action, SignedRequest } from '../../../src/consensus/strong/types.js';
 import { A, ALICE, B, BOB, creator, NOW_MS, request, set, word, type Who } from './fixtures.js';
@@ -24,7 +24,7 @@ describe('a lone voter', () => {
   it('decides in the order of the requests, and certifies it for everybody', async () => {
     const { ledger, disk } = await ledgerOn();
     const claim = { action: 'claim', nodes: [A], leaseMs: 60_000 } as const;
-    const settled = await decide(ledger, VOTER, [
+    const settled = await decideAsLoneVoter(ledger, VOTER, [
       signed(ALICE, set(B, 'first')),
       signed(ALICE, claim),
       signed(BOB, claim),
@@ -47,8 +47,8 @@ describe('a lone voter', () => {
   it('gives a repeated request the same answer', async () => {
     const { ledger } = await ledgerOn();
     const again = signed(ALICE, set(A, 'once'));
-    const [first, twice] = await decide(ledger, VOTER, [again, again]);
-    const [later] = await decide(ledger, { ...VOTER, term: 2 }, [again]);
+    const [first, twice] = await decideAsLoneVoter(ledger, VOTER, [again, again]);
+    const [later] = await decideAsLoneVoter(ledger, { ...VOTER, term: 2 }, [again]);
     assert.deepEqual([twice, later], [first, first]);
     assert.equal(ledger.head().index, 1);
   });

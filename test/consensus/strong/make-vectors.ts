@@ -6,7 +6,10 @@ import { writeFileSync } from 'node:fs';
 import { toHex } from '../../../src/core/bytes.js';
 import { encodeCanonical } from '../../../src/core/encoding/canonical.js';
 import { encodeCertificate } from '../../../src/consensus/strong/certificate.js';
-import { configurationHash, CONFIGURATION } from '../../../src/consensus/strong/configuration.js';
+import {
+  configurationHash,
+  CONFIGURATION_CODEC,
+} from '../../../src/consensus/strong/configuration.js';
 import { encodeEntryData, encodeLeaf } from '../../../src/consensus/strong/entry.js';
 import { rootOf } from '../../../src/consensus/strong/merkle.js';
 import { encodeOutcome } from '../../../src/consensus/strong/outcome.js';
@@ -81,7 +84,7 @@ const vectors = {
   },
   group: GROUP.id,
   configuration: {
-    bytes: toHex(encodeCanonical(CONFIGURATION.encode(GROUP.first))),
+    bytes: toHex(encodeCanonical(CONFIGURATION_CODEC.encode(GROUP.first))),
     hash: toHex(configurationHash(GROUP.first)),
   },
   request: { bytes: toHex(lone), id: requestId(lone) },

@@ -3,16 +3,16 @@ import fc from 'fast-check';
 import { concat, fromHex, toHex } from '../../../src/core/bytes.js';
 import { sha256 } from '../../../src/core/model/crypto.js';
 import {
-  appended,
+  appendLeaf,
   EMPTY_TREE,
   frontierOf,
-  hashCount,
+  storedHashCount,
   inclusionPath,
   isIncluded,
   leafHash,
   rootOf,
-  treeOf,
-  wayUp,
+  buildMerkleTree,
+  hashesUpToRoot,
 } from '../../../src/consensus/strong/merkle.js';
 
 /** Test leaves of Certificate Transparency implementations, with their roots. */
@@ -58,7 +58,7 @@ describe('Merkle tree', () => {
     );
     let tree = EMPTY_TREE;
     LEAVES.forEach((leaf, at) => {
-      tree = appended(tree, leafHash(leaf)).tree;
+      tree = appendLeaf(tree, leafHash(leaf)).tree;
       assert.equal(toHex(rootOf(tree)), ROOTS[at]);
     });
   });
@@ -69,7 +69,7 @@ describe('Merkle tree', () => {
         const trees = [EMPTY_TREE];
         const hashes: Uint8Array[] = [];
         for (const leaf of list) {
-          const next = appended(trees.at(-1) ?? EMPTY_TREE, leafHash(leaf));
+          const next = appendLeaf(trees.at(-1) ?? EMPTY_TREE, leafHash(leaf));
           trees.push(next.tree);
           hashes.push(...next.hashes);
         }
@@ -80,7 +80,7 @@ describe('Merkle tree', () => {
             tree,
           );
         });
-        assert.equal(hashes.length, hashCount(list.length));
+        assert.equal(hashes.length, storedHashCount(list.length));
       }),
       { numRuns: 60 },
     );
@@ -93,7 +93,7 @@ describe('Merkle tree', () => {
         const hashes: Uint8Array[] = [];
         let tree = EMPTY_TREE;
         for (const leaf of list) {
-          const next = appended(tree, leafHash(leaf));
+          const next = appendLeaf(tree, leafHash(leaf));
           tree = next.tree;
           hashes.push(...next.hashes);
         }
@@ -119,8 +119,8 @@ describe('Merkle tree', () => {
   });
 
   it('gives the way up with as many siblings as are left at each step', () => {
-    const tree = treeOf(LEAVES.map(leafHash));
-    const way = wayUp(leafHash(LEAVES[5] ?? new Uint8Array(0)), 5, 8, tree.path(5));
+    const tree = buildMerkleTree(LEAVES.map(leafHash));
+    const way = hashesUpToRoot(leafHash(LEAVES[5] ?? new Uint8Array(0)), 5, 8, tree.path(5));
     assert.deepEqual(
       way?.map(({ left, place }) => [left, place]),
       [

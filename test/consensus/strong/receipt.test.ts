@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { WnError } from '../../../src/core/errors.js';
 import { groupId } from '../../../src/consensus/strong/group.js';
-import { verifyReceipt, type Trust } from '../../../src/consensus/strong/receipt.js';
+import { verifyReceipt, type TrustRoot } from '../../../src/consensus/strong/receipt.js';
 import { decodeReceipt, encodeReceipt } from '../../../src/consensus/strong/receiptText.js';
 import type { Certificate, Proof, Receipt } from '../../../src/consensus/strong/types.js';
 import { A, ALICE, CREATOR, GENESIS, GROUP, memberKey, set, TestLog } from './fixtures.js';
 import { certify, grown, ledgerOn } from './ledgers.js';
 
-const GENESIS_TRUST: Trust = { from: 'workspace', ws: GENESIS.ws };
+const GENESIS_TRUST: TrustRoot = { from: 'workspace', ws: GENESIS.ws };
 
-function verdict(receipt: Receipt, trust: Trust = GENESIS_TRUST): string {
+function verdict(receipt: Receipt, trust: TrustRoot = GENESIS_TRUST): string {
   const result = verifyReceipt(receipt, trust);
   return result.ok ? 'holds' : result.fault;
 }
@@ -65,7 +65,7 @@ describe('receipts', () => {
     }
     const [joint] = made;
     assert.ok(joint !== undefined);
-    const pinned: Trust = {
+    const pinned: TrustRoot = {
       from: 'configuration',
       group: groupId('ab'.repeat(32)),
       configuration: joint,

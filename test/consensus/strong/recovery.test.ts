@@ -8,10 +8,10 @@ import { encodeRecovery } from '../../../src/consensus/strong/recovery.js';
 import { verifyReceipt } from '../../../src/consensus/strong/receipt.js';
 import { decodeReceipt, encodeReceipt } from '../../../src/consensus/strong/receiptText.js';
 import {
-  bringsRecovery,
-  lostEntries,
+  containsNewRecovery,
+  listLostEntries,
   recoverGroup,
-  successorIn,
+  prepareReplacementLedger,
   type OfferedRecords,
 } from '../../../src/consensus/ledger/succession.js';
 import type { Receipt } from '../../../src/consensus/strong/types.js';
@@ -52,7 +52,7 @@ const everything = async (ledger: Ledger, after = 0): Promise<readonly Uint8Arra
 
 /** Returns the new last index, or null if the offered ledger doesn't take precedence. */
 async function succeed(offered: OfferedRecords): Promise<number | null> {
-  const successor = await successorIn(offered);
+  const successor = await prepareReplacementLedger(offered);
   await successor?.put();
   return successor?.index ?? null;
 }
@@ -155,13 +155,13 @@ describe('a group that was recovered', () => {
     await recover(other);
     const after = other.head().index - 1;
     const records = await everything(other, after);
-    assert.equal(bringsRecovery(ledger, { after, records }), true);
-    assert.equal(bringsRecovery(other, { after, records }), false);
+    assert.equal(containsNewRecovery(ledger, { after, records }), true);
+    assert.equal(containsNewRecovery(other, { after, records }), false);
     const storage = disk.open();
     assert.equal(await succeed({ storage, genesis: GENESIS, after, records }), after + 1);
     const now = await reopened();
     assert.deepEqual(now.state.group, other.state.group);
-    const [lostHere] = await lostEntries(storage);
+    const [lostHere] = await listLostEntries(storage);
     assert.deepEqual([lostHere?.from, lostHere?.entries], [after + 1, 2]);
     assert.equal((await storage.list('strong/next')).length, 0);
     assert.equal(verdict(await now.receipt(1)), 'holds');
@@ -181,15 +181,15 @@ describe('a group that was recovered', () => {
       const data = encodeRecovery(place, made, key);
       const entry = { index: index + 1, term, type: 'recovery', data } as const;
       const records = [encodeLedgerRecord({ record: 'entry', entry })];
-      return bringsRecovery(ledger, { after: index, records });
+      return containsNewRecovery(ledger, { after: index, records });
     };
     assert.deepEqual([brings(creator, null), brings(recovery, CONTROL)], [true, true]);
     assert.deepEqual([brings(mallory, null), brings(creator, CONTROL)], [false, false]);
     await recover(other);
     const records = await everything(other, 3);
-    assert.equal(bringsRecovery(ledger, { after: 3, records }), true);
-    assert.equal(bringsRecovery(ledger, { after: 2, records }), false);
-    assert.equal(bringsRecovery(ledger, { after: index + 1, records }), false);
+    assert.equal(containsNewRecovery(ledger, { after: 3, records }), true);
+    assert.equal(containsNewRecovery(ledger, { after: 2, records }), false);
+    assert.equal(containsNewRecovery(ledger, { after: index + 1, records }), false);
   });
 
   it('of two recoveries follows the one of the recovery key, wherever it is heard of first', async () => {

@@ -8,11 +8,11 @@ import {
 import { WnError } from '../../../src/core/errors.js';
 import {
   STRONG_ACTIONS_MAX,
-  STRONG_CANDIDATES_MAX,
-  STRONG_EXPECTS_MAX,
+  CLAIM_CANDIDATES_MAX,
+  STRONG_EXPECTATIONS_MAX,
   STRONG_LEASE_MS_MAX,
   STRONG_LEASE_MS_MIN,
-  STRONG_PATH_BYTES_MAX,
+  STRONG_FIELD_PATH_BYTES_MAX,
   STRONG_REQUEST_BYTES_MAX,
 } from '../../../src/consensus/limits.js';
 import {
@@ -105,7 +105,7 @@ describe('strong requests', () => {
     [
       'expectations',
       [],
-      new Array<Expectation>(STRONG_EXPECTS_MAX).fill(EXPECTS[4] as Expectation),
+      new Array<Expectation>(STRONG_EXPECTATIONS_MAX).fill(EXPECTS[4] as Expectation),
     ],
   ] as const) {
     it(`have a bound of ${what}, and it is held`, () => {
@@ -118,7 +118,7 @@ describe('strong requests', () => {
   }
 
   for (const [what, good, bad] of [
-    ['candidates', STRONG_CANDIDATES_MAX, STRONG_CANDIDATES_MAX + 1],
+    ['candidates', CLAIM_CANDIDATES_MAX, CLAIM_CANDIDATES_MAX + 1],
     ['candidates', 1, 0],
   ] as const) {
     it(`claim one of ${good} ${what}, never of ${bad}`, () => {
@@ -143,8 +143,8 @@ describe('strong requests', () => {
   });
 
   it('name fields by paths of bounded size', () => {
-    encodeRequest(request(ALICE, [set(A, 1, ['é'.repeat(STRONG_PATH_BYTES_MAX / 2)])]));
-    const long = set(A, 1, ['é'.repeat(STRONG_PATH_BYTES_MAX / 2), 'x']);
+    encodeRequest(request(ALICE, [set(A, 1, ['é'.repeat(STRONG_FIELD_PATH_BYTES_MAX / 2)])]));
+    const long = set(A, 1, ['é'.repeat(STRONG_FIELD_PATH_BYTES_MAX / 2), 'x']);
     assert.throws(() => encodeRequest(request(ALICE, [long])), isInvalid);
   });
 

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { WnError } from '../../../src/core/errors.js';
 import { toHex } from '../../../src/core/bytes.js';
 import type { Action } from '../../../src/consensus/strong/types.js';
-import { groupOf } from '../../../src/consensus/strong/group.js';
+import { groupFromGenesis } from '../../../src/consensus/strong/group.js';
 import { decodeState, encodeState } from '../../../src/consensus/ledger/snapshot.js';
 import { A, add, ALICE, B, BOB, C, GENESIS, GROUP, set, TestLog } from './fixtures.js';
 
@@ -55,7 +55,7 @@ describe('snapshots of the strong state', () => {
       }),
       { numRuns: 500 },
     );
-    const other = groupOf({ ...GENESIS, ws: 'ab'.repeat(32) });
+    const other = groupFromGenesis({ ...GENESIS, ws: 'ab'.repeat(32) });
     assert.throws(() => decodeState(bytes, other), isInvalid);
     assert.throws(() => decodeState(Buffer.concat([bytes, bytes]), GROUP), isInvalid);
   });

@@ -3,14 +3,17 @@ import { readFileSync } from 'node:fs';
 import { fromHex, toHex } from '../../../src/core/bytes.js';
 import { decodeCanonical, encodeCanonical } from '../../../src/core/encoding/canonical.js';
 import {
-  certificateFault,
+  whyInvalidCertificate,
   decodeCertificate,
   encodeCertificate,
 } from '../../../src/consensus/strong/certificate.js';
-import { configurationHash, CONFIGURATION } from '../../../src/consensus/strong/configuration.js';
+import {
+  configurationHash,
+  CONFIGURATION_CODEC,
+} from '../../../src/consensus/strong/configuration.js';
 import { encodeLeaf } from '../../../src/consensus/strong/entry.js';
 import { evaluate, initialState } from '../../../src/consensus/strong/evaluate.js';
-import { founderOf, groupOf } from '../../../src/consensus/strong/group.js';
+import { founderOf, groupFromGenesis } from '../../../src/consensus/strong/group.js';
 import { rootOf } from '../../../src/consensus/strong/merkle.js';
 import { decodeOutcome, encodeOutcome } from '../../../src/consensus/strong/outcome.js';
 import { verifyReceipt } from '../../../src/consensus/strong/receipt.js';
@@ -47,14 +50,14 @@ interface Vectors {
 
 const file = new URL('../../vectors/strong.json', import.meta.url);
 const vectors = JSON.parse(readFileSync(file, 'utf8')) as Vectors;
-const GROUP = groupOf(vectors.genesis);
+const GROUP = groupFromGenesis(vectors.genesis);
 
 describe('strong commits, vectors', () => {
   it('the group and its first configuration follow from the genesis header', () => {
     const { header, ws, creator, seat } = vectors.genesis;
     assert.deepEqual(founderOf(fromHex(header)), { ws, creator, seat });
     assert.equal(GROUP.id, vectors.group);
-    const first = CONFIGURATION.decode(decodeCanonical(fromHex(vectors.configuration.bytes)));
+    const first = CONFIGURATION_CODEC.decode(decodeCanonical(fromHex(vectors.configuration.bytes)));
     assert.deepEqual(first, GROUP.first);
     assert.equal(toHex(configurationHash(first)), vectors.configuration.hash);
   });
@@ -98,7 +101,7 @@ describe('strong commits, vectors', () => {
   it('the last certificate holds under the configuration of the state', () => {
     const { configuration } = decodeState(fromHex(vectors.state), GROUP);
     const certificate = decodeCertificate(decodeCanonical(fromHex(vectors.certificate)));
-    assert.equal(certificateFault(GROUP.id, configuration, certificate), null);
+    assert.equal(whyInvalidCertificate(GROUP.id, configuration, certificate), null);
     assert.equal(toHex(encodeCanonical(encodeCertificate(certificate))), vectors.certificate);
   });
 

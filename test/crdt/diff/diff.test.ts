@@ -3,7 +3,12 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { DIFF_EDITS_MAX, DIFF_LINES_MAX } from '../../../src/core/limits.js';
 import { applyRuns } from '../../../src/crdt/text/buffer.js';
-import { diffLines, diffText, keptShare, similarity } from '../../../src/crdt/diff/diff.js';
+import {
+  unifiedDiffHunks,
+  diffToTextRuns,
+  fractionOfLinesKept,
+  lineSimilarity,
+} from '../../../src/crdt/diff/diff.js';
 import type { TextRun } from '../../../src/crdt/text/op.js';
 import { FUZZ_RUNS } from '../text/histories.js';
 
@@ -79,7 +84,7 @@ describe('diffText', () => {
   it('gives runs that lead from one text to the other', () => {
     fc.assert(
       fc.property(pairs, ({ before, after }) => {
-        assert.equal(applyRuns(before, diffText(before, after)), after);
+        assert.equal(applyRuns(before, diffToTextRuns(before, after)), after);
       }),
       runs,
     );
@@ -92,7 +97,7 @@ describe('diffText', () => {
         const now = boundaries(after);
         // Runs ascend, so the growth of the text so far gives a run's position in the old text.
         let grown = 0;
-        for (const [pos, what] of diffText(before, after)) {
+        for (const [pos, what] of diffToTextRuns(before, after)) {
           const [oldEnd, newEnd] =
             typeof what === 'string'
               ? [pos - grown, pos + [...what].length]
@@ -163,12 +168,12 @@ describe('diffText', () => {
       ['🇩🇪🇫🇷', '🇫🇷', [[0, 2]]],
     ];
     for (const [before, after, expected] of cases) {
-      assert.deepEqual(diffText(before, after), expected, `${before} → ${after}`);
+      assert.deepEqual(diffToTextRuns(before, after), expected, `${before} → ${after}`);
     }
   });
 
   it('keeps a line whole that stayed between two edits, however short it is', () => {
-    const runs = diffText('x\n', 'a line before it\nx and words behind it\n');
+    const runs = diffToTextRuns('x\n', 'a line before it\nx and words behind it\n');
     assert.deepEqual(runs, [
       [0, 'a line before it\n'],
       [18, ' and words behind it'],
@@ -176,14 +181,14 @@ describe('diffText', () => {
   });
 
   it('takes words whole that are there twice', () => {
-    assert.deepEqual(diffText('one two three', 'one two two three'), [[8, 'two ']]);
-    assert.deepEqual(diffText('one two two three', 'one two three'), [[8, 4]]);
-    assert.deepEqual(diffText('one two', 'one two two'), [[7, ' two']]);
-    assert.deepEqual(diffText('x one two three', 'y one two two three').at(-1), [10, 'two ']);
+    assert.deepEqual(diffToTextRuns('one two three', 'one two two three'), [[8, 'two ']]);
+    assert.deepEqual(diffToTextRuns('one two two three', 'one two three'), [[8, 4]]);
+    assert.deepEqual(diffToTextRuns('one two', 'one two two'), [[7, ' two']]);
+    assert.deepEqual(diffToTextRuns('x one two three', 'y one two two three').at(-1), [10, 'two ']);
   });
 
   it('does not mix two words that share letters', () => {
-    assert.deepEqual(diffText('(separate)', '(operating)'), [
+    assert.deepEqual(diffToTextRuns('(separate)', '(operating)'), [
       [1, 8],
       [1, 'operating'],
     ]);
@@ -192,16 +197,19 @@ describe('diffText', () => {
   it('keeps what is equal up to the bound of edits, and replaces the hunk past it', () => {
     // A long line whose letters alternate between kept and changed. No whole line is equal.
     const line = (pairs: number, changed: string) => `${'k'.repeat(9)}${changed}`.repeat(pairs);
-    const within = diffText(line(DIFF_EDITS_MAX / 2, 'x'), line(DIFF_EDITS_MAX / 2, 'y'));
+    const within = diffToTextRuns(line(DIFF_EDITS_MAX / 2, 'x'), line(DIFF_EDITS_MAX / 2, 'y'));
     assert.equal(within.length, DIFF_EDITS_MAX);
-    const past = diffText(line(DIFF_EDITS_MAX / 2 + 2, 'x'), line(DIFF_EDITS_MAX / 2 + 2, 'y'));
+    const past = diffToTextRuns(
+      line(DIFF_EDITS_MAX / 2 + 2, 'x'),
+      line(DIFF_EDITS_MAX / 2 + 2, 'y'),
+    );
     assert.equal(past.length, 2);
   });
 
   it('holds on to unique lines where too many others differ', () => {
     const before = `${unlike(DIFF_EDITS_MAX, 'a')}anchor\n${unlike(DIFF_EDITS_MAX, 'b')}`;
     const after = `${unlike(DIFF_EDITS_MAX, 'c')}anchor\n${unlike(DIFF_EDITS_MAX, 'd')}`;
-    const result = diffText(before, after);
+    const result = diffToTextRuns(before, after);
     assert.equal(applyRuns(before, result), after);
     assert.ok(result.every(([, what]) => typeof what !== 'string' || !what.includes('anchor')));
   });
@@ -211,7 +219,7 @@ describe('diffText', () => {
     const lines = (count: number, from: string) =>
       `${unlike(DIFF_EDITS_MAX, from)}keep\n${unlike(count - DIFF_EDITS_MAX - 1, from)}`;
     for (const count of [DIFF_LINES_MAX, DIFF_LINES_MAX + 1]) {
-      const runs = diffText(lines(count, 'a'), lines(count - 1, 'b'));
+      const runs = diffToTextRuns(lines(count, 'a'), lines(count - 1, 'b'));
       const isKept = runs.every(([, what]) => typeof what === 'number' || !what.includes('keep'));
       assert.equal(isKept, count === DIFF_LINES_MAX, `${count} lines`);
     }
@@ -220,7 +228,7 @@ describe('diffText', () => {
   it('keeps the rest of each line where all lines changed', () => {
     const before = unlike(DIFF_EDITS_MAX, 'line');
     const after = before.replaceAll('line', '  line');
-    const runs = diffText(before, after);
+    const runs = diffToTextRuns(before, after);
     assert.equal(applyRuns(before, runs), after);
     assert.equal(runs.length, DIFF_EDITS_MAX);
     assert.ok(runs.every(([, what]) => what === '  '));
@@ -234,7 +242,7 @@ describe('diffLines', () => {
         const source = before.match(/[^\n]*\n|[^\n]+/g) ?? [];
         const result: string[] = [];
         let at = 0;
-        for (const hunk of diffLines(before, after)) {
+        for (const hunk of unifiedDiffHunks(before, after)) {
           const start = hunk.oldStart - (hunk.oldLines > 0 ? 1 : 0);
           result.push(...source.slice(at, start));
           assert.equal(result.length, hunk.newStart - (hunk.newLines > 0 ? 1 : 0));
@@ -258,11 +266,11 @@ describe('diffLines', () => {
   it('counts and joins hunks as diff -u does', () => {
     const before = Array.from({ length: 20 }, (_, i) => `${i + 1}\n`).join('');
     const after = before.replace('3\n', 'three\n').replace('10\n', '').replace('20\n', '20');
-    const heads = diffLines(before, after).map(
+    const heads = unifiedDiffHunks(before, after).map(
       (hunk) => `-${hunk.oldStart},${hunk.oldLines} +${hunk.newStart},${hunk.newLines}`,
     );
     assert.deepEqual(heads, ['-1,13 +1,12', '-17,4 +16,4']);
-    assert.deepEqual(diffLines('', 'a\nb'), [
+    assert.deepEqual(unifiedDiffHunks('', 'a\nb'), [
       {
         oldStart: 0,
         oldLines: 0,
@@ -276,20 +284,20 @@ describe('diffLines', () => {
 
 describe('similarity', () => {
   it('is the share of bytes in common lines', () => {
-    assert.equal(similarity('', ''), 1);
-    assert.equal(similarity('a\n', ''), 0);
-    assert.equal(similarity('a\nb\n', 'b\na\n'), 1);
-    assert.equal(similarity('aaa\nbbb\n', 'aaa\nccc\n'), 0.5);
-    assert.equal(similarity('aaa\n', 'aaa\naaa\n'), 0.5);
-    assert.equal(similarity('漢字\nab\n', '漢字\n'), 0.7);
+    assert.equal(lineSimilarity('', ''), 1);
+    assert.equal(lineSimilarity('a\n', ''), 0);
+    assert.equal(lineSimilarity('a\nb\n', 'b\na\n'), 1);
+    assert.equal(lineSimilarity('aaa\nbbb\n', 'aaa\nccc\n'), 0.5);
+    assert.equal(lineSimilarity('aaa\n', 'aaa\naaa\n'), 0.5);
+    assert.equal(lineSimilarity('漢字\nab\n', '漢字\n'), 0.7);
   });
 });
 
 describe('keptShare', () => {
   it('is the share of a text that another still has, whatever was added', () => {
-    assert.equal(keptShare('', 'a\n'), 0);
-    assert.equal(keptShare('a\n', ''), 0);
-    assert.equal(keptShare('aaa', 'aaa\nbbb\nccc'), 1);
-    assert.equal(keptShare('aaa\nbbb\n', 'aaa\nccc\n'), 0.5);
+    assert.equal(fractionOfLinesKept('', 'a\n'), 0);
+    assert.equal(fractionOfLinesKept('a\n', ''), 0);
+    assert.equal(fractionOfLinesKept('aaa', 'aaa\nbbb\nccc'), 1);
+    assert.equal(fractionOfLinesKept('aaa\nbbb\n', 'aaa\nccc\n'), 0.5);
   });
 });

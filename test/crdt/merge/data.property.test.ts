@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { getStaticTOMLValue, parseTOML } from 'toml-eslint-parser';
 import { parse as parseYaml, stringify } from 'yaml';
 import { mergeData } from '../../../src/crdt/merge/mergeData.js';
-import type { Clash, Merged } from '../../../src/crdt/merge/merged.js';
+import type { Clash, TextMergeResult } from '../../../src/crdt/merge/merged.js';
 import { printToml } from './printToml.js';
 import { textsIn, unordered, versions, type Data } from './data.js';
 import { rounds } from '../../support/seed.js';
@@ -59,7 +59,7 @@ for (const { path, printers, parse: read } of FORMATS) {
       ] as const,
     }));
 
-  const merge = (base: string, earlier: string, later: string): Merged => {
+  const merge = (base: string, earlier: string, later: string): TextMergeResult => {
     const merged = mergeData(path, base, earlier, later);
     // If only one side still writes a list as tables, the merge is done by lines.
     fc.pre(merged !== null || path !== 'tables.toml');
@@ -67,7 +67,7 @@ for (const { path, printers, parse: read } of FORMATS) {
     return merged;
   };
 
-  const withLost = ({ text }: Merged, clashes: readonly Clash[]): string =>
+  const withLost = ({ text }: TextMergeResult, clashes: readonly Clash[]): string =>
     clashes.reduceRight(
       (result, { range: [start, end], lost }) => result.slice(0, start) + lost + result.slice(end),
       text,

@@ -4,8 +4,8 @@ import { createRequire } from 'node:module';
 import { WnError } from '../../../src/core/errors.js';
 import type { DiamondTypes } from '../../../src/crdt/text/diamond.js';
 import { TextDocument } from '../../../src/crdt/text/document.js';
-import { MALFORMED } from '../../../src/crdt/text/merged.js';
-import type { Head, TextRun, TextOp } from '../../../src/crdt/text/op.js';
+import { MALFORMED_OP_REASONS } from '../../../src/crdt/text/merged.js';
+import type { TextOpId, TextRun, TextOp } from '../../../src/crdt/text/op.js';
 
 const require = createRequire(import.meta.url);
 const diamondTypes = () => require('diamond-types-node') as DiamondTypes;
@@ -15,7 +15,7 @@ const A = 'a'.repeat(32);
 const B = 'b'.repeat(32);
 const C = 'c'.repeat(32);
 
-function op(log: string, seq: number, base: readonly Head[], ...runs: TextRun[]): TextOp {
+function op(log: string, seq: number, base: readonly TextOpId[], ...runs: TextRun[]): TextOp {
   return { log, seq, index: 0, base, runs, live: true };
 }
 
@@ -358,15 +358,23 @@ describe('TextDocument, dead ops', () => {
 describe('TextDocument, malformed ops', () => {
   const root = op(A, 1, [], [0, 'a🙂']);
   const refused: [string, TextOp, string][] = [
-    ['an insertion behind the end', op(B, 1, [root], [0, 'x'], [4, 'y']), MALFORMED.range],
-    ['a deletion past the end', op(B, 1, [root], [1, 2]), MALFORMED.range],
-    ['a position below zero', op(B, 1, [root], [-1, 'x']), MALFORMED.runs],
-    ['a huge position', op(B, 1, [root], [2 ** 32 + 1, 'x']), MALFORMED.range],
-    ['a position that is no integer', op(B, 1, [root], [0.5, 'x']), MALFORMED.runs],
-    ['an empty insertion', op(B, 1, [root], [0, '']), MALFORMED.runs],
-    ['a deletion of nothing', op(B, 1, [root], [0, 0]), MALFORMED.runs],
-    ['half a surrogate pair', op(B, 1, [root], [0, '\ud83d']), MALFORMED.runs],
-    ['an unknown base', op(B, 1, [root, { log: C, seq: 1, index: 0 }], [0, 'x']), MALFORMED.base],
+    [
+      'an insertion behind the end',
+      op(B, 1, [root], [0, 'x'], [4, 'y']),
+      MALFORMED_OP_REASONS.range,
+    ],
+    ['a deletion past the end', op(B, 1, [root], [1, 2]), MALFORMED_OP_REASONS.range],
+    ['a position below zero', op(B, 1, [root], [-1, 'x']), MALFORMED_OP_REASONS.runs],
+    ['a huge position', op(B, 1, [root], [2 ** 32 + 1, 'x']), MALFORMED_OP_REASONS.range],
+    ['a position that is no integer', op(B, 1, [root], [0.5, 'x']), MALFORMED_OP_REASONS.runs],
+    ['an empty insertion', op(B, 1, [root], [0, '']), MALFORMED_OP_REASONS.runs],
+    ['a deletion of nothing', op(B, 1, [root], [0, 0]), MALFORMED_OP_REASONS.runs],
+    ['half a surrogate pair', op(B, 1, [root], [0, '\ud83d']), MALFORMED_OP_REASONS.runs],
+    [
+      'an unknown base',
+      op(B, 1, [root, { log: C, seq: 1, index: 0 }], [0, 'x']),
+      MALFORMED_OP_REASONS.base,
+    ],
   ];
 
   for (const [name, change, why] of refused) {
@@ -399,7 +407,7 @@ describe('TextDocument, malformed ops', () => {
       assert.deepEqual(document.add(op(A, 3, [a, b], [2, '!'])), { ok: true });
       assert.deepEqual(document.add(op(B, 2, [a, b], [3, '?'])), {
         ok: false,
-        why: MALFORMED.range,
+        why: MALFORMED_OP_REASONS.range,
       });
       assert.equal(document.text(), 'af!');
       document.free();
@@ -414,7 +422,7 @@ describe('TextDocument, malformed ops', () => {
     for (const change of [text, gone, again]) assert.deepEqual(document.add(change), { ok: true });
     assert.equal(document.text(), '');
     const added = document.add(op(A, 3, [again], [1, 'x']));
-    assert.deepEqual(added, { ok: false, why: MALFORMED.range });
+    assert.deepEqual(added, { ok: false, why: MALFORMED_OP_REASONS.range });
     assert.deepEqual(document.add(op(A, 4, [again], [0, 'x'])), { ok: true });
     assert.equal(document.text(), 'x');
   });

@@ -4,7 +4,7 @@
  */
 import fc from 'fast-check';
 import { keyOf, NaiveText } from './naive.js';
-import type { Head, TextRun, TextOp } from '../../../src/crdt/text/op.js';
+import type { TextOpId, TextRun, TextOp } from '../../../src/crdt/text/op.js';
 
 export const FUZZ_RUNS = Number(process.env['FUZZ'] ?? 40);
 
@@ -84,7 +84,7 @@ export function arrivals({ ops }: History, picks: readonly number[]): TextOp[] {
     const ready = waiting.filter((op) => {
       const isFirst = !logs.has(op.log);
       logs.add(op.log);
-      const missing = (head: Head) => written.has(keyOf(head)) && !arrived.has(keyOf(head));
+      const missing = (head: TextOpId) => written.has(keyOf(head)) && !arrived.has(keyOf(head));
       return isFirst && !op.base.some(missing);
     });
     const pick = picks[order.length % Math.max(1, picks.length)] ?? 0;
@@ -107,7 +107,7 @@ function play(steps: readonly Step[], isLive: (op: number) => boolean): History 
   const ops: TextOp[] = [];
   // The ops that each device knows, and its earlier heads.
   const known = LOGS.map(() => new Set<string>());
-  const stale: (readonly Head[])[] = LOGS.map(() => []);
+  const stale: (readonly TextOpId[])[] = LOGS.map(() => []);
   const headsAt = (device: number) => {
     const keys = known[device]!;
     const based = new Set(
@@ -133,7 +133,7 @@ function play(steps: readonly Step[], isLive: (op: number) => boolean): History 
 function draft(
   { device, action, a, b, text }: Step,
   heads: readonly TextOp[],
-  stale: readonly Head[],
+  stale: readonly TextOpId[],
   model: NaiveText,
   ops: readonly TextOp[],
   live: boolean,

@@ -2,7 +2,7 @@
  * The independent model, with one object for each code point. Every answer is computed from sets of
  * ops. The model repeats the product's rule for ordering concurrent insertions, item by item.
  */
-import { compareHeads, type Head, type TextOp } from '../../../src/crdt/text/op.js';
+import { compareTextOpIds, type TextOpId, type TextOp } from '../../../src/crdt/text/op.js';
 
 interface Item {
   readonly op: string;
@@ -16,7 +16,7 @@ export interface NaiveOp {
   readonly isMalformed: boolean;
 }
 
-export const keyOf = (head: Head) => `${head.log}/${head.seq}/${head.index}`;
+export const keyOf = (head: TextOpId) => `${head.log}/${head.seq}/${head.index}`;
 
 export class NaiveText {
   readonly ops = new Map<string, NaiveOp>();
@@ -25,7 +25,7 @@ export class NaiveText {
   readonly #deleted = new Map<string, Set<Item>>();
 
   /** Keys of the ops at some heads and before them. Skips unknown ones. */
-  past(heads: readonly Head[]): Set<string> {
+  past(heads: readonly TextOpId[]): Set<string> {
     const known = heads.map(keyOf).filter((key) => this.ops.has(key));
     return new Set(known.flatMap((key) => [key, ...this.#pasts.get(key)!]));
   }
@@ -99,7 +99,7 @@ export class NaiveText {
       const other = items[i]!;
       if (at(other.left, -1) < start - 1) break;
       if (other.left === left) {
-        const isFirst = compareHeads(op, this.ops.get(other.op)!.op) < 0;
+        const isFirst = compareTextOpIds(op, this.ops.get(other.op)!.op) < 0;
         if (other.right === right && isFirst) break;
         isScanning = at(other.right, items.length) < at(right, items.length);
       }

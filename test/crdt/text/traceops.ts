@@ -1,5 +1,5 @@
 /** Recorded editing sessions, converted to ops of one document without commits. */
-import type { Head, TextRun, TextOp } from '../../../src/crdt/text/op.js';
+import type { TextOpId, TextRun, TextOp } from '../../../src/crdt/text/op.js';
 import type { Trace, Transaction } from '../../support/traces.js';
 
 /** In the order of agents: if two insert at the same position, the smaller one comes first. */
@@ -10,7 +10,7 @@ export function logOf(agent: number): string {
 /** Makes an op for each transaction. Without parents, the op is based on the previous one. */
 export function opsOf(trace: Trace): TextOp[] {
   const ops: TextOp[] = [];
-  const headOf = (txn: number): Head => ops[txn]!;
+  const headOf = (txn: number): TextOpId => ops[txn]!;
   trace.txns.forEach((txn, i) => {
     const { parents, agent = 0 } = txn;
     ops.push({

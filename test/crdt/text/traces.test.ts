@@ -7,7 +7,7 @@ import { createRequire } from 'node:module';
 import { TextBuffer } from '../../../src/crdt/text/buffer.js';
 import type { DiamondTypes } from '../../../src/crdt/text/diamond.js';
 import { TextDocument } from '../../../src/crdt/text/document.js';
-import { MergedText } from '../../../src/crdt/text/merged.js';
+import { ConcurrentText } from '../../../src/crdt/text/merged.js';
 import type { TextOp } from '../../../src/crdt/text/op.js';
 import { NO_REFERENCE_DATA, skip } from '../../support/skip.js';
 import { loadTrace, traceNames } from '../../support/traces.js';
@@ -91,7 +91,7 @@ describe('editing traces', function () {
 
       for (const engine of ['Diamond Types', 'the walker']) {
         it(`ends as recorded, by ${engine}`, () => {
-          const text = new MergedText(engine === 'the walker' ? undefined : diamondTypes(), '');
+          const text = new ConcurrentText(engine === 'the walker' ? undefined : diamondTypes(), '');
           for (const op of trace.ops) text.add(op);
           assert.equal(text.text(), trace.endContent);
           text.free();

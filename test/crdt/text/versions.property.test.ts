@@ -4,9 +4,9 @@
  * histories, and MERGE_SEED=7 runs a single one.
  */
 import assert from 'node:assert/strict';
-import { diffText } from '../../../src/crdt/diff/diff.js';
+import { diffToTextRuns } from '../../../src/crdt/diff/diff.js';
 import { TextDocument } from '../../../src/crdt/text/document.js';
-import { sameOp, type Head, type TextOp } from '../../../src/crdt/text/op.js';
+import { sameTextOpId, type TextOpId, type TextOp } from '../../../src/crdt/text/op.js';
 import { Seeded } from '../../sim/random.js';
 
 const RUNS = Number(process.env['MERGE_RUNS'] ?? 150);
@@ -31,7 +31,7 @@ const START_JSON = JSON.stringify(
 
 /** A saved change: the text that its author saw, and the text that he saved. */
 interface Save {
-  readonly head: Head;
+  readonly head: TextOpId;
   readonly before: string;
   readonly after: string;
   /** Text listed as lost in a clash, before and after the change. */
@@ -53,7 +53,7 @@ class Device {
   }
 
   add(op: TextOp): void {
-    if (this.ops.some((known) => sameOp(known, op))) return;
+    if (this.ops.some((known) => sameTextOpId(known, op))) return;
     this.ops.push(op);
     assert.deepEqual(this.document.add(op), { ok: true });
   }
@@ -69,7 +69,7 @@ class Device {
     const [before, lostBefore] = [this.document.text(), this.lost];
     if (text === before) return;
     let base = this.document.heads();
-    const { settling, runs } = this.document.edited(base, diffText(before, text));
+    const { settling, runs } = this.document.edited(base, diffToTextRuns(before, text));
     for (const [at, part] of [settling, runs].entries()) {
       if (part.length === 0) continue;
       const head = { log: this.log, seq: Number(time), index: at };

@@ -1,7 +1,7 @@
 /** Compares the buffer tree of commit ids with a plain list. */
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { CommitIds } from '../../../src/repo/index/ids.js';
+import { CommitIdIndex } from '../../../src/repo/index/ids.js';
 import { Tables } from '../../../src/repo/index/tables.js';
 import { SimKeyValue } from '../../sim/keyvalue.js';
 
@@ -13,7 +13,7 @@ function idOf(salt: number): string {
  * The seqs of ids that really begin with `digits`, ascending. The index only stores the first
  * digits.
  */
-function seqsOf(ids: CommitIds, digits: string): readonly number[] {
+function seqsOf(ids: CommitIdIndex, digits: string): readonly number[] {
   const found = [...ids.startingWith(digits)].filter(({ seq }) => idOf(seq).startsWith(digits));
   return found.map(({ seq }) => seq).sort((a, b) => a - b);
 }
@@ -21,7 +21,7 @@ function seqsOf(ids: CommitIds, digits: string): readonly number[] {
 describe('repo/index/ids', () => {
   it('finds by every beginning what a list would, saved or not, many at a time or one', () => {
     const tables = new Tables(new SimKeyValue());
-    const ids = new CommitIds(tables);
+    const ids = new CommitIdIndex(tables);
     const count = 20_000;
     const all = Array.from({ length: count }, (_, seq) => idOf(seq));
     for (const [seq, id] of all.entries()) {
@@ -45,7 +45,7 @@ describe('repo/index/ids', () => {
 
   it('keeps ids apart whose first digits are the same', () => {
     const tables = new Tables(new SimKeyValue());
-    const ids = new CommitIds(tables);
+    const ids = new CommitIdIndex(tables);
     const alike = Array.from(
       { length: 600 },
       (_, seq) => `abcdef01${seq.toString(16).padStart(56, '0')}`,
@@ -58,7 +58,7 @@ describe('repo/index/ids', () => {
   });
 
   it('forgets what was not saved', () => {
-    const ids = new CommitIds(new Tables(new SimKeyValue()));
+    const ids = new CommitIdIndex(new Tables(new SimKeyValue()));
     ids.note(idOf(1), { log: 1, seq: 1 });
     ids.discard();
     assert.deepEqual(seqsOf(ids, idOf(1)), []);

@@ -1,7 +1,7 @@
 /** Finds the children of a folder by name, while they aren't written to the index yet. */
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { PRESENT } from '../../../src/repo/index/records.js';
+import { PRESENCE_MARKER } from '../../../src/repo/index/records.js';
 import { key, Tables } from '../../../src/repo/index/tables.js';
 import { SimKeyValue } from '../../sim/keyvalue.js';
 
@@ -25,7 +25,7 @@ describe('repo/index/tables', () => {
       for (const { does, parent, name, node } of steps) {
         const at = key.child(id(parent), name, id(node));
         if (does === 'flush') tables.flush();
-        else if (does === 'put') tables.put(at, PRESENT);
+        else if (does === 'put') tables.put(at, PRESENCE_MARKER);
         else tables.remove(at);
         if (does === 'put') model.add(at);
         if (does === 'remove') model.delete(at);
@@ -45,7 +45,7 @@ describe('repo/index/tables', () => {
     const tables = new Tables(new SimKeyValue());
     for (let number = 0; number < 50_000; number++) {
       assert.deepEqual(keysWith(tables, key.childrenNamed(id(0), `${number}.md`)), []);
-      tables.put(key.child(id(0), `${number}.md`, id(number)), PRESENT);
+      tables.put(key.child(id(0), `${number}.md`, id(number)), PRESENCE_MARKER);
     }
   });
 });

@@ -2,13 +2,17 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { Tables } from '../../../src/repo/index/tables.js';
-import { TouchLog, touchesOf, type Touch } from '../../../src/repo/index/touches.js';
+import {
+  NodeOpIndexWriter,
+  opRefsOfNode,
+  type NodeOpRef,
+} from '../../../src/repo/index/touches.js';
 import { SimKeyValue } from '../../sim/keyvalue.js';
 
 const NODES = ['0a'.repeat(16), '0b'.repeat(16)] as const;
 const START = 1_790_000_000_000n << 16n;
 
-function inOrder(touches: readonly Touch[]): readonly Touch[] {
+function inOrder(touches: readonly NodeOpRef[]): readonly NodeOpRef[] {
   return [...touches].sort((a, b) =>
     a.time === b.time ? a.log - b.log : a.time < b.time ? -1 : 1,
   );
@@ -27,8 +31,8 @@ describe('repo/index/touches', () => {
     fc.assert(
       fc.property(fc.array(STEP, { maxLength: 200 }), (steps) => {
         const tables = new Tables(new SimKeyValue());
-        const log = new TouchLog(tables);
-        const model = new Map<string, Touch[]>(NODES.map((node) => [node, []]));
+        const log = new NodeOpIndexWriter(tables);
+        const model = new Map<string, NodeOpRef[]>(NODES.map((node) => [node, []]));
         steps.forEach((step, index) => {
           if (step === 'flush') return tables.flush();
           // Different clocks: times increase within each log, but differ between logs.
@@ -38,7 +42,7 @@ describe('repo/index/touches', () => {
           model.get(step.node)?.push(touch);
         });
         for (const node of NODES) {
-          assert.deepEqual(touchesOf(tables, node), inOrder(model.get(node) ?? []));
+          assert.deepEqual(opRefsOfNode(tables, node), inOrder(model.get(node) ?? []));
         }
       }),
     );
@@ -47,7 +51,7 @@ describe('repo/index/touches', () => {
   it('fill more runs than one, each of a bounded size', () => {
     const store = new SimKeyValue();
     const tables = new Tables(store);
-    const log = new TouchLog(tables);
+    const log = new NodeOpIndexWriter(tables);
     const touches = Array.from({ length: 1_000 }, (_, seq) => ({
       time: START + BigInt(seq),
       log: 1,
@@ -58,12 +62,12 @@ describe('repo/index/touches', () => {
     const pairs = [...store.range({ from: Uint8Array.of(0), to: Uint8Array.of(255) })];
     assert.equal(pairs.length, Math.ceil(1_000 / 64));
     assert.ok(pairs.every(([, run]) => run.byteLength <= 64 * 14));
-    assert.deepEqual(touchesOf(tables, NODES[0]), touches);
+    assert.deepEqual(opRefsOfNode(tables, NODES[0]), touches);
   });
 
   it('of a log that stamps backwards replace none that are there', () => {
     const tables = new Tables(new SimKeyValue());
-    const log = new TouchLog(tables);
+    const log = new NodeOpIndexWriter(tables);
     const first = { time: START, log: 1, seq: 0 };
     const second = { time: START + 1n, log: 1, seq: 1 };
     const again = { time: START, log: 1, seq: 2 };
@@ -71,16 +75,16 @@ describe('repo/index/touches', () => {
     log.add(NODES[0], second);
     tables.flush();
     log.add(NODES[0], again);
-    assert.deepEqual(touchesOf(tables, NODES[0]), [first, again, second]);
+    assert.deepEqual(opRefsOfNode(tables, NODES[0]), [first, again, second]);
   });
 
   it('that were discarded are forgotten', () => {
     const tables = new Tables(new SimKeyValue());
-    const log = new TouchLog(tables);
+    const log = new NodeOpIndexWriter(tables);
     log.add(NODES[0], { time: START, log: 1, seq: 0 });
     tables.discard();
     const kept = { time: START + 1n, log: 1, seq: 1 };
     log.add(NODES[0], kept);
-    assert.deepEqual(touchesOf(tables, NODES[0]), [kept]);
+    assert.deepEqual(opRefsOfNode(tables, NODES[0]), [kept]);
   });
 });

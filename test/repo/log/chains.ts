@@ -12,8 +12,8 @@ import type { Op } from '../../../src/core/model/op.js';
 import type { LogStore } from '../../../src/repo/log/store.js';
 import type { ScanItem, LogScanOptions } from '../../../src/repo/log/scan.js';
 import {
-  endOf,
-  placeAfter,
+  offsetAfterRecord,
+  nextFramePosition,
   type LogKey,
   type LogOffset,
   type RecordPosition,
@@ -54,7 +54,9 @@ export class Chain {
     this.payloads.length = count;
     const last = this.commits.at(-1);
     this.place =
-      last === undefined ? this.start : placeAfter(last, { ...this.start, seq: last.header.seq });
+      last === undefined
+        ? this.start
+        : nextFramePosition(last, { ...this.start, seq: last.header.seq });
   }
 
   private add(text: string): void {
@@ -70,7 +72,7 @@ export class Chain {
     const commit = { ...unsigned, sig };
     this.commits.push(commit);
     this.payloads.push(encodePayload(commit, place));
-    this.place = placeAfter(commit, place);
+    this.place = nextFramePosition(commit, place);
   }
 }
 
@@ -104,7 +106,7 @@ export async function append(
     let next = place;
     for (const payload of payloads) {
       own.push(log.add(payload, next));
-      next = placeAfter(decodePayload(payload, next), next);
+      next = nextFramePosition(decodePayload(payload, next), next);
     }
     positions.push(own);
   }
@@ -116,7 +118,7 @@ export async function append(
 export function lastEnd(positions: readonly RecordPosition[]): LogOffset {
   const last = positions.at(-1);
   if (last === undefined) throw new Error('no positions');
-  return endOf(last);
+  return offsetAfterRecord(last);
 }
 
 export async function scanAll(

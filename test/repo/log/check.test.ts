@@ -3,7 +3,7 @@ import { LOG_PROBLEMS_MAX } from '../../../src/core/limits.js';
 import { encodeRecord } from '../../../src/core/model/frame.js';
 import { nodeDeflate } from '../../../src/node/deflate.js';
 import { checkLogs, type CheckOptions } from '../../../src/repo/log/check.js';
-import { encodeSegment, placeAfter, segmentPath } from '../../../src/repo/log/segment.js';
+import { encodeSegment, nextFramePosition, segmentPath } from '../../../src/repo/log/segment.js';
 import { LogStore } from '../../../src/repo/log/store.js';
 import { Chain, lastEnd, write, WORKSPACE } from './chains.js';
 import { MemoryStorage } from './storage.js';
@@ -49,7 +49,7 @@ describe('log check', () => {
     const storage = new MemoryStorage();
     const chain = await threeSegments(storage);
     const file = segmentPath(chain.key, 4, 'tail');
-    const place = { ...placeAfter(chain.commits[3]!, { ...chain.place, seq: 3 }) };
+    const place = { ...nextFramePosition(chain.commits[3]!, { ...chain.place, seq: 3 }) };
     const forged = { ...place, prev: 'dd'.repeat(32) };
     storage.files.set(file, encodeSegment(forged, chain.payloads.slice(4)));
     const { problems, commits } = await checkLogs(open(storage), OPTIONS);

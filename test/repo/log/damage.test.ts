@@ -11,7 +11,7 @@ import { checkLogs } from '../../../src/repo/log/check.js';
 import type { ScanItem } from '../../../src/repo/log/scan.js';
 import {
   segmentPath,
-  STREAM_BYTES_MAX,
+  SEGMENT_STREAM_BYTES_MAX,
   type LogOffset,
   type RecordPosition,
 } from '../../../src/repo/log/segment.js';
@@ -239,10 +239,10 @@ describe('log store: damage', function () {
 
   it('calls a file damaged that is longer than a segment can be', async () => {
     const log = await tail();
-    const bytes = Buffer.concat([log.bytes, new Uint8Array(STREAM_BYTES_MAX)]);
+    const bytes = Buffer.concat([log.bytes, new Uint8Array(SEGMENT_STREAM_BYTES_MAX)]);
     const store = new LogStore(new MemoryStorage(new Map([[log.file, bytes]])), nodeDeflate);
     assert.deepEqual(brief(await scanAll(store, log.chain.key)).slice(3), [
-      `damage ${STREAM_BYTES_MAX} the file is longer than a segment can be`,
+      `damage ${SEGMENT_STREAM_BYTES_MAX} the file is longer than a segment can be`,
     ]);
   });
 

@@ -5,11 +5,11 @@ import { encodeRecord } from '../../../src/core/model/frame.js';
 import { encodeCanonical } from '../../../src/core/encoding/canonical.js';
 import { SEALED_BLOCK_BYTES, SEALED_HEAD_BYTES_MAX } from '../../../src/core/limits.js';
 import { nodeDeflate } from '../../../src/node/deflate.js';
-import { encodeSealed, readSealedHead, unseal } from '../../../src/repo/log/sealed.js';
+import { encodeSealed, readSealedSegmentHeader, unseal } from '../../../src/repo/log/sealed.js';
 import {
   encodeSegment,
   segmentPath,
-  STREAM_BYTES_MAX,
+  SEGMENT_STREAM_BYTES_MAX,
   type RecordPosition,
 } from '../../../src/repo/log/segment.js';
 import { LogStore } from '../../../src/repo/log/store.js';
@@ -219,15 +219,17 @@ describe('sealed segments', () => {
   const place = new Chain(1).place;
 
   it('have a table that fits its bound at the longest stream', async () => {
-    const stream = new Uint8Array(STREAM_BYTES_MAX);
+    const stream = new Uint8Array(SEGMENT_STREAM_BYTES_MAX);
     crypto.getRandomValues(stream.subarray(0, 65_536));
     for (let at = 65_536; at < stream.byteLength; at += 65_536) stream.copyWithin(at, 0, 65_536);
     const file = await encodeSealed(stream, 2 ** 32, nodeDeflate);
-    const head = readSealedHead(file.subarray(0, SEALED_HEAD_BYTES_MAX));
-    assert.equal(head?.streamBytes, STREAM_BYTES_MAX);
-    assert.equal(head.blocks.length, Math.ceil(STREAM_BYTES_MAX / SEALED_BLOCK_BYTES));
+    const head = readSealedSegmentHeader(file.subarray(0, SEALED_HEAD_BYTES_MAX));
+    assert.equal(head?.streamBytes, SEGMENT_STREAM_BYTES_MAX);
+    assert.equal(head.blocks.length, Math.ceil(SEGMENT_STREAM_BYTES_MAX / SEALED_BLOCK_BYTES));
     assert.ok(Buffer.from(unseal(file, nodeDeflate).stream).equals(stream));
-    await assert.rejects(encodeSealed(new Uint8Array(STREAM_BYTES_MAX + 1), 1, nodeDeflate));
+    await assert.rejects(
+      encodeSealed(new Uint8Array(SEGMENT_STREAM_BYTES_MAX + 1), 1, nodeDeflate),
+    );
   });
 
   it('notice bits that inflating ignores', async () => {
@@ -240,11 +242,15 @@ describe('sealed segments', () => {
   it('refuse heads beyond their bounds before anything is read or inflated', () => {
     const head = (value: Parameters<typeof encodeCanonical>[0]): Uint8Array =>
       Buffer.concat([utf8('wnsegz1\n'), encodeRecord(encodeCanonical(value))]);
-    assert.notEqual(readSealedHead(head([9, 1, [[5, 0]]])), null);
-    assert.equal(readSealedHead(head([0, 0, []])), null, 'an empty stream');
-    assert.equal(readSealedHead(head([STREAM_BYTES_MAX + 1, 1, []])), null, 'too long');
+    assert.notEqual(readSealedSegmentHeader(head([9, 1, [[5, 0]]])), null);
+    assert.equal(readSealedSegmentHeader(head([0, 0, []])), null, 'an empty stream');
     assert.equal(
-      readSealedHead(
+      readSealedSegmentHeader(head([SEGMENT_STREAM_BYTES_MAX + 1, 1, []])),
+      null,
+      'too long',
+    );
+    assert.equal(
+      readSealedSegmentHeader(
         head([
           9,
           1,
@@ -257,9 +263,9 @@ describe('sealed segments', () => {
       null,
       'a block too many',
     );
-    assert.equal(readSealedHead(head([9, 1, [[70_000, 0]]])), null, 'a block too long');
-    assert.equal(readSealedHead(head([9, 1, [[-5, 0]]])), null, 'a negative length');
-    assert.equal(readSealedHead(head([9, 1])), null, 'no table');
+    assert.equal(readSealedSegmentHeader(head([9, 1, [[70_000, 0]]])), null, 'a block too long');
+    assert.equal(readSealedSegmentHeader(head([9, 1, [[-5, 0]]])), null, 'a negative length');
+    assert.equal(readSealedSegmentHeader(head([9, 1])), null, 'no table');
   });
 
   it('do not let a bomb grow beyond its declared block', async () => {

@@ -14,7 +14,7 @@ import {
   encodeSegment,
   encodeSegmentHeader,
   isBefore,
-  placeAfter,
+  nextFramePosition,
   readSegmentHeader,
   segmentPath,
   type RecordPosition,
@@ -171,7 +171,7 @@ describe('log store: appending and reading', () => {
     let place = batch.place;
     for (const [index, payload] of batch.payloads.entries()) {
       log.add(payload, place);
-      place = placeAfter(chain.commits[index]!, place);
+      place = nextFramePosition(chain.commits[index]!, place);
     }
     storage.crashIn(2, 'nothing');
     await assert.rejects(store.write());

@@ -7,7 +7,7 @@ import { readFileSync } from 'node:fs';
 import { toHex } from '../../../src/core/bytes.js';
 import { decodePayload, type FramePosition } from '../../../src/core/model/frame.js';
 import { nodeDeflate } from '../../../src/node/deflate.js';
-import { encodeSegment, placeAfter, segmentPath } from '../../../src/repo/log/segment.js';
+import { encodeSegment, nextFramePosition, segmentPath } from '../../../src/repo/log/segment.js';
 import { LogStore } from '../../../src/repo/log/store.js';
 import { MemoryStorage } from './storage.js';
 
@@ -42,7 +42,7 @@ async function read(vector: Vector): Promise<Pick<Vector, 'commits' | 'end'>> {
     } else if (item.kind === 'commit') {
       const commit = decodePayload(item.payload, place);
       commits.push({ seq: item.seq, id: commit.id, payload: toHex(item.payload) });
-      place = placeAfter(commit, place);
+      place = nextFramePosition(commit, place);
     } else {
       end = { kind: item.kind, offset: item.offset };
     }

@@ -1,16 +1,16 @@
 /** Tests searches in the local network: their duration, and the announcements used. */
 import assert from 'node:assert/strict';
 import {
-  LAN_COUNTED_MAX,
-  LAN_LOOK_MS,
+  LAN_EXTRA_PEERS_COUNTED_MAX,
+  LAN_SEARCH_MS_MAX,
   LAN_QUIET_MS,
   LAN_SIGHTINGS_MAX,
-  PEERS_MAX,
+  LAN_PEERS_MAX,
 } from '../../../src/core/limits.js';
-import type { LocalNetwork, Sighting } from '../../../src/core/ports.js';
-import { announcementOf, lanKey } from '../../../src/sync/lan/announcement.js';
+import type { LocalNetwork, ReceivedAnnouncement } from '../../../src/core/ports.js';
+import { createAnnouncement, deriveLanKey } from '../../../src/sync/lan/announcement.js';
 import {
-  LanSightings,
+  LanSearchCollector,
   searchLan,
   type LanSearchResult,
   type LanQuery,
@@ -21,12 +21,17 @@ import { SimRng } from '../../sim/random.js';
 import { signerNamed } from '../workspace.js';
 
 const rng = new SimRng(1);
-const KEY = lanKey(Buffer.from('genesis'));
+const KEY = deriveLanKey(Buffer.from('genesis'));
 const devices = (count: number): string[] =>
   Array.from({ length: count }, (_, i) => signerNamed(`device ${i}`).publicKey);
 
-function sighting(device: string, port = 4_000, host = '192.0.2.9', key = KEY): Sighting {
-  return { ...announcementOf(key, device, port, rng), host };
+function sighting(
+  device: string,
+  port = 4_000,
+  host = '192.0.2.9',
+  key = KEY,
+): ReceivedAnnouncement {
+  return { ...createAnnouncement(key, device, port, rng), host };
 }
 
 describe('a look around', () => {
@@ -40,7 +45,7 @@ describe('a look around', () => {
 
   const at = (host: string): LocalNetwork => lan.at(host);
   const announce = (device: string, host: string): Promise<() => Promise<void>> =>
-    at(host).announce(() => announcementOf(KEY, device, 4_000, rng));
+    at(host).announce(() => createAnnouncement(KEY, device, 4_000, rng));
 
   /** Runs a search. Returns its result and duration. */
   async function look(
@@ -74,7 +79,7 @@ describe('a look around', () => {
     assert.equal((await look()).neighbours.length, 2);
     lan = new SimLan(clock);
     const none = await look();
-    assert.deepEqual([none.neighbours, none.ms], [[], LAN_LOOK_MS]);
+    assert.deepEqual([none.neighbours, none.ms], [[], LAN_SEARCH_MS_MAX]);
   });
 
   it('ends after 5 s however many come', async () => {
@@ -84,7 +89,7 @@ describe('a look around', () => {
       if (coming) clock.after(LAN_QUIET_MS / 2, more);
     };
     clock.after(1, more);
-    assert.equal((await look()).ms, LAN_LOOK_MS);
+    assert.equal((await look()).ms, LAN_SEARCH_MS_MAX);
     coming = false;
   });
 
@@ -116,13 +121,13 @@ describe('a look around', () => {
   });
 
   it('keeps nothing of strangers, and counts members that are not known', () => {
-    const seen = new LanSightings({
+    const seen = new LanSearchCollector({
       key: KEY,
       members: [desk],
       wanted: null,
       waitsFullTime: false,
     });
-    const other = lanKey(Buffer.from('another'));
+    const other = deriveLanKey(Buffer.from('another'));
     assert.equal(seen.handleSighting(sighting(desk, 4_000, '192.0.2.9', other)), false);
     assert.equal(seen.handleSighting(sighting(own)), false);
     const { neighbours, unknown, left, flooded } = seen.result;
@@ -135,37 +140,40 @@ describe('bounds of a look', () => {
   const looking = { key: KEY, members: many, wanted: null, waitsFullTime: false };
 
   it('of a hundred peers 32 are used, and the rest is told', () => {
-    const look = new LanSightings(looking);
+    const look = new LanSearchCollector(looking);
     for (const device of many) look.handleSighting(sighting(device));
     const { neighbours, used, left } = look.result;
-    assert.deepEqual([neighbours.length, used, left], [PEERS_MAX, PEERS_MAX, 100 - PEERS_MAX]);
+    assert.deepEqual(
+      [neighbours.length, used, left],
+      [LAN_PEERS_MAX, LAN_PEERS_MAX, 100 - LAN_PEERS_MAX],
+    );
   });
 
   it('exactly 32 are all used, and one more is told', () => {
-    const look = new LanSightings(looking);
-    for (const device of many.slice(0, PEERS_MAX)) look.handleSighting(sighting(device));
+    const look = new LanSearchCollector(looking);
+    for (const device of many.slice(0, LAN_PEERS_MAX)) look.handleSighting(sighting(device));
     assert.equal(look.result.left, 0);
-    look.handleSighting(sighting(many[PEERS_MAX] ?? ''));
+    look.handleSighting(sighting(many[LAN_PEERS_MAX] ?? ''));
     assert.equal(look.result.left, 1);
   });
 
   it('one member that announces itself a hundred times is one, at 32 addresses', () => {
-    const look = new LanSightings(looking);
+    const look = new LanSearchCollector(looking);
     for (let port = 1; port <= 100; port++) look.handleSighting(sighting(many[0] ?? '', port));
     const { neighbours, used, left } = look.result;
-    assert.deepEqual([neighbours.length, used, left], [1, PEERS_MAX, 68]);
-    assert.equal(neighbours[0]?.endpoints.length, PEERS_MAX);
+    assert.deepEqual([neighbours.length, used, left], [1, LAN_PEERS_MAX, 68]);
+    assert.equal(neighbours[0]?.endpoints.length, LAN_PEERS_MAX);
   });
 
   it('what is repeated counts once, and costs nothing', () => {
-    const look = new LanSightings(looking);
+    const look = new LanSearchCollector(looking);
     const told = sighting(many[0] ?? '');
     for (let i = 0; i < 2 * LAN_SIGHTINGS_MAX; i++) look.handleSighting(told);
     assert.deepEqual([look.result.used, look.result.flooded], [1, false]);
   });
 
   it('of a flood only so many are examined, and that is told', () => {
-    const look = new LanSightings(looking);
+    const look = new LanSearchCollector(looking);
     const flood = { instance: 'f'.repeat(32), tag: 'f'.repeat(32), host: '192.0.2.7' };
     for (let i = 1; i < LAN_SIGHTINGS_MAX; i++)
       look.handleSighting({ ...flood, port: (i % 65_535) + 1 });
@@ -177,15 +185,15 @@ describe('bounds of a look', () => {
 
   it('what is beyond is counted only so far', () => {
     const one = [many[0] ?? ''];
-    const look = new LanSightings({ ...looking, members: one });
-    for (let port = 1; port <= PEERS_MAX + LAN_COUNTED_MAX + 5; port++) {
+    const look = new LanSearchCollector({ ...looking, members: one });
+    for (let port = 1; port <= LAN_PEERS_MAX + LAN_EXTRA_PEERS_COUNTED_MAX + 5; port++) {
       look.handleSighting(sighting(one[0] ?? '', port));
     }
-    assert.equal(look.result.left, LAN_COUNTED_MAX);
-    const none = new LanSightings({ ...looking, members: [] });
-    for (let port = 1; port <= LAN_COUNTED_MAX + 5; port++) {
+    assert.equal(look.result.left, LAN_EXTRA_PEERS_COUNTED_MAX);
+    const none = new LanSearchCollector({ ...looking, members: [] });
+    for (let port = 1; port <= LAN_EXTRA_PEERS_COUNTED_MAX + 5; port++) {
       none.handleSighting(sighting(one[0] ?? '', port));
     }
-    assert.equal(none.result.unknown, LAN_COUNTED_MAX);
+    assert.equal(none.result.unknown, LAN_EXTRA_PEERS_COUNTED_MAX);
   });
 });

@@ -6,15 +6,15 @@ import { WnError } from '../../../src/core/errors.js';
 import { MAILBOX_ITEM_BYTES_MIN, MAILBOX_KEPT_MS } from '../../../src/core/limits.js';
 import { readBundle } from '../../../src/sync/bundle.js';
 import { MailboxStore, type MailAnswer, type MailRequest } from '../../../src/sync/relay/boxes.js';
-import { collect } from '../../../src/sync/relay/collect.js';
+import { importMailDeposits } from '../../../src/sync/relay/collect.js';
 import {
-  deposit,
-  bundleBeyond,
+  depositMail,
+  bundleForMailbox,
   NOTHING_DEPOSITED,
-  type SenderMemory,
+  type MailSenderState,
 } from '../../../src/sync/relay/deposit.js';
-import type { OpenMailbox, MailboxEnd } from '../../../src/sync/relay/mailClient.js';
-import { mailboxOf, seal } from '../../../src/sync/relay/seal.js';
+import type { MailboxClient, MailboxSession } from '../../../src/sync/relay/mailClient.js';
+import { deriveMailboxKeys, sealDepositPart } from '../../../src/sync/relay/seal.js';
 import { SimDisk } from '../../sim/disk.js';
 import { Seeded, SimRng } from '../../sim/random.js';
 import type { MemoryStore } from '../memory-store.js';
@@ -30,7 +30,7 @@ describe('mail for a device that is away', () => {
   let desk: MemoryStore;
   let lap: MemoryStore;
   let boxes: MailboxStore;
-  let memory: SenderMemory;
+  let memory: MailSenderState;
   let nowMs: number;
   /** Number of requests that the relay answers before the connection breaks. */
   let answers: number;
@@ -54,8 +54,8 @@ describe('mail for a device that is away', () => {
     for (const ids of Object.values(useless)) ids.clear();
   });
 
-  function endOf(name: 'desk' | 'lap'): MailboxEnd {
-    const mailbox = mailboxOf(seedOf(name), lap.device, desk.device, lap.workspace);
+  function endOf(name: 'desk' | 'lap'): MailboxSession {
+    const mailbox = deriveMailboxKeys(seedOf(name), lap.device, desk.device, lap.workspace);
     assert.ok(mailbox);
     const ask = async (request: MailRequest): Promise<MailAnswer> => {
       if (answers-- <= 0) throw new WnError('unreachable', 'the line broke');
@@ -65,7 +65,7 @@ describe('mail for a device that is away', () => {
       }
       return answer;
     };
-    const open: OpenMailbox = {
+    const open: MailboxClient = {
       async put(bytes) {
         const answer = await ask({ type: 'put', bytes });
         assert.ok(answer.type === 'stored', 'nothing is put where it does not fit');
@@ -88,14 +88,14 @@ describe('mail for a device that is away', () => {
   }
 
   const leave = (): Promise<boolean> =>
-    deposit(endOf('lap'), memory, {
+    depositMail(endOf('lap'), memory, {
       have: lap.have(),
-      bundle: (since) => bundleBeyond(lap, since),
+      bundle: (since) => bundleForMailbox(lap, since),
       keep: async (now) => void (memory = now),
       nowMs,
       rng,
     });
-  const take = (by = desk): Promise<number> => collect(by, endOf('desk'), rng);
+  const take = (by = desk): Promise<number> => importMailDeposits(by, endOf('desk'), rng);
   const lying = async (): Promise<number> =>
     (await endOf('lap').open.list()).reduce((sum, { bytes }) => sum + bytes, 0);
   const inStep = (): void => assert.deepEqual(desk.contents(), lap.contents());
@@ -162,14 +162,14 @@ describe('mail for a device that is away', () => {
     desk.commit();
     assert.equal(await take(), 0);
     assert.equal(fetched, 0, 'what this device writes itself makes it no better');
-    await readBundle(Readable.from([await bundleBeyond(copy, [])]), desk);
+    await readBundle(Readable.from([await bundleForMailbox(copy, [])]), desk);
     assert.equal(await take(), 1, 'what it builds on has come otherwise');
   });
 
   it('is fetched once by a sender that does not know it', async () => {
     const { mailbox, open } = endOf('lap');
     const part = { deposit: new Uint8Array(16), index: 0, count: 2, bytes: new Uint8Array(10) };
-    await open.put(seal(mailbox, part, rng));
+    await open.put(sealDepositPart(mailbox, part, rng));
     await leave();
     await leave();
     assert.equal(fetched, 1);
@@ -215,8 +215,8 @@ describe('mail for a device that is away', () => {
   it('is rid of what can never be read, whatever a member puts there', async () => {
     const { mailbox, open } = endOf('lap');
     const part = { deposit: new Uint8Array(16), bytes: new Uint8Array(10) };
-    await open.put(seal(mailbox, { ...part, index: 5, count: 6 }, rng));
-    await open.put(seal(mailbox, { ...part, index: 0, count: 1 }, rng));
+    await open.put(sealDepositPart(mailbox, { ...part, index: 5, count: 6 }, rng));
+    await open.put(sealDepositPart(mailbox, { ...part, index: 0, count: 1 }, rng));
     assert.equal(await take(), 0);
     assert.equal(await lying(), MAILBOX_ITEM_BYTES_MIN, 'a receipt');
     await leave();

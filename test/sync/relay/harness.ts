@@ -2,10 +2,14 @@
 import assert from 'node:assert/strict';
 import { fromHex } from '../../../src/core/bytes.js';
 import { signerFromSeed, type Signer } from '../../../src/core/model/crypto.js';
-import type { HubEffect, HubEvent, LogEntry } from '../../../src/sync/relay/connection.js';
+import type { HubEffect, HubEvent, RelayLogEntry } from '../../../src/sync/relay/connection.js';
 import { RelayHub } from '../../../src/sync/relay/hub.js';
-import { listenerName, prove, type ChannelBinding } from '../../../src/sync/relay/proof.js';
-import { encodeRecord, KIND, RELAY_MAGIC } from '../../../src/sync/relay/wire.js';
+import {
+  listenerName,
+  signRelayProof,
+  type ChannelBinding,
+} from '../../../src/sync/relay/proof.js';
+import { encodeRecord, RELAY_RECORD_KIND, RELAY_MAGIC } from '../../../src/sync/relay/wire.js';
 import { SimRng } from '../../sim/random.js';
 import { decodeHead, HEAD_BYTES, type StreamRecord } from '../../../src/core/recordStream.js';
 
@@ -17,7 +21,7 @@ export class HubUnderTest {
   readonly hub = new RelayHub(new SimRng(1));
   nowMs = 0;
   readonly pipes: (readonly [number, number])[] = [];
-  readonly log: LogEntry[] = [];
+  readonly log: RelayLogEntry[] = [];
   readonly mail: (HubEffect & { readonly type: 'mail' })[] = [];
   private readonly clients = new Map<number, Client>();
   private last = 0;
@@ -99,26 +103,26 @@ export class Client {
 
   greet(): ChannelBinding {
     this.send(RELAY_MAGIC);
-    const body = this.expect(KIND.challenge);
+    const body = this.expect(RELAY_RECORD_KIND.challenge);
     return { nonce: body.subarray(1), exporter: body[0] === 1 ? this.exporter : null };
   }
 
   listen(key: Signer): void {
-    const proof = prove(key, KIND.listen, this.greet());
-    this.send(encodeRecord(KIND.listen, fromHex(key.publicKey), proof));
+    const proof = signRelayProof(key, RELAY_RECORD_KIND.listen, this.greet());
+    this.send(encodeRecord(RELAY_RECORD_KIND.listen, fromHex(key.publicKey), proof));
   }
 
   connect(key: Signer, target: Uint8Array): void {
-    const proof = prove(key, KIND.connect, this.greet(), target);
-    this.send(encodeRecord(KIND.connect, fromHex(key.publicKey), target, proof));
+    const proof = signRelayProof(key, RELAY_RECORD_KIND.connect, this.greet(), target);
+    this.send(encodeRecord(RELAY_RECORD_KIND.connect, fromHex(key.publicKey), target, proof));
   }
 
   join(token: Uint8Array): void {
-    this.send(encodeRecord(KIND.join, token));
+    this.send(encodeRecord(RELAY_RECORD_KIND.join, token));
   }
 
   refusedWith(code: number): void {
-    assert.deepEqual([...this.expect(KIND.no)], [code]);
+    assert.deepEqual([...this.expect(RELAY_RECORD_KIND.no)], [code]);
     assert.ok(this.closed, 'the connection is closed');
   }
 }

@@ -9,14 +9,19 @@ import {
 } from '../../../src/core/limits.js';
 import { fromHex, toHex } from '../../../src/core/bytes.js';
 import {
-  exchangePublic,
-  exchangePublicOf,
-  exchangeSecret,
+  x25519PublicFromEd25519,
+  x25519PublicFromSecret,
+  x25519SecretFromSeed,
 } from '../../../src/core/model/crypto.js';
 import { MailboxStore, type MailAnswer } from '../../../src/sync/relay/boxes.js';
-import { boxId, prove } from '../../../src/sync/relay/proof.js';
-import { mailboxOf, PART_BYTES_MAX, seal, unseal } from '../../../src/sync/relay/seal.js';
-import { encodeRecord, KIND, NO } from '../../../src/sync/relay/wire.js';
+import { mailboxIdOf, signRelayProof } from '../../../src/sync/relay/proof.js';
+import {
+  deriveMailboxKeys,
+  PART_BYTES_MAX,
+  sealDepositPart,
+  unsealDepositPart,
+} from '../../../src/sync/relay/seal.js';
+import { encodeRecord, RELAY_RECORD_KIND, RELAY_REFUSAL } from '../../../src/sync/relay/wire.js';
 import { SimDisk } from '../../sim/disk.js';
 import { Seeded, SimRng } from '../../sim/random.js';
 import type { SimStorage } from '../../sim/storage.js';
@@ -30,7 +35,7 @@ const BOX = 'cc'.repeat(32);
 describe('a sealed item', () => {
   const rng = new SimRng(7);
   const box = (seed: number, from: number, to: number, ws = WS) => {
-    const mailbox = mailboxOf(seedOf(seed), device(from), device(to), ws);
+    const mailbox = deriveMailboxKeys(seedOf(seed), device(from), device(to), ws);
     assert.ok(mailbox);
     return mailbox;
   };
@@ -39,8 +44,8 @@ describe('a sealed item', () => {
   it('has the X25519 key of its device on both ways to it', () => {
     for (let n = 1; n < 20; n++) {
       assert.equal(
-        toHex(exchangePublic(device(n)) ?? new Uint8Array()),
-        toHex(exchangePublicOf(exchangeSecret(seedOf(n)))),
+        toHex(x25519PublicFromEd25519(device(n)) ?? new Uint8Array()),
+        toHex(x25519PublicFromSecret(x25519SecretFromSeed(seedOf(n)))),
       );
     }
   });
@@ -48,7 +53,7 @@ describe('a sealed item', () => {
   it('is read by the one it is for, in a box that both find', () => {
     const [sender, reader] = [box(1, 1, 2), box(2, 1, 2)];
     assert.equal(sender.key.publicKey, reader.key.publicKey);
-    const opened = unseal(reader, seedOf(2), seal(sender, part, rng));
+    const opened = unsealDepositPart(reader, seedOf(2), sealDepositPart(sender, part, rng));
     assert.deepEqual(opened && { ...opened, bytes: toHex(opened.bytes), deposit: 0 }, {
       ...part,
       bytes: toHex(part.bytes),
@@ -57,15 +62,15 @@ describe('a sealed item', () => {
   });
 
   it('is read by nobody else, nor where it was changed or put into another box', () => {
-    const item = seal(box(1, 1, 2), part, rng);
-    assert.equal(unseal(box(2, 1, 2, OTHER_WS), seedOf(2), item), null);
-    assert.equal(unseal(box(1, 1, 2), seedOf(1), item), null, 'not even by the sender');
-    assert.equal(unseal(box(2, 2, 1), seedOf(2), item), null);
+    const item = sealDepositPart(box(1, 1, 2), part, rng);
+    assert.equal(unsealDepositPart(box(2, 1, 2, OTHER_WS), seedOf(2), item), null);
+    assert.equal(unsealDepositPart(box(1, 1, 2), seedOf(1), item), null, 'not even by the sender');
+    assert.equal(unsealDepositPart(box(2, 2, 1), seedOf(2), item), null);
     for (const at of [0, 40, item.byteLength - 1]) {
       const changed = Uint8Array.from(item, (byte, i) => (i === at ? byte ^ 1 : byte));
-      assert.equal(unseal(box(2, 1, 2), seedOf(2), changed), null, `byte ${at}`);
+      assert.equal(unsealDepositPart(box(2, 1, 2), seedOf(2), changed), null, `byte ${at}`);
     }
-    assert.equal(unseal(box(2, 1, 2), seedOf(2), item.subarray(0, 40)), null);
+    assert.equal(unsealDepositPart(box(2, 1, 2), seedOf(2), item.subarray(0, 40)), null);
   });
 
   it('lies in another box for each direction and workspace', () => {
@@ -75,7 +80,8 @@ describe('a sealed item', () => {
 
   it('has one of few sizes, the largest part included', () => {
     const sizes = [1, 3_900, 5_000, 100_000, PART_BYTES_MAX].map(
-      (size) => seal(box(1, 1, 2), { ...part, bytes: new Uint8Array(size) }, rng).byteLength,
+      (size) =>
+        sealDepositPart(box(1, 1, 2), { ...part, bytes: new Uint8Array(size) }, rng).byteLength,
     );
     assert.deepEqual(sizes, [4_096, 4_096, 8_192, 131_072, MAILBOX_ITEM_BYTES_MAX]);
   });
@@ -142,58 +148,66 @@ describe('a mailbox through the hub', () => {
   function open(by = KEY): Client {
     client = under.open();
     const channel = client.greet();
-    client.send(encodeRecord(KIND.box, fromHex(KEY.publicKey), prove(by, KIND.box, channel)));
+    client.send(
+      encodeRecord(
+        RELAY_RECORD_KIND.box,
+        fromHex(KEY.publicKey),
+        signRelayProof(by, RELAY_RECORD_KIND.box, channel),
+      ),
+    );
     return client;
   }
   beforeEach(() => {
     under = new HubUnderTest();
-    open().expect(KIND.ok);
+    open().expect(RELAY_RECORD_KIND.ok);
   });
 
   it('is opened by its key alone, and named by a hash of it', () => {
-    client.send(encodeRecord(KIND.list));
+    client.send(encodeRecord(RELAY_RECORD_KIND.list));
     assert.deepEqual(
       under.mail.map(({ box }) => box),
-      [boxId(KEY.publicKey)],
+      [mailboxIdOf(KEY.publicKey)],
     );
-    open(signer(6)).refusedWith(NO.proof);
+    open(signer(6)).refusedWith(RELAY_REFUSAL.proof);
   });
 
   it('takes one request at a time', () => {
-    client.send(Buffer.concat([encodeRecord(KIND.list), encodeRecord(KIND.list)]));
-    client.refusedWith(NO.malformed);
+    client.send(
+      Buffer.concat([encodeRecord(RELAY_RECORD_KIND.list), encodeRecord(RELAY_RECORD_KIND.list)]),
+    );
+    client.refusedWith(RELAY_REFUSAL.malformed);
     assert.equal(under.mail.length, 1);
   });
 
   it('removes nothing without a signature for that very item and connection', () => {
     const item = new Uint8Array(16);
-    client.send(encodeRecord(KIND.ack, item, new Uint8Array(64)));
-    client.refusedWith(NO.proof);
+    client.send(encodeRecord(RELAY_RECORD_KIND.ack, item, new Uint8Array(64)));
+    client.refusedWith(RELAY_REFUSAL.proof);
     assert.deepEqual(under.mail, []);
   });
 
   it('refuses an item over the bound at its head, and any before a proof', () => {
     const size = MAILBOX_ITEM_BYTES_MAX + 1;
-    client.send(encodeRecord(KIND.put, new Uint8Array(size)).slice(0, 4));
-    client.refusedWith(NO.malformed);
+    client.send(encodeRecord(RELAY_RECORD_KIND.put, new Uint8Array(size)).slice(0, 4));
+    client.refusedWith(RELAY_REFUSAL.malformed);
     const stranger = under.open();
     stranger.greet();
-    stranger.send(encodeRecord(KIND.put, new Uint8Array(4_096)).slice(0, 4));
-    stranger.refusedWith(NO.malformed);
+    stranger.send(encodeRecord(RELAY_RECORD_KIND.put, new Uint8Array(4_096)).slice(0, 4));
+    stranger.refusedWith(RELAY_REFUSAL.malformed);
   });
 
   it('waits only so long for an item that drips in', () => {
-    client.send(encodeRecord(KIND.put, new Uint8Array(4_096)).slice(0, 100));
+    client.send(encodeRecord(RELAY_RECORD_KIND.put, new Uint8Array(4_096)).slice(0, 100));
     under.pass(MAILBOX_REQUEST_MS - 1);
     client.send(new Uint8Array(100));
     assert.equal(client.closed, false);
     under.pass(1);
-    client.refusedWith(NO.tooSlow);
+    client.refusedWith(RELAY_REFUSAL.tooSlow);
   });
 
   it('says that it is full, and ends', () => {
-    client.send(encodeRecord(KIND.put, new Uint8Array(4_096)));
+    client.send(encodeRecord(RELAY_RECORD_KIND.put, new Uint8Array(4_096)));
     under.tell({ type: 'mail', id: client.id, answer: { type: 'full' } });
-    client.refusedWith(NO.full);
+    client.refusedWith(RELAY_REFUSAL.full);
   });
 });

@@ -1,8 +1,11 @@
 /** Devices that reach each other through a storage, on simulated machines. */
 import assert from 'node:assert/strict';
-import { STORED_FILE_GONE_MS, STORED_SMALL_SEGMENTS_MAX } from '../../../src/core/limits.js';
-import { partsIn } from '../../../src/sync/storage/names.js';
-import { wholeParts } from '../../../src/sync/storage/survey.js';
+import {
+  STORED_FILE_REUPLOAD_AFTER_MS,
+  STORED_SMALL_SEGMENTS_MAX,
+} from '../../../src/core/limits.js';
+import { segmentsInListing } from '../../../src/sync/storage/names.js';
+import { withoutSupersededSegments } from '../../../src/sync/storage/survey.js';
 import { SimBucket } from '../../sim/filestorage.js';
 import type { Device } from '../../simulation/device.js';
 import { settleFiles, syncFiles } from '../../simulation/storage.js';
@@ -48,8 +51,8 @@ describe('an exchange with a storage', function () {
     for (let at = 0; at < 100; at++) await edit(ann, `${at}\n`);
     // Each edit is a list and a write. Merging adds a write and a deletion, and reads nothing.
     assert(bucket.requests - first <= 250, `${bucket.requests - first} requests`);
-    const listed = partsIn(await bucket.at().list(''));
-    const whole = wholeParts(listed);
+    const listed = segmentsInListing(await bucket.at().list(''));
+    const whole = withoutSupersededSegments(listed);
     assert(whole.length <= STORED_SMALL_SEGMENTS_MAX + 2, `${whole.length} segments`);
     assert(listed.length <= 3 * STORED_SMALL_SEGMENTS_MAX, `${listed.length} files`);
     const before = bucket.requests;
@@ -82,7 +85,7 @@ describe('an exchange with a storage', function () {
     const [newest = ''] = [...bucket.files.keys()].slice(-1);
     bucket.write(newest, null);
     assert.equal((await syncFiles(bea, bucket.at()))?.troubles.gone, 1);
-    for (const device of world.devices) device.clock.jump(STORED_FILE_GONE_MS);
+    for (const device of world.devices) device.clock.jump(STORED_FILE_REUPLOAD_AFTER_MS);
     await syncFiles(bea, bucket.at());
     const cid = await world.admit(ann, 7);
     await settleFiles(world, bucket);

@@ -4,12 +4,12 @@ import { signerFromSeed } from '../../../src/core/model/crypto.js';
 import { nodeDeflate } from '../../../src/node/deflate.js';
 import {
   currentKey,
-  openKeys,
-  sealKeys,
-  withGiven,
+  unsealKeysFile,
+  sealKeysFile,
+  withKeysFromFile,
   type StorageKey,
 } from '../../../src/sync/storage/keys.js';
-import { openSegment, sealSegment, type Segment } from '../../../src/sync/storage/segment.js';
+import { unsealSegment, sealSegment, type Segment } from '../../../src/sync/storage/segment.js';
 import { SimRng } from '../../sim/random.js';
 
 const rng = new SimRng(1);
@@ -31,19 +31,19 @@ describe('a segment', () => {
 
   it('opens with its key, under its name', async () => {
     const file = await sealSegment(segment, NAME, key, ports);
-    const opened = openSegment(file, NAME, [rng.bytes(32), key], nodeDeflate);
+    const opened = unsealSegment(file, NAME, [rng.bytes(32), key], nodeDeflate);
     assert.deepEqual(JSON.stringify(opened, plain), JSON.stringify(segment, plain));
-    assert.equal(openSegment(file, NAME.replace('d', 'e'), [key], nodeDeflate), 'damaged');
-    assert.equal(openSegment(file, NAME, [rng.bytes(32)], nodeDeflate), 'locked');
+    assert.equal(unsealSegment(file, NAME.replace('d', 'e'), [key], nodeDeflate), 'damaged');
+    assert.equal(unsealSegment(file, NAME, [rng.bytes(32)], nodeDeflate), 'locked');
   });
 
   it('cut at any length or changed at any byte is refused', async () => {
     const file = await sealSegment(segment, NAME, key, ports);
     for (let at = 0; at < file.byteLength; at++) {
-      assert.equal(openSegment(file.subarray(0, at), NAME, [key], nodeDeflate), 'damaged');
+      assert.equal(unsealSegment(file.subarray(0, at), NAME, [key], nodeDeflate), 'damaged');
       const changed = Uint8Array.from(file);
       changed[at] = (changed[at] ?? 0) ^ 1;
-      assert.equal(typeof openSegment(changed, NAME, [key], nodeDeflate), 'string', `byte ${at}`);
+      assert.equal(typeof unsealSegment(changed, NAME, [key], nodeDeflate), 'string', `byte ${at}`);
     }
   });
 });
@@ -60,32 +60,32 @@ describe('the keys of a storage', () => {
     ...{ workspace: '0f'.repeat(32), name: 'notes', key, older: [older] },
     readers: [id(ann), id(bea)],
   };
-  const file = sealKeys(given, signerFromSeed(ann), rng);
+  const file = sealKeysFile(given, signerFromSeed(ann), rng);
 
   it('open for their readers only', () => {
     for (const reader of [ann, bea]) {
-      const opened = openKeys(file, reader);
+      const opened = unsealKeysFile(file, reader);
       assert.deepEqual(Buffer.from(opened?.key ?? []), Buffer.from(key));
       assert.deepEqual([opened?.name, opened?.writer], ['notes', id(ann)]);
     }
-    assert.equal(openKeys(file, eve), null);
+    assert.equal(unsealKeysFile(file, eve), null);
   });
 
   it('changed at any byte open for nobody', () => {
     for (let at = 0; at < file.byteLength; at++) {
       const changed = Uint8Array.from(file);
       changed[at] = (changed[at] ?? 0) ^ 1;
-      const openedBy = [ann, bea].filter((reader) => openKeys(changed, reader) !== null);
+      const openedBy = [ann, bea].filter((reader) => unsealKeysFile(changed, reader) !== null);
       // A byte of one reader's box leaves the other's as it is.
       assert(openedBy.length < 2, `byte ${at}`);
-      assert.equal(openKeys(file.subarray(0, at), ann), null, `length ${at}`);
+      assert.equal(unsealKeysFile(file.subarray(0, at), ann), null, `length ${at}`);
     }
   });
 
   const taken = (from: Uint8Array): readonly StorageKey[] => {
-    const opened = openKeys(from, bea);
+    const opened = unsealKeysFile(from, bea);
     assert(opened !== null);
-    return withGiven([], opened);
+    return withKeysFromFile([], opened);
   };
 
   it('serve for writing while all readers are members', () => {
@@ -100,7 +100,7 @@ describe('the keys of a storage', () => {
   });
 
   it('never serve for writing if a stranger made them', () => {
-    const forged = taken(sealKeys(given, signerFromSeed(eve), rng));
+    const forged = taken(sealKeysFile(given, signerFromSeed(eve), rng));
     assert.equal(
       currentKey(forged, (device) => device !== id(eve)),
       null,

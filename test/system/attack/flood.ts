@@ -6,11 +6,11 @@ import { hlcFromMs } from '../../../src/core/model/hlc.js';
 import { rootNode } from '../../../src/core/model/ids.js';
 import {
   STRONG_FORWARDED_TOGETHER_MAX,
-  STRONG_RECORDS_BYTES,
+  STRONG_RECORDS_BATCH_BYTES,
   STRONG_REQUEST_BYTES_MAX,
 } from '../../../src/consensus/limits.js';
 import { RpcClient } from '../../../src/consensus/driver/rpcClient.js';
-import { inPieces } from '../../../src/consensus/driver/pieces.js';
+import { withFragmentation } from '../../../src/consensus/driver/pieces.js';
 import { encodeCall } from '../../../src/consensus/driver/rpcMessages.js';
 import { groupId } from '../../../src/consensus/strong/group.js';
 import { encodeRequest, signRequests } from '../../../src/consensus/strong/request.js';
@@ -57,7 +57,7 @@ function kinds(mallory: Member): readonly Next[] {
     // An anchor refuses this batch only after it has checked all earlier requests.
     () => [...eachSigned(STRONG_FORWARDED_TOGETHER_MAX - 1), ...unsigned],
     () => theSame,
-    () => requests(mallory, STRONG_RECORDS_BYTES / STRONG_REQUEST_BYTES_MAX, long),
+    () => requests(mallory, STRONG_RECORDS_BATCH_BYTES / STRONG_REQUEST_BYTES_MAX, long),
   ];
 }
 
@@ -77,7 +77,10 @@ export class Flood {
     const asking: (() => Promise<void>)[] = [];
     for (const next of kinds(mallory)) {
       for (let at = 0; at < LINES_OF_A_KIND; at++) {
-        const [heard, unheard] = [await mallory.ask(target), inPieces(await mallory.ask(target))];
+        const [heard, unheard] = [
+          await mallory.ask(target),
+          withFragmentation(await mallory.ask(target)),
+        ];
         const line = new RpcClient(heard, nodeClock);
         flood.lines.push(line, unheard);
         const sent = (): Promise<void> =>

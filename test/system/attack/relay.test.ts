@@ -11,7 +11,11 @@ import {
   MAILBOX_ITEM_BYTES_MAX,
   RELAY_SESSIONS_PER_KEY_MAX,
 } from '../../../src/core/limits.js';
-import { listen, nextOffer, callListener } from '../../../src/sync/relay/client.js';
+import {
+  registerAsListener,
+  waitForIncomingCall,
+  callListener,
+} from '../../../src/sync/relay/client.js';
 import { openMailbox } from '../../../src/sync/relay/mailClient.js';
 import { listenerName } from '../../../src/sync/relay/proof.js';
 import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
@@ -72,14 +76,15 @@ describe('wn relay, filled up', function () {
 
     const listener = await call();
     const own = signerFromSeed(randomBytes(32));
-    await listen(listener, own);
+    await registerAsListener(listener, own);
     const caller = signerFromSeed(randomBytes(32));
     const calls = Array.from({ length: RELAY_SESSIONS_PER_KEY_MAX + 1 }, async () => {
       const greeted = await call();
       void callListener(greeted, caller, listenerName(own.publicKey)).catch(() => undefined);
       return greeted;
     });
-    for (let at = 0; at < RELAY_SESSIONS_PER_KEY_MAX; at++) await nextOffer(listener.connection);
+    for (let at = 0; at < RELAY_SESSIONS_PER_KEY_MAX; at++)
+      await waitForIncomingCall(listener.connection);
     await told(/"why":"sessions of a key"/);
     const most = descriptorsOf(pid);
     const text = await honest.finish();

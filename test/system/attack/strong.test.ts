@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import {
   STRONG_FORWARDED_TOGETHER_MAX,
-  STRONG_WAITING_PER_DEVICE_MAX,
+  STRONG_OPEN_REQUESTS_PER_DEVICE_MAX,
 } from '../../../src/consensus/limits.js';
 import { encodeCall, decodeReply } from '../../../src/consensus/driver/rpcMessages.js';
-import { inPieces } from '../../../src/consensus/driver/pieces.js';
+import { withFragmentation } from '../../../src/consensus/driver/pieces.js';
 import { PRODUCT_TEST_MS } from '../../support/device.js';
 import { Flood, requests, TERMS } from './flood.js';
 import { Stage } from './stage.js';
@@ -15,7 +15,7 @@ import { assertMeasured } from '../../support/measured.js';
 const MEMORY_MAX = 512 * 2 ** 20;
 
 /** Together these connections send twice as many requests as one device may have waiting. */
-const LINES = (2 * STRONG_WAITING_PER_DEVICE_MAX) / STRONG_FORWARDED_TOGETHER_MAX;
+const LINES = (2 * STRONG_OPEN_REQUESTS_PER_DEVICE_MAX) / STRONG_FORWARDED_TOGETHER_MAX;
 
 const COMMITS = 2;
 
@@ -30,7 +30,7 @@ describe('an anchor that votes, flooded with strong requests', function () {
   /** The anchor's answer to this many requests at once. Null if it closes the connection. */
   async function submit(count: number): Promise<string | null> {
     const { mallory, target } = stage;
-    const channel = inPieces(await mallory.ask(target));
+    const channel = withFragmentation(await mallory.ask(target));
     const asked = requests(mallory, count);
     await channel.send(encodeCall({ ask: 'submit', ...TERMS, requests: asked }));
     for await (const frame of channel.frames()) {

@@ -5,8 +5,8 @@ import type {
   Board,
   Card,
   CardSummary,
-  People,
-  WorkOverview,
+  DevicesAndInvitations,
+  ClaimsAndJobs,
   WorkspaceInfo,
 } from '../../../src/board/api.js';
 import { discard, type Device, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
@@ -178,17 +178,20 @@ describe('the board', function () {
 
   it('shows jobs and invitations, and ends them', async () => {
     await device.json(['job', 'submit', '--name', 'nightly', '--', 'true']);
-    const { jobs } = await browser.get<WorkOverview>('api/work');
+    const { jobs } = await browser.get<ClaimsAndJobs>('api/work');
     assert.deepEqual(
       jobs.map(({ name, state }) => [name, state]),
       [['nightly', 'queued']],
     );
-    const cancelled = await browser.post<WorkOverview>('api/jobs/nightly/cancel', {});
+    const cancelled = await browser.post<ClaimsAndJobs>('api/jobs/nightly/cancel', {});
     assert.equal(cancelled.jobs[0]?.state, 'cancelled');
     await device.json(['invite', '--via', device.root]);
-    const { pending, devices } = await browser.get<People>('api/people');
+    const { pending, devices } = await browser.get<DevicesAndInvitations>('api/people');
     assert.deepEqual([pending.length, devices.length], [1, 1]);
-    const left = await browser.post<People>(`api/people/${pending[0]?.id}/revoke`, {});
+    const left = await browser.post<DevicesAndInvitations>(
+      `api/people/${pending[0]?.id}/revoke`,
+      {},
+    );
     assert.deepEqual(left.pending, []);
   });
 

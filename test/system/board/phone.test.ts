@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import type { Board, Card, People, WorkspaceInfo } from '../../../src/board/api.js';
+import type { Board, Card, DevicesAndInvitations, WorkspaceInfo } from '../../../src/board/api.js';
 import { discard, type Device, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
 import { Authority } from '../../support/authority.js';
 import { BoardProcess, Browser } from '../../support/browser.js';
@@ -89,7 +89,7 @@ describe('a phone at the board', function () {
   it('stays signed in after a restart, until its rights are revoked', async () => {
     await board.stop();
     board = await BoardProcess.start(device, PHONE);
-    assert.equal((await phone.get<People>('api/people')).devices[0]?.name, 'phone');
+    assert.equal((await phone.get<DevicesAndInvitations>('api/people')).devices[0]?.name, 'phone');
     const { closed } = await phone.follow();
     await device.json(['device', 'revoke', 'phone']);
     await closed;

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { anchorMetrics } from '../../../src/node/net/metrics.js';
+import { createAnchorMetrics } from '../../../src/node/net/metrics.js';
 import { ROOT } from '../../support/program.js';
 import { parseMetrics } from '../support/metrics.js';
 
@@ -27,7 +27,7 @@ const METRIC = /\b((?:wn|process|nodejs)_[a-z0-9_]+)\b(?!\()/g;
 async function exported(): Promise<ReadonlyMap<string, ReadonlySet<string>>> {
   const zero = (): number => 0;
   const group = { workspace: 'w', term: 1, commit: 1, leads: true, led: true };
-  const metrics = await anchorMetrics({
+  const metrics = await createAnchorMetrics({
     ...{ connections: zero, following: zero, workspaces: zero },
     groups: () => [group],
   });

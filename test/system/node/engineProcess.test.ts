@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 
-import { scriptEngine } from '../../../src/jobs/engineServer/serveScripts.js';
+import { createScriptEngine } from '../../../src/jobs/engineServer/serveScripts.js';
 import { RemoteEngine } from '../../../src/jobs/engine/remote/remoteEngine.js';
 import { serveEngine } from '../../../src/jobs/engine/remote/serveEngine.js';
 import { nodeClock } from '../../../src/node/clock.js';
@@ -101,7 +101,7 @@ describe('an engine with little memory', () => {
   it('removes scripts that wait, and starts them again from their records', async () => {
     const { PassThrough } = await import('node:stream');
     const [there, back] = [new PassThrough(), new PassThrough()];
-    const small = await scriptEngine(1);
+    const small = await createScriptEngine(1);
     const served = serveEngine(
       new FramedChannel({ readable: there, writable: back }, { peer: null }),
       small,

@@ -4,7 +4,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import fc from 'fast-check';
-import { gitIgnoresCase, gitRulesAbove } from '../../../src/node/workDir/gitRules.js';
+import { gitIgnoresCase, outerGitIgnoreRules } from '../../../src/node/workDir/gitRules.js';
 import { openWorkDir } from '../../../src/node/workDir/workDir.js';
 import { scan } from '../../../src/tree/scan/scan.js';
 import { TreeState } from '../../../src/tree/snapshot/state.js';
@@ -60,7 +60,7 @@ describe('node/gitrules', function () {
   async function taken(place: string): Promise<readonly string[]> {
     const folder = join(repo, place);
     const dir = openWorkDir(folder, {
-      outerRules: () => gitRulesAbove(folder, env),
+      outerRules: () => outerGitIgnoreRules(folder, env),
       rulesIgnoreCase: (onDisk) => gitIgnoresCase(folder, env, onDisk),
     });
     const nothing = await TreeState.load(new SimDisk({ random: new Seeded(1) }).open(), () => true);
@@ -130,7 +130,7 @@ describe('node/gitrules', function () {
 
   it('reads nothing outside of a checkout', () => {
     write('.gitignore', '*.md\n');
-    assert.deepEqual(gitRulesAbove(root, env), []);
+    assert.deepEqual(outerGitIgnoreRules(root, env), []);
   });
 
   /** Which of these files in `repo/place` Git ignores. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 
-import { scriptEngine } from '../../../src/jobs/engineServer/serveScripts.js';
+import { createScriptEngine } from '../../../src/jobs/engineServer/serveScripts.js';
 import type { Engine } from '../../../src/jobs/engine/engine.js';
 import { answer, endOf, startOf, stepsOf } from '../../engine/scripts.js';
 
@@ -9,7 +9,7 @@ describe('a hostile script', function () {
   let engine: Engine;
 
   before(async () => {
-    engine = await scriptEngine();
+    engine = await createScriptEngine();
   });
 
   after(() => engine.close());

@@ -5,8 +5,12 @@ import { networkInterfaces } from 'node:os';
 import { createRequire } from 'node:module';
 import fc from 'fast-check';
 import { MDNS_RECORDS_MAX } from '../../../src/core/limits.js';
-import type { Sighting } from '../../../src/core/ports.js';
-import { localNetwork, sightingsIn, type Packet } from '../../../src/node/net/mdns.js';
+import type { ReceivedAnnouncement } from '../../../src/core/ports.js';
+import {
+  localNetwork,
+  announcementsInPacket,
+  type MdnsPacket,
+} from '../../../src/node/net/mdns.js';
 import { eventually } from '../../support/anchor.js';
 import { announcementPacket, hostilePackets, repeatedQuery } from '../support/mdnspackets.js';
 import { skip } from '../../support/skip.js';
@@ -15,25 +19,25 @@ const TOLD = { instance: 'a'.repeat(32), tag: 'b'.repeat(32), port: 4_000 };
 const HOST = '192.0.2.7';
 
 interface Codec {
-  decode(bytes: Buffer): Packet;
+  decode(bytes: Buffer): MdnsPacket;
 }
 const { decode } = createRequire(import.meta.url)('dns-packet') as Codec;
 
 describe('packets of multicast DNS', () => {
   it('are read for announcements, in one order or another', () => {
     const packet = decode(announcementPacket(TOLD));
-    assert.deepEqual(sightingsIn(packet, HOST), [{ ...TOLD, host: HOST }]);
+    assert.deepEqual(announcementsInPacket(packet, HOST), [{ ...TOLD, host: HOST }]);
     const turned = { answers: [], additionals: [...packet.answers].reverse() };
-    assert.deepEqual(sightingsIn(turned, HOST), [{ ...TOLD, host: HOST }]);
+    assert.deepEqual(announcementsInPacket(turned, HOST), [{ ...TOLD, host: HOST }]);
   });
 
   it('that take something back, or say half of it, announce nothing', () => {
     const { answers } = decode(announcementPacket(TOLD));
     const gone = answers.map((record) => ({ ...record, ttl: 0 }));
-    assert.deepEqual(sightingsIn({ answers: gone, additionals: [] }, HOST), []);
+    assert.deepEqual(announcementsInPacket({ answers: gone, additionals: [] }, HOST), []);
     for (const type of ['SRV', 'TXT']) {
       const half = answers.filter((record) => record.type !== type);
-      assert.deepEqual(sightingsIn({ answers: half, additionals: [] }, HOST), []);
+      assert.deepEqual(announcementsInPacket({ answers: half, additionals: [] }, HOST), []);
     }
   });
 
@@ -44,8 +48,8 @@ describe('packets of multicast DNS', () => {
       answers: Array<typeof filler>(count).fill(filler),
       additionals: answers,
     });
-    assert.equal(sightingsIn(after(MDNS_RECORDS_MAX - answers.length), HOST).length, 1);
-    assert.equal(sightingsIn(after(MDNS_RECORDS_MAX), HOST).length, 0);
+    assert.equal(announcementsInPacket(after(MDNS_RECORDS_MAX - answers.length), HOST).length, 1);
+    assert.equal(announcementsInPacket(after(MDNS_RECORDS_MAX), HOST).length, 0);
   });
 
   it('of any bytes that decode are read without a fault', () => {
@@ -55,13 +59,13 @@ describe('packets of multicast DNS', () => {
       fc.property(changes, (changes) => {
         const bytes = Buffer.from(good);
         for (const [at, byte] of changes) bytes[at] = byte;
-        let packet: Packet;
+        let packet: MdnsPacket;
         try {
           packet = decode(bytes);
         } catch {
           return; // refused below us
         }
-        for (const { instance, tag, port } of sightingsIn(packet, HOST)) {
+        for (const { instance, tag, port } of announcementsInPacket(packet, HOST)) {
           assert.deepEqual(
             [typeof instance, typeof tag, typeof port],
             ['string', 'string', 'number'],
@@ -71,7 +75,7 @@ describe('packets of multicast DNS', () => {
     );
     for (const bytes of hostilePackets()) {
       try {
-        sightingsIn(decode(bytes), HOST);
+        announcementsInPacket(decode(bytes), HOST);
       } catch (error) {
         // Only the decoder may refuse; anything that it lets through is read.
         assert.match(String((error as Error).stack), /dns-packet/);
@@ -103,7 +107,7 @@ describe('the local network under fire', function () {
     });
     const send = (bytes: Buffer): void => socket.send(bytes, 5_353, '224.0.0.251');
     const stop = await localNetwork.announce(() => told);
-    const seen: Sighting[] = [];
+    const seen: ReceivedAnnouncement[] = [];
     const end = await localNetwork.browse((sighting) => seen.push(sighting));
     try {
       for (let round = 0; round < 3; round++) for (const bytes of hostilePackets()) send(bytes);

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { OPEN_FILES_MAX } from '../../../src/core/limits.js';
-import { createRoot } from '../../../src/node/disk/trustedRoot.js';
-import { openStorage } from '../../../src/node/disk/storage.js';
+import { createPrivateFolder } from '../../../src/node/disk/trustedRoot.js';
+import { openDiskStorage } from '../../../src/node/disk/storage.js';
 import { bytes, rejects, text, throws } from '../../conform/expect.js';
 import { skip } from '../../support/skip.js';
 import { removeFolder, tempFolder } from '../../conform/tempdir.js';
@@ -25,7 +25,7 @@ describe('storage on a real disk', () => {
   const modeOf = (path: string): number => fs.statSync(path).mode & 0o777;
 
   it('is private: folders 700, files 600', async () => {
-    const storage = openStorage(root);
+    const storage = openDiskStorage(root);
     await storage.append('logs/d/1.seg', bytes('x'));
     await storage.replace('config', bytes('x'));
     await storage.create('blobs/aa/1', bytes('x'));
@@ -36,44 +36,44 @@ describe('storage on a real disk', () => {
   });
 
   it('is made once, with mode 700', async () => {
-    await createRoot(`${folder}/new`);
+    await createPrivateFolder(`${folder}/new`);
     assert.equal(modeOf(`${folder}/new`), 0o700);
-    await rejects(createRoot(`${folder}/new`), 'exists');
-    await rejects(createRoot(`${folder}/missing/new`), 'unreadable');
+    await rejects(createPrivateFolder(`${folder}/new`), 'exists');
+    await rejects(createPrivateFolder(`${folder}/missing/new`), 'unreadable');
   });
 
   it('is refused where it is missing, a symlink, a file or open to others', () => {
     fs.symlinkSync(root, `${folder}/link`);
     fs.writeFileSync(`${folder}/file`, '');
-    throws(() => openStorage(`${folder}/link`), 'unsafe_mode', 'symlink');
-    throws(() => openStorage(`${folder}/file`), 'no_repository', 'file');
-    throws(() => openStorage(`${folder}/nothing`), 'no_repository', 'missing');
+    throws(() => openDiskStorage(`${folder}/link`), 'unsafe_mode', 'symlink');
+    throws(() => openDiskStorage(`${folder}/file`), 'no_repository', 'file');
+    throws(() => openDiskStorage(`${folder}/nothing`), 'no_repository', 'missing');
     for (const mode of [0o755, 0o710, 0o701, 0o720]) {
       fs.chmodSync(root, mode);
-      throws(() => openStorage(root), 'unsafe_mode', mode.toString(8));
+      throws(() => openDiskStorage(root), 'unsafe_mode', mode.toString(8));
     }
     try {
-      openStorage(root);
+      openDiskStorage(root);
     } catch (error) {
       const { hint } = error as { hint?: string };
       assert.equal(hint, `chmod 700 '${root}'`);
       execFileSync('sh', ['-c', hint]);
     }
-    openStorage(root);
+    openDiskStorage(root);
   });
 
   it('refuses what belongs to another user; the superuser may read it', async function () {
     if (process.getuid?.() !== 0) return skip(this, 'only the superuser can give a folder away');
-    await openStorage(root).append('log', bytes('theirs'));
+    await openDiskStorage(root).append('log', bytes('theirs'));
     fs.chmodSync(folder, 0o755);
     fs.chownSync(root, NOBODY, NOBODY);
-    const storage = openStorage(root);
+    const storage = openDiskStorage(root);
     assert.equal(text(await storage.read('log')), 'theirs');
     await rejects(storage.lock('lock'), 'unsafe_mode', 'but not write it');
     fs.chownSync(root, 1, 1);
     process.seteuid?.(NOBODY);
     try {
-      throws(() => openStorage(root), 'unsafe_mode');
+      throws(() => openDiskStorage(root), 'unsafe_mode');
     } finally {
       process.seteuid?.(0);
     }
@@ -88,7 +88,7 @@ describe('storage on a real disk', () => {
     fs.mkdirSync(`${root}/locked`, { mode: 0o700 });
     process.seteuid?.(NOBODY);
     try {
-      const storage = openStorage(root);
+      const storage = openDiskStorage(root);
       await rejects(storage.read('secret'), 'unreadable', 'read');
       await rejects(storage.append('secret', bytes('x')), 'unreadable', 'append');
       await rejects(storage.replace('locked/f', bytes('x')), 'unreadable', 'replace');
@@ -105,7 +105,7 @@ describe('storage on a real disk', () => {
     fs.writeFileSync(`${folder}/elsewhere/f`, 'outside');
     fs.symlinkSync('../elsewhere', `${root}/logs`);
     fs.symlinkSync('../elsewhere/f', `${root}/config`);
-    const storage = openStorage(root);
+    const storage = openDiskStorage(root);
     await rejects(storage.read('logs/f'), 'unsafe_mode', 'read');
     await rejects(storage.append('logs/f', bytes('x')), 'unsafe_mode', 'append');
     await rejects(storage.create('logs/g/h', bytes('x')), 'unsafe_mode', 'create');
@@ -121,13 +121,13 @@ describe('storage on a real disk', () => {
 
   it('does not wait for a pipe', async () => {
     execFileSync('mkfifo', [`${root}/pipe`]);
-    const storage = openStorage(root);
+    const storage = openDiskStorage(root);
     assert.equal(await storage.read('pipe'), null);
     await rejects(storage.append('pipe', bytes('x')), 'unreadable');
   });
 
   it('ignores what a crash left half-written, until it is swept', async () => {
-    const storage = openStorage(root);
+    const storage = openDiskStorage(root);
     await storage.append('d/f', bytes('whole'));
     fs.writeFileSync(`${root}/.wn-tmp-0011`, 'half');
     fs.writeFileSync(`${root}/d/.wn-tmp-2233`, 'half');
@@ -148,7 +148,7 @@ describe('storage on a real disk', () => {
 
   it('keeps a bounded number of files open', async function () {
     if (!fs.existsSync('/proc/self/fd')) return skip(this, 'no /proc to count them in');
-    const storage = openStorage(root);
+    const storage = openDiskStorage(root);
     const append = async (index: number): Promise<void> => storage.append(`f${index}`, bytes('x'));
     const count = (): number => fs.readdirSync('/proc/self/fd').filter(isOurs).length;
     for (let index = 0; index < OPEN_FILES_MAX; index++) await append(index);
@@ -171,7 +171,7 @@ describe('storage on a real disk', () => {
       let acknowledged = -1;
       for (let count = 0; count < 4 + 7 * kill; count++) acknowledged = Number(await writer.next());
       await writer.kill();
-      const storage = openStorage(root);
+      const storage = openDiskStorage(root);
       const whole = (of: string | null): boolean => {
         const [, number = '', rest = ''] = /^<(\d+?)(\1*)>$/.exec(of ?? '') ?? [];
         return number !== '' && `${number}${rest}`.length % 2_000 === 0;

@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import fc from 'fast-check';
 import { parse } from 'yaml';
 import { parseDate } from '../../../src/tree/fields/dates.js';
-import { flowText, keySpelling } from '../../../src/tree/fields/yamlText.js';
+import { flowText, formatYamlKey } from '../../../src/tree/fields/yamlText.js';
 import { skip } from '../../support/skip.js';
 import { strings } from '../../tree/gen.js';
 
@@ -114,7 +114,7 @@ function document(values: readonly string[]): string {
     `- v: ${flowText(value)}`,
     `  l: ${flowText([value, at])}`,
     `  m: ${flowText(new Map([[value, at]]))}`,
-    `- ${keySpelling(value)}: ${at}`,
+    `- ${formatYamlKey(value)}: ${at}`,
   ]);
   return `- values\n${lines.join('\n')}\n`;
 }

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout } from 'node:timers/promises';
 import { LOCK_TIMEOUT_MS } from '../../../src/core/limits.js';
-import { openStorage } from '../../../src/node/disk/storage.js';
+import { openDiskStorage } from '../../../src/node/disk/storage.js';
 import { finished, startWn } from '../../support/program.js';
 import {
   discard,
@@ -65,7 +65,7 @@ describe('wn batch', function () {
   });
 
   it('waits for the lock as long as it was told, unless a line says otherwise', async () => {
-    const unlock = await openStorage(join(desk.root, '.wn')).lock('lock');
+    const unlock = await openDiskStorage(join(desk.root, '.wn')).lock('lock');
     assert.ok(unlock !== null);
     const line = ['-C', desk.root, 'batch', '--lock-timeout', '1m'];
     const child = startWn(line, { env: { WN_HOME: desk.home } });

@@ -16,7 +16,10 @@ describe('command line', () => {
     const { status, stdout, stderr } = await wn([]);
     assert.deepEqual([status, stderr], [0, '']);
     assert.match(stdout, /^wn \d+\.\d+\.\d+ - /);
-    assert.match(stdout, /\n {2}completion {2,}Print a completion script/);
+    assert.match(stdout, /\n {2}commit {2,}Record your changes/);
+    assert.match(stdout, /wn help --all/);
+    const all = await wn(['help', '--all']);
+    assert.match(all.stdout, /\n {2}completion {2,}Print a completion script/);
   });
 
   it('works from a folder that has been removed', async () => {

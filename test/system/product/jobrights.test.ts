@@ -49,16 +49,19 @@ describe('a device that may write, but not execute', function () {
 
   /** Opens the repository in this process. */
   async function open(device: Device, clock = nodeClock) {
-    const { openAt } = await import('../../../src/app/workspace/repository.js');
+    const { openRepositoryAt } = await import('../../../src/app/workspace/repository.js');
     const { findRepository } = await import('../../../src/app/workspace/location.js');
     const env = { WN_HOME: device.home };
     const context = memoryContext({ cwd: device.root, env, clock, lockTimeoutMs: 9_000 });
-    return { context, repository: await openAt(context, findRepository(device.root, env)) };
+    return {
+      context,
+      repository: await openRepositoryAt(context, findRepository(device.root, env)),
+    };
   }
 
   /** The same device with a program that skips all checks. */
   async function forge(device: Device, path: string): Promise<void> {
-    const { writeRegister } = await import('../../../src/tree/fields/fieldOps.js');
+    const { registerWriteOp } = await import('../../../src/tree/fields/fieldOps.js');
     const { repository } = await open(device);
     const { replica, own } = repository;
     const [top = '', name = ''] = path.split('/');
@@ -66,7 +69,7 @@ describe('a device that may write, but not execute', function () {
       const parent = replica.view.entry(top)?.node ?? draft.create(replica.root, top, 'folder');
       const node = replica.view.entry(path)?.node ?? draft.create(parent, name, 'file');
       const run = new Map([['command', ['touch', evidence()]]]);
-      draft.add(writeRegister(replica, node, ['run'], run, undefined));
+      draft.add(registerWriteOp(replica, node, ['run'], run, undefined));
     });
     await repository.close();
   }

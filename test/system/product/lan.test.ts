@@ -5,13 +5,13 @@ import { join } from 'node:path';
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { hostname, userInfo } from 'node:os';
 import { createInterface } from 'node:readline';
-import { portsOf } from '../../../src/app/workspace/repository.js';
+import { createDiskPorts } from '../../../src/app/workspace/repository.js';
 import { realWorld } from '../../../src/node/world/world.js';
-import { PEERS_MAX } from '../../../src/core/limits.js';
+import { LAN_PEERS_MAX } from '../../../src/core/limits.js';
 import type { Announcement } from '../../../src/core/ports.js';
 import { nodeRng } from '../../../src/node/rng.js';
 import { Replica } from '../../../src/repo/replica.js';
-import { announcementOf, lanKeyOf } from '../../../src/sync/lan/announcement.js';
+import { createAnnouncement, lanKeyOf } from '../../../src/sync/lan/announcement.js';
 import { ROOT } from '../../support/program.js';
 import { eventually } from '../../support/anchor.js';
 import { announcementPacket } from '../support/mdnspackets.js';
@@ -65,7 +65,7 @@ describe('devices in one local network', function () {
   /** A packet for each announcement that a member could make for `desk`. */
   async function forged(count: number): Promise<readonly Announcement[]> {
     const replica = await Replica.open(
-      portsOf(realWorld, { root: lap.root, data: join(lap.root, '.wn') }),
+      createDiskPorts(realWorld, { root: lap.root, data: join(lap.root, '.wn') }),
     );
     const key = lanKeyOf(replica);
     const [device = ''] = replica.history
@@ -75,7 +75,7 @@ describe('devices in one local network', function () {
     await replica.close();
     assert.ok(key !== null);
     return Array.from({ length: count }, (_, i) =>
-      announcementOf(key, device, 10_000 + i, nodeRng),
+      createAnnouncement(key, device, 10_000 + i, nodeRng),
     );
   }
 
@@ -167,15 +167,18 @@ describe('devices in one local network', function () {
     }
   });
 
-  it(`use ${PEERS_MAX} of ${FAKES} announcements that lead nowhere, and say so`, async () => {
+  it(`use ${LAN_PEERS_MAX} of ${FAKES} announcements that lead nowhere, and say so`, async () => {
     const packets = (await forged(FAKES)).map(announcementPacket);
     stranger = await Stranger.come(nodes.other, packets);
     const startedMs = performance.now();
     const text = await lap.refuses(['sync', '--lan'], 15, 'unreachable');
     console.log(`      ended ${(performance.now() - startedMs).toFixed(0)} ms after the command`);
     assert.match(text, /announced in the local network, but does not answer/);
-    assert.match(text, new RegExp(`${PEERS_MAX} announcements .* were used, which is the bound`));
-    assert.match(text, new RegExp(`${FAKES - PEERS_MAX} more announcements .* were not`));
+    assert.match(
+      text,
+      new RegExp(`${LAN_PEERS_MAX} announcements .* were used, which is the bound`),
+    );
+    assert.match(text, new RegExp(`${FAKES - LAN_PEERS_MAX} more announcements .* were not`));
   });
 
   it('are not fooled by one who repeats what was announced, and tell it nothing', async () => {

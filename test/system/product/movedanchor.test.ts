@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { openRepository } from '../../../src/app/workspace/repository.js';
+import { openCurrentRepository } from '../../../src/app/workspace/repository.js';
 import { ConsensusClient } from '../../../src/app/group/client.js';
-import { addAnchor, type AddedAnchor } from '../../../src/app/anchors/addAndRemove.js';
+import { addAnchor, type AddAnchorResult } from '../../../src/app/anchors/addAndRemove.js';
 import { nodeClock } from '../../../src/node/clock.js';
 import { tryLock } from '../../../src/node/disk/lock.js';
 import { PRODUCT_TEST_MS } from '../../support/device.js';
@@ -28,7 +28,7 @@ describe('an anchor that has moved, and votes beside the founder', function () {
   async function moveFirstOf(
     count: number,
     meanwhile?: () => Promise<unknown>,
-  ): Promise<AddedAnchor> {
+  ): Promise<AddAnchorResult> {
     for (let at = 0; at < count; at++) {
       const { address } = await group.start();
       const patience = ['--timeout', `${TIMEOUT_MS}ms`];
@@ -42,7 +42,7 @@ describe('an anchor that has moved, and votes beside the founder', function () {
     const { root: cwd, home } = group.desk;
     const patient = { clock: nodeClock, lockTimeoutMs: TIMEOUT_MS };
     const context = memoryContext({ ...patient, cwd, env: { WN_HOME: home } });
-    const repository = await openRepository(context);
+    const repository = await openCurrentRepository(context);
     const wish = { url, keepFounder: false, timeoutMs: TIMEOUT_MS };
     return addAnchor(context, new ConsensusClient(context, repository), wish).finally(() =>
       repository.close(),

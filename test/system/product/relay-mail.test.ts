@@ -10,7 +10,7 @@ import {
   MAILBOX_ITEM_BYTES_MAX,
   MAILBOX_ITEM_BYTES_MIN,
 } from '../../../src/core/limits.js';
-import { encodeRecord, KIND, RELAY_MAGIC } from '../../../src/sync/relay/wire.js';
+import { encodeRecord, RELAY_RECORD_KIND, RELAY_MAGIC } from '../../../src/sync/relay/wire.js';
 import { untilMet } from '../soak/relay.js';
 import { eventually } from '../../support/anchor.js';
 import { skip } from '../../support/skip.js';
@@ -174,14 +174,18 @@ describe('wn relay, in trouble', function () {
       [
         'a huge length',
         'a record of kind 3',
-        [RELAY_MAGIC, Uint8Array.of(KIND.join, 255, 255, 255)],
+        [RELAY_MAGIC, Uint8Array.of(RELAY_RECORD_KIND.join, 255, 255, 255)],
       ],
-      ['a record out of turn', 'record 7', [RELAY_MAGIC, encodeRecord(KIND.list)]],
-      ['a false proof', 'bad proof', [RELAY_MAGIC, encodeRecord(KIND.box, new Uint8Array(96))]],
+      ['a record out of turn', 'record 7', [RELAY_MAGIC, encodeRecord(RELAY_RECORD_KIND.list)]],
+      [
+        'a false proof',
+        'bad proof',
+        [RELAY_MAGIC, encodeRecord(RELAY_RECORD_KIND.box, new Uint8Array(96))],
+      ],
       [
         'a guessed token',
         'no such token',
-        [RELAY_MAGIC, encodeRecord(KIND.join, new Uint8Array(32))],
+        [RELAY_MAGIC, encodeRecord(RELAY_RECORD_KIND.join, new Uint8Array(32))],
       ],
       ['a slow drip', 'no proof in time', [RELAY_MAGIC.subarray(0, 3)]],
     ] as const) {

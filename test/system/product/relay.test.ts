@@ -4,7 +4,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { fromBase32, fromHex, utf8 } from '../../../src/core/bytes.js';
 import { parseDevice } from '../../../src/core/model/ids.js';
-import { parseKey } from '../../../src/node/opensshKey.js';
+import { parseOpenSshKey } from '../../../src/node/opensshKey.js';
 import { Authority } from '../../support/authority.js';
 import { spellings } from '../support/spellings.js';
 import { tlsWiretap, webSocketWiretap, wiretap, type Wiretap } from '../support/wiretap.js';
@@ -178,7 +178,7 @@ for (const [scheme, way, tapOn] of WAYS) {
         const { result: id } = await device.json(['id']);
         secrets.push(['device', fromHex(parseDevice(String(id?.['device'])))]);
         const key = fs.readFileSync(join(device.home, 'device_ed25519'), 'utf8');
-        secrets.push(['seed', (await parseKey(key, () => null)).seed]);
+        secrets.push(['seed', (await parseOpenSshKey(key, () => null)).seed]);
         const { result: log } = await device.json(['log', '--limit', '0']);
         for (const { commit } of log?.['items'] as readonly { readonly commit: string }[]) {
           secrets.push(

@@ -6,14 +6,14 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 
 import { cronLine } from '../../../src/app/schedule/crontab.js';
-import { showDuration, type Plan } from '../../../src/app/schedule/plan.js';
+import { showDuration, type SchedulePlan } from '../../../src/app/schedule/plan.js';
 import { serviceUnit, timerUnit } from '../../../src/app/schedule/timer.js';
 import {
   CRON_LINE_BYTES_MAX,
   SCHEDULE_EVERY_MS_MAX,
-  SCHEDULE_RUN_MS,
+  SCHEDULE_RUN_OVERDUE_MS,
 } from '../../../src/core/limits.js';
-import { openStorage } from '../../../src/node/disk/storage.js';
+import { openDiskStorage } from '../../../src/node/disk/storage.js';
 import { removeFolder, tempFolder } from '../../conform/tempdir.js';
 import { onlyDocument, wn, type Document, type Finished } from '../../support/program.js';
 import { skip } from '../../support/skip.js';
@@ -87,7 +87,7 @@ async function withBox(work: (box: Box) => Promise<void>, name?: string): Promis
   }
 }
 
-const PLAN: Plan = {
+const PLAN: SchedulePlan = {
   id: '00000011aaaaaaaa',
   folder: '/home/u/notes',
   everyMs: 15 * MINUTE,
@@ -348,16 +348,16 @@ describe('wn schedule run', function () {
 
   it('does nothing while another run holds the lock, and tells of one that works for long', () =>
     withBox(async (box) => {
-      const release = await openStorage(join(box.folder, '.wn')).lock('schedule.lock');
+      const release = await openDiskStorage(join(box.folder, '.wn')).lock('schedule.lock');
       assert.ok(release !== null);
       try {
         const { result } = await box.json(['schedule', 'run']);
         assert.deepEqual(result, { skipped: true });
         const begun = join(box.folder, '.wn/schedule.begun');
-        fs.writeFileSync(begun, String(Date.now() - SCHEDULE_RUN_MS + MINUTE));
+        fs.writeFileSync(begun, String(Date.now() - SCHEDULE_RUN_OVERDUE_MS + MINUTE));
         await box.json(['schedule', 'run']);
         // Otherwise a run that hangs would silently keep all others from working.
-        fs.writeFileSync(begun, String(Date.now() - SCHEDULE_RUN_MS - MINUTE));
+        fs.writeFileSync(begun, String(Date.now() - SCHEDULE_RUN_OVERDUE_MS - MINUTE));
         const { error } = await box.json(['schedule', 'run', '--quiet'], 11);
         assert.match(error?.message ?? '', /started 1h ago is still running/);
       } finally {

@@ -4,9 +4,9 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pipeline, Transform } from 'node:stream';
 import { openWorkspace } from '../../../src/library/openWorkspace.js';
-import { ledgerStoreOf, openLedger, STRONG_LOCK } from '../../../src/app/workspace/ledger.js';
-import { closeSession } from '../../../src/app/workspace/context.js';
-import { openRepository } from '../../../src/app/workspace/repository.js';
+import { ledgerStoreOf, openLedger, LEDGER_LOCK_PATH } from '../../../src/app/workspace/ledger.js';
+import { closeRepositorySession } from '../../../src/app/workspace/context.js';
+import { openCurrentRepository } from '../../../src/app/workspace/repository.js';
 import { nodeClock } from '../../../src/node/clock.js';
 import { memoryContext } from '../../cli/memory.js';
 import { finished, startWn } from '../../support/program.js';
@@ -138,9 +138,9 @@ describe('a worker whose group is on another machine', function () {
     });
     try {
       await desk.json(['claim', 'a.md']);
-      const { replica } = await openRepository(context);
+      const { replica } = await openCurrentRepository(context);
       const ledger = await openLedger(replica);
-      const release = await replica.ports.storage.lock(STRONG_LOCK);
+      const release = await replica.ports.storage.lock(LEDGER_LOCK_PATH);
       const lastIndex = (): number => ledger.head().index;
       const supersede = (): never => assert.fail('it was stopped');
       const store = ledgerStoreOf(replica);
@@ -150,7 +150,7 @@ describe('a worker whose group is on another machine', function () {
       assert.deepEqual(taken, { count: 0, upTo: 0 });
       release?.();
     } finally {
-      await closeSession(context);
+      await closeRepositorySession(context);
       stop();
     }
   });

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { connect } from 'node:tls';
 import { ConsensusClient } from '../../../src/app/group/client.js';
 import { Ledger } from '../../../src/consensus/ledger/ledger.js';
-import type { Settled } from '../../../src/consensus/ledger/ledgerIndex.js';
+import type { SettledEntry } from '../../../src/consensus/ledger/ledgerIndex.js';
 import { decodeLedgerRecord, encodeLedgerRecord } from '../../../src/consensus/ledger/records.js';
 import { expectFollowed } from '../../commands/followHints.js';
 import { Machine, type Json, type Server } from '../../commands/machine.js';
@@ -23,7 +23,9 @@ function refusing(reason: 'joint' | 'member'): () => void {
   const { settle } = ConsensusClient.prototype;
   const outcome = { outcome: 'rejected', reason, winner: null } as const;
   ConsensusClient.prototype.settle = (requests) =>
-    Promise.resolve(requests.map(() => ({ index: 1, hlc: 0n, outcome }) as unknown as Settled));
+    Promise.resolve(
+      requests.map(() => ({ index: 1, hlc: 0n, outcome }) as unknown as SettledEntry),
+    );
   return () => {
     ConsensusClient.prototype.settle = settle;
   };

@@ -8,13 +8,13 @@ import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { joinWorkspace } from '../../../src/app/copies/adopt.js';
-import { follow } from '../../../src/app/live/follow.js';
+import { followRemotes } from '../../../src/app/live/follow.js';
 import { LiveWorkspace } from '../../../src/app/live/liveWorkspace.js';
-import { remotesNow } from '../../../src/app/remotes/remotes.js';
+import { readConfiguredRemotes } from '../../../src/app/remotes/remotes.js';
 import { ProcessInterruption } from '../../../src/cli/interrupt.js';
 import { findRepository } from '../../../src/app/workspace/location.js';
 import { OPEN_FILES_MAX } from '../../../src/core/limits.js';
-import { openAt, type Repository } from '../../../src/app/workspace/repository.js';
+import { openRepositoryAt, type Repository } from '../../../src/app/workspace/repository.js';
 import { nodeClock } from '../../../src/node/clock.js';
 import type { SharedReplica } from '../../../src/sync/shared.js';
 import { memoryContext, type MemoryContext } from '../../cli/memory.js';
@@ -158,10 +158,10 @@ async function client(folder: string, ticket: string, at: number): Promise<Clien
   });
   const text = readFileSync(ticket, 'utf8').trim();
   await joinWorkspace(context, text, { dir: root, serveCommand: undefined });
-  const repository = await openAt(context, findRepository(root, {}));
+  const repository = await openRepositoryAt(context, findRepository(root, {}));
   const live = new LiveWorkspace(context, repository);
-  const remotes = () => remotesNow(repository.replica);
-  const running = follow(context, live, remotes, () => Promise.resolve());
+  const remotes = () => readConfiguredRemotes(repository.replica);
+  const running = followRemotes(context, live, remotes, () => Promise.resolve());
   return { repository, shared: live.shared, context, running };
 }
 

@@ -9,7 +9,12 @@ import assert from 'node:assert/strict';
 import { equalBytes } from '../../../src/core/bytes.js';
 import { WnError } from '../../../src/core/errors.js';
 import type { CommitId } from '../../../src/core/model/ids.js';
-import { fsck, gc, repairFrom, type Check } from '../../../src/repo/upkeep/checkAndRepair.js';
+import {
+  fsck,
+  gc,
+  repairFromPeer,
+  type FsckResult,
+} from '../../../src/repo/upkeep/checkAndRepair.js';
 import { Replica, type ReplicaPorts } from '../../../src/repo/replica.js';
 import { syncStores } from '../../../src/sync/inProcess.js';
 import { ReplicaStore } from '../../../src/sync/replicaStore.js';
@@ -248,7 +253,7 @@ async function makeCommit({ whole }: Ground, replica: Replica): Promise<void> {
 }
 
 /** Runs `wn fsck --full`, which opens as much as possible. */
-async function checked({ ports }: Copy): Promise<{ replica: Replica; check: Check }> {
+async function checked({ ports }: Copy): Promise<{ replica: Replica; check: FsckResult }> {
   let replica: Replica;
   try {
     replica = await Replica.open(ports, 0);
@@ -296,7 +301,7 @@ async function mend({ whole, peer, commits, viewHash }: Ground, trial: Trial): P
   const copy = copyOf(whole, trial);
   const { replica, check } = await checked(copy);
   const healthy = await Replica.open(copyOf(peer, null).ports, 0);
-  const mended = await repairFrom(replica, healthy, check.problems);
+  const mended = await repairFromPeer(replica, healthy, check.problems);
   assert.deepEqual(mended, [trial.file], 'mended files');
   await replica.close();
   const anew = await Replica.reindex(copy.ports, 0);

@@ -5,9 +5,9 @@
 import { createHash, randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { repositoryAt } from '../../../src/app/workspace/location.js';
+import { repositoryLocationAt } from '../../../src/app/workspace/location.js';
 import { realWorld } from '../../../src/node/world/world.js';
-import { portsOf } from '../../../src/app/workspace/repository.js';
+import { createDiskPorts } from '../../../src/app/workspace/repository.js';
 import type { CommitId } from '../../../src/core/model/ids.js';
 import { fsck } from '../../../src/repo/upkeep/checkAndRepair.js';
 import { Replica } from '../../../src/repo/replica.js';
@@ -152,9 +152,9 @@ async function withReplica<T>(
   { root }: Device,
   work: (replica: Replica) => Promise<T>,
 ): Promise<T> {
-  const location = repositoryAt(root);
+  const location = repositoryLocationAt(root);
   if (location === null) throw new Error(`no repository in ${root}`);
-  const replica = await Replica.open(portsOf(realWorld, location));
+  const replica = await Replica.open(createDiskPorts(realWorld, location));
   try {
     return await work(replica);
   } finally {

@@ -2,12 +2,12 @@
 import { join } from 'node:path';
 import { AnchorFolder } from '../../../src/app/servers/anchorFolder.js';
 import { realWorld } from '../../../src/node/world/world.js';
-import { portsOf } from '../../../src/app/workspace/repository.js';
+import { createDiskPorts } from '../../../src/app/workspace/repository.js';
 import { genesisOf } from '../../../src/consensus/strong/group.js';
 import { Ledger } from '../../../src/consensus/ledger/ledger.js';
 import type { Genesis } from '../../../src/consensus/strong/types.js';
 import type { WorkspaceId } from '../../../src/core/model/ids.js';
-import { openStorage } from '../../../src/node/disk/storage.js';
+import { openDiskStorage } from '../../../src/node/disk/storage.js';
 import { Replica } from '../../../src/repo/replica.js';
 import type { Device } from '../../support/device.js';
 
@@ -19,7 +19,9 @@ export class Ledgers {
 
   /** Reads the workspace's genesis from a device's repository. */
   static async of({ root }: Device): Promise<Ledgers> {
-    const replica = await Replica.open(portsOf(realWorld, { root, data: join(root, '.wn') }));
+    const replica = await Replica.open(
+      createDiskPorts(realWorld, { root, data: join(root, '.wn') }),
+    );
     const { ws, genesis } = replica;
     await replica.close();
     if (genesis === null) throw new Error(`no history in ${root}`);
@@ -28,7 +30,7 @@ export class Ledgers {
 
   /** Returns all written values of the anchor at `root`, with their entries, in order. */
   async written(root: string): Promise<readonly (readonly [value: unknown, index: number])[]> {
-    const storage = openStorage(new AnchorFolder(root).locate(this.workspace).data);
+    const storage = openDiskStorage(new AnchorFolder(root).locate(this.workspace).data);
     const ledger = await Ledger.open({ storage, genesis: this.genesis, writer: false });
     return [...ledger.effects(0)].flatMap(({ index, outcome }) => {
       const effects = outcome.outcome === 'accepted' ? outcome.effects : [];

@@ -33,8 +33,8 @@ const FAULTS: Readonly<Record<string, PlantedFault & { readonly symptom: RegExp 
       const signed = $1;
       const copy = { ...options, nonce: newNonce(replica) };
       if (expects.length > 0) {
-        const first = signedRequest(replica, await group.ledger(), await signer(), copy);
-        await settleOne(group, first, timeoutMs);
+        const first = signProposal(replica, await group.ledger(), await signer(), copy);
+        await settleRequest(group, first, timeoutMs);
       }`,
     symptom: /the strong commit of \S+ was \w+, and counts/,
   },

@@ -1,6 +1,6 @@
 /** Runs a worker's engine inside the worker's simulated process. It runs scripts, but no modules. */
 import { serveEngine } from '../../../src/jobs/engine/remote/serveEngine.js';
-import { scriptEngine } from '../../../src/jobs/engineServer/serveScripts.js';
+import { createScriptEngine } from '../../../src/jobs/engineServer/serveScripts.js';
 import type { EngineProcess } from '../../../src/jobs/node/engineProcess.js';
 import { SimLine } from '../../sim/channel.js';
 import { currentProcess } from '../process.js';
@@ -9,7 +9,7 @@ export function startEngineProcess(): EngineProcess {
   const { clock, random } = currentProcess();
   const pipe = new SimLine({ clock, random, latencyMs: 0.1, piecesMax: 1 });
   // The engine ends with an error when its worker closes the pipe.
-  scriptEngine()
+  createScriptEngine()
     .then((engine) => serveEngine(pipe.b, engine, clock))
     .catch(() => pipe.cut());
   return { channel: pipe.a, pid: undefined, end: () => pipe.cut() };

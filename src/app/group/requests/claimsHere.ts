@@ -1,5 +1,5 @@
 /** Finds claims in this copy, by worknode, token or entry. */
-import type { Settled } from '../../../consensus/ledger/ledgerIndex.js';
+import type { SettledEntry } from '../../../consensus/ledger/ledgerIndex.js';
 import type { Effect } from '../../../consensus/strong/types.js';
 import { WnError } from '../../../core/errors.js';
 import type { NodeId } from '../../../core/model/ids.js';
@@ -8,7 +8,7 @@ import { key } from '../../../repo/index/tables.js';
 import type { Replica } from '../../../repo/replica.js';
 
 /** A claim that is in force as far as this copy knows, with its worknode. */
-export interface ClaimHere {
+export interface ActiveClaim {
   readonly node: NodeId;
   readonly claim: FoldedClaim;
 }
@@ -21,17 +21,17 @@ export function claimOn({ view }: Replica, node: NodeId): FoldedClaim | null {
  * True if the token is this claim's. Earlier versions gave the entry's index as the token, and such
  * claims may still be in force.
  */
-export function hasToken(claim: FoldedClaim | null, token: number): claim is FoldedClaim {
+export function claimMatchesToken(claim: FoldedClaim | null, token: number): claim is FoldedClaim {
   return claim !== null && (claim.token === token || claim.entry === token);
 }
 
 export function nodeOfToken(replica: Replica, token: number): NodeId | null {
-  return findClaim(replica, (claim) => hasToken(claim, token))?.node ?? null;
+  return findClaim(replica, (claim) => claimMatchesToken(claim, token))?.node ?? null;
 }
 
 /** The entry that made the claim with this token; null if the claim is over. */
 export function entryOfToken(replica: Replica, token: number): number | null {
-  return findClaim(replica, (claim) => hasToken(claim, token))?.claim.entry ?? null;
+  return findClaim(replica, (claim) => claimMatchesToken(claim, token))?.claim.entry ?? null;
 }
 
 /** The token of the claim that an entry made; null if the claim is over. */
@@ -40,7 +40,7 @@ export function tokenOfEntry(replica: Replica, index: number): number | null {
 }
 
 /** The claim that a request just made. Throws `fenced` if it is over already. */
-export function claimMadeBy(replica: Replica, { index, outcome }: Settled): ClaimHere {
+export function claimFromOutcome(replica: Replica, { index, outcome }: SettledEntry): ActiveClaim {
   const made = outcome.outcome === 'accepted' ? outcome.effects.find(isClaim) : undefined;
   const held =
     made === undefined
@@ -56,13 +56,13 @@ function isClaim(effect: Effect): effect is Extract<Effect, { readonly effect: '
   return effect.effect === 'claimed';
 }
 
-function findClaim(replica: Replica, matches: (claim: FoldedClaim) => boolean): ClaimHere | null {
-  for (const one of claimsHere(replica)) if (matches(one.claim)) return one;
+function findClaim(replica: Replica, matches: (claim: FoldedClaim) => boolean): ActiveClaim | null {
+  for (const one of activeClaims(replica)) if (matches(one.claim)) return one;
   return null;
 }
 
 /** All claims in force, as far as this copy knows. */
-export function* claimsHere({ tables, view }: Replica): Generator<ClaimHere> {
+export function* activeClaims({ tables, view }: Replica): Generator<ActiveClaim> {
   const table = key.table('claim');
   for (const [at] of tables.prefix(table)) {
     const node = at.slice(table.length);

@@ -7,10 +7,10 @@ import { stampTime } from '../../../core/model/hlc.js';
 import type { NodeId } from '../../../core/model/ids.js';
 import { decodeEntryData } from '../../../consensus/strong/entry.js';
 import type { Ledger } from '../../../consensus/ledger/ledger.js';
-import { createdId, decodeRequest } from '../../../consensus/strong/request.js';
+import { createdNodeId, decodeRequest } from '../../../consensus/strong/request.js';
 import type { CreationStep } from '../../../consensus/strong/types.js';
 import { opAt } from '../../../repo/fold/ops.js';
-import { commitOf } from '../../../repo/history/frontier.js';
+import { commitOfStamp } from '../../../repo/history/frontier.js';
 import type { Replica } from '../../../repo/replica.js';
 
 /**
@@ -58,7 +58,7 @@ function findStep(replica: Replica, ledger: Ledger, node: NodeId): CreationStep 
 /** Also finds worknodes whose commit has no effect, because an adopted worknode keeps its id. */
 function inCommits({ view, history, fold }: Replica, node: NodeId): CreationStep | null {
   const { created } = view.record(node);
-  const ref = created === null ? null : commitOf(history, created.at);
+  const ref = created === null ? null : commitOfStamp(history, created.at);
   if (created === null || ref === null) return null;
   const commit = history.commit(ref);
   const { dev: device, hlc } = commit.header;
@@ -71,7 +71,8 @@ function inLedger(ledger: Ledger, node: NodeId, index: number): CreationStep | n
   if (entry === undefined) return null;
   const request = decodeRequest(decodeEntryData(entry.data).signed.bytes);
   const place = request.actions.findIndex(
-    (action, at) => action.action === 'create' && createdId(request, at, action.parent) === node,
+    (action, at) =>
+      action.action === 'create' && createdNodeId(request, at, action.parent) === node,
   );
   return place < 0 ? null : { device: request.author, salt: request.nonce, index: place };
 }

@@ -1,8 +1,8 @@
 /**
  * Describes requests and outcomes for the debug log. Leaves out values, which are file contents.
  */
-import type { Settled } from '../../../consensus/ledger/ledgerIndex.js';
-import { openRequest } from '../../../consensus/strong/request.js';
+import type { SettledEntry } from '../../../consensus/ledger/ledgerIndex.js';
+import { parseSignedRequest } from '../../../consensus/strong/request.js';
 import type { Action, SignedRequest } from '../../../consensus/strong/types.js';
 import { showId, type NodeId } from '../../../core/model/ids.js';
 import type { Replica } from '../../../repo/replica.js';
@@ -11,7 +11,7 @@ const ACTIONS_NAMED_MAX = 3;
 
 /** Such as `renew t.md, set t.md`. */
 export function describeRequest(replica: Replica, signed: SignedRequest): string {
-  const actions = openRequest(signed).request?.actions ?? [];
+  const actions = parseSignedRequest(signed).request?.actions ?? [];
   const named = actions.slice(0, ACTIONS_NAMED_MAX).map((one) => describeAction(replica, one));
   const more = actions.length - named.length;
   return `${named.join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
@@ -35,7 +35,7 @@ function describeAction({ view }: Replica, action: Action): string {
 }
 
 /** Such as `rejected (claimed) in entry 17`. */
-export function describeOutcome({ index, outcome }: Settled): string {
+export function describeOutcome({ index, outcome }: SettledEntry): string {
   const reason = outcome.outcome === 'rejected' ? ` (${outcome.reason})` : '';
   return `${outcome.outcome}${reason} in entry ${index}`;
 }

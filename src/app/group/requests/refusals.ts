@@ -1,17 +1,21 @@
 /** Explains rejections by the group to users: who won, and what to do next. */
 import { WnError, type ErrorCode } from '../../../core/errors.js';
 import { hlcFromMs, showTime } from '../../../core/model/hlc.js';
-import type { Settled } from '../../../consensus/ledger/ledgerIndex.js';
-import type { Effect, Reason, Winner } from '../../../consensus/strong/types.js';
+import type { SettledEntry } from '../../../consensus/ledger/ledgerIndex.js';
+import type { Effect, RejectionReason, Winner } from '../../../consensus/strong/types.js';
 import { isNameReservation } from '../../../core/model/strong.js';
 import type { Replica } from '../../../repo/replica.js';
-import { authorName, deviceResult } from '../../results/authorship.js';
+import { deviceNameOrShortKey, deviceIdAndName } from '../../results/authorship.js';
 import { tokenOfEntry } from './claimsHere.js';
 
 /**
  * The effects of an accepted request. Throws `conflict`, `fenced` or `denied` for a rejected one.
  */
-export function effectsOf(replica: Replica, { outcome }: Settled, what: string): readonly Effect[] {
+export function effectsOrThrow(
+  replica: Replica,
+  { outcome }: SettledEntry,
+  what: string,
+): readonly Effect[] {
   if (outcome.outcome === 'accepted')
     return outcome.effects.filter((one) => !isNameReservation(one));
   if (outcome.outcome === 'repeat') return [];
@@ -34,7 +38,7 @@ const MISSING_RIGHT: Explanation = {
  * The explanation for a request that was addressed to the group as it was before a recovery. A
  * retry can succeed, because this device fetches the current ledger after a refusal.
  */
-export const GROUP_RECOVERED: Explanation = {
+export const GROUP_RECOVERED_REFUSAL: Explanation = {
   code: 'conflict',
   text: 'the group was recovered since this device last heard of it',
   hint: 'nothing was changed; this device is up to date now, so run the same command again',
@@ -43,7 +47,7 @@ export const GROUP_RECOVERED: Explanation = {
  * The explanation for a request whose stamp is too far from the group's time. Either clock may be
  * wrong. A retry can succeed, because this device has now fetched the group's time.
  */
-export const CLOCK_SKEW: Explanation = {
+export const CLOCK_SKEW_REFUSAL: Explanation = {
   code: 'clock',
   text: 'the clocks of this machine and of the group differ too much',
   hint: 'nothing was changed; set this clock if it is wrong, else run the same command again',
@@ -59,7 +63,7 @@ const claimedHere = (token: number): Explanation => ({
   hint: `go on with --token ${token} if it was you who claimed it; else take another: wn claim --next ready`,
 });
 
-const EXPLANATIONS: Partial<Record<Reason, Explanation>> = {
+const EXPLANATIONS: Partial<Record<RejectionReason, Explanation>> = {
   claimed: {
     code: 'conflict',
     text: 'somebody else has claimed it',
@@ -95,14 +99,19 @@ const EXPLANATIONS: Partial<Record<Reason, Explanation>> = {
     text: 'its members have changed meanwhile, or are too many',
     hint: 'nothing was changed; see who votes: wn anchors status',
   },
-  group: GROUP_RECOVERED,
+  group: GROUP_RECOVERED_REFUSAL,
   right: MISSING_RIGHT,
   capability: MISSING_RIGHT,
-  stale: CLOCK_SKEW,
-  ahead: CLOCK_SKEW,
+  stale: CLOCK_SKEW_REFUSAL,
+  ahead: CLOCK_SKEW_REFUSAL,
 };
 
-function refusal(replica: Replica, reason: Reason, winner: Winner | null, what: string): WnError {
+function refusal(
+  replica: Replica,
+  reason: RejectionReason,
+  winner: Winner | null,
+  what: string,
+): WnError {
   const isOwnClaim = reason === 'claimed' && winner?.author === replica.device;
   const token = isOwnClaim ? tokenOfEntry(replica, winner.index) : null;
   const explanation = (token === null ? EXPLANATIONS[reason] : claimedHere(token)) ?? {
@@ -111,7 +120,7 @@ function refusal(replica: Replica, reason: Reason, winner: Winner | null, what: 
     hint: 'nothing was changed',
   };
   const who = winner === null ? null : winnerDetails(replica, winner);
-  const by = who === null ? '' : `: ${authorName(who.owner, who.ownerName)}, ${who.time}`;
+  const by = who === null ? '' : `: ${deviceNameOrShortKey(who.owner, who.ownerName)}, ${who.time}`;
   return new WnError(explanation.code, `${what}: ${explanation.text}${by}`, {
     hint: explanation.hint,
     details: { reason, ...who },
@@ -119,7 +128,7 @@ function refusal(replica: Replica, reason: Reason, winner: Winner | null, what: 
 }
 
 function winnerDetails(replica: Replica, { index, author, value, timeMs }: Winner) {
-  const { device, deviceName } = deviceResult(replica, author);
+  const { device, deviceName } = deviceIdAndName(replica, author);
   const time = showTime(hlcFromMs(timeMs));
   return { owner: device, ownerName: deviceName, index, time, ...(value !== null && { value }) };
 }

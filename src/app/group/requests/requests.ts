@@ -7,22 +7,22 @@ import { CLOCK_AHEAD_MAX_MS } from '../../../core/limits.js';
 import { encodeCap, type SignedCap } from '../../../caps/cap.js';
 import { STRONG_ACTIONS_MAX, STRONG_STAMP_AGE_MAX_MS } from '../../../consensus/limits.js';
 import type { Ledger } from '../../../consensus/ledger/ledger.js';
-import type { Expired } from '../../../consensus/strong/leases.js';
-import { createdId, encodeRequest, signRequests } from '../../../consensus/strong/request.js';
+import type { ExpiredClaim } from '../../../consensus/strong/leases.js';
+import { createdNodeId, encodeRequest, signRequests } from '../../../consensus/strong/request.js';
 import type {
   Action,
-  CarriedBytes,
+  EncodedSignedCap,
   Expectation,
   CreationStep,
   Request,
   SignedRequest,
 } from '../../../consensus/strong/types.js';
-import { namePlaceholderId, nameStep } from '../../../core/model/strong.js';
-import { checkOwnKey } from '../../../repo/rights/denied.js';
+import { namePlaceholderId, namePlaceholderCreationStep } from '../../../core/model/strong.js';
+import { checkSignerOwnsCopy } from '../../../repo/rights/denied.js';
 import type { Replica } from '../../../repo/replica.js';
-import { claimOn, hasToken } from './claimsHere.js';
+import { claimOn, claimMatchesToken } from './claimsHere.js';
 import { creationSteps, type CreationStepCache } from './creationChains.js';
-import { chainFor, hasRight } from './rights.js';
+import { capChainForRequest, holdsAnyCapability } from './rights.js';
 
 export interface Proposal extends Pick<Request, 'actions' | 'expects' | 'transactions'> {
   /** 16 random bytes. The ids of new worknodes derive from them. */
@@ -36,7 +36,7 @@ export function newNonce({ ports }: Replica): Uint8Array {
 }
 
 /** Throws `denied` if this device holds no capability, `not_found` or `too_large`. */
-export function signedRequest(
+export function signProposal(
   replica: Replica,
   ledger: Ledger,
   signer: Signer,
@@ -51,10 +51,10 @@ export function signedRequest(
 }
 
 /**
- * Like `signedRequest`, with one signature for all. Returns the error in place of a request that
+ * Like `signProposal`, with one signature for all. Returns the error in place of a request that
  * can't be made.
  */
-export function signedTogether(
+export function signProposalBatch(
   replica: Replica,
   ledger: Ledger,
   signer: Signer,
@@ -83,9 +83,9 @@ export function expiryRequests(
   replica: Replica,
   ledger: Ledger,
   signer: Signer,
-  expired: readonly Expired[],
+  expired: readonly ExpiredClaim[],
 ): readonly SignedRequest[] {
-  if (!hasRight(replica)) return [];
+  if (!holdsAnyCapability(replica)) return [];
   const requests: SignedRequest[] = [];
   for (let at = 0; at < expired.length; at += STRONG_ACTIONS_MAX) {
     const actions = expired
@@ -94,7 +94,7 @@ export function expiryRequests(
     const nonce = newNonce(replica);
     const transactions = actions.map(() => ({ actions: 1, expects: 0 }));
     requests.push(
-      signedRequest(replica, ledger, signer, { actions, expects: [], nonce, transactions }),
+      signProposal(replica, ledger, signer, { actions, expects: [], nonce, transactions }),
     );
   }
   return requests;
@@ -107,7 +107,7 @@ function encodeProposal(
   { nonce, ...wanted }: Proposal,
   cache: CreationStepCache,
 ): Uint8Array {
-  checkOwnKey(replica.device, signer);
+  checkSignerOwnsCopy(replica.device, signer);
   const author = signer.publicKey;
   const withEntries = {
     ...wanted,
@@ -126,7 +126,7 @@ function encodeProposal(
       .map((node) => stepsTo(replica, ledger, node, wanted.actions, cache)),
     ...withEntries,
   };
-  const chain = chainFor(replica, group, request);
+  const chain = capChainForRequest(replica, group, request);
   const cap = chain.at(-1)?.id;
   assert(cap !== undefined, `the capability chain for a request of ${author} is empty`);
   const caps = chain.filter(({ sig }) => sig !== null).map(carried);
@@ -141,7 +141,7 @@ function encodeProposal(
 function tokenToEntry<T extends Action | Expectation>(replica: Replica, part: T): T {
   if (!('token' in part) || ('action' in part && part.action === 'expire')) return part;
   const held = claimOn(replica, part.node);
-  return { ...part, token: hasToken(held, part.token) ? held.entry : 0 };
+  return { ...part, token: claimMatchesToken(held, part.token) ? held.entry : 0 };
 }
 
 /**
@@ -158,7 +158,10 @@ function stepsTo(
   for (const action of actions) {
     if (action.action !== 'create' || namePlaceholderId(action.parent, action.name) !== node)
       continue;
-    return [...creationSteps(replica, ledger, action.parent, cache), nameStep(action.name)];
+    return [
+      ...creationSteps(replica, ledger, action.parent, cache),
+      namePlaceholderCreationStep(action.name),
+    ];
   }
   return creationSteps(replica, ledger, node, cache);
 }
@@ -168,12 +171,12 @@ function stepsTo(
  */
 function namedIn(
   actions: readonly Action[],
-  by: Parameters<typeof createdId>[0],
+  by: Parameters<typeof createdNodeId>[0],
 ): readonly NodeId[] {
   const named = new Set<NodeId>();
   const made = new Set<NodeId>();
   for (const [index, action] of actions.entries()) {
-    if (action.action === 'create') made.add(createdId(by, index, action.parent));
+    if (action.action === 'create') made.add(createdNodeId(by, index, action.parent));
     for (const node of nodesOf(action)) if (!made.has(node)) named.add(node);
   }
   return [...named];
@@ -197,7 +200,7 @@ function nodesOf(action: Action): readonly NodeId[] {
   }
 }
 
-function carried({ cap, sig }: SignedCap): CarriedBytes {
+function carried({ cap, sig }: SignedCap): EncodedSignedCap {
   return { cap: encodeCap(cap), sig: sig ?? new Uint8Array() };
 }
 

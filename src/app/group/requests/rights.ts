@@ -2,19 +2,25 @@
  * Chooses the capability for a request. A request cites one capability, which must allow all of its
  * actions. If none does, the group refuses the request and gives the reason.
  */
-import { ACT, hasActs } from '../../../caps/acts.js';
-import { findCap, isWithin, verifyChain, withCaps, type Chain } from '../../../caps/attenuate.js';
+import { RIGHT_BITS, hasRights } from '../../../caps/acts.js';
+import {
+  findCap,
+  isWithinScope,
+  verifyChain,
+  withExtraCaps,
+  type CapChain,
+} from '../../../caps/attenuate.js';
 import type { Cap, SignedCap } from '../../../caps/cap.js';
 import {
   provenCreationChains,
   isAdminOf,
-  readCaps,
-  rightsFault,
-  type Unsigned,
+  decodeCapsOrNull,
+  whyActionsDenied,
+  type RequestWithoutCaps,
 } from '../../../consensus/strong/authority.js';
 import { checkAdmissible } from '../../../consensus/driver/proposals.js';
 import type { Ledger } from '../../../consensus/ledger/ledger.js';
-import { openRequest } from '../../../consensus/strong/request.js';
+import { parseSignedRequest } from '../../../consensus/strong/request.js';
 import type {
   Action,
   GroupIdentity,
@@ -27,7 +33,7 @@ import { denied } from '../../../repo/rights/denied.js';
 import type { Replica } from '../../../repo/replica.js';
 import { joinPath } from '../../../tree/paths/names.js';
 
-export function hasRight(replica: Replica): boolean {
+export function holdsAnyCapability(replica: Replica): boolean {
   return replica.author.held.length > 0;
 }
 
@@ -35,30 +41,30 @@ export function hasRight(replica: Replica): boolean {
  * Returns a predicate that tests whether a capability grants `acts` in the whole workspace, as
  * voters need.
  */
-export function grantsEverywhere({ root }: Replica, acts: number): (cap: Cap) => boolean {
-  return ({ act, scope }) => hasActs(act, acts) && isWithin([root], scope);
+export function workspaceWideCapFilter({ root }: Replica, acts: number): (cap: Cap) => boolean {
+  return ({ act, scope }) => hasRights(act, acts) && isWithinScope([root], scope);
 }
 
 /**
  * Throws `denied` if this device holds no capability. Remotes would refuse it with a less helpful
  * error: that there is no such workspace.
  */
-export function checkRight(replica: Replica): void {
-  if (!hasRight(replica)) throw denied('this device has no valid right here');
+export function checkHoldsCapability(replica: Replica): void {
+  if (!holdsAnyCapability(replica)) throw denied('this device has no valid right here');
 }
 
 /**
  * Checks requests that came over the network. Throws `denied` or `clock` for one that the group
  * would never accept, so that it takes no room in the log.
  */
-export function checkReceived(
+export function checkReceivedRequests(
   replica: Replica,
   ledger: Ledger,
   requests: readonly SignedRequest[],
 ): void {
   const nowMs = replica.ports.clock.wallMs();
   for (const signed of requests) checkAdmissible(ledger.state, signed, nowMs);
-  checkUnrevoked(replica, ledger, requests);
+  checkRequestsNotRevoked(replica, ledger, requests);
 }
 
 /**
@@ -66,30 +72,30 @@ export function checkReceived(
  * member that forwards a request checks them. Requests that already have an answer pass. Throws
  * `denied`.
  */
-export function checkUnrevoked(
+export function checkRequestsNotRevoked(
   replica: Replica,
   ledger: Ledger,
   requests: readonly SignedRequest[],
 ): void {
-  if (!requests.some((signed) => isRevoked(replica, ledger, signed))) return;
+  if (!requests.some((signed) => usesRevokedCapability(replica, ledger, signed))) return;
   throw denied('the right for this request was revoked');
 }
 
 /** True if a request is new and this copy knows that its capability was revoked. */
-export function isRevoked(
+export function usesRevokedCapability(
   { authority }: Replica,
   { state }: Ledger,
   signed: SignedRequest,
 ): boolean {
-  const { id, request } = openRequest(signed);
+  const { id, request } = parseSignedRequest(signed);
   if (request === null || state.answered.get(id) !== undefined) return false;
   const chain = authority.chainOf(request.cap) ?? chainIn(authority, request);
   return chain !== null && authority.isRevoked(chain, null);
 }
 
 /** The chain of a capability that no commit carries yet. */
-function chainIn(authority: Replica['authority'], { cap, caps }: Request): Chain | null {
-  const view = withCaps(authority, readCaps(caps) ?? []);
+function chainIn(authority: Replica['authority'], { cap, caps }: Request): CapChain | null {
+  const view = withExtraCaps(authority, decodeCapsOrNull(caps) ?? []);
   const leaf = findCap(cap, view);
   const verified = leaf?.known === true ? verifyChain(leaf, view) : null;
   return verified?.ok === true ? verified.chain : null;
@@ -99,12 +105,16 @@ function chainIn(authority: Replica['authority'], { cap, caps }: Request): Chain
  * The chain of a capability that allows all actions. Throws `denied` if they need several
  * capabilities.
  */
-export function chainFor(replica: Replica, group: GroupIdentity, request: Unsigned): Chain {
-  checkRight(replica);
+export function capChainForRequest(
+  replica: Replica,
+  group: GroupIdentity,
+  request: RequestWithoutCaps,
+): CapChain {
+  checkHoldsCapability(replica);
   const caps = replica.author.held;
   const creationChains = provenCreationChains(group, request);
   const allows = (actions: readonly Action[]) => (held: SignedCap) =>
-    rightsFault(group, { cap: held.cap, creationChains }, { actions }) === null;
+    whyActionsDenied(group, { cap: held.cap, creationChains }, { actions }) === null;
   // Only an admin can end other devices' claims, and only the group knows whose claim it is. So an
   // admin's capability is preferred.
   const mayEnd = ({ cap }: SignedCap): boolean =>
@@ -145,14 +155,14 @@ function needsSeveralRights({ view }: Replica, actions: readonly Action[]): WnEr
  * the capability that covers the earliest node in the list. If no capability allows claims, still
  * returns candidates, so that the group's refusal tells the user why.
  */
-export function claimable(replica: Replica, nodes: readonly NodeId[]): readonly NodeId[] {
+export function claimableNodes(replica: Replica, nodes: readonly NodeId[]): readonly NodeId[] {
   const { held } = replica.author;
   if (held.length === 0) return nodes;
-  const strong = held.filter(({ cap }) => hasActs(cap.act, ACT.strong | ACT.write));
+  const strong = held.filter(({ cap }) => hasRights(cap.act, RIGHT_BITS.strong | RIGHT_BITS.write));
   const choices = (strong.length > 0 ? strong : held).map(({ cap }) =>
     nodes.filter((node) => {
       const creationChain = replica.authority.creationChainOf(node);
-      return creationChain === null || isWithin(creationChain, cap.scope);
+      return creationChain === null || isWithinScope(creationChain, cap.scope);
     }),
   );
   const rankOf = ([first]: readonly NodeId[]): number =>

@@ -19,8 +19,8 @@ import {
 } from '../../../core/model/ids.js';
 import type { HostPort } from '../../../node/net/tcp.js';
 import type { StorageAddress } from '../../../node/storage/openFileStorage.js';
-import { repositoryAt } from '../../workspace/location.js';
-import { gitAddress, isGit, s3Address } from './storageAddress.js';
+import { repositoryLocationAt } from '../../workspace/location.js';
+import { gitAddress, isGitSshLocation, s3Address } from './storageAddress.js';
 import type { SshLocation } from '../../../node/ssh/systemSsh.js';
 import type { RelayLocation } from '../../../node/relay/relaySocket.js';
 
@@ -58,13 +58,13 @@ export interface LanAddress {
 }
 
 /** A place that keeps files and runs no `wn`. */
-export interface StoredAddress {
+export interface StorageRemoteAddress {
   readonly kind: 'storage';
   readonly storage: StorageAddress;
 }
 
 export type Address =
-  PathAddress | SshAddress | WnAddress | RelayAddress | LanAddress | StoredAddress;
+  PathAddress | SshAddress | WnAddress | RelayAddress | LanAddress | StorageRemoteAddress;
 
 /**
  * Matches an address that `ssh` could take for an option. The user can write a folder whose name
@@ -130,12 +130,12 @@ export function parseAddressOfKind<Kind extends Address['kind']>(
 }
 
 /** True for `wn://…`, the only kind of address that an anchor has. */
-export function mayBeAnchor(text: string): boolean {
+export function isWnUrl(text: string): boolean {
   return /^wn:\/\//i.test(text);
 }
 
-function orGit(address: SshAddress): SshAddress | StoredAddress {
-  if (!isGit(address)) return address;
+function orGit(address: SshAddress): SshAddress | StorageRemoteAddress {
+  if (!isGitSshLocation(address)) return address;
   return { kind: 'storage', storage: { ...address, kind: 'git-ssh' } };
 }
 
@@ -143,12 +143,12 @@ function orGit(address: SshAddress): SshAddress | StoredAddress {
  * A folder with a workspace in it is a copy. Any other folder is a storage that another program
  * syncs to other machines. A missing folder counts as a copy if it was given as `file://`.
  */
-function fileAddress(text: string, cwd: string): PathAddress | StoredAddress {
+function fileAddress(text: string, cwd: string): PathAddress | StorageRemoteAddress {
   const isUrl = /^file:\/\//i.test(text);
   const folder = isUrl
     ? partOf(text, () => fileURLToPath(`file${text.slice('file'.length)}`))
     : inHome(text.slice('file:'.length), cwd);
-  const isCopy = repositoryAt(folder) !== null || (isUrl && !existsSync(folder));
+  const isCopy = repositoryLocationAt(folder) !== null || (isUrl && !existsSync(folder));
   return isCopy
     ? { kind: 'path', folder }
     : { kind: 'storage', storage: { kind: 'folder', folder } };
@@ -231,7 +231,7 @@ function lanAddress(text: string): LanAddress {
 }
 
 /** True if the address means every member in the local network. */
-export function isWholeLan(text: string): boolean {
+export function meansAllLanMembers(text: string): boolean {
   return /^mdns:$/i.test(text);
 }
 
@@ -291,7 +291,7 @@ function checkedSshAddress(
 }
 
 /** The address as a configuration stores it, with an absolute path for a folder. */
-export function showAddress(text: string, cwd: string): string {
+export function normaliseAddress(text: string, cwd: string): string {
   const address = parseAddress(text, cwd);
   if (address.kind === 'storage' && address.storage.kind === 'folder') {
     return showFolder(address.storage.folder);
@@ -300,17 +300,17 @@ export function showAddress(text: string, cwd: string): string {
 }
 
 /** Adds the workspace to an anchor's address as `wn anchor` prints it. */
-export function withWorkspace(url: string, workspace: WorkspaceId): string {
+export function appendWorkspaceId(url: string, workspace: WorkspaceId): string {
   return /^wn:\/\/[^/]+\/?$/i.test(url) ? `${url.replace(/\/$/, '')}/${showId(workspace)}` : url;
 }
 
 /** The addresses at which others can fetch a workspace. Throws `usage`. */
-export function showFetchAddresses(
+export function normaliseFetchAddresses(
   via: readonly string[] | undefined,
   workspace: WorkspaceId,
   cwd: string,
 ): readonly string[] {
-  return (via ?? []).map((url) => showAddress(withWorkspace(url, workspace), cwd));
+  return (via ?? []).map((url) => normaliseAddress(appendWorkspaceId(url, workspace), cwd));
 }
 
 /** A hint for anchors without a public name. */
@@ -326,7 +326,7 @@ export function isWildcardAddress(url: string): boolean {
 }
 
 /** Throws `usage` if others can't call this address. */
-export function checkCallable(url: string): void {
+export function checkNotWildcardAddress(url: string): void {
   if (!isWildcardAddress(url)) return;
   throw new WnError('usage', `others can’t reach this address: ${url}`, {
     hint: `nothing was changed; give the name or the IP address of the machine; ${ANCHOR_ADDRESS_HINT}`,
@@ -334,7 +334,7 @@ export function checkCallable(url: string): void {
 }
 
 /** A name for a new folder: the address's last part. */
-export function folderNameOf(address: Address): string {
+export function defaultFolderName(address: Address): string {
   const path =
     address.kind === 'path' ? address.folder : address.kind === 'ssh' ? address.path : '';
   return path.split(/[/\\]/).findLast((part) => part !== '' && part !== '~') ?? 'workspace';

@@ -5,27 +5,36 @@
 import type { Duplex } from 'node:stream';
 import type { Signer } from '../../../core/model/crypto.js';
 import { assert, WnError } from '../../../core/errors.js';
-import { LOGIN_MS, RELAY_ANSWER_MS, RELAY_GREETING_MS } from '../../../core/limits.js';
+import {
+  SSH_HANDSHAKE_TIMEOUT_MS,
+  RELAY_ANSWER_MS,
+  RELAY_GREETING_MS,
+} from '../../../core/limits.js';
 import type { Connection } from '../../../node/net/connection.js';
 import type { Network } from '../../../node/world/network.js';
 import type { RelayLocation, RelaySocket } from '../../../node/relay/relaySocket.js';
-import { secureConnection } from '../../../node/ssh/secureSsh.js';
+import { startSshClientConnection } from '../../../node/ssh/secureSsh.js';
 import type { DialOptions } from '../../../node/net/tcp.js';
 import { wrapTlsPsk } from '../../../node/relay/tlsPsk.js';
-import type { Config } from '../../../repo/config/settings.js';
+import type { Config } from '../../../repo/config/configFiles.js';
 import {
-  greet,
-  isNoRelay,
+  startRelayProtocol,
+  isNotARelayError,
   callListener,
-  refused,
+  relayRefusedError,
   type GreetedConnection,
 } from '../../../sync/relay/client.js';
-import { callerKey, listenerKey, listenerName, handshakeKey } from '../../../sync/relay/proof.js';
+import {
+  callerKey,
+  listenerKey,
+  listenerName,
+  relayHandshakeKey,
+} from '../../../sync/relay/proof.js';
 import { showRelayLocation, type RelayAddress } from './address.js';
 import type { Context } from '../../workspace/context.js';
 import { deviceKey } from '../../workspace/repository.js';
 
-/** Throws `unreachable`. `isUnavailable` tells if the cause is an absent device. */
+/** Throws `unreachable`. `isDeviceUnavailableError` tells if the cause is an absent device. */
 export async function dialThroughRelay(
   context: Context,
   config: Config | null,
@@ -40,14 +49,14 @@ export async function dialThroughRelay(
   );
   const caller = callerKey(seed, showRelayLocation(address));
   const name = listenerName(listenerKey(address.device, workspace).publicKey);
-  const pipe = await overRelay(
+  const pipe = await openRelayPipe(
     context.network,
     address,
     (greeted) => pair(greeted, caller, name),
     dialOptions,
   );
-  const stream = await wrapTlsPsk(pipe, handshakeKey(address.device, workspace), true);
-  return secureConnection(stream, { seed, expected: address.device });
+  const stream = await wrapTlsPsk(pipe, relayHandshakeKey(address.device, workspace), true);
+  return startSshClientConnection(stream, { seed, expected: address.device });
 }
 
 /**
@@ -59,10 +68,10 @@ async function pair(
   caller: Signer,
   name: string,
 ): Promise<void> {
-  greeted.connection.readTimeoutMs = LOGIN_MS;
+  greeted.connection.readTimeoutMs = SSH_HANDSHAKE_TIMEOUT_MS;
   await callListener(greeted, caller, name).catch((error: unknown) => {
     const silent = error instanceof WnError && error.details['reason'] === 'no_answer';
-    throw silent ? refused('the device does not answer', 'unavailable') : error;
+    throw silent ? relayRefusedError('the device does not answer', 'unavailable') : error;
   });
 }
 
@@ -78,12 +87,12 @@ export async function greetRelay(
   try {
     return await greeted(await network.dialRelay(location, dialOptions), dialOptions);
   } catch (error) {
-    if (location.webSocket || !isNoRelay(error)) throw error;
+    if (location.webSocket || !isNotARelayError(error)) throw error;
     return await network
       .dialRelay({ ...location, webSocket: true }, dialOptions)
       .then((connection) => greeted(connection, dialOptions))
       .catch((again: unknown) => {
-        throw isNoRelay(again) ? error : again;
+        throw isNotARelayError(again) ? error : again;
       });
   }
 }
@@ -94,7 +103,7 @@ async function greeted(
 ): Promise<GreetedConnection<RelaySocket>> {
   try {
     connection.readTimeoutMs = connectMs;
-    const channel = await greet(connection);
+    const channel = await startRelayProtocol(connection);
     connection.readTimeoutMs = RELAY_ANSWER_MS;
     return { connection, channel };
   } catch (error) {
@@ -104,7 +113,7 @@ async function greeted(
 }
 
 /** Connects to a relay and returns the pipe that `talk` has set up. */
-export async function overRelay(
+export async function openRelayPipe(
   network: Network,
   location: RelayLocation,
   talk: (greeted: GreetedConnection<RelaySocket>) => Promise<void>,

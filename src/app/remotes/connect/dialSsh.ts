@@ -4,11 +4,11 @@ import type { Connection } from '../../../node/net/connection.js';
 import type { RemoteCommand } from '../../../node/ssh/remoteCommand.js';
 import type { DialOptions } from '../../../node/net/tcp.js';
 import { SETTINGS } from '../../../repo/config/setting.js';
-import type { Config, Remote } from '../../../repo/config/settings.js';
+import type { Config, Remote } from '../../../repo/config/configFiles.js';
 import { hasControlCharacters, type SshAddress } from './address.js';
 import type { Context } from '../../workspace/context.js';
 import { splitWords } from '../../../core/text/shellWords.js';
-import { sshCall } from './sshCall.js';
+import { sshAndRemoteCommands } from './sshCall.js';
 
 /** Throws `unreachable`. Most failures appear later, in `Connection.fault`. */
 export async function dialSsh(
@@ -18,7 +18,7 @@ export async function dialSsh(
   address: SshAddress,
   dialOptions?: DialOptions,
 ): Promise<Connection> {
-  const { command, remote } = sshCall(context, config, served, address, dialOptions);
+  const { command, remote } = sshAndRemoteCommands(context, config, served, address, dialOptions);
   const connection = await context.network.dialSystemSsh(
     command,
     address,

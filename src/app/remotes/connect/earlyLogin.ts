@@ -7,16 +7,20 @@ import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { SYNC_ADMISSION_MS } from '../../../core/limits.js';
 import { placeMark } from '../../../node/disk/copyIdentity.js';
-import { checkRoot, isOthers } from '../../../node/disk/trustedRoot.js';
-import { commandLine } from '../../../node/ssh/remoteCommand.js';
-import { EarlyLogin } from '../../../node/ssh/sshProcess.js';
-import { sshStart } from '../../../node/ssh/systemSsh.js';
-import { withTrustedCommands } from '../../../repo/trustedCommands.js';
-import { FORMAT_LINE, parseConfig, type Config } from '../../../repo/config/settings.js';
+import { checkPrivateFolder, mayBelongToOtherUser } from '../../../node/disk/trustedRoot.js';
+import { serveCommandLine } from '../../../node/ssh/remoteCommand.js';
+import { PrestartedSsh } from '../../../node/ssh/sshProcess.js';
+import { buildSshSpawnOptions } from '../../../node/ssh/systemSsh.js';
+import { withoutUntrustedCommands } from '../../../repo/trustedCommands.js';
+import {
+  REPOSITORY_FORMAT_LINE,
+  parseConfig,
+  type Config,
+} from '../../../repo/config/configFiles.js';
 import { findRepositoryOrNull } from '../../workspace/location.js';
 import { isInteractive } from '../../../node/tty.js';
 import { parseAddressOfKind } from './address.js';
-import { sshCall } from './sshCall.js';
+import { sshAndRemoteCommands } from './sshCall.js';
 
 /**
  * Flags that rule out an early login: they select other remotes, or select another repository in a
@@ -27,7 +31,7 @@ const ELSEWHERE = /^(--lan$|--directory|-C.)/;
 const VALUED = ['-C', '-m', '--message', '--retry', '--tolerate'];
 
 /** Null if there is no login to start. Ignores errors, because the exchange itself reports them. */
-export function beginLogin(argv: readonly string[]): EarlyLogin | null {
+export function startEarlySshLogin(argv: readonly string[]): PrestartedSsh | null {
   if (argv.some((word) => ELSEWHERE.test(word))) return null;
   try {
     const { env } = process;
@@ -42,8 +46,11 @@ export function beginLogin(argv: readonly string[]): EarlyLogin | null {
     const address = parseAddressOfKind('ssh', remote.url, location.root);
     if (address === null) return null;
     const context = { env, interactive: isInteractive(argv, env) };
-    const { command, remote: served } = sshCall(context, config, remote, address);
-    return new EarlyLogin(sshStart(command, address, commandLine(served)), SYNC_ADMISSION_MS / 2);
+    const { command, remote: served } = sshAndRemoteCommands(context, config, remote, address);
+    return new PrestartedSsh(
+      buildSshSpawnOptions(command, address, serveCommandLine(served)),
+      SYNC_ADMISSION_MS / 2,
+    );
   } catch {
     return null;
   }
@@ -63,14 +70,14 @@ function directories(argv: readonly string[]): readonly string[] {
 
 /** Null if the configuration has another format. */
 function configOf(data: string): Config | null {
-  checkRoot(data);
-  if (readFileSync(join(data, 'format'), 'utf8') !== FORMAT_LINE) return null;
+  checkPrivateFolder(data);
+  if (readFileSync(join(data, 'format'), 'utf8') !== REPOSITORY_FORMAT_LINE) return null;
   const config = parseConfig(JSON.parse(readFileSync(join(data, 'config'), 'utf8')) as object);
   const place = {
     get placeMark() {
       return placeMark(data);
     },
-    isOthers: isOthers(data),
+    isOthers: mayBelongToOtherUser(data),
   };
-  return config && withTrustedCommands(config, place);
+  return config && withoutUntrustedCommands(config, place);
 }

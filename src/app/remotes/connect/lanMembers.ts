@@ -4,17 +4,17 @@
  */
 import { WnError } from '../../../core/errors.js';
 import { showDevice, type DeviceId } from '../../../core/model/ids.js';
-import { PEERS_MAX } from '../../../core/limits.js';
+import { LAN_PEERS_MAX } from '../../../core/limits.js';
 import type { Connection } from '../../../node/net/connection.js';
 import type { Replica } from '../../../repo/replica.js';
 import { lanHandshakeKey, lanKeyOf, lanMembersOf } from '../../../sync/lan/announcement.js';
 import { searchLan, type LanSearchResult, type LanEndpoint } from '../../../sync/lan/browse.js';
-import { authorName } from '../../results/authorship.js';
+import { deviceNameOrShortKey } from '../../results/authorship.js';
 import type { Context } from '../../workspace/context.js';
-import { counted } from '../../results/counted.js';
+import { countWithNoun } from '../../results/counted.js';
 import { semaphore } from '../../../core/pool.js';
 import { deviceKey } from '../../workspace/repository.js';
-import { debug } from '../../workspace/debugLog.js';
+import { logDebug } from '../../workspace/debugLog.js';
 
 /**
  * Peers dialled at a time, and time limits for a connection, a login and all addresses of a peer.
@@ -41,7 +41,7 @@ export class LanDiscovery {
 
   /** A member's name for people, or the end of its key. */
   nameOf(device: DeviceId): string {
-    return authorName(showDevice(device), this.replica.authority.deviceOf(device).name);
+    return deviceNameOrShortKey(showDevice(device), this.replica.authority.deviceOf(device).name);
   }
 
   /**
@@ -90,15 +90,15 @@ export class LanDiscovery {
 
   private warnAbout({ left, used, unknown, flooded }: LanSearchResult): void {
     if (left > 0) {
-      const more = counted(left, 'more announcement');
+      const more = countWithNoun(left, 'more announcement');
       this.warnings.add(
-        `${used} announcements in the local network were used, which is the bound (${PEERS_MAX}); ` +
+        `${used} announcements in the local network were used, which is the bound (${LAN_PEERS_MAX}); ` +
           `${more} of this workspace ${left === 1 ? 'was' : 'were'} not`,
       );
     }
     if (unknown > 0) {
       this.warnings.add(
-        `${counted(unknown, 'device')} in the local network ${unknown === 1 ? 'is' : 'are'} of this ` +
+        `${countWithNoun(unknown, 'device')} in the local network ${unknown === 1 ? 'is' : 'are'} of this ` +
           'workspace, but not known here yet; let it sync with this one, or fetch from another',
       );
     }
@@ -122,12 +122,12 @@ export class LanDiscovery {
       if (tried.has(name)) continue;
       if (interruption.signal.aborted || clock.monotonicMs() >= untilMs) return null;
       tried.add(name);
-      debug(this.context, 'connection', () => `dialing ${this.nameOf(device)} at ${name}`);
+      logDebug(this.context, 'connection', () => `dialing ${this.nameOf(device)} at ${name}`);
       try {
         return await this.dial(device, endpoint);
       } catch (error) {
         if (!(error instanceof WnError) || error.code !== 'unreachable') throw error;
-        debug(this.context, 'connection', () => `${name} failed: ${error.message}`);
+        logDebug(this.context, 'connection', () => `${name} failed: ${error.message}`);
       }
     }
     return null;

@@ -7,8 +7,8 @@ import { WnError } from '../../../core/errors.js';
 import type { Clock, SecureChannel, Storage } from '../../../core/ports.js';
 import { backOffMs, type BackOff } from '../../../core/retry.js';
 import { overrideChannel } from '../../../core/channels.js';
-import { REFUSED_LOGIN } from '../../../node/ssh/remoteCommand.js';
-import { recall, remember, remoteFile } from '../../../sync/remoteFiles.js';
+import { LOGIN_REFUSED_REASON } from '../../../node/ssh/remoteCommand.js';
+import { readJsonCache, writeJsonCache, remoteStatePath } from '../../../sync/remoteFiles.js';
 
 const REFUSED_LOGIN_BACK_OFF: BackOff = { firstMs: 60_000, maxMs: 3_600_000 };
 
@@ -20,7 +20,7 @@ interface RefusedLogins {
 }
 
 export function isRefusedLogin(error: WnError | null): error is WnError {
-  return error?.details['reason'] === REFUSED_LOGIN;
+  return error?.details['reason'] === LOGIN_REFUSED_REASON;
 }
 
 /** The pause after so many consecutive refusals, in milliseconds. */
@@ -34,7 +34,7 @@ export async function checkLoginPause(
   clock: Clock,
   remote: string,
 ): Promise<void> {
-  const refusals = await recall<RefusedLogins>(storage, remoteFile(remote, 'logins'));
+  const refusals = await readJsonCache<RefusedLogins>(storage, remoteStatePath(remote, 'logins'));
   if (refusals === null) return;
   const leftMs = refusals.lastMs + loginPauseMs(refusals.count) - clock.wallMs();
   // Ignores an impossible pause, which comes from a clock that was set back.
@@ -42,11 +42,11 @@ export async function checkLoginPause(
   const minutes = Math.ceil(leftMs / 60_000);
   throw new WnError('unreachable', refusals.message, {
     hint: `wn waits ${minutes} min before it tries again, so that the host doesn’t block this machine; to try now: wn sync ${remote}`,
-    details: { reason: REFUSED_LOGIN },
+    details: { reason: LOGIN_REFUSED_REASON },
   });
 }
 
-/** Stores a refused login. `rememberRemote` removes the record after a successful exchange. */
+/** Stores a refused login. `saveRemoteState` removes the record after a successful exchange. */
 export async function recordRefusedLogin(
   storage: Storage,
   clock: Clock,
@@ -54,9 +54,9 @@ export async function recordRefusedLogin(
   error: WnError | null,
 ): Promise<void> {
   if (!isRefusedLogin(error)) return;
-  const file = remoteFile(remote, 'logins');
-  const count = ((await recall<RefusedLogins>(storage, file))?.count ?? 0) + 1;
-  await remember(storage, file, { count, lastMs: clock.wallMs(), message: error.message });
+  const file = remoteStatePath(remote, 'logins');
+  const count = ((await readJsonCache<RefusedLogins>(storage, file))?.count ?? 0) + 1;
+  await writeJsonCache(storage, file, { count, lastMs: clock.wallMs(), message: error.message });
 }
 
 /** Runs logins that may prompt the user one at a time, because there is only one terminal. */

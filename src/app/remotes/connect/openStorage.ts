@@ -5,11 +5,11 @@ import { WnError } from '../../../core/errors.js';
 import type { FileStorage } from '../../../core/ports.js';
 import type { StorageAddress } from '../../../node/storage/openFileStorage.js';
 import type { Replica } from '../../../repo/replica.js';
-import { remoteFile } from '../../../sync/remoteFiles.js';
+import { remoteStatePath } from '../../../sync/remoteFiles.js';
 import { cacheFile } from '../../../sync/storage/memory.js';
-import { atPath } from '../../../node/disk/faults.js';
+import { withFileErrors } from '../../../node/disk/faults.js';
 import type { Context } from '../../workspace/context.js';
-import { debug } from '../../workspace/debugLog.js';
+import { logDebug } from '../../workspace/debugLog.js';
 import { sshCommand } from './sshCall.js';
 
 /** With `replica`, the adapter caches what it has read, under the name of the `remote`. */
@@ -21,8 +21,10 @@ export function openStorage(
 ): FileStorage {
   const { env, interactive } = context;
   const ssh = sshCommand(context, replica?.config ?? null);
-  const cache = replica ? cacheFile(replica.ports.storage, remoteFile(remote, 'stored')) : null;
-  debug(context, 'connection', () => `opening ${describeStorage(address)}`);
+  const cache = replica
+    ? cacheFile(replica.ports.storage, remoteStatePath(remote, 'stored'))
+    : null;
+  logDebug(context, 'connection', () => `opening ${describeStorage(address)}`);
   return context.network.openStorage(address, { env, interactive, ssh, cache });
 }
 
@@ -57,5 +59,5 @@ export function createStorageFolder(folder: string): void {
       hint: 'nothing was changed; is its disk there, and is the name right?',
     });
   }
-  atPath(folder, () => mkdirSync(folder));
+  withFileErrors(folder, () => mkdirSync(folder));
 }

@@ -1,11 +1,11 @@
 /** Builds the `ssh` command for a remote, and the command to run there. */
 import { CONNECT_MS } from '../../../core/limits.js';
 import type { RemoteCommand } from '../../../node/ssh/remoteCommand.js';
-import { isConfigured } from '../../../node/ssh/sshSharing.js';
-import type { SshCommand } from '../../../node/ssh/systemSsh.js';
+import { sshConfigMaySet } from '../../../node/ssh/sshSharing.js';
+import type { SystemSshSettings } from '../../../node/ssh/systemSsh.js';
 import type { DialOptions } from '../../../node/net/tcp.js';
 import { settingOf } from '../../../repo/config/setting.js';
-import type { Config, Remote } from '../../../repo/config/settings.js';
+import type { Config, Remote } from '../../../repo/config/configFiles.js';
 import type { Context } from '../../workspace/context.js';
 import { splitWords } from '../../../core/text/shellWords.js';
 import type { SshAddress } from './address.js';
@@ -19,31 +19,31 @@ const SLOW_ROUTE_OPTIONS = 'ConnectTimeout|Proxy(Command|Jump)';
 /**
  * Throws `usage` for commands with an open quote. `config` is null if there is no repository yet.
  */
-export function sshCall(
+export function sshAndRemoteCommands(
   context: Pick<Context, 'env' | 'interactive'>,
   config: Config | null,
   { servePath = 'wn' }: Pick<Remote, 'servePath'>,
   { path }: SshAddress,
   dialOptions?: DialOptions,
-): { readonly command: SshCommand; readonly remote: RemoteCommand } {
+): { readonly command: SystemSshSettings; readonly remote: RemoteCommand } {
   const command = sshCommand(context, config, dialOptions);
   return { command, remote: { words: splitWords(servePath), path } };
 }
 
 /**
- * The `ssh` command and its options, from the user's environment and settings. Throws as `sshCall`
+ * The `ssh` command and its options, from the user's environment and settings. Throws as `sshAndRemoteCommands`
  * does.
  */
 export function sshCommand(
   { env, interactive }: Pick<Context, 'env' | 'interactive'>,
   config: Config | null,
   dialOptions?: DialOptions,
-): SshCommand {
+): SystemSshSettings {
   const set = config ?? { settings: {} };
   const words = splitWords(env['WN_SSH_COMMAND'] || settingOf(set, 'core.sshCommand'));
   const given = new RegExp(` -J|${SLOW_ROUTE_OPTIONS}`, 'i').test(words.join(' '));
   // Without a user, no prompt can delay the login, so a short time limit is safe.
-  const soon = !interactive && !given && !isConfigured(SLOW_ROUTE_OPTIONS, env);
+  const soon = !interactive && !given && !sshConfigMaySet(SLOW_ROUTE_OPTIONS, env);
   return {
     words,
     unattended: !interactive,

@@ -24,7 +24,7 @@ export function gitAddress(text: string): StorageAddress {
  * True if an SSH address names a Git repository, not a host that runs `wn`: its user is `git`, or
  * its path ends in `.git`.
  */
-export function isGit({ user, path }: SshLocation): boolean {
+export function isGitSshLocation({ user, path }: SshLocation): boolean {
   return user === 'git' || /\.git\/?$/.test(path);
 }
 
@@ -56,7 +56,7 @@ export function s3Address(text: string): StorageAddress {
  * Adds the endpoint and the region of this device's AWS configuration to a bucket's address, so
  * that it leads other devices to the same place.
  */
-export function withEndpoint(text: string, env: Context['env']): string {
+export function withConfiguredS3Endpoint(text: string, env: Context['env']): string {
   if (!/^s3:/i.test(text) || text.includes('?')) return text;
   const { endpoint, region } = readAwsConfig(env);
   if (endpoint === null) return text;

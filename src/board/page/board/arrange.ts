@@ -1,9 +1,9 @@
 /** Arranges the cards in columns: applies edits that aren't saved yet, and sorts the cards. */
 import type { Board, CardSummary, Column, FieldInfo, Json } from '../../api.js';
-import { isSame, type PendingEdit, withEdits } from '../data/edits.js';
+import { isEqualJson, type PendingEdit, cardWithPendingEdits } from '../data/edits.js';
 import { showValue } from '../data/format.js';
 
-export function withPending(board: Board, edits: readonly PendingEdit[]): Board {
+export function boardWithPendingEdits(board: Board, edits: readonly PendingEdit[]): Board {
   const { by } = board;
   const moved = new Map<string, Json>();
   for (const { card, edit } of edits) {
@@ -15,7 +15,7 @@ export function withPending(board: Board, edits: readonly PendingEdit[]): Board 
   const stay = board.columns.map((column) => {
     const cards = column.cards.filter((card) => {
       const value = moved.get(card.id);
-      const target = value === undefined ? column : columnOf(board, value);
+      const target = value === undefined ? column : columnWithValue(board, value);
       if (target === undefined || target === column) return true;
       arrivals.set(target, [...(arrivals.get(target) ?? []), card]);
       return false;
@@ -24,7 +24,7 @@ export function withPending(board: Board, edits: readonly PendingEdit[]): Board 
   });
   const columns = stay.map(({ column, cards }) => ({
     value: column.value,
-    cards: insert(arrivals.get(column), cards).map((card) => withEdits(card, edits)),
+    cards: insert(arrivals.get(column), cards).map((card) => cardWithPendingEdits(card, edits)),
   }));
   return { ...board, columns };
 }
@@ -43,7 +43,7 @@ function insert(
 }
 
 /** Fields whose values have an order. */
-export function sortFields(fields: readonly FieldInfo[]): readonly FieldInfo[] {
+export function sortableFields(fields: readonly FieldInfo[]): readonly FieldInfo[] {
   return fields.filter(
     ({ kind, values }) => kind !== 'set' && (values !== null || NUMBERS.includes(kind)),
   );
@@ -55,7 +55,7 @@ const NUMBERS: readonly FieldInfo['kind'][] = ['date', 'number', 'counter'];
  * Sorts each column's cards by a field: in the declared order of its values, else ascending.
  * Counters sort descending.
  */
-export function sorted(board: Board, field: FieldInfo): Board {
+export function sortCardsByField(board: Board, field: FieldInfo): Board {
   const columns = board.columns.map(({ value, cards }) => {
     const ranked = cards.map((card) => ({ card, rank: rankOf(card.fields[field.name], field) }));
     ranked.sort((one, other) => (one.rank === other.rank ? 0 : one.rank - other.rank));
@@ -73,12 +73,12 @@ function rankOf(value: Json | undefined, { kind, values }: FieldInfo): number {
   return kind === 'counter' ? -rank : rank;
 }
 
-export function columnOf(board: Board, value: Json): Column | undefined {
-  return board.columns.find((column) => isSame(column.value, value));
+export function columnWithValue(board: Board, value: Json): Column | undefined {
+  return board.columns.find((column) => isEqualJson(column.value, value));
 }
 
 /** A column's place from 0 (first) to 1 (last). Null if the order of the values means nothing. */
-export function columnProgress({ by, columns }: Board, column: Column): number | null {
+export function columnPositionFraction({ by, columns }: Board, column: Column): number | null {
   if (!['status', 'state', 'stage'].includes(by) || column.value === null) return null;
   const steps = columns.filter(({ value }) => value !== null);
   return steps.length < 2 ? 0 : steps.indexOf(column) / (steps.length - 1);

@@ -4,16 +4,16 @@ import { useMemo, useRef } from 'preact/hooks';
 import type { Board, WorkspaceInfo } from '../../api.js';
 import type { PageState } from '../data/address.js';
 import { pendingEdits } from '../data/edits.js';
-import { remember } from '../data/knownCards.js';
+import { updateKnownCards } from '../data/knownCards.js';
 import { useQuery } from '../data/query.js';
 import { useStore } from '../data/store.js';
-import { sorted, withPending } from './arrange.js';
+import { sortCardsByField, boardWithPendingEdits } from './arrange.js';
 import { Columns } from './columns.js';
-import { Filter, queryOf } from './filter.js';
+import { FilterBar, filterToQuery } from './filter.js';
 
 function pathOf({ filter, by }: PageState): string {
   const given = new URLSearchParams({
-    ...(filter !== '' && { query: queryOf(filter) }),
+    ...(filter !== '' && { query: filterToQuery(filter) }),
     ...(by !== '' && { by }),
   });
   return `cards?${given}`;
@@ -33,15 +33,15 @@ export function BoardView({
   const edits = useStore(pendingEdits);
   const board = useMemo(() => {
     if (last.current === undefined) return undefined;
-    const shown = withPending(last.current, edits);
-    remember(shown);
+    const shown = boardWithPendingEdits(last.current, edits);
+    updateKnownCards(shown);
     const field = info?.fields.find(({ name }) => name === pageState.sort);
-    return field === undefined ? shown : sorted(shown, field);
+    return field === undefined ? shown : sortCardsByField(shown, field);
   }, [last.current, edits, info, pageState.sort]);
   return (
     <main class="board">
       <h1 class="hidden">Board</h1>
-      <Filter pageState={pageState} board={board} info={info} refusal={loaded.refusal} />
+      <FilterBar pageState={pageState} board={board} info={info} refusal={loaded.refusal} />
       {board?.columns.length === 0 && <p class="no-cards">No cards</p>}
       {board && (
         <Columns board={board} open={pageState.card} mayWrite={info?.rights.write ?? false} />

@@ -2,10 +2,10 @@
 import type { ComponentChildren } from 'preact';
 
 import type { Board, CardSummary, Column as Cards } from '../../api.js';
-import { IconButton, Progress } from '../parts/icons.js';
-import { showField, showNumber, showValue } from '../data/format.js';
-import { columnProgress } from './arrange.js';
-import { NewCard } from './newCard.js';
+import { IconButton, ProgressRing } from '../parts/icons.js';
+import { fieldLabel, showNumber, showValue } from '../data/format.js';
+import { columnPositionFraction } from './arrange.js';
+import { NewCardForm } from './newCard.js';
 import { VirtualList } from './virtualList.js';
 
 interface Props {
@@ -23,7 +23,7 @@ interface Props {
 
 export function Column(props: Props) {
   const { board, column, index, isTarget, isAdding, setAdding } = props;
-  const name = nameOf(board, column);
+  const name = columnLabel(board, column);
   return (
     <section class={isTarget ? 'column is-target' : 'column'} data-column={index} aria-label={name}>
       <header>
@@ -38,7 +38,7 @@ export function Column(props: Props) {
         )}
       </header>
       {isAdding && setAdding && (
-        <NewCard board={board} column={column} onClose={() => setAdding(false)} />
+        <NewCardForm board={board} column={column} onClose={() => setAdding(false)} />
       )}
       {column.cards.length === 0 && !isAdding && <p class="empty">No cards</p>}
       <VirtualList label={name} items={column.cards} pinned={props.pinned}>
@@ -48,17 +48,17 @@ export function Column(props: Props) {
   );
 }
 
-export function nameOf({ by }: Board, { value }: Cards): string {
-  return value === null || value === '' ? `No ${showField(by).toLowerCase()}` : showValue(value);
+export function columnLabel({ by }: Board, { value }: Cards): string {
+  return value === null || value === '' ? `No ${fieldLabel(by).toLowerCase()}` : showValue(value);
 }
 
 export function ColumnName({ board, column }: { board: Board; column: Cards }) {
-  const part = columnProgress(board, column);
+  const part = columnPositionFraction(board, column);
   return (
     <h2>
-      {part !== null && <Progress part={part} />}
+      {part !== null && <ProgressRing part={part} />}
       <span class="cut" dir="auto">
-        {nameOf(board, column)}
+        {columnLabel(board, column)}
       </span>{' '}
       <span class="count">{showNumber(column.cards.length)}</span>
     </h2>

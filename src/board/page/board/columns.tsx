@@ -2,14 +2,14 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 
 import type { Board, CardSummary, Column as Cards } from '../../api.js';
-import { save, type PendingEdit } from '../data/edits.js';
+import { queueCardEdit, type PendingEdit } from '../data/edits.js';
 import { notify } from '../data/notices.js';
 import { showMenu } from '../parts/menu.js';
-import { Column, nameOf } from './column.js';
+import { Column, columnLabel } from './column.js';
 import { ColumnTabs } from './columnTabs.js';
-import { keepFromScrolling, startDrag } from './drag.js';
-import { hasDraft } from './newCard.js';
-import { Tile } from './tile.js';
+import { preventScrollWhileDragging, startDrag } from './drag.js';
+import { hasNewCardDraft } from './newCard.js';
+import { CardTile } from './tile.js';
 
 interface ColumnsProps {
   readonly board: Board;
@@ -23,10 +23,10 @@ export function Columns({ board, open, mayWrite }: ColumnsProps) {
   const [over, setOver] = useState<number | null>(null);
   const [inView, setInView] = useState(0);
   const [adding, setAdding] = useState(() =>
-    board.columns.findIndex((column) => hasDraft(board, column)),
+    board.columns.findIndex((column) => hasNewCardDraft(board, column)),
   );
   const followed = useRef<string | null>(null);
-  useEffect(() => keepFromScrolling(element.current!), []);
+  useEffect(() => preventScrollWhileDragging(element.current!), []);
   useEffect(() => {
     // A card that was moved by its menu keeps the focus in its new column.
     const link = element.current!.querySelector<HTMLElement>(`[data-id="${followed.current}"] a`);
@@ -48,7 +48,7 @@ export function Columns({ board, open, mayWrite }: ColumnsProps) {
   };
   const openMenu = (opener: HTMLElement, card: CardSummary): void => {
     const items = board.columns.map((column) => ({
-      label: nameOf(board, column),
+      label: columnLabel(board, column),
       isChosen: column.cards.includes(card),
       choose: () => {
         followed.current = card.id;
@@ -86,7 +86,7 @@ export function Columns({ board, open, mayWrite }: ColumnsProps) {
             setAdding={mayWrite ? (isAdding) => setAdding(isAdding ? index : -1) : undefined}
           >
             {(card) => (
-              <Tile
+              <CardTile
                 card={card}
                 by={board.by}
                 isOpen={card.id === open}
@@ -111,10 +111,10 @@ function move(board: Board, card: CardSummary, column: Cards): void {
     seen: { [board.by]: source.value },
   });
   // Undo makes the reverse move, because the card's newest commit may be another change by then.
-  const run = (): void => save({ card: id, title, edit: edit(column, from) });
-  const text = `“${title}” moved to ${nameOf(board, column)}.`;
+  const run = (): void => queueCardEdit({ card: id, title, edit: edit(column, from) });
+  const text = `“${title}” moved to ${columnLabel(board, column)}.`;
   const onSaved = (): void => notify({ text, action: { label: 'Undo', run } });
-  save({ card: id, title, edit: edit(from, column), onSaved });
+  queueCardEdit({ card: id, title, edit: edit(from, column), onSaved });
 }
 
 /** Moves the keyboard focus to a neighbouring card when the user presses an arrow key. */

@@ -10,7 +10,7 @@ const MOVED_MIN = 6;
 /** The board scrolls while a card is dragged within this many pixels of its edge. */
 const EDGE = 56;
 
-export interface DragEvents {
+export interface DragCallbacks {
   readonly onStart: () => void;
   /** The index of the column below the pointer, or null. */
   readonly onOver: (column: number | null) => void;
@@ -21,7 +21,7 @@ export interface DragEvents {
 let isDragging = false;
 
 /** Call once for the element that scrolls, so that a finger that drags doesn't scroll it. */
-export function keepFromScrolling(element: HTMLElement): () => void {
+export function preventScrollWhileDragging(element: HTMLElement): () => void {
   const hold = (event: TouchEvent): void => {
     if (isDragging) event.preventDefault();
   };
@@ -29,7 +29,7 @@ export function keepFromScrolling(element: HTMLElement): () => void {
   return () => element.removeEventListener('touchmove', hold);
 }
 
-export function startDrag(down: PointerEvent, tile: HTMLElement, events: DragEvents): void {
+export function startDrag(down: PointerEvent, tile: HTMLElement, events: DragCallbacks): void {
   if (down.button !== 0 || !down.isPrimary || isDragging) return;
   const isTouch = down.pointerType === 'touch';
   const ending = new AbortController();

@@ -4,18 +4,18 @@
 import { useEffect, useState } from 'preact/hooks';
 
 import type { Board, WorkspaceInfo } from '../../api.js';
-import { goTo, type PageState } from '../data/address.js';
-import type { Refusal } from '../data/connection.js';
+import { navigateTo, type PageState } from '../data/address.js';
+import type { ServerResponseError } from '../data/connection.js';
 import { Icon } from '../parts/icons.js';
-import { sortFields } from './arrange.js';
-import { showField, showValue } from '../data/format.js';
+import { sortableFields } from './arrange.js';
+import { fieldLabel, showValue } from '../data/format.js';
 
 const TYPING_MS = 200;
 const OPERATORS = /[=<>~"()]|\b(and|or|not|ready|blocked|conflicted)\b/;
 const SUGGESTIONS_MAX = 40;
 
 /** Converts the typed filter to a query. Text without operators is quoted, as a text search. */
-export function queryOf(filter: string): string {
+export function filterToQuery(filter: string): string {
   const typed = filter.trim();
   return typed === '' || OPERATORS.test(typed) ? typed : JSON.stringify(typed);
 }
@@ -24,16 +24,16 @@ interface Props {
   readonly pageState: PageState;
   readonly board: Board | undefined;
   readonly info: WorkspaceInfo | undefined;
-  readonly refusal: Refusal | undefined;
+  readonly refusal: ServerResponseError | undefined;
 }
 
-export function Filter({ pageState: { filter, sort }, board, info, refusal }: Props) {
+export function FilterBar({ pageState: { filter, sort }, board, info, refusal }: Props) {
   const [typed, setTyped] = useState(filter);
   // Updates the input when the Back button or a link changes the filter.
   useEffect(() => setTyped(filter), [filter]);
   useEffect(() => {
     const timer = setTimeout(() => {
-      if (typed !== filter) goTo({ filter: typed }, { replace: true });
+      if (typed !== filter) navigateTo({ filter: typed }, { replace: true });
     }, TYPING_MS);
     return () => clearTimeout(timer);
   }, [typed]);
@@ -65,19 +65,22 @@ export function Filter({ pageState: { filter, sort }, board, info, refusal }: Pr
         <span>Columns</span>
         <select
           value={board?.by}
-          onChange={({ currentTarget }) => goTo({ by: currentTarget.value })}
+          onChange={({ currentTarget }) => navigateTo({ by: currentTarget.value })}
         >
           {(info?.columns ?? [board?.by ?? 'status']).map((name) => (
-            <option value={name}>{showField(name)}</option>
+            <option value={name}>{fieldLabel(name)}</option>
           ))}
         </select>
       </label>
       <label class="by sort">
         <span>Order</span>
-        <select value={sort} onChange={({ currentTarget }) => goTo({ sort: currentTarget.value })}>
+        <select
+          value={sort}
+          onChange={({ currentTarget }) => navigateTo({ sort: currentTarget.value })}
+        >
           <option value="">Path</option>
-          {sortFields(info?.fields ?? []).map(({ name }) => (
-            <option value={name}>{showField(name)}</option>
+          {sortableFields(info?.fields ?? []).map(({ name }) => (
+            <option value={name}>{fieldLabel(name)}</option>
           ))}
         </select>
       </label>

@@ -2,10 +2,10 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 
 import type { Board, Column as Cards } from '../../api.js';
-import { request } from '../data/connection.js';
-import { writeStored, readStored } from '../data/storage.js';
+import { fetchApi } from '../data/connection.js';
+import { writeLocalStorage, readLocalStorage } from '../data/storage.js';
 import { notify } from '../data/notices.js';
-import { refresh } from '../data/query.js';
+import { reloadAffectedQueries } from '../data/query.js';
 
 interface Draft {
   readonly title: string;
@@ -25,14 +25,14 @@ interface NewCardProps {
 }
 
 /** True if the user has typed a title in this column, but hasn't added the card yet. */
-export function hasDraft(board: Board, column: Cards): boolean {
-  return readStored(draftKey(board, column)) !== null;
+export function hasNewCardDraft(board: Board, column: Cards): boolean {
+  return readLocalStorage(draftKey(board, column)) !== null;
 }
 
 /** The form stays open after adding a card, so that the user can type the next title. */
-export function NewCard({ board, column, onClose }: NewCardProps) {
+export function NewCardForm({ board, column, onClose }: NewCardProps) {
   const draft = draftKey(board, column);
-  const [{ title, once }, setDraft] = useState(() => readStored<Draft>(draft) ?? newDraft());
+  const [{ title, once }, setDraft] = useState(() => readLocalStorage<Draft>(draft) ?? newDraft());
   const input = useRef<HTMLInputElement>(null);
 
   useLayoutEffect(() => input.current!.focus(), []);
@@ -40,14 +40,14 @@ export function NewCard({ board, column, onClose }: NewCardProps) {
   const change = (text: string): void => {
     const next = text === '' ? newDraft() : { title: text, once };
     setDraft(next);
-    writeStored(draft, text === '' ? null : next);
+    writeLocalStorage(draft, text === '' ? null : next);
   };
   const post = async (card: Draft): Promise<void> => {
     const name = card.title.trim();
     const set = column.value === null ? {} : { [board.by]: column.value };
     try {
-      await request('cards', { title: name, once: card.once, set });
-      await refresh({ cards: [] });
+      await fetchApi('cards', { title: name, once: card.once, set });
+      await reloadAffectedQueries({ cards: [] });
     } catch (error) {
       const text = `“${name}” wasn’t added: ${(error as Error).message}`;
       const action = { label: 'Try again', run: (): void => void post(card) };

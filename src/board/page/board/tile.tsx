@@ -1,10 +1,10 @@
 /** A card on the board: its title, and the few fields that people look for. */
 import type { CardSummary, Json } from '../../api.js';
-import { addressOf, followLink } from '../data/address.js';
-import { titleAt } from '../data/knownCards.js';
+import { urlWithPageState, followLink } from '../data/address.js';
+import { cardTitleByPath } from '../data/knownCards.js';
 import { Icon } from '../parts/icons.js';
-import { Person } from '../parts/person.js';
-import { dayOf } from '../parts/time.js';
+import { Avatar } from '../parts/person.js';
+import { showShortDate } from '../parts/time.js';
 import { showAuthor, showValue } from '../data/format.js';
 
 const OWNER = ['assignee', 'owner', 'assigned_to', 'assigned'];
@@ -24,7 +24,7 @@ interface Props {
   readonly onMenu: ((opener: HTMLElement) => void) | undefined;
 }
 
-export function Tile({ card, by, isOpen, isLifted, onDrag, onMenu }: Props) {
+export function CardTile({ card, by, isOpen, isLifted, onDrag, onMenu }: Props) {
   const field = (names: readonly string[]): Json => {
     const name = names.find((other) => other !== by && card.fields[other] != null);
     return name === undefined ? null : card.fields[name]!;
@@ -44,14 +44,14 @@ export function Tile({ card, by, isOpen, isLifted, onDrag, onMenu }: Props) {
         <a
           class="tile-title"
           dir="auto"
-          href={addressOf({ card: card.id })}
+          href={urlWithPageState({ card: card.id })}
           draggable={false}
           aria-current={isOpen}
           onClick={(event) => followLink(event, { card: card.id })}
         >
           {card.title}
         </a>
-        {name !== null && <Person name={name} />}
+        {name !== null && <Avatar name={name} />}
       </div>
       <div class="tile-facts">
         {card.conflict && (
@@ -63,7 +63,7 @@ export function Tile({ card, by, isOpen, isLifted, onDrag, onMenu }: Props) {
         {field(PRIORITY) !== null && <span class="fact">{showValue(field(PRIORITY))}</span>}
         {field(DUE) !== null && (
           <span class="fact">
-            <Icon name="date" /> {dayOf(showValue(field(DUE)), Date.now())}
+            <Icon name="date" /> {showShortDate(showValue(field(DUE)), Date.now())}
           </span>
         )}
         {labels.map((label) => (
@@ -100,7 +100,7 @@ export function Tile({ card, by, isOpen, isLifted, onDrag, onMenu }: Props) {
 
 function Blocked({ by }: { by: Json }) {
   const [first, ...others] = [by ?? []].flat().map((path) => showValue(path));
-  const words = first === undefined ? 'Blocked' : `Waits for ${titleAt(first)}`;
+  const words = first === undefined ? 'Blocked' : `Waits for ${cardTitleByPath(first)}`;
   return (
     <span class="fact is-blocked" dir="auto">
       <Icon name="blocked" />

@@ -2,13 +2,13 @@
 import { useEffect, useRef } from 'preact/hooks';
 
 import type { Card, WorkspaceInfo } from '../../api.js';
-import { runAction } from '../data/actions.js';
-import { goTo } from '../data/address.js';
-import { pendingEdits, withEdits } from '../data/edits.js';
+import { postAndRefresh } from '../data/actions.js';
+import { navigateTo } from '../data/address.js';
+import { pendingEdits, cardWithPendingEdits } from '../data/edits.js';
 import { useQuery } from '../data/query.js';
 import { useStore } from '../data/store.js';
 import { IconButton } from '../parts/icons.js';
-import { timeLeft, useNow } from '../parts/time.js';
+import { showTimeLeft, useNow } from '../parts/time.js';
 import { showAuthor } from '../data/format.js';
 import { Conflicts } from './conflicts.js';
 import { Fields } from './fields.js';
@@ -22,7 +22,7 @@ export function CardPanel({ id, info }: { id: string; info: WorkspaceInfo | unde
     (event) => 'work' in event || ('cards' in event && event.cards.includes(id)),
   );
   const edits = useStore(pendingEdits);
-  const card = data && withEdits(data, edits);
+  const card = data && cardWithPendingEdits(data, edits);
   const panel = useRef<HTMLElement>(null);
   useEffect(() => {
     const opener = document.activeElement as HTMLElement | null;
@@ -35,14 +35,14 @@ export function CardPanel({ id, info }: { id: string; info: WorkspaceInfo | unde
       class="panel"
       tabIndex={-1}
       aria-label={card?.title ?? 'Card'}
-      onKeyDown={({ key }) => key === 'Escape' && goTo({ card: '' })}
+      onKeyDown={({ key }) => key === 'Escape' && navigateTo({ card: '' })}
     >
       <header>
         <span class="path cut" dir="auto">
           {card?.path}
         </span>
         {card && <ClaimButton card={card} mayClaim={info?.rights.strong ?? false} />}
-        <IconButton icon="close" label="Close the card" onClick={() => goTo({ card: '' })} />
+        <IconButton icon="close" label="Close the card" onClick={() => navigateTo({ card: '' })} />
       </header>
       {refusal && <p class="empty">{refusal.message}</p>}
       {card && <Content card={card} isLocked={!(info?.rights.write ?? false)} />}
@@ -68,7 +68,7 @@ function ClaimButton({ card, mayClaim }: { card: Card; mayClaim: boolean }) {
   if (claim !== null && !claim.yours) {
     return (
       <span class="soft">
-        {showAuthor(claim.by)} has it, {timeLeft(claim.until, nowMs)}
+        {showAuthor(claim.by)} has it, {showTimeLeft(claim.until, nowMs)}
       </span>
     );
   }
@@ -78,9 +78,9 @@ function ClaimButton({ card, mayClaim }: { card: Card; mayClaim: boolean }) {
     <button
       type="button"
       title={claim === null ? 'Nobody else can claim it until you release it' : undefined}
-      onClick={() => void runAction(`cards/${card.id}/${action}`, {}, { work: true })}
+      onClick={() => void postAndRefresh(`cards/${card.id}/${action}`, {}, { work: true })}
     >
-      {claim === null ? 'Claim' : `Release (${timeLeft(claim.until, nowMs)})`}
+      {claim === null ? 'Claim' : `Release (${showTimeLeft(claim.until, nowMs)})`}
     </button>
   );
 }

@@ -1,8 +1,8 @@
 /** Shows a card's conflicts, each with a button for either side to keep. */
 import type { Card, CardConflict, Json, CardConflictSide } from '../../api.js';
-import { runAction } from '../data/actions.js';
-import { ago, useNow } from '../parts/time.js';
-import { showAuthor, showField, showValue } from '../data/format.js';
+import { postAndRefresh } from '../data/actions.js';
+import { showTimeAgo, useNow } from '../parts/time.js';
+import { showAuthor, fieldLabel, showValue } from '../data/format.js';
 
 export function Conflicts({ card, isLocked }: { card: Card; isLocked: boolean }) {
   if (card.conflicts.length === 0) return null;
@@ -25,11 +25,11 @@ function Choice({ card, conflict, isLocked }: ChoiceProps) {
   const nowMs = useNow();
   const choose = (keep: CardConflictSide['keep']): void => {
     const resolution = { key: conflict.key, keep };
-    void runAction(`cards/${card.id}/conflicts`, resolution, { cards: [card.id] });
+    void postAndRefresh(`cards/${card.id}/conflicts`, resolution, { cards: [card.id] });
   };
   return (
     <div class="conflict">
-      <h3>{showField(conflict.about)}: two changes at the same time. Which one stays?</h3>
+      <h3>{fieldLabel(conflict.about)}: two changes at the same time. Which one stays?</h3>
       <div class="sides">
         {conflict.sides.map(({ keep, value, by, time }, index) => (
           <div class="side">
@@ -38,7 +38,7 @@ function Choice({ card, conflict, isLocked }: ChoiceProps) {
             </p>
             <p class="soft">
               {by === null ? 'Somebody' : showAuthor(by)}
-              {time !== null && `, ${ago(time, nowMs)}`}
+              {time !== null && `, ${showTimeAgo(time, nowMs)}`}
               {index === 0 && ' · shows now'}
             </p>
             <button type="button" disabled={isLocked} onClick={() => choose(keep)}>

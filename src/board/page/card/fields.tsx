@@ -3,10 +3,10 @@ import { useId } from 'preact/hooks';
 
 import type { Card, FieldInfo, Json } from '../../api.js';
 import type { TextDraft } from '../data/drafts.js';
-import { save } from '../data/edits.js';
-import { showField, showValue } from '../data/format.js';
-import { Items, type ControlProps } from './items.js';
-import { lineProps, useTextDraft } from './useTextDraft.js';
+import { queueCardEdit } from '../data/edits.js';
+import { fieldLabel, showValue } from '../data/format.js';
+import { ListFieldControl, type FieldControlProps } from './items.js';
+import { singleLineInputProps, useTextDraft } from './useTextDraft.js';
 
 export function Fields({ card, isLocked }: { card: Card; isLocked: boolean }) {
   const shown = card.form.filter(({ name }) => name !== 'title');
@@ -23,14 +23,14 @@ function Field({ card, field, isLocked }: { card: Card; field: FieldInfo; isLock
   const id = useId();
   const change = (value: Json, version = card.version): void => {
     const edit = { version, set: { [field.name]: value } };
-    save({ card: card.id, title: card.title, edit });
+    queueCardEdit({ card: card.id, title: card.title, edit });
   };
   const value = card.fields[field.name] ?? null;
   const Control = controlFor(field, value);
   return (
     <div class="field">
       <label for={id} id={`${id}-label`} dir="auto">
-        {showField(field.name)}
+        {fieldLabel(field.name)}
       </label>
       <Control {...{ id, card, field, value, isLocked, change }} />
     </div>
@@ -38,7 +38,7 @@ function Field({ card, field, isLocked }: { card: Card; field: FieldInfo; isLock
 }
 
 function controlFor({ kind, values }: FieldInfo, value: Json) {
-  if (kind === 'set' || kind === 'refs') return Items;
+  if (kind === 'set' || kind === 'refs') return ListFieldControl;
   if (values !== null) return Choice;
   if (kind === 'boolean' || typeof value === 'boolean') return Checkbox;
   if (kind === 'counter') return Counter;
@@ -47,7 +47,7 @@ function controlFor({ kind, values }: FieldInfo, value: Json) {
   return typeof value === 'object' && value !== null ? Structure : Text;
 }
 
-function Choice({ id, field, value, isLocked, change }: ControlProps) {
+function Choice({ id, field, value, isLocked, change }: FieldControlProps) {
   const values = field.values!;
   const isDeclared = value === null || values.includes(value);
   return (
@@ -65,7 +65,7 @@ function Choice({ id, field, value, isLocked, change }: ControlProps) {
   );
 }
 
-function Checkbox({ id, value, isLocked, change }: ControlProps) {
+function Checkbox({ id, value, isLocked, change }: FieldControlProps) {
   return (
     <input
       id={id}
@@ -77,7 +77,7 @@ function Checkbox({ id, value, isLocked, change }: ControlProps) {
   );
 }
 
-function DateInput({ id, value, isLocked, change }: ControlProps) {
+function DateInput({ id, value, isLocked, change }: FieldControlProps) {
   return (
     <input
       id={id}
@@ -90,9 +90,9 @@ function DateInput({ id, value, isLocked, change }: ControlProps) {
   );
 }
 
-function Counter({ id, field, value, isLocked, change }: ControlProps) {
+function Counter({ id, field, value, isLocked, change }: FieldControlProps) {
   const number = Number(value ?? 0);
-  const name = showField(field.name);
+  const name = fieldLabel(field.name);
   return (
     <div class="counter" role="group" aria-labelledby={`${id}-label`}>
       <button
@@ -116,7 +116,7 @@ function Counter({ id, field, value, isLocked, change }: ControlProps) {
   );
 }
 
-function Structure({ id, value }: ControlProps) {
+function Structure({ id, value }: FieldControlProps) {
   return (
     <output id={id} class="structure">
       {showValue(value)}
@@ -132,7 +132,7 @@ function parseInput(text: string, { kind }: FieldInfo, before: Json): Json {
   return isNumber && Number.isFinite(Number(typed)) ? Number(typed) : typed;
 }
 
-function Text({ id, card, field, value, isLocked, change }: ControlProps) {
+function Text({ id, card, field, value, isLocked, change }: FieldControlProps) {
   const typed = useTextDraft(card, field.name, value === null ? '' : showValue(value));
   const finish = ({ text, from, version }: TextDraft): void => {
     if (text !== from) change(parseInput(text, field, value), version);
@@ -145,7 +145,7 @@ function Text({ id, card, field, value, isLocked, change }: ControlProps) {
         readOnly={isLocked}
         placeholder="–"
         inputMode={field.kind === 'number' ? 'decimal' : 'text'}
-        {...lineProps(typed, finish)}
+        {...singleLineInputProps(typed, finish)}
       />
       {typed.isOutdated && (
         <p class="hint" role="status">

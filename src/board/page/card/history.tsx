@@ -2,9 +2,9 @@
 import { useState } from 'preact/hooks';
 
 import type { Card, HistoryEntry } from '../../api.js';
-import { undo } from '../data/actions.js';
-import { Person } from '../parts/person.js';
-import { ago, exactTime, useNow } from '../parts/time.js';
+import { requestUndo } from '../data/actions.js';
+import { Avatar } from '../parts/person.js';
+import { showTimeAgo, showDateAndTime, useNow } from '../parts/time.js';
 import { showAuthor } from '../data/format.js';
 
 const SHOWN_FIRST = 8;
@@ -19,12 +19,12 @@ export function History({ card, isLocked }: { card: Card; isLocked: boolean }) {
       <ol>
         {shown.map((change) => (
           <li key={change.commit}>
-            <Person name={showAuthor(change.by)} isNamed />
+            <Avatar name={showAuthor(change.by)} isNamed />
             <div>
               <p>
                 <strong dir="auto">{showAuthor(change.by)}</strong>{' '}
-                <time dateTime={change.time} title={exactTime(change.time)}>
-                  {ago(change.time, nowMs)}
+                <time dateTime={change.time} title={showDateAndTime(change.time)}>
+                  {showTimeAgo(change.time, nowMs)}
                 </time>
               </p>
               {change.message !== null && <p dir="auto">{change.message}</p>}
@@ -51,7 +51,7 @@ function UndoButton({ card, change }: { card: Card; change: HistoryEntry }) {
     <button
       type="button"
       aria-label={`Undo: ${change.what.join(', ')}`}
-      onClick={() => void undo(card.id, change.commit)}
+      onClick={() => void requestUndo(card.id, change.commit)}
     >
       Undo
     </button>

@@ -1,16 +1,16 @@
 /** The form control for a list field: its items with remove buttons, and an input to add one. */
 import type { Card, FieldInfo, Json } from '../../api.js';
-import { addressOf, followLink } from '../data/address.js';
-import { knownCards, suggestCards, titleAt } from '../data/knownCards.js';
+import { urlWithPageState, followLink } from '../data/address.js';
+import { knownCards, suggestCards, cardTitleByPath } from '../data/knownCards.js';
 import { useStore } from '../data/store.js';
-import { nameOfPath, showValue } from '../data/format.js';
+import { fileNameWithoutMd, showValue } from '../data/format.js';
 import { IconButton } from '../parts/icons.js';
 import { useTextDraft } from './useTextDraft.js';
 
 const SUGGESTIONS_MAX = 20;
 
 /** Properties of any field's control in the form. */
-export interface ControlProps {
+export interface FieldControlProps {
   readonly id: string;
   readonly card: Card;
   readonly field: FieldInfo;
@@ -19,7 +19,7 @@ export interface ControlProps {
   readonly change: (value: Json, version?: string) => void;
 }
 
-export function Items({ id, card, field, value, isLocked, change }: ControlProps) {
+export function ListFieldControl({ id, card, field, value, isLocked, change }: FieldControlProps) {
   const items = (value === null ? [] : [value].flat()) as readonly Json[];
   const typed = useTextDraft(card, `${field.name} +`, '');
   const add = (item: Json): void => {
@@ -84,10 +84,10 @@ export function Items({ id, card, field, value, isLocked, change }: ControlProps
 /** Shows a referenced file: as a link if it is a card on the board, otherwise by its name. */
 function Reference({ path }: { path: string }) {
   const card = useStore(knownCards).get(path)?.id;
-  if (card === undefined) return <>{nameOfPath(path)}</>;
+  if (card === undefined) return <>{fileNameWithoutMd(path)}</>;
   return (
-    <a href={addressOf({ card })} onClick={(event) => followLink(event, { card })}>
-      {titleAt(path)}
+    <a href={urlWithPageState({ card })} onClick={(event) => followLink(event, { card })}>
+      {cardTitleByPath(path)}
     </a>
   );
 }

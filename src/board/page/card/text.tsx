@@ -3,7 +3,7 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 
 import type { Card } from '../../api.js';
 import { storeDraft } from '../data/drafts.js';
-import { save } from '../data/edits.js';
+import { queueCardEdit } from '../data/edits.js';
 import { notify } from '../data/notices.js';
 import { Markdown } from '../parts/markdown.js';
 import { useTextDraft } from './useTextDraft.js';
@@ -44,7 +44,7 @@ export function CardText({ card, isLocked }: { card: Card; isLocked: boolean }) 
     const { draft } = typed;
     if (draft !== null && draft.text !== draft.from) {
       const edit = { version: draft.version, body: draft.text };
-      save({ card: card.id, title: card.title, edit, from: draft.from });
+      queueCardEdit({ card: card.id, title: card.title, edit, from: draft.from });
     }
     close();
   };

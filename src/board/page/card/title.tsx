@@ -1,10 +1,10 @@
 /** A card's title, to be edited in place: its field `title`, or the first heading of its text. */
 import { useLayoutEffect, useRef } from 'preact/hooks';
 
-import type { Card, Edit } from '../../api.js';
+import type { Card, CardEdit } from '../../api.js';
 import type { TextDraft } from '../data/drafts.js';
-import { save } from '../data/edits.js';
-import { lineProps, useTextDraft } from './useTextDraft.js';
+import { queueCardEdit } from '../data/edits.js';
+import { singleLineInputProps, useTextDraft } from './useTextDraft.js';
 
 export function Title({ card, isLocked }: { card: Card; isLocked: boolean }) {
   const typed = useTextDraft(card, 'title', card.title);
@@ -20,7 +20,7 @@ export function Title({ card, isLocked }: { card: Card; isLocked: boolean }) {
   const finish = ({ text, from, version }: TextDraft): void => {
     const title = text.replace(/\s+/g, ' ').trim();
     if (title === '' || title === from) return;
-    save({ card: card.id, title, edit: withTitle(card, title, version) });
+    queueCardEdit({ card: card.id, title, edit: withTitle(card, title, version) });
   };
   return (
     <>
@@ -33,14 +33,14 @@ export function Title({ card, isLocked }: { card: Card; isLocked: boolean }) {
           class="title"
           rows={1}
           aria-label="Title"
-          {...lineProps(typed, finish)}
+          {...singleLineInputProps(typed, finish)}
         />
       )}
     </>
   );
 }
 
-function withTitle({ body, fields, title }: Card, next: string, version: string): Edit {
+function withTitle({ body, fields, title }: Card, next: string, version: string): CardEdit {
   const hasField = typeof fields.title === 'string' && fields.title.trim() !== '';
   const lines = body?.split('\n') ?? [];
   const heading = lines.findIndex((line) => /^#{1,6}\s/.test(line) && line.includes(title));

@@ -3,7 +3,7 @@
  * records the card's version from when the typing began, so that the server can merge both.
  */
 import type { Card } from '../../api.js';
-import { type TextDraft, storeDraft, useDraft } from '../data/drafts.js';
+import { type TextDraft, storeDraft, useStoredDraft } from '../data/drafts.js';
 
 export interface TextDraftControl {
   readonly text: string;
@@ -15,7 +15,7 @@ export interface TextDraftControl {
 }
 
 export function useTextDraft(card: Card, part: string, current: string): TextDraftControl {
-  const draft = useDraft(card.id, part);
+  const draft = useStoredDraft(card.id, part);
   return {
     text: draft?.text ?? current,
     draft,
@@ -27,7 +27,7 @@ export function useTextDraft(card: Card, part: string, current: string): TextDra
 }
 
 /** Props for a one-line input. Enter or blur passes the draft to `finish`; Escape discards it. */
-export function lineProps(typed: TextDraftControl, finish: (draft: TextDraft) => void) {
+export function singleLineInputProps(typed: TextDraftControl, finish: (draft: TextDraft) => void) {
   return {
     dir: 'auto' as const,
     value: typed.text,

@@ -37,7 +37,7 @@ function read(): PageState {
   };
 }
 
-export function addressOf(change: Partial<PageState>): string {
+export function urlWithPageState(change: Partial<PageState>): string {
   const { view, ...rest } = { ...pageState.get(), ...change };
   const given = new URLSearchParams();
   if (view !== 'board') given.set(NAMES.view, view);
@@ -50,8 +50,8 @@ export function addressOf(change: Partial<PageState>): string {
 }
 
 /** Changes the page's state and URL. `replace` adds no history entry, as while typing a filter. */
-export function goTo(change: Partial<PageState>, { replace = false } = {}): void {
-  const address = addressOf(change);
+export function navigateTo(change: Partial<PageState>, { replace = false } = {}): void {
+  const address = urlWithPageState(change);
   if (replace) history.replaceState(null, '', address);
   else history.pushState(null, '', address);
   pageState.set({ ...pageState.get(), ...change });
@@ -64,5 +64,5 @@ export function followLink(event: MouseEvent, change: Partial<PageState>): void 
   if (event.button !== 0 || event.metaKey || event.ctrlKey || event.shiftKey || event.altKey)
     return;
   event.preventDefault();
-  goTo(change);
+  navigateTo(change);
 }

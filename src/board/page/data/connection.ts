@@ -1,5 +1,5 @@
 /** Requests to the server, and the events that it sends. */
-import type { BoardEvent, Problem } from '../../api.js';
+import type { BoardEvent, ErrorResponse } from '../../api.js';
 import { Store } from './store.js';
 
 const RETRY_MS = 2000;
@@ -9,7 +9,7 @@ const RETRY_MS = 2000;
 const SETTLE_MS = 1000;
 
 /** The server responded with an error. */
-export class Refusal extends Error {
+export class ServerResponseError extends Error {
   constructor(
     readonly status: number,
     readonly code: string,
@@ -21,17 +21,17 @@ export class Refusal extends Error {
 }
 
 /** The server didn't respond. It may or may not have received the request. */
-export class Unreachable extends Error {}
+export class ServerUnreachableError extends Error {}
 
 export type ConnectionState = 'connected' | 'offline' | 'signed out';
 
-export const connection = new Store<ConnectionState>('connected');
+export const connectionStateStore = new Store<ConnectionState>('connected');
 
 /**
- * Calls the board's API: by POST if there is a `body`, else by GET. Throws `Refusal` or
- * `Unreachable`.
+ * Calls the board's API: by POST if there is a `body`, else by GET. Throws `ServerResponseError` or
+ * `ServerUnreachableError`.
  */
-export async function request<T>(path: string, body?: object): Promise<T> {
+export async function fetchApi<T>(path: string, body?: object): Promise<T> {
   const options = body && {
     method: 'POST',
     headers: { 'content-type': 'application/json' },
@@ -44,12 +44,12 @@ export async function request<T>(path: string, body?: object): Promise<T> {
     answer = await response.json();
   } catch {
     disconnect();
-    throw new Unreachable('the board is offline');
+    throw new ServerUnreachableError('the board is offline');
   }
   if (response.ok) return answer as T;
-  if (response.status === 401) connection.set('signed out');
-  const { code, message, hint } = (answer as Problem).error;
-  throw new Refusal(response.status, code, message, hint);
+  if (response.status === 401) connectionStateStore.set('signed out');
+  const { code, message, hint } = (answer as ErrorResponse).error;
+  throw new ServerResponseError(response.status, code, message, hint);
 }
 
 /**
@@ -62,7 +62,7 @@ let source: EventSource | null = null;
 let isFirst = true;
 let retry: ReturnType<typeof setTimeout> | undefined;
 
-export function listen(listener: Listener): () => void {
+export function onServerEvent(listener: Listener): () => void {
   listeners.add(listener);
   return () => void listeners.delete(listener);
 }
@@ -71,12 +71,12 @@ function emit(event: BoardEvent | 'everything'): void {
   for (const listener of [...listeners]) listener(event);
 }
 
-export function connect(): void {
+export function connectEventStream(): void {
   clearTimeout(retry);
   source?.close();
   source = new EventSource('api/events');
   source.onopen = () => {
-    connection.set('connected');
+    connectionStateStore.set('connected');
     setTimeout(() => emit('everything'), isFirst ? SETTLE_MS : 0);
     isFirst = false;
   };
@@ -85,17 +85,17 @@ export function connect(): void {
     disconnect();
     // An EventSource hides the HTTP status, so this request checks whether the browser is signed
     // out.
-    request('workspace').catch(() => undefined);
+    fetchApi('workspace').catch(() => undefined);
   };
 }
 
 function disconnect(): void {
   source?.close();
   clearTimeout(retry);
-  if (connection.get() === 'signed out') return;
-  connection.set('offline');
-  retry = setTimeout(connect, RETRY_MS);
+  if (connectionStateStore.get() === 'signed out') return;
+  connectionStateStore.set('offline');
+  retry = setTimeout(connectEventStream, RETRY_MS);
 }
 
 addEventListener('offline', disconnect);
-addEventListener('online', connect);
+addEventListener('online', connectEventStream);

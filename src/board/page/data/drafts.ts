@@ -1,5 +1,5 @@
 /** Keeps unsaved text in the browser's storage until the user saves or discards it. */
-import { writeStored, readStored } from './storage.js';
+import { writeLocalStorage, readLocalStorage } from './storage.js';
 import { Store, useStore } from './store.js';
 
 export interface TextDraft {
@@ -21,16 +21,16 @@ function storageKey(card: string, part: string): string {
 /** Stores the draft for one part of a card, such as its body. Null deletes the draft. */
 export function storeDraft(card: string, part: string, draft: TextDraft | null): void {
   drafts.set(storageKey(card, part), draft);
-  writeStored(storageKey(card, part), draft);
+  writeLocalStorage(storageKey(card, part), draft);
   changes.set(changes.get() + 1);
 }
 
-export function useDraft(card: string, part: string): TextDraft | null {
+export function useStoredDraft(card: string, part: string): TextDraft | null {
   useStore(changes);
   const name = storageKey(card, part);
   const known = drafts.get(name);
   if (known !== undefined) return known;
-  const stored = readStored<TextDraft>(name);
+  const stored = readLocalStorage<TextDraft>(name);
   drafts.set(name, stored);
   return stored;
 }

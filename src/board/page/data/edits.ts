@@ -3,12 +3,12 @@
  * while it is offline, and sends them in their order. Each edit names the version that its author
  * saw, so the server can merge it with the changes of others.
  */
-import type { Card, CardSummary, Edit, Json } from '../../api.js';
-import { connection, Refusal, request } from './connection.js';
+import type { Card, CardSummary, CardEdit, Json } from '../../api.js';
+import { connectionStateStore, ServerResponseError, fetchApi } from './connection.js';
 import { storeDraft } from './drafts.js';
-import { writeStored, storedNames, readStored } from './storage.js';
+import { writeLocalStorage, localStorageKeys, readLocalStorage } from './storage.js';
 import { notify, notifyError } from './notices.js';
-import { refresh } from './query.js';
+import { reloadAffectedQueries } from './query.js';
 import { Store } from './store.js';
 import { showValue } from './format.js';
 
@@ -26,7 +26,7 @@ export interface PendingEdit {
   readonly key: string;
   readonly card: string;
   readonly title: string;
-  readonly edit: Edit | Move;
+  readonly edit: CardEdit | Move;
   /** For an edit of the body: the text before it. */
   readonly from?: string;
   /** Called with the saved card, unless the page was reloaded meanwhile. */
@@ -36,24 +36,24 @@ export interface PendingEdit {
 const STORAGE_PREFIX = 'edit ';
 
 export const pendingEdits = new Store<readonly PendingEdit[]>(
-  storedNames(STORAGE_PREFIX).flatMap((name) => readStored<PendingEdit>(name) ?? []),
+  localStorageKeys(STORAGE_PREFIX).flatMap((name) => readLocalStorage<PendingEdit>(name) ?? []),
 );
 
 /** Edits that the server has saved. They stay in the list until the page has reloaded the card. */
 const confirmed = new WeakSet<PendingEdit>();
 let isSending = false;
 
-connection.subscribe(() => void send());
+connectionStateStore.subscribe(() => void sendPendingEdits());
 
-export function save(options: Omit<PendingEdit, 'key'>): void {
+export function queueCardEdit(options: Omit<PendingEdit, 'key'>): void {
   const edit = { ...options, key: `${STORAGE_PREFIX}${Date.now()} ${Math.random()}` };
-  writeStored(edit.key, edit);
+  writeLocalStorage(edit.key, edit);
   pendingEdits.set([...pendingEdits.get(), edit]);
-  void send();
+  void sendPendingEdits();
 }
 
-export async function send(): Promise<void> {
-  if (isSending || connection.get() !== 'connected') return;
+export async function sendPendingEdits(): Promise<void> {
+  if (isSending || connectionStateStore.get() !== 'connected') return;
   isSending = true;
   try {
     for (let next; (next = pendingEdits.get().find((edit) => !confirmed.has(edit)));) {
@@ -70,37 +70,40 @@ async function sendOne(sent: PendingEdit): Promise<void> {
   try {
     const edit = 'seen' in sent.edit ? await moveToEdit(sent, sent.edit) : sent.edit;
     if (edit === null) return drop(sent);
-    const answer = await request<Card>(`cards/${sent.card}`, edit);
+    const answer = await fetchApi<Card>(`cards/${sent.card}`, edit);
     confirmed.add(sent);
-    writeStored(sent.key, null);
+    writeLocalStorage(sent.key, null);
     rebase(sent, answer);
     sent.onSaved?.(answer);
-    void refresh({ cards: [sent.card] }).finally(() => drop(sent));
+    void reloadAffectedQueries({ cards: [sent.card] }).finally(() => drop(sent));
   } catch (error) {
-    if (!(error instanceof Refusal) || error.status === 401) throw error;
+    if (!(error instanceof ServerResponseError) || error.status === 401) throw error;
     drop(sent);
     restoreDraft(sent, error);
   }
 }
 
 /** Bases a move on the card's current version. Null if somebody else has moved the card first. */
-async function moveToEdit({ card, title }: PendingEdit, { set, seen }: Move): Promise<Edit | null> {
-  const { version, fields } = await request<Card>(`cards/${card}`);
-  const changed = Object.keys(seen).find((name) => !isSame(fields[name] ?? null, seen[name]!));
+async function moveToEdit(
+  { card, title }: PendingEdit,
+  { set, seen }: Move,
+): Promise<CardEdit | null> {
+  const { version, fields } = await fetchApi<Card>(`cards/${card}`);
+  const changed = Object.keys(seen).find((name) => !isEqualJson(fields[name] ?? null, seen[name]!));
   if (changed === undefined) return { version, set };
   const now = showValue(fields[changed] ?? null);
   notify({ text: `Somebody else has moved “${title}” to ${now}, where it stays.` });
-  void refresh({ cards: [card] });
+  void reloadAffectedQueries({ cards: [card] });
   return null;
 }
 
 function drop(edit: PendingEdit): void {
-  writeStored(edit.key, null);
+  writeLocalStorage(edit.key, null);
   pendingEdits.set(pendingEdits.get().filter((other) => other !== edit));
 }
 
 /** A refused text becomes a draft again, so that nothing typed is lost. */
-function restoreDraft({ card, edit, from = '' }: PendingEdit, error: Refusal): void {
+function restoreDraft({ card, edit, from = '' }: PendingEdit, error: ServerResponseError): void {
   notifyError(error);
   if (!('body' in edit)) return;
   storeDraft(card, 'body', { text: edit.body, version: edit.version, from });
@@ -115,26 +118,29 @@ function rebase(sent: PendingEdit, answer: Card): void {
     if (later === sent || later.card !== sent.card || confirmed.has(later)) return later;
     if ('seen' in later.edit || !isBasedOn(later.edit, sent.edit, answer)) return later;
     const rebased = { ...later, edit: { ...later.edit, version: answer.version } };
-    writeStored(rebased.key, rebased);
+    writeLocalStorage(rebased.key, rebased);
     return rebased;
   });
   pendingEdits.set(next);
 }
 
-function isBasedOn(later: Edit, sent: Edit | Move, answer: Card): boolean {
+function isBasedOn(later: CardEdit, sent: CardEdit | Move, answer: Card): boolean {
   if ('body' in later) return 'body' in sent && answer.body === sent.body;
   if ('body' in sent) return false;
   return Object.keys(later.set).every(
-    (name) => name in sent.set && isSame(answer.fields[name] ?? null, sent.set[name] ?? null),
+    (name) => name in sent.set && isEqualJson(answer.fields[name] ?? null, sent.set[name] ?? null),
   );
 }
 
-export function isSame(one: Json, other: Json): boolean {
+export function isEqualJson(one: Json, other: Json): boolean {
   return one === other || JSON.stringify(one) === JSON.stringify(other);
 }
 
 /** The card as it will be when the server has all edits. */
-export function withEdits<T extends CardSummary>(card: T, edits: readonly PendingEdit[]): T {
+export function cardWithPendingEdits<T extends CardSummary>(
+  card: T,
+  edits: readonly PendingEdit[],
+): T {
   const own = edits.filter((edit) => edit.card === card.id);
   if (own.length === 0) return card;
   const fields = { ...card.fields };

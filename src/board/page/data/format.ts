@@ -8,7 +8,7 @@ export function showValue(value: Json): string {
 }
 
 /** `blocked_by` becomes `Blocked by`. */
-export function showField(name: string): string {
+export function fieldLabel(name: string): string {
   const words = name.replace(/[_-]+/g, ' ');
   return words.charAt(0).toUpperCase() + words.slice(1);
 }
@@ -18,7 +18,7 @@ export function showAuthor({ name, device }: Author): string {
 }
 
 /** `tasks/cake.md` becomes `cake`. */
-export function nameOfPath(path: string): string {
+export function fileNameWithoutMd(path: string): string {
   return path.replace(/^.*\//, '').replace(/\.md$/, '');
 }
 
@@ -28,6 +28,6 @@ export function showNumber(number: number): string {
 }
 
 /** A number with its noun in the singular or plural: `2 changes`. */
-export function count(number: number, noun: string): string {
+export function pluralWithCount(number: number, noun: string): string {
   return `${showNumber(number)} ${noun}${number === 1 ? '' : 's'}`;
 }

@@ -1,17 +1,17 @@
 /** The cards that the board showed last, by path: for the titles of files that a card refers to. */
 import type { Board, CardSummary } from '../../api.js';
 import { Store } from './store.js';
-import { nameOfPath } from './format.js';
+import { fileNameWithoutMd } from './format.js';
 
 export const knownCards = new Store<ReadonlyMap<string, CardSummary>>(new Map());
 
-export function remember({ columns }: Board): void {
+export function updateKnownCards({ columns }: Board): void {
   const all = columns.flatMap(({ cards }) => cards.map((card) => [card.path, card] as const));
   knownCards.set(new Map(all));
 }
 
-export function titleAt(path: string): string {
-  return knownCards.get().get(path)?.title ?? nameOfPath(path);
+export function cardTitleByPath(path: string): string {
+  return knownCards.get().get(path)?.title ?? fileNameWithoutMd(path);
 }
 
 /** Cards whose title or path contains `text`. */

@@ -16,7 +16,7 @@ export function notify(notice: Notice): void {
   notices.set([...notices.get().slice(1 - SHOWN_MAX), notice]);
 }
 
-export function dismiss(notice: Notice): void {
+export function dismissNotice(notice: Notice): void {
   notices.set(notices.get().filter((other) => other !== notice));
 }
 

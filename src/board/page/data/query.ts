@@ -4,18 +4,18 @@
 import { useLayoutEffect, useMemo } from 'preact/hooks';
 
 import type { BoardEvent } from '../../api.js';
-import { listen, Refusal, request } from './connection.js';
+import { onServerEvent, ServerResponseError, fetchApi } from './connection.js';
 import { Store, useStore } from './store.js';
 
-export interface Loaded<T> {
+export interface QueryState<T> {
   /** The last successful response. Undefined until the first arrives. */
   readonly data?: T;
   /** Why the last request was refused. */
-  readonly refusal?: Refusal;
+  readonly refusal?: ServerResponseError;
 }
 
 class Query<T> {
-  readonly loaded = new Store<Loaded<T>>({});
+  readonly loaded = new Store<QueryState<T>>({});
   private wanted = 0;
   private running: Promise<void> | undefined;
 
@@ -35,9 +35,10 @@ class Query<T> {
     for (let requested = 0; requested !== this.wanted;) {
       requested = this.wanted;
       try {
-        this.loaded.set({ data: await request<T>(this.path) });
+        this.loaded.set({ data: await fetchApi<T>(this.path) });
       } catch (error) {
-        if (error instanceof Refusal) this.loaded.set({ ...this.loaded.get(), refusal: error });
+        if (error instanceof ServerResponseError)
+          this.loaded.set({ ...this.loaded.get(), refusal: error });
         else return;
       }
     }
@@ -46,10 +47,10 @@ class Query<T> {
 
 const activeQueries = new Set<Query<unknown>>();
 
-listen((event) => void refresh(event));
+onServerEvent((event) => void reloadAffectedQueries(event));
 
 /** Reloads each active query whose data the event may have changed. */
-export async function refresh(event: BoardEvent | 'everything'): Promise<void> {
+export async function reloadAffectedQueries(event: BoardEvent | 'everything'): Promise<void> {
   const stale = [...activeQueries].filter(
     (query) => event === 'everything' || query.concerns(event),
   );
@@ -60,7 +61,7 @@ export async function refresh(event: BoardEvent | 'everything'): Promise<void> {
  * Fetches `path`, and again after each event for which `concerns` is true. A new `concerns` takes
  * effect only when `path` changes.
  */
-export function useQuery<T>(path: string, concerns: (event: BoardEvent) => boolean): Loaded<T> {
+export function useQuery<T>(path: string, concerns: (event: BoardEvent) => boolean): QueryState<T> {
   const query = useMemo(() => new Query<T>(path, concerns), [path]);
   useLayoutEffect(() => {
     activeQueries.add(query);

@@ -3,7 +3,7 @@
 /** Keys include the page's path, because boards of several workspaces can share one host. */
 const PREFIX = `wn ${location.pathname} `;
 
-export function readStored<T>(name: string): T | null {
+export function readLocalStorage<T>(name: string): T | null {
   try {
     return JSON.parse(localStorage.getItem(PREFIX + name) ?? 'null') as T | null;
   } catch {
@@ -12,7 +12,7 @@ export function readStored<T>(name: string): T | null {
 }
 
 /** Stores a value as JSON. Null deletes the entry. */
-export function writeStored(name: string, value: unknown): void {
+export function writeLocalStorage(name: string, value: unknown): void {
   try {
     if (value === null) localStorage.removeItem(PREFIX + name);
     else localStorage.setItem(PREFIX + name, JSON.stringify(value));
@@ -22,7 +22,7 @@ export function writeStored(name: string, value: unknown): void {
 }
 
 /** The names that begin with `start`, sorted. */
-export function storedNames(start: string): string[] {
+export function localStorageKeys(start: string): string[] {
   try {
     return Object.keys(localStorage)
       .filter((name) => name.startsWith(PREFIX + start))

@@ -41,7 +41,7 @@ export function IconButton({ icon, label, title, onClick }: IconButtonProps) {
 }
 
 /** A ring that shows how far along a status is: empty if `part` is 0, and a tick if it is 1. */
-export function Progress({ part }: { part: number }) {
+export function ProgressRing({ part }: { part: number }) {
   if (part >= 1) {
     return (
       <svg class="progress is-done" viewBox="0 0 16 16" aria-hidden="true">

@@ -13,7 +13,7 @@ type Render = typeof import('./renderMarkdown.js').renderMarkdown;
 const renderer = new Store<{ readonly render: Render } | null>(null);
 
 /** Starts loading the parser. Until it arrives, or if it fails to, Markdown shows as plain text. */
-export function loadMarkdown(): void {
+export function loadMarkdownRenderer(): void {
   if (renderer.get() !== null) return;
   import('./renderMarkdown.js').then(
     ({ renderMarkdown }) => renderer.set({ render: renderMarkdown }),
@@ -24,7 +24,7 @@ export function loadMarkdown(): void {
 /** Renders Markdown. Omits a first heading equal to `title`, which the page already shows. */
 export function Markdown({ text, title }: { text: string; title?: string }) {
   const loaded = useStore(renderer);
-  useLayoutEffect(loadMarkdown, []);
+  useLayoutEffect(loadMarkdownRenderer, []);
   const content = useMemo(
     () => (loaded === null || text.length > PARSED_MAX ? null : loaded.render(text, title)),
     [loaded, text, title],

@@ -1,7 +1,7 @@
 /** Shows the notices, and has screen readers read them out. */
 import { useEffect } from 'preact/hooks';
 
-import { dismiss, notices, type Notice } from '../data/notices.js';
+import { dismissNotice, notices, type Notice } from '../data/notices.js';
 import { useStore } from '../data/store.js';
 import { IconButton } from './icons.js';
 
@@ -22,11 +22,11 @@ function NoticeLine({ notice }: { notice: Notice }) {
   useEffect(() => {
     // An error stays until the user closes it.
     if (isError) return;
-    const timer = setTimeout(() => dismiss(notice), SHOWN_MS);
+    const timer = setTimeout(() => dismissNotice(notice), SHOWN_MS);
     return () => clearTimeout(timer);
   }, [notice]);
   const act = (): void => {
-    dismiss(notice);
+    dismissNotice(notice);
     action?.run();
   };
   return (
@@ -37,7 +37,7 @@ function NoticeLine({ notice }: { notice: Notice }) {
           {action.label}
         </button>
       )}
-      <IconButton icon="close" label="Close" onClick={() => dismiss(notice)} />
+      <IconButton icon="close" label="Close" onClick={() => dismissNotice(notice)} />
     </div>
   );
 }

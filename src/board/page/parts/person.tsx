@@ -16,7 +16,7 @@ function initials(name: string): string {
 /**
  * Set `isNamed` if the name is written beside the avatar, so that screen readers say it only once.
  */
-export function Person({ name, isNamed = false }: { name: string; isNamed?: boolean }) {
+export function Avatar({ name, isNamed = false }: { name: string; isNamed?: boolean }) {
   return (
     <span
       class="person"

@@ -1,7 +1,7 @@
 /** Formats times for people, such as `3 minutes ago`. */
 import { useEffect, useState } from 'preact/hooks';
 
-import { count } from '../data/format.js';
+import { pluralWithCount } from '../data/format.js';
 
 /** Each unit with its length in minutes. */
 const UNITS = [
@@ -15,20 +15,20 @@ const UNITS = [
 const MONTHS = 'Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec'.split(' ');
 
 /** Such as `3 minutes ago`. */
-export function ago(time: string, nowMs: number): string {
+export function showTimeAgo(time: string, nowMs: number): string {
   const minutes = (nowMs - Date.parse(time)) / 60_000;
   const unit = UNITS.find(([, length]) => minutes >= length);
   if (unit === undefined) return 'just now';
   const [name, length] = unit;
-  return `${count(Math.floor(minutes / length), name)} ago`;
+  return `${pluralWithCount(Math.floor(minutes / length), name)} ago`;
 }
 
-export function exactTime(time: string): string {
+export function showDateAndTime(time: string): string {
   return new Date(time).toLocaleString('en-GB', { dateStyle: 'medium', timeStyle: 'short' });
 }
 
 /** Such as `24 Dec`, with the year if it isn't this one. Other text than a date stays as it is. */
-export function dayOf(date: string, nowMs: number): string {
+export function showShortDate(date: string, nowMs: number): string {
   const [, year, month, day] = /^(\d{4})-(\d\d)-(\d\d)(?!\d)/.exec(date) ?? [];
   const name = MONTHS[Number(month) - 1];
   if (name === undefined) return date;
@@ -37,7 +37,7 @@ export function dayOf(date: string, nowMs: number): string {
 }
 
 /** Such as `1 h 20 min left`. */
-export function timeLeft(until: string, nowMs: number): string {
+export function showTimeLeft(until: string, nowMs: number): string {
   const minutes = Math.ceil((Date.parse(until) - nowMs) / 60_000);
   if (minutes <= 0) return 'ends now';
   const days = Math.floor(minutes / 1440);

@@ -2,15 +2,15 @@
 import type { ComponentChildren } from 'preact';
 import { useRef } from 'preact/hooks';
 
-import type { Device, Invitation, People } from '../../api.js';
-import { runAction } from '../data/actions.js';
+import type { Device, Invitation, DevicesAndInvitations } from '../../api.js';
+import { postAndRefresh } from '../data/actions.js';
 import { useQuery } from '../data/query.js';
-import { Person } from '../parts/person.js';
-import { ago, exactTime, useNow } from '../parts/time.js';
+import { Avatar } from '../parts/person.js';
+import { showTimeAgo, showDateAndTime, useNow } from '../parts/time.js';
 import { showAuthor } from '../data/format.js';
 
 export function PeopleView() {
-  const { data, refusal } = useQuery<People>('people', (event) => 'people' in event);
+  const { data, refusal } = useQuery<DevicesAndInvitations>('people', (event) => 'people' in event);
   if (data === undefined) return <main class="page">{refusal?.message}</main>;
   const valid = data.devices.filter((device) => device.valid);
   const ended = data.devices.filter((device) => !device.valid);
@@ -58,7 +58,7 @@ function DeviceLine({ device }: { device: Device }) {
   const { lastWrite, invitedBy, right } = device;
   return (
     <li class="line">
-      <Person name={name} isNamed />
+      <Avatar name={name} isNamed />
       <div class="line-main">
         <p>
           <strong dir="auto">{name}</strong>
@@ -70,8 +70,8 @@ function DeviceLine({ device }: { device: Device }) {
           {lastWrite === null ? (
             'Hasn’t changed anything yet.'
           ) : (
-            <time dateTime={lastWrite} title={exactTime(lastWrite)}>
-              Last change {ago(lastWrite, nowMs)}.
+            <time dateTime={lastWrite} title={showDateAndTime(lastWrite)}>
+              Last change {showTimeAgo(lastWrite, nowMs)}.
             </time>
           )}
         </p>
@@ -97,7 +97,7 @@ function InvitationLine({ invitation }: { invitation: Invitation }) {
         <p>{right}</p>
         <p class="soft">
           {invitedBy !== null && `From ${showAuthor(invitedBy)}. `}
-          {until === null ? 'It has no end.' : `Valid until ${exactTime(until)}.`}
+          {until === null ? 'It has no end.' : `Valid until ${showDateAndTime(until)}.`}
         </p>
       </div>
       {revocable && (
@@ -120,7 +120,7 @@ function Revoke({ id, name, children }: RevokeProps) {
   const dialog = useRef<HTMLDialogElement>(null);
   const revoke = (): void => {
     dialog.current!.close();
-    void runAction(`people/${encodeURIComponent(id)}/revoke`, {}, { people: true });
+    void postAndRefresh(`people/${encodeURIComponent(id)}/revoke`, {}, { people: true });
   };
   return (
     <>

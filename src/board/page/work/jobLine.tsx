@@ -1,9 +1,9 @@
 /** A row in the list of jobs. It expands to show the job's output. */
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 
-import type { JobSummary, JobLog, WorkspaceInfo } from '../../api.js';
-import { runAction } from '../data/actions.js';
-import { request } from '../data/connection.js';
+import type { JobSummary, JobOutputPart, WorkspaceInfo } from '../../api.js';
+import { postAndRefresh } from '../data/actions.js';
+import { fetchApi } from '../data/connection.js';
 import { Icon } from '../parts/icons.js';
 
 const POLL_MS = 1000;
@@ -18,12 +18,13 @@ const STATES: Readonly<Record<JobSummary['state'], string>> = {
   quarantined: 'Put aside',
 };
 
-export function JobLine({ job, info }: { job: JobSummary; info: WorkspaceInfo | undefined }) {
+export function JobRow({ job, info }: { job: JobSummary; info: WorkspaceInfo | undefined }) {
   const [isOpen, setOpen] = useState(false);
   const { name, state, command, attempt, waits } = job;
   const isUnderWay = ['queued', 'running', 'waiting', 'cancelling'].includes(state);
   const path = `jobs/${encodeURIComponent(name)}`;
-  const post = (action: string): void => void runAction(`${path}/${action}`, {}, { work: true });
+  const post = (action: string): void =>
+    void postAndRefresh(`${path}/${action}`, {}, { work: true });
   return (
     <li class="job">
       <div class="line">
@@ -66,7 +67,7 @@ function showWait(waits: string): string {
 }
 
 function Output({ path, name, isLive }: { path: string; name: string; isLive: boolean }) {
-  const log = useRef<JobLog>({ attempt: 0, text: '', next: 0 });
+  const log = useRef<JobOutputPart>({ attempt: 0, text: '', next: 0 });
   const [text, setText] = useState('');
   const element = useRef<HTMLPreElement>(null);
   const follows = useRef(true);
@@ -76,7 +77,7 @@ function Output({ path, name, isLive }: { path: string; name: string; isLive: bo
     let isEnded = false;
     const read = async (): Promise<void> => {
       try {
-        const more = await request<JobLog>(`${path}/log?from=${log.current.next}`);
+        const more = await fetchApi<JobOutputPart>(`${path}/log?from=${log.current.next}`);
         const isNewAttempt = more.attempt !== log.current.attempt;
         log.current = { ...more, text: (isNewAttempt ? '' : log.current.text) + more.text };
         setText(log.current.text);

@@ -1,19 +1,19 @@
 /** What people and machines are doing: questions of jobs, claims, and jobs with their output. */
 import { useState } from 'preact/hooks';
 
-import type { CardClaim, JobSummary, WorkOverview, WorkspaceInfo } from '../../api.js';
-import { runAction } from '../data/actions.js';
-import { addressOf, followLink } from '../data/address.js';
+import type { CardClaim, JobSummary, ClaimsAndJobs, WorkspaceInfo } from '../../api.js';
+import { postAndRefresh } from '../data/actions.js';
+import { urlWithPageState, followLink } from '../data/address.js';
 import { useQuery } from '../data/query.js';
-import { Person } from '../parts/person.js';
-import { timeLeft, useNow } from '../parts/time.js';
+import { Avatar } from '../parts/person.js';
+import { showTimeLeft, useNow } from '../parts/time.js';
 import { showAuthor } from '../data/format.js';
-import { JobLine } from './jobLine.js';
+import { JobRow } from './jobLine.js';
 
 const SHOWN_FIRST = 50;
 
-export function WorkView({ info }: { info: WorkspaceInfo | undefined }) {
-  const { data, refusal } = useQuery<WorkOverview>('work', (event) => 'work' in event);
+export function ClaimsAndJobsView({ info }: { info: WorkspaceInfo | undefined }) {
+  const { data, refusal } = useQuery<ClaimsAndJobs>('work', (event) => 'work' in event);
   const [showsAll, setShowsAll] = useState(false);
   const mayWrite = info?.rights.write ?? false;
   if (data === undefined) return <main class="page">{refusal?.message}</main>;
@@ -51,7 +51,7 @@ export function WorkView({ info }: { info: WorkspaceInfo | undefined }) {
         )}
         <ul class="lines">
           {jobs.map((job) => (
-            <JobLine key={job.name} job={job} info={info} />
+            <JobRow key={job.name} job={job} info={info} />
           ))}
         </ul>
         {jobs.length < data.jobs.length && (
@@ -69,23 +69,23 @@ function ClaimLine({ claim }: { claim: CardClaim }) {
   const name = showAuthor(claim.by);
   return (
     <li class="line">
-      <Person name={name} isNamed />
+      <Avatar name={name} isNamed />
       <div class="line-main">
         <a
           dir="auto"
-          href={addressOf({ card: claim.id })}
+          href={urlWithPageState({ card: claim.id })}
           onClick={(event) => followLink(event, { card: claim.id })}
         >
           {claim.title}
         </a>
         <p class="soft">
-          {claim.yours ? 'You' : name} · {timeLeft(claim.until, nowMs)}
+          {claim.yours ? 'You' : name} · {showTimeLeft(claim.until, nowMs)}
         </p>
       </div>
       {claim.yours && (
         <button
           type="button"
-          onClick={() => void runAction(`cards/${claim.id}/release`, {}, { work: true })}
+          onClick={() => void postAndRefresh(`cards/${claim.id}/release`, {}, { work: true })}
         >
           Release
         </button>
@@ -99,7 +99,7 @@ function Question({ job, mayAnswer }: { job: JobSummary; mayAnswer: boolean }) {
   const [text, setText] = useState('');
   const answer = (given: string): void => {
     const path = `jobs/${encodeURIComponent(job.name)}/answer`;
-    void runAction(path, { answer: given }, { work: true });
+    void postAndRefresh(path, { answer: given }, { work: true });
   };
   return (
     <form

@@ -13,7 +13,7 @@ const HAS_MAXIMUM = 1;
  * Returns the module with its memory limited to `pagesMax`. Leaves a memory section that it doesn't
  * understand unchanged. Throws if the module's initial memory exceeds the limit.
  */
-export function boundMemory(module: Uint8Array, pagesMax: number): Uint8Array {
+export function withMemoryLimit(module: Uint8Array, pagesMax: number): Uint8Array {
   for (let at = HEAD_BYTES; at < module.byteLength;) {
     const [length, from] = readLeb128(module, at + 1);
     if (module[at] !== MEMORY) {

@@ -1,15 +1,15 @@
 /** An engine for compiled modules, each on a thread of this process. */
 import type { Clock } from '../../../core/ports.js';
 import {
-  EvictedError,
+  ScriptEvictedError,
   type Engine,
   type Execution,
   type RecordedStep,
-  type ExecutionStart,
-  type Turn,
+  type ExecutionInput,
+  type ExecutionState,
 } from '../engine.js';
-import { MODULES_MAX } from '../limits.js';
-import { ModuleRun, type StartThread } from './moduleRun.js';
+import { MODULES_IN_MEMORY_MAX } from '../limits.js';
+import { ModuleRun, type StartModuleThread } from './moduleRun.js';
 
 export class ModuleEngine implements Engine {
   /** Modules that wait for the outcome of a step, least recently used first. */
@@ -18,17 +18,17 @@ export class ModuleEngine implements Engine {
 
   constructor(
     private readonly clock: Clock,
-    private readonly startThread: StartThread,
+    private readonly startThread: StartModuleThread,
   ) {}
 
-  async start(start: ExecutionStart, signal?: AbortSignal): Promise<Execution> {
+  async start(start: ExecutionInput, signal?: AbortSignal): Promise<Execution> {
     const run = new ModuleRun(start, this.clock, this.startThread);
     this.all.add(run);
     signal?.addEventListener('abort', () => this.remove(run), { once: true });
     return {
       first: await this.turnOf(run, start.records),
       next: (records) => {
-        if (!this.all.has(run)) return Promise.reject(new EvictedError());
+        if (!this.all.has(run)) return Promise.reject(new ScriptEvictedError());
         return this.turnOf(run, records);
       },
       close: () => Promise.resolve(this.remove(run)),
@@ -39,7 +39,7 @@ export class ModuleEngine implements Engine {
     return Promise.resolve(this.all.forEach((run) => this.remove(run)));
   }
 
-  private async turnOf(run: ModuleRun, records: readonly RecordedStep[]): Promise<Turn> {
+  private async turnOf(run: ModuleRun, records: readonly RecordedStep[]): Promise<ExecutionState> {
     this.waiting.delete(run);
     const turn = await run.run(records);
     if (turn.state !== 'waits') {
@@ -47,7 +47,7 @@ export class ModuleEngine implements Engine {
     } else if (this.all.has(run)) {
       this.waiting.add(run);
       const [oldest] = this.waiting;
-      if (this.all.size > MODULES_MAX && oldest !== undefined) this.remove(oldest);
+      if (this.all.size > MODULES_IN_MEMORY_MAX && oldest !== undefined) this.remove(oldest);
     }
     return turn;
   }

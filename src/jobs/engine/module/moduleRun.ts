@@ -4,14 +4,14 @@
  */
 import type { Clock } from '../../../core/ports.js';
 import { findDivergence } from '../divergence.js';
-import { MODULE_TURN_MS_MAX, SCRIPT_OPEN_STEPS_MAX } from '../limits.js';
-import type { RecordedStep, ExecutionStart, Step, Turn } from '../engine.js';
-import type { ModuleEnd, StepOutcome } from './wasiHost.js';
+import { MODULE_COMPUTE_MS_MAX, SCRIPT_PENDING_STEPS_MAX } from '../limits.js';
+import type { RecordedStep, ExecutionInput, Step, ExecutionState } from '../engine.js';
+import type { ModuleExit, StepOutcome } from './wasiHost.js';
 
 /** A message from a module's thread. After asking for any step but `log`, the thread blocks. */
-export type FromModule =
+export type MessageFromModule =
   | { readonly call: string; readonly args: readonly unknown[] }
-  | { readonly end: ModuleEnd }
+  | { readonly end: ModuleExit }
   | { readonly error: { readonly name: string; readonly message: string } };
 
 export interface ModuleThread {
@@ -20,9 +20,9 @@ export interface ModuleThread {
   readonly end: () => void;
 }
 
-export type StartThread = (
-  start: Omit<ExecutionStart, 'records'>,
-  onMessage: (message: FromModule) => void,
+export type StartModuleThread = (
+  start: Omit<ExecutionInput, 'records'>,
+  onMessage: (message: MessageFromModule) => void,
 ) => ModuleThread;
 
 export class ModuleRun {
@@ -32,20 +32,20 @@ export class ModuleRun {
   private lastReportedStep = 0;
   /** The number of the step that the thread is blocked on, or 0. */
   private blocked = 0;
-  private end: Turn | null = null;
+  private end: ExecutionState | null = null;
   private wake: () => void = () => undefined;
 
   constructor(
-    private readonly start: ExecutionStart,
+    private readonly start: ExecutionInput,
     private readonly clock: Clock,
-    startThread: StartThread,
+    startThread: StartModuleThread,
   ) {
     const { records: _records, ...rest } = start;
     this.thread = startThread(rest, (message) => this.onMessage(message));
   }
 
   /** Delivers outcomes, and waits until the module can't go on without another one. */
-  async run(records: readonly RecordedStep[]): Promise<Turn> {
+  async run(records: readonly RecordedStep[]): Promise<ExecutionState> {
     for (const record of records) {
       const { step } = record;
       await this.until(() => this.open.has(step) || this.isBlockedOrEnded());
@@ -74,24 +74,24 @@ export class ModuleRun {
 
   private async until(condition: () => boolean): Promise<void> {
     if (condition()) return;
-    const cancel = this.clock.after(MODULE_TURN_MS_MAX, () => {
+    const cancel = this.clock.after(MODULE_COMPUTE_MS_MAX, () => {
       this.thread.end();
-      const message = `the module computed for ${MODULE_TURN_MS_MAX / 60_000} minutes without a step`;
+      const message = `the module computed for ${MODULE_COMPUTE_MS_MAX / 60_000} minutes without a step`;
       this.onMessage({ error: { name: 'ModuleTimeout', message } });
     });
     while (!condition()) await new Promise<void>((resolve) => (this.wake = resolve));
     cancel();
   }
 
-  private onMessage(message: FromModule): void {
+  private onMessage(message: MessageFromModule): void {
     if (this.end !== null) return;
     if ('call' in message) {
       this.count += 1;
       this.open.set(this.count, { step: this.count, ...message });
       if (message.call !== 'log') this.blocked = this.count;
-      if (this.open.size > SCRIPT_OPEN_STEPS_MAX) {
+      if (this.open.size > SCRIPT_PENDING_STEPS_MAX) {
         this.thread.end();
-        const text = `the module printed more than ${SCRIPT_OPEN_STEPS_MAX} times between two steps`;
+        const text = `the module printed more than ${SCRIPT_PENDING_STEPS_MAX} times between two steps`;
         this.end = { state: 'failed', error: { name: 'TooManySteps', message: text } };
       }
     } else {
@@ -100,7 +100,7 @@ export class ModuleRun {
     this.wake();
   }
 
-  private endOf(message: Exclude<FromModule, Pick<Step, 'call'>>): Turn {
+  private endOf(message: Exclude<MessageFromModule, Pick<Step, 'call'>>): ExecutionState {
     if ('error' in message) return { state: 'failed', error: message.error };
     const { exit } = message.end;
     if (exit === 0) return { state: 'done', result: message.end };

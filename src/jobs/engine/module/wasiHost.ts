@@ -22,9 +22,9 @@ import {
 } from '@bjorn3/browser_wasi_shim';
 import { utf8 } from '../../../core/bytes.js';
 import { hash } from '../../../core/model/crypto.js';
-import { MODULE_OUTPUT_CHARS_KEPT, MODULE_PAGES_MAX } from '../limits.js';
-import type { RecordedStep, ExecutionStart } from '../engine.js';
-import { boundMemory } from './boundMemory.js';
+import { MODULE_OUTPUT_CHARS_KEPT, MODULE_MEMORY_PAGES_MAX } from '../limits.js';
+import type { RecordedStep, ExecutionInput } from '../engine.js';
+import { withMemoryLimit } from './boundMemory.js';
 
 /** Output is printed in pieces of at least this size. */
 const MODULE_PRINT_BYTES = 16 * 1024;
@@ -53,18 +53,18 @@ export interface StepHandler {
 }
 
 /** The exit code, and the end of what the module wrote to standard output. */
-export interface ModuleEnd {
+export interface ModuleExit {
   readonly exit: number;
   readonly output: string;
 }
 
 /** Throws if the module isn't a program, or if it crashed. */
 export async function runModule(
-  start: Omit<ExecutionStart, 'records'>,
+  start: Omit<ExecutionInput, 'records'>,
   steps: StepHandler,
-): Promise<ModuleEnd> {
+): Promise<ModuleExit> {
   const { entry, files, input } = start.program;
-  const bytes = boundMemory(files[entry] ?? new Uint8Array(), MODULE_PAGES_MAX);
+  const bytes = withMemoryLimit(files[entry] ?? new Uint8Array(), MODULE_MEMORY_PAGES_MAX);
   const module = await WebAssembly.compile(bytes);
   const host = new Host(start, steps);
   const [out, errors] = [new Printer(steps.print), new Printer(steps.print)];
@@ -89,7 +89,7 @@ export async function runModule(
 }
 
 function buildFolderTree(
-  files: ExecutionStart['program']['files'],
+  files: ExecutionInput['program']['files'],
   entry: string,
 ): Map<string, Inode> {
   const root = new Map<string, Inode>();
@@ -118,7 +118,7 @@ class Host {
   private answer: Uint8Array = new Uint8Array();
 
   constructor(
-    private readonly start: Pick<ExecutionStart, 'seed' | 'startMs'>,
+    private readonly start: Pick<ExecutionInput, 'seed' | 'startMs'>,
     private readonly steps: StepHandler,
   ) {
     this.timeNs = toNs(start.startMs);

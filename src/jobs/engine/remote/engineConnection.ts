@@ -1,7 +1,7 @@
 /** A connection to one engine, which runs scripts in the order of their requests. */
 import type { Clock, SecureChannel } from '../../../core/ports.js';
 import { ENGINE_SILENT_MS_MAX } from '../limits.js';
-import { MessageStream, type FromEngine, type ToEngine } from './messages.js';
+import { MessageStream, type MessageFromEngine, type MessageToEngine } from './messages.js';
 
 export interface EngineConnectionOptions {
   readonly clock: Clock;
@@ -22,7 +22,7 @@ export class EngineEndedError extends Error {
   }
 }
 
-export type EngineResponse = Extract<FromEngine, { readonly id: number }>;
+export type EngineResponse = Extract<MessageFromEngine, { readonly id: number }>;
 
 interface PendingRequest {
   /**
@@ -37,7 +37,7 @@ export class EngineConnection {
   isOpen = true;
   /** The number of scripts that this engine holds for us. */
   load = 0;
-  private readonly messages: MessageStream<ToEngine, FromEngine>;
+  private readonly messages: MessageStream<MessageToEngine, MessageFromEngine>;
   /** Requests without an answer, the oldest first. */
   private readonly pending = new Map<number, PendingRequest>();
   private cancelTimeout: () => void = () => undefined;
@@ -67,7 +67,7 @@ export class EngineConnection {
   }
 
   /** Throws `EngineEndedError`. */
-  request(message: ToEngine, isModule: boolean): Promise<EngineResponse> {
+  request(message: MessageToEngine, isModule: boolean): Promise<EngineResponse> {
     return new Promise((resolve, reject) => {
       if (!this.isOpen) return reject(new EngineEndedError(false, this.refused));
       this.pending.set(message.id, { isModule, resolve, reject });
@@ -77,7 +77,7 @@ export class EngineConnection {
   }
 
   /** Sends a message without waiting for a response. */
-  send(message: ToEngine): void {
+  send(message: MessageToEngine): void {
     if (this.isOpen) this.messages.send(message).catch(() => this.end());
   }
 

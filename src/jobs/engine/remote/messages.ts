@@ -7,23 +7,23 @@ import { WnError } from '../../../core/errors.js';
 import { SYNC_FRAME_BYTES_MAX } from '../../../core/limits.js';
 import type { SecureChannel } from '../../../core/ports.js';
 import { ENGINE_MESSAGE_BYTES_MAX } from '../limits.js';
-import type { Program, RecordedStep, ExecutionStart, Turn } from '../engine.js';
+import type { Program, RecordedStep, ExecutionInput, ExecutionState } from '../engine.js';
 
 /** The input of an execution as JSON, with its files and snapshot in Base64. */
-export interface EncodedStart extends Omit<ExecutionStart, 'program' | 'snapshot'> {
+export interface EncodedExecutionInput extends Omit<ExecutionInput, 'program' | 'snapshot'> {
   readonly snapshot?: string;
   readonly program: Omit<Program, 'files'> & { readonly files: Readonly<Record<string, string>> };
 }
 
 /** A message from a worker to its engine. `id` identifies the execution; the worker chooses it. */
-export type ToEngine =
-  | { readonly id: number; readonly start: EncodedStart }
+export type MessageToEngine =
+  | { readonly id: number; readonly start: EncodedExecutionInput }
   | { readonly id: number; readonly next: readonly RecordedStep[] }
   | { readonly id: number; readonly save: true }
   | { readonly id: number; readonly close: true };
 
-export type FromEngine =
-  | { readonly id: number; readonly turn: Turn }
+export type MessageFromEngine =
+  | { readonly id: number; readonly turn: ExecutionState }
   | { readonly id: number; readonly snapshot: string | null }
   /** The script must start again, because the engine removed it from memory. */
   | { readonly id: number; readonly evicted: true }
@@ -31,7 +31,11 @@ export type FromEngine =
   | { readonly refused: string }
   | { readonly alive: true };
 
-export function encodeStart({ program, snapshot, ...start }: ExecutionStart): EncodedStart {
+export function encodeExecutionInput({
+  program,
+  snapshot,
+  ...start
+}: ExecutionInput): EncodedExecutionInput {
   return {
     ...start,
     ...(snapshot !== undefined && { snapshot: toBase64(snapshot) }),
@@ -39,7 +43,11 @@ export function encodeStart({ program, snapshot, ...start }: ExecutionStart): En
   };
 }
 
-export function decodeStart({ program, snapshot, ...start }: EncodedStart): ExecutionStart {
+export function decodeExecutionInput({
+  program,
+  snapshot,
+  ...start
+}: EncodedExecutionInput): ExecutionInput {
   return {
     ...start,
     ...(snapshot !== undefined && { snapshot: fromBase64(snapshot) }),

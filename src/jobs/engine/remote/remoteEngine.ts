@@ -11,14 +11,14 @@ import {
   type EngineConnectionOptions,
 } from './engineConnection.js';
 import {
-  isModule,
+  isWasmPath,
   type Engine,
   type Execution,
   type RecordedStep,
-  type ExecutionStart,
-  type Turn,
+  type ExecutionInput,
+  type ExecutionState,
 } from '../engine.js';
-import { encodeStart, fromBase64 } from './messages.js';
+import { encodeExecutionInput, fromBase64 } from './messages.js';
 import { SnapshotCache } from './snapshotCache.js';
 
 /** A script fails after this many engine crashes in a row, since it probably causes them. */
@@ -52,7 +52,7 @@ export class RemoteEngine implements Engine {
     private readonly options: EngineConnectionOptions & { readonly rng: Rng },
   ) {}
 
-  async start(start: ExecutionStart, signal?: AbortSignal): Promise<Execution> {
+  async start(start: ExecutionInput, signal?: AbortSignal): Promise<Execution> {
     this.count += 1;
     const execution = new RemoteExecution(this, this.count, start);
     signal?.addEventListener('abort', () => execution.interrupt(), { once: true });
@@ -151,13 +151,13 @@ class RemoteExecution {
   constructor(
     private readonly engine: RemoteEngine,
     private readonly id: number,
-    private readonly start: ExecutionStart,
+    private readonly start: ExecutionInput,
   ) {
     this.records = [...start.records];
-    this.isModule = isModule(start.program.entry);
+    this.isModule = isWasmPath(start.program.entry);
   }
 
-  async next(records: readonly RecordedStep[]): Promise<Turn> {
+  async next(records: readonly RecordedStep[]): Promise<ExecutionState> {
     this.isWaiting = false;
     this.records.push(...records);
     if (this.connection === null) return this.begin();
@@ -173,7 +173,7 @@ class RemoteExecution {
   }
 
   /** Starts the script from its records. */
-  async begin(): Promise<Turn> {
+  async begin(): Promise<ExecutionState> {
     for (;;) {
       if (this.isClosed) return CLOSED;
       const connection = await this.engine.pick();
@@ -186,7 +186,7 @@ class RemoteExecution {
       this.connection.load += 1;
       try {
         const start = this.engine.snapshots.withSnapshot({ ...this.start, records: this.records });
-        const message = { id: this.id, start: encodeStart(start) };
+        const message = { id: this.id, start: encodeExecutionInput(start) };
         const answer = await this.connection.request(message, this.isModule);
         if ('turn' in answer) return this.acceptTurn(answer.turn);
         // The engine couldn't restore the snapshot, perhaps of another version. Retries without it.
@@ -235,7 +235,7 @@ class RemoteExecution {
     this.engine.startIdleTimer();
   }
 
-  private acceptTurn(turn: Turn): Turn {
+  private acceptTurn(turn: ExecutionState): ExecutionState {
     this.engineCrashes = 0;
     if (turn.state !== 'waits') {
       this.releaseEngine();
@@ -251,7 +251,7 @@ class RemoteExecution {
    * Handles the loss of the engine. Returns a failure if this script seems to crash its engines, or
    * null if the caller should restart the script.
    */
-  private handleLostEngine(error: unknown): Turn | null {
+  private handleLostEngine(error: unknown): ExecutionState | null {
     if (!(error instanceof EngineEndedError)) throw error;
     this.releaseEngine();
     if (error.refused !== null) throw new WnError('denied', error.refused);
@@ -263,7 +263,10 @@ class RemoteExecution {
   }
 }
 
-const CLOSED: Turn = { state: 'failed', error: { name: 'Closed', message: 'the worker ended it' } };
+const CLOSED: ExecutionState = {
+  state: 'failed',
+  error: { name: 'Closed', message: 'the worker ended it' },
+};
 
 function unreachable(cause: unknown): WnError {
   const why = cause instanceof Error ? `: ${cause.message}` : '';

@@ -1,14 +1,14 @@
 /** Lets a worker in another process use an engine. */
 import type { Clock, SecureChannel } from '../../../core/ports.js';
-import { ENGINE_ALIVE_MS } from '../limits.js';
+import { ENGINE_HEARTBEAT_MS } from '../limits.js';
 import {
   MessageStream,
   toBase64,
-  decodeStart,
-  type FromEngine,
-  type ToEngine,
+  decodeExecutionInput,
+  type MessageFromEngine,
+  type MessageToEngine,
 } from './messages.js';
-import { EvictedError, type Engine, type Execution, type Turn } from '../engine.js';
+import { ScriptEvictedError, type Engine, type Execution, type ExecutionState } from '../engine.js';
 
 interface OpenExecution {
   readonly execution: Promise<Execution>;
@@ -25,22 +25,24 @@ export async function serveEngine(
   engine: Engine,
   clock: Clock,
 ): Promise<void> {
-  const messages = new MessageStream<FromEngine, ToEngine>(channel);
+  const messages = new MessageStream<MessageFromEngine, MessageToEngine>(channel);
   const executions = new Map<number, OpenExecution>();
   let pendingTurns = 0;
   let stop = (): void => undefined;
   const report = (): void => {
-    stop = clock.after(ENGINE_ALIVE_MS, () => {
+    stop = clock.after(ENGINE_HEARTBEAT_MS, () => {
       if (pendingTurns > 0) messages.send({ alive: true }).catch(() => undefined);
       report();
     });
   };
-  const answer = async (id: number, turn: Promise<Turn>): Promise<void> => {
+  const answer = async (id: number, turn: Promise<ExecutionState>): Promise<void> => {
     pendingTurns += 1;
     const found = await turn.then(
       (known) => ({ turn: known }),
       (error: unknown) =>
-        error instanceof EvictedError ? ({ evicted: true } as const) : { turn: failed(error) },
+        error instanceof ScriptEvictedError
+          ? ({ evicted: true } as const)
+          : { turn: failed(error) },
     );
     pendingTurns -= 1;
     if (!('turn' in found) || found.turn.state !== 'waits') executions.delete(id);
@@ -60,14 +62,14 @@ export async function serveEngine(
       const { id } = message;
       if ('start' in message) {
         const aborting = new AbortController();
-        const execution = engine.start(decodeStart(message.start), aborting.signal);
+        const execution = engine.start(decodeExecutionInput(message.start), aborting.signal);
         executions.set(id, { execution, aborting });
         void answer(
           id,
           execution.then(({ first }) => first),
         );
       } else if ('next' in message) {
-        const execution = executions.get(id)?.execution ?? Promise.reject(new EvictedError());
+        const execution = executions.get(id)?.execution ?? Promise.reject(new ScriptEvictedError());
         void answer(
           id,
           execution.then((one) => one.next(message.next)),
@@ -86,8 +88,10 @@ export async function serveEngine(
 }
 
 /** Tells a worker why it can't use an engine. */
-export async function refuse(channel: SecureChannel, refused: string): Promise<void> {
-  await new MessageStream<FromEngine, ToEngine>(channel).send({ refused }).catch(() => undefined);
+export async function sendRefusalToWorker(channel: SecureChannel, refused: string): Promise<void> {
+  await new MessageStream<MessageFromEngine, MessageToEngine>(channel)
+    .send({ refused })
+    .catch(() => undefined);
 }
 
 async function end(open: OpenExecution | undefined): Promise<void> {
@@ -96,7 +100,7 @@ async function end(open: OpenExecution | undefined): Promise<void> {
 }
 
 /** Turns an exception of the engine itself into a failure. Errors of scripts are never thrown. */
-function failed(error: unknown): Turn {
+function failed(error: unknown): ExecutionState {
   const { name, message } =
     error instanceof Error ? error : { name: 'Error', message: String(error) };
   return { state: 'failed', error: { name, message: `the engine failed: ${message}` } };

@@ -4,7 +4,7 @@
  */
 import { hashHex } from '../../../core/model/crypto.js';
 import { utf8 } from '../../../core/bytes.js';
-import type { RecordedStep, ExecutionStart } from '../engine.js';
+import type { RecordedStep, ExecutionInput } from '../engine.js';
 
 /** The limit for the total size of a worker's snapshots. Each has about 150 KiB. */
 const SNAPSHOTS_BYTES_MAX = 32 * 2 ** 20;
@@ -21,7 +21,7 @@ export class SnapshotCache {
   private readonly snapshots = new Map<string, CachedSnapshot>();
   private size = 0;
 
-  put({ seed }: ExecutionStart, records: readonly RecordedStep[], bytes: Uint8Array): void {
+  put({ seed }: ExecutionInput, records: readonly RecordedStep[], bytes: Uint8Array): void {
     this.forget(seed);
     this.snapshots.set(seed, { bytes, count: records.length, recordsHash: hashOf(records) });
     this.size += bytes.byteLength;
@@ -34,7 +34,7 @@ export class SnapshotCache {
   /**
    * Adds the cached snapshot to `start` if it matches the first records, and drops those records.
    */
-  withSnapshot(start: ExecutionStart): ExecutionStart {
+  withSnapshot(start: ExecutionInput): ExecutionInput {
     const { seed, records } = start;
     const snapshots = this.snapshots.get(seed);
     if (

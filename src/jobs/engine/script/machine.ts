@@ -3,7 +3,7 @@
  * takes five times as long as resetting its memory.
  */
 import { QuickJS, type JSValueHandle, type QuickJSOptions, type Snapshot } from 'quickjs-wasi';
-import { SCRIPT_BYTES_MAX, SCRIPT_STACK_BYTES_MAX } from '../limits.js';
+import { SCRIPT_MEMORY_BYTES_MAX, SCRIPT_STACK_BYTES_MAX } from '../limits.js';
 import type { Program } from '../engine.js';
 import { PRELUDE } from './prelude.js';
 
@@ -32,7 +32,7 @@ const NO_SCRIPT: ScriptHooks = {
   onRejection: () => undefined,
 };
 
-export class Machine {
+export class QuickJsInstance {
   vm!: QuickJS;
   script = NO_SCRIPT;
   /** The prelude's function that starts a script. Null if the VM was restored from a snapshot. */
@@ -40,8 +40,8 @@ export class Machine {
   isReusable = false;
   private memory: { readonly buffer: ArrayBuffer } = { buffer: new ArrayBuffer(0) };
 
-  static async create(wasm: WebAssembly.Module): Promise<Machine> {
-    const machine = new Machine();
+  static async create(wasm: WebAssembly.Module): Promise<QuickJsInstance> {
+    const machine = new QuickJsInstance();
     const vm = await QuickJS.create(machine.options(wasm));
     machine.vm = vm;
     const send = vm.newFunction('send', machine.send);
@@ -50,8 +50,8 @@ export class Machine {
     return machine;
   }
 
-  static async restore(wasm: WebAssembly.Module, snapshot: Snapshot): Promise<Machine> {
-    const machine = new Machine();
+  static async restore(wasm: WebAssembly.Module, snapshot: Snapshot): Promise<QuickJsInstance> {
+    const machine = new QuickJsInstance();
     machine.vm = await QuickJS.restore(snapshot, machine.options(wasm));
     machine.vm.registerHostCallback('send', machine.send);
     return machine;
@@ -65,7 +65,7 @@ export class Machine {
   private options(wasm: WebAssembly.Module): QuickJSOptions {
     return {
       wasm,
-      memoryLimit: SCRIPT_BYTES_MAX,
+      memoryLimit: SCRIPT_MEMORY_BYTES_MAX,
       maxStackSize: SCRIPT_STACK_BYTES_MAX,
       timezoneOffset: 0,
       interruptHandler: () => this.script.isLate(),
@@ -98,28 +98,28 @@ export class Machine {
   };
 }
 
-export class MachinePool {
-  private readonly idle: Machine[] = [];
+export class QuickJsPool {
+  private readonly idle: QuickJsInstance[] = [];
   /** The memory of a fresh machine, which is the same for all. */
   private fresh: Uint8Array | null = null;
 
   constructor(private readonly wasm: WebAssembly.Module) {}
 
   /** Returns a new machine, or a used one whose memory was reset. */
-  async take(): Promise<Machine> {
+  async take(): Promise<QuickJsInstance> {
     const used = this.idle.pop();
     if (used !== undefined && this.fresh !== null) {
       used.bytes.set(this.fresh);
       return used;
     }
-    const machine = await Machine.create(this.wasm);
+    const machine = await QuickJsInstance.create(this.wasm);
     this.fresh ??= machine.bytes.slice();
     machine.isReusable = Buffer.compare(machine.bytes, this.fresh) === 0;
     return machine;
   }
 
   /** Returns the machine of an ended script to the pool. Don't pass one that crashed. */
-  release(machine: Machine): void {
+  release(machine: QuickJsInstance): void {
     machine.script = NO_SCRIPT;
     const isSmall = machine.bytes.byteLength === this.fresh?.byteLength;
     if (machine.isReusable && isSmall && this.idle.length < MACHINES_IDLE_MAX) {
@@ -131,7 +131,9 @@ export class MachinePool {
 /** Resolves `specifier` as the file `from` imports it. Throws if it is a package. */
 export function resolveImport(from: string, specifier: string): string {
   if (!/^\.{0,2}\//.test(specifier)) {
-    throw scriptError(`${from} imports ${specifier}, but a job can import only files: './file.js'`);
+    throw errorWithoutStack(
+      `${from} imports ${specifier}, but a job can import only files: './file.js'`,
+    );
   }
   const parts = specifier.startsWith('/') ? [] : from.split('/').slice(0, -1);
   for (const part of specifier.split('/')) {
@@ -144,12 +146,12 @@ export function resolveImport(from: string, specifier: string): string {
 /** The source of a module. A JSON file becomes a module whose default export is its value. */
 export function readModuleSource({ files }: Program, path: string): string {
   const bytes = Object.hasOwn(files, path) ? files[path] : undefined;
-  if (bytes === undefined) throw scriptError(`${path} wasn’t submitted with the job`);
+  if (bytes === undefined) throw errorWithoutStack(`${path} wasn’t submitted with the job`);
   const text = new TextDecoder().decode(bytes);
   return path.endsWith('.json') ? `export default ${text}` : text;
 }
 
 /** An error for the script. Without our own stack, which means nothing to its author. */
-export function scriptError(message: string): Error {
+export function errorWithoutStack(message: string): Error {
   return Object.assign(new Error(message), { stack: '' });
 }

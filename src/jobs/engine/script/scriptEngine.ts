@@ -1,19 +1,19 @@
 /** An engine that runs scripts in this process, one at a time. */
 import {
-  EvictedError,
+  ScriptEvictedError,
   type Engine,
   type Execution,
   type RecordedStep,
-  type ExecutionStart,
-  type Turn,
+  type ExecutionInput,
+  type ExecutionState,
 } from '../engine.js';
-import { ENGINE_BYTES_MAX, ENGINE_SCRIPTS_MAX } from '../limits.js';
-import { ScriptVm, type VmTools } from './scriptVm.js';
+import { ENGINE_MEMORY_BYTES_MAX, ENGINE_SCRIPTS_MAX } from '../limits.js';
+import { ScriptVm, type ScriptVmDependencies } from './scriptVm.js';
 
 /** After computing for so long, the process pauses to read its messages. */
 const ENGINE_YIELD_MS = 200;
 
-export interface EngineTools extends VmTools {
+export interface ScriptEngineDependencies extends ScriptVmDependencies {
   /** Lets the process do other work. */
   readonly pause: () => Promise<void>;
   /** The greatest number of waiting scripts to keep in memory. */
@@ -26,9 +26,9 @@ export class ScriptEngine implements Engine {
   private bytes = 0;
   private last: Promise<unknown> = Promise.resolve();
 
-  constructor(private readonly tools: EngineTools) {}
+  constructor(private readonly tools: ScriptEngineDependencies) {}
 
-  async start(start: ExecutionStart): Promise<Execution> {
+  async start(start: ExecutionInput): Promise<Execution> {
     const { vm, first } = await this.enqueue(async () => {
       const created = await ScriptVm.create(start, this.tools);
       return { vm: created, first: await this.run(created, start.records) };
@@ -37,7 +37,7 @@ export class ScriptEngine implements Engine {
       first,
       next: (records) =>
         this.enqueue(() => {
-          if (!this.vms.has(vm)) throw new EvictedError();
+          if (!this.vms.has(vm)) throw new ScriptEvictedError();
           return this.run(vm, records);
         }),
       snapshot: () => this.enqueue(() => (this.vms.has(vm) ? vm.snapshot() : null)),
@@ -56,10 +56,10 @@ export class ScriptEngine implements Engine {
     return done;
   }
 
-  private async run(vm: ScriptVm, records: readonly RecordedStep[]): Promise<Turn> {
+  private async run(vm: ScriptVm, records: readonly RecordedStep[]): Promise<ExecutionState> {
     const { cpuMs, pause } = this.tools;
     let pausedAtMs = cpuMs();
-    let early: Turn | null = null;
+    let early: ExecutionState | null = null;
     for (const record of records) {
       early = vm.deliver(record);
       if (early !== null) break;
@@ -80,7 +80,7 @@ export class ScriptEngine implements Engine {
     this.vms.set(vm, vm.size);
     this.bytes += vm.size;
     for (const oldest of this.vms.keys()) {
-      if (this.bytes <= ENGINE_BYTES_MAX && this.vms.size <= scriptsMax) break;
+      if (this.bytes <= ENGINE_MEMORY_BYTES_MAX && this.vms.size <= scriptsMax) break;
       this.remove(oldest);
     }
   }

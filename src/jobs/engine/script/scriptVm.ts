@@ -6,24 +6,28 @@ import { QuickJS, type JSValueHandle } from 'quickjs-wasi';
 import { utf8 } from '../../../core/bytes.js';
 import { hash } from '../../../core/model/crypto.js';
 import {
-  EvictedError,
+  ScriptEvictedError,
   type Program,
   type RecordedStep,
-  type ExecutionStart,
+  type ExecutionInput,
   type Step,
-  type Turn,
+  type ExecutionState,
 } from '../engine.js';
 import type { Deflate } from '../../../core/ports.js';
 import { findDivergence } from '../divergence.js';
-import { SCRIPT_BYTES_MAX, SCRIPT_OPEN_STEPS_MAX, SCRIPT_TURN_MS_MAX } from '../limits.js';
-import { Machine, type ScriptHooks, type MachinePool } from './machine.js';
+import {
+  SCRIPT_MEMORY_BYTES_MAX,
+  SCRIPT_PENDING_STEPS_MAX,
+  SCRIPT_COMPUTE_MS_MAX,
+} from '../limits.js';
+import { QuickJsInstance, type ScriptHooks, type QuickJsPool } from './machine.js';
 
 /**
  * The greatest number of unhandled promise rejections that are tracked. Further ones are ignored.
  */
 const SCRIPT_REJECTIONS_WATCHED = 1_000;
 
-type Failure = (Turn & { readonly state: 'failed' })['error'];
+type Failure = (ExecutionState & { readonly state: 'failed' })['error'];
 type Message =
   | readonly [call: string, args: readonly unknown[]]
   | { readonly result: unknown }
@@ -34,10 +38,10 @@ type Message =
  */
 const WAITS = new Set(['sleep', 'until', 'ask', 'waitFor']);
 
-export interface VmTools {
+export interface ScriptVmDependencies {
   /** The QuickJS build that comes with `quickjs-wasi`. */
   readonly wasm: WebAssembly.Module;
-  readonly machines: MachinePool;
+  readonly machines: QuickJsPool;
   /** Identifies the QuickJS build and the prelude. A snapshot works only with the same version. */
   readonly version: string;
   /** CPU time of this process, so that a script isn't blamed for a busy or sleeping machine. */
@@ -57,7 +61,7 @@ interface SnapshotHeader {
 }
 
 export class ScriptVm implements ScriptHooks {
-  private machine!: Machine;
+  private machine!: QuickJsInstance;
   private settle!: JSValueHandle;
   timeMs: number;
   private deadlineMs = Infinity;
@@ -70,21 +74,21 @@ export class ScriptVm implements ScriptHooks {
     number,
     readonly [promise: JSValueHandle, reason: JSValueHandle]
   >();
-  private crash: (Turn & { readonly state: 'failed' }) | null = null;
+  private crash: (ExecutionState & { readonly state: 'failed' }) | null = null;
   /** The last step that a turn has reported. */
   private lastReportedStep = 0;
   readonly program: Program;
 
   private constructor(
-    private readonly start: ExecutionStart,
-    private readonly tools: VmTools,
+    private readonly start: ExecutionInput,
+    private readonly tools: ScriptVmDependencies,
   ) {
     this.timeMs = start.startMs;
     this.program = start.program;
   }
 
   /** Starts the script, which runs up to its first steps, or restores it. */
-  static async create(start: ExecutionStart, tools: VmTools): Promise<ScriptVm> {
+  static async create(start: ExecutionInput, tools: ScriptVmDependencies): Promise<ScriptVm> {
     const script = new ScriptVm(start, tools);
     if (start.snapshot === undefined) await script.boot();
     else await script.restore(start.snapshot);
@@ -112,16 +116,16 @@ export class ScriptVm implements ScriptHooks {
     });
   }
 
-  /** Throws `EvictedError` for the snapshot of another version. */
+  /** Throws `ScriptEvictedError` for the snapshot of another version. */
   private async restore(bytes: Uint8Array): Promise<void> {
-    const plain = this.tools.deflate.inflateRaw(bytes, 2 * SCRIPT_BYTES_MAX);
-    if (plain === null) throw new EvictedError();
+    const plain = this.tools.deflate.inflateRaw(bytes, 2 * SCRIPT_MEMORY_BYTES_MAX);
+    if (plain === null) throw new ScriptEvictedError();
     const headerLength = new DataView(plain.buffer, plain.byteOffset).getUint32(0);
     const head = Buffer.from(plain.subarray(4, 4 + headerLength)).toString();
     const { engine, settle, timeMs, count, open, end } = JSON.parse(head) as SnapshotHeader;
-    if (engine !== this.tools.version) throw new EvictedError();
+    if (engine !== this.tools.version) throw new ScriptEvictedError();
     const memory = QuickJS.deserializeSnapshot(plain.subarray(4 + headerLength));
-    this.machine = await Machine.restore(this.tools.wasm, memory);
+    this.machine = await QuickJsInstance.restore(this.tools.wasm, memory);
     this.machine.script = this;
     this.settle = this.machine.vm.importHandle(settle);
     [this.timeMs, this.count, this.end] = [timeMs, count, end];
@@ -159,7 +163,7 @@ export class ScriptVm implements ScriptHooks {
   }
 
   /** Passes a step's outcome to the script. Returns null unless the script crashed or diverged. */
-  deliver(recorded: RecordedStep): Turn | null {
+  deliver(recorded: RecordedStep): ExecutionState | null {
     const { step, call, timeMs, result, error } = recorded;
     const diverged = findDivergence(recorded, this.open.get(step));
     if (diverged !== null) return diverged;
@@ -176,7 +180,7 @@ export class ScriptVm implements ScriptHooks {
   }
 
   /** The state of the script once all known outcomes are delivered. */
-  turn(): Turn {
+  turn(): ExecutionState {
     if (this.crash === null && this.end !== null && 'result' in this.end) this.failUnhandled();
     if (this.crash !== null) return this.crash;
     const { end } = this;
@@ -200,7 +204,7 @@ export class ScriptVm implements ScriptHooks {
    */
   private compute(begin: (vm: QuickJS) => void): void {
     const { vm } = this.machine;
-    this.deadlineMs = this.tools.cpuMs() + SCRIPT_TURN_MS_MAX;
+    this.deadlineMs = this.tools.cpuMs() + SCRIPT_COMPUTE_MS_MAX;
     try {
       begin(vm);
       vm.executePendingJobs();
@@ -213,8 +217,8 @@ export class ScriptVm implements ScriptHooks {
     const message = JSON.parse(text) as Message;
     if (!('length' in message)) {
       this.end = message;
-    } else if (this.open.size === SCRIPT_OPEN_STEPS_MAX) {
-      const why = `the script asked for more than ${SCRIPT_OPEN_STEPS_MAX} steps at once; await some before you ask for others`;
+    } else if (this.open.size === SCRIPT_PENDING_STEPS_MAX) {
+      const why = `the script asked for more than ${SCRIPT_PENDING_STEPS_MAX} steps at once; await some before you ask for others`;
       this.crash ??= { state: 'failed', error: { name: 'TooManySteps', message: why } };
       this.deadlineMs = -Infinity;
     } else {
@@ -250,13 +254,13 @@ function toScriptFailure(error: unknown): Failure {
   if (message === 'interrupted') {
     return {
       name: 'ScriptTimeout',
-      message: `the script computed for ${SCRIPT_TURN_MS_MAX / 1_000} seconds without a result of a step; leave heavy work to a program, with job.run`,
+      message: `the script computed for ${SCRIPT_COMPUTE_MS_MAX / 1_000} seconds without a result of a step; leave heavy work to a program, with job.run`,
     };
   }
   if (message === 'out of memory') {
     return {
       name: 'ScriptMemory',
-      message: `the script needs more than ${SCRIPT_BYTES_MAX / 2 ** 20} MiB of memory; leave large data to a program, with job.run`,
+      message: `the script needs more than ${SCRIPT_MEMORY_BYTES_MAX / 2 ** 20} MiB of memory; leave large data to a program, with job.run`,
     };
   }
   return { name: error instanceof Error ? error.name : 'Error', message };

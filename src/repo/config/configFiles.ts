@@ -9,7 +9,7 @@ import { decodeCap, encodeCap, type SignedCap } from '../../caps/cap.js';
 import type { DeviceId, Epoch, WorkspaceId } from '../../core/model/ids.js';
 import type { Storage } from '../../core/ports.js';
 
-export const FORMAT_LINE = 'wn repository 1\n';
+export const REPOSITORY_FORMAT_LINE = 'wn repository 1\n';
 
 export interface Remote {
   readonly name: string;
@@ -41,7 +41,7 @@ export interface CopyIdentity {
 }
 
 /** Throws `no_repository` or `unknown_format`. */
-export async function checkFormat(storage: Storage): Promise<void> {
+export async function checkRepositoryFormat(storage: Storage): Promise<void> {
   const bytes = await storage.read('format');
   if (bytes === null) {
     throw new WnError('no_repository', 'the data folder here (.wn) holds no repository', {
@@ -49,7 +49,7 @@ export async function checkFormat(storage: Storage): Promise<void> {
     });
   }
   const line = Buffer.from(bytes).toString('utf8');
-  if (line === FORMAT_LINE) return;
+  if (line === REPOSITORY_FORMAT_LINE) return;
   const version = /^wn repository (\d{1,9})\n$/.exec(line)?.[1];
   throw new WnError(
     'unknown_format',
@@ -120,7 +120,7 @@ export async function writeCopyIdentity(storage: Storage, place: CopyIdentity): 
 }
 
 /** The name and the capabilities with which a device joined. Its first commit publishes them. */
-export interface Joining {
+export interface JoinCredentials {
   readonly deviceName: string;
   /**
    * The capability chain, without the creator's root capability. The device's own capability comes
@@ -129,30 +129,33 @@ export interface Joining {
   readonly caps: readonly SignedCap[];
 }
 
-export async function readJoining(storage: Storage): Promise<Joining | null> {
+export async function readJoinCredentials(storage: Storage): Promise<JoinCredentials | null> {
   if ((await storage.size('joining')) === null) return null;
-  return parseJoining(await readJson(storage, 'joining'));
+  return parseJoinCredentials(await readJson(storage, 'joining'));
 }
 
-export async function writeJoining(storage: Storage, joining: Joining): Promise<void> {
-  await storage.replace('joining', utf8(`${JSON.stringify(showJoining(joining))}\n`));
+export async function writeJoinCredentials(
+  storage: Storage,
+  joining: JoinCredentials,
+): Promise<void> {
+  await storage.replace('joining', utf8(`${JSON.stringify(joinCredentialsToJson(joining))}\n`));
 }
 
-/** The JSON form of `Joining`. */
-export interface JoiningText {
+/** The JSON form of `JoinCredentials`. */
+export interface JoinCredentialsJson {
   readonly deviceName: string;
   readonly caps: readonly (readonly [cap: string, sig: string])[];
 }
 
-export function showJoining({ deviceName, caps }: Joining): JoiningText {
+export function joinCredentialsToJson({ deviceName, caps }: JoinCredentials): JoinCredentialsJson {
   const pairs = caps.map(
     ({ cap, sig }) => [toHex(encodeCap(cap)), toHex(sig ?? new Uint8Array())] as const,
   );
   return { deviceName, caps: pairs };
 }
 
-export function parseJoining(value: object): Joining {
-  const { deviceName, caps } = value as JoiningText;
+export function parseJoinCredentials(value: object): JoinCredentials {
+  const { deviceName, caps } = value as JoinCredentialsJson;
   const carried = caps.map(([cap, sig]) => decodeCap(fromHex(cap), fromHex(sig)));
   return { deviceName, caps: carried.filter((cap) => cap.known) };
 }

@@ -5,7 +5,7 @@
  */
 import type { WorkspaceId } from '../core/model/ids.js';
 
-export interface WrittenLogs {
+export interface LogHighWaterMarks {
   /** The last entry of a log; -1 for none. */
   readonly last: (log: string) => number;
   /** Never throws. Call it once the entry is durable. */
@@ -18,11 +18,11 @@ export interface WrittenLogs {
  * log's key is its epoch.) The key includes the workspace, because a new workspace can get the
  * place mark of a deleted one.
  */
-export function strongLogOf(ws: WorkspaceId, by: 'alone' | 'others'): string {
+export function strongLogHighWaterKey(ws: WorkspaceId, by: 'alone' | 'others'): string {
   return `strong ${by} ${ws}`;
 }
 
 /** The key under which the latest fencing token that this device knows is recorded. */
-export function tokensOf(ws: WorkspaceId): string {
+export function tokenHighWaterKey(ws: WorkspaceId): string {
   return `tokens ${ws}`;
 }

@@ -28,7 +28,7 @@ export function commitByPrefix(history: History, word: string): CommitRef | null
     .findByPrefix(hexOf(word), ID_PREFIX_MATCHES_MAX)
     .map((ref) => ({ ref, id: showId(history.record(ref)?.id ?? '') }))
     .filter(({ id }) => id.startsWith(word));
-  return onlyOne(word, 'commits', found)?.ref ?? null;
+  return requireUnambiguousMatch(word, 'commits', found)?.ref ?? null;
 }
 
 /**
@@ -45,7 +45,7 @@ export function nodeByPrefix(tables: Tables, word: string): NodeId | null {
     if (id.startsWith(word)) found.push({ node, id });
     if (found.length >= ID_PREFIX_MATCHES_MAX) break;
   }
-  return onlyOne(word, 'worknodes', found)?.node ?? null;
+  return requireUnambiguousMatch(word, 'worknodes', found)?.node ?? null;
 }
 
 /** Converts characters of a printed id to complete hex digits. */
@@ -59,7 +59,7 @@ function hexOf(word: string): string {
 }
 
 /** Throws `invalid` if there are several, with some longer prefixes as a hint. */
-export function onlyOne<T extends { readonly id: string }>(
+export function requireUnambiguousMatch<T extends { readonly id: string }>(
   word: string,
   what: string,
   found: readonly T[],

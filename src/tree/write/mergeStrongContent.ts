@@ -5,33 +5,39 @@
 import { pathKey } from '../../crdt/registry.js';
 import { mergeFile } from '../../crdt/merge/mergeFile.js';
 import type { Replica } from '../../repo/replica.js';
-import { classify, HEAD_BYTES } from '../text/content.js';
+import { classifyContent, CLASSIFY_HEAD_BYTES } from '../text/content.js';
 import type { TreeEntry } from '../snapshot/entry.js';
-import { decodeText, encodeText, mergedForm, type TextForm } from '../../core/text/textForm.js';
-import { project, textOnDisk, type RenderedFile } from '../text/renderFile.js';
-import { namedBase } from '../text/editedBase.js';
+import {
+  decodeText,
+  encodeText,
+  mergeEolAndBom,
+  type EolAndBom,
+} from '../../core/text/textForm.js';
+import { renderDocumentAtPath, lastTextOnDisk, type RenderedFile } from '../text/renderFile.js';
+import { recordedOrCurrentBase } from '../text/editedBase.js';
 import type { Schema } from '../fields/schema.js';
-import { BODY } from '../../core/model/op.js';
+import { BODY_FIELD_PATH } from '../../core/model/op.js';
 
-type Text = TextForm & { readonly text: string };
+type Text = EolAndBom & { readonly text: string };
 
 /**
  * Merges the user's edits with the content that the strong log has set since. Null if one of them
  * isn't mergeable text, if the edited version isn't here any more, or if both sides changed the
  * same place.
  */
-export function mergeWhole(
+export function mergeWithStrongContent(
   replica: Replica,
   schema: Schema,
   known: TreeEntry,
   shown: RenderedFile,
   edited: Uint8Array,
 ): Uint8Array | null {
-  if (replica.view.record(known.node).strong?.fields.has(pathKey(BODY)) !== true) return null;
+  if (replica.view.record(known.node).strong?.fields.has(pathKey(BODY_FIELD_PATH)) !== true)
+    return null;
   const mergeable = (bytes: Uint8Array): Text | null => {
     const { path } = known;
-    const head = bytes.subarray(0, HEAD_BYTES);
-    const kind = classify(path, bytes.byteLength, head, schema.mergeOf(path));
+    const head = bytes.subarray(0, CLASSIFY_HEAD_BYTES);
+    const kind = classifyContent(path, bytes.byteLength, head, schema.mergeOf(path));
     const decoded = decodeText(bytes);
     return kind === 'text' && decoded.ok ? decoded : null;
   };
@@ -42,7 +48,7 @@ export function mergeWhole(
   const merged = mergeFile(known.path, before.text, theirs.text, mine.text);
   return merged.clashes.length > 0
     ? null
-    : encodeText(merged.text, mergedForm(before, mine, theirs));
+    : encodeText(merged.text, mergeEolAndBom(before, mine, theirs));
 }
 
 /** The text on disk when the file last matched its worknode. */
@@ -57,8 +63,8 @@ function textBefore(
     const bytes = ref === null ? null : view.blob(ref);
     return bytes === null ? null : mergeable(bytes);
   }
-  const base = namedBase(replica, known.node, known.base);
-  const text = textOnDisk(replica, known, base);
+  const base = recordedOrCurrentBase(replica, known.node, known.base);
+  const text = lastTextOnDisk(replica, known, base);
   if (text === null) return null;
-  return { text: project(text, known.path, base.fields).text, ...base.form };
+  return { text: renderDocumentAtPath(text, known.path, base.fields).text, ...base.form };
 }

@@ -3,18 +3,18 @@
  * written: a list or mapping is stored as text until somebody changes it as a field.
  */
 import type { NodeId } from '../../core/model/ids.js';
-import type { Folded } from '../../repo/past.js';
-import { fromValue, type FieldValue } from '../fields/field.js';
-import { parseFields, type FrontMatterEntry } from '../fields/frontMatter.js';
-import { readFieldsOf } from '../fields/latestDate.js';
+import type { FoldedState } from '../../repo/past.js';
+import { toFieldValue, type FieldValue } from '../fields/field.js';
+import { parseFrontMatterFields, type FrontMatterEntry } from '../fields/frontMatter.js';
+import { fieldsWithDatesResolved } from '../fields/latestDate.js';
 import { supportsFields } from './renderFields.js';
 
 /**
  * The values that the document's front matter has for `keys`. Ignores field ops, so the caller must
  * check whether a field overrides a key.
  */
-export function valuesInText(
-  folded: Folded,
+export function frontMatterValuesInText(
+  folded: FoldedState,
   node: NodeId,
   keys: readonly string[],
 ): ReadonlyMap<string, FieldValue> {
@@ -26,8 +26,8 @@ export function valuesInText(
   return values;
 }
 
-function entriesInText({ view }: Folded, node: NodeId): readonly FrontMatterEntry[] {
-  const matter = parseFields(view.text(node));
+function entriesInText({ view }: FoldedState, node: NodeId): readonly FrontMatterEntry[] {
+  const matter = parseFrontMatterFields(view.text(node));
   return matter.ok ? matter.entries : [];
 }
 
@@ -37,27 +37,28 @@ function entriesInText({ view }: Folded, node: NodeId): readonly FrontMatterEntr
  * without them.
  */
 export function readField(
-  folded: Folded,
+  folded: FoldedState,
   node: NodeId,
   path: string,
   name: string,
 ): FieldValue | undefined {
   if (!supportsFields(path)) return undefined;
-  const own = readFieldsOf(folded, node).get(name);
-  if (own !== undefined) return own.value === undefined ? undefined : fromValue(own.value);
-  return valuesInText(folded, node, [name]).get(name);
+  const own = fieldsWithDatesResolved(folded, node).get(name);
+  if (own !== undefined) return own.value === undefined ? undefined : toFieldValue(own.value);
+  return frontMatterValuesInText(folded, node, [name]).get(name);
 }
 
 /** The fields of a worknode as readers see them, sorted by name. */
 export function readFields(
-  folded: Folded,
+  folded: FoldedState,
   node: NodeId,
   path: string,
 ): ReadonlyMap<string, FieldValue> {
   const fields = new Map<string, FieldValue>();
   if (!supportsFields(path)) return fields;
-  const own = readFieldsOf(folded, node);
-  for (const [name, { value }] of own) if (value !== undefined) fields.set(name, fromValue(value));
+  const own = fieldsWithDatesResolved(folded, node);
+  for (const [name, { value }] of own)
+    if (value !== undefined) fields.set(name, toFieldValue(value));
   for (const { key, value } of entriesInText(folded, node)) {
     if (value !== undefined && !own.has(key)) fields.set(key, value);
   }

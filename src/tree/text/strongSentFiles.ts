@@ -22,12 +22,12 @@ import {
   packEntry,
   unpackBase,
   unpackEntry,
-  type Base,
+  type BaseVersion,
   type TreeEntry,
 } from '../snapshot/entry.js';
-import { isTextOf } from './renderFile.js';
+import { matchesEntryHash } from './renderFile.js';
 import type { TreeState } from '../snapshot/state.js';
-import { BODY } from '../../core/model/op.js';
+import { BODY_FIELD_PATH } from '../../core/model/op.js';
 
 const SENT = 'tree/sent';
 
@@ -41,9 +41,9 @@ interface SentFile {
 }
 
 /** By worknode, the latest first. */
-export type Sent = ReadonlyMap<NodeId, readonly SentFile[]>;
+export type StrongSentFiles = ReadonlyMap<NodeId, readonly SentFile[]>;
 
-export async function noteSent(
+export async function noteStrongSentFiles(
   { ports: { storage }, strong }: Replica,
   { entries }: TreeState,
   put: readonly TreeEntry[],
@@ -51,7 +51,7 @@ export async function noteSent(
   const files = put.filter(({ type }) => type === 'file');
   if (files.length === 0) return;
   const isNoted = new Set(files.map(({ node, hash }) => node + hash));
-  const earlier = [...(await readSent(storage)).values()].flatMap((of) =>
+  const earlier = [...(await readStrongSentFiles(storage)).values()].flatMap((of) =>
     of
       .filter(({ entry: { node, hash } }) => !isNoted.has(node + hash))
       .filter(({ entry }) => isFrom(entry, entries.get(entry.path) ?? entry))
@@ -63,7 +63,7 @@ export async function noteSent(
 }
 
 /** Ignores anything unreadable. Edits then count as edits of the version recorded before. */
-export async function readSent(storage: Storage): Promise<Sent> {
+export async function readStrongSentFiles(storage: Storage): Promise<StrongSentFiles> {
   const bytes = await storage.read(SENT);
   const read = bytes === null ? null : readRecord(bytes, 0, TREE_RECORD_BYTES_MAX);
   const parts = read?.ok === true ? decodeCanonical(read.payload, TREE_RECORD_BYTES_MAX) : [];
@@ -89,8 +89,12 @@ function isFrom({ node, base }: TreeEntry, known: TreeEntry): boolean {
  * on disk is an edit of that content and needs no merge. False if another device wrote the same
  * content later.
  */
-export function wasSentWhole({ view, device }: Replica, sent: Sent, shown: TreeEntry): boolean {
-  const body = view.record(shown.node).strong?.fields.get(pathKey(BODY));
+export function showsOwnStrongContent(
+  { view, device }: Replica,
+  sent: StrongSentFiles,
+  shown: TreeEntry,
+): boolean {
+  const body = view.record(shown.node).strong?.fields.get(pathKey(BODY_FIELD_PATH));
   if (shown.base !== null || body?.author !== device) return false;
   const files = sent.get(shown.node) ?? [];
   return files.some(({ entry, after }) => entry.hash === shown.hash && after < body.index);
@@ -100,16 +104,16 @@ export function wasSentWhole({ view, device }: Replica, sent: Sent, shown: TreeE
  * The text that was sent from the version that `known` names, with its base. Null if none was, or
  * if the strong log hasn't set it yet: the group may still refuse it.
  */
-export function textSent(
+export function acceptedStrongText(
   { fold }: Replica,
-  sent: Sent,
+  sent: StrongSentFiles,
   known: TreeEntry,
-): { readonly text: string; readonly base: Base } | null {
+): { readonly text: string; readonly base: BaseVersion } | null {
   for (const { entry, after } of sent.get(known.node) ?? []) {
     if (entry.base === null || !isFrom(entry, known)) continue;
     const base = unpackBase(entry.base);
     for (const text of fold.wholeTexts.strongTexts(known.node, after)) {
-      if (isTextOf(entry, base, text)) return { text, base };
+      if (matchesEntryHash(entry, base, text)) return { text, base };
     }
   }
   return null;

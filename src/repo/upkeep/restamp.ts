@@ -9,9 +9,9 @@ import { encodeGroup, type Commit } from '../../core/model/commit.js';
 import { orNull } from '../../core/errors.js';
 import { stamp, stampLog, stampTime, type Hlc, type Stamp } from '../../core/model/hlc.js';
 import type { LogId, NodeId } from '../../core/model/ids.js';
-import type { BaseRef, CutEntry, Op } from '../../core/model/op.js';
-import { fieldType } from '../../crdt/registry.js';
-import type { EncodedGroup } from '../draft.js';
+import type { BaseRef, LogPosition, Op } from '../../core/model/op.js';
+import { fieldTypeByNumber } from '../../crdt/registry.js';
+import type { EncodedOpGroup } from '../draft.js';
 import type { CommitRef } from '../history/history.js';
 import type { Replica } from '../replica.js';
 
@@ -28,7 +28,7 @@ interface RemakeState {
   readonly left: Set<NodeId>;
 }
 
-export interface Remade {
+export interface RestampResult {
   readonly commits: number;
   /** Worknodes whose text isn't in the new commits. Only their files have it. */
   readonly left: ReadonlySet<NodeId>;
@@ -38,7 +38,7 @@ export interface Remade {
  * Repeats the commits of a log from `first` to `last` in the log that this copy writes now. The
  * caller flushes.
  */
-export function remake(replica: Replica, first: CommitRef, last: number): Remade {
+export function restampCommits(replica: Replica, first: CommitRef, last: number): RestampResult {
   const into = replica.author.writingLog();
   const times: RemakeState['times'] = [];
   const left = new Set<NodeId>();
@@ -55,7 +55,7 @@ export function remake(replica: Replica, first: CommitRef, last: number): Remade
  * Checks whether a pending commit and its successors were already made again. Then another log of
  * this device begins with the same salts.
  */
-export function wasRemade({ history, fold }: Replica, first: CommitRef): boolean {
+export function wasRestamped({ history, fold }: Replica, first: CommitRef): boolean {
   const saltsOf = (at: CommitRef): string =>
     fold.groups
       .of(history.commit(at))
@@ -71,7 +71,7 @@ export function wasRemade({ history, fold }: Replica, first: CommitRef): boolean
 
 const NONE = new Uint8Array();
 
-function remadeGroups(remaking: RemakeState, commit: Commit): readonly EncodedGroup[] {
+function remadeGroups(remaking: RemakeState, commit: Commit): readonly EncodedOpGroup[] {
   return remaking.replica.fold.groups.of(commit).flatMap((old, index) => {
     if (old === null) return [];
     const group = { ...old, ops: old.ops.map((op) => translated(remaking, op)) };
@@ -136,7 +136,7 @@ function refTo({ replica, first, into }: RemakeState, { log, seq }: BaseRef): Ba
 /** Leaves an unreadable argument unchanged, since it has no effect anyway. */
 function argOf(remaking: RemakeState, { type: number, arg }: OpOf<'field'>): OpOf<'field'>['arg'] {
   const { first, into } = remaking;
-  const type = fieldType(number);
+  const type = fieldTypeByNumber(number);
   if (type === undefined) return arg;
   const restamped = orNull(() => {
     const decoded = type.restamp(type.decode(arg, first.log), (at) => stampFor(remaking, at));
@@ -151,7 +151,7 @@ function stampFor({ first, into, times }: RemakeState, at: Stamp): Stamp {
   return made === undefined ? at : stamp(time - made.old + made.now, into);
 }
 
-function cutAt({ replica, first, into }: RemakeState, at: CutEntry): readonly CutEntry[] {
+function cutAt({ replica, first, into }: RemakeState, at: LogPosition): readonly LogPosition[] {
   if (at.log !== first.log || at.seq < first.seq) return [at];
   const seq = at.seq - first.seq + (replica.history.log(into)?.firstSeq ?? 0);
   return [

@@ -6,35 +6,35 @@
  */
 import type { NodeId } from '../../core/model/ids.js';
 import type { Placement } from '../../crdt/tree.js';
-import type { Edits } from '../../repo/draft.js';
+import type { OpSink } from '../../repo/draft.js';
 import type { TreeEntry } from '../snapshot/entry.js';
-import { isUpToDate, showsSame } from './upToDate.js';
-import type { Moves } from '../scan/moves.js';
-import { baseName, parentPath, parseDisplayName } from '../paths/names.js';
+import { isUpToDate, rendersToRecordedHash } from './upToDate.js';
+import type { DetectedMoves } from '../scan/moves.js';
+import { baseName, parentPath, parseSuffixedName } from '../paths/names.js';
 import { whyDeleteIgnored } from '../fields/owned.js';
-import type { Scan } from '../scan/scan.js';
-import { dependsOnPending } from '../text/editedBase.js';
-import type { PlanInput } from './plan.js';
+import type { ScanResult } from '../scan/scan.js';
+import { baseHasPendingCommits } from '../text/editedBase.js';
+import type { WritePlanInput } from './plan.js';
 
-type Places = Pick<PlanInput, 'replica' | 'state'>;
+type Places = Pick<WritePlanInput, 'replica' | 'state'>;
 
 /**
  * Starts a draft with a separate commit for the user's deletes and moves that conflict with
  * incoming changes. Call it before adding the rest of the scan. Returns the vanished entries that
  * others have changed, which the rest of the draft must revive.
  */
-export function recordCrossed(
+export function addConflictingDeletesAndMoves(
   places: Places,
-  draft: Edits,
-  { added, vanished }: Scan,
-  { moved }: Moves,
+  draft: OpSink,
+  { added, vanished }: ScanResult,
+  { moved }: DetectedMoves,
 ): ReadonlySet<TreeEntry> {
   if (draft.whole) return new Set();
   const before = draft.size;
   const sources = new Set(moved.values());
   const staying = vanished.filter((entry) => !sources.has(entry) && isKeptByOthers(places, entry));
   for (const entry of staying)
-    for (const node of worknodesAt(places, entry)) draft.add({ op: 'delete', node });
+    for (const node of nodesUnitedWithEntry(places, entry)) draft.add({ op: 'delete', node });
   for (const [path, entry] of moved) {
     if (!wasMovedElsewhere(places, moved, path, entry)) continue;
     const { placed } = places.replica.view.record(entry.node);
@@ -48,14 +48,17 @@ export function recordCrossed(
 }
 
 /** Whether the user had seen everything that shows at the path of a deleted entry. */
-export function isSeen(places: Places, entry: TreeEntry): boolean {
+export function hadSeenCurrentVersion(places: Places, entry: TreeEntry): boolean {
   const { replica } = places;
-  const isRemade = dependsOnPending(replica, entry) && showsSame(replica, entry);
+  const isRemade = baseHasPendingCommits(replica, entry) && rendersToRecordedHash(replica, entry);
   return (isRemade || isUpToDate(replica, entry)) && isWhereItWas(places, entry);
 }
 
 /** An entry's worknode, and those united with it that have no file of their own. */
-export function worknodesAt({ replica, state }: Places, { node }: TreeEntry): readonly NodeId[] {
+export function nodesUnitedWithEntry(
+  { replica, state }: Places,
+  { node }: TreeEntry,
+): readonly NodeId[] {
   const united = replica.view.entryOf(node)?.united ?? [];
   return [node, ...united.filter((twin) => twin !== node && state.pathOf(twin) === null)];
 }
@@ -65,7 +68,7 @@ export function worknodesAt({ replica, state }: Places, { node }: TreeEntry): re
  */
 function hiddenFolders(
   { replica, state }: Places,
-  added: Scan['added'],
+  added: ScanResult['added'],
 ): readonly { readonly node: NodeId; readonly placed: Placement }[] {
   const folders = new Set(added.map(({ path }) => state.entries.get(parentPath(path))?.node));
   return [...folders].flatMap((node) => {
@@ -78,7 +81,7 @@ function hiddenFolders(
 /** Whether others' work keeps a file that the user deleted. */
 function isKeptByOthers(places: Places, entry: TreeEntry): boolean {
   const { shown, strong } = places.replica.view.record(entry.node);
-  return shown && whyDeleteIgnored(strong) === null && !isSeen(places, entry);
+  return shown && whyDeleteIgnored(strong) === null && !hadSeenCurrentVersion(places, entry);
 }
 
 /**
@@ -87,13 +90,13 @@ function isKeptByOthers(places: Places, entry: TreeEntry): boolean {
  */
 function wasMovedElsewhere(
   places: Places,
-  moved: Moves['moved'],
+  moved: DetectedMoves['moved'],
   path: string,
   entry: TreeEntry,
 ): boolean {
   const folder = parentPath(path);
-  const now = moved.get(folder)?.node ?? knownFolder(places, folder);
-  const isSameFolder = now !== null && now === knownFolder(places, parentPath(entry.path));
+  const now = moved.get(folder)?.node ?? recordedFolderNode(places, folder);
+  const isSameFolder = now !== null && now === recordedFolderNode(places, parentPath(entry.path));
   if (isSameFolder && baseName(path) === baseName(entry.path)) return false;
   return !isWhereItWas(places, entry) && places.replica.view.pathOf(entry.node) !== path;
 }
@@ -103,13 +106,13 @@ function isWhereItWas({ replica, state }: Places, { node, path }: TreeEntry): bo
   const { placed } = replica.view.record(node);
   if (placed === null) return true;
   const name = baseName(path);
-  if (placed.name !== name && placed.name !== parseDisplayName(name)?.name) return false;
-  const folder = knownFolder({ replica, state }, parentPath(path));
+  if (placed.name !== name && placed.name !== parseSuffixedName(name)?.name) return false;
+  const folder = recordedFolderNode({ replica, state }, parentPath(path));
   if (folder === null || folder === placed.parent) return true;
   return replica.view.entryOf(folder)?.united.includes(placed.parent) === true;
 }
 
 /** The worknode of the folder that was at a path. */
-export function knownFolder({ replica, state }: Places, path: string): NodeId | null {
+export function recordedFolderNode({ replica, state }: Places, path: string): NodeId | null {
   return path === '' ? replica.root : (state.entries.get(path)?.node ?? null);
 }

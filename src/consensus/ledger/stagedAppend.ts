@@ -5,10 +5,10 @@
 import { concat, equalBytes } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import { encodeRecord } from '../../core/model/frame.js';
-import { certificateFault } from '../strong/certificate.js';
+import { whyInvalidCertificate } from '../strong/certificate.js';
 import { evaluate, type Evaluation } from '../strong/evaluate.js';
 import { rootOf } from '../strong/merkle.js';
-import { decodeLedgerRecord, type PlacedRecord } from './records.js';
+import { decodeLedgerRecord, type StoredLedgerRecord } from './records.js';
 import type { StrongState } from '../strong/state.js';
 import type { Certificate, Configuration, StrongEntry } from '../strong/types.js';
 
@@ -29,7 +29,7 @@ export interface CertifiedRun {
   readonly certificate: Certificate;
 }
 
-export class LedgerStep {
+export class StagedLedgerAppend {
   private readonly evaluated: StagedEvaluation[] = [];
   private readonly frames: Uint8Array[] = [];
   /** Numbers of entries and frames that the last certificate covers. */
@@ -65,7 +65,7 @@ export class LedgerStep {
     const { certificate } = record;
     if (certificate.index <= this.head.index) return certificate;
     const fault = this.faultOf(certificate);
-    if (fault !== null) throw refused(fault);
+    if (fault !== null) throw refusedRecordsError(fault);
     this.cover(certificate, payload);
     return null;
   }
@@ -74,7 +74,7 @@ export class LedgerStep {
    * Handles a record of the ledger's own log. Its certificates were verified when they were stored.
    * Returns false if one doesn't match its entries.
    */
-  replay(record: PlacedRecord, payload: Uint8Array): boolean {
+  replay(record: StoredLedgerRecord, payload: Uint8Array): boolean {
     if (record.record === 'entry') this.entry(record, payload);
     else if (!this.isRootOf(record.certificate)) return false;
     else this.cover(record.certificate, payload);
@@ -98,7 +98,7 @@ export class LedgerStep {
 
   private entry({ term, type, data }: EntryRecord, payload: Uint8Array): void {
     const before = this.state();
-    if (term < before.term) throw refused('their terms decrease');
+    if (term < before.term) throw refusedRecordsError('their terms decrease');
     const evaluation = evaluate(before, { index: before.index + 1, term, type, data });
     this.evaluated.push({ before, evaluation, at: this.offset });
     this.frame(payload);
@@ -136,7 +136,7 @@ export class LedgerStep {
     if (certificate.term !== state.term) return 'a certificate and its entry have different terms';
     const configuration = this.configurationAbove();
     if (configuration === null) return 'a certificate skips a change of the configuration';
-    const fault = certificateFault(state.group.id, configuration, certificate);
+    const fault = whyInvalidCertificate(state.group.id, configuration, certificate);
     if (fault !== null) return `a certificate is invalid (${fault})`;
     return this.isRootOf(certificate) ? null : 'the entries don’t match their certificate';
   }
@@ -164,44 +164,44 @@ export class LedgerStep {
  * Returns the configuration at the end of the given records, without storing anything. Throws
  * `invalid`.
  */
-export function configurationBehind(
+export function configurationAfterRecords(
   head: StrongState,
   after: number,
   records: readonly Uint8Array[],
 ): Configuration {
-  const step = new LedgerStep(head, 0, after);
+  const step = new StagedLedgerAppend(head, 0, after);
   for (const payload of records) step.take(payload);
   const last = step.result()?.evaluated.at(-1);
   return (last?.evaluation.state ?? head).configuration;
 }
 
-type EntryRecord = Extract<PlacedRecord, { readonly record: 'entry' }>;
+type EntryRecord = Extract<StoredLedgerRecord, { readonly record: 'entry' }>;
 
-function readPayload(payload: Uint8Array): PlacedRecord {
+function readPayload(payload: Uint8Array): StoredLedgerRecord {
   try {
     return decodeLedgerRecord(payload);
   } catch (error) {
     if (!(error instanceof WnError)) throw error;
-    throw refused(error.message, error);
+    throw refusedRecordsError(error.message, error);
   }
 }
 
 /** Hint for the user when a copy's ledger and its voter's ledger have different entries. */
-export const IF_FORKED =
+export const FORKED_LEDGER_HINT =
   'if a voter was restored from a backup, the strong log has forked: follow the hint of wn anchors status; ' +
   'if it has none, move the folder .wn/strong away, then run wn sync, which drops what the voter has forgotten';
 
-export function isRefusedRecords(error: WnError): boolean {
+export function isRefusedRecordsError(error: WnError): boolean {
   return error.details['reason'] === 'strong_log';
 }
 
 /** The error for records that no honest peer sends, unless the log has forked. */
-export function refused(why: string, cause?: unknown): WnError {
+export function refusedRecordsError(why: string, cause?: unknown): WnError {
   return new WnError(
     'invalid',
     `wn refused records of the strong log: ${why}; nothing was changed`,
     {
-      hint: `sync with another remote; this one may be damaged or dishonest; ${IF_FORKED}`,
+      hint: `sync with another remote; this one may be damaged or dishonest; ${FORKED_LEDGER_HINT}`,
       details: { reason: 'strong_log' },
       cause,
     },

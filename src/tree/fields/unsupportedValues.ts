@@ -5,7 +5,12 @@
  */
 import { visit } from 'yaml';
 import { WnError } from '../../core/errors.js';
-import { closingDots, itemBelow, parseFrontMatter, type FrontMatterEntry } from './frontMatter.js';
+import {
+  closingDotsLine,
+  strayListItemOffset,
+  parseFrontMatter,
+  type FrontMatterEntry,
+} from './frontMatter.js';
 import type { Assignment } from './assignments.js';
 import { parseYaml } from './yaml.js';
 import type { FieldEdits } from './field.js';
@@ -14,10 +19,10 @@ import type { FieldEdits } from './field.js';
  * The keys whose values no field can hold. Throws `invalid` if the front matter isn't YAML or ends
  * with `...`, since `wn` can't add fields to it.
  */
-export function unreadKeys(path: string, docText: string): ReadonlySet<string> {
+export function keysWithUnsupportedValues(path: string, docText: string): ReadonlySet<string> {
   const matter = parseFrontMatter(docText);
   if (!matter.ok) return new Set();
-  const dots = matter.block === null ? closingDots(docText) : null;
+  const dots = matter.block === null ? closingDotsLine(docText) : null;
   if (dots !== null) {
     throw new WnError('invalid', `${path}: its front matter ends with \`...\``, {
       hint: `nothing was changed; write --- in line ${dots}, and commit that first`,
@@ -37,7 +42,7 @@ export function unreadKeys(path: string, docText: string): ReadonlySet<string> {
  * Throws `invalid` for `+=`, `-=`, `++` or `--` on a value that no field can hold. In a strong
  * commit it refuses `=` too, since removing the old value is a text edit.
  */
-export function refuseUnread(
+export function refuseUnsupportedValues(
   docText: string,
   assignments: readonly Assignment[],
   isStrong: boolean,
@@ -57,7 +62,7 @@ export function refuseUnread(
  * Removes values that no field can hold from the document: only the value if its key is set, the
  * whole line if its key is unset.
  */
-export function withoutUnread(docText: string, { set, unset }: FieldEdits): string {
+export function withoutUnsupportedValues(docText: string, { set, unset }: FieldEdits): string {
   let text = docText;
   for (const key of set.keys()) text = without(text, key, 'slot');
   for (const key of unset) text = without(text, key, 'lineRange');
@@ -93,7 +98,7 @@ function unreadEntry(text: string, key: string): FrontMatterEntry | undefined {
  * which stays in the text and which `wn status` reports.
  */
 function isUnread(text: string, entry: FrontMatterEntry): boolean {
-  return entry.value === undefined && itemBelow(text, entry) === null;
+  return entry.value === undefined && strayListItemOffset(text, entry) === null;
 }
 
 function refusal(key: string, why: string, hint: string): WnError {

@@ -4,29 +4,29 @@
  * Quotes one word for a POSIX shell, as Git does. Leaves a leading `~` or `~user` unquoted, so that
  * the shell expands it.
  */
-export function quoted(word: string): string {
+export function shellQuote(word: string): string {
   const home = /^~[A-Za-z0-9_-]*(\/|$)/.exec(word)?.[0] ?? '';
   const rest = word.slice(home.length);
-  return home + (rest === '' && home !== '' ? '' : literal(rest));
+  return home + (rest === '' && home !== '' ? '' : shellQuoteLiteral(rest));
 }
 
 /**
  * Quotes a whole word, including a leading `~`. For programs that expand nothing, such as
  * `git-shell`.
  */
-export function literal(word: string): string {
+export function shellQuoteLiteral(word: string): string {
   return `'${word.replace(/['!]/g, "'\\$&'")}'`;
 }
 
 /** Quotes a word only if it needs quotes, which is easier to read. */
-export function quotedIfNeeded(word: string): string {
-  return /^[A-Za-z0-9_./:@%+=,-]+$/.test(word) ? word : quoted(word);
+export function shellQuoteIfNeeded(word: string): string {
+  return /^[A-Za-z0-9_./:@%+=,-]+$/.test(word) ? word : shellQuote(word);
 }
 
 /**
  * Formats a workspace path as an argument of `wn`. Adds `./` where it would look like an option or
  * the user folder (`~`).
  */
-export function pathWord(path: string): string {
-  return quotedIfNeeded(/^[-~]/.test(path) ? `./${path}` : path);
+export function pathAsShellArgument(path: string): string {
+  return shellQuoteIfNeeded(/^[-~]/.test(path) ? `./${path}` : path);
 }
