@@ -8,7 +8,7 @@ import { EventFeed, type BoardSession } from './cards/session.js';
 import { GuestSessions, GROUP_UNAVAILABLE_DECIDER } from './cards/guests.js';
 import { readBrowserTicket } from '../app/rights/tickets.js';
 import type { RunningBoard } from '../app/servers/anchor.js';
-import type { AnchorWorkspaces, HostedWorkspace } from '../app/servers/anchorWorkspaces.js';
+import type { HostedWorkspacePool, HostedWorkspace } from '../app/servers/anchorWorkspaces.js';
 import type { Context } from '../app/workspace/context.js';
 import { toWnError } from '../app/workspace/failure.js';
 import { repositoryFromReplica } from '../app/workspace/repository.js';
@@ -28,7 +28,7 @@ export interface AnchorBoardOptions {
 /** Serves a board for each workspace of the anchor. Calls `warn` with errors to log. */
 export async function serveAnchorBoard(
   context: Context,
-  workspaces: AnchorWorkspaces,
+  workspaces: HostedWorkspacePool,
   { host, port, tls, readTls }: AnchorBoardOptions,
   warn: (text: string) => Promise<void>,
 ): Promise<RunningBoard> {
@@ -58,7 +58,7 @@ class Sites {
 
   constructor(
     private readonly context: Context,
-    private readonly workspaces: AnchorWorkspaces,
+    private readonly workspaces: HostedWorkspacePool,
     private readonly warn: (text: string) => Promise<void>,
   ) {
     // Each open board adds a listener, so many listeners aren't a leak.

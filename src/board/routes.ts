@@ -8,7 +8,7 @@ import { toBoardAuthor } from './cards/cardSummary.js';
 import { loadCard } from './cards/card.js';
 import { createCard, editCard, resolveConflict, undoCardChange } from './cards/editCard.js';
 import { groupableFieldNames, declaredFields } from './cards/fieldInfo.js';
-import { loadPeople, revokeDeviceOrInvitation } from './cards/people.js';
+import { loadDevicesAndInvitations, revokeDeviceOrInvitation } from './cards/people.js';
 import { claimCard, readJobOutputFrom, releaseCard, loadClaimsAndJobs } from './cards/work.js';
 import { answerJob, cancelJob, retryJob } from '../jobs/client/control.js';
 import type { BoardSession } from './cards/session.js';
@@ -122,7 +122,7 @@ function work({ live, repository, context }: BoardSession): Promise<api.ClaimsAn
 }
 
 function people({ live, repository }: BoardSession): Promise<api.DevicesAndInvitations> {
-  return live.read(() => loadPeople(repository.replica));
+  return live.read(() => loadDevicesAndInvitations(repository.replica));
 }
 
 async function newCard(session: BoardSession, { body }: RouteRequest): Promise<api.Card> {

@@ -15,8 +15,8 @@ import {
   ticketCapId,
   encodeTicket,
   commitTicketCap,
-  makeTicket,
-  revokeUnlessPrinted,
+  makeUncommittedTicket,
+  revokeTicketIfPrintFails,
 } from '../app/rights/tickets.js';
 import type { Context } from '../app/workspace/context.js';
 import { deviceKey, openCurrentRepository, type Repository } from '../app/workspace/repository.js';
@@ -141,7 +141,7 @@ export async function createAnchorSignInUrl(
   }
   const path = options.path === null ? null : repository.path(options.path);
   const ticket = await ticketFor(repository, { ...options, path });
-  revokeUnlessPrinted(context, repository.location, ticketCapId(ticket));
+  revokeTicketIfPrintFails(context, repository.location, ticketCapId(ticket));
   url.pathname = `/${showId(repository.replica.ws)}/`;
   url.search = `?key=${encodeURIComponent(encodeTicket(ticket))}`;
   return url.href;
@@ -150,8 +150,8 @@ export async function createAnchorSignInUrl(
 async function ticketFor(
   repository: Repository,
   options: DelegationOptions,
-): ReturnType<typeof makeTicket> {
-  const ticket = await makeTicket(repository, { ...options, via: [], name: null });
+): ReturnType<typeof makeUncommittedTicket> {
+  const ticket = await makeUncommittedTicket(repository, { ...options, via: [], name: null });
   await commitTicketCap(repository, ticket);
   return ticket;
 }

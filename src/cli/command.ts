@@ -52,8 +52,8 @@ import {
 import { TextOutput } from './output.js';
 import { parseCommandLine, type ParsableCommand, type ParsedCommandLine } from './parse.js';
 import { withArgumentHint } from './argumentHints.js';
-import { printEnding } from './present.js';
-import { withProgress, type ProgressUpdate } from './progress.js';
+import { printCommandOutcome } from './present.js';
+import { withProgress, type ProgressCallback } from './progress.js';
 import { escapeTerminal } from '../core/text/escapeTerminal.js';
 
 export { Args, Flags } from './flags.js';
@@ -147,7 +147,7 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
   /** Prints one item of a stream at once, as a line of JSON or as text. */
   protected async print(item: Result): Promise<void> {
     const ending: CommandEnding<Result> = { result: item, exit: 0 };
-    await printEnding(this.context, ending, () => this.text(ending));
+    await printCommandOutcome(this.context, ending, () => this.text(ending));
   }
 
   /** Prints that a server is ready: `document` with `--json`, otherwise `text`. */
@@ -160,7 +160,7 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
   }
 
   /** Runs `work`, and shows on a terminal how far it is. */
-  protected progress<T>(label: string, work: (update: ProgressUpdate) => Promise<T>): Promise<T> {
+  protected progress<T>(label: string, work: (update: ProgressCallback) => Promise<T>): Promise<T> {
     return withProgress(this.context, label, work);
   }
 

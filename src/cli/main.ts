@@ -13,7 +13,7 @@ import { endingOfError, type CommandEnding } from '../app/workspace/outcome.js';
 import type { CommandTable } from './table.js';
 import { TextOutput } from './output.js';
 import { showInPager } from './pager.js';
-import { printEnding, printFailure } from './present.js';
+import { printCommandOutcome, printFailure } from './present.js';
 import { processContext, type ProcessContext } from './processContext.js';
 import { prepareCommand, rerouteHelp, type PreparedCommand } from './run.js';
 import {
@@ -65,7 +65,7 @@ export async function main(
     // If no command was found, there is no result to render.
     const text = (): TextOutput => prepared?.command.text(ending) ?? new TextOutput();
     const show = prepared?.class.paged === true ? showInPager : undefined;
-    await printOrRevokeTickets(context, () => printEnding(context, ending, text, show));
+    await printOrRevokeTickets(context, () => printCommandOutcome(context, ending, text, show));
   } catch (error) {
     const failure = toWnError(error);
     process.exitCode = failure.exit;

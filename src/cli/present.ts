@@ -18,7 +18,7 @@ const onStdout: Show = ({ stdout }, content) => stdout.write(content);
  * Prints nothing if there is neither a result nor a failure, because a stream has printed its own
  * lines. `text` renders the result, if there is one and text is wanted.
  */
-export async function printEnding(
+export async function printCommandOutcome(
   context: CommandContext,
   ending: CommandEnding,
   text: () => TextOutput,

@@ -6,7 +6,7 @@ import type { CommandContext } from './context.js';
 import { escapeTerminal } from '../core/text/escapeTerminal.js';
 
 /** Takes the number of finished items. Cheap enough to call for each item. */
-export type ProgressUpdate = (done: number, total?: number) => void;
+export type ProgressCallback = (done: number, total?: number) => void;
 
 const REDRAW_MS = 100;
 const BAR_CHARS = 24;
@@ -16,7 +16,7 @@ const CLEAR_LINE = '\r\u001b[2K';
 export async function withProgress<T>(
   { stderr, clock, quiet, json, inBatch }: CommandContext,
   label: string,
-  work: (update: ProgressUpdate) => Promise<T>,
+  work: (update: ProgressCallback) => Promise<T>,
 ): Promise<T> {
   if (!stderr.isTty || quiet || json || inBatch) return work(() => undefined);
   const safeLabel = escapeTerminal(label);

@@ -7,7 +7,7 @@ export default class Bundle extends WnCommand<typeof Bundle, BundleFileResult> {
   static override readonly summary = 'Write commits to one file';
   static override readonly purpose = 'sync';
   static override readonly description =
-    'Use a bundle to carry commits on a USB stick or by mail. On the other side, wn unbundle ' +
+    'Use a bundle to carry commits on a USB drive or by mail. On the other side, wn unbundle ' +
     'reads it. With --for, the bundle holds only commits that the remote lacked when you last ' +
     'reached it.';
   static override readonly args = {

@@ -4,7 +4,12 @@ import { fileDiffResult, type FileDiffResult } from '../app/results/fileDiff.js'
 import type { Repository } from '../app/workspace/repository.js';
 import { resolveRevision } from '../app/results/revision.js';
 import { schemaOrEmpty } from '../app/results/worknode.js';
-import { differingNodes, stateAtMoment, currentStateOf, type StateAtMoment } from '../repo/past.js';
+import {
+  possiblyDifferingNodes,
+  stateAtMoment,
+  currentStateOf,
+  type StateAtMoment,
+} from '../repo/past.js';
 import type { Replica } from '../repo/replica.js';
 import { compareViews, compareViewWithDisk } from '../tree/history/changes.js';
 import type { FileDiff } from '../tree/history/compare.js';
@@ -61,7 +66,7 @@ export default class Diff extends WnCommand<typeof Diff, DiffResult> {
     const { replica, work } = repository;
     const { from, to } = this.flags;
     const [before, after] = [await this.viewAt(replica, from), await this.viewAt(replica, to)];
-    const touched = differingNodes(replica, before, after);
+    const touched = possiblyDifferingNodes(replica, before, after);
     if (to !== undefined) return compareViews(before, after, touched, under);
     return compareViewWithDisk(work, schemaOrEmpty(work), before, touched, under);
   }

@@ -1,7 +1,7 @@
 /** Shows help for all commands or for one. The manual comes from the same descriptions. */
 import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command.js';
 import type { CommandDescription } from '../cli/help/describe.js';
-import { commandHelp, overview, shortOverview, topicHelp } from '../cli/help/help.js';
+import { commandHelp, fullOverview, shortOverview, topicHelp } from '../cli/help/help.js';
 import { readCommandDescriptions } from '../cli/help/manifest.js';
 import { didYouMeanHint } from '../cli/suggest.js';
 
@@ -38,7 +38,7 @@ export default class Help extends WnCommand<typeof Help, HelpResult> {
     if (words.length === 0) {
       // With --json, the overview lists all commands, because programs that read it expect them
       // all.
-      const list = this.flags.all || this.context.json ? overview : shortOverview;
+      const list = this.flags.all || this.context.json ? fullOverview : shortOverview;
       return { version, commands: [], text: list(all, version) };
     }
     const id = words.join(' ');

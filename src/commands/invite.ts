@@ -6,7 +6,7 @@ import { storageRemotesOf } from '../app/remotes/endpoint.js';
 import { pushStorageKeysForTicket } from '../app/remotes/exchangeAll.js';
 import {
   issueTicket,
-  revokeUnlessPrinted,
+  revokeTicketIfPrintFails,
   DEFAULT_TICKET_LIFETIME_MS,
 } from '../app/rights/tickets.js';
 import { rightFlags } from '../cli/options/rightFlags.js';
@@ -73,7 +73,7 @@ export default class Invite extends WnCommand<typeof Invite, InviteResult> {
     };
     if (file === null) this.context.stdout.check?.();
     const issued = await issueTicket(repository, options, file);
-    if (file === null) revokeUnlessPrinted(this.context, repository.location, issued.cap);
+    if (file === null) revokeTicketIfPrintFails(this.context, repository.location, issued.cap);
     const unreached = await pushStorageKeysForTicket(this.context, repository, issued.addresses);
     const warnings = [...issued.warnings, ...unreached];
     for (const warning of warnings) await this.notice(warning);

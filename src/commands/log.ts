@@ -3,7 +3,7 @@ import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
 import { deviceNameOrShortKey, shortTime } from '../app/results/authorship.js';
 import { commitSummary, depsOf, type CommitSummary } from '../app/results/commit.js';
 import { countWithNoun } from '../app/results/counted.js';
-import { graphColumns, type GraphRow } from '../cli/render/graph.js';
+import { drawGraphRows, type GraphRow } from '../cli/render/graph.js';
 import type { OutputCell } from '../cli/output.js';
 import { opText } from '../app/results/operations.js';
 import { type Page } from '../app/results/paging.js';
@@ -86,7 +86,7 @@ export default class Log extends WnCommand<typeof Log, LogResult> {
       return graph ? { ...line, deps: depsOf(replica, listed).map(showId) } : line;
     });
     const columns = graph
-      ? graphColumns(page.items.map((listed) => graphRow(replica, listed, strong.at(-1))))
+      ? drawGraphRows(page.items.map((listed) => graphRow(replica, listed, strong.at(-1))))
       : undefined;
     return { ...page, items, ...(columns && !this.context.json && { graph: columns }) };
   }

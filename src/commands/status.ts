@@ -33,10 +33,10 @@ import {
 } from '../tree/paths/names.js';
 import { lacksChunks, unwrittenPaths } from '../tree/write/upToDate.js';
 import { discardHint } from '../tree/commit/forbidden.js';
-import type { UncommittedChange, TreeStatus } from '../tree/scan/uncommitted.js';
+import type { UncommittedChange, WorkDirStatus } from '../tree/scan/uncommitted.js';
 import { renderInvalidFiles, renderOverriddenChanges } from '../cli/render/committed.js';
 
-interface StatusResult extends Omit<TreeStatus, 'files' | 'bytes'> {
+interface StatusResult extends Omit<WorkDirStatus, 'files' | 'bytes'> {
   readonly clean: boolean;
   /** False if no right of this device lets it change anything. */
   readonly mayCommit: boolean;

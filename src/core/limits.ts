@@ -220,8 +220,8 @@ export const REPLACED_VERSIONS_MAX = 8;
 
 // Threads that check files ahead of a scan (src/node/workDir/lookAhead.ts)
 /** With fewer files, starting a thread costs more than it saves. */
-export const LOOK_AHEAD_FILES_MIN = 10_000;
-export const LOOK_AHEAD_THREADS_MAX = 3;
+export const PARALLEL_STAT_FILES_MIN = 10_000;
+export const PARALLEL_STAT_THREADS_MAX = 3;
 
 // Ignore files
 export const IGNORE_PATTERNS_MAX = 10_000;
@@ -278,7 +278,7 @@ export const RELAY_IDLE_MS = 120_000;
 /** Time that a client waits for a relay's answer. Longer than a token lives. */
 export const RELAY_ANSWER_MS = RELAY_TOKEN_MS + 5_000;
 /** Buffered bytes while a reader is slow: for one direction of a pipe, and for all pipes. */
-export const RELAY_PIPE_BYTES = 64 * KIB;
+export const RELAY_PIPE_BUFFER_BYTES = 64 * KIB;
 export const RELAY_BUFFERED_BYTES_MAX = 64 * MIB;
 /** The longest record from a client that isn't authenticated yet. */
 export const RELAY_UNPROVEN_BYTES_MAX = 256;
@@ -350,7 +350,7 @@ export const CRON_LINE_BYTES_MAX = 990;
 
 // The relay over WebSocket and HTTP proxies (docs/design/relay.md)
 /** Messages to a relay are short. One from a relay may hold a mailbox item. */
-export const RELAY_MESSAGE_BYTES_MAX = RELAY_PIPE_BYTES;
+export const RELAY_MESSAGE_BYTES_MAX = RELAY_PIPE_BUFFER_BYTES;
 export const RELAY_ANSWER_MESSAGE_BYTES_MAX = MAILBOX_ITEM_BYTES_MAX + KIB;
 
 // Discovery in the local network (src/sync/lan)

@@ -15,7 +15,7 @@ import { targetOf, type Op } from '../core/model/op.js';
 import { isWithinValidityPeriod } from './rights/authority.js';
 import { denied } from './rights/denied.js';
 import { Draft, type EncodedOpGroup } from './draft.js';
-import { DraftCapSplitter } from './rights/draftRights.js';
+import { CapBoundaryFinder } from './rights/draftRights.js';
 import { strongIndexSeenAt } from './fold/seen.js';
 import { newestStrongDependency } from './fold/strong.js';
 import type { CommitRef } from './history/history.js';
@@ -153,7 +153,7 @@ export class CommitAuthor {
   draftInLog(message: string | null): Draft {
     const { authority, device, ports } = this.replica;
     const { held } = this;
-    const rights = held.length > 1 ? new DraftCapSplitter(held, authority) : undefined;
+    const rights = held.length > 1 ? new CapBoundaryFinder(held, authority) : undefined;
     return new Draft(device, ports.rng, message, rights);
   }
 

@@ -10,7 +10,7 @@ import { nodeId, type DeviceId, type NodeId } from '../core/model/ids.js';
 import { OP_GROUP_BYTES_TARGET, OP_GROUP_OPS_TARGET } from '../core/limits.js';
 import { isControlOp, type NodeType, type Op } from '../core/model/op.js';
 import type { Rng } from '../core/ports.js';
-import type { DraftCapSplitter } from './rights/draftRights.js';
+import type { CapBoundaryFinder } from './rights/draftRights.js';
 
 export interface EncodedOpGroup {
   readonly group: OpGroup;
@@ -57,7 +57,7 @@ export class Draft implements OpSink {
     private readonly rng: Rng,
     readonly message: string | null,
     /** Absent if the device has only one capability. */
-    private readonly rights?: DraftCapSplitter,
+    private readonly rights?: CapBoundaryFinder,
   ) {
     this.salt = rng.bytes(SALT_BYTES);
   }

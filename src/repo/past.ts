@@ -44,7 +44,7 @@ export function currentStateOf({ view, fold, history }: ReplicaState): StateAtMo
 }
 
 /** Worknodes that may differ between two moments. */
-export function differingNodes(
+export function possiblyDifferingNodes(
   replica: ReplicaState,
   a: StateAtMoment,
   b: StateAtMoment,

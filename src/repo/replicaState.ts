@@ -9,7 +9,7 @@ import type { Clock, Deflate, KeyValue, Rng, Storage } from '../core/ports.js';
 import type { DiamondTypes } from '../crdt/text/diamond.js';
 import { Authority } from './rights/authority.js';
 import { Blobs } from './blobs/blobs.js';
-import { WantedBlobs } from './blobs/wanted.js';
+import { MissingChunkTracker } from './blobs/wanted.js';
 import type { Config } from './config/configFiles.js';
 import { Fold } from './fold/fold.js';
 import { History } from './history/history.js';
@@ -49,7 +49,7 @@ export class ReplicaState {
   readonly view: View;
   readonly authority: Authority;
   readonly blobs: Blobs;
-  readonly wanted: WantedBlobs;
+  readonly wanted: MissingChunkTracker;
   readonly strong: StrongLog;
   /** The reason why the index lacks a part of the logs. Null if all were readable. */
   damage: WnError | null = null;
@@ -72,7 +72,7 @@ export class ReplicaState {
     this.fold = new Fold(tables, this.history, ports.diamondTypes);
     this.authority = new Authority(tables, this.history, this.fold, ws);
     this.blobs = new Blobs(ports.storage, tables, ports.chunks);
-    this.wanted = new WantedBlobs(tables, this.blobs);
+    this.wanted = new MissingChunkTracker(tables, this.blobs);
     this.strong = new StrongLog(tables, this.fold, this.wanted);
     this.view = new View(tables, this.history, this.fold, this.blobs, ws);
   }

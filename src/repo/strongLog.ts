@@ -6,7 +6,7 @@ import {
   encodeSuccessions,
   type Succession,
 } from '../core/model/successions.js';
-import { blobRefsInStrongChanges, type WantedBlobs } from './blobs/wanted.js';
+import { blobRefsInStrongChanges, type MissingChunkTracker } from './blobs/wanted.js';
 import { assignFencingTokens } from './fencingTokens.js';
 import type { Fold } from './fold/fold.js';
 import { decodeSeq, encodeSeq } from './index/records.js';
@@ -35,7 +35,7 @@ export class StrongLog {
   constructor(
     private readonly tables: Tables,
     private readonly fold: Fold,
-    private readonly wanted: WantedBlobs,
+    private readonly wanted: MissingChunkTracker,
   ) {}
 
   /** The last folded entry; 0 if there is none. */

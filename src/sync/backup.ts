@@ -21,7 +21,7 @@ import {
 } from '../repo/config/configFiles.js';
 import {
   readAtLeast,
-  readBundle,
+  importBundle,
   writeBundle,
   type BundleTarget,
   checkMagic,
@@ -112,17 +112,17 @@ export async function openBackup(chunks: AsyncIterable<Uint8Array>): Promise<Bac
 /** Reads a whole backup without storing anything. Throws the same errors as `openBackup`. */
 export async function checkBackup(chunks: AsyncIterable<Uint8Array>): Promise<BackupHeader> {
   const { head, bundle } = await openBackup(chunks);
-  await readBackupBundle(bundle, nowhere(head.config.workspace));
+  await importBackupBundle(bundle, nowhere(head.config.workspace));
   return head;
 }
 
 /** Stores the commits and chunks and returns the number of commits. Throws `damage`. */
-export async function readBackupBundle(
+export async function importBackupBundle(
   bundle: AsyncIterable<Uint8Array>,
   target: BundleTarget,
 ): Promise<number> {
   try {
-    const { commits, rejected } = await readBundle(bundle, target);
+    const { commits, rejected } = await importBundle(bundle, target);
     const [bad] = rejected;
     if (bad === undefined) return commits;
     throw new WnError('damage', `${bad.what}: ${bad.why}`);

@@ -22,11 +22,11 @@ import {
   type SyncMessage,
 } from './session/frames.js';
 import { compareWithStore, vectorOf } from './session/have.js';
-import { HaveReader, encodeHavePages } from './session/havePages.js';
+import { HavePageAssembler, encodeHavePages } from './session/havePages.js';
 import { readStrongLogFrames } from './session/strong.js';
 import { packBlobs, packRuns, type PackedFrame } from './session/pack.js';
 import type { BundleSource, AdvertisedLogHead, SyncStore } from './session/store.js';
-import { FrameImporter, PartialMessages } from './intake.js';
+import { FrameImporter, MessageAssemblers } from './intake.js';
 
 /** The first line of a bundle or backup, which names its kind and version. */
 export function magicLineOf(kind: 'bundle' | 'backup'): Uint8Array {
@@ -71,7 +71,7 @@ async function* bundleFrames(
   for await (const hash of source.blobsSince(since)) yield* packBlobs(source, [hash]);
 }
 
-export type BundleReadResult = Pick<
+export type BundleImportResult = Pick<
   FrameImporter,
   'commits' | 'added' | 'pending' | 'forks' | 'blobs' | 'rejected'
 >;
@@ -89,10 +89,10 @@ export type BundleTarget = Pick<
  * `damage` means a truncated or altered bundle. Its complete parts are then stored and counted in
  * `details`.
  */
-export async function readBundle(
+export async function importBundle(
   chunks: AsyncIterable<Uint8Array>,
   target: BundleTarget,
-): Promise<BundleReadResult> {
+): Promise<BundleImportResult> {
   const reader = new Reader(target);
   const { intake } = reader;
   try {
@@ -179,8 +179,8 @@ function damaged(why: string): WnError {
 /** Reads a bundle into a store, and checks the order of the frames and their digest. */
 class Reader {
   readonly intake: FrameImporter;
-  private readonly parts = new PartialMessages();
-  private readonly haveReader = new HaveReader();
+  private readonly parts = new MessageAssemblers();
+  private readonly haveReader = new HavePageAssembler();
   stage: 'opening' | 'have' | 'content' | 'done' = 'opening';
   private digest = INITIAL_DIGEST;
 

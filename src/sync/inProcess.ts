@@ -6,7 +6,7 @@ import { WnError } from '../core/errors.js';
 import type { DeviceId } from '../core/model/ids.js';
 import { SYNC_FRAME_BYTES_MAX } from '../core/limits.js';
 import type { SecureChannel } from '../core/ports.js';
-import { readBundle, writeBundle } from './bundle.js';
+import { importBundle, writeBundle } from './bundle.js';
 import { runSync, type SyncOptions, type SyncClockAndRng, type SyncReport } from './driver.js';
 import type { SyncMode } from './session/frames.js';
 import type { BundleSource, SyncStore } from './session/store.js';
@@ -117,7 +117,7 @@ export async function pullFromRevokedStore(
       yield piece;
     }
   };
-  const { added, pending, rejected, forks, blobs } = await readBundle(counted(), near);
+  const { added, pending, rejected, forks, blobs } = await importBundle(counted(), near);
   return {
     ...{ ok: true, error: null, peer: far.device, peerHave: far.have(), wentBack: false },
     ...{ sent: 0, heldBack: 0, received: added, pending, rejected, forks: [], forksProven: forks },

@@ -10,7 +10,7 @@ import type { Chunk, RejectedRun, CommitRun, SyncStore } from './session/store.j
 import { StrongRecordAssembler } from './session/strong.js';
 
 /** Buffers for messages that are split over several frames. Each source of frames needs its own. */
-export class PartialMessages {
+export class MessageAssemblers {
   readonly runs = new PartAssembler();
   readonly records = new StrongRecordAssembler();
 }
@@ -34,7 +34,7 @@ export class FrameImporter {
   constructor(private readonly store: Pick<SyncStore, 'ingest' | 'writeBlobs' | 'strong'>) {}
 
   /** Returns false if a message of this type has no content. Throws `invalid` for a malformed one. */
-  gather(message: SyncMessage, parts: PartialMessages, bytes: number): boolean {
+  gather(message: SyncMessage, parts: MessageAssemblers, bytes: number): boolean {
     this.bytes += bytes;
     if (message.type === 'runs' || message.type === 'part') {
       const runs = message.type === 'runs' ? message.runs : (parts.runs.add(message) ?? []);

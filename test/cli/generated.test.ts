@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { completionScript, SHELLS, type Shell } from '../../src/cli/help/completion.js';
 import type { CommandDescription } from '../../src/cli/help/describe.js';
 import { describeAll } from '../../src/main/bundle.js';
-import { commandHelp, flagLabel, overview, shortOverview } from '../../src/cli/help/help.js';
+import { commandHelp, flagLabel, fullOverview, shortOverview } from '../../src/cli/help/help.js';
 import { groupByPurpose } from '../../src/cli/purposes.js';
 import { removeFolder, tempFolder } from '../conform/tempdir.js';
 import { skip } from '../support/skip.js';
@@ -70,7 +70,7 @@ describe('help', () => {
     const listed = groups.flatMap((group) => group.commands.map(({ id }) => id));
     const visible = commands.filter(({ hidden }) => !hidden).map(({ id }) => id);
     assert.deepEqual(listed.toSorted(), visible.toSorted());
-    assert.match(overview(commands, '1'), /\nFILES AND HISTORY\n {2}init .*\n {2}status .*\n/);
+    assert.match(fullOverview(commands, '1'), /\nFILES AND HISTORY\n {2}init .*\n {2}status .*\n/);
   });
 
   it('lists twenty everyday commands, and says how to see the others', () => {

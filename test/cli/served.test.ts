@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { AnchorFolder } from '../../src/app/servers/anchorFolder.js';
-import { AnchorWorkspaces } from '../../src/app/servers/anchorWorkspaces.js';
+import { HostedWorkspacePool } from '../../src/app/servers/anchorWorkspaces.js';
 import { repositoryLocationAt, type RepositoryLocation } from '../../src/app/workspace/location.js';
 import { openRepositoryAt, withRepositoryAt } from '../../src/app/workspace/repository.js';
 import { WorkingCopyHost } from '../../src/app/servers/copyHost.js';
@@ -80,7 +80,7 @@ describe('a workspace that closes when the last has left', function () {
     const place = anchorFolder.locate(ws);
     mkdirSync(place.root, { recursive: true });
     renameSync(location.data, place.data);
-    const hosts = new AnchorWorkspaces(context, anchorFolder, assert.ifError);
+    const hosts = new HostedWorkspacePool(context, anchorFolder, assert.ifError);
     await openingNoneTwice(async () => {
       for (let caller = 0; caller < CALLERS; caller++) {
         const hosted = await hosts.acquire(ws);

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { graphColumns } from '../../src/cli/render/graph.js';
+import { drawGraphRows } from '../../src/cli/render/graph.js';
 import { workspaceOfOne, workspaceOfTwo, type Json, type Machine } from './machine.js';
 
 const messages = ({ items }: Json): readonly (string | null)[] =>
@@ -174,6 +174,6 @@ describe('the graph of a log', () => {
       row('b', ['c', 'a']),
       row('a', [], true),
     ];
-    assert.deepEqual(graphColumns(rows), ['*-+', '| *', '*-|-+', '| | *', '+-*-+', '* | |']);
+    assert.deepEqual(drawGraphRows(rows), ['*-+', '| *', '*-|-+', '| | *', '+-*-+', '* | |']);
   });
 });

@@ -11,7 +11,7 @@ import {
 } from '../../src/jobs/client/recorder.js';
 import { sharedConsensusClient } from '../../src/app/live/liveGroup.js';
 import { LiveWorkspace } from '../../src/app/live/liveWorkspace.js';
-import { eventsSince, currentReplicaPosition } from '../../src/app/live/changes.js';
+import { fileEventsSince, currentReplicaPosition } from '../../src/app/live/changes.js';
 import { closeRepositorySession } from '../../src/app/workspace/context.js';
 import { openCurrentRepository } from '../../src/app/workspace/repository.js';
 import type { WnError } from '../../src/core/errors.js';
@@ -157,17 +157,17 @@ describe('the steps that a worker records', function () {
     try {
       const { replica } = group.repository;
       const before = { ...currentReplicaPosition(replica), strong: 0 };
-      const told = (await eventsSince(replica, before)).length;
+      const told = (await fileEventsSince(replica, before)).length;
       await jobs[0]?.recorder.append([step(1, 'seen')], []);
       assert.equal(replica.strong.index, (await entries()) - 1);
-      assert.equal((await eventsSince(replica, before)).length, told);
+      assert.equal((await fileEventsSince(replica, before)).length, told);
       await desk.ok('fsck', '--full');
       const { steps } = await desk.ok('job', 'show', 'job0');
       assert.equal(steps.length, 1);
       await group.refresh(TERMS.timeoutMs);
       replica.catchUp();
       assert.equal(replica.strong.index, await entries());
-      assert.equal((await eventsSince(replica, before)).length, told + 1);
+      assert.equal((await fileEventsSince(replica, before)).length, told + 1);
     } finally {
       await end();
     }

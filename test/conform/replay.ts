@@ -14,7 +14,7 @@ import { loadOrCreateDeviceKey } from '../../src/node/home.js';
 import { openWorkDir } from '../../src/node/workDir/workDir.js';
 import { advertisedLogHeads } from '../../src/repo/runs.js';
 import { Replica } from '../../src/repo/replica.js';
-import { readBundle, writeBundle } from '../../src/sync/bundle.js';
+import { importBundle, writeBundle } from '../../src/sync/bundle.js';
 import { syncStores } from '../../src/sync/inProcess.js';
 import { ReplicaStore } from '../../src/sync/replicaStore.js';
 import type { AdvertisedLogHead } from '../../src/sync/session/store.js';
@@ -190,7 +190,10 @@ async function hear(site: Site, message: number): Promise<void> {
   const pieces = site.inbox.get(message);
   assert.ok(pieces !== undefined, `transaction ${message} was not told`);
   site.inbox.delete(message);
-  const { pending, rejected } = await readBundle(inPieces(pieces), new ReplicaStore(site.replica));
+  const { pending, rejected } = await importBundle(
+    inPieces(pieces),
+    new ReplicaStore(site.replica),
+  );
   assert.deepEqual([pending, rejected], [0, []]);
 }
 

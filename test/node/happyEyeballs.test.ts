@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, createServer, Socket, type AddressInfo, type Server } from 'node:net';
-import { connectFirst, type HostConnector } from '../../src/node/net/happyEyeballs.js';
+import { connectToFirstReachable, type HostConnector } from '../../src/node/net/happyEyeballs.js';
 
 const HOST = 'host.test';
 
@@ -49,7 +49,7 @@ describe('a connection to a host', () => {
   }
 
   const reach = (way: HostConnector, signal = new AbortController().signal) =>
-    connectFirst({ host: HOST, port }, signal, way);
+    connectToFirstReachable({ host: HOST, port }, signal, way);
 
   for (const [what, ipv6, ipv4, tried] of [
     ['IPv6 leads nowhere', ['silent'], ['good'], ['silent', 'good']],

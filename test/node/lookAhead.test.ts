@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { LOOK_AHEAD_FILES_MIN, LOOK_AHEAD_THREADS_MAX } from '../../src/core/limits.js';
+import { PARALLEL_STAT_FILES_MIN, PARALLEL_STAT_THREADS_MAX } from '../../src/core/limits.js';
 import type { PackedFileStats } from '../../src/core/ports.js';
 import { startStatThreads, statThreadCount } from '../../src/node/workDir/lookAhead.js';
 import { openWorkDir } from '../../src/node/workDir/workDir.js';
@@ -73,9 +73,9 @@ describe('node/lookahead', () => {
   });
 
   it('takes no thread for few files or on one processor, and a bounded number for many', () => {
-    assert.equal(statThreadCount(LOOK_AHEAD_FILES_MIN - 1, 64), 0);
-    assert.equal(statThreadCount(LOOK_AHEAD_FILES_MIN, 1), 0);
-    assert.equal(statThreadCount(LOOK_AHEAD_FILES_MIN, 2), 1);
-    assert.equal(statThreadCount(LOOK_AHEAD_FILES_MIN, 64), LOOK_AHEAD_THREADS_MAX);
+    assert.equal(statThreadCount(PARALLEL_STAT_FILES_MIN - 1, 64), 0);
+    assert.equal(statThreadCount(PARALLEL_STAT_FILES_MIN, 1), 0);
+    assert.equal(statThreadCount(PARALLEL_STAT_FILES_MIN, 2), 1);
+    assert.equal(statThreadCount(PARALLEL_STAT_FILES_MIN, 64), PARALLEL_STAT_THREADS_MAX);
   });
 });

@@ -10,7 +10,7 @@ import { closeRepositorySession } from '../../src/app/workspace/context.js';
 import { toWnError } from '../../src/app/workspace/failure.js';
 import { endingOfError, type CommandEnding } from '../../src/app/workspace/outcome.js';
 import { TextOutput } from '../../src/cli/output.js';
-import { printEnding } from '../../src/cli/present.js';
+import { printCommandOutcome } from '../../src/cli/present.js';
 import { prepareCommand } from '../../src/cli/run.js';
 import { LOCK_TIMEOUT_MS } from '../../src/core/limits.js';
 import { nodeClock } from '../../src/node/clock.js';
@@ -40,7 +40,7 @@ export class InProcessDevice extends Device {
     await closeRepositorySession(context).catch((error: unknown) => {
       if (ending.failure === undefined) ending = endingOfError(toWnError(error));
     });
-    await printEnding(context, ending, () => new TextOutput());
+    await printCommandOutcome(context, ending, () => new TextOutput());
     const { stdout, stderr } = context;
     return { status: ending.exit, signal: null, stdout: stdout.text, stderr: stderr.text };
   }

@@ -7,7 +7,7 @@ import {
   SYNC_FRAME_BYTES_MAX,
   SYNC_REJECTED_MAX,
 } from '../../src/core/limits.js';
-import { readBundle, writeBundle } from '../../src/sync/bundle.js';
+import { importBundle, writeBundle } from '../../src/sync/bundle.js';
 import { encodeMessage, type SyncMessage } from '../../src/sync/session/frames.js';
 import type { AdvertisedLogHead } from '../../src/sync/session/store.js';
 import { seededRng } from './channels.js';
@@ -38,7 +38,7 @@ async function* piecesOf(bytes: Uint8Array, size = 65_536): AsyncGenerator<Uint8
 }
 
 function fails(bytes: Uint8Array, into: MemoryStore, code: string, why: RegExp): Promise<void> {
-  return assert.rejects(readBundle(piecesOf(bytes), into), (error) => {
+  return assert.rejects(importBundle(piecesOf(bytes), into), (error) => {
     assert.equal((error as WnError).code, code);
     assert.match((error as WnError).message, why);
     assert.ok((error as WnError).hint !== undefined || code === 'invalid');
@@ -60,7 +60,7 @@ describe('a bundle', () => {
     const bytes = await bundleOf(a);
     for (const size of [997, 65_536, bytes.byteLength]) {
       const [, b] = trio();
-      const result = await readBundle(piecesOf(bytes, size), b);
+      const result = await importBundle(piecesOf(bytes, size), b);
       assert.deepEqual(b.contents(), a.contents());
       assert.ok(b.readBlob(hash ?? '') !== null);
       const { rejected, ...counts } = result;
@@ -71,7 +71,7 @@ describe('a bundle', () => {
 
   it('of nothing is valid, and changes nothing', async () => {
     const [a, b] = trio();
-    assert.equal((await readBundle(piecesOf(await bundleOf(a)), b)).commits, 0);
+    assert.equal((await importBundle(piecesOf(await bundleOf(a)), b)).commits, 0);
     assert.deepEqual(b.contents(), []);
   });
 
@@ -80,8 +80,8 @@ describe('a bundle', () => {
     a.commit();
     a.commitChunks([new Uint8Array(500)]);
     const bytes = await bundleOf(a);
-    await readBundle(piecesOf(bytes), b);
-    const again = await readBundle(piecesOf(bytes), b);
+    await importBundle(piecesOf(bytes), b);
+    const again = await importBundle(piecesOf(bytes), b);
     assert.deepEqual([again.commits, again.added], [2, 0]);
     assert.deepEqual(b.contents(), a.contents());
   });
@@ -89,11 +89,11 @@ describe('a bundle', () => {
   it('since a vector carries only what is newer, and says what it builds on', async () => {
     const [a, b, c] = trio();
     a.commit();
-    await readBundle(piecesOf(await bundleOf(a)), b);
+    await importBundle(piecesOf(await bundleOf(a)), b);
     const basis = b.have();
     a.commit();
     const bytes = await bundleOf(a, basis);
-    assert.equal((await readBundle(piecesOf(bytes), b)).added, 1);
+    assert.equal((await importBundle(piecesOf(bytes), b)).added, 1);
     assert.deepEqual(b.contents(), a.contents());
     await fails(bytes, c, 'condition_not_met', /missing here/);
     assert.deepEqual(c.contents(), []);
@@ -102,7 +102,7 @@ describe('a bundle', () => {
   it('is taken in a megabyte at a time', async () => {
     const [a, b] = trio();
     for (let each = 0; each < 60; each++) a.commit(new Uint8Array(60_000).fill(each));
-    await readBundle(piecesOf(await bundleOf(a)), b);
+    await importBundle(piecesOf(await bundleOf(a)), b);
     assert.ok(b.batches.length >= 3);
     assert.ok(Math.max(...b.batches) <= SYNC_CREDIT_BYTES + SYNC_FRAME_BYTES_MAX);
   });
@@ -134,7 +134,7 @@ describe('a bundle', () => {
       await fails(bytes.subarray(0, length), b, 'damage', /cut short.*\d commits? before that/);
       assert.ok(b.contents().every((id) => a.contents().includes(id)));
       if (length % 100 !== 0) continue;
-      await readBundle(piecesOf(bytes), b);
+      await importBundle(piecesOf(bytes), b);
       assert.deepEqual(b.contents(), a.contents());
     }
   });
@@ -144,7 +144,7 @@ describe('a bundle', () => {
     for (let each = 0; each < 60; each++) a.commit(new Uint8Array(60_000).fill(each));
     const bytes = await bundleOf(a);
     await assert.rejects(
-      readBundle(piecesOf(bytes.subarray(0, bytes.byteLength / 2)), b),
+      importBundle(piecesOf(bytes.subarray(0, bytes.byteLength / 2)), b),
       (error) => {
         const { added } = (error as WnError).details;
         assert.equal(added, b.contents().length);
@@ -249,7 +249,7 @@ describe('a bundle', () => {
         bytes.subarray(0, rng.below(bytes.byteLength)),
         rng.bytes(rng.below(99)),
       ]);
-      await assert.rejects(readBundle(piecesOf(junk), b), (error) => {
+      await assert.rejects(importBundle(piecesOf(junk), b), (error) => {
         assert.match((error as WnError).code, /damage|invalid/, `SEED=${seed} round ${round}`);
         return true;
       });

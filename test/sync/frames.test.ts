@@ -24,7 +24,7 @@ import {
   encodeMessage,
   type SyncMessage,
 } from '../../src/sync/session/frames.js';
-import { compareHeads, type LogHeads } from '../../src/sync/session/have.js';
+import { compareNewestHeadFirst, type LogHeads } from '../../src/sync/session/have.js';
 import type { CommitRun } from '../../src/sync/session/store.js';
 
 const bytesOf = (length: number) => fc.uint8Array({ minLength: length, maxLength: length });
@@ -35,7 +35,7 @@ const logHeads: fc.Arbitrary<LogHeads> = fc.record({
   epoch: hexOf(8),
   heads: fc
     .uniqueArray(head, { maxLength: 4, selector: ({ seq, head: id }) => `${seq}/${id}` })
-    .map((heads) => heads.sort(compareHeads)),
+    .map((heads) => heads.sort(compareNewestHeadFirst)),
 });
 const run: fc.Arbitrary<CommitRun> = fc.record({
   dev: hexOf(32),

@@ -13,7 +13,7 @@ import {
 } from '../../src/core/limits.js';
 import { decodeMessage, encodeMessage } from '../../src/sync/session/frames.js';
 import { vectorOf } from '../../src/sync/session/have.js';
-import { HaveReader, encodeHavePages } from '../../src/sync/session/havePages.js';
+import { HavePageAssembler, encodeHavePages } from '../../src/sync/session/havePages.js';
 import { PartAssembler, packBlobs, packRuns } from '../../src/sync/session/pack.js';
 import type { CommitRun } from '../../src/sync/session/store.js';
 
@@ -126,7 +126,7 @@ describe('a vector on the wire', () => {
     const vector = logs(2 * SYNC_HEADS_PER_PAGE + 1);
     const frames = encodeHavePages(vector, null);
     assert.equal(frames.length, 3);
-    const reader = new HaveReader();
+    const reader = new HavePageAssembler();
     const told = frames.map((frame) => {
       assert.ok(frame.byteLength <= SYNC_FRAME_BYTES_MAX);
       const page = decodeMessage(frame);
@@ -155,7 +155,7 @@ describe('a vector on the wire', () => {
       last: false,
       logs: [...logs(from + count).values()].slice(from),
     });
-    const reading = (): HaveReader => new HaveReader();
+    const reading = (): HavePageAssembler => new HavePageAssembler();
     const ordered = reading();
     ordered.add(page(5));
     assert.throws(() => ordered.add(page(5)), /out of order/);

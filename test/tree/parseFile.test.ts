@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import type { CrdtName, Field, FieldOrUnset, FieldValue } from '../../src/tree/fields/field.js';
 import { parseFrontMatter } from '../../src/tree/fields/frontMatter.js';
 import { renderFieldsIntoText } from '../../src/tree/text/renderFields.js';
-import { parseSavedFile, type ParsedSavedFile } from '../../src/tree/text/parseFile.js';
+import { parseSavedFile, type SavedFileEdit } from '../../src/tree/text/parseFile.js';
 import { documents, fieldMaps, fieldsOf, NO_SCHEMA, textEdits } from './gen.js';
 
 const register = (value: FieldValue): Field => ({ crdt: 'register', value });
@@ -13,7 +13,7 @@ function save(
   fields: Record<string, FieldOrUnset>,
   edit: (file: string) => string,
   declared: Record<string, CrdtName> = {},
-): ParsedSavedFile & { file: string } {
+): SavedFileEdit & { file: string } {
   const projection = renderFieldsIntoText(doc, new Map(Object.entries(fields)));
   const file = edit(projection.text);
   const schema = { crdtOf: (_path: string, key: string) => declared[key] ?? null };

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { FileStat, ParallelStatCheck, PackedFileStats } from '../../src/core/ports.js';
 import { matchesPackedStat, packedPath, packedType } from '../../src/core/model/packedFile.js';
 import { encodeRecord } from '../../src/core/model/frame.js';
-import { LOOK_AHEAD_FILES_MIN } from '../../src/core/limits.js';
+import { PARALLEL_STAT_FILES_MIN } from '../../src/core/limits.js';
 import { openWorkDir } from '../../src/node/workDir/workDir.js';
 import { packEntry, type TreeEntry } from '../../src/tree/snapshot/entry.js';
 import { scan, type ScannedItem, type ScanResult } from '../../src/tree/scan/scan.js';
@@ -185,14 +185,14 @@ describe('tree/scan, of more files than one thread looks at', () => {
     const root = tempFolder();
     try {
       const folders = 20;
-      for (let at = 0; at < LOOK_AHEAD_FILES_MIN; at++) {
+      for (let at = 0; at < PARALLEL_STAT_FILES_MIN; at++) {
         if (at < folders) mkdirSync(join(root, `d${at}`));
         writeFileSync(join(root, `d${at % folders}`, `${at}`), `file ${at}\n`);
       }
       const dir = openWorkDir(root);
       const empty = await recordOf([]);
       const state = await recordOf(scan(dir, empty, { nowMs: Infinity }).added);
-      assert.equal(state.entries.size, LOOK_AHEAD_FILES_MIN + folders);
+      assert.equal(state.entries.size, PARALLEL_STAT_FILES_MIN + folders);
       const none = scan(openWorkDir(root), state, { nowMs: Infinity });
       assert.deepEqual([none.added, none.modified, none.vanished], [[], [], []]);
       const edited = ['d0/0', `d7/5007`, `d19/9999`];
@@ -205,7 +205,7 @@ describe('tree/scan, of more files than one thread looks at', () => {
         added.map(({ path }) => path),
         ['d3/new'],
       );
-      assert.equal(vanished.length, LOOK_AHEAD_FILES_MIN / folders + 1);
+      assert.equal(vanished.length, PARALLEL_STAT_FILES_MIN / folders + 1);
       assert(vanished.every(({ path }) => path === 'd5' || path.startsWith('d5/')));
     } finally {
       removeFolder(root);

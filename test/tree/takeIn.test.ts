@@ -4,7 +4,7 @@ import { parseRights } from '../../src/caps/acts.js';
 import {
   beginReconcilingFiles,
   endReconcilingFiles,
-  type AdoptedFiles,
+  type ReconciledFiles,
 } from '../../src/tree/commit/adoptFiles.js';
 import { ReplicaStore } from '../../src/sync/replicaStore.js';
 import type { Device } from '../simulation/device.js';
@@ -38,7 +38,7 @@ async function takenIn(
   files: Files,
 ): Promise<{
   readonly files: Files;
-  readonly told: AdoptedFiles | null;
+  readonly told: ReconciledFiles | null;
   readonly edited: readonly string[];
 }> {
   const [, bea] = await joined(versions, files);
@@ -48,7 +48,7 @@ async function takenIn(
   return { files: bea.files.all(), told, edited: changes.map(({ path }) => path) };
 }
 
-const NOTHING: AdoptedFiles = { equal: 0, merged: [], apart: [], newThere: 0 };
+const NOTHING: ReconciledFiles = { equal: 0, merged: [], apart: [], newThere: 0 };
 
 describe('tree/takeIn', () => {
   const merges: readonly [

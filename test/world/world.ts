@@ -10,7 +10,7 @@ import { closeRepositorySession } from '../../src/app/workspace/context.js';
 import { toWnError } from '../../src/app/workspace/failure.js';
 import { endingOfError, type CommandEnding } from '../../src/app/workspace/outcome.js';
 import { TextOutput } from '../../src/cli/output.js';
-import { printEnding } from '../../src/cli/present.js';
+import { printCommandOutcome } from '../../src/cli/present.js';
 import { prepareCommand } from '../../src/cli/run.js';
 import { LOCK_TIMEOUT_MS } from '../../src/core/limits.js';
 import { hasFlag } from '../../src/core/text/shellWords.js';
@@ -220,7 +220,7 @@ export class SimCommand {
       if (ending.failure === undefined) ending = endingOfError(toWnError(error));
     });
     const notices = this.stderr;
-    await printEnding(context, ending, text);
+    await printCommandOutcome(context, ending, text);
     const result: unknown = JSON.parse(JSON.stringify(ending.result ?? null));
     this.answer = {
       exit: ending.exit,

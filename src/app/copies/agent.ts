@@ -9,7 +9,7 @@ import type { JoinResult } from './renewal.js';
 import { checkEmpty } from './create.js';
 import type { Context } from '../workspace/context.js';
 import { repositoryLocationAt } from '../workspace/location.js';
-import { commitTicketCap, makeTicket } from '../rights/tickets.js';
+import { commitTicketCap, makeUncommittedTicket } from '../rights/tickets.js';
 import {
   contextAsDeviceOf,
   deviceKeyIn,
@@ -62,7 +62,7 @@ export async function cloneForAgent(
       path: folderPath,
       expiresMs: forMs === undefined || forMs === 0 ? null : forMs,
     };
-    return makeTicket(repository, { ...terms, via: [from.root], name: null });
+    return makeUncommittedTicket(repository, { ...terms, via: [from.root], name: null });
   });
   return createCopyFrom(
     context,

@@ -14,7 +14,7 @@ import { applyTrustedConfigChange } from '../../repo/trustedCommands.js';
 import {
   checkBackup,
   openBackup,
-  readBackupBundle,
+  importBackupBundle,
   writeBackup,
   type BackupHeader,
 } from '../../sync/backup.js';
@@ -146,7 +146,7 @@ async function fill(
   file: string,
 ): Promise<Pick<RestoreBackupResult, 'commits' | 'unwritten'>> {
   const { bundle } = await openBackup(createReadStream(file));
-  const commits = await readBackupBundle(bundle, new ReplicaStore(replica));
+  const commits = await importBackupBundle(bundle, new ReplicaStore(replica));
   const { unwritten } = await work.updateFiles();
   return { commits, ...(unwritten.length > 0 && { unwritten }) };
 }

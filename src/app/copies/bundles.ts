@@ -4,7 +4,7 @@ import { dirname, resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { WnError } from '../../core/errors.js';
 import { toFileError } from '../../node/disk/faults.js';
-import { readBundle, writeBundle } from '../../sync/bundle.js';
+import { importBundle, writeBundle } from '../../sync/bundle.js';
 import { ReplicaStore } from '../../sync/replicaStore.js';
 import { countConflicts } from '../../tree/conflicts/conflicts.js';
 import type { Context } from '../workspace/context.js';
@@ -98,7 +98,7 @@ export async function importBundleFile(context: Context, name: string): Promise<
     throw new WnError('not_found', `no such file: ${name}`, { hint: 'nothing was changed' });
   }
   try {
-    const { commits, added, pending, blobs } = await readBundle(
+    const { commits, added, pending, blobs } = await importBundle(
       createReadStream(file),
       new ReplicaStore(replica),
     );

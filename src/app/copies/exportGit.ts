@@ -4,7 +4,7 @@ import { hlcMs, type Hlc } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { commitsBeyond, frontierAtTime } from '../../repo/history/frontier.js';
 import {
-  differingNodes,
+  possiblyDifferingNodes,
   stateAtMoment,
   nodeOpsInCommits,
   type StateAtMoment,
@@ -144,7 +144,7 @@ function changesBetween(
   now: StateAtMoment,
   files: Map<string, ExportedFile>,
 ): readonly (readonly (string | Uint8Array)[])[] {
-  const touched = before === null ? null : differingNodes(replica, before, now);
+  const touched = before === null ? null : possiblyDifferingNodes(replica, before, now);
   const written = (entry: ViewEntry): readonly (readonly (string | Uint8Array)[])[] => {
     const { path, node } = entry;
     const known = files.get(path);

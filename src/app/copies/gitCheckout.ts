@@ -11,7 +11,7 @@ import {
   splitPath,
 } from '../../tree/paths/names.js';
 import type { GitAttributes } from './gitAttributes.js';
-import { GitFileWriter, type WriteOutcome } from './gitFileWriter.js';
+import { GitFileCheckout, type WriteOutcome } from './gitFileWriter.js';
 
 export interface CheckedOutFile {
   readonly path: string;
@@ -33,9 +33,9 @@ const NOT_APPLIED =
 /** The ids of blobs, by path. */
 type Blobs = ReadonlyMap<string, string>;
 
-export class GitTreeWriter {
+export class GitTreeCheckout {
   private tree: string | null = null;
-  private readonly writer: GitFileWriter;
+  private readonly writer: GitFileCheckout;
   /** The versions that are missing or need a warning, by path and then by the blob's id. */
   private readonly problems = new Map<string, Map<string, WriteOutcome>>();
   private readonly attributeFilesByTree = new Map<string, Blobs>();
@@ -51,7 +51,7 @@ export class GitTreeWriter {
     /** The tree of the last call of `switchTo`. */
     private readonly newestTree: string | null,
   ) {
-    this.writer = new GitFileWriter(git, attributes);
+    this.writer = new GitFileCheckout(git, attributes);
   }
 
   /**

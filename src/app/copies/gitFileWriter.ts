@@ -25,7 +25,7 @@ export interface FileVersion {
   isNewest(): Promise<boolean>;
 }
 
-export class GitFileWriter {
+export class GitFileCheckout {
   constructor(
     private readonly git: GitRepositoryReader,
     /** Null without the program `git`. */

@@ -20,7 +20,7 @@ const LIST_COMMITS = [
 ];
 
 /** Throws `not_found` without a `git`, and `failed` if `folder` is in no repository. */
-export async function openWithGit(
+export async function openRepositoryReaderViaGit(
   folder: string,
   env: Context['env'],
 ): Promise<GitRepositoryReader> {

@@ -16,8 +16,8 @@ import { rethrowIfBug } from '../workspace/failure.js';
 import { withRepositoryAt } from '../workspace/repository.js';
 import { checkEmpty, makeWorkspace } from './create.js';
 import { GitAttributes } from './gitAttributes.js';
-import { GitTreeWriter, type GitWarning } from './gitCheckout.js';
-import { openWithGit } from './gitSource.js';
+import { GitTreeCheckout, type GitWarning } from './gitCheckout.js';
+import { openRepositoryReaderViaGit } from './gitSource.js';
 
 export interface GitImportResult {
   readonly path: string;
@@ -59,7 +59,7 @@ export async function importGit(
     const made = await makeWorkspace(context, options);
     ({ recoveryKey } = made);
     let refused: readonly SkippedPath[] = [];
-    const checkout = new GitTreeWriter(git, attributes, root, snapshots.at(-1)?.tree ?? null);
+    const checkout = new GitTreeCheckout(git, attributes, root, snapshots.at(-1)?.tree ?? null);
     await withRepositoryAt(context, made.location, async ({ own, replica }) => {
       for (const [done, { commit, tree, top }] of snapshots.entries()) {
         progress(done, snapshots.length);
@@ -84,7 +84,7 @@ export async function importGit(
 /** Reads with the program `git`, which knows all kinds of repositories, or else with a library. */
 async function openSource(folder: string, env: Context['env']): Promise<GitRepositoryReader> {
   try {
-    return await openWithGit(folder, env);
+    return await openRepositoryReaderViaGit(folder, env);
   } catch (error) {
     if (rethrowIfBug(error).code !== 'not_found') throw error;
   }
@@ -121,7 +121,7 @@ async function snapshotsOf(git: GitRepositoryReader, from: string): Promise<read
 
 /** Every file of the last Git commit that the workspace lacks, with the reason. */
 async function leftOut(
-  checkout: GitTreeWriter,
+  checkout: GitTreeCheckout,
   view: View,
   refused: readonly SkippedPath[],
 ): Promise<readonly SkippedPath[]> {

@@ -26,10 +26,10 @@ import { PENDING_REQUESTS_FOLDER } from './summary.js';
 import type { ConsensusClient } from './client.js';
 
 /** The kind of result to report once the request is settled. */
-export type PendingKind = 'commit' | 'claim';
+export type PendingRequestPurpose = 'commit' | 'claim';
 
 export interface PendingRequest {
-  readonly purpose: PendingKind;
+  readonly purpose: PendingRequestPurpose;
   readonly signed: SignedRequest;
   /** The commit's message, which goes into this device's own log. Null for none. */
   readonly message: string | null;
@@ -130,7 +130,7 @@ export async function pendingRequests(storage: Storage): Promise<readonly Pendin
       'kept request',
     );
     pending.push({
-      purpose: asText(purpose, 'purpose') as PendingKind,
+      purpose: asText(purpose, 'purpose') as PendingRequestPurpose,
       signed: decodeSignedRequest(signed),
       message: message === null ? null : asText(message, 'message'),
       overrules: overrules === true,

@@ -24,7 +24,7 @@ import { isDeviceRefused } from '../../core/retry.js';
 import { storageRemotesOf } from '../remotes/endpoint.js';
 import type { Context } from '../workspace/context.js';
 import { logDebug } from '../workspace/debugLog.js';
-import { recordsAfter } from '../workspace/ledger.js';
+import { recordBatchAfter } from '../workspace/ledger.js';
 import { askUntilAnswered } from './askMembers.js';
 import { dialStaggered, type DialerTiers } from './connectMembers.js';
 import { dialersForGroup, type ContactOptions } from './contacts.js';
@@ -63,7 +63,7 @@ export class RemoteDecider implements Decider {
   }
 
   async records(after: number): Promise<readonly Uint8Array[]> {
-    return recordsAfter(await this.copy.open(), after);
+    return recordBatchAfter(await this.copy.open(), after);
   }
 
   async status(options: CallOptions): Promise<GroupStatus> {

@@ -37,7 +37,7 @@ import type { Replica } from '../../repo/replica.js';
 import { takeFounderSeat } from '../../repo/seat.js';
 import type { ExclusiveWriteRunner } from './ledgerCopy.js';
 import { LedgerApplier } from './ledgerApplier.js';
-import { ledgerStoreOf, recordsAfter, LEDGER_LOCK_PATH } from '../workspace/ledger.js';
+import { ledgerStoreOf, recordBatchAfter, LEDGER_LOCK_PATH } from '../workspace/ledger.js';
 import { ownMemberFromCall, mayConnectAsMember, ownGroupMember, roleOf } from './membership.js';
 import { expiryRequests } from './requests/requests.js';
 import { checkReceivedRequests, usesRevokedCapability } from './requests/rights.js';
@@ -228,7 +228,7 @@ export class Voter implements Decider {
 
   async records(after: number): Promise<readonly Uint8Array[]> {
     await this.untilWritten(this.promisedIndex);
-    return recordsAfter(this.ledger, after);
+    return recordBatchAfter(this.ledger, after);
   }
 
   /** Signs only once this copy has everything that was committed when the inquiry came. */

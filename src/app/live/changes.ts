@@ -24,7 +24,7 @@ export function currentReplicaPosition({ history, strong }: Replica): ReplicaPos
 }
 
 /** What commits and decisions of the group have done to files since then, unordered. */
-export async function eventsSince(
+export async function fileEventsSince(
   replica: Replica,
   { frontier, strong }: ReplicaPosition,
 ): Promise<readonly FileEvent[]> {

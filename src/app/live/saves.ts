@@ -6,7 +6,7 @@ import type { Replica } from '../../repo/replica.js';
 import type { FileEventKind } from '../group/events.js';
 import { commitUnlessBranchSwitched } from '../remotes/gitBranch.js';
 import { rethrowIfBug } from '../workspace/failure.js';
-import { eventsSince, rightsChangedSince, type ReplicaPosition } from './changes.js';
+import { fileEventsSince, rightsChangedSince, type ReplicaPosition } from './changes.js';
 import type { LiveWorkspace } from './liveWorkspace.js';
 import { ProblemDeduplicator } from './problemFilter.js';
 
@@ -79,7 +79,7 @@ const TREE_CHANGES: ReadonlySet<FileEventKind> = new Set(['added', 'moved', 'del
 async function mayHaveNewFolders(replica: Replica, since: ReplicaPosition): Promise<boolean> {
   // A revocation can void old commits, and so undo their moves.
   if (rightsChangedSince(replica, since)) return true;
-  return (await eventsSince(replica, since)).some(({ change }) => TREE_CHANGES.has(change));
+  return (await fileEventsSince(replica, since)).some(({ change }) => TREE_CHANGES.has(change));
 }
 
 function allFolders(replica: Replica): ReadonlySet<string> {

@@ -19,7 +19,7 @@ import { findItems, parsePathAndQuery, leadingPath } from '../results/findFiles.
 import type { Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
-import { eventsSince, currentReplicaPosition, type ReplicaPosition } from './changes.js';
+import { fileEventsSince, currentReplicaPosition, type ReplicaPosition } from './changes.js';
 import { pollGroupDecisions, sharedConsensusClient } from './liveGroup.js';
 import { withLiveWorkspace, type LiveWorkspace } from './liveWorkspace.js';
 import { ProblemDeduplicator } from './problemFilter.js';
@@ -142,7 +142,7 @@ class EventSelector {
     const path = this.path();
     // Before the first `await`, so that matches and events come from the same state.
     const matches = path === null ? this.newMatches() : [];
-    const events = [...(await eventsSince(replica, before))]
+    const events = [...(await fileEventsSince(replica, before))]
       .sort((a, b) => (a.hlc < b.hlc ? -1 : 1))
       .map((event) => toWatchEvent(replica, event));
     if (path !== null) {

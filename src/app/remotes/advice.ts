@@ -31,7 +31,7 @@ export function forkOrRollbackWarning({ forks, forksProven, wentBack }: SyncRepo
  * The end of a hint for a remote that refuses this device. An anchor that doesn't host the
  * workspace sends the same refusal, so the hint covers that case too.
  */
-export function newAnchorHint({ url }: { readonly url: string }): string {
+export function newAnchorHintSuffix({ url }: { readonly url: string }): string {
   return isWnUrl(url) ? `; if it is a new anchor, ${ALLOW_HOSTING_HINT}` : '';
 }
 

@@ -10,7 +10,7 @@ import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import type { SharedReplica } from '../../sync/shared.js';
 import { exchangeWithRemotes, type ExchangeOptions } from './exchangeAll.js';
-import { hasUnsentChanges, readConfiguredRemotes, remoteStatuses } from './remotes.js';
+import { fileHasUnsentChanges, readConfiguredRemotes, remoteStatuses } from './remotes.js';
 
 /** Returns a line for each remote that failed: its name and the cause. */
 export function catchUpWithRemotes(
@@ -30,9 +30,9 @@ export async function pushChangesOfFile(
   withinMs: number,
 ): Promise<boolean> {
   const { replica } = repository;
-  if (!(await hasUnsentChanges(replica, path))) return true;
+  if (!(await fileHasUnsentChanges(replica, path))) return true;
   await exchangeWithAll(context, repository, 'push', withinMs);
-  return !(await hasUnsentChanges(replica, path));
+  return !(await fileHasUnsentChanges(replica, path));
 }
 
 /** Sends the commits that a remote still lacks, as far as is known. */

@@ -10,7 +10,7 @@ import { commitDeviceIntroduction } from '../../repo/introduction.js';
 import type { Remote } from '../../repo/config/configFiles.js';
 import type { SyncMode } from '../../sync/session/frames.js';
 import { countConflicts } from '../../tree/conflicts/conflicts.js';
-import { endReconcilingFiles, type AdoptedFiles } from '../../tree/commit/adoptFiles.js';
+import { endReconcilingFiles, type ReconciledFiles } from '../../tree/commit/adoptFiles.js';
 import type { Context } from '../workspace/context.js';
 import { FileUpdater, type FileUpdateTotals } from '../workspace/fileUpdater.js';
 import { exchangeWithLan, nameLanOutcomes, type LanOptions } from './lan.js';
@@ -39,7 +39,7 @@ export interface ExchangeResult extends FileUpdateTotals {
   readonly ends: readonly RemoteOutcome[];
   readonly conflicts: number;
   /** The result for files that were in the folder before it joined. */
-  readonly takenIn?: AdoptedFiles;
+  readonly takenIn?: ReconciledFiles;
   /** Messages about skipped members in the local network, and about suspicious remotes. */
   readonly notes: readonly string[];
 }

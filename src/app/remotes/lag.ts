@@ -2,7 +2,7 @@
 import { timeAgoText, countWithNoun } from '../results/counted.js';
 import { shortTime } from '../results/authorship.js';
 import type { RemoteStatus } from './remotes.js';
-import { newAnchorHint } from './advice.js';
+import { newAnchorHintSuffix } from './advice.js';
 
 /**
  * The hint for a device that lacks a key to a storage. It names two causes, because a revoked
@@ -50,7 +50,7 @@ export function remoteStatusText(remote: RemoteStatus, nowMs: number): string {
     return `${name}: this device can’t read part of it since ${shortTime(lockedAt)}, ${countWithNoun(ahead, 'commit')} to send; ${MISSING_KEY_HINT}`;
   }
   if (refusedAt !== undefined) {
-    return `${name}: refuses this device since ${shortTime(refusedAt)}, ${countWithNoun(ahead, 'commit')} to send; ask for a new right: wn request${newAnchorHint(remote)}`;
+    return `${name}: refuses this device since ${shortTime(refusedAt)}, ${countWithNoun(ahead, 'commit')} to send; ask for a new right: wn request${newAnchorHintSuffix(remote)}`;
   }
   if (lastOkAt === null) return `${name}: never reached, ${countWithNoun(ahead, 'commit')} to send`;
   const since = timeAgoText(msSinceLastExchange(remote, nowMs));

@@ -6,7 +6,7 @@ import type { Remote } from '../../repo/config/configFiles.js';
 import { lastDeviceAtRemote } from '../../sync/checkpointStore.js';
 import type { Repository } from '../workspace/repository.js';
 import { widestCapOf } from '../results/capabilities.js';
-import { newAnchorHint } from './advice.js';
+import { newAnchorHintSuffix } from './advice.js';
 
 /** True if the remote refused this device. Only that kind of `denied` comes with a hint. */
 export function isRefusedByRemote(error: WnError | null): boolean {
@@ -28,7 +28,7 @@ export function explainDenial(
   if (error?.code !== 'denied') return error;
   if (isRefusedByRemote(error)) {
     const { message, hint = '', details } = error;
-    return new WnError('denied', message, { hint: hint + newAnchorHint(remote), details });
+    return new WnError('denied', message, { hint: hint + newAnchorHintSuffix(remote), details });
   }
   return remoteLacksRightError(
     replica,

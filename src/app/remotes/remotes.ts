@@ -153,7 +153,7 @@ export async function remoteStatuses(replica: Replica): Promise<readonly RemoteS
  * True if no remote has all commits that changed this file, as far as is known. False without
  * remotes.
  */
-export async function hasUnsentChanges(replica: Replica, path: string): Promise<boolean> {
+export async function fileHasUnsentChanges(replica: Replica, path: string): Promise<boolean> {
   const { ports, config, history, tables, view } = replica;
   const node = view.entry(path)?.node;
   const touches = node === undefined ? [] : opRefsOfNode(tables, node);

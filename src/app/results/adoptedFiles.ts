@@ -1,7 +1,7 @@
 /** The result of joining a workspace from a folder that already held files. */
 import type { WorkCopyWithoutCommit } from '../../tree/commit/edit.js';
 import { FormerPaths } from '../../tree/history/formerPath.js';
-import type { RenamedCopy, AdoptedFiles } from '../../tree/commit/adoptFiles.js';
+import type { RenamedLocalFile, ReconciledFiles } from '../../tree/commit/adoptFiles.js';
 
 export interface AdoptedFilesResult {
   readonly equal: number;
@@ -9,7 +9,7 @@ export interface AdoptedFilesResult {
   /** The number of files that only this folder has. Excludes those in `differ`. */
   readonly newHere: number;
   readonly newThere: number;
-  readonly differ: readonly RenamedCopy[];
+  readonly differ: readonly RenamedLocalFile[];
   /** Files among `newHere` that the workspace once had at their paths. */
   readonly former?: readonly FormerFile[];
 }
@@ -22,7 +22,7 @@ interface FormerFile {
 
 export async function adoptedFilesResult(
   work: WorkCopyWithoutCommit,
-  { equal, merged, newThere, apart }: AdoptedFiles,
+  { equal, merged, newThere, apart }: ReconciledFiles,
 ): Promise<AdoptedFilesResult> {
   const { changes } = await work.status();
   const kept = new Set(apart.map((each) => each.kept));

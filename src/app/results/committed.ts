@@ -6,7 +6,7 @@ import type { CommitOutcome, StrongCommitInfo } from '../../tree/commit/workCopy
 import { countWithNoun } from './counted.js';
 import { type OverriddenChangeResult } from './overridden.js';
 import { ResultWithExitCode } from '../workspace/outcome.js';
-import type { InvalidFile } from '../../tree/text/invalid.js';
+import type { FileWithInvalidFields } from '../../tree/text/invalid.js';
 import type { SkippedPath } from '../../tree/paths/names.js';
 import type { NotUndonePart } from '../../tree/history/inverse.js';
 import type { UndoOutcome } from '../../tree/history/undo.js';
@@ -26,7 +26,7 @@ export interface CommitCommandResult {
    */
   readonly late?: readonly string[];
   /** Committed files whose fields can't be read or aren't allowed, as in `wn status`. */
-  readonly invalid?: readonly InvalidFile[];
+  readonly invalid?: readonly FileWithInvalidFields[];
   /** The number of commits from a time when the clock was ahead, made again with the right time. */
   readonly remade?: number;
   /** Paths that can't be written or removed on this machine yet, each with the reason. */
@@ -109,10 +109,10 @@ export function skippedPathsMessage(
 export interface UndoCommandResult extends CommitCommandResult {
   /** The commit that was undone. For a change that was split over several commits, the last one. */
   readonly undone: string;
-  readonly notUndone: readonly SkippedUndoResult[];
+  readonly notUndone: readonly NotUndonePartResult[];
 }
 
-export type SkippedUndoResult = Omit<NotUndonePart, 'field'> & { readonly field?: string };
+export type NotUndonePartResult = Omit<NotUndonePart, 'field'> & { readonly field?: string };
 
 /** Exit code 3 if some changes couldn't be undone. */
 export function undoCommandResult(
@@ -123,7 +123,7 @@ export function undoCommandResult(
   const result: UndoCommandResult = {
     ...committed,
     undone: showId(undone.undone),
-    notUndone: undone.notUndone.map(skippedUndoResult),
+    notUndone: undone.notUndone.map(notUndonePartResult),
   };
   if (result.notUndone.length === 0) return result;
   const message = 'some of it has changed since that commit, and stays as it is';
@@ -135,6 +135,6 @@ export function undoCommandResult(
   );
 }
 
-export function skippedUndoResult({ path, field, why }: NotUndonePart): SkippedUndoResult {
+export function notUndonePartResult({ path, field, why }: NotUndonePart): NotUndonePartResult {
   return { path, ...(field && { field: fieldName(field) }), why };
 }

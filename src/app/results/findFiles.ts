@@ -16,7 +16,7 @@ import {
   type Query,
 } from '../../tree/query/query.js';
 import { TaskReadiness } from '../../tree/query/readiness.js';
-import { filesWithInvalidFields, type InvalidFile } from '../../tree/text/invalid.js';
+import { filesWithInvalidFields, type FileWithInvalidFields } from '../../tree/text/invalid.js';
 import { readField } from '../../tree/text/readFields.js';
 import { QueryableFile } from './listing.js';
 import { rethrowIfBug } from '../workspace/failure.js';
@@ -78,7 +78,7 @@ export function findUnparsableTimes(
 export async function filesWithBadFrontMatter(
   repository: Repository,
   words: readonly string[],
-): Promise<readonly InvalidFile[]> {
+): Promise<readonly FileWithInvalidFields[]> {
   const { top, query } = parsePathAndQuery(repository, words);
   if (query === null || !queryUsesFields(query)) return [];
   // `wn list` must work even if the snapshot of the working directory is damaged.

@@ -42,7 +42,7 @@ export interface RevocationEvent extends AuditEventBase {
   readonly right: CapResult;
 }
 
-export interface VoidCommitEvent extends AuditEventBase {
+export interface VoidOrHeldCommitEvent extends AuditEventBase {
   /**
    * `dead`: without effect for good. `held`: a newer version of wn, or commits that haven't arrived
    * yet, may give it effect.
@@ -52,7 +52,7 @@ export interface VoidCommitEvent extends AuditEventBase {
   readonly ops: number;
 }
 
-export type AuditItem = GrantEvent | RevocationEvent | VoidCommitEvent;
+export type AuditItem = GrantEvent | RevocationEvent | VoidOrHeldCommitEvent;
 
 interface Found {
   readonly key: SortKey;
@@ -113,7 +113,7 @@ function grantEvent(
   cap: SignedCap,
 ): GrantEvent {
   const right = capResult(replica, holders, cap);
-  const event = auditEventOf(replica, ref);
+  const event = auditEventBaseOf(replica, ref);
   // The workspace's first capability has no granting device, so this shows the commit's author.
   const { by, byName } = right.by === null ? event : { ...right, by: right.by };
   return { what: 'given', ...event, by, byName, right };
@@ -125,24 +125,28 @@ function revocationEvent(
   ref: CommitRef,
   cap: SignedCap,
 ): RevocationEvent {
-  return { what: 'ended', ...auditEventOf(replica, ref), right: capResult(replica, holders, cap) };
+  return {
+    what: 'ended',
+    ...auditEventBaseOf(replica, ref),
+    right: capResult(replica, holders, cap),
+  };
 }
 
-function voidCommitEvent(replica: Replica, ref: CommitRef): VoidCommitEvent {
+function voidCommitEvent(replica: Replica, ref: CommitRef): VoidOrHeldCommitEvent {
   const { history, fold, authority } = replica;
   const commit = history.commit(ref);
   const judgement = authority.judge(commit, fold.groups.of(commit));
   const why = 'why' in judgement ? judgement.why : '';
   return {
     what: history.record(ref)?.state === 'held' ? 'held' : 'dead',
-    ...auditEventOf(replica, ref),
+    ...auditEventBaseOf(replica, ref),
     // Prints ids in their usual form.
     why: why.replace(/\b[0-9a-f]{64}\b/g, showId),
     ops: history.record(ref)?.ops ?? 0,
   };
 }
 
-export function auditEventOf(replica: Replica, ref: CommitRef): AuditEventBase {
+export function auditEventBaseOf(replica: Replica, ref: CommitRef): AuditEventBase {
   const record = replica.history.record(ref);
   const { device, deviceName } = authorOfLog(replica, ref.log);
   return {

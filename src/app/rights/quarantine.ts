@@ -17,9 +17,9 @@ import type { WorkCopy } from '../../tree/commit/workCopy.js';
 import { ResultWithExitCode } from '../workspace/outcome.js';
 import {
   commitCommandResult,
-  skippedUndoResult,
+  notUndonePartResult,
   type CommitCommandResult,
-  type SkippedUndoResult,
+  type NotUndonePartResult,
 } from '../results/committed.js';
 import { fileDiffResult, type FileDiffResult } from '../results/fileDiff.js';
 import {
@@ -30,7 +30,7 @@ import {
   type PageOptions,
   type SortKey,
 } from '../results/paging.js';
-import { auditEventOf, type AuditEventBase } from './audit.js';
+import { auditEventBaseOf, type AuditEventBase } from './audit.js';
 
 export interface QuarantineItem extends AuditEventBase {
   /** Current or last paths of the changed files. */
@@ -51,7 +51,7 @@ function quarantineItem(replica: Replica, change: RevokedChange): QuarantineItem
   );
   const paths = [...nodes].map((node) => lastKnownPath(replica.view, node));
   return {
-    ...auditEventOf(replica, { log: change.log, seq: change.last }),
+    ...auditEventBaseOf(replica, { log: change.log, seq: change.last }),
     paths: [...new Set(paths)].sort(),
   };
 }
@@ -95,7 +95,7 @@ export type AdoptSelection =
 export interface AdoptCommandResult extends CommitCommandResult {
   readonly adopted: readonly string[];
   /** Parts that others have changed since. Their version stays. */
-  readonly notAdopted: readonly SkippedUndoResult[];
+  readonly notAdopted: readonly NotUndonePartResult[];
   /** Commits that can't be adopted here. */
   readonly left: readonly { readonly commit: string; readonly why: string }[];
 }
@@ -157,7 +157,7 @@ function adoptedResult(
   const result = {
     ...committed,
     adopted: done.adopted.map(({ id }) => showId(id)),
-    notAdopted: done.notAdopted.map(skippedUndoResult),
+    notAdopted: done.notAdopted.map(notUndonePartResult),
     left: done.left.map(({ change, why }) => ({ commit: showId(change.id), why })),
   };
   const isAll = result.notAdopted.length + result.left.length === 0;

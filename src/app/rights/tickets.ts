@@ -37,7 +37,10 @@ export interface IssuedTicket {
 }
 
 /** Makes a ticket without committing its capability. Throws `denied`. */
-export async function makeTicket(repository: Repository, options: TicketOptions): Promise<Ticket> {
+export async function makeUncommittedTicket(
+  repository: Repository,
+  options: TicketOptions,
+): Promise<Ticket> {
   const { replica, location } = repository;
   const { chain, terms } = planDelegation(replica, options);
   const addresses = options.via.length > 0 ? options.via : [location.root];
@@ -75,7 +78,7 @@ export async function issueTicket(
   options: TicketOptions,
   file: string | null,
 ): Promise<IssuedTicket> {
-  const ticket = await makeTicket(repository, options);
+  const ticket = await makeUncommittedTicket(repository, options);
   const line = encodeTicket(ticket);
   // Writes the file before it commits the capability, because a committed capability without its
   // ticket would be useless.
@@ -127,7 +130,7 @@ const ALONE = { since: null, withInvited: false, withTickets: false, force: true
 /**
  * Notes a committed ticket that the command is about to print. If printing fails, wn revokes it.
  */
-export function revokeUnlessPrinted(
+export function revokeTicketIfPrintFails(
   context: Context,
   location: RepositoryLocation,
   cap: CapId,

@@ -17,7 +17,7 @@ import type { Context } from '../workspace/context.js';
 import { readAnchorConfig, type AnchorConfig } from './anchorConfig.js';
 import { AnchorFolder } from './anchorFolder.js';
 import { AnchorHost } from './anchorHost.js';
-import type { AnchorWorkspaces } from './anchorWorkspaces.js';
+import type { HostedWorkspacePool } from './anchorWorkspaces.js';
 import { parseListenAddress, untilStopped } from './listen.js';
 import { describeError } from './log.js';
 
@@ -32,7 +32,10 @@ export interface AnchorOptions {
    */
   readonly http: string | null;
   /** The command passes this in, because `src/app` doesn't import the board. */
-  readonly startBoard?: (context: Context, workspaces: AnchorWorkspaces) => Promise<RunningBoard>;
+  readonly startBoard?: (
+    context: Context,
+    workspaces: HostedWorkspacePool,
+  ) => Promise<RunningBoard>;
 }
 
 export interface RunningBoard {

@@ -27,8 +27,8 @@ import type { Context } from '../workspace/context.js';
 import { createDiskPorts } from '../workspace/repository.js';
 import type { AnchorConfig } from './anchorConfig.js';
 import type { AnchorFolder } from './anchorFolder.js';
-import { AnchorWorkspaces, type HostedWorkspace } from './anchorWorkspaces.js';
-import { CallerLimits } from './callers.js';
+import { HostedWorkspacePool, type HostedWorkspace } from './anchorWorkspaces.js';
+import { CallerRateLimiter } from './callers.js';
 import { describeError, LogRateLimiter, ServerLog, type LogFields } from './log.js';
 import {
   SessionServer,
@@ -43,8 +43,8 @@ type RefusalReason = 'connection' | 'device' | 'greeting' | 'workspace' | 'denie
 
 export class AnchorHost implements SessionHost<HostedWorkspace> {
   readonly log: ServerLog;
-  readonly callers: CallerLimits;
-  readonly workspaces: AnchorWorkspaces;
+  readonly callers: CallerRateLimiter;
+  readonly workspaces: HostedWorkspacePool;
   readonly voters: AnchorVoters;
   private readonly server: SessionServer<HostedWorkspace>;
   private readonly refusalLines: LogRateLimiter;
@@ -61,8 +61,8 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
   ) {
     this.log = new ServerLog(context);
     this.refusalLines = new LogRateLimiter(context.clock);
-    this.callers = new CallerLimits(context.clock, config);
-    this.workspaces = new AnchorWorkspaces(context, folder, this.onError);
+    this.callers = new CallerRateLimiter(context.clock, config);
+    this.workspaces = new HostedWorkspacePool(context, folder, this.onError);
     this.signer = signerFromSeed(key.seed);
     const { workspaces, log, signer } = this;
     this.voters = new AnchorVoters({ context, workspaces, log, metrics, signer });

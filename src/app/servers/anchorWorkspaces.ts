@@ -15,7 +15,7 @@ const IDLE_OPEN_MAX = 32;
 
 export type HostedWorkspace = AcquiredWorkspace<PooledWorkspace>;
 
-export class AnchorWorkspaces {
+export class HostedWorkspacePool {
   readonly pool: WorkspacePool<PooledWorkspace>;
 
   constructor(

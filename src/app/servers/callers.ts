@@ -20,7 +20,7 @@ interface CallerState {
   readonly controller: AbortController;
 }
 
-export class CallerLimits {
+export class CallerRateLimiter {
   private readonly connected = new Map<Caller, CallerState>();
   private readonly limits = new Map<DeviceId, DeviceLimits>();
 

@@ -20,7 +20,7 @@ import { openLedger } from '../workspace/ledger.js';
 import { giveUpSeat, noteLedgerSize, readSeat, writeAnchorSeat } from '../../repo/seat.js';
 import { membersWithoutVoteRight } from '../group/membership.js';
 import { Voter, type VoterOptions } from '../group/voter.js';
-import type { AnchorWorkspaces, HostedWorkspace } from './anchorWorkspaces.js';
+import type { HostedWorkspacePool, HostedWorkspace } from './anchorWorkspaces.js';
 import type { ServerLog } from './log.js';
 
 /** Time that a removed member still answers others that may not know of its removal. */
@@ -29,7 +29,7 @@ const LINGER_MS = 10_000;
 export interface AnchorVotersOptions {
   /** A context whose `WN_HOME` is the folder with the anchor's own key. */
   readonly context: Context;
-  readonly workspaces: AnchorWorkspaces;
+  readonly workspaces: HostedWorkspacePool;
   readonly signer: Signer;
   readonly log: ServerLog;
   readonly metrics: Pick<AnchorMetrics, 'decided' | 'synced'>;

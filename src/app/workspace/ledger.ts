@@ -4,7 +4,10 @@
  */
 import { assert, WnError } from '../../core/errors.js';
 import type { Commit } from '../../core/model/commit.js';
-import { STRONG_RECORDS_BATCH_BYTES, STRONG_REPLAY_ON_OPEN_MAX } from '../../consensus/limits.js';
+import {
+  STRONG_RECORDS_BATCH_BYTES,
+  COMMAND_CHECKPOINT_ENTRIES_MIN,
+} from '../../consensus/limits.js';
 import { mappedStorage } from '../../core/mappedStorage.js';
 import { semaphore } from '../../core/pool.js';
 import type { Storage } from '../../core/ports.js';
@@ -101,7 +104,7 @@ export class LedgerStore {
       result = await work(ledger);
       isReplaced = wasMovedAway && ledger.head().index > 0;
       const items = ledger.state.nodes.size + ledger.state.answered.size;
-      if (ledger.unsaved > Math.max(STRONG_REPLAY_ON_OPEN_MAX, REPLAYED_SHARE * items))
+      if (ledger.unsaved > Math.max(COMMAND_CHECKPOINT_ENTRIES_MIN, REPLAYED_SHARE * items))
         await ledger.checkpoint();
       return ledgerChangesAfter(ledger, replica.strong.index);
     };
@@ -131,7 +134,7 @@ export class LedgerStore {
    */
   async recordsForSync(after: number): Promise<StrongRecordBatch> {
     const durable = this.voter === null ? this.replica.strong.index : Infinity;
-    const records = await recordsAfter(await this.open(), after, durable);
+    const records = await recordBatchAfter(await this.open(), after, durable);
     const last = records.at(-1);
     const end = last === undefined ? null : decodeLedgerRecord(last);
     return { records, upTo: end?.record === 'certificate' ? end.certificate.index : after };
@@ -220,7 +223,7 @@ export class LedgerStore {
 }
 
 /** The next records after an entry, up to a size limit. */
-export function recordsAfter(
+export function recordBatchAfter(
   ledger: Ledger,
   after: number,
   upTo?: number,

@@ -15,7 +15,7 @@ import { isValidFieldKey } from '../../tree/fields/field.js';
 import { firstStrongOnlyField, whyWriteIgnored } from '../../tree/fields/owned.js';
 import { undo } from '../../tree/history/undo.js';
 import { joinPath, parentPath } from '../../tree/paths/names.js';
-import { skippedUndoResult } from '../../app/results/committed.js';
+import { notUndonePartResult } from '../../app/results/committed.js';
 import { resolveRevision } from '../../app/results/revision.js';
 import { schemaOrEmpty } from '../../app/results/worknode.js';
 import { StrongCommitter } from '../../app/strong/strongCommit.js';
@@ -148,7 +148,7 @@ export async function undoCardChange(
   }
   const { notUndone } = await undo(own, found.commit);
   return notUndone.map((part) => {
-    const { path, field, why } = skippedUndoResult(part);
+    const { path, field, why } = notUndonePartResult(part);
     return `${path}${field === undefined ? '' : ` (${field})`}: ${why}`;
   });
 }

@@ -17,7 +17,7 @@ import type { Context } from '../../app/workspace/context.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import type { Invitation, DevicesAndInvitations } from './types.js';
 
-export function loadPeople(replica: Replica): DevicesAndInvitations {
+export function loadDevicesAndInvitations(replica: Replica): DevicesAndInvitations {
   const holders = new CapHolderLookup(replica);
   const { items } = listDevices(replica, { limit: 0, after: undefined });
   const devices = items.map(({ device, name, self, right, by, byName, lastWriteAt }) => ({

@@ -6,7 +6,11 @@ import { JOBS_FOLDER } from '../../jobs/model/job.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
 import type { FileEventKind } from '../../app/group/events.js';
-import { eventsSince, rightsChangedSince, type ReplicaPosition } from '../../app/live/changes.js';
+import {
+  fileEventsSince,
+  rightsChangedSince,
+  type ReplicaPosition,
+} from '../../app/live/changes.js';
 import { sharedConsensusClient } from '../../app/live/liveGroup.js';
 import type { LiveWorkspace } from '../../app/live/liveWorkspace.js';
 import type { Context } from '../../app/workspace/context.js';
@@ -75,7 +79,7 @@ export class EventFeed {
   private async newsSince(since: ReplicaPosition): Promise<readonly BoardEvent[]> {
     const { replica } = this.live.repository;
     const people = rightsChangedSince(replica, since);
-    const events = await eventsSince(replica, since);
+    const events = await fileEventsSince(replica, since);
     const cards = [...new Set(events.map(({ node }) => showId(node)))];
     const work = events.some(
       ({ node, change }) =>

@@ -91,11 +91,11 @@ const EVERYDAY = new Set([
 /** The text of `wn` and `wn help`. */
 export function shortOverview(commands: readonly CommandDescription[], version: string): string {
   const everyday = commands.filter(({ id }) => EVERYDAY.has(id));
-  return `${overview(everyday, version)}For all commands, run wn help --all.\n`;
+  return `${fullOverview(everyday, version)}For all commands, run wn help --all.\n`;
 }
 
 /** The text of `wn help --all`. */
-export function overview(commands: readonly CommandDescription[], version: string): string {
+export function fullOverview(commands: readonly CommandDescription[], version: string): string {
   const groups = groupByPurpose(commands).map((group) => {
     const rows = group.commands.map(({ id, summary }): [string, string] => [id, summary]);
     return section(group.title.toUpperCase(), list(rows, COMMAND_CHARS_MAX));

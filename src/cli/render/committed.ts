@@ -3,10 +3,10 @@ import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import { countWithNoun } from '../../app/results/counted.js';
 import type { TextOutput } from '../output.js';
 import type { SkippedPath } from '../../tree/paths/names.js';
-import type { InvalidFile } from '../../tree/text/invalid.js';
+import type { FileWithInvalidFields } from '../../tree/text/invalid.js';
 import type {
   CommitCommandResult,
-  SkippedUndoResult,
+  NotUndonePartResult,
   UndoCommandResult,
 } from '../../app/results/committed.js';
 import { deviceNameOrShortKey } from '../../app/results/authorship.js';
@@ -41,7 +41,7 @@ export function renderUnwrittenPaths(
 }
 
 export function renderInvalidFiles(
-  files: readonly InvalidFile[] | undefined,
+  files: readonly FileWithInvalidFields[] | undefined,
   out: TextOutput,
 ): void {
   for (const { path, code, why } of files ?? []) {
@@ -98,7 +98,7 @@ export function renderUndoResult(
   renderNotUndone(result.notUndone, out);
 }
 
-export function renderNotUndone(all: readonly SkippedUndoResult[], out: TextOutput): void {
+export function renderNotUndone(all: readonly NotUndonePartResult[], out: TextOutput): void {
   const { style } = out;
   for (const { path, field, why } of all) {
     out.line`${style.yellow('!')} ${path}${field === undefined ? '' : ` ${field}`}: ${why}`;

@@ -16,7 +16,7 @@ export interface GraphRow {
 }
 
 /** One text per row, newest first. */
-export function graphColumns(rows: readonly GraphRow[]): readonly string[] {
+export function drawGraphRows(rows: readonly GraphRow[]): readonly string[] {
   const lanes: (LogId | null)[] = [];
   return rows.map(({ log, parents, first }) => {
     const own = laneOf(lanes, log);

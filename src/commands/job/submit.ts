@@ -18,7 +18,7 @@ import {
   submitJobFile,
   parseEnvAssignment,
 } from '../../jobs/client/submit.js';
-import { hasUnsentChanges } from '../../app/remotes/remotes.js';
+import { fileHasUnsentChanges } from '../../app/remotes/remotes.js';
 import { waitForJob } from '../../jobs/client/wait.js';
 import { isWasmPath } from '../../jobs/engine/engine.js';
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
@@ -139,7 +139,7 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
       return { ...jobStatusByName(replica, name, this.context.clock.wallMs()), created };
     };
     if (!wait) {
-      const isHereOnly = await hasUnsentChanges(replica, shown().path);
+      const isHereOnly = await fileHasUnsentChanges(replica, shown().path);
       if (isHereOnly) await this.notice('workers elsewhere get it with the next wn sync');
       return shown();
     }

@@ -20,7 +20,7 @@ export default class RemoteAdd extends WnCommand<typeof RemoteAdd, RemoteAddResu
   static override readonly purpose = 'sync';
   static override readonly description =
     'An address can be one of these:\n\n' +
-    '  /media/stick/notes      a folder on this machine, a disk or a stick\n' +
+    '  /media/stick/notes      a folder on this machine, a disk or a USB drive\n' +
     '  me@desk:notes           a folder on a machine that ssh reaches\n' +
     '  ssh://me@desk:22/path   the same, with a port\n' +
     '  wn://…, wn+relay://…    as wn serve and wn anchor allow print it\n' +

@@ -39,7 +39,7 @@ import type { StrongState } from '../strong/state.js';
 import type {
   Certificate,
   Configuration,
-  Genesis,
+  GenesisSettings,
   GroupIdentity,
   GroupId,
   LedgerRecord,
@@ -55,7 +55,7 @@ const CHECKPOINT_BYTES = 4 * 1024 * 1024;
 
 export interface LedgerOptions {
   readonly storage: Storage;
-  readonly genesis: Genesis;
+  readonly genesis: GenesisSettings;
   /** True if this process holds the writer's lock. Readers write nothing. */
   readonly writer: boolean;
 }

@@ -26,7 +26,7 @@ import {
 } from '../strong/recovery.js';
 import { nullIfInvalid } from '../strong/request.js';
 import { refusedRecordsError } from './stagedAppend.js';
-import type { Genesis, Member, StrongEntry } from '../strong/types.js';
+import type { GenesisSettings, Member, StrongEntry } from '../strong/types.js';
 
 export interface RecoveryOptions {
   readonly nowMs: number;
@@ -69,7 +69,7 @@ export async function recoverGroup(ledger: Ledger, options: RecoveryOptions): Pr
 
 export interface OfferedRecords {
   readonly storage: Storage;
-  readonly genesis: Genesis;
+  readonly genesis: GenesisSettings;
   /** In the format of `Ledger.take`. */
   readonly after: number;
   readonly records: readonly Uint8Array[];
@@ -177,7 +177,7 @@ export async function listLostEntries(storage: Storage): Promise<readonly LostEn
  * Returns the log up to its last certificate at or before entry `after`, and the records after
  * that.
  */
-async function splitLog(storage: Storage, genesis: Genesis, after: number) {
+async function splitLog(storage: Storage, genesis: GenesisSettings, after: number) {
   const ledger = await Ledger.open({ storage, genesis, writer: false });
   if (after > ledger.head().index) throw refusedRecordsError('the records before them are missing');
   let [index, end] = [0, 0];

@@ -12,7 +12,7 @@ export type CampaignType = 'preElection' | 'election' | 'transfer';
 /**
  * Starts an election, unless this member leads, can't win or has an unapplied configuration change.
  */
-export function hup(r: Raft, campaignType: CampaignType): void {
+export function campaignIfEligible(r: Raft, campaignType: CampaignType): void {
   if (r.role === 'leader') return;
   if (!isPromotable(r)) {
     r.settings.onNotice({ kind: 'unpromotable' });

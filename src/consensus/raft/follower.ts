@@ -1,7 +1,7 @@
 /**
  * A follower's message handling: stores the leader's entries and forwards requests to the leader.
  */
-import { hup } from './election.js';
+import { campaignIfEligible } from './election.js';
 import { restoreFromSnapshot } from './reconfigure.js';
 import { send } from './send.js';
 import type { Raft } from './state.js';
@@ -41,7 +41,7 @@ export function stepFollower(r: Raft, m: Message): StepResult {
       break;
     case 'MsgTimeoutNow':
       // Skips the pre-vote, because the leader itself asked for the election.
-      hup(r, 'transfer');
+      campaignIfEligible(r, 'transfer');
       break;
     default:
       break;

@@ -1,7 +1,7 @@
 /** A leader's message handling: accepts proposals and reads, and tracks the members' progress. */
 import type { Progress } from './progress.js';
 import { handleProposal } from './propose.js';
-import { confirmReads, handleReadRequest, releaseEarlyReads } from './reads.js';
+import { confirmReads, handleReadRequest, startDeferredReads } from './reads.js';
 import { broadcastAppend, broadcastHeartbeat, maybeCommit, sendAppend } from './replicate.js';
 import { becomeFollower } from './roles.js';
 import { send } from './send.js';
@@ -117,7 +117,7 @@ function handleAcceptance(r: Raft, m: Message, progress: Progress): void {
   if (!advanced && !found) return;
   resume(r, m, progress);
   if (maybeCommit(r)) {
-    releaseEarlyReads(r);
+    startDeferredReads(r);
     broadcastAppend(r);
   } else if (m.from !== r.id && progress.canBumpCommit(r.log.committed)) {
     sendAppend(r, m.from);

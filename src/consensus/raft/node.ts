@@ -12,7 +12,7 @@ import { createRaft } from './create.js';
 import { isJoint } from './confChange.js';
 import { encodeConfChange } from './confCodec.js';
 import { isLocal, isResponse, isStorageThread, newMessage } from './messages.js';
-import { storageAppend, storageAppendResponse, storageApply } from './threads.js';
+import { storageAppendMessages, storageAppendResponse, storageApplyMessages } from './threads.js';
 import { storageApplyResponse } from './threads.js';
 import { canProposeConfChange } from './propose.js';
 import { applyConfChange } from './reconfigure.js';
@@ -174,7 +174,7 @@ export class RaftNode {
     const r = this.raft;
     if (!r.settings.asyncStorageWrites)
       return r.messagesAfterAppend.filter(({ to }) => to !== r.id);
-    return [...storageAppend(r, work), ...storageApply(r, work)];
+    return [...storageAppendMessages(r, work), ...storageApplyMessages(r, work)];
   }
 
   #accept(ready: Ready): void {

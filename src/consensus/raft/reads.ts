@@ -75,7 +75,7 @@ function hasCommittedInTerm({ log, term }: Raft): boolean {
 }
 
 /** Call this whenever the commit index has moved. */
-export function releaseEarlyReads(r: Raft): void {
+export function startDeferredReads(r: Raft): void {
   if (r.earlyReads.length === 0 || !hasCommittedInTerm(r)) return;
   const requests = r.earlyReads;
   r.earlyReads = [];

@@ -4,7 +4,7 @@ import { changeConf, checkConfState } from './confChange.js';
 import { broadcastAppend, maybeCommit, sendAppend } from './replicate.js';
 import { becomeFollower } from './roles.js';
 import type { Raft } from './state.js';
-import { releaseEarlyReads } from './reads.js';
+import { startDeferredReads } from './reads.js';
 import { ProgressTracker } from './tracker.js';
 import { NONE, type ConfChange, type ConfState, type RaftId, type Snapshot } from './types.js';
 
@@ -58,7 +58,7 @@ function switchTo(r: Raft, conf: ConfState, kept: ReadonlySet<RaftId>): void {
   // A smaller quorum may commit more at once. New members get entries without waiting for a
   // heartbeat.
   if (maybeCommit(r)) {
-    releaseEarlyReads(r);
+    startDeferredReads(r);
     broadcastAppend(r);
   } else {
     for (const id of r.tracker.progress.keys()) if (id !== r.id) sendAppend(r, id, false);

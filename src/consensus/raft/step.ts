@@ -3,7 +3,7 @@
  */
 import { entriesSize } from './entries.js';
 import { stepCandidate } from './candidate.js';
-import { handleVoteRequest, isInLeaderLease, hup } from './election.js';
+import { handleVoteRequest, isInLeaderLease, campaignIfEligible } from './election.js';
 import { stepFollower } from './follower.js';
 import { stepLeader } from './leader.js';
 import { newMessage, NO_BYTES } from './messages.js';
@@ -47,7 +47,7 @@ export function step(r: Raft, m: Message): StepResult {
   }
   switch (m.type) {
     case 'MsgHup':
-      hup(r, r.settings.preVote ? 'preElection' : 'election');
+      campaignIfEligible(r, r.settings.preVote ? 'preElection' : 'election');
       return 'ok';
     case 'MsgStorageAppendResp':
       if (m.index !== 0) r.log.unstable.stableTo({ term: m.logTerm, index: m.index });

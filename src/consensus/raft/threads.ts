@@ -12,7 +12,7 @@ type Work = Omit<Ready, 'messages'>;
  * Creates the message with the data to store and the responses to deliver afterwards. Returns none
  * if there is nothing to do.
  */
-export function storageAppend(r: Raft, work: Work): readonly Message[] {
+export function storageAppendMessages(r: Raft, work: Work): readonly Message[] {
   const { entries, hardState, snapshot } = work;
   const idle = entries.length === 0 && hardState === null && snapshot === null;
   if (idle && r.messagesAfterAppend.length === 0) return [];
@@ -42,7 +42,7 @@ export function storageAppendResponse(r: Raft, { snapshot }: Work): readonly Mes
   ];
 }
 
-export function storageApply(r: Raft, work: Work): readonly Message[] {
+export function storageApplyMessages(r: Raft, work: Work): readonly Message[] {
   const responses = storageApplyResponse(r, work);
   if (responses.length === 0) return [];
   const entries = work.committedEntries;

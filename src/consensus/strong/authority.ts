@@ -41,7 +41,7 @@ export type CreationChains = ReadonlyMap<NodeId, readonly NodeId[]>;
 export type RequestWithoutCaps = Omit<Request, 'cap' | 'caps'>;
 
 /** The author's capability, and the locations of the worknodes in the request. */
-export interface RequestRights {
+export interface RequestCapAndChains {
   readonly cap: Cap;
   readonly creationChains: CreationChains;
 }
@@ -160,7 +160,7 @@ function stepDown(step: CreationStep, parent: NodeId): NodeId {
 /** Returns the reason why the author may not do this, or null. */
 export function whyActionsDenied(
   group: GroupIdentity,
-  rights: RequestRights,
+  rights: RequestCapAndChains,
   { actions }: Pick<Request, 'actions'>,
 ): RejectionReason | null {
   for (const action of actions) {
@@ -172,7 +172,7 @@ export function whyActionsDenied(
 
 function actionFault(
   group: GroupIdentity,
-  rights: RequestRights,
+  rights: RequestCapAndChains,
   action: Action,
 ): RejectionReason | null {
   // Needs no `strong` right: any voter may end expired claims.
@@ -199,7 +199,7 @@ function actionFault(
 }
 
 function lacks(
-  { cap, creationChains }: RequestRights,
+  { cap, creationChains }: RequestCapAndChains,
   act: RightName,
   node: NodeId,
   field?: string | number,
@@ -215,7 +215,7 @@ function lacks(
  * Returns true if the author is an admin at the worknode's location. Without proof of the location,
  * returns false.
  */
-export function isAdminOf({ cap, creationChains }: RequestRights, node: NodeId): boolean {
+export function isAdminOf({ cap, creationChains }: RequestCapAndChains, node: NodeId): boolean {
   const creationChain = creationChains.get(node);
   return (
     creationChain !== undefined &&

@@ -1,8 +1,10 @@
 /**
- * Claims: exclusive, temporary ownership of worknodes (leases; Gray and Cheriton 1989). A claim's
- * fencing token is the index of the entry that made it. The leader's clock decides when a lease has
- * expired, and the leader then proposes to end the claim. If the claim was renewed first, the
- * proposal has no effect. `leases.ts` has the clocks.
+ * Claims: exclusive, temporary ownership of worknodes (leases; Gray and Cheriton 1989). The
+ * leader's clock decides when a lease has expired, and the leader then proposes to end the claim. If
+ * the claim was renewed first, the proposal has no effect. `leases.ts` has the clocks.
+ *
+ * In this layer, `token` is the index of the entry that made the claim. Users see another number,
+ * which `repo/fencingTokens.ts` computes.
  */
 import type { NodeId } from '../../core/model/ids.js';
 import { isAdminOf } from './authority.js';

@@ -15,7 +15,7 @@ import {
   provenCreationChains,
   newMembersMayVote,
   whyActionsDenied,
-  type RequestRights,
+  type RequestCapAndChains,
 } from './authority.js';
 import { applyClaim, applyExpire, applyRenew, applyUnclaim } from './claims.js';
 import { enterJointConfiguration, isJoint, leaveJointConfiguration } from './configuration.js';
@@ -236,7 +236,7 @@ function untimely(state: StrongState, { group, author, hlc }: Request): Rejectio
 function rightsOf(
   { group, timeMs }: StrongState,
   request: Request,
-): RequestRights | RejectionReason {
+): RequestCapAndChains | RejectionReason {
   const cap = validCapOfDevice(group, request.author, request.cap, request.caps, timeMs);
   if (cap === null) return 'capability';
   const rights = { cap, creationChains: provenCreationChains(group, request) };

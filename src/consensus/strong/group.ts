@@ -9,10 +9,10 @@ import { checkCommit, encodeHeader, type Commit } from '../../core/model/commit.
 import { hashHex } from '../../core/model/crypto.js';
 import { WnError } from '../../core/errors.js';
 import { rootNode, type DeviceId, type WorkspaceId } from '../../core/model/ids.js';
-import type { Configuration, Genesis, GroupIdentity, GroupId, Seat } from './types.js';
+import type { Configuration, GenesisSettings, GroupIdentity, GroupId, Seat } from './types.js';
 
 /** Throws `invalid` if the commit isn't a genesis commit. */
-export function genesisOf(commit: Commit): Genesis {
+export function genesisOf(commit: Commit): GenesisSettings {
   const ops = checkCommit(commit).flatMap((group) => group?.ops ?? []);
   const genesis = ops.find((op) => op.op === 'genesis');
   if (commit.header.kind !== 'genesis' || genesis === undefined) {
@@ -36,7 +36,7 @@ export function groupFromGenesis({
   creator,
   seat,
   recovery,
-}: Omit<Genesis, 'header'>): GroupIdentity {
+}: Omit<GenesisSettings, 'header'>): GroupIdentity {
   const root = rootCap(ws, creator);
   return {
     id: groupId(ws),
@@ -56,7 +56,7 @@ export function firstConfiguration(creator: DeviceId, seat: Seat): Configuration
  * Returns workspace and founder from a genesis commit's header, whose hash is the workspace's id.
  * Throws `invalid`.
  */
-export function founderOf(header: Uint8Array): Pick<Genesis, 'ws' | 'creator' | 'seat'> {
+export function founderOf(header: Uint8Array): Pick<GenesisSettings, 'ws' | 'creator' | 'seat'> {
   const parts = asArray(decodeCanonical(header), 'header of the genesis commit', 12);
   const [version, alg, ws, dev, epoch, seq] = parts;
   const isFirst = version === 1 && alg === 1 && seq === 0 && parts[10] === 2;

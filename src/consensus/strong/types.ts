@@ -48,7 +48,7 @@ export type MemberId = number;
 export type ClaimEntryIndex = number;
 
 /** The consensus settings in a workspace's first commit. */
-export interface Genesis {
+export interface GenesisSettings {
   readonly ws: WorkspaceId;
   readonly creator: DeviceId;
   readonly seat: Seat;

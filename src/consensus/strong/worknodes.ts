@@ -10,7 +10,7 @@ import { WORKNODES_MAX } from '../../core/limits.js';
 import { STRONG_FIELDS_PER_NODE_MAX, STRONG_INLINE_VALUE_BYTES_MAX } from '../limits.js';
 import type { FieldPath } from '../../core/model/op.js';
 import { withEntry } from '../../core/persistentMap.js';
-import type { RequestRights } from './authority.js';
+import type { RequestCapAndChains } from './authority.js';
 import { createdNodeId } from './request.js';
 import type { NodeStates } from './nodes.js';
 import type { ValueOrHash, NodeState, OwnedField } from './state.js';
@@ -21,7 +21,7 @@ export interface ActionContext {
   readonly index: number;
   readonly timeMs: number;
   readonly request: Request;
-  readonly rights: RequestRights;
+  readonly rights: RequestCapAndChains;
 }
 
 export interface ActionRejection {

@@ -31,7 +31,7 @@ export function matchesPackedStat(view: DataView, at: number, now: FileStat): bo
 }
 
 /** The end of the packed entry at `at`, or null if the bytes hold no entry. */
-export function packedEnd(bytes: Buffer, at: number): number | null {
+export function packedEntryEnd(bytes: Buffer, at: number): number | null {
   if (at + PACKED_HEADER_BYTES > bytes.length) return null;
   const end = packedPathEnd(bytes, at) + bytes.readUInt32LE(at + BASE_LENGTH_OFFSET);
   return end > bytes.length ? null : end;

@@ -32,12 +32,12 @@ export class CollectionLayout {
     this.filled = { base: filled(base), earlier: filled(earlier), later: filled(later) };
     this.separator = later.separator;
     const trailed = textsOf(this.filled, ({ isTrailed }) => String(isTrailed));
-    this.isTrailed = trailed[sideWithChange(trailed)] === 'true';
+    this.isTrailed = trailed[winningSide(trailed)] === 'true';
     const gaps = textsOf(versions, ({ gap }) => gap);
     const ends = textsOf(this.filled, ({ end }) => end);
     const merged = (texts: ThreeWay<string | undefined>): string | undefined => {
-      const text = texts[sideWithChange(texts)];
-      return text === undefined ? undefined : (outer?.place(text, sideWithChange(texts)) ?? text);
+      const text = texts[winningSide(texts)];
+      return text === undefined ? undefined : (outer?.place(text, winningSide(texts)) ?? text);
     };
     this.gap = merged(gaps);
     this.indentation = indentationOf(this.gap, merged(ends));
@@ -55,7 +55,7 @@ export class CollectionLayout {
   /** The key as written, with everything up to the value. */
   name(unit: AlignedItem): string {
     const names = textsOf(unit, ({ name }) => name);
-    const side = sideWithChange(names);
+    const side = winningSide(names);
     return this.place(names[side]!, side);
   }
 
@@ -88,7 +88,7 @@ export class CollectionLayout {
 
   private gapBefore(unit: AlignedItem): string {
     const gaps = textsOf(unit, ({ gap }) => gap);
-    const side = sideWithChange(gaps);
+    const side = winningSide(gaps);
     const gap = gaps[side] ?? this.gap ?? (this.separator === '' ? '\n' : ' ');
     const isNew = unit.earlier === undefined || unit.later === undefined;
     // A new item follows the other ones: all on one line, or each on its own.
@@ -106,7 +106,7 @@ export class CollectionLayout {
     winner: MergeSide,
   ): string {
     const texts = textsOf(pieces, textOf);
-    let side = sideWithChange(texts);
+    let side = winningSide(texts);
     if (texts.earlier === texts.later) return this.place(texts[side] ?? '', side);
     const [base, earlier, later] = [texts.base, texts.earlier, texts.later].map((text) =>
       (text ?? texts.base ?? '').replace(/\s+/g, ''),
@@ -130,7 +130,7 @@ function textsOf<Piece>(
 }
 
 /** Selects the later side, unless only the earlier one changed the text. */
-export function sideWithChange({ base, earlier, later }: ThreeWay<string | undefined>): MergeSide {
+export function winningSide({ base, earlier, later }: ThreeWay<string | undefined>): MergeSide {
   if (later === undefined) return 'earlier';
   return earlier !== undefined && later === base ? 'earlier' : 'later';
 }

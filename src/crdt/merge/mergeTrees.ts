@@ -9,7 +9,7 @@ import {
   type AlignedItem,
 } from './alignItems.js';
 import type { CollectionNode, DataNode, KeyedValue, ValueInterner } from './dataTree.js';
-import { CollectionLayout, sideWithChange } from './layout.js';
+import { CollectionLayout, winningSide } from './layout.js';
 import type { Clash, TextMergeResult, MergeSide, ThreeWay } from './merged.js';
 
 export interface DataMergeResult extends TextMergeResult {
@@ -83,7 +83,7 @@ class TreeWriter {
     const layout = new CollectionLayout(versions, outer);
     const entries: KeyedValue[] = [];
     const { base, earlier, later } = versions;
-    const markedBy = sideWithChange({ base: base.mark, earlier: earlier.mark, later: later.mark });
+    const markedBy = winningSide({ base: base.mark, earlier: earlier.mark, later: later.mark });
     const { mark, open } = versions[markedBy];
     this.write(open);
     let previous: AlignedItem | undefined;

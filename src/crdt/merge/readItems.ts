@@ -23,7 +23,7 @@ type BareCollection = Pick<CollectionNode, 'head' | 'items' | 'end' | 'isTrailed
  * around each. `start` is the position after the opening bracket, and `end` the one before the
  * closing bracket.
  */
-export function attachCommentsToItems(
+export function buildItemsWithComments(
   text: string,
   start: number,
   parts: readonly ItemPosition[],
@@ -60,7 +60,7 @@ export function buildRootCollection(
   parts: readonly ItemPosition[],
   ids: ValueInterner,
 ): CollectionNode {
-  const around = attachCommentsToItems(text, 0, parts, text.length);
+  const around = buildItemsWithComments(text, 0, parts, text.length);
   const id = ids.collection('list', '', around.items);
   return { ...NO_DELIMITERS, ...around, kind: 'list', id, text };
 }

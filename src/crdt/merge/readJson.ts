@@ -11,7 +11,7 @@ import {
 } from './dataTree.js';
 import {
   NO_DELIMITERS,
-  attachCommentsToItems,
+  buildItemsWithComments,
   buildRootCollection,
   type ItemPosition,
 } from './readItems.js';
@@ -149,7 +149,7 @@ class JsonReader {
       const itemStart = this.start;
       parts.push(this.part(isMap ? this.key() : undefined, itemStart, depth + 1));
     }
-    const { gap, ...around } = attachCommentsToItems(this.text, inner, parts, this.start);
+    const { gap, ...around } = buildItemsWithComments(this.text, inner, parts, this.start);
     if (around.isTrailed) this.isStrict = false;
     if (gap?.includes('\n') === false) this.gapInLine ??= gap;
     const text = this.text.slice(start, this.scanner.getPosition());

@@ -17,7 +17,7 @@ import {
   endOfLine,
   endOfWhitespace,
   NO_DELIMITERS,
-  attachCommentsToItems,
+  buildItemsWithComments,
   buildRootCollection,
   type ItemPosition,
 } from './readItems.js';
@@ -172,7 +172,7 @@ class TomlReader {
     items: readonly ItemPosition[],
   ): CollectionNode {
     const parts = items.map((part) => ({ ...part, comma: this.commaAfter(part.end) }));
-    const { gap, ...around } = attachCommentsToItems(this.text, start + 1, parts, end - 1);
+    const { gap, ...around } = buildItemsWithComments(this.text, start + 1, parts, end - 1);
     const text = this.text.slice(start, end);
     return {
       ...NO_DELIMITERS,
@@ -204,7 +204,7 @@ class TomlReader {
     parts: readonly ItemPosition[],
   ): Pick<ItemPosition, 'value' | 'end'> {
     const end = endOfLine(this.text, parts.at(-1)?.end ?? start);
-    const around = attachCommentsToItems(this.text, start, parts, end);
+    const around = buildItemsWithComments(this.text, start, parts, end);
     const id = this.ids.collection(kind, '', around.items);
     const text = this.text.slice(start, end);
     return { value: { ...NO_DELIMITERS, ...around, kind, id, text, gap: undefined }, end };

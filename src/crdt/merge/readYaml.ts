@@ -12,7 +12,7 @@ import {
 import {
   endOfLine,
   endOfWhitespace,
-  attachCommentsToItems,
+  buildItemsWithComments,
   buildRootCollection,
   type ItemPosition,
 } from './readItems.js';
@@ -216,7 +216,7 @@ class YamlReader {
     [opened, closed, end]: readonly [number, number, number],
     usualGap: string,
   ): Value {
-    const { gap = usualGap, ...around } = attachCommentsToItems(this.text, opened, parts, closed);
+    const { gap = usualGap, ...around } = buildItemsWithComments(this.text, opened, parts, closed);
     const keys = parts.map(({ key }) => key);
     if (kind === 'map' && new Set(keys).size < keys.length) this.hasUniqueKeys = false;
     const mark = sourceOf(marks);

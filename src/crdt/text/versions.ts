@@ -22,7 +22,7 @@ import type { TextMergeResult } from '../merge/merged.js';
 import { mergeFile } from '../merge/mergeFile.js';
 
 /** Information about each op, by its number. */
-export interface OpHistory {
+export interface TextOpLookup {
   readonly graph: EventGraph;
   /** The text at a version, merged by characters. */
   readonly letters: (version: Version) => string;
@@ -50,7 +50,7 @@ export class TextVersions {
   private readonly clashes: (readonly OpenClash[])[] = [];
 
   constructor(
-    private readonly history: OpHistory,
+    private readonly history: TextOpLookup,
     private readonly path: string,
   ) {}
 

@@ -348,7 +348,7 @@ function writerOf({ view, history }: Replica, node: NodeId, shown: ShownField): 
 }
 
 /** True if the author of an entry could execute jobs in this folder when the entry was made. */
-export function authorCouldExecuteJob(
+export function entryAuthorHadExecuteRight(
   replica: Replica,
   node: NodeId,
   { author, timeMs }: Pick<SettledEntry, 'author' | 'timeMs'>,

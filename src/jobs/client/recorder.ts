@@ -20,7 +20,7 @@ import {
 import type { ConsensusClient } from '../../app/group/client.js';
 import { recordStepsUnderClaim, writeUnderClaim } from './transitions.js';
 import type { BatchingConsensusClient } from '../../app/group/workerClient.js';
-import { authorCouldExecuteJob, type LoadedJob } from './load.js';
+import { entryAuthorHadExecuteRight, type LoadedJob } from './load.js';
 
 /** The number of links (chunks of the step history) that fit into one request of 256 KiB. */
 const LINKS_PER_REQUEST = 4;
@@ -74,7 +74,7 @@ export async function loadStepHistory(
   while (at !== null) {
     const settled = ledger.settled(at);
     const link = linkIn(settled, node);
-    if (link === null || !authorCouldExecuteJob(replica, node, settled)) throw forged();
+    if (link === null || !entryAuthorHadExecuteRight(replica, node, settled)) throw forged();
     // Skips the links of an unfinished append, whose worker died before it wrote the last one.
     if (link.whole) last ??= at;
     if (last !== null) parts.push(link.text);

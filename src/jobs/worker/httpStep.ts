@@ -5,7 +5,7 @@
 import type { Context } from '../../app/workspace/context.js';
 import type { WebResponse, WebClient } from '../../node/net/webClient.js';
 import { JOB_HTTP_RESPONSE_BYTES_MAX, JOB_REDIRECTS_MAX } from '../model/limits.js';
-import { secretHeadersFor, type SecretHeader } from './secrets.js';
+import { resolveSecretHeaders, type SecretHeader } from './secrets.js';
 import { badArgumentError, StepFailure, expectObject, expectText } from './stepArguments.js';
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -89,7 +89,7 @@ async function sendWithRedirects(
 ): Promise<Response> {
   let { url } = first;
   for (let left = JOB_REDIRECTS_MAX; ; left--) {
-    const secrets = secretHeadersFor(first.secret, url, env);
+    const secrets = resolveSecretHeaders(first.secret, url, env);
     const secretHeaders = Object.fromEntries(secrets.map(({ header, value }) => [header, value]));
     const response = await client.sendOnce({
       ...first,

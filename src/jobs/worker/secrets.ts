@@ -29,7 +29,7 @@ const FILE = 'secrets.yaml';
  * Looks up the secret for each header in `wanted`. Throws `denied` if a secret is missing or isn't
  * allowed for this URL.
  */
-export function secretHeadersFor(
+export function resolveSecretHeaders(
   wanted: Readonly<Record<string, unknown>>,
   url: URL,
   env: Environment,

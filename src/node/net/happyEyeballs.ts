@@ -25,7 +25,7 @@ const REAL: HostConnector = {
 };
 
 /** Rejects with the first failure once all addresses have failed, or when `signal` is aborted. */
-export function connectFirst(
+export function connectToFirstReachable(
   { host, port }: HostPort,
   signal: AbortSignal,
   connector = REAL,

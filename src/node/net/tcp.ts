@@ -8,7 +8,7 @@ import { CONNECT_MS } from '../../core/limits.js';
 import type { SecureChannel } from '../../core/ports.js';
 import { waitAtMost } from '../../core/retry.js';
 import { nodeClock } from '../clock.js';
-import { connectFirst } from './happyEyeballs.js';
+import { connectToFirstReachable } from './happyEyeballs.js';
 import { listenAt } from './listen.js';
 
 /**
@@ -60,7 +60,7 @@ export async function connectTcp(
   { connectMs = CONNECT_MS, signal }: DialOptions,
 ): Promise<Socket> {
   const late = AbortSignal.timeout(Math.max(0, Math.ceil(connectMs)));
-  const socket = await connectFirst(
+  const socket = await connectToFirstReachable(
     place,
     signal === undefined ? late : AbortSignal.any([late, signal]),
   );

@@ -4,7 +4,11 @@
  * nor many can fill the memory.
  */
 import type { Duplex } from 'node:stream';
-import { RELAY_BUFFERED_BYTES_MAX, RELAY_IDLE_MS, RELAY_PIPE_BYTES } from '../../core/limits.js';
+import {
+  RELAY_BUFFERED_BYTES_MAX,
+  RELAY_IDLE_MS,
+  RELAY_PIPE_BUFFER_BYTES,
+} from '../../core/limits.js';
 
 export interface PipeLimits {
   readonly perDirection: number;
@@ -13,7 +17,7 @@ export interface PipeLimits {
 }
 
 const BOUNDS: PipeLimits = {
-  perDirection: RELAY_PIPE_BYTES,
+  perDirection: RELAY_PIPE_BUFFER_BYTES,
   all: RELAY_BUFFERED_BYTES_MAX,
   idleMs: RELAY_IDLE_MS,
 };

@@ -11,13 +11,13 @@ const REMOTE_STDERR_BYTES_MAX = 8 * 1024;
 /** `details.reason` if the host was reached but refuses this user. */
 export const LOGIN_REFUSED_REASON = 'login_refused';
 
-export interface RemoteCommand {
+export interface RemoteServeCommand {
   /** The program there, and the user's words after it. */
   readonly words: readonly string[];
   readonly path: string;
 }
 
-export function serveCommandLine({ words, path }: RemoteCommand): string {
+export function serveCommandLine({ words, path }: RemoteServeCommand): string {
   return [...[...words, 'serve', '--stdio'].map(shellQuoteIfNeeded), shellQuote(path)].join(' ');
 }
 
@@ -51,7 +51,11 @@ export function unexpectedOutputError(host: string, text: string): WnError {
 }
 
 /** Creates the error for a host that was reached, but on which `wn serve` didn't answer. */
-export function noWnAnswerError(host: string, { words }: RemoteCommand, stderr: string): WnError {
+export function noWnAnswerError(
+  host: string,
+  { words }: RemoteServeCommand,
+  stderr: string,
+): WnError {
   const [program = 'wn'] = words;
   return new WnError('unreachable', `${host} doesn’t answer as ${program}${stderrSuffix(stderr)}`, {
     hint: 'nothing was exchanged; if wn is elsewhere there, name it when you join, clone or add the remote: --serve-command /path/to/wn',

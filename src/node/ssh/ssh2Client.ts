@@ -29,7 +29,7 @@ import {
   StderrTail,
   noWnAnswerError,
   LOGIN_REFUSED_REASON,
-  type RemoteCommand,
+  type RemoteServeCommand,
 } from './remoteCommand.js';
 import type { SshTarget } from './systemSsh.js';
 import { dialTcp, type DialOptions } from '../net/tcp.js';
@@ -64,7 +64,7 @@ const HOST_KEYS: readonly ServerHostKeyAlgorithm[] = [
 /** Throws `unreachable`, with `details.reason` `host_key` if the host's key isn't accepted. */
 export async function openSsh2(
   target: SshTarget,
-  remote: RemoteCommand,
+  remote: RemoteServeCommand,
   options: Ssh2Options,
 ): Promise<Connection> {
   const { host } = target;
@@ -206,7 +206,7 @@ class Ssh2Connection implements Connection {
     stream: ClientChannel,
     private readonly socket: Duplex,
     private readonly host: string,
-    private readonly remote: RemoteCommand,
+    private readonly remote: RemoteServeCommand,
   ) {
     stream.stderr.on('data', (bytes: Buffer) => this.stderr.append(bytes));
     this.ended = new Promise((resolve) => {

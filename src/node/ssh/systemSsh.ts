@@ -19,7 +19,7 @@ import {
   noWnAnswerError,
   unexpectedOutputError,
   LOGIN_REFUSED_REASON,
-  type RemoteCommand,
+  type RemoteServeCommand,
 } from './remoteCommand.js';
 import {
   startSsh,
@@ -102,7 +102,7 @@ export function buildSshSpawnOptions(
 export async function openSystemSsh(
   command: SystemSshSettings,
   target: SshTarget,
-  remote: RemoteCommand,
+  remote: RemoteServeCommand,
   early?: PrestartedSsh | null,
 ): Promise<Connection | null> {
   const start = buildSshSpawnOptions(command, target, serveCommandLine(remote));
@@ -134,7 +134,7 @@ class SshProcessConnection implements Connection {
     /** Time limit for the askpass program; null if `ssh` won't run one unattended. */
     private readonly askpassMs: number | null,
     private readonly target: SshTarget,
-    private readonly remote: RemoteCommand,
+    private readonly remote: RemoteServeCommand,
   ) {
     const { child } = process;
     this.child = child;

@@ -9,7 +9,7 @@
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { SHARE_ENV, Worker } from 'node:worker_threads';
-import { LOOK_AHEAD_FILES_MIN, LOOK_AHEAD_THREADS_MAX } from '../../core/limits.js';
+import { PARALLEL_STAT_FILES_MIN, PARALLEL_STAT_THREADS_MAX } from '../../core/limits.js';
 import type { ParallelStatCheck, PackedFileStats } from '../../core/ports.js';
 import { UnchangedFileChecker, FILE_CHECK_STATE, type SharedScanBuffers } from './lookShared.js';
 
@@ -23,8 +23,8 @@ const THREAD_YOUNG_MIB = 2;
 
 /** Returns how many threads to start. None for few files, since a start takes about 40 ms. */
 export function statThreadCount(files: number, processors?: number): number {
-  if (files < LOOK_AHEAD_FILES_MIN) return 0;
-  return Math.min((processors ?? availableParallelism()) - 1, LOOK_AHEAD_THREADS_MAX);
+  if (files < PARALLEL_STAT_FILES_MIN) return 0;
+  return Math.min((processors ?? availableParallelism()) - 1, PARALLEL_STAT_THREADS_MAX);
 }
 
 /** Checks `files` below the folder `root` on so many threads. */

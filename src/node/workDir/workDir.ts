@@ -173,7 +173,7 @@ class DiskWorkDir implements WorkDir {
 
   clearLeftovers(folder: Path): void {
     if (this.stat(folder)?.kind !== 'folder') return;
-    this.#inspect(folder, workfile.clearLeftovers);
+    this.#inspect(folder, workfile.removeLeftoverTempFiles);
   }
 
   setExecutable(path: Path, executable: boolean): FileStat {
@@ -234,7 +234,7 @@ class DiskWorkDir implements WorkDir {
       if (!stat.isDirectory()) throw new WnError('invalid', `'${path}' is not a folder`);
       const names = fs.readdirSync(folder);
       if (names.some((name) => !name.startsWith(TEMP_PREFIX))) return false;
-      workfile.clearLeftovers(folder);
+      workfile.removeLeftoverTempFiles(folder);
       fs.rmdirSync(folder);
       fsyncFolderSync(dirname(folder));
       return true;

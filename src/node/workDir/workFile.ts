@@ -160,7 +160,7 @@ function openNew(path: string, mode: number): number {
 }
 
 /** Removes half-written files that a killed process left in a folder. */
-export function clearLeftovers(folder: string): null {
+export function removeLeftoverTempFiles(folder: string): null {
   for (const entry of fs.readdirSync(folder, { withFileTypes: true })) {
     const isOurs = entry.isFile() && entry.name.startsWith(TEMP_PREFIX);
     if (isOurs) fs.rmSync(`${folder}/${entry.name}`, { force: true });

@@ -12,7 +12,7 @@ const CHUNK = Uint8Array.of(0);
 /** A chunk that lists the chunks of a file. */
 const LIST = Uint8Array.of(1);
 
-export class WantedBlobs {
+export class MissingChunkTracker {
   constructor(
     private readonly tables: Tables,
     private readonly blobs: Blobs,

@@ -8,7 +8,7 @@ import type { NodeId } from '../../core/model/ids.js';
 import type { Op } from '../../core/model/op.js';
 import { denied } from './denied.js';
 
-export class DraftCapSplitter {
+export class CapBoundaryFinder {
   /** Capabilities that allow all ops of the current commit. */
   private able: readonly SignedCap[];
   /** Creation chains of worknodes that the draft creates. */

@@ -95,7 +95,12 @@ export function lanKeyOf({ history, ws }: Replica): Uint8Array | null {
 }
 
 /** Returns other devices that have written here and still have a right. */
-export function lanMembersOf({ history, authority, device, ports }: Replica): readonly DeviceId[] {
+export function otherWritersWithRights({
+  history,
+  authority,
+  device,
+  ports,
+}: Replica): readonly DeviceId[] {
   const devices = new Set(history.allLogs().map(({ dev }) => dev));
   devices.delete(device);
   const nowMs = ports.clock.wallMs();

@@ -14,7 +14,7 @@ import type { Clock, LocalNetwork, ReceivedAnnouncement } from '../../core/ports
 import { identifyAnnouncer } from './announcement.js';
 
 /** Options of a search. */
-export interface LanQuery {
+export interface LanSearchOptions {
   /** The result of `deriveLanKey`. */
   readonly key: Uint8Array;
   /** Devices of the members, without this one. */
@@ -59,7 +59,7 @@ export interface LanSearchResult {
 export async function searchLan(
   network: LocalNetwork,
   clock: Clock,
-  query: LanQuery,
+  query: LanSearchOptions,
   signal?: AbortSignal,
 ): Promise<LanSearchResult> {
   const look = new LanSearchCollector(query);
@@ -93,7 +93,7 @@ export class LanSearchCollector {
   private readonly unknown = new Set<string>();
   private sightings = 0;
 
-  constructor(private readonly query: LanQuery) {}
+  constructor(private readonly query: LanSearchOptions) {}
 
   /** Handles an announcement. Returns true for a new member or a new address. */
   handleSighting(sighting: ReceivedAnnouncement): boolean {

@@ -6,10 +6,10 @@
 import { concat, toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import type { Rng } from '../../core/ports.js';
-import { readBundle, type BundleTarget } from '../bundle.js';
+import { importBundle, type BundleTarget } from '../bundle.js';
 import { vectorHash, vectorOf } from '../session/have.js';
 import type { SyncStoreQueries } from '../session/store.js';
-import { listItems, type MailboxClient, type MailboxSession } from './mailClient.js';
+import { listItemsAndPruneUseless, type MailboxClient, type MailboxSession } from './mailClient.js';
 import { sealReceipt, unsealDepositPart, type DepositPart } from './seal.js';
 
 interface PartialDeposit {
@@ -24,7 +24,7 @@ export async function importMailDeposits(
   rng: Rng,
 ): Promise<number> {
   const { mailbox, seed, open, useless } = end;
-  const listed = (await listItems(end)).map(({ id }) => id);
+  const listed = (await listItemsAndPruneUseless(end)).map(({ id }) => id);
   // Mail never brings this device's own commits.
   const fromOthers = target.have().filter(({ dev }) => dev !== mailbox.to);
   const held = toHex(vectorHash(vectorOf(fromOthers)));
@@ -78,7 +78,7 @@ async function storeBundle(target: BundleTarget, bundle: Uint8Array): Promise<nu
     yield bundle;
   };
   try {
-    return (await readBundle(pieces(), target)).added;
+    return (await importBundle(pieces(), target)).added;
   } catch (error) {
     if (!(error instanceof WnError)) throw error;
     if (error.code === 'condition_not_met' || error.code === 'unknown_format') return null;

@@ -15,7 +15,7 @@ import { vectorCovers, vectorEntries, mergeVectors, vectorOf } from '../session/
 import type { BundleSource, AdvertisedLogHead } from '../session/store.js';
 import type { MailItemInfo } from './boxes.js';
 import { relayRefusedError } from './client.js';
-import { listItems, type MailboxSession } from './mailClient.js';
+import { listItemsAndPruneUseless, type MailboxSession } from './mailClient.js';
 import { unsealReceipt, PART_BYTES_MAX, sealDepositPart, type MailboxKeys } from './seal.js';
 
 /**
@@ -61,7 +61,7 @@ export async function depositMail(
   source: DepositSource,
 ): Promise<boolean> {
   const { have, bundle, nowMs, rng } = source;
-  const listed = await listItems(end);
+  const listed = await listItemsAndPruneUseless(end);
   const { known, left } = await readReceipts(end, listed, memory, source);
   if (vectorCovers(vectorOf(known), vectorOf(have))) return false;
   const canContinue = left.items.length > 0 && vectorCovers(vectorOf(left.have), vectorOf(known));

@@ -42,7 +42,7 @@ export interface MailboxSession {
 }
 
 /** Lists the mailbox's items, oldest first. Also drops ids from `useless` that aren't listed. */
-export async function listItems({
+export async function listItemsAndPruneUseless({
   open,
   useless,
 }: MailboxSession): ReturnType<MailboxClient['list']> {

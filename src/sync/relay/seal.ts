@@ -33,7 +33,7 @@ import {
 import type { Rng } from '../../core/ports.js';
 import { decodeMessage } from '../session/frames.js';
 import { vectorEntries, vectorOf } from '../session/have.js';
-import { HaveReader, encodeHavePages } from '../session/havePages.js';
+import { HavePageAssembler, encodeHavePages } from '../session/havePages.js';
 import type { AdvertisedLogHead } from '../session/store.js';
 
 /** A part of a deposit. */
@@ -168,7 +168,7 @@ export function unsealReceipt(
 }
 
 function readHave(bytes: Uint8Array): readonly AdvertisedLogHead[] | null {
-  const reader = new HaveReader();
+  const reader = new HavePageAssembler();
   for (let at = 0; ;) {
     const read = readRecord(bytes, at, SYNC_FRAME_BYTES_MAX);
     const page = read.ok ? decodeMessage(read.payload) : null;

@@ -20,7 +20,7 @@ import {
   vectorEntries,
   mergeVectors,
 } from './have.js';
-import { HaveReader, encodeHavePages, type ReceivedVector } from './havePages.js';
+import { HavePageAssembler, encodeHavePages, type ReceivedVectorDifference } from './havePages.js';
 import type { Checkpoint } from './store.js';
 
 export interface HandshakeConfig extends GreetingConfig {
@@ -77,7 +77,7 @@ export function checkpointAfterSession(
 }
 
 export class Handshake {
-  private reader = new HaveReader();
+  private reader = new HavePageAssembler();
   private helloFrame: Uint8Array | null = null;
   private ours: HeadsVector = EMPTY_VECTOR;
   private asked = false;
@@ -163,12 +163,12 @@ export class Handshake {
       throw new WnError('invalid', 'a basis that was never agreed on');
     }
     this.asked = true;
-    this.reader = new HaveReader();
+    this.reader = new HavePageAssembler();
     return [encodeMessage({ type: 'ask' })];
   }
 
   /** Returns the vector that the peer's difference refers to; null if it is unknown. */
-  private basisOf(peer: AdmittedPeer, received: ReceivedVector): HeadsVector | null {
+  private basisOf(peer: AdmittedPeer, received: ReceivedVectorDifference): HeadsVector | null {
     if (received.basis === null) return EMPTY_VECTOR;
     const vector = this.answering ? vectorOf(peer.checkpoint?.have ?? []) : this.ours;
     return equalBytes(vectorHash(vector), received.basis) ? vector : null;

@@ -14,7 +14,7 @@ import { groupBy } from '../../core/collections.js';
 export const EPOCH_BYTES = 8;
 const HEAD_BYTES = 8;
 
-export interface LogTip {
+export interface BranchHead {
   readonly seq: number;
   /** Hex of the first 8 bytes of the commit's id. */
   readonly head: string;
@@ -27,7 +27,7 @@ export interface LogTip {
 export interface LogHeads {
   readonly dev: DeviceId;
   readonly epoch: Epoch;
-  readonly heads: readonly LogTip[];
+  readonly heads: readonly BranchHead[];
 }
 
 /** A version vector: the heads of each log, sorted by `logKey`. */
@@ -40,7 +40,7 @@ export function logKey(log: Pick<LogHeads, 'dev' | 'epoch'>): string {
 }
 
 /** Orders heads by descending seq, so that cutting to `SYNC_FORK_BRANCHES_MAX` keeps the newest. */
-export function compareHeads(a: LogTip, b: LogTip): number {
+export function compareNewestHeadFirst(a: BranchHead, b: BranchHead): number {
   return b.seq - a.seq || (a.head < b.head ? -1 : a.head > b.head ? 1 : 0);
 }
 
@@ -53,7 +53,11 @@ export function vectorOf(entries: readonly AdvertisedLogHead[]): HeadsVector {
   const logs = [...groupBy(entries, logKey).values()].map((ofLog) => {
     const { dev, epoch } = ofLog[0]!;
     const heads = ofLog.map(({ seq, head }) => ({ seq, head: head.slice(0, 2 * HEAD_BYTES) }));
-    return { dev, epoch, heads: heads.sort(compareHeads).slice(0, SYNC_FORK_BRANCHES_MAX) };
+    return {
+      dev,
+      epoch,
+      heads: heads.sort(compareNewestHeadFirst).slice(0, SYNC_FORK_BRANCHES_MAX),
+    };
   });
   return inOrder(logs);
 }
@@ -74,7 +78,8 @@ export const LOG_HEADS_CODEC: Codec<LogHeads> = record('log', {
       record('head', { seq: uint('seq'), head: hex('head', HEAD_BYTES) }),
       SYNC_FORK_BRANCHES_MAX,
     ),
-    (heads) => heads.every((head, at) => at === 0 || compareHeads(heads[at - 1]!, head) < 0),
+    (heads) =>
+      heads.every((head, at) => at === 0 || compareNewestHeadFirst(heads[at - 1]!, head) < 0),
     'heads out of order',
   ),
 });
@@ -84,7 +89,7 @@ export function vectorHash(vector: HeadsVector): Uint8Array {
   return hash('wn/frontier/1', encodeCanonical([...vector.values()].map(LOG_HEADS_CODEC.encode)));
 }
 
-function sameHeads(a: readonly LogTip[], b: readonly LogTip[]): boolean {
+function sameHeads(a: readonly BranchHead[], b: readonly BranchHead[]): boolean {
   return (
     a.length === b.length &&
     a.every((head, at) => head.seq === b[at]?.seq && head.head === b[at]?.head)
@@ -118,7 +123,7 @@ export function withoutLogs(vector: HeadsVector, keys: ReadonlySet<string>): Hea
 }
 
 /** Whether heads `a` of a log include all commits of `b`. Forked logs must have equal heads. */
-function coversHeads(a: readonly LogTip[], b: readonly LogTip[]): boolean {
+function coversHeads(a: readonly BranchHead[], b: readonly BranchHead[]): boolean {
   const isSingle = a.length === 1 && b.length === 1;
   return b.length === 0 || sameHeads(a, b) || (isSingle && a[0]!.seq > b[0]!.seq);
 }

@@ -49,19 +49,19 @@ function pages(logs: HeadsVector, basis: Uint8Array | null): readonly Uint8Array
 }
 
 /** A received vector: a difference from the basis with this hash. A null basis means an empty vector. */
-export interface ReceivedVector {
+export interface ReceivedVectorDifference {
   readonly basis: Uint8Array | null;
   readonly delta: HeadsVector;
 }
 
-export class HaveReader {
+export class HavePageAssembler {
   private readonly logs = new Map<string, LogHeads>();
   private first: HaveMessage | null = null;
   private lastKey = '';
   private weight = 0;
 
   /** Adds a page. Returns the vector after the last page, null before. Throws `invalid`. */
-  add(page: HaveMessage): ReceivedVector | null {
+  add(page: HaveMessage): ReceivedVectorDifference | null {
     this.first ??= page;
     const { basis } = this.first;
     const same =

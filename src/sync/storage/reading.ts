@@ -7,7 +7,7 @@ import type { Deflate, FileStorage } from '../../core/ports.js';
 import { decodeMessage } from '../session/frames.js';
 import type { ListedSegment } from './names.js';
 import { unsealSegment, type Segment, type SegmentHeader, type TimedFrame } from './segment.js';
-import { type FrameImporter, PartialMessages } from '../intake.js';
+import { type FrameImporter, MessageAssemblers } from '../intake.js';
 import { groupBy } from '../../core/collections.js';
 
 /**
@@ -48,7 +48,7 @@ export async function importSegments(
 ): Promise<{ readonly read: readonly SegmentReadResult[]; readonly fault: Error | null }> {
   const read: SegmentReadResult[] = [];
   const lanes = [...groupBy(parts, ({ writer }) => writer).values()].map((own): Lane => {
-    return { next: null, frames: framesOf(own, fetch, read), parts: new PartialMessages() };
+    return { next: null, frames: framesOf(own, fetch, read), parts: new MessageAssemblers() };
   });
   let fault: Error | null = null;
   const goOn = async (...moving: readonly Lane[]): Promise<void> => {
@@ -77,7 +77,7 @@ export async function importSegments(
 interface Lane {
   next: TimedFrame | null;
   readonly frames: AsyncGenerator<TimedFrame, void, undefined>;
-  readonly parts: PartialMessages;
+  readonly parts: MessageAssemblers;
 }
 
 async function advance(lane: Lane): Promise<void> {

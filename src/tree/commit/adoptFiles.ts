@@ -20,17 +20,17 @@ import { fileHash, renderNode, type RenderedFile } from '../text/renderFile.js';
 import { mergeCopiesWithoutBase } from './uniteCopies.js';
 
 /** A file that differs: the workspace's version keeps the name, and the local one gets another. */
-export interface RenamedCopy {
+export interface RenamedLocalFile {
   readonly path: string;
   readonly kept: string;
 }
 
 /** The results of comparing the folder's files with the workspace's. */
-export interface AdoptedFiles {
+export interface ReconciledFiles {
   readonly equal: number;
   /** Files that have the lines of both now. */
   readonly merged: readonly string[];
-  readonly apart: readonly RenamedCopy[];
+  readonly apart: readonly RenamedLocalFile[];
   /** Files of the workspace that weren't here. */
   readonly newThere: number;
 }
@@ -44,7 +44,7 @@ const ENTRIES_PER_RECORD = 512;
 const ENDING_CHARS_MAX = 16;
 const DEVICE_CHARS_MAX = 32;
 
-interface AdoptionMarker extends AdoptedFiles {
+interface AdoptionMarker extends ReconciledFiles {
   /** The device's name, which files that differ get as a suffix. */
   readonly name: string;
 }
@@ -55,7 +55,7 @@ export async function beginReconcilingFiles(storage: Storage, name: string): Pro
 }
 
 /** Ends the comparison and returns its results; null if the folder was empty. */
-export async function endReconcilingFiles(storage: Storage): Promise<AdoptedFiles | null> {
+export async function endReconcilingFiles(storage: Storage): Promise<ReconciledFiles | null> {
   const noted = readMarker(storage);
   if (noted === null) return null;
   await storage.remove(NOTED);
@@ -115,7 +115,7 @@ export async function reconcileExistingFiles(input: MaterialiseInput): Promise<v
 }
 
 type Comparison =
-  'free' | 'left' | RenamedCopy | { readonly entry: TreeEntry; readonly isMerged: boolean };
+  'free' | 'left' | RenamedLocalFile | { readonly entry: TreeEntry; readonly isMerged: boolean };
 
 function compareWithLocal(input: MaterialiseInput, entry: ViewEntry, name: string): Comparison {
   const { replica, dir, nowMs } = input;
@@ -192,7 +192,7 @@ function keepApart(
   path: string,
   name: string,
   isPrivate: boolean,
-): RenamedCopy {
+): RenamedLocalFile {
   const free = freeName(path, name, (other) => isFree(replica, dir, other));
   const kept = isPrivate ? joinPath(free, baseName(path)) : free;
   if (isPrivate) {

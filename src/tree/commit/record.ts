@@ -25,7 +25,7 @@ import {
 } from '../write/conflictingDeletes.js';
 import { recordedOrCurrentBase, inferEditedBase } from '../text/editedBase.js';
 import { fieldOps, makeFieldOp, registerWriteOp } from '../fields/fieldOps.js';
-import { bodyHash, isUpToDate } from '../write/upToDate.js';
+import { fileHashOfBodyValue, isUpToDate } from '../write/upToDate.js';
 import { filesWithInvalidFields, whyFrontMatterInvalid } from '../text/invalid.js';
 import { readReplacedVersions, type ReplacedVersionsByNode } from '../text/staleSave.js';
 import { fullyTrackedFolderEntries } from '../scan/listedFolders.js';
@@ -381,7 +381,7 @@ function writeText(
 function textOfWhole({ view }: Replica, known: TreeEntry): string | null {
   const content = view.content(known.node);
   if (content.kind !== 'bytes') return null;
-  if (bodyHash(view.attribute(known.node, ATTRIBUTE.body)) !== known.hash) return null;
+  if (fileHashOfBodyValue(view.attribute(known.node, ATTRIBUTE.body)) !== known.hash) return null;
   const decoded = decodeText(content.bytes);
   return decoded.ok ? decoded.text : null;
 }
@@ -439,7 +439,7 @@ function setBody(
 ): void {
   const { replica, draft } = recording;
   const { entries } = fieldState(replica.view.record(node).fields, BODY_FIELD_PATH, register);
-  const seen = entries.find((entry) => bodyHash(entry.value) === from?.hash);
+  const seen = entries.find((entry) => fileHashOfBodyValue(entry.value) === from?.hash);
   if (seen !== undefined || from === null || from.base !== null) {
     draft.add(registerWriteOp(replica, node, BODY_FIELD_PATH, value, seen?.value));
   } else draft.add(makeFieldOp(replica, node, BODY_FIELD_PATH, register, { replaces: [], value }));

@@ -17,7 +17,7 @@ import { decodeText, encodeText } from '../../core/text/textForm.js';
 import type { FieldOrUnset } from '../fields/field.js';
 import { baseName } from '../paths/names.js';
 import { IGNORE_FILES } from '../scan/scan.js';
-import { bodyHash } from '../write/upToDate.js';
+import { fileHashOfBodyValue } from '../write/upToDate.js';
 import { whyFieldsInvalid } from '../text/invalid.js';
 import type { WritePlanInput } from '../write/plan.js';
 import {
@@ -74,7 +74,7 @@ function wasBody({ view }: Replica, node: string, bytes: Uint8Array): boolean {
   const hash = fileHash(bytes);
   for (const { op, ref } of view.latestOps(node)) {
     const isBody = op.op === 'field' && op.path.length === 1 && op.path[0] === ATTRIBUTE.body;
-    if (isBody && bodyHash(register.decode(op.arg, ref.log).value) === hash) return true;
+    if (isBody && fileHashOfBodyValue(register.decode(op.arg, ref.log).value) === hash) return true;
   }
   return false;
 }

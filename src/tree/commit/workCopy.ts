@@ -17,11 +17,11 @@ import { decodeText, decodeSettingsFile } from '../../core/text/textForm.js';
 import { SCHEMA_PATH } from '../fields/committedSchema.js';
 import {
   filesWithInvalidFields,
-  schemaErrorsOf,
+  catchInvalidSchema,
   filesToValidate,
-  type InvalidFile,
+  type FileWithInvalidFields,
 } from '../text/invalid.js';
-import { uncommittedChangesOf, type TreeStatus } from '../scan/uncommitted.js';
+import { uncommittedChangesOf, type WorkDirStatus } from '../scan/uncommitted.js';
 import { hadSeenCurrentVersion } from '../write/conflictingDeletes.js';
 import {
   materialise,
@@ -84,7 +84,7 @@ export interface CommitOutcome {
    */
   readonly late?: readonly string[];
   /** Committed files whose fields can't be read or aren't allowed. */
-  readonly invalid?: readonly InvalidFile[];
+  readonly invalid?: readonly FileWithInvalidFields[];
   /** The number of earlier commits that were made again because the clock had been ahead. */
   readonly remade?: number;
   readonly materialised: MaterialiseResult | null;
@@ -196,7 +196,10 @@ export class WorkCopy {
   }
 
   /** Lists the differences from the last commit. Takes no lock, writes nothing. */
-  async status(under?: readonly string[], progress?: (files: number) => void): Promise<TreeStatus> {
+  async status(
+    under?: readonly string[],
+    progress?: (files: number) => void,
+  ): Promise<WorkDirStatus> {
     const state = await this.treeState();
     const found = this.scan(state, under, progress);
     const moves = this.moves(found);
@@ -220,8 +223,8 @@ export class WorkCopy {
     state: TreeState,
     { added, modified, vanished }: ScanResult,
     under?: readonly string[],
-  ): readonly InvalidFile[] {
-    const broken = schemaErrorsOf(SCHEMA_PATH, () => this.schema());
+  ): readonly FileWithInvalidFields[] {
+    const broken = catchInvalidSchema(SCHEMA_PATH, () => this.schema());
     const schema = this.schemaOrNone();
     const edited = [...added, ...modified].filter(({ type }) => type === 'file');
     const changed = new Set([...edited, ...vanished].map(({ path }) => path));

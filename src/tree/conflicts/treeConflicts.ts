@@ -69,9 +69,9 @@ export function losingMoves(replica: Replica, node: NodeId): readonly Placement[
 }
 
 /**
- * A losing move with the stamp of its original op. If a user moves a file that others have moved
- * meanwhile, the user's commit first repeats their move (`conflictingDeletes.ts`). The conflict should name
- * the original author.
+ * If this losing move only repeats somebody else's, returns it with the original's stamp, so that
+ * the conflict names that author. A commit repeats a move when its user moves a file that others
+ * have moved meanwhile (`conflictingDeletes.ts`).
  */
 function firstMoveTo(
   replica: Replica,

@@ -41,7 +41,7 @@ export interface AdoptionOutcome extends CommitOutcome {
   readonly left: readonly { readonly change: RevokedChange; readonly why: string }[];
 }
 
-export interface AdoptionState {
+export interface AdoptionContext {
   readonly replica: Replica;
   /**
    * The current view, but folded with the originals of earlier adoptions in place of the commits
@@ -75,7 +75,7 @@ export async function adoptRevokedChanges(
     if (adopted.length === 0 && first !== undefined) throw first.error;
     const own = adopted.flatMap(commitsOfRevokedChange);
     const names = new Set(own.map(commitKey));
-    const adopting: AdoptionState = {
+    const adopting: AdoptionContext = {
       replica,
       before,
       after: stateWithVerdicts(replica, [...earlier, ...own], quarantine.standIns),
@@ -156,7 +156,7 @@ function whyNotAdoptable(
   return null;
 }
 
-function fill(draft: Draft, adopting: AdoptionState, adopted: readonly RevokedChange[]): void {
+function fill(draft: Draft, adopting: AdoptionContext, adopted: readonly RevokedChange[]): void {
   const changes = nodeOpsInCommits(adopting.replica, adopted.flatMap(commitsOfRevokedChange));
   // Parents come first. Otherwise a folder could be moved into one that is still inside it.
   const { view } = adopting.after;
@@ -174,7 +174,7 @@ function fill(draft: Draft, adopting: AdoptionState, adopted: readonly RevokedCh
 }
 
 /** `changes`: the operations on this worknode, in order. */
-function opsFor(adopting: AdoptionState, node: NodeId, changes: readonly Op[]): readonly Op[] {
+function opsFor(adopting: AdoptionContext, node: NodeId, changes: readonly Op[]): readonly Op[] {
   const { replica } = adopting;
   const [was, is] = [adopting.before, adopting.after].map(({ view }) => view.record(node));
   const now = replica.view.record(node);
@@ -194,14 +194,14 @@ function opsFor(adopting: AdoptionState, node: NodeId, changes: readonly Op[]): 
   ];
 }
 
-function fieldOps(adopting: AdoptionState, node: NodeId, changes: readonly Op[]): readonly Op[] {
+function fieldOps(adopting: AdoptionContext, node: NodeId, changes: readonly Op[]): readonly Op[] {
   const written = changes.filter((op) => op.op === 'field');
   return [...groupBy(written, ({ path }) => pathKey(path)).values()].flatMap((ops) =>
     adoptFieldOps(adopting, node, ops[0]!.path, ops),
   );
 }
 
-function placeOps(adopting: AdoptionState, node: NodeId, changes: readonly Op[]): readonly Op[] {
+function placeOps(adopting: AdoptionContext, node: NodeId, changes: readonly Op[]): readonly Op[] {
   const to = changes.findLast((op) => op.op === 'place');
   const { placed: is } = adopting.after.view.record(node);
   const { placed: now } = adopting.replica.view.record(node);
@@ -217,7 +217,7 @@ function isSamePlace(a: Place | null, b: Place): boolean {
   return a?.parent === b.parent && a.name === b.name;
 }
 
-function textChange(adopting: AdoptionState, node: NodeId): readonly Op[] {
+function textChange(adopting: AdoptionContext, node: NodeId): readonly Op[] {
   const { replica, before, after } = adopting;
   const heads = replica.view.record(node).document?.heads ?? [];
   const done = lastTyped(adopting, node);
@@ -231,7 +231,7 @@ function textChange(adopting: AdoptionState, node: NodeId): readonly Op[] {
 }
 
 /** For each log, the last text op that is adopted, or whose author saw adopted text. */
-function lastTyped({ replica, after, isOwn }: AdoptionState, node: NodeId): readonly TextOpId[] {
+function lastTyped({ replica, after, isOwn }: AdoptionContext, node: NodeId): readonly TextOpId[] {
   const { document } = after.view.record(node);
   const [first, last] = [new Map<LogId, TextOpId>(), new Map<LogId, TextOpId>()];
   for (const op of document === null ? [] : after.fold.documents.ops(node, document)) {

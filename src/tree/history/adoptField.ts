@@ -13,7 +13,7 @@ import { set } from '../../crdt/set.js';
 import { sameValue } from '../../crdt/value.js';
 import { commitOfStamp } from '../../repo/history/frontier.js';
 import type { Replica } from '../../repo/replica.js';
-import type { AdoptionState } from './adopt.js';
+import type { AdoptionContext } from './adopt.js';
 import {
   fieldChangeOps,
   makeFieldOp,
@@ -27,7 +27,7 @@ type FieldOp = Extract<Op, { op: 'field' }>;
 
 /** `changes`: the adopted writes to this field, in order. */
 export function adoptFieldOps(
-  adopting: AdoptionState,
+  adopting: AdoptionContext,
   node: NodeId,
   path: FieldPath,
   changes: readonly FieldOp[],
@@ -44,7 +44,7 @@ export function adoptFieldOps(
 }
 
 /** Reports a malformed write, which no honest program makes, and goes on with the other changes. */
-function attempt(adopting: AdoptionState, written: FieldOp, type: AnyFieldType): readonly Op[] {
+function attempt(adopting: AdoptionContext, written: FieldOp, type: AnyFieldType): readonly Op[] {
   try {
     return stepOf(adopting, written, type);
   } catch (error) {
@@ -54,7 +54,7 @@ function attempt(adopting: AdoptionState, written: FieldOp, type: AnyFieldType):
   }
 }
 
-function stepOf(adopting: AdoptionState, written: FieldOp, type: AnyFieldType): readonly Op[] {
+function stepOf(adopting: AdoptionContext, written: FieldOp, type: AnyFieldType): readonly Op[] {
   if (type.number === register.number) return writeOps(adopting, written);
   const { replica, before, after } = adopting;
   const { node, path } = written;
@@ -70,7 +70,7 @@ function stepOf(adopting: AdoptionState, written: FieldOp, type: AnyFieldType): 
     : [makeFieldOp(replica, node, path, counter, counterIncrementArg(Number(delta)))];
 }
 
-function writeOps(adopting: AdoptionState, { node, path, arg }: FieldOp): readonly Op[] {
+function writeOps(adopting: AdoptionContext, { node, path, arg }: FieldOp): readonly Op[] {
   const { replica, after, isOwn } = adopting;
   const { entries } = fieldState(after.view.record(node).fields, path, register);
   const [shown] = entries;

@@ -1,5 +1,5 @@
 /** Uncommitted changes as `wn status` lists them. A move is one change. */
-import type { InvalidFile } from '../text/invalid.js';
+import type { FileWithInvalidFields } from '../text/invalid.js';
 import type { DetectedMoves } from './moves.js';
 import type { ScanResult, SkippedIgnorePatterns } from './scan.js';
 import type { SkippedPath } from '../paths/names.js';
@@ -10,7 +10,7 @@ export interface UncommittedChange {
   readonly from?: string;
 }
 
-export interface TreeStatus {
+export interface WorkDirStatus {
   readonly changes: readonly UncommittedChange[];
   readonly refused: readonly SkippedPath[];
   /** Changes that no right of this device allows, each with a way to resolve it. */
@@ -18,7 +18,7 @@ export interface TreeStatus {
   /** New paths that could be moves of several vanished ones. They count as new. */
   readonly ambiguous: readonly string[];
   /** Files whose fields can't be read or aren't allowed, and a broken `wn.yaml`. */
-  readonly invalid: readonly InvalidFile[];
+  readonly invalid: readonly FileWithInvalidFields[];
   /** By folder, ignore patterns that are skipped because they are too many or too slow. */
   readonly skippedPatterns: readonly SkippedIgnorePatterns[];
   /** The number of new files that a commit takes. */

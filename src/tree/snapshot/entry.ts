@@ -16,7 +16,7 @@ import {
   BASE_LENGTH_OFFSET,
   PACKED_HEADER_BYTES,
   PACKED_FLAG_BITS,
-  packedEnd,
+  packedEntryEnd,
   packedPath,
   packedType,
   PATH_LENGTH_OFFSET,
@@ -109,7 +109,7 @@ const NO_HASH = '00'.repeat(32);
 
 /** Null for bytes that are no entry. */
 export function unpackEntry(bytes: Buffer, at: number): TreeEntry | null {
-  const next = packedEnd(bytes, at);
+  const next = packedEntryEnd(bytes, at);
   if (next === null) return null;
   const flags = bytes.readUInt8(at);
   const baseLength = bytes.readUInt32LE(at + BASE_LENGTH_OFFSET);

@@ -10,7 +10,7 @@ import type { NodeId } from '../../core/model/ids.js';
 import type { NodeType } from '../../core/model/op.js';
 import {
   matchesPackedStat,
-  packedEnd,
+  packedEntryEnd,
   packedPath,
   packedPathEnd,
   packedPathStart,
@@ -68,7 +68,7 @@ export class PackedEntries {
     let inOrder = true;
     let at = from;
     for (let number = 0; number < count; number++) {
-      const end = packedEnd(bytes, at);
+      const end = packedEntryEnd(bytes, at);
       if (end === null || end > to) return null;
       offsets[number] = at;
       if (hasPackedInvalidFlag(bytes, at)) invalid.push(packedPath(bytes, at));
@@ -189,7 +189,7 @@ export class PackedEntries {
   /** The entry's bytes in the snapshot. */
   packed(number: number): Buffer {
     const at = this.offset(number);
-    return this.bytes.subarray(at, packedEnd(this.bytes, at) ?? at);
+    return this.bytes.subarray(at, packedEntryEnd(this.bytes, at) ?? at);
   }
 
   /** Copies the entries into memory that threads can share. */

@@ -21,7 +21,7 @@ import type { Schema } from '../fields/schema.js';
 import type { TreeState } from '../snapshot/state.js';
 import { valueForMessage } from '../fields/yamlText.js';
 
-export interface InvalidFile {
+export interface FileWithInvalidFields {
   readonly path: string;
   readonly code: 'invalid-fields' | 'invalid-schema';
   readonly why: string;
@@ -32,8 +32,8 @@ export function filesWithInvalidFields(
   dir: WorkDir,
   paths: Iterable<string>,
   schema: Schema,
-): readonly InvalidFile[] {
-  const found: InvalidFile[] = [];
+): readonly FileWithInvalidFields[] {
+  const found: FileWithInvalidFields[] = [];
   for (const path of paths) {
     const bytes = supportsFields(path) ? dir.read(path) : null;
     const why = bytes === null ? null : whyFieldsInvalid(path, bytes, schema);
@@ -123,7 +123,10 @@ function whyUnread(
 }
 
 /** Calls `read` and reports the `invalid` that it throws for an unreadable schema. */
-export function schemaErrorsOf(path: string, read: () => unknown): readonly InvalidFile[] {
+export function catchInvalidSchema(
+  path: string,
+  read: () => unknown,
+): readonly FileWithInvalidFields[] {
   try {
     read();
     return [];

@@ -30,7 +30,7 @@ export interface TextWithFrontMatter {
  * The inputs of `documentOf`: a document, the file that wn rendered from it (`projection`,
  * `written`), and that file as the user saved it.
  */
-export interface SavedFileEdit {
+export interface RenderedAndSavedFile {
   readonly docText: string;
   readonly projection: RenderedDocument;
   readonly written: TextWithFrontMatter;
@@ -40,7 +40,7 @@ export interface SavedFileEdit {
 }
 
 /** The document that renders as the saved file, with as few changes as possible. */
-export function documentOfSavedFile(save: SavedFileEdit): string {
+export function documentOfSavedFile(save: RenderedAndSavedFile): string {
   const { docText, written, saved, shown } = save;
   const matter = parseFrontMatterFields(docText);
   if (!matter.ok) return saved.text;
@@ -62,7 +62,7 @@ function frontOf({ text, block }: TextWithFrontMatter): string {
 }
 
 /** The saved front matter as text of the document, still without lines that don't show. */
-function withoutOverlay(save: SavedFileEdit, doc: TextWithFrontMatter): string {
+function withoutOverlay(save: RenderedAndSavedFile, doc: TextWithFrontMatter): string {
   const edits = [...ownSpellings(save, doc), ...appendedLines(save, doc)];
   return applyEdits(
     frontOf(save.saved),
@@ -72,7 +72,7 @@ function withoutOverlay(save: SavedFileEdit, doc: TextWithFrontMatter): string {
 
 /** Keeps the document's own spelling if rendering the field over it gives the saved text. */
 function ownSpellings(
-  { projection, saved, shown }: SavedFileEdit,
+  { projection, saved, shown }: RenderedAndSavedFile,
   doc: TextWithFrontMatter,
 ): readonly RangeEdit[] {
   const own = new Map(doc.entries.map((entry) => [entry.key, entry]));
@@ -88,7 +88,7 @@ function ownSpellings(
 
 /** Removes lines at the end that rendering would append again in the same order. */
 function appendedLines(
-  { projection, saved, shown }: SavedFileEdit,
+  { projection, saved, shown }: RenderedAndSavedFile,
   doc: TextWithFrontMatter,
 ): readonly RangeEdit[] {
   const own = new Set(doc.entries.map((entry) => entry.key));
@@ -124,7 +124,7 @@ function shownBefore(
  * line stays if the lines around it are unchanged, and goes if they were edited.
  */
 function withHiddenLines(
-  { projection }: SavedFileEdit,
+  { projection }: RenderedAndSavedFile,
   doc: TextWithFrontMatter,
   front: string,
 ): string {

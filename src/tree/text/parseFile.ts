@@ -22,7 +22,7 @@ import type { Schema } from '../fields/schema.js';
 import { renderFieldsIntoText, supportsFields, type RenderedDocument } from './renderFields.js';
 import { documentOfSavedFile } from './parseFields.js';
 
-export interface ParsedSavedFile {
+export interface SavedFileEdit {
   /** The new document. */
   readonly docText: string;
   readonly fields: FieldEdits;
@@ -44,7 +44,7 @@ export function parseSavedFile(
   docText: string,
   newText: string,
   schema: Pick<Schema, 'crdtOf'>,
-): ParsedSavedFile {
+): SavedFileEdit {
   const { text, fields: known } = projection;
   const nothing: FieldEdits = { set: new Map(), unset: new Set() };
   if (newText === text) return { docText, fields: nothing, shown: known };

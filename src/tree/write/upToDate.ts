@@ -19,11 +19,11 @@ export function isUpToDate(replica: Replica, known: TreeEntry): boolean {
   if (known.type === 'folder') return true;
   const { view } = replica;
   const body = view.attribute(known.node, ATTRIBUTE.body);
-  if (known.type === 'symlink') return bodyHash(body) === known.hash;
+  if (known.type === 'symlink') return fileHashOfBodyValue(body) === known.hash;
   const executable = view.attribute(known.node, ATTRIBUTE.executable) === true;
   if (known.stamp === null || known.stamp.executable !== executable) return false;
   const isText = view.attribute(known.node, ATTRIBUTE.format) !== 'whole' || body === undefined;
-  if (!isText) return known.base === null && bodyHash(body) === known.hash;
+  if (!isText) return known.base === null && fileHashOfBodyValue(body) === known.hash;
   if (known.base === null) return false;
   const base = unpackBase(known.base);
   if (!sameBase(base, replica, known.node)) return false;
@@ -77,7 +77,7 @@ function sameBase(base: BaseVersion, replica: Replica, node: NodeId): boolean {
 }
 
 /** Tagged hash of the file that a body register's value stands for. */
-export function bodyHash(value: Value | undefined): string | null {
+export function fileHashOfBodyValue(value: Value | undefined): string | null {
   if (value instanceof Uint8Array) return fileHash(value);
   if (typeof value === 'string') return fileHash(utf8(value));
   return value === undefined ? null : (decodeBlobRef(value)?.hash ?? null);

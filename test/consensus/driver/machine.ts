@@ -5,7 +5,7 @@
  */
 import { WnError } from '../../../src/core/errors.js';
 import { RAFT_INFLIGHT_MSGS_MAX, RAFT_MSG_BYTES_MAX } from '../../../src/consensus/limits.js';
-import { STRONG_REPLAY_ON_OPEN_MAX } from '../../../src/consensus/limits.js';
+import { COMMAND_CHECKPOINT_ENTRIES_MIN } from '../../../src/consensus/limits.js';
 import type { Clock, Storage } from '../../../src/core/ports.js';
 import { RunningMember } from '../../../src/consensus/driver/member.js';
 import type { MemberOptions } from '../../../src/consensus/driver/options.js';
@@ -98,7 +98,7 @@ export class Machine {
     try {
       const ledger = await Ledger.open({ storage: port, genesis: GENESIS, writer: true });
       // Every earlier command with the ledger open would have done this, too.
-      if (ledger.unsaved > STRONG_REPLAY_ON_OPEN_MAX) await ledger.checkpoint();
+      if (ledger.unsaved > COMMAND_CHECKPOINT_ENTRIES_MIN) await ledger.checkpoint();
       const member = await RunningMember.start(this.options(ledger, port));
       around.mutant.member?.(member);
       around.started(this, member);

@@ -13,7 +13,7 @@ import {
   LanSearchCollector,
   searchLan,
   type LanSearchResult,
-  type LanQuery,
+  type LanSearchOptions,
 } from '../../../src/sync/lan/browse.js';
 import { SimClock } from '../../sim/clock.js';
 import { SimLan } from '../../sim/lan.js';
@@ -49,7 +49,7 @@ describe('a look around', () => {
 
   /** Runs a search. Returns its result and duration. */
   async function look(
-    looking: Partial<LanQuery> = {},
+    looking: Partial<LanSearchOptions> = {},
     signal?: AbortSignal,
   ): Promise<LanSearchResult & { readonly ms: number }> {
     const all = { key: KEY, members: [desk, lap], wanted: null, waitsFullTime: false, ...looking };

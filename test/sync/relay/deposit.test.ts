@@ -4,7 +4,7 @@ import { Readable } from 'node:stream';
 import { hash } from '../../../src/core/model/crypto.js';
 import { WnError } from '../../../src/core/errors.js';
 import { MAILBOX_ITEM_BYTES_MIN, MAILBOX_KEPT_MS } from '../../../src/core/limits.js';
-import { readBundle } from '../../../src/sync/bundle.js';
+import { importBundle } from '../../../src/sync/bundle.js';
 import { MailboxStore, type MailAnswer, type MailRequest } from '../../../src/sync/relay/boxes.js';
 import { importMailDeposits } from '../../../src/sync/relay/collect.js';
 import {
@@ -162,7 +162,7 @@ describe('mail for a device that is away', () => {
     desk.commit();
     assert.equal(await take(), 0);
     assert.equal(fetched, 0, 'what this device writes itself makes it no better');
-    await readBundle(Readable.from([await bundleForMailbox(copy, [])]), desk);
+    await importBundle(Readable.from([await bundleForMailbox(copy, [])]), desk);
     assert.equal(await take(), 1, 'what it builds on has come otherwise');
   });
 

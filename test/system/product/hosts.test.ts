@@ -5,7 +5,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { allowWorkspace } from '../../../src/app/servers/allow.js';
 import { AnchorFolder } from '../../../src/app/servers/anchorFolder.js';
-import { AnchorWorkspaces } from '../../../src/app/servers/anchorWorkspaces.js';
+import { HostedWorkspacePool } from '../../../src/app/servers/anchorWorkspaces.js';
 import { parseId } from '../../../src/core/model/ids.js';
 import { nodeClock } from '../../../src/node/clock.js';
 import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
@@ -41,7 +41,7 @@ describe('a workspace that an anchor hosts', function () {
 
   it('has its renewed right at once, also while somebody is connected', async () => {
     const ws = parseId((await allow('1w')).workspace);
-    const hosts = new AnchorWorkspaces(context, new AnchorFolder(root), assert.ifError);
+    const hosts = new HostedWorkspacePool(context, new AnchorFolder(root), assert.ifError);
     const right = async (): Promise<string> => {
       const hosted = await hosts.acquire(ws);
       assert(hosted !== null);
@@ -100,7 +100,7 @@ describe('a workspace that an anchor hosts', function () {
     const data = join(path, '.wn');
     fs.rmSync(data, { recursive: true });
     fs.symlinkSync(data, data);
-    const hosts = new AnchorWorkspaces(context, new AnchorFolder(root), assert.ifError);
+    const hosts = new HostedWorkspacePool(context, new AnchorFolder(root), assert.ifError);
     assert.deepEqual(hosts.folder.hosted(), [parseId(workspace)]);
     await assert.rejects(hosts.acquire(parseId(workspace)), { code: 'unsafe_mode' });
   });

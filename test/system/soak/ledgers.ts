@@ -5,7 +5,7 @@ import { realWorld } from '../../../src/node/world/world.js';
 import { createDiskPorts } from '../../../src/app/workspace/repository.js';
 import { genesisOf } from '../../../src/consensus/strong/group.js';
 import { Ledger } from '../../../src/consensus/ledger/ledger.js';
-import type { Genesis } from '../../../src/consensus/strong/types.js';
+import type { GenesisSettings } from '../../../src/consensus/strong/types.js';
 import type { WorkspaceId } from '../../../src/core/model/ids.js';
 import { openDiskStorage } from '../../../src/node/disk/storage.js';
 import { Replica } from '../../../src/repo/replica.js';
@@ -14,7 +14,7 @@ import type { Device } from '../../support/device.js';
 export class Ledgers {
   private constructor(
     private readonly workspace: WorkspaceId,
-    private readonly genesis: Genesis,
+    private readonly genesis: GenesisSettings,
   ) {}
 
   /** Reads the workspace's genesis from a device's repository. */

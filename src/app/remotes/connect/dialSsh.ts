@@ -1,7 +1,7 @@
 /** Starts `wn` on another machine by SSH, and connects to it. */
 import { WnError } from '../../../core/errors.js';
 import type { Connection } from '../../../node/net/connection.js';
-import type { RemoteCommand } from '../../../node/ssh/remoteCommand.js';
+import type { RemoteServeCommand } from '../../../node/ssh/remoteCommand.js';
 import type { DialOptions } from '../../../node/net/tcp.js';
 import { SETTINGS } from '../../../repo/config/setting.js';
 import type { Config, Remote } from '../../../repo/config/configFiles.js';
@@ -42,7 +42,7 @@ export async function dialSsh(
 async function dialSsh2(
   context: Context,
   address: SshAddress,
-  remote: RemoteCommand,
+  remote: RemoteServeCommand,
   dialOptions?: DialOptions,
 ): Promise<Connection> {
   const asking = {

@@ -7,7 +7,11 @@ import { showDevice, type DeviceId } from '../../../core/model/ids.js';
 import { LAN_PEERS_MAX } from '../../../core/limits.js';
 import type { Connection } from '../../../node/net/connection.js';
 import type { Replica } from '../../../repo/replica.js';
-import { lanHandshakeKey, lanKeyOf, lanMembersOf } from '../../../sync/lan/announcement.js';
+import {
+  lanHandshakeKey,
+  lanKeyOf,
+  otherWritersWithRights,
+} from '../../../sync/lan/announcement.js';
 import { searchLan, type LanSearchResult, type LanEndpoint } from '../../../sync/lan/browse.js';
 import { deviceNameOrShortKey } from '../../results/authorship.js';
 import type { Context } from '../../workspace/context.js';
@@ -80,7 +84,7 @@ export class LanDiscovery {
         hint: 'members recognise each other by shared history; first fetch from one by its address',
       });
     }
-    const looking = { key, members: lanMembersOf(replica), wanted, waitsFullTime };
+    const looking = { key, members: otherWritersWithRights(replica), wanted, waitsFullTime };
     const { signal } = context.interruption;
     const found = await searchLan(await context.network.lan(), context.clock, looking, signal);
     for (const { device, endpoints } of found.neighbours) this.endpoints.set(device, endpoints);

@@ -1,6 +1,6 @@
 /** Builds the `ssh` command for a remote, and the command to run there. */
 import { CONNECT_MS } from '../../../core/limits.js';
-import type { RemoteCommand } from '../../../node/ssh/remoteCommand.js';
+import type { RemoteServeCommand } from '../../../node/ssh/remoteCommand.js';
 import { sshConfigMaySet } from '../../../node/ssh/sshSharing.js';
 import type { SystemSshSettings } from '../../../node/ssh/systemSsh.js';
 import type { DialOptions } from '../../../node/net/tcp.js';
@@ -25,7 +25,7 @@ export function sshAndRemoteCommands(
   { servePath = 'wn' }: Pick<Remote, 'servePath'>,
   { path }: SshAddress,
   dialOptions?: DialOptions,
-): { readonly command: SystemSshSettings; readonly remote: RemoteCommand } {
+): { readonly command: SystemSshSettings; readonly remote: RemoteServeCommand } {
   const command = sshCommand(context, config, dialOptions);
   return { command, remote: { words: splitWords(servePath), path } };
 }

@@ -45,7 +45,7 @@ interface Memory {
 
 export type StepOutcome = Pick<RecordedStep, 'timeMs' | 'result' | 'error'>;
 
-export interface StepHandler {
+export interface BlockingStepClient {
   /** Asks for a step, and blocks until its outcome is here. */
   readonly ask: (call: string, args: readonly unknown[]) => StepOutcome;
   /** Prints text by a `log` step, without blocking. */
@@ -61,7 +61,7 @@ export interface ModuleExit {
 /** Throws if the module isn't a program, or if it crashed. */
 export async function runModule(
   start: Omit<ExecutionInput, 'records'>,
-  steps: StepHandler,
+  steps: BlockingStepClient,
 ): Promise<ModuleExit> {
   const { entry, files, input } = start.program;
   const bytes = withMemoryLimit(files[entry] ?? new Uint8Array(), MODULE_MEMORY_PAGES_MAX);
@@ -119,7 +119,7 @@ class Host {
 
   constructor(
     private readonly start: Pick<ExecutionInput, 'seed' | 'startMs'>,
-    private readonly steps: StepHandler,
+    private readonly steps: BlockingStepClient,
   ) {
     this.timeNs = toNs(start.startMs);
   }
