@@ -297,7 +297,7 @@ export const BOARD_BODY_BYTES_MAX = 4 * MIB;
 /** How long the URL that `wn board` prints can be used to sign in a browser. */
 export const BOARD_SIGN_IN_LINK_MS = 10 * 60_000;
 /** An anchor's defaults; its configuration can change them. */
-export const ANCHOR_CONNECTIONS_MAX = 1_024;
+export const ANCHOR_CONNECTIONS_DEFAULT = 1_024;
 export const ANCHOR_PER_ADDRESS_MAX = 64;
 export const ANCHOR_UNPROVEN_MAX = 64;
 /** Limits for each device: the rate, and the burst allowed after a silence. */
@@ -365,7 +365,7 @@ export const LAN_EXTRA_PEERS_COUNTED_MAX = 1_024;
 export const LAN_SEARCH_MS_MAX = 5_000;
 export const LAN_QUIET_MS = 1_300;
 /** Announcements of any workspace that one search examines. */
-export const LAN_SIGHTINGS_MAX = 10_000;
+export const LAN_ANNOUNCEMENTS_PER_SEARCH_MAX = 10_000;
 /** Records in one packet that are read. */
 export const MDNS_RECORDS_MAX = 256;
 

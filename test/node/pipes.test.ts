@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { Duplex } from 'node:stream';
-import { RelayPipes } from '../../src/node/relay/pipes.js';
+import { PipeCopier } from '../../src/node/relay/pipes.js';
 
 const KIB = 1024;
 const LONG_MS = 3_600_000;
@@ -49,7 +49,7 @@ describe('pipes of a relay', () => {
     for (const end of open.splice(0)) end.destroy();
   });
 
-  function joined(pipes: RelayPipes): readonly [SlowEnd, SlowEnd] {
+  function joined(pipes: PipeCopier): readonly [SlowEnd, SlowEnd] {
     const ends = [new SlowEnd(), new SlowEnd()] as const;
     open.push(...ends);
     pipes.join(...ends);
@@ -57,7 +57,7 @@ describe('pipes of a relay', () => {
   }
 
   it('hold no more of a direction than their bound, and go on when there is room', async () => {
-    const pipes = new RelayPipes({ perDirection: 64 * KIB, all: 1024 * KIB, idleMs: LONG_MS });
+    const pipes = new PipeCopier({ perDirection: 64 * KIB, all: 1024 * KIB, idleMs: LONG_MS });
     const [from, to] = joined(pipes);
     await say(from, 256 * KIB);
     assert.equal(pipes.bufferedBytes, 64 * KIB);
@@ -68,7 +68,7 @@ describe('pipes of a relay', () => {
   });
 
   it('hold no more together than their bound for all, whoever is slow', async () => {
-    const pipes = new RelayPipes({ perDirection: 64 * KIB, all: 100 * KIB, idleMs: LONG_MS });
+    const pipes = new PipeCopier({ perDirection: 64 * KIB, all: 100 * KIB, idleMs: LONG_MS });
     const [[a, b], [c, d]] = [joined(pipes), joined(pipes)];
     await say(a, 256 * KIB);
     await say(c, 256 * KIB);
@@ -79,7 +79,7 @@ describe('pipes of a relay', () => {
   });
 
   it('give back what one that is cut off held', async () => {
-    const pipes = new RelayPipes({ perDirection: 64 * KIB, all: 64 * KIB, idleMs: LONG_MS });
+    const pipes = new PipeCopier({ perDirection: 64 * KIB, all: 64 * KIB, idleMs: LONG_MS });
     const [[a, b], [c, d]] = [joined(pipes), joined(pipes)];
     await say(a, 256 * KIB);
     await say(c, 64 * KIB);
@@ -95,7 +95,7 @@ describe('pipes of a relay', () => {
   });
 
   it('are cut when neither end says anything for too long', async () => {
-    const pipes = new RelayPipes({ perDirection: KIB, all: KIB, idleMs: 1 });
+    const pipes = new PipeCopier({ perDirection: KIB, all: KIB, idleMs: 1 });
     const [a, b] = joined(pipes);
     await Promise.all([once(a, 'close'), once(b, 'close')]);
   });

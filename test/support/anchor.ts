@@ -74,6 +74,11 @@ export class AnchorProcess {
     return event === undefined ? all : all.filter((line) => line.event === event);
   }
 
+  /** Waits for a line of this event, since the log arrives later than a caller's answer may. */
+  logged(event: string): Promise<LogLine> {
+    return eventually(`the anchor logs ${event}`, () => this.log(event).at(-1));
+  }
+
   /** Everything that the anchor has written to standard error. */
   get text(): string {
     return Buffer.concat(this.written).toString();

@@ -22,7 +22,7 @@ const BOUNDS: PipeLimits = {
   idleMs: RELAY_IDLE_MS,
 };
 
-export class RelayPipes {
+export class PipeCopier {
   private readonly piped = new WeakSet<Duplex>();
   private readonly held = new Map<Duplex, number>();
   /** Sources that wait for room. */

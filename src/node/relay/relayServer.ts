@@ -17,7 +17,7 @@ import type {
 } from '../../sync/relay/connection.js';
 import { listenAt } from '../net/listen.js';
 import { nodeClock } from '../clock.js';
-import { RelayPipes } from './pipes.js';
+import { PipeCopier } from './pipes.js';
 import type { HostPort, Listener } from '../net/tcp.js';
 import { tlsExporterSecret } from '../net/tls.js';
 import { WebSocketAcceptor } from './webSocket.js';
@@ -43,7 +43,7 @@ const UNREAD_BYTES_MAX = 2 * MAILBOX_ITEM_BYTES_MAX;
  */
 export async function startRelay({ place, hub, mail, log, tls }: RelayOptions): Promise<Listener> {
   const open = new Map<ConnectionId, Duplex>();
-  const pipes = new RelayPipes();
+  const pipes = new PipeCopier();
   let last: ConnectionId = 0;
   let emptied = (): void => undefined;
 

@@ -7,7 +7,7 @@ import {
   LAN_EXTRA_PEERS_COUNTED_MAX,
   LAN_SEARCH_MS_MAX,
   LAN_QUIET_MS,
-  LAN_SIGHTINGS_MAX,
+  LAN_ANNOUNCEMENTS_PER_SEARCH_MAX,
   LAN_PEERS_MAX,
 } from '../../core/limits.js';
 import type { Clock, LocalNetwork, ReceivedAnnouncement } from '../../core/ports.js';
@@ -98,7 +98,7 @@ export class LanSearchCollector {
   /** Handles an announcement. Returns true for a new member or a new address. */
   handleSighting(sighting: ReceivedAnnouncement): boolean {
     const name = `${sighting.host} ${sighting.port} ${sighting.instance}`;
-    if (this.known.has(name) || this.sightings >= LAN_SIGHTINGS_MAX) return false;
+    if (this.known.has(name) || this.sightings >= LAN_ANNOUNCEMENTS_PER_SEARCH_MAX) return false;
     this.sightings += 1;
     const { key, members, wanted } = this.query;
     const recognised = identifyAnnouncer(key, members, sighting);
@@ -131,7 +131,7 @@ export class LanSearchCollector {
       used: this.known.size,
       left: this.beyond.size,
       unknown: this.unknown.size,
-      flooded: this.sightings >= LAN_SIGHTINGS_MAX,
+      flooded: this.sightings >= LAN_ANNOUNCEMENTS_PER_SEARCH_MAX,
     };
   }
 }

@@ -4,7 +4,7 @@ import {
   LAN_EXTRA_PEERS_COUNTED_MAX,
   LAN_SEARCH_MS_MAX,
   LAN_QUIET_MS,
-  LAN_SIGHTINGS_MAX,
+  LAN_ANNOUNCEMENTS_PER_SEARCH_MAX,
   LAN_PEERS_MAX,
 } from '../../../src/core/limits.js';
 import type { LocalNetwork, ReceivedAnnouncement } from '../../../src/core/ports.js';
@@ -168,14 +168,14 @@ describe('bounds of a look', () => {
   it('what is repeated counts once, and costs nothing', () => {
     const look = new LanSearchCollector(looking);
     const told = sighting(many[0] ?? '');
-    for (let i = 0; i < 2 * LAN_SIGHTINGS_MAX; i++) look.handleSighting(told);
+    for (let i = 0; i < 2 * LAN_ANNOUNCEMENTS_PER_SEARCH_MAX; i++) look.handleSighting(told);
     assert.deepEqual([look.result.used, look.result.flooded], [1, false]);
   });
 
   it('of a flood only so many are examined, and that is told', () => {
     const look = new LanSearchCollector(looking);
     const flood = { instance: 'f'.repeat(32), tag: 'f'.repeat(32), host: '192.0.2.7' };
-    for (let i = 1; i < LAN_SIGHTINGS_MAX; i++)
+    for (let i = 1; i < LAN_ANNOUNCEMENTS_PER_SEARCH_MAX; i++)
       look.handleSighting({ ...flood, port: (i % 65_535) + 1 });
     assert.equal(look.result.flooded, false);
     look.handleSighting({ ...flood, port: 1 });

@@ -62,7 +62,7 @@ describe('wn anchor', function () {
     const stranger = new InProcessDevice(folder, 'stranger', folder);
     const text = await stranger.refuses(['clone', address, join(folder, 'no')], 12, 'denied');
     assert.match(text, NOT_ADMITTED);
-    assert.equal(anchor.log('refused').at(-1)?.['reason'], 'denied');
+    assert.equal((await anchor.logged('refused'))['reason'], 'denied');
     await desk.json(['sync']);
     await stranger.refuses(['clone', address, join(folder, 'no')], 12, 'denied');
     const ticket = join(folder, 'ticket');

@@ -30,8 +30,8 @@ describe('an anchor that is looked after', function () {
   });
 
   it('says that nobody else can call every address, and nobody takes that for one', async () => {
-    const [ready] = anchor.log('ready');
-    assert.match(String(ready?.['next']), /address.*anchor\.json/);
+    const ready = await anchor.logged('ready');
+    assert.match(String(ready['next']), /address.*anchor\.json/);
     assert.match(anchor.address, /@\[::\]:/);
     const address = `${anchor.address}/${workspace}`;
     const asked = [
@@ -88,10 +88,6 @@ describe('an anchor that is looked after', function () {
     fs.rmSync(data, { recursive: true });
     fs.symlinkSync(data, data);
     await desk.refuses(['sync'], 15, 'unreachable');
-    const [failed] = await eventually('the fault', () => {
-      const lines = anchor.log('failed');
-      return lines.length > 0 && lines;
-    });
-    assert.equal(failed?.['workspace'], workspace);
+    assert.equal((await anchor.logged('failed'))['workspace'], workspace);
   });
 });

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
-import { eventually } from '../../support/anchor.js';
 import { AnchorGroup } from '../support/anchorgroup.js';
 import { PRODUCT_TEST_MS } from '../../support/device.js';
 
@@ -51,11 +50,8 @@ describe('changes of the anchors that vote', function () {
     const copy = join(group.folder, 'copy');
     cpSync(last.root, copy, { recursive: true });
     const again = await group.start(copy, { listen: `127.0.0.1:${last.port}` });
-    const [told] = await eventually('that it can’t vote', () => {
-      const lines = again.log('cannot_vote');
-      return lines.length > 0 && lines;
-    });
-    assert.match(String(told?.['next']), /wn anchors remove did:key:\S+, then wn anchors add/);
+    const told = await again.logged('cannot_vote');
+    assert.match(String(told['next']), /wn anchors remove did:key:\S+, then wn anchors add/);
     const add = ['anchors', 'add', again.address, ...PATIENCE];
     const said = await group.desk.refuses(add, 14, 'conflict');
     const [, device = ''] = /wn anchors remove (did:key:\S+), then wn anchors add/.exec(said) ?? [];

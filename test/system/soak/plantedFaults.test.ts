@@ -40,8 +40,8 @@ const FAULTS: Readonly<Record<string, PlantedFault & { readonly symptom: RegExp 
   },
   'a lost answer that is taken for a refusal': {
     file: 'app/group/askMembers.ts',
-    pattern: /if \(this\.answer !== null\) return this\.answer;/,
-    replacement: '',
+    pattern: `isConclusive = error.code === 'unknown_outcome'`,
+    replacement: 'isConclusive = false',
     symptom: /the strong commit of \S+ was refused, and counts 1 times/,
   },
 };

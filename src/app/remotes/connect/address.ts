@@ -20,7 +20,7 @@ import {
 import type { HostPort } from '../../../node/net/tcp.js';
 import type { StorageAddress } from '../../../node/storage/openFileStorage.js';
 import { repositoryLocationAt } from '../../workspace/location.js';
-import { gitAddress, isGitSshLocation, s3Address } from './storageAddress.js';
+import { parseGitHttpAddress, isGitSshLocation, s3Address } from './storageAddress.js';
 import type { SshLocation } from '../../../node/ssh/systemSsh.js';
 import type { RelayLocation } from '../../../node/relay/relaySocket.js';
 
@@ -97,7 +97,7 @@ export function parseAddress(text: string, cwd: string): Address {
   if (/^wn:\/\//i.test(text)) return wnAddress(text, WN_URL.exec(`wn${text.slice(2)}`));
   if (/^wn\+relay(s|\+wss?)?:\/\//i.test(text)) return relayAddress(text);
   if (/^mdns:/i.test(text)) return lanAddress(text);
-  if (/^https?:\/\//i.test(text)) return { kind: 'storage', storage: gitAddress(text) };
+  if (/^https?:\/\//i.test(text)) return { kind: 'storage', storage: parseGitHttpAddress(text) };
   if (/^s3:\/\//i.test(text)) return { kind: 'storage', storage: s3Address(text) };
   if (/^sftp:\/\//i.test(text)) {
     const place = sshAddress(text, SSH_URL.exec(`ssh${text.slice(4)}`));

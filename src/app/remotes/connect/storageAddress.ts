@@ -6,7 +6,7 @@ import type { SshLocation } from '../../../node/ssh/systemSsh.js';
 import type { Context } from '../../workspace/context.js';
 
 /** A Git host's address for cloning. Throws `usage` for a password, which the copy would store. */
-export function gitAddress(text: string): StorageAddress {
+export function parseGitHttpAddress(text: string): StorageAddress {
   const url = URL.canParse(text) ? new URL(text) : null;
   if (url === null || url.pathname === '/' || url.search !== '' || url.hash !== '') {
     throw new WnError('usage', 'not the address of a Git repository', {
