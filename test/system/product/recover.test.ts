@@ -70,7 +70,10 @@ describe('a group whose majority is lost', function () {
     assert.equal((seen?.['lost'] as unknown[]).length, 1);
     assert.ok((await claim(10)) > token);
     const [back] = group.anchors;
-    assert.match(String((await back?.logged('votes_no_more'))?.['next']), /vote again: wn anchors add/);
+    assert.match(
+      String((await back?.logged('votes_no_more'))?.['next']),
+      /vote again: wn anchors add/,
+    );
     const { result: grown } = await desk.json([
       'anchors',
       'add',
