@@ -1,7 +1,8 @@
 /** Runs jobs. */
 import { Flags, WnCommand, type TextOutput } from '../cli/command.js';
 import { checkExecuteRight } from '../jobs/client/submit.js';
-import { DEFAULT_QUEUE, findJobOrThrow } from '../jobs/client/load.js';
+import { findJobOrThrow } from '../jobs/client/findByName.js';
+import { DEFAULT_QUEUE } from '../jobs/client/load.js';
 import { noJobDueError, Worker as JobWorker, type WorkerEvent } from '../jobs/worker/worker.js';
 import { createSandboxWrapper } from '../jobs/worker/sandbox.js';
 import { showHostPort } from '../app/remotes/connect/address.js';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { closeRepositorySession } from '../../src/app/workspace/context.js';
 import { openLedger } from '../../src/app/workspace/ledger.js';
 import { openCurrentRepository } from '../../src/app/workspace/repository.js';
-import { findJobOrThrow } from '../../src/jobs/client/load.js';
+import { findJobOrThrow } from '../../src/jobs/client/findByName.js';
 import { commandJobSpec, submitJobFile } from '../../src/jobs/client/submit.js';
 import { OfferMaker } from '../../src/jobs/dispatch/makeOffer.js';
 import { OfferChecker } from '../../src/jobs/worker/checkOffer.js';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { claimJob, writeResultAndRelease } from '../../src/jobs/client/transitions.js';
-import { findJobOrThrow } from '../../src/jobs/client/load.js';
+import { findJobOrThrow } from '../../src/jobs/client/findByName.js';
 import {
   stepHistoryStartWrite,
   StepRecorder,

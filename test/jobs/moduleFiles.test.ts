@@ -45,7 +45,9 @@ describe('a job with a compiled module', function () {
     await submit('first', 'append.wasm', 'a.txt', 'mid.txt');
     await submit('second', 'append.wasm', 'mid.txt', 'end.txt', '--after', 'first');
     await submit('sub', '-C', 'sub', '../append.wasm', 'b.txt', 'b.txt');
+    await submit('self', 'append.wasm', 'append.wasm', 'self.bin');
     await work();
+    assert.equal(field('self', 'state'), 'succeeded');
     const copy = fs.readFileSync(join(desk.folder, 'out/copy.raw'));
     assert.ok(copy.equals(Buffer.concat([photo, Buffer.from('!')])));
     assert.equal(await desk.text('job', 'logs', 'photo'), 'wn: committed out/copy.raw\n');
@@ -54,6 +56,27 @@ describe('a job with a compiled module', function () {
     assert.match(await desk.text('job', 'logs', 'fail'), /not kept.*half\.txt/);
     assert.deepEqual([desk.read('end.txt'), desk.read('sub/b.txt')], ['a!!', 'b!']);
     assert.doesNotMatch(await desk.text('status'), /copy\.raw|mid\.txt|end\.txt|b\.txt/);
+  });
+
+  it('gets its files from a script, and writes none if a commit refuses one', async () => {
+    const writeMore = `(drop (call $open_argument (i32.const 3) (i32.const 9)))
+      (drop (call $open_argument (i32.const 4) (i32.const 9)))`;
+    desk.write('three.wasm', await appendingModule(writeMore));
+    await desk.ok('commit');
+    await desk.ok('new', 'owned.md', '--set', 'status=todo', '--strong');
+    const owned = desk.read('owned.md');
+    desk.write(
+      'parent.js',
+      `export default (job) => job.submit(['append.wasm', 'a.txt', 'b.txt'], { after: [] });`,
+    );
+    await submit('three', 'three.wasm', 'a.txt', 'a.txt', 'new.txt', 'owned.md');
+    await submit('parent', 'parent.js');
+    await work();
+    assert.match(field('three', 'reason') ?? '', /owned\.md can’t be kept: only strong commits/);
+    assert.deepEqual(
+      [desk.read('a.txt'), desk.has('new.txt'), desk.read('owned.md'), desk.read('b.txt')],
+      ['a', false, owned, 'a!'],
+    );
   });
 
   it('fails if it computes beyond its time-out, or if its module was deleted', async () => {

@@ -117,9 +117,9 @@ export const INTERFACES: Readonly<Record<string, string>> = {
   'crdt/merge/tables': 'mergeTable readCsv readMarkdownTable',
   'crdt/text': 'buffer checkpoint checkpointJson clashes diamond document merged op',
   'jobs/client':
-    'attachments cancel clearedKeys control details expiredJobs explainWaits load logs ' +
-    'moduleInputs program purgeJobs query recorder replay skippedJobs submit submitterRights ' +
-    'transitions wait',
+    'attachments cancel clearedKeys control details expiredJobs explainWaits findByName load ' +
+    'logs moduleInputs program purgeJobs query recorder replay skippedJobs submit ' +
+    'submitterRights transitions wait',
   'jobs/dispatch': 'anchorJobs jobList makeOffer messageChannel messages openJobs',
   'jobs/engine': 'divergence engine fileContent limits',
   'jobs/engine/module': 'moduleEngine moduleRun wasiHost',

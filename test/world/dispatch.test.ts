@@ -9,6 +9,10 @@ import type { SimMachine, SimWorld } from './world.js';
 const SCRIPTS = {
   'nap.js': `export default async (job) => { job.log('before'); await job.sleep('1m'); job.log('after'); };`,
   'busy.js': `export default (job) => Promise.all([job.run(['sleep', '20']), job.ask('Go?').then((a) => job.log(a))]);`,
+  'due.js': `export default (job) => job.waitFor('opens<0s');`,
+  'tree.js': `export default (job, { depth }) =>
+    depth > 0 ? job.submit('tree.js', { input: { depth: depth - 1 } }) : job.run(['sleep', '600']);`,
+  'late.js': `export default (job) => job.submit(['true'], { after: 'due' });`,
   'step.js': `export default (job) => job.run(['sleep', '10']);`,
   'all.js': `export default async (job) => [
     (await job.waitFor('go/')).length, await job.ask('Go?'), await job.submit(['echo', 'child']).then(() => 1),
@@ -130,6 +134,31 @@ describe('workers of an anchor', function () {
       await ann.ok('sync');
       await ann.ok('job', 'cancel', 'one');
       await world.until(() => count(/one \(1\): cancelled/g) === 1, 500);
+    }));
+
+  it('wake a script at the time in a file, and end the descendants of a stopped one', () =>
+    inWorld(async (world) => {
+      const { ann, count, submit, until } = await fleet(world, 1, 2);
+      await submit('due', 'due.js');
+      await submit('late', 'late.js');
+      await submit('slow', 'tree.js', '--timeout', '3s', '--input', 'depth=1');
+      await until('slow-1-1 (1): cancelled');
+      await until('slow (1): failed');
+      await ann.ok('sync');
+      // Earlier versions cancel a job without its descendants.
+      await ann.ok('set', '--strong', 'jobs/late.md', 'state=cancelled');
+      await until('late-1-1 (0): cancelled');
+      const startedMs = Date.parse((await ann.ok('job', 'show', 'due')).started);
+      await ann.ok(
+        'new',
+        'soon.md',
+        '--set',
+        `opens=${new Date(startedMs + 10_000).toISOString()}`,
+      );
+      await ann.ok('sync');
+      await world.advance(2_000);
+      assert.equal(count(/due \(1\): running/g), 1);
+      await until('due (1): succeeded');
     }));
 
   it('keep their jobs when the leader is killed, and lose them when they are cut off', () =>

@@ -4,7 +4,8 @@ import { claimPath, releaseClaim, renewClaim } from '../../app/claims/claims.js'
 import { claimOn } from '../../app/group/requests/claimsHere.js';
 import type { ConsensusClient } from '../../app/group/client.js';
 import { readOutput } from '../../jobs/client/logs.js';
-import { findJob, findJobOrThrow } from '../../jobs/client/load.js';
+import { findJobOrThrow } from '../../jobs/client/findByName.js';
+import { findJob } from '../../jobs/client/load.js';
 import { listJobs } from '../../jobs/client/control.js';
 import { recordedSteps } from '../../jobs/client/replay.js';
 import type { Repository } from '../../app/workspace/repository.js';

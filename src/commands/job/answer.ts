@@ -6,7 +6,7 @@ export default class JobAnswer extends WnCommand<typeof JobAnswer, AnswerJobResu
   static override readonly summary = 'Answer a job’s question';
   static override readonly purpose = 'tasks';
   static override readonly description =
-    'A script can ask with job.ask, and waits for the answer. The question stands in the job’s ' +
+    'A script can ask with job.ask, and waits for the answer. The question is in the job’s ' +
     'file. You can also write the answer there, into the field answer.\n\n' +
     'yes and no mean true and false to the script. It gets any other answer as text. If the worker ' +
     'is on another machine, the answer leaves with the next wn sync.';

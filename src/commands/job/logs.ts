@@ -8,7 +8,7 @@ import {
   type TextOutput,
 } from '../../cli/command.js';
 import { isOutputIncomplete, afterCommonPrefix, readOutput } from '../../jobs/client/logs.js';
-import { findJobOrThrow } from '../../jobs/client/load.js';
+import { findJobOrThrow } from '../../jobs/client/findByName.js';
 import { waitForOutput, watchJob } from '../../jobs/client/wait.js';
 import { isFinished } from '../../jobs/model/job.js';
 

@@ -2,7 +2,7 @@
 import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
 import { childProcessEngine } from '../../jobs/engineServer/chooseEngine.js';
 import { ConsensusClient } from '../../app/group/client.js';
-import { findJobOrThrow } from '../../jobs/client/load.js';
+import { findJobOrThrow } from '../../jobs/client/findByName.js';
 import { packProgram } from '../../jobs/client/program.js';
 import { replayJob, type ReplayResult } from '../../jobs/client/replay.js';
 import { renderJobSteps } from '../../cli/render/steps.js';

@@ -19,6 +19,7 @@ import {
   scriptJobSpec,
   submitJobFile,
   parseEnvAssignment,
+  waitsForOtherJobs,
 } from '../../jobs/client/submit.js';
 import { fileHasUnsentChanges } from '../../app/remotes/remotes.js';
 import { jobExitStatus, waitForJob } from '../../jobs/client/wait.js';
@@ -139,7 +140,7 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
       const args = [...words, ...this.trailing];
       const input = isWasmPath(path) ? args : Object.fromEntries(inputs.map(parseEnvAssignment));
       const folder = pathInside(repository.location.root, this.context.cwd) ?? '';
-      const isAfterOthers = this.flags.after !== undefined;
+      const isAfterOthers = waitsForOtherJobs(replica, this.flags);
       program = await packProgram(repository, path, { args, folder, isAfterOthers });
       run = scriptJobSpec(replica, path, program, input, this.flags);
     }

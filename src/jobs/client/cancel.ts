@@ -1,6 +1,7 @@
 /** Cancels a job with its descendants: the jobs that it submitted, and those that they submitted. */
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { WnError } from '../../core/errors.js';
+import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ConsensusClient } from '../../app/group/client.js';
 import { sendStrongRequest } from '../../app/group/send.js';
@@ -14,6 +15,8 @@ import { expectUnchanged, toStrongWrites } from './transitions.js';
 const JOBS_PER_REQUEST = 64;
 /** Gives up after this many refused requests in a row. */
 const CONFLICTS_MAX = 20;
+/** An error names this many jobs, and counts the others. */
+const NAMED_JOBS_MAX = 20;
 
 export interface CancelledJob extends LoadedJob {
   /** The names of the jobs that were cancelled with it. */
@@ -26,17 +29,37 @@ export async function cancelJob(
   name: string,
   timeoutMs = STRONG_TIMEOUT_MS,
 ): Promise<CancelledJob> {
+  let wake: Job['wake'] = null;
   const found = await changeWithRetries(group, name, timeoutMs, ({ job }, nowMs) => {
+    wake = job.wake;
     if (needsCancel(job)) return changesForCancel(job, nowMs);
     if (job.state === 'cancelled' || job.state === 'cancelling') return null;
-    throw new WnError('conflict', `${name} has ended: ${job.state}`, {
-      hint: `nothing was changed; see how: wn job show ${name}`,
-    });
+    throw hasEndedError(name, job, openDescendants(group.repository.replica, job));
   });
   const reason = `${found.job.name} was cancelled`;
-  const descendants = await cancelDescendants(group, found.job, reason, timeoutMs);
+  const descendants = await cancelDescendants(group, { ...found.job, wake }, reason, timeoutMs);
   if (descendants.length > 0) await group.updateFiles();
   return { ...found, descendants };
+}
+
+function hasEndedError(name: string, { state }: Job, descendants: readonly string[]): WnError {
+  const [first] = descendants;
+  if (first === undefined) {
+    return new WnError('conflict', `${name} has ended: ${state}`, {
+      hint: `nothing was changed; see how: wn job show ${name}`,
+    });
+  }
+  const more = descendants.length - NAMED_JOBS_MAX;
+  const names =
+    descendants.slice(0, NAMED_JOBS_MAX).join(', ') + (more > 0 ? ` and ${more} more` : '');
+  return new WnError(
+    'conflict',
+    `${name} has ended: ${state}; jobs that it submitted go on: ${names}`,
+    {
+      hint: `nothing was changed; cancel each of them: wn job cancel ${shellQuoteIfNeeded(first)}`,
+      details: { descendants },
+    },
+  );
 }
 
 function needsCancel(job: Job): boolean {
@@ -100,6 +123,13 @@ async function cancelTogether(
 
 /** Parents come before their children, so that no script resumes because its child has ended. */
 function openDescendants(replica: Replica, ancestor: Job): readonly string[] {
+  const open = [...loadJobs(replica, 'open')].map(({ job }) => job);
+  // Earlier versions note no parent in a child. Only the script that waits for the child knows it.
+  const waiters = new Map(
+    [ancestor, ...open].flatMap((job) =>
+      Object.values(job.wake?.jobs ?? {}).map((id) => [id, job] as const),
+    ),
+  );
   /** The generations between a job and the ancestor, by the job's id. Infinity for other jobs. */
   const depths = new Map([[ancestor.id, 0]]);
   const depthOf = (job: Job): number => {
@@ -107,7 +137,7 @@ function openDescendants(replica: Replica, ancestor: Job): readonly string[] {
     let above: Job | undefined = job;
     while (above !== undefined && !depths.has(above.id) && !line.has(above.id)) {
       line.add(above.id);
-      const { parent }: Job = above;
+      const parent: Job['parent'] = above.parent ?? waiters.get(above.id) ?? null;
       above = parent === null ? undefined : findJob(replica, parent.name)?.job;
       if (above?.id !== parent?.id) above = undefined;
     }
@@ -115,9 +145,9 @@ function openDescendants(replica: Replica, ancestor: Job): readonly string[] {
     for (const id of [...line].reverse()) depths.set(id, ++depth);
     return depth;
   };
-  return [...loadJobs(replica, 'open')]
-    .filter(({ job }) => job.id !== ancestor.id && needsCancel(job))
-    .map(({ job }) => ({ name: job.name, depth: depthOf(job) }))
+  return open
+    .filter((job) => job.id !== ancestor.id && needsCancel(job))
+    .map((job) => ({ name: job.name, depth: depthOf(job) }))
     .filter(({ depth }) => depth < Infinity)
     .sort((a, b) => a.depth - b.depth)
     .map(({ name }) => name);

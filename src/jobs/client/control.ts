@@ -13,10 +13,10 @@ import type { Replica } from '../../repo/replica.js';
 import { rethrowIfBug } from '../../app/workspace/failure.js';
 import type { ConsensusClient } from '../../app/group/client.js';
 import { changeWithoutClaim } from './transitions.js';
+import { findJobOrThrow } from './findByName.js';
 import {
   ANSWERED_QUESTION_FIELD,
   findJob,
-  findJobOrThrow,
   loadJobs,
   readJobField,
   type LoadedJob,

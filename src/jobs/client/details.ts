@@ -1,18 +1,20 @@
 /** A job in all detail, as `wn job show` shows it. */
-import type { JobSpec } from '../model/job.js';
+import { childJobName, isFinished, type Job, type JobSpec } from '../model/job.js';
+import type { WaitReason } from '../model/scheduling.js';
 import { deviceIdAndName } from '../../app/results/authorship.js';
 import { claimAndOwnedFields, type ClaimAndOwnedFields } from '../../app/results/worknode.js';
 import type { ConsensusClient } from '../../app/group/client.js';
 import { toJson } from '../../tree/fields/field.js';
 import { recordedSteps, type JobStepResult } from './replay.js';
 import { outputPath } from './logs.js';
-import { WaitExplainer } from './explainWaits.js';
-import { readJobField, findJob, findJobOrThrow, submitterOf } from './load.js';
+import { WaitExplainer, workerCommandFor } from './explainWaits.js';
+import { findJobOrThrow } from './findByName.js';
+import { readJobField, findJob, submitterOf } from './load.js';
 import { jobStatusByName, type JobStatus } from './control.js';
 
 export interface JobDetails extends JobStatus, Pick<JobSpec, 'env' | 'retries'> {
   readonly after: readonly string[];
-  /** Each thing that the job waits for. `waits` sums them up. */
+  /** Each thing that the job waits for. `waits` sums up those that need more than a worker. */
   readonly waitsFor: readonly string[];
   /** The job that submitted this one. */
   readonly parent?: string;
@@ -60,9 +62,13 @@ export async function jobDetails(
   const fields = RESULT_FIELDS.map((key) => [key, readJobField(replica, node, key)] as const);
   const { claim } = claimAndOwnedFields(replica, replica.view.record(node).strong);
   const attempts = Array.from({ length: job.attempt }, (_, before) => before + 1);
+  const steps = await recordedSteps(group, found);
+  const explainer = new WaitExplainer((other) => findJob(replica, other), nowMs);
+  const waits = explainer.all(found, waitsOfRunningScript(job, steps));
+  const isDue = waits.length === 0 && !job.claimed && !isFinished(job);
   return {
     ...jobStatusByName(replica, job.name, nowMs),
-    waitsFor: new WaitExplainer((other) => findJob(replica, other), nowMs).all(found),
+    waitsFor: isDue ? [`for a worker: ${workerCommandFor(job)}`] : waits,
     ...(job.parent !== null && { parent: job.parent.name }),
     ...{ env, after: Object.keys(after), retries, ...(timeoutMs !== null && { timeoutMs }) },
     ...{ by: device, byName: deviceName },
@@ -71,11 +77,20 @@ export async function jobDetails(
     ),
     ...(job.script !== null && {
       input: job.script.input,
-      steps: await recordedSteps(group, found),
+      steps,
     }),
     ...(claim !== undefined && { claim }),
     outputs: attempts
       .map((attempt) => ({ attempt, path: outputPath(job.name, attempt) }))
       .filter(({ path }) => replica.view.entry(path) !== null),
   };
+}
+
+/** A script that waits for files or jobs while a command of it runs has no `until` in its file. */
+function waitsOfRunningScript(job: Job, steps: readonly JobStepResult[]): readonly WaitReason[] {
+  const open = job.claimed ? steps.filter(({ ms }) => ms === undefined) : [];
+  return open.flatMap(({ step, call, args: [first] }): readonly WaitReason[] => {
+    if (call === 'submit') return [{ for: 'end', name: childJobName(job, step) }];
+    return call === 'waitFor' ? [{ for: 'files', query: String(first) }] : [];
+  });
 }

@@ -6,8 +6,9 @@ import { hlcFromMs, showTime } from '../../core/model/hlc.js';
 import { hasLostWorker, isFinished, type Job } from '../model/job.js';
 import { JOB_DUE_MS_MAX } from '../model/limits.js';
 import { waitReasons, type WaitReason } from '../model/scheduling.js';
+import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import type { Replica } from '../../repo/replica.js';
-import { findJob, type LoadedJob } from './load.js';
+import { DEFAULT_QUEUE, findJob, type LoadedJob } from './load.js';
 
 /** A summary names this many waits, and counts the others. */
 const SUMMARY_WAITS_MAX = 3;
@@ -42,8 +43,11 @@ export class WaitExplainer {
     private readonly nowMs: number,
   ) {}
 
-  /** One text for each thing that the job waits for, besides a free worker. */
-  all(found: LoadedJob): readonly string[] {
+  /**
+   * One text for each thing that the job waits for, besides a free worker. `more` are the waits that
+   * only the record of a running script has.
+   */
+  all(found: LoadedJob, more: readonly WaitReason[] = []): readonly string[] {
     const { job, refusal } = found;
     if (isFinished(job)) return [];
     if (refusal !== null) return [refusal];
@@ -52,9 +56,9 @@ export class WaitExplainer {
     this.findCauses(found);
     const blocked: string[] = [];
     const open: string[] = [];
-    for (const wait of this.waitsOf(job)) {
+    for (const wait of [...this.waitsOf(job), ...more]) {
       if (wait.for === 'worker') continue;
-      const cause = 'name' in wait ? this.causeOfWait(job, wait) : null;
+      const cause = 'name' in wait && !job.claimed ? this.causeOfWait(job, wait) : null;
       if (cause === null) open.push(waitText(wait));
       else if (wait.for === 'job' && this.ownCause(job, wait) !== null)
         blocked.push(`it can’t start: ${cause.text}`);
@@ -143,6 +147,11 @@ export class WaitExplainer {
     if (other.refusal === null) return null;
     return { text: `workers refuse ${name}: ${other.refusal}`, isCertain: false };
   }
+}
+
+/** The command that starts a worker for this job. */
+export function workerCommandFor({ queue }: Job): string {
+  return queue === DEFAULT_QUEUE ? 'wn worker' : `wn worker --queue ${shellQuoteIfNeeded(queue)}`;
 }
 
 function waitText(wait: Exclude<WaitReason, { readonly for: 'worker' }>): string {

@@ -5,7 +5,6 @@
  */
 import { basename } from 'node:path';
 import { capPermits } from '../../caps/verdict.js';
-import { WnError } from '../../core/errors.js';
 import { hlcMs, stampLog, stampTime } from '../../core/model/hlc.js';
 import { showId, type DeviceId, type NodeId } from '../../core/model/ids.js';
 import { pathKey, shownFieldAt, type ShownField } from '../../crdt/registry.js';
@@ -33,7 +32,7 @@ import { claimOn } from '../../app/group/requests/claimsHere.js';
 
 /** Limits the search for output files: a member could write any number of attempts into a job. */
 const JOB_ATTEMPTS_MAX = 100_000;
-const EXTENSION = '.md';
+export const JOB_EXTENSION = '.md';
 export const DEFAULT_QUEUE = 'default';
 
 export const JOB_SPEC_FIELD = 'run';
@@ -63,7 +62,7 @@ export interface LoadedJob {
 }
 
 export function jobPath(name: string): string {
-  return `${JOBS_FOLDER}/${name}${EXTENSION}`;
+  return `${JOBS_FOLDER}/${name}${JOB_EXTENSION}`;
 }
 
 export function* loadJobs(replica: Replica, which: 'all' | 'open' = 'all'): Generator<LoadedJob> {
@@ -77,7 +76,7 @@ export function* loadJobs(replica: Replica, which: 'all' | 'open' = 'all'): Gene
 /** The name of the job whose file this is. Null for another file. */
 export function jobNameOfNode({ view }: Replica, node: NodeId): string | null {
   const path = view.pathOf(node) ?? '';
-  const name = basename(path, EXTENSION);
+  const name = basename(path, JOB_EXTENSION);
   return path === jobPath(name) ? name : null;
 }
 
@@ -93,61 +92,22 @@ export function hasJobEnded(replica: Replica, node: NodeId): boolean {
   return isFinished({ state: parseState(readJobField(replica, node, 'state')) });
 }
 
-/**
- * Finds a job by its name, by the path of its file, or by its name without the random suffix.
- * Throws `not_found`, or `conflict` if several jobs that haven't ended fit.
- */
-export function findJobOrThrow(replica: Replica, name: string): LoadedJob {
-  const isPath = name.startsWith(`${JOBS_FOLDER}/`) && name.endsWith(EXTENSION);
-  const found = isPath
-    ? findJob(replica, basename(name, EXTENSION))
-    : (findJob(replica, name) ?? findJobByProgram(replica, name));
-  if (found !== null) return found;
-  throw new WnError('not_found', `no job is called ${name}`, {
-    hint: 'nothing was changed; see all jobs: wn job list',
-  });
-}
-
-/** The end of the file's name of a job that `randomJobName` has named. */
-const RANDOM_SUFFIX = /-[0-9a-hjkmnp-tv-z]{8}\.md$/;
-
-/** Of the jobs that are named after this program, the one that hasn't ended, or else the newest. */
-function findJobByProgram(replica: Replica, program: string): LoadedJob | null {
-  const all = (replica.view.children(JOBS_FOLDER) ?? [])
-    .filter(
-      ({ name }) => RANDOM_SUFFIX.exec(name)?.index === program.length && name.startsWith(program),
-    )
-    .flatMap((entry) => jobAt(replica, entry) ?? [])
-    .filter(({ job }) => programWord(job.command) === program)
-    .sort((a, b) => b.job.submittedMs - a.job.submittedMs);
-  const [open, other] = all.filter(({ job }) => !isFinished(job));
-  if (open === undefined || other === undefined) return open ?? all[0] ?? null;
-  throw new WnError('conflict', `${program} could mean ${open.job.name} or ${other.job.name}`, {
-    hint: 'nothing was changed; give the whole name, as in: wn job list',
-  });
-}
-
-const PROGRAM_WORD_CHARS_MAX = 40;
-
-/** The beginning of the name of a job that was submitted without a name. */
-export function programWord([program = '']: readonly string[]): string {
-  const word = basename(program)
-    .replace(/\.(?:m?js|wasm)$/, '')
-    .replace(/[^A-Za-z0-9_-]/g, '')
-    .slice(0, PROGRAM_WORD_CHARS_MAX);
-  return word === '' ? 'job' : word;
+/** True from the cancellation on, also while a worker still runs the job. */
+export function isJobCancelled(replica: Replica, node: NodeId): boolean {
+  const state = readJobField(replica, node, 'state');
+  return state === 'cancelled' || state === 'cancelling';
 }
 
 /** Null if the file isn't a job. */
-function jobAt(replica: Replica, { node, name, path, type }: ViewEntry): LoadedJob | null {
-  if (type !== 'file' || !name.endsWith(EXTENSION)) return null;
+export function jobAt(replica: Replica, { node, name, path, type }: ViewEntry): LoadedJob | null {
+  if (type !== 'file' || !name.endsWith(JOB_EXTENSION)) return null;
   const { created } = replica.view.record(node);
   const readField: FieldReader = (key) => readJobField(replica, node, key);
   const run = readField(JOB_SPEC_FIELD);
   if (!isMap(run)) return null;
   const spec = parseSpec((key) => run.get(key) ?? null);
   const course = parseProgress(readField);
-  const jobName = name.slice(0, -EXTENSION.length);
+  const jobName = name.slice(0, -JOB_EXTENSION.length);
   const hasBegun = course.state !== 'queued' && !isFinished(course);
   const wake =
     hasBegun && spec?.script != null
@@ -217,8 +177,7 @@ function isOrphaned(
   if (parent === null || state !== 'queued' || attempt > 0) return false;
   const above = replica.view.entry(jobPath(parent.name))?.node;
   if (above === undefined || showId(above) !== parent.id) return false;
-  const parentState = readJobField(replica, above, 'state');
-  if (parentState !== 'cancelled' && parentState !== 'cancelling') return false;
+  if (!isJobCancelled(replica, above)) return false;
   // A job that has ended before was retried by a user, who wants it to run.
   return readJobField(replica, node, 'finished') === null;
 }

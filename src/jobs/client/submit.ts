@@ -6,6 +6,8 @@ import { basename } from 'node:path';
 import { RIGHT_BITS, hasRights } from '../../caps/acts.js';
 import { toBase32 } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
+import { encodeCanonical } from '../../core/encoding/canonical.js';
+import { REGISTER_BYTES_MAX } from '../../core/limits.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { asValue, type Value } from '../../core/encoding/value.js';
 import { ATTRIBUTE } from '../../core/model/op.js';
@@ -26,7 +28,8 @@ import { workCopyAfterClaimCheck } from '../../app/strong/commitLevel.js';
 import { StrongCommitter } from '../../app/strong/strongCommit.js';
 import { attachmentPath, type AttachmentKind, type PackedProgram } from './program.js';
 import { findClearedKey } from './clearedKeys.js';
-import { findJob, findJobOrThrow, jobPath, programWord, JOB_SPEC_FIELD } from './load.js';
+import { findJobOrThrow, programWord } from './findByName.js';
+import { findJob, jobPath, JOB_SPEC_FIELD } from './load.js';
 import { tokenFromFlagOrEnv } from '../../app/claims/token.js';
 import { parseDuration } from '../../tree/fields/dates.js';
 
@@ -118,6 +121,11 @@ function givenSettings(
     ['retries', retries],
   ];
   return given.flatMap(([key, value]) => (value === undefined ? [] : [[key, value]]));
+}
+
+/** False if `after` names no job that still exists. A module then gets its files at once. */
+export function waitsForOtherJobs(replica: Replica, { after = [] }: JobSubmitFlags): boolean {
+  return after.some((name) => dependency(replica, name).length > 0);
 }
 
 /** The name and id of a job in `--after`. Nothing for a key whose job succeeded and was cleared. */
@@ -215,6 +223,15 @@ async function storeAttachments(
     throw new WnError('usage', `no job can be called ${name}: the name ${why}`, {
       hint: 'nothing was submitted; choose another',
     });
+  }
+  if (encodeCanonical(submission.run).byteLength > REGISTER_BYTES_MAX) {
+    throw new WnError(
+      'too_large',
+      `a job’s arguments and variables may have ${REGISTER_BYTES_MAX / 1024} KiB`,
+      {
+        hint: 'nothing was submitted; name a folder instead of its files, or write the values into a file',
+      },
+    );
   }
   const blobs = new Map<AttachmentKind, BlobRef>();
   for (const [kind, content] of program?.attachments ?? []) {

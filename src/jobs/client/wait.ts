@@ -8,9 +8,11 @@ import { isFinished, type Job } from '../model/job.js';
 import type { Context } from '../../app/workspace/context.js';
 import { interruptedError } from '../../app/workspace/failure.js';
 import type { Repository } from '../../app/workspace/repository.js';
+import { jobStatusByName } from './control.js';
 import { isOutputIncomplete } from './logs.js';
-import { findObstacle } from './explainWaits.js';
-import { readJobField, findJobOrThrow, type LoadedJob } from './load.js';
+import { findObstacle, workerCommandFor } from './explainWaits.js';
+import { findJobOrThrow } from './findByName.js';
+import { readJobField, type LoadedJob } from './load.js';
 import { pollGroupDecisions, sharedConsensusClient } from '../../app/live/liveGroup.js';
 import { LiveWorkspace } from '../../app/live/liveWorkspace.js';
 import { ProblemDeduplicator } from '../../app/live/problemFilter.js';
@@ -18,7 +20,7 @@ import { BackgroundRemoteSync } from '../../app/live/remoteSync.js';
 
 /** Time to wait for the output of a finished job. Its worker may never come back. */
 const OUTPUT_WAIT_MS = 10_000;
-/** If no worker has taken the job after this time, the user gets a hint to start one. */
+/** If no worker has taken the job after this time, the user learns why, or how to start one. */
 const NO_WORKER_HINT_MS = 10_000;
 /** Time for a sync to show that a job which has failed here was retried elsewhere. */
 const OBSTACLE_WAIT_MS = 3_000;
@@ -43,6 +45,7 @@ export async function watchJob(
   new BackgroundRemoteSync(live, warn).start();
   pollGroupDecisions(live, () => group.poll(GROUP_POLL_INTERVAL_MS));
   const options = { signal: context.interruption.signal, maxWaitMs: () => RECHECK_MS };
+  const problems = new ProblemDeduplicator();
   let giveUpMs = context.clock.monotonicMs() + OBSTACLE_WAIT_MS;
   try {
     for await (const found of live.changes(
@@ -52,6 +55,8 @@ export async function watchJob(
       if (await isDone(found)) return found;
       const obstacle = await live.read(() => findObstacle(repository.replica, name));
       const nowMs = context.clock.monotonicMs();
+      if (obstacle?.isCertain === false && problems.isNew(name, obstacle.text))
+        await warn(`${name} can’t go on for now: ${obstacle.text}`);
       if (obstacle?.isCertain !== true) giveUpMs = nowMs + OBSTACLE_WAIT_MS;
       else if (nowMs >= giveUpMs) {
         throw new WnError('failed', `${name} can’t go on: ${obstacle.text}`, {
@@ -117,9 +122,10 @@ export async function waitForJob(
       if (job.state !== 'queued') hintMs = Infinity;
       if (clock.monotonicMs() > hintMs) {
         hintMs = Infinity;
-        await warn(
-          `${name}: no worker has taken it yet; start one on a machine of the workspace: wn worker`,
-        );
+        const { waits } = jobStatusByName(replica, name, clock.wallMs());
+        const noWorker = `no worker has taken it yet; start one on a machine of the workspace: ${workerCommandFor(job)}`;
+        if (refusal === null)
+          await warn(`${name}: ${waits === undefined ? noWorker : `queued (${waits})`}`);
       }
       return refusal === null && isFinished(job);
     },

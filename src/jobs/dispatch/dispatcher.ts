@@ -225,7 +225,7 @@ export class Dispatcher {
     return this.oneAtATime(async () => {
       if (this.isStale) await this.readReplica();
       const startMs = clock.monotonicMs();
-      if (!this.needsQueries || startMs < this.nextQueryMs) return;
+      if (!(this.needsQueries || jobs.hasDueQueries) || startMs < this.nextQueryMs) return;
       this.needsQueries = false;
       await jobs.wakeFileWaiters();
       this.nextQueryMs = startMs + (clock.monotonicMs() - startMs) / QUERY_TIME_SHARE;

@@ -2,10 +2,16 @@
  * A cache of the unfinished jobs and the jobs that they depend on. An update reads only
  * the jobs that have changed, because reading all of them is slow in a long queue.
  */
-import type { NodeId } from '../../core/model/ids.js';
+import { showId, type NodeId } from '../../core/model/ids.js';
 import { isFinished, JOBS_FOLDER, type Job } from '../model/job.js';
 import type { Replica } from '../../repo/replica.js';
-import { findJob, hasJobEnded, jobNameOfNode, type LoadedJob } from '../client/load.js';
+import {
+  findJob,
+  hasJobEnded,
+  isJobCancelled,
+  jobNameOfNode,
+  type LoadedJob,
+} from '../client/load.js';
 
 export class OpenJobCache {
   private readonly jobs = new Map<string, LoadedJob>();
@@ -98,7 +104,9 @@ export class OpenJobCache {
   readChanged(changed: Iterable<NodeId>, isRunning: (name: string) => boolean): void {
     const names = new Set<string>();
     const gone = new Set<string>();
+    const cancelled = new Set<string>();
     for (const node of changed) {
+      if (isJobCancelled(this.replica, node)) cancelled.add(showId(node));
       const before = this.names.get(node);
       if (before !== undefined && isRunning(before)) continue;
       if (before !== undefined && hasJobEnded(this.replica, node)) {
@@ -117,6 +125,10 @@ export class OpenJobCache {
     // A script that waits for another job resumes when that job ends.
     for (const [name, { job }] of this.waiting) {
       for (const other in job.wake?.jobs) if (names.has(other) || gone.has(other)) names.add(name);
+    }
+    // A cancellation leaves children queued if it was interrupted, or came from an earlier version.
+    for (const [name, { job }] of cancelled.size === 0 ? [] : this.jobs) {
+      if (job.state === 'queued' && cancelled.has(job.parent?.id ?? '')) names.add(name);
     }
     for (const name of names) if (!isRunning(name)) this.read(name);
   }

@@ -17,13 +17,16 @@ import {
 } from '../../app/live/changes.js';
 import { openLedger } from '../../app/workspace/ledger.js';
 import { jobNameOfNode, type LoadedJob } from '../client/load.js';
-import { prepareScriptQuery } from '../client/query.js';
+import { prepareScriptQuery, type ScriptQuery } from '../client/query.js';
 import type { Job } from '../model/job.js';
 import { dueJobs } from '../model/scheduling.js';
 import { OpenJobCache } from './jobList.js';
 
 /** Reading gives way to other work after so many files, so that a voter's heartbeats go on. */
 const READ_AT_ONCE = 200;
+/** Queries that depend on the time run again after this pause, and take at most this share of the time. */
+const TIMED_QUERY_PAUSE_MS = 1_000;
+const TIMED_QUERY_TIME_SHARE = 0.02;
 
 /** The worknodes that have changed; `all` after a change that may concern any job. */
 export type ChangedNodes = ReadonlySet<NodeId> | 'all';
@@ -32,6 +35,8 @@ export class OpenJobs {
   readonly cache: OpenJobCache;
   /** The position in the history at which `cache` was last updated. */
   private position: ReplicaPosition | null = null;
+  /** The monotonic time at which a query may find a file although nothing has changed. */
+  private queryAgainMs = Infinity;
 
   constructor(
     private readonly shared: SharedReplica,
@@ -61,27 +66,42 @@ export class OpenJobs {
     return dueJobs(this.cache.runnable(), this.cache.findRunnable, queue, nowMs);
   }
 
-  /** Marks the scripts as woken that wait for a file which now exists. True if there are any. */
-  async wakeFileWaiters(): Promise<boolean> {
+  /** True if `wakeFileWaiters` must run even without a change. */
+  get hasDueQueries(): boolean {
+    return this.shared.replica.ports.clock.monotonicMs() >= this.queryAgainMs;
+  }
+
+  /** Marks the scripts as woken that wait for a file which now exists. */
+  async wakeFileWaiters(): Promise<void> {
+    const { shared } = this;
+    const { clock } = shared.replica.ports;
+    const startMs = clock.monotonicMs();
     const results = new Map<string, boolean>();
-    let hasWoken = false;
+    let dependsOnTime = false;
     for (const found of [...this.cache.waiting.values()]) {
       const { wake, woken, claimed } = found.job;
       if (wake === null || woken || claimed) continue;
-      for (const query of wake.files) {
-        if (!results.has(query)) results.set(query, await this.findsFile(query));
+      for (const text of wake.files) {
+        if (results.has(text)) continue;
+        const query = await shared.read(() =>
+          orNull(() => prepareScriptQuery(shared.replica, text)),
+        );
+        dependsOnTime ||= query?.dependsOnTime === true;
+        // The script must get the error of a query that no longer parses, as when its path is gone.
+        results.set(text, query === null || (await this.findsFile(query)));
       }
       if (!wake.files.some((query) => results.get(query)) || !this.cache.has(found)) continue;
       this.cache.put({ ...found, job: { ...found.job, woken: true } });
-      hasWoken = true;
     }
-    return hasWoken;
+    const pauseMs = (clock.monotonicMs() - startMs) / TIMED_QUERY_TIME_SHARE;
+    this.queryAgainMs = dependsOnTime
+      ? startMs + Math.max(TIMED_QUERY_PAUSE_MS, pauseMs)
+      : Infinity;
   }
 
-  private async findsFile(text: string): Promise<boolean> {
+  private async findsFile(query: ScriptQuery): Promise<boolean> {
     const { shared } = this;
-    const query = await shared.read(() => orNull(() => prepareScriptQuery(shared.replica, text)));
-    for (let at = 0; query !== null && at < query.candidates.length; at += READ_AT_ONCE) {
+    for (let at = 0; at < query.candidates.length; at += READ_AT_ONCE) {
       if (at > 0) await sleep(shared.replica.ports.clock, 0);
       const some = query.candidates.slice(at, at + READ_AT_ONCE);
       if ((await shared.read(() => query.matching(some))).length > 0) return true;

@@ -63,7 +63,7 @@ export class JobQueue {
 
   /** Reads the jobs that have changed. Null if nothing has. */
   async update(): Promise<ChangedNodes | null> {
-    if (!this.isStale) return null;
+    if (!this.isStale && !this.open.hasDueQueries) return null;
     this.isStale = false;
     const changed = await this.open.update(this.finished.splice(0));
     await this.open.wakeFileWaiters();

@@ -1,22 +1,30 @@
 /** Commits the files that a compiled module has written. */
 import { WnError } from '../../core/errors.js';
 import { hlcMs, stampTime } from '../../core/model/hlc.js';
-import { joinPath, splitPath, whyBadPath } from '../../tree/paths/names.js';
+import {
+  joinPath,
+  parentPath,
+  splitPath,
+  whyBadPath,
+  type SkippedPath,
+} from '../../tree/paths/names.js';
 import { isIgnored } from '../../tree/scan/scan.js';
 import { hashOfFile } from '../../tree/text/fileBytes.js';
+import { rethrowIfBug } from '../../app/workspace/failure.js';
+import { renderNode } from '../../tree/text/renderFile.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import { hashOfContent } from '../client/attachments.js';
 import { submitterOf, type LoadedJob } from '../client/load.js';
 import { committedHash } from '../client/moduleInputs.js';
 import { mayWritePath } from '../client/submitterRights.js';
 import type { ModuleOutputFile, Program } from '../engine/engine.js';
-import { piecesOf } from '../engine/fileContent.js';
+import { piecesOf, type BytesOrPieces } from '../engine/fileContent.js';
 import { JOBS_FOLDER } from '../model/job.js';
 import type { WorkerContext } from './workerContext.js';
 
 interface OutputFile extends ModuleOutputFile {
-  /** The hash of the file that the module got at this path, if it got one. */
-  readonly inputHash: string | null;
+  /** The file that the module got at this path, if it got one. */
+  readonly input: BytesOrPieces | undefined;
 }
 
 /**
@@ -31,9 +39,8 @@ export async function commitModuleOutputs(
 ): Promise<readonly string[]> {
   const inputs = new Map(Object.entries(program.files));
   const outputs = written.map((file): OutputFile => {
-    const input = inputs.get(file.path);
-    const inputHash = input === undefined ? null : hashOfContent(input);
-    return { ...file, path: joinPath(program.folder ?? '', file.path), inputHash };
+    const path = joinPath(program.folder ?? '', file.path);
+    return { ...file, path, input: inputs.get(file.path) };
   });
   const paths = outputs.map(({ path }) => path);
   if (paths.length === 0) return paths;
@@ -51,15 +58,67 @@ export async function commitModuleOutputs(
         whyWorkWouldBeLost(repository, output, job.submittedMs);
       if (why !== null) throw notKept(output.path, why);
     }
-    for (const { path, data } of outputs) own.dir.write(path, piecesOf(data));
-    // The module made these files on purpose, so the size limit for new files doesn't apply.
-    const { refused } = await own.commit({ message: `job ${job.name}`, under: paths, force: true });
-    const [first] = refused;
-    if (first !== undefined) throw notKept(first.path, first.why);
-    const missing = paths.find((path) => replica.view.entry(path) === null);
-    if (missing !== undefined) throw notKept(missing, 'its worker doesn’t sync that path');
+    await writeAllOrNone(repository, outputs, `job ${job.name}`);
   });
   return paths;
+}
+
+/** Only a commit finds some reasons against a file, such as a strong field. So this can undo its writes. */
+async function writeAllOrNone(
+  repository: Repository,
+  outputs: readonly OutputFile[],
+  message: string,
+): Promise<void> {
+  const { own, replica } = repository;
+  const under = outputs.map(({ path }) => path);
+  const undos: (readonly [OutputFile, () => void])[] = [];
+  const onRefused = ({ path, why }: SkippedPath): never => {
+    // The rest is advice for somebody who edits files.
+    throw notKept(path, why.split(';')[0] ?? why);
+  };
+  try {
+    for (const output of outputs) {
+      const undo = prepareUndo(repository, output);
+      own.dir.write(output.path, piecesOf(output.data));
+      undos.push([output, undo]);
+    }
+    // The module made these files on purpose, so the size limit for new files doesn't apply.
+    await own.commit({ message, under, force: true, onRefused });
+  } catch (thrown) {
+    const error = rethrowIfBug(thrown);
+    for (const [{ path, data }, undo] of undos.reverse()) {
+      if (committedHash(replica, path) !== hashOfContent(data)) undo();
+    }
+    // Any other code would end the worker.
+    throw error.code === 'invalid'
+      ? error
+      : new WnError('invalid', `its files can’t be kept: ${error.message}`);
+  }
+  const missing = under.find((path) => replica.view.entry(path) === null);
+  if (missing !== undefined) throw notKept(missing, 'its worker doesn’t sync that path');
+}
+
+/** `whyWorkWouldBeLost` has checked that a file at this path is the committed one, the input or the output. */
+function prepareUndo(
+  { replica, own: { dir } }: Repository,
+  { path, input }: OutputFile,
+): () => void {
+  const saved = hashOfFile(dir, path);
+  if (saved === null) {
+    const newFolders: string[] = [];
+    for (let up = parentPath(path); up !== '' && dir.stat(up) === null; up = parentPath(up))
+      newFolders.push(up);
+    return () => {
+      dir.remove(path);
+      for (const folder of newFolders) dir.removeFolder(folder);
+    };
+  }
+  return () => {
+    const entry = replica.view.entry(path);
+    const committed = entry && renderNode(replica, entry.node, path);
+    if (input !== undefined && hashOfContent(input) === saved) dir.write(path, piecesOf(input));
+    else if (committed?.type === 'file') dir.write(path, committed.pieces());
+  };
 }
 
 function whyNoPlaceForFile({ own: { dir } }: Repository, path: string): string | null {
@@ -80,14 +139,14 @@ function whyNoPlaceForFile({ own: { dir } }: Repository, path: string): string |
 /** A repeated attempt finds its own output, which is no loss. */
 function whyWorkWouldBeLost(
   { replica, own: { dir } }: Repository,
-  { path, data, isEdit, inputHash }: OutputFile,
+  { path, data, isEdit, input }: OutputFile,
   submittedMs: number,
 ): string | null {
   const committed = committedHash(replica, path);
   if (committed === null && isIgnored(dir, path, false)) return 'that path is ignored';
   const saved = hashOfFile(dir, path);
   if (saved === null && committed === null && !isEdit) return null;
-  const known = [inputHash, hashOfContent(data)];
+  const known = [input === undefined ? null : hashOfContent(input), hashOfContent(data)];
   if (saved !== null && ![committed, ...known].includes(saved)) {
     return 'its worker has a file there that isn’t committed';
   }

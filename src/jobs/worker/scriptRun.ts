@@ -362,8 +362,12 @@ export class ScriptRun implements JobRunner {
         return { end: 'waits', dueMs: dueMs === Infinity ? null : dueMs, wake };
       }
       await this.ask();
-      if (this.waiting.all().some(({ for: wait }) => wait.kind !== 'time'))
+      if (this.waiting.all().some(({ for: wait }) => wait.kind !== 'time')) {
+        // `wn job show` finds the waits of a running script in its record.
+        if (this.running.size > 0 && this.unwritten.some((line) => 'begun' in line))
+          await this.append([]);
         await this.worker.catchUp(RECHECK_WAITS_MS).catch(rethrowIfBug);
+      }
       const recheckMs = Math.min(RECHECK_WAITS_MS, Math.max(1, dueMs - nowMs));
       await this.wakeUp.sleep(this.waiting.size === 0 ? Infinity : recheckMs);
     }

@@ -4,7 +4,7 @@
  */
 import type { NodeId } from '../../core/model/ids.js';
 import { shownFieldAt } from '../../crdt/registry.js';
-import { moduleArguments } from '../engine/engine.js';
+import { isWasmPath, moduleArguments } from '../engine/engine.js';
 import { childJobName, isFinished } from '../model/job.js';
 import type { StepRequest, BegunStep } from '../model/record.js';
 import { parseDate } from '../../tree/fields/dates.js';
@@ -23,6 +23,7 @@ import {
   commandJobSpec,
   scriptJobSpec,
   submitJobFile,
+  waitsForOtherJobs,
   type JobSubmitFlags,
 } from '../client/submit.js';
 import type { WorkerContext } from './workerContext.js';
@@ -152,19 +153,21 @@ async function submitChildJob(
   const { context, repository } = worker;
   const { replica } = repository;
   const name = childJobName(job, step);
-  const { input = {}, ...given } = expectObject(options, 'the options of job.submit');
+  const { input: givenInput = {}, ...given } = expectObject(options, 'the options of job.submit');
   const flags = expectSubmitFlags(given);
   // This copy may lack the jobs in `after`, or still have a job of this name that was deleted.
   if (flags.after !== undefined || findJob(replica, name) !== null) await worker.catchUp();
   if (findJob(replica, name) === null) {
     const words = expectCommand(typeof what === 'string' ? [what] : what);
-    const isFile = words.length === 1 && isScriptOrWasmPath(words[0] ?? '');
-    const call = { args: moduleArguments(input), isAfterOthers: flags.after !== undefined };
-    const program = isFile ? await packProgram(repository, words[0] ?? '', call) : null;
+    const [path = '', ...args] = words;
+    const isFile = args.length === 0 ? isScriptOrWasmPath(path) : isWasmPath(path);
+    const input = args.length === 0 ? givenInput : args;
+    const call = { args: moduleArguments(input), isAfterOthers: waitsForOtherJobs(replica, flags) };
+    const program = isFile ? await packProgram(repository, path, call) : null;
     const run =
       program === null
         ? commandJobSpec(replica, words, flags)
-        : scriptJobSpec(replica, words[0] ?? '', program, input, flags);
+        : scriptJobSpec(replica, path, program, input, flags);
     const submission = {
       name,
       isKey: false,

@@ -217,10 +217,15 @@ export class Worker {
     const clearing = startClearingJobs(this.forJobs, options.timeoutMs, this.warn, isMyTurn);
     if (options.once) await clearing.drain();
     for (let takesMore = true; takesMore || this.attempts.size > 0;) {
-      await this.step(takesMore).catch((error: unknown) => this.pauseOrFail(error));
+      const tookOne: boolean | void = await this.step(takesMore).catch((error: unknown) =>
+        this.pauseOrFail(error),
+      );
+      // A job that is cancelled or quarantined without running doesn't count for `--once`.
+      const wantsMore: boolean =
+        !options.once || (tookOne === true && this.attempts.size + this.jobsEnded === 0);
       this.idleSinceMs = Math.min(this.idleSinceMs, this.context.clock.monotonicMs());
       const isStopped = signal.aborted || live.signal.aborted || this.fatalError !== null;
-      takesMore = !options.once && !isStopped && this.idleLeftMs > 0;
+      takesMore = wantsMore && !isStopped && this.idleLeftMs > 0;
     }
     signal.removeEventListener('abort', wake);
     await live.close().catch((error: unknown) => (this.fatalError ??= error as Error));
@@ -261,7 +266,8 @@ export class Worker {
     await Promise.all(((await this.claims?.orphaned()) ?? []).map(takeOne));
   }
 
-  private async step(takesMore: boolean): Promise<void> {
+  /** True if it took a job. */
+  private async step(takesMore: boolean): Promise<boolean> {
     const isLinked = this.link.isActive;
     if (isLinked !== this.wasLinked) {
       await markSkippedJobs(this.live.repository.replica.ports.storage, isLinked);
@@ -275,6 +281,7 @@ export class Worker {
     this.notReady = null;
     this.problems.clear('take');
     if (!tookOne) await this.sleep(takesMore);
+    return tookOne;
   }
 
   /** Pauses after a temporary error, such as an unreachable group. Other errors end the worker. */

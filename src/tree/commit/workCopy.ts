@@ -73,6 +73,8 @@ export interface CommitOptions {
   readonly fieldsLeftOut?: readonly FieldOfNode[];
   /** If this device may change nothing, leaves out all changes instead of throwing `denied`. */
   readonly leavesAll?: boolean;
+  /** Called for each refused path. If it throws, nothing is committed. */
+  readonly onRefused?: (refused: SkippedPath) => void;
   /**
    * True if no user watches this commit. It is then refused if a large part of the tree changed.
    */
@@ -400,6 +402,7 @@ export class WorkCopy {
     const revived = reviveInDraft(draft, state, options.restored?.deleted ?? []);
     const recorded = await this.record(state, draft, options);
     const { refused, late } = recorded;
+    for (const each of refused) options.onRefused?.(each);
     const marked = recorded.put.flatMap(({ path, invalid }) => (invalid ? [path] : []));
     const { last, ops, changes } = await this.commitRecorded(draft, recorded);
     // Records new stat signatures even without a commit, so that the next scan can skip those files.

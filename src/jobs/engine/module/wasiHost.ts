@@ -69,9 +69,10 @@ export async function runModule(
   scratch: Scratch,
   steps: BlockingStepClient,
 ): Promise<ModuleExit> {
-  const { entry, input, env = {} } = start.program;
+  const { entry, input, folder, env = {} } = start.program;
   const code = contentOfPages(scratch, start.files.get(entry) ?? { size: 0, pages: [] });
-  const inputs = new Map([...start.files].filter(([path]) => path !== entry));
+  const isOwnInput = folder === undefined && moduleArguments(input).includes(entry);
+  const inputs = new Map([...start.files].filter(([path]) => path !== entry || isOwnInput));
   const module = await WebAssembly.compile(withMemoryLimit(bytesOf(code), MODULE_MEMORY_PAGES_MAX));
   const host = new Host(start, steps);
   const [out, errors] = [new Printer(steps.print), new Printer(steps.print)];
