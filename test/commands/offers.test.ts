@@ -38,7 +38,7 @@ describe('an offer', function () {
     const { replica } = (await open(desk)).repository;
     const ledger = await openLedger(replica);
     const found = findJobOrThrow(replica, name);
-    const { offer, submission } = new OfferMaker(replica, ledger).make(found);
+    const { offer, submission } = new OfferMaker(replica, ledger).make(found)!;
     assert.notEqual(offer.entries, null);
     return { found, read: new OfferChecker(replica).read(ledger, forge({ ...offer, submission })) };
   }
@@ -62,6 +62,15 @@ describe('an offer', function () {
       assert.deepEqual({ ...read?.job, submittedMs: 0 }, { ...found.job, submittedMs: 0 });
       assert.equal(read?.decidedAt, found.decidedAt);
     }
+  });
+
+  it('isn’t made for a job whose state has changed since it was read', async () => {
+    await desk.ok('job', 'submit', '--name', 'late', '--', 'true');
+    const { replica } = (await open(desk)).repository;
+    const found = findJobOrThrow(replica, 'late');
+    await desk.ok('job', 'cancel', 'late');
+    replica.catchUp();
+    assert.equal(new OfferMaker(replica, await openLedger(replica)).make(found), null);
   });
 
   it('is refused with another command or name, or without its certificate', async () => {

@@ -334,7 +334,9 @@ export class Dispatcher {
 
   private offer({ idle }: Queue, worker: WorkerPort, found: LoadedJob): void {
     const state = this.workers.get(worker)!;
-    const { offer, submission } = this.offers.make(found);
+    const prepared = this.offers.make(found);
+    if (prepared === null) return;
+    const { offer, submission } = prepared;
     if (submission !== null && submission !== state.lastSubmission) {
       state.lastSubmission = submission;
       worker.send({ say: 'submission', submission });

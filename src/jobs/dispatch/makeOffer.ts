@@ -11,7 +11,7 @@ import type { NodeId } from '../../core/model/ids.js';
 import { commitOfStamp } from '../../repo/history/frontier.js';
 import type { CommitRef } from '../../repo/history/history.js';
 import type { Replica } from '../../repo/replica.js';
-import type { LoadedJob } from '../client/load.js';
+import { hasJobStateChanged, type LoadedJob } from '../client/load.js';
 import { readOutput } from '../client/logs.js';
 import { lastRecordEntry, readStepHistory } from '../client/recorder.js';
 import { isWasmPath } from '../engine/engine.js';
@@ -66,7 +66,12 @@ export class OfferMaker {
     private readonly ledger: Ledger,
   ) {}
 
-  make(found: LoadedJob): PreparedOffer {
+  /**
+   * Null if the job's state has changed since it was read, as by a late claim. The entries wouldn't
+   * prove such an offer, so the worker would fetch all that it has skipped.
+   */
+  make(found: LoadedJob): PreparedOffer | null {
+    if (hasJobStateChanged(this.replica, found)) return null;
     const { node, job, decidedAt } = found;
     const resumes = shouldResumeLastAttempt(job);
     const offer = {

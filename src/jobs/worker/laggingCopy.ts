@@ -13,6 +13,7 @@ import {
   frontierNow,
   includesAll,
   missingCommits,
+  type Frontier,
 } from '../../repo/history/frontier.js';
 import type { AdvertisedLogHead, CommitRun } from '../../repo/history/transfer.js';
 import type { Replica } from '../../repo/replica.js';
@@ -32,13 +33,17 @@ const IDLE_MS = 30_000;
 /** The pauses after a failed sync, and while the anchor lacks the content of a file. */
 const AGAIN: BackOff = { firstMs: 1_000, maxMs: 120_000 };
 
+interface HeldByLeader {
+  readonly connection: LeaderConnection;
+  readonly heads: readonly AdvertisedLogHead[];
+  /** The same as `heads`. Each request needs it, and a fleet has a log for each worker. */
+  readonly frontier: Frontier;
+}
+
 export class LaggingCopy {
   private readonly sending = semaphore(1);
   /** What the leader holds, as far as this connection to it has shown. */
-  private known: {
-    readonly connection: LeaderConnection;
-    readonly heads: readonly AdvertisedLogHead[];
-  } | null = null;
+  private known: HeldByLeader | null = null;
   /** The last version of the files that this copy has fetched. */
   private fetched: VersionOfFiles | null = null;
   private fetching: Promise<unknown> = Promise.resolve();
@@ -108,10 +113,10 @@ export class LaggingCopy {
   send(connection: LeaderConnection): Promise<void> {
     const { replica } = this.live.repository;
     return this.sending(async () => {
-      if (this.known?.connection !== connection) return this.exchange(connection, 'push');
-      const { heads } = this.known;
+      const { known } = this;
+      if (known?.connection !== connection) return this.exchange(connection, 'push');
       const unsent = await this.live.read(() => {
-        const runs = smallRunsBeyond(replica, heads);
+        const runs = smallRunsBeyond(replica, known);
         return runs?.length === 0 ? null : { runs, own: advertisedLogHeads(replica.history) };
       });
       if (unsent === null) return;
@@ -119,7 +124,7 @@ export class LaggingCopy {
       const reply =
         runs && (await connection.call((call) => ({ say: 'store', call, runs }), this.timeoutMs));
       if (reply?.say !== 'stored') return this.exchange(connection, 'push');
-      this.known = { connection, heads: own };
+      this.noteHeld(connection, own);
     });
   }
 
@@ -172,24 +177,28 @@ export class LaggingCopy {
     // Commits that the leader refused count as sent, so that they don't cause a session each time.
     const held = frontierOfLogHeads(holds ?? []);
     const refused = before.filter((head) => !includesAll(held, frontierOfLogHeads([head])));
-    this.known = { connection, heads: [...(holds ?? []), ...refused] };
+    this.noteHeld(connection, [...(holds ?? []), ...refused]);
+  }
+
+  private noteHeld(connection: LeaderConnection, heads: readonly AdvertisedLogHead[]): void {
+    this.known = { connection, heads, frontier: frontierOfLogHeads(heads) };
   }
 }
 
 /** The commits that a peer lacks. Null if they are many, or refer to chunks. */
 function smallRunsBeyond(
   replica: Replica,
-  theirs: readonly AdvertisedLogHead[],
+  { heads, frontier }: HeldByLeader,
 ): readonly CommitRun[] | null {
   const { history, fold } = replica;
   let count = 0;
-  for (const ref of commitsBeyond(history, frontierNow(history), frontierOfLogHeads(theirs))) {
+  for (const ref of commitsBeyond(history, frontierNow(history), frontier)) {
     if (++count > SENT_COMMITS_MAX) return null;
     if ([...blobRefsInOps(fold.groups.of(history.commit(ref)))].length > 0) return null;
   }
   const runs: CommitRun[] = [];
   let bytes = 0;
-  for (const run of count === 0 ? [] : runsMissingFromPeer(replica, theirs)) {
+  for (const run of count === 0 ? [] : runsMissingFromPeer(replica, heads)) {
     bytes += run.payloads.reduce((sum, { byteLength }) => sum + byteLength, 0);
     if (bytes > SENT_BYTES_MAX) return null;
     runs.push(run);
