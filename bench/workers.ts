@@ -27,8 +27,11 @@ const FLEET_WARM_UP = 2_000;
 const ENDED = 10_000;
 const SLEEPING = 1_000;
 const SLOTS = 50;
-/** The jobs that each worker of a fleet runs, one after the other. */
-const ROUNDS = 5;
+/**
+ * The jobs that each worker of a fleet runs, one after the other. The time includes the seconds
+ * that the first round takes to start, so fewer rounds give a lower figure.
+ */
+const ROUNDS = 10;
 
 const folder = mkdtempSync(join(tmpdir(), 'wn-bench-workers-'));
 const rows: Row[] = [];
