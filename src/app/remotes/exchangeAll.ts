@@ -84,6 +84,8 @@ export async function exchangeWithRemotes(
     () => here.work.updateFiles(),
     () => undefined,
   );
+  // With several remotes, the files would be written again for each of them.
+  if (remotes.length === 1 && lan === null) state.whileRemoteWrites = () => updater.schedule();
   const exchangeWithEach = (all: readonly Remote[]): Promise<RemoteOutcome[]> =>
     mapConcurrent(REMOTES_AT_ONCE_MAX, all, async (remote) => {
       const end = await exchangeOne(state, remote, mode);

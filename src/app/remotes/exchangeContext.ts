@@ -63,6 +63,8 @@ export class ExchangeContext {
   /** Messages about remotes that look suspicious but didn't fail. */
   readonly warnings: string[] = [];
   readonly dialOptions: DialOptions;
+  /** Starts work that can run while a finished exchange waits for the remote to write its files. */
+  whileRemoteWrites: () => void = () => undefined;
   private opened: OpenedConnection | null;
 
   constructor(

@@ -57,8 +57,10 @@ export async function exchangeOverStream(
     warnings.push(heldBackWarning(remote.name, report.heldBack, clock.wallMs()));
   await checkpoints.save();
   // Waits until the remote has updated its files, so that they are current when the command ends.
-  if (report.ok && report.sent + report.blobsSent > 0)
+  if (report.ok && report.sent + report.blobsSent > 0) {
+    exchange.whileRemoteWrites();
     await (idleMs === undefined ? connection.gone() : waitAtMost(clock, idleMs, connection.gone()));
+  }
   const fault = report.error?.code === 'unreachable' ? await connection.fault() : null;
   return fault === null ? report : { ...report, error: fault };
 }
