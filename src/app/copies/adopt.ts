@@ -157,12 +157,17 @@ export function originRemote(
 /** Existing files join the workspace only if the user named their folder. */
 export function targetFolder(context: Context, dir: string | undefined, byDefault: string): string {
   const root = resolve(context.cwd, dir ?? byDefault);
+  // A user may be repeating a clone that was killed.
+  if (isNonEmptyFolder(root) && repositoryLocationAt(root) !== null) {
+    throw new WnError('exists', `${root} is a wn workspace already`, {
+      hint: `nothing was changed; name another folder, or fetch what that copy lacks: wn -C ${shellQuoteIfNeeded(root)} pull`,
+    });
+  }
   if (dir === undefined)
     checkEmpty(
       root,
       `to merge its files with the workspace, name the folder at the end: ${byDefault}`,
     );
-  else isNonEmptyFolder(root);
   return root;
 }
 

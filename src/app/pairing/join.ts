@@ -1,4 +1,5 @@
 /** The joiner's side of a pairing: gets its right, fetches the workspace, and keeps the way there. */
+import { resolve } from 'node:path';
 import { orNull, WnError } from '../../core/errors.js';
 import { CHANNEL_LINGER_MS } from '../../core/limits.js';
 import { signerFromSeed } from '../../core/model/crypto.js';
@@ -14,6 +15,7 @@ import { checkPairingProof, signPairing } from '../../sync/pairing/handshake.js'
 import type { PairingMessageOf } from '../../sync/pairing/messages.js';
 import type { PairingWords } from '../../sync/pairing/words.js';
 import { createCopyFrom, safeFolderName, targetFolder } from '../copies/adopt.js';
+import { isNonEmptyFolder } from '../copies/create.js';
 import { copiedWithData, findExistingCopy, type JoinResult } from '../copies/renewal.js';
 import {
   normaliseAddress,
@@ -57,7 +59,7 @@ export async function joinByWords(
   { dir, ways }: { readonly dir: string | undefined; readonly ways: readonly MeetingWay[] },
 ): Promise<PairedJoinResult> {
   // A bad folder or an unreadable key must not cost a try.
-  if (dir !== undefined) targetFolder(context, dir, dir);
+  if (dir !== undefined) isNonEmptyFolder(resolve(context.cwd, dir));
   await deviceKey(context, null);
   return withInviter(context, words, ways, async (inviter) => {
     const offer = await inviter.channel.receive('offer');
