@@ -2,6 +2,7 @@
  * The steps of a script that only wait: for a time, an answer, a file or another job. Each has a
  * check that tells whether the wait is over. A script in which all open steps wait needs no worker.
  */
+import { WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { shownFieldAt } from '../../crdt/registry.js';
 import { isWasmPath, moduleArguments } from '../engine/engine.js';
@@ -161,6 +162,8 @@ async function submitChildJob(
     const words = expectCommand(typeof what === 'string' ? [what] : what);
     const [path = '', ...args] = words;
     const isFile = args.length === 0 ? isScriptOrWasmPath(path) : isWasmPath(path);
+    if (isFile && args.length > 0 && Object.keys(givenInput as object).length > 0)
+      throw new WnError('invalid', 'job.submit takes a module’s arguments or an input, not both');
     const input = args.length === 0 ? givenInput : args;
     const call = { args: moduleArguments(input), isAfterOthers: waitsForOtherJobs(replica, flags) };
     const program = isFile ? await packProgram(repository, path, call) : null;
