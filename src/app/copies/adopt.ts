@@ -160,7 +160,7 @@ export function targetFolder(context: Context, dir: string | undefined, byDefaul
   // A user may be repeating a clone that was killed.
   if (isNonEmptyFolder(root) && repositoryLocationAt(root) !== null) {
     throw new WnError('exists', `${root} is a wn workspace already`, {
-      hint: `nothing was changed; name another folder, or fetch what that copy lacks: wn -C ${shellQuoteIfNeeded(root)} pull`,
+      hint: `nothing was changed; name another folder, or finish a clone that was stopped there: wn -C ${shellQuoteIfNeeded(root)} pull`,
     });
   }
   if (dir === undefined)

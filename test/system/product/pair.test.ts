@@ -108,6 +108,9 @@ describe('pairing by four words', function () {
     const again = await pair(['--no-lan']);
     await nas.json(['join', again.words, ...atRelay]);
     await again.ended();
+    const named = await pair(['--no-lan']);
+    await nas.json(['join', named.words, 'notes', ...atRelay]);
+    await named.ended();
     await nas.in(join(nas.root, 'notes')).json(['commit']);
   });
 
