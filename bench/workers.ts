@@ -220,5 +220,5 @@ try {
 } finally {
   rmSync(folder, { recursive: true, force: true });
 }
-const PREFACE = `One anchor, and a device and a copy for each worker. Jobs have three recorded steps, except that those of a fleet wait for one HTTP answer, ${ROUNDS} in a row on each worker's only slot. A fleet first runs some short jobs, so that V8 has compiled its code, and its time counts from the start of its first job to the end of its last. Fleets of 100 and 1,000 are the built \`wn worker\`, started many times in each of two processes, with one shared engine. Memory is resident, a worker's with its engine.`;
+const PREFACE = `One anchor, and a device and a copy for each worker. The desk is the device that submits the jobs and fetches their results. Jobs have three recorded steps, except that those of a fleet wait for one HTTP answer, ${ROUNDS} in a row on each worker's only slot. A fleet first runs some short jobs, so that V8 has compiled its code, and its time counts from the start of its first job to the end of its last. Fleets of 100 and 1,000 are the built \`wn worker\`, started many times in each of two processes, with one shared engine. Memory is resident, a worker's with its engine.`;
 if (only.length === 0) writeSection('bench:workers', PREFACE, rows);
