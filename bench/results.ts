@@ -65,7 +65,7 @@ function today(): string {
 function machine(): string {
   const git = execFileSync('git', ['--version'], { encoding: 'utf8' }).trim();
   const memory = Math.round(totalmem() / 2 ** 30);
-  // The benchmark itself causes a load of one or two. Anything above that comes from other
+  // The benchmark itself causes a load of up to three. Anything above that comes from other
   // programs.
   const load = `load average ${Math.round(loadavg()[1] ?? 0)}`;
   return `${cpus().length} × ${cpus()[0]?.model ?? ''}, ${memory} GiB, Node ${process.version}, ${git}, ${load}`;
