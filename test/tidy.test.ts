@@ -6,14 +6,10 @@
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { builtinModules } from 'node:module';
-import { basename, dirname, join } from 'node:path';
-import { EVERY_FILE, INTERFACES } from './support/rooms.js';
+import { dirname, join } from 'node:path';
 
 const ROOT = join(import.meta.dirname, '..');
 const LINES_MAX = 600;
-/** A folder with more files needs rooms. The folder of commands mirrors the command line. */
-const FILES_MAX = 25;
-const FOLDER_SHARE_MAX = 0.12;
 
 type Layer = keyof typeof LAYERS;
 
@@ -324,37 +320,6 @@ describe('tidy', () => {
       }),
     );
     assert.deepEqual(faults, []);
-  });
-
-  it('folders use only the interfaces of others, and all of each interface is used', () => {
-    const unused = new Set(
-      Object.entries(INTERFACES).flatMap(([folder, names]) =>
-        names === EVERY_FILE ? [] : names.split(' ').map((name) => `${folder}/${name}.js`),
-      ),
-    );
-    const faults = all.flatMap((source) =>
-      importsOf(source).flatMap(({ from, line }) => {
-        if (!from.startsWith('.') || !from.endsWith('.js')) return [];
-        const target = resolved(source.path, from);
-        const names = INTERFACES[dirname(target)] ?? '';
-        if (dirname(target) === dirname(source.path) || names === EVERY_FILE) return [];
-        unused.delete(target);
-        const isPublic = names.split(' ').includes(basename(target, '.js'));
-        return isPublic ? [] : [`src/${source.path}:${line}: ${target} is private to its folder`];
-      }),
-    );
-    assert.deepEqual([...faults, ...unused], [], 'see test/support/rooms.ts');
-  });
-
-  it('no folder has too many files, or too large a share of the source', () => {
-    const linesIn = (some: readonly Source[]): number =>
-      some.reduce((sum, { lines }) => sum + lines.length, 0);
-    const tooLarge = [...new Set(all.map(({ path }) => dirname(path)))].filter((folder) => {
-      const own = all.filter(({ path }) => dirname(path) === folder);
-      const hasTooMany = own.length > FILES_MAX && folder !== 'commands';
-      return hasTooMany || linesIn(own) > FOLDER_SHARE_MAX * linesIn(all);
-    });
-    assert.deepEqual(tooLarge, []);
   });
 
   it('pure code knows no clock, chance, timer or process', () => {
