@@ -13,7 +13,7 @@ if (isMainThread) {
   process.setSourceMapsEnabled(true);
   // Node.js 26 warns of `register`. Its successor is missing in Node.js 20.
   if (parseInt(process.versions.node) >= 26) {
-    const { resolve, loadSync } = await import('./typescriptHooks.mjs');
-    module.registerHooks({ resolve, load: loadSync });
+    const { resolve, load } = await import('./typescriptHooks.mjs');
+    module.registerHooks({ resolve, load });
   } else module.register('./typescriptHooks.mjs', import.meta.url);
 }

@@ -1,9 +1,12 @@
 /** The module hooks that `typescript.mjs` registers. */
-import { existsSync, readFileSync } from 'node:fs';
+import { hash } from 'node:crypto';
+import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { fileURLToPath, URL } from 'node:url';
-import { transform, transformSync } from 'esbuild';
+import { transformSync, version } from 'esbuild';
 
 const TYPESCRIPT = /^file:.*\.ts(\?|$)/;
+const CACHE = join(import.meta.dirname, '../../node_modules/.cache/wn-tests');
 
 /** In TypeScript, `./a.js` means `./a.ts` if that file exists. */
 export function resolve(specifier, context, nextResolve) {
@@ -14,29 +17,28 @@ export function resolve(specifier, context, nextResolve) {
   return nextResolve(specifier, context);
 }
 
-export async function load(url, context, nextLoad) {
+export function load(url, context, nextLoad) {
   if (!TYPESCRIPT.test(url)) return nextLoad(url, context);
-  return asModule(await transform(...inputOf(url)));
+  return { format: 'module', source: compile(fileURLToPath(url)), shortCircuit: true };
 }
 
-/** For `registerHooks`, which takes no promise. */
-export function loadSync(url, context, nextLoad) {
-  return TYPESCRIPT.test(url) ? asModule(transformSync(...inputOf(url))) : nextLoad(url, context);
-}
-
-function inputOf(url) {
-  const file = fileURLToPath(url);
+/** Keeps each result on disk, because every test process loads about a thousand files. */
+function compile(file) {
+  const source = readFileSync(file, 'utf8');
   const options = {
     loader: 'ts',
     target: 'node20',
-    sourcefile: file,
+    sourcefile: basename(file),
     sourcemap: 'inline',
     sourcesContent: false,
     tsconfigRaw: { compilerOptions: { verbatimModuleSyntax: true } },
   };
-  return [readFileSync(file, 'utf8'), options];
-}
-
-function asModule({ code }) {
-  return { format: 'module', source: code, shortCircuit: true };
+  const cached = join(CACHE, hash('sha256', JSON.stringify([version, options]) + source));
+  if (existsSync(cached)) return readFileSync(cached, 'utf8');
+  const { code } = transformSync(source, options);
+  mkdirSync(CACHE, { recursive: true });
+  // Other processes must never read half a file.
+  writeFileSync(`${cached}.${process.pid}`, code);
+  renameSync(`${cached}.${process.pid}`, cached);
+  return code;
 }
