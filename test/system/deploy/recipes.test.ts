@@ -58,6 +58,14 @@ function runGitLabJob(checkout: string, base: Env, ticket: string): Promise<void
   return bash(lines.join('\n'), checkout, { ...base, ...given });
 }
 
+/** Asks the credential helpers of a job that has run. This makes no connection. */
+function offersToken(HOME: string, url: string): boolean {
+  const tokens = { GIT_TOKEN: TOKEN, CI_JOB_TOKEN: TOKEN };
+  const env = { ...tokens, HOME, PATH: process.env['PATH'], GIT_TERMINAL_PROMPT: '0' };
+  const options = { cwd: HOME, env, input: `url=${url}\n\n`, encoding: 'utf8' } as const;
+  return spawnSync('git', ['credential', 'fill'], options).stdout.includes(TOKEN);
+}
+
 const RECIPES = [
   ['GitHub Actions', 'x-access-token', runGitHubJob],
   ['GitLab CI', 'gitlab-ci-token', runGitLabJob],
@@ -93,12 +101,16 @@ describe('the recipes for CI', function () {
         const ticket = fs.readFileSync(join(top, 'ci.ticket'), 'utf8').trim();
         const checkout = folder('checkout');
         fs.writeFileSync(join(checkout, 'deploy.sh'), DEPLOY, { mode: 0o755 });
+        const { origin } = new URL(server.url);
+        const host = { GITHUB_SERVER_URL: origin, CI_SERVER_URL: origin };
         const jobs = ['one', 'two'].map(folder).map((HOME) => {
           const env = { PATH, HOME, TMPDIR: HOME, CI: 'true', GIT_CONFIG_NOSYSTEM: '1' };
-          return runJob(checkout, env, ticket);
+          return runJob(checkout, { ...env, ...host }, ticket);
         });
         await Promise.allSettled(jobs);
         await Promise.all(jobs);
+        assert.ok(offersToken(join(top, 'one'), origin));
+        assert.ok(!offersToken(join(top, 'one'), 'https://other.invalid'));
         const deployed = fs.readFileSync(join(top, 'deployed'), 'utf8');
         assert.deepEqual(deployed.trim().split('\n').sort(), ['1', '2']);
         await bash('wn sync', desk, own);
