@@ -79,6 +79,8 @@ export const MERGE_RULES = {
   structure: 2,
   /** Structure, and also: prose is matched by sentences, whichever paragraphs they are in now. */
   sentences: 3,
+  /** An addition stays in one piece, similar lines are no moves, and each result is checked. */
+  checked: 4,
 } as const;
 
 /** One run inserts text, or deletes `count` code points, at a position in code points. */

@@ -16,7 +16,7 @@ export function mergeFile(
   base: string,
   earlier: string,
   later: string,
-  rules: number = MERGE_RULES.sentences,
+  rules: number = MERGE_RULES.checked,
 ): TextMergeResult {
   const bySentences = rules >= MERGE_RULES.sentences;
   const mergeBody: TextMerge =

@@ -32,7 +32,7 @@ export function textOps(
   const { tombstones } = full;
   const ending = endingOf(placed?.name);
   const renamed = ending !== endingOf(created?.name) && { ending };
-  const mark = { tombstones: false, instead: [], rules: MERGE_RULES.sentences, ...renamed };
+  const mark = { tombstones: false, instead: [], rules: MERGE_RULES.checked, ...renamed };
   const settling = { tombstones, instead: [...merged.values()] };
   const edits = cutRuns(full.runs);
   const parts = [
@@ -52,7 +52,7 @@ export function textOps(
 /** The one op with a new file's text. Null for an empty text, and for one that needs several ops. */
 export function firstTextOp(node: NodeId, text: string): Op | null {
   if (text === '' || text.length * 3 > TEXT_OP_BYTES_TARGET) return null;
-  const rules = MERGE_RULES.sentences;
+  const rules = MERGE_RULES.checked;
   return { op: 'text', node, base: null, runs: [[0, text]], tombstones: false, instead: [], rules };
 }
 

@@ -23,6 +23,8 @@ export interface Clash {
    * side's. An addition stays visible in this way if the other side deleted its parent.
    */
   readonly keptSide?: MergeSide;
+  /** Names the size limit that made the conflict coarser than usual, as a phrase for users. */
+  readonly reason?: string;
 }
 
 export interface TextMergeResult {
