@@ -1,37 +1,51 @@
-/** Makes another copy of a workspace for one of its devices. */
+/** Makes another copy of a workspace, here or on a host that SSH reaches. */
 import {
   Args,
   Flags,
   WnCommand,
+  WnError,
   type ResultWithExitCode,
   type TextOutput,
 } from '../cli/command.js';
 import { closeRepositorySession } from '../app/workspace/context.js';
 import { countWithNoun } from '../app/results/counted.js';
-import { cloneWorkspace } from '../app/copies/adopt.js';
-import type { JoinResult } from '../app/copies/renewal.js';
+import { cloneAndGetRight, type CloneResult } from '../app/copies/ssh/getRight.js';
+import { cloneToHost, type HostCloneResult } from '../app/copies/ssh/cloneToHost.js';
+import { checkIsFolder, looksLikeAddress } from '../app/copies/folderArgument.js';
+import { rightText } from '../app/results/capabilities.js';
 import { cloneForAgent } from '../app/copies/agent.js';
 import { renderUnwrittenPaths } from '../cli/render/committed.js';
 import { renderAdoptedFiles } from '../cli/render/adoptedFiles.js';
 import { partlyIfRefused, REFUSED_COMMITS_SHAPE } from '../app/results/refusedCommits.js';
 
-export default class Clone extends WnCommand<typeof Clone, JoinResult> {
+type Cloned = CloneResult | HostCloneResult;
+
+export default class Clone extends WnCommand<typeof Clone, Cloned> {
   static override readonly summary = 'Make another copy of a workspace';
   static override readonly purpose = 'sync';
   static override readonly description =
-    'Use this on a device that already belongs to the workspace, to copy it to another folder or ' +
-    'disk. The address becomes the remote origin. If the folder has files already, wn merges them ' +
-    'as wn join does.\n\n' +
-    'A new device needs a right first. Either run wn request there and answer with wn cap grant, ' +
-    'or make a ticket with wn invite and use it with wn join.\n\n' +
+    'wn clone ADDRESS makes a copy here, and the address becomes its remote origin. If the folder ' +
+    'has files already, wn merges them as wn join does.\n\n' +
+    'wn clone . HOST:DIR makes a copy on a machine that ssh reaches, and that has wn. That machine ' +
+    'gets a right, and becomes a remote here: origin, or the host’s name if origin is taken. If ' +
+    'the transfer stops, repeat the command.\n\n' +
+    'A new device needs a right. wn clone HOST:DIR offers to get one, by running wn cap grant ' +
+    'there with your login. In scripts, add --grant. Without such a login, use wn pair or wn invite.\n\n' +
+    'In both directions, the new device may write, claim and add devices for ever, as far as the ' +
+    'granting device may. To give less, use --act, --path and --for.\n\n' +
     'With --as, the copy is a device of its own with limited rights. Use this for coding agents.';
   static override readonly args = {
     address: Args.string({ required: true, description: 'Where the workspace is.' }),
     dir: Args.string({
-      description: 'The folder, new or with files. Default: a new one with the workspace’s name.',
+      description:
+        'The folder, new or with files, or HOST:DIR. Default: a new folder with the workspace’s name.',
     }),
   };
   static override readonly flags = {
+    grant: Flags.boolean({
+      exclusive: ['as'],
+      description: 'If this device has no right, get one through the SSH login without asking.',
+    }),
     as: Flags.string({
       helpValue: 'NAME',
       exclusive: ['serve-command'],
@@ -39,17 +53,14 @@ export default class Clone extends WnCommand<typeof Clone, JoinResult> {
     }),
     act: Flags.string({
       helpValue: 'A,…',
-      default: 'write',
-      dependsOn: ['as'],
-      description: 'Rights of that device, as in wn invite. The right strong lets it claim tasks.',
+      description:
+        'Rights of the new device, as in wn invite. Default: write,strong,delegate; with --as, write.',
     }),
     path: Flags.string({
       helpValue: 'P',
-      dependsOn: ['as'],
       description: 'Let that device change only this folder. It can still read everything.',
     }),
     for: Flags.duration({
-      dependsOn: ['as'],
       description: 'How long the rights of that device are valid; 0 means for ever.',
     }),
     'serve-command': Flags.string({
@@ -59,36 +70,59 @@ export default class Clone extends WnCommand<typeof Clone, JoinResult> {
   };
   static override readonly examples = [
     'wn clone ~/notes /media/stick/notes',
-    'wn clone me@desk:notes',
+    'wn clone . me@server:notes',
+    'wn clone me@server:notes --grant',
     'wn clone . ../a1 --as a1 --act write,strong --path tasks/ --for 8h',
   ];
   static override readonly reports = true;
   static override readonly result =
-    '{workspace, path, commits, folder?: {equal, merged, newHere, newThere, differ: [{path, kept}], former?: [{path, now}]}, unwritten?: [{path, why}], ' +
+    '{workspace, path, commits, remote?: {name, url}, granted?: {cap, device, deviceName, act, path, expires}, folder?: {equal, merged, newHere, newThere, differ: [{path, kept}], former?: [{path, now}]}, unwritten?: [{path, why}], ' +
     REFUSED_COMMITS_SHAPE +
     '}';
 
-  protected async execute(): Promise<JoinResult | ResultWithExitCode<JoinResult>> {
+  protected async execute(): Promise<Cloned | ResultWithExitCode<Cloned>> {
+    const { context } = this;
     // An open batch could hold the lock of the workspace to copy.
-    await closeRepositorySession(this.context);
-    const { as, act, path, for: forMs, 'serve-command': serveCommand } = this.flags;
+    await closeRepositorySession(context);
+    const { as, grant, act, path, for: forMs, 'serve-command': serveCommand } = this.flags;
     const { address, dir } = this.args;
+    const limits = { act, path, forMs };
     if (as !== undefined) {
-      const joined = await cloneForAgent(this.context, address, { as, act, path, forMs, dir });
+      checkIsFolder(dir);
+      const joined = await cloneForAgent(context, address, {
+        ...limits,
+        act: act ?? 'write',
+        as,
+        dir,
+      });
       await this.notice(
         `these limits don’t hold for programs that can read your own keys: ${as} has its own in ${joined.path}`,
       );
       return partlyIfRefused(joined);
     }
-    return partlyIfRefused(await cloneWorkspace(this.context, address, { dir, serveCommand }));
+    if (dir !== undefined && looksLikeAddress(dir))
+      return cloneToHost(context, address, dir, { limits, serveCommand });
+    if (!grant && (act ?? path ?? forMs) !== undefined) {
+      throw new WnError('usage', '--act, --path and --for limit the right of a new device', {
+        hint: 'nothing was changed; add --as NAME or --grant, or leave them out',
+      });
+    }
+    return partlyIfRefused(
+      await cloneAndGetRight(context, address, { dir, serveCommand, grant, limits }),
+    );
   }
 
-  protected render(
-    { path, commits, name, folder, unwritten, note }: JoinResult,
-    out: TextOutput,
-  ): void {
-    out.line`cloned ${out.style.bold(name)}: ${countWithNoun(commits, 'commit')}, in ${path}`;
-    if (folder !== undefined) renderAdoptedFiles(folder, out);
+  protected render(result: Cloned, out: TextOutput): void {
+    const { path, commits, name, granted, folder, unwritten, note } = result;
+    const remote = 'remote' in result ? result.remote : null;
+    out.line`cloned ${out.style.bold(name)}: ${countWithNoun(commits, 'commit')}, in ${remote?.url ?? path}`;
+    if (granted !== undefined) out.line`${granted.deviceName} may ${rightText(granted)}`;
+    if (remote !== null)
+      out.line`that copy is the remote ${out.style.bold(remote.name)}; next: wn sync -m MESSAGE`;
+    if (folder !== undefined) {
+      if (remote !== null) out.line('that folder had files already; wn on that machine reports:');
+      renderAdoptedFiles(folder, out);
+    }
     renderUnwrittenPaths(unwritten, out);
     if (note !== undefined) out.line(note);
   }

@@ -1,4 +1,5 @@
 /** Turns a folder of ordinary files into a workspace. */
+import { checkIsFolder } from '../app/copies/folderArgument.js';
 import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
 import { makeWorkspace, type CreatedWorkspace } from '../app/copies/create.js';
 import { prepareForNotesPrograms, type PreparedFolder } from '../app/copies/notesPrograms.js';
@@ -86,6 +87,7 @@ export default class Init extends WnCommand<typeof Init, InitResult> {
   protected async execute(): Promise<InitResult> {
     const { name, here, tasks, sandbox, 'recovery-key': recoveryKey } = this.flags;
     const { dir } = this.args;
+    checkIsFolder(dir);
     const folder = dir ?? (tasks && !here ? defaultTaskFolder(this.context) : '.');
     const noRecoveryKey = this.flags['no-recovery-key'];
     const options = { folder, name, recoveryKey, noRecoveryKey, here, sandbox };

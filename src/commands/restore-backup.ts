@@ -1,4 +1,5 @@
 /** Restores a workspace from a backup. */
+import { checkIsFolder } from '../app/copies/folderArgument.js';
 import { restoreBackup, type RestoreBackupResult } from '../app/copies/backups.js';
 import { Args, WnCommand, type ResultWithExitCode, type TextOutput } from '../cli/command.js';
 import { renderUnwrittenPaths } from '../cli/render/committed.js';
@@ -29,6 +30,7 @@ export default class RestoreBackup extends WnCommand<typeof RestoreBackup, Resto
   protected async execute(): Promise<
     RestoreBackupResult | ResultWithExitCode<RestoreBackupResult>
   > {
+    checkIsFolder(this.args.dir);
     return partlyIfRefused(
       await restoreBackup(this.context, this.args.file, this.args.dir ?? null),
     );

@@ -71,6 +71,7 @@ export const COMMANDS: Readonly<Record<string, () => Promise<{ readonly default:
   'quarantine list': () => import('../commands/quarantine/list.js'),
   ready: () => import('../commands/ready.js'),
   rebase: () => import('../commands/rebase.js'),
+  'receive-copy': () => import('../commands/receive-copy.js'),
   recover: () => import('../commands/recover.js'),
   redo: () => import('../commands/redo.js'),
   reindex: () => import('../commands/reindex.js'),

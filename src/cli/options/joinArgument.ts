@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Context } from '../../app/workspace/context.js';
+import { checkIsFolder } from '../../app/copies/folderArgument.js';
 import { readTextArgument, type TextArgument } from '../../app/workspace/input.js';
 import { WnError } from '../../core/errors.js';
 import { escapeTerminal } from '../../core/text/escapeTerminal.js';
@@ -24,6 +25,7 @@ export async function readJoinArgument(
 ): Promise<JoinArgument> {
   const [first, dir] = given;
   if (first === undefined) return { ...(await askForWords(context)), dir };
+  checkIsFolder(given.slice(1).at(-1));
   if (given.length > 2) return spacedWords(given);
   const isWords = looksLikeWords(first) && !existsSync(resolve(context.cwd, first));
   if (isWords) return { words: parseWords(first), dir };

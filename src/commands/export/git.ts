@@ -1,4 +1,5 @@
 /** Writes the files with their history to a new Git repository. */
+import { checkIsFolder } from '../../app/copies/folderArgument.js';
 import { exportGit, type GitExportResult } from '../../app/copies/exportGit.js';
 import { countWithNoun } from '../../app/results/counted.js';
 import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
@@ -20,6 +21,7 @@ export default class ExportGit extends WnCommand<typeof ExportGit, GitExportResu
   static override readonly result = '{folder, commits, oldVersionsLeftOut?}';
 
   protected async execute(): Promise<GitExportResult> {
+    checkIsFolder(this.args.folder);
     const repository = await this.repository();
     await repository.flush();
     return exportGit(this.context, repository, this.args.folder);

@@ -1,4 +1,5 @@
 /** Makes a workspace of a Git repository's files and their history. */
+import { checkIsFolder } from '../../app/copies/folderArgument.js';
 import { countWithNoun } from '../../app/results/counted.js';
 import { WHOLE_REPOSITORY } from '../../app/copies/gitLeftBehind.js';
 import { importGit, type GitImportResult } from '../../app/copies/importGit.js';
@@ -38,6 +39,7 @@ export default class ImportGit extends WnCommand<typeof ImportGit, GitImportResu
 
   protected async execute(): Promise<GitImportResult> {
     const { repository: from, dir } = this.args;
+    checkIsFolder(dir);
     const options = { from, folder: dir };
     return importGit(this.context, options);
   }

@@ -24,11 +24,13 @@ import {
 } from './knownHosts.js';
 import type { Connection } from '../net/connection.js';
 import {
+  collectOutput,
   stderrSuffix,
   serveCommandLine,
   StderrTail,
   noWnAnswerError,
   LOGIN_REFUSED_REASON,
+  type RemoteOutput,
   type RemoteServeCommand,
 } from './remoteCommand.js';
 import type { SshTarget } from './systemSsh.js';
@@ -70,6 +72,45 @@ export async function openSsh2(
   remote: RemoteServeCommand,
   options: Ssh2Options,
 ): Promise<Connection> {
+  const { client, stream, socket } = await startCommand(target, serveCommandLine(remote), options);
+  return new Ssh2Connection(client, stream, socket, target.host, remote);
+}
+
+/** Runs a command without input on a host, until it ends or `signal` aborts. Throws as `openSsh2`. */
+export async function runBySsh2(
+  target: SshTarget,
+  remoteLine: string,
+  options: Ssh2Options,
+  signal: AbortSignal,
+): Promise<RemoteOutput> {
+  const { client, stream, socket } = await startCommand(target, remoteLine, options);
+  const hangUp = (): void => {
+    client.end();
+    socket.destroy();
+  };
+  signal.addEventListener('abort', hangUp);
+  stream.end();
+  const output = await collectOutput(
+    { stdout: stream, stderr: stream.stderr },
+    endOf(stream, socket),
+  );
+  signal.removeEventListener('abort', hangUp);
+  hangUp();
+  return output;
+}
+
+function endOf(stream: ClientChannel, socket: Duplex): Promise<void> {
+  return new Promise((resolve) => {
+    stream.once('close', () => resolve());
+    socket.once('close', () => resolve());
+  });
+}
+
+async function startCommand(
+  target: SshTarget,
+  remoteLine: string,
+  options: Ssh2Options,
+): Promise<{ readonly client: Client; readonly stream: ClientChannel; readonly socket: Duplex }> {
   const { host } = target;
   const place = { host, port: target.port ?? SSH_PORT };
   const home = userHomeFolder(options.env);
@@ -91,7 +132,7 @@ export async function openSsh2(
     client.on('error', (error) => reject(verifier.refusal ?? loginFailed(username, host, error)));
     client.on('close', () => reject(verifier.refusal ?? unreachable(host, 'it hung up')));
     client.on('ready', () => {
-      client.exec(serveCommandLine(remote), (error, stream) => {
+      client.exec(remoteLine, (error, stream) => {
         if (error === undefined) resolve(stream);
         else reject(unreachable(host, error.message));
       });
@@ -113,7 +154,7 @@ export async function openSsh2(
     });
   });
   try {
-    return new Ssh2Connection(client, await opened, socket, host, remote);
+    return { client, stream: await opened, socket };
   } catch (error) {
     stopTimer?.();
     client.destroy();
@@ -212,10 +253,7 @@ class Ssh2Connection implements Connection {
     private readonly remote: RemoteServeCommand,
   ) {
     stream.stderr.on('data', (bytes: Buffer) => this.stderr.append(bytes));
-    this.ended = new Promise((resolve) => {
-      stream.once('close', () => resolve());
-      socket.once('close', () => resolve());
-    });
+    this.ended = endOf(stream, socket);
     this.channel = new FramedChannel(
       { readable: stream, writable: stream },
       { peer: null, buffered: socket, dispose: async (broken) => this.hangUp(broken) },

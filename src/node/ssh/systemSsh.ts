@@ -13,12 +13,14 @@ import { FramedChannel } from '../net/framing.js';
 import type { Connection } from '../net/connection.js';
 import { nodeClock } from '../clock.js';
 import {
+  collectOutput,
   stderrSuffix,
   serveCommandLine,
   StderrTail,
   noWnAnswerError,
   unexpectedOutputError,
   LOGIN_REFUSED_REASON,
+  type RemoteOutput,
   type RemoteServeCommand,
 } from './remoteCommand.js';
 import {
@@ -133,11 +135,57 @@ export async function openSystemSsh(
 ): Promise<Connection | null> {
   const start = buildSshSpawnOptions(command, target, serveCommandLine(remote));
   const process = early?.take(start) ?? startSsh(start);
-  const error = await process.started;
-  const askpassMs = start.mayAsk === true ? (command.askpassMs ?? ASKPASS_MS) : null;
-  if (error === null) return new SshProcessConnection(process, askpassMs, target, remote);
-  if (error.code === 'ENOENT') return null;
-  throw cannotRunSshError(start.words[0] ?? '', error);
+  if (!(await hasStarted(process, start))) return null;
+  return new SshProcessConnection(process, askpassMsOf(command, start), target, remote);
+}
+
+/**
+ * Runs a command without input on a host, until it ends or `signal` aborts. Returns null if `ssh`
+ * isn't installed. Throws `unreachable` if the login fails.
+ */
+export async function runBySystemSsh(
+  command: SystemSshSettings,
+  target: SshTarget,
+  remoteLine: string,
+  signal: AbortSignal,
+): Promise<RemoteOutput | null> {
+  const start = buildSshSpawnOptions(command, target, remoteLine);
+  const process = startSsh(start);
+  if (!(await hasStarted(process, start))) return null;
+  const { child } = process;
+  const end = (): void => process.end();
+  const askpassMs = askpassMsOf(command, start);
+  const timer = askpassMs === null ? undefined : setTimeout(end, askpassMs);
+  signal.addEventListener('abort', end);
+  child.stdin.on('error', () => undefined).end();
+  const output = await collectOutput(child, endOf(child));
+  signal.removeEventListener('abort', end);
+  clearTimeout(timer);
+  child.stderr.destroy();
+  if (signal.aborted) return output;
+  if (askpassMs !== null && child.signalCode !== null) throw unansweredPromptError(target);
+  if (child.exitCode === SSH_FAILURE_EXIT_CODE) throw sshFailedError(target, output.stderr);
+  return output;
+}
+
+/** False if `ssh` isn't installed. Throws `unreachable` if it can't be run. */
+async function hasStarted({ started }: SshProcess, { words }: SshSpawnOptions): Promise<boolean> {
+  const error = await started;
+  if (error !== null && error.code !== 'ENOENT') throw cannotRunSshError(words[0] ?? '', error);
+  return error === null;
+}
+
+function askpassMsOf({ askpassMs }: SystemSshSettings, { mayAsk }: SshSpawnOptions): number | null {
+  return mayAsk === true ? (askpassMs ?? ASKPASS_MS) : null;
+}
+
+function endOf(child: ChildProcess): Promise<void> {
+  return new Promise((resolve) => {
+    child.once('close', () => resolve());
+    // A shared login may keep standard error open after `ssh` has ended, so this doesn't wait for
+    // its end.
+    child.once('exit', () => resolve(sleep(nodeClock, FINAL_OUTPUT_MS)));
+  });
 }
 
 export function cannotRunSshError(
@@ -168,12 +216,7 @@ class SshProcessConnection implements Connection {
   ) {
     const { child } = process;
     this.child = child;
-    this.exited = new Promise((resolve) => {
-      child.once('close', () => resolve());
-      // A shared login may keep standard error open after `ssh` has ended, so this doesn't wait for
-      // its end.
-      child.once('exit', () => resolve(sleep(nodeClock, FINAL_OUTPUT_MS)));
-    });
+    this.exited = endOf(child);
     child.stderr.on('data', (bytes: Buffer) => this.stderr.append(bytes));
     child.stdout.once('data', (bytes: Buffer) => (this.first = bytes.toString('utf8')));
     this.channel = new FramedChannel(

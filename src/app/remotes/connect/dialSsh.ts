@@ -1,7 +1,8 @@
 /** Starts `wn` on another machine by SSH, and connects to it. */
 import { WnError } from '../../../core/errors.js';
 import type { Connection } from '../../../node/net/connection.js';
-import type { RemoteServeCommand } from '../../../node/ssh/remoteCommand.js';
+import type { Ssh2Options } from '../../../node/ssh/ssh2Client.js';
+import type { SystemSshSettings } from '../../../node/ssh/systemSsh.js';
 import type { DialOptions } from '../../../node/net/tcp.js';
 import { SETTINGS } from '../../../repo/config/setting.js';
 import type { Config, Remote } from '../../../repo/config/configFiles.js';
@@ -26,26 +27,31 @@ export async function dialSsh(
     remote,
     context.earlyLogin,
   );
-  if (connection !== null) return connection;
-  const [program = '', ...given] = command.words;
-  if (program === SETTINGS['core.sshCommand'].default && given.length === 0)
-    return dialSsh2(context, address, remote, dialOptions);
-  throw new WnError(
-    'unreachable',
-    `wn can’t find the program ${program}, which it needs to reach a host`,
-    {
-      hint: 'nothing was exchanged; install OpenSSH, or name another program in WN_SSH_COMMAND',
-    },
+  return (
+    connection ??
+    context.network.dialSsh2(address, remote, builtInSshOptions(context, command, dialOptions))
   );
 }
 
-/** Uses the `ssh2` package, for machines without an `ssh` program. */
-async function dialSsh2(
+/**
+ * The options for the `ssh2` package, which replaces a missing `ssh` program. Throws `unreachable` if
+ * the missing program is one that the user has named.
+ */
+export function builtInSshOptions(
   context: Context,
-  address: SshAddress,
-  remote: RemoteServeCommand,
+  missing: SystemSshSettings,
   dialOptions?: DialOptions,
-): Promise<Connection> {
+): Ssh2Options {
+  const [program = '', ...given] = missing.words;
+  if (program !== SETTINGS['core.sshCommand'].default || given.length > 0) {
+    throw new WnError(
+      'unreachable',
+      `wn can’t find the program ${program}, which it needs to reach a host`,
+      {
+        hint: 'nothing was exchanged; install OpenSSH, or name another program in WN_SSH_COMMAND',
+      },
+    );
+  }
   const asking = {
     passphrase: (file: string) => context.prompter.secret(context, `Passphrase for ${file}:`),
     trust: (host: string, key: string) =>
@@ -54,11 +60,7 @@ async function dialSsh2(
         flag: 'its line in ~/.ssh/known_hosts',
       }),
   };
-  return context.network.dialSsh2(address, remote, {
-    env: context.env,
-    prompts: context.interactive ? asking : null,
-    dialOptions,
-  });
+  return { env: context.env, prompts: context.interactive ? asking : null, dialOptions };
 }
 
 /** Checks the value of `--serve-command`. Throws `usage`. */

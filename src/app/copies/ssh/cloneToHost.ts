@@ -1,0 +1,204 @@
+/**
+ * `wn clone . HOST:DIR`: has the host make an empty copy, grants its device a right, and fills the
+ * copy by a sync. Each step skips what is done, so repeating the command resumes it.
+ */
+import { capCovers } from '../../../caps/attenuate.js';
+import type { Cap } from '../../../caps/cap.js';
+import { decodeCapRequest, type CapRequest } from '../../../caps/request.js';
+import { WnError } from '../../../core/errors.js';
+import { showId } from '../../../core/model/ids.js';
+import { shellQuoteIfNeeded } from '../../../core/text/shellQuote.js';
+import { INSTALL_HINT } from '../../../node/ssh/remoteCommand.js';
+import type { Remote } from '../../../repo/config/configFiles.js';
+import { isWnUrl, parseAddressOfKind, type SshAddress } from '../../remotes/connect/address.js';
+import { checkServeCommand } from '../../remotes/connect/dialSsh.js';
+import { endpointOf } from '../../remotes/endpoint.js';
+import { exchangeWithRemotes, type ExchangeResult } from '../../remotes/exchangeAll.js';
+import { deleteRemoteState, putRemote } from '../../remotes/remotes.js';
+import { countWithNoun } from '../../results/counted.js';
+import { partlyIfRefused } from '../../results/refusedCommits.js';
+import { rightsForOwnDevice, type DelegationOptions } from '../../rights/delegation.js';
+import { grantToDevice, signGrant, type DeviceGrant } from '../../rights/grant.js';
+import type { Context } from '../../workspace/context.js';
+import { rethrowIfBug } from '../../workspace/failure.js';
+import { repositoryLocationAt, type RepositoryLocation } from '../../workspace/location.js';
+import type { ResultWithExitCode } from '../../workspace/outcome.js';
+import { withRepositoryAt, type Repository } from '../../workspace/repository.js';
+import type { CloneResult, RightLimits } from './getRight.js';
+import type { ReceivedCopy } from './receiveCopy.js';
+import { runOnHost, type SshLogin } from './runOnHost.js';
+
+/** `path`, `device` and the reports on files are those of the host. */
+export interface HostCloneResult extends CloneResult {
+  readonly remote: Pick<Remote, 'name' | 'url'>;
+}
+
+interface HostCloneOptions {
+  readonly limits: RightLimits;
+  readonly serveCommand: string | undefined;
+}
+
+/** Throws `usage` unless `source` is a local folder and `target` an SSH address. */
+export async function cloneToHost(
+  context: Context,
+  source: string,
+  target: string,
+  { limits, serveCommand }: HostCloneOptions,
+): Promise<HostCloneResult | ResultWithExitCode<HostCloneResult>> {
+  const address = targetAddress(context, target);
+  const location = sourceLocation(context, source, target);
+  return withRepositoryAt({ ...context, cwd: location.root }, location, async (repository) => {
+    const { replica } = repository;
+    const { config } = replica;
+    const terms = {
+      act: limits.act ?? rightsForOwnDevice(replica),
+      path: limits.path === undefined ? null : repository.path(limits.path),
+      expiresMs: limits.forMs || null,
+    };
+    // Nobody gets this grant. A missing right must show before anything is made on the host.
+    await signGrant(repository, replica.device, terms);
+    const remote = {
+      ...remoteFor(config.remotes, target, address),
+      ...checkServeCommand(serveCommand, target),
+    };
+    const login = { address, remote, config };
+    const request = decodeCapRequest((await receiveOnHost(context, repository, login)).request);
+    const granted = await grantUnlessHeld(repository, request, terms);
+    // The host may have been wiped since the last sync with this remote.
+    await deleteRemoteState(replica, remote.name);
+    await putRemote(replica, remote);
+    return fillCopy(context, repository, login, {
+      device: request.name,
+      ...(granted && { granted }),
+    }).catch((error: unknown) => {
+      throw withResumeHint(rethrowIfBug(error));
+    });
+  });
+}
+
+function targetAddress({ cwd }: Context, target: string): SshAddress {
+  const address = parseAddressOfKind('ssh', target, cwd);
+  if (address !== null) return address;
+  const { description, folder, storage } = endpointOf(target, cwd);
+  const quoted = shellQuoteIfNeeded(target);
+  const asRemote = `to sync with it: wn remote add NAME ${quoted}, then wn sync`;
+  const path = storage?.kind === 'folder' ? storage.folder : folder;
+  const ways = [
+    ...(path === null ? [] : [`for a copy in that folder, write ${shellQuoteIfNeeded(path)}`]),
+    ...(folder === null ? [asRemote] : []),
+    ...(isWnUrl(target) ? [`for a new anchor: wn anchors add ${quoted}`] : []),
+  ];
+  throw new WnError(
+    'usage',
+    `wn clone needs a path or HOST:DIR, and ${target} is the address of ${description}`,
+    {
+      hint: `nothing was changed; ${ways.join('; ')}`,
+    },
+  );
+}
+
+function sourceLocation({ cwd }: Context, source: string, target: string): RepositoryLocation {
+  const { folder } = endpointOf(source, cwd);
+  const location = folder === null ? null : repositoryLocationAt(folder);
+  if (location !== null) return location;
+  const first =
+    folder === null ? 'clone it to this machine first' : 'make one with wn init if there is none';
+  throw new WnError('usage', `${source} is not the top folder of a workspace on this machine`, {
+    hint: `nothing was changed; ${first}, then name its folder: wn clone FOLDER ${shellQuoteIfNeeded(target)}`,
+  });
+}
+
+/** The remote with this address, or a new one: `origin`, then `HOST`, `HOST-2` and so on. */
+function remoteFor(remotes: readonly Remote[], url: string, { host }: SshAddress): Remote {
+  const known = remotes.find((remote) => remote.url === url);
+  if (known !== undefined) return known;
+  const label = /^[a-z][\w-]{0,49}(?=\.|$)/i.exec(host)?.[0] ?? 'server';
+  for (let number = 0; ; number++) {
+    const name = ['origin', label][number] ?? `${label}-${number}`;
+    if (remotes.every((remote) => remote.name !== name)) return { name, url };
+  }
+}
+
+async function receiveOnHost(
+  context: Context,
+  { replica }: Repository,
+  login: SshLogin,
+  ...flags: readonly string[]
+): Promise<ReceivedCopy> {
+  const { host, path } = login.address;
+  const workspace = [`--workspace=${showId(replica.ws)}`, `--name=${replica.config.name}`];
+  try {
+    return await runOnHost(context, login, ['receive-copy', path, ...workspace, ...flags]);
+  } catch (error) {
+    const { code, message, details } = rethrowIfBug(error);
+    if (code !== 'usage' || !message.includes('receive-copy')) throw error;
+    throw new WnError('unreachable', `wn on ${host} is too old to receive a first copy`, {
+      hint: `nothing was changed; to update wn there, ${INSTALL_HINT}`,
+      details,
+    });
+  }
+}
+
+async function grantUnlessHeld(
+  repository: Repository,
+  request: CapRequest,
+  terms: DelegationOptions,
+): Promise<DeviceGrant | null> {
+  const { authority, ports } = repository.replica;
+  const { cap: wanted } = await signGrant(repository, request.device, terms);
+  const isEnough = (cap: Cap): boolean =>
+    capCovers(cap, wanted) && (cap.exp ?? Infinity) >= (wanted.exp ?? Infinity);
+  const held = authority.actingCap(request.device, ports.clock.wallMs(), isEnough);
+  return held !== null && isEnough(held.cap) ? null : grantToDevice(repository, request, terms);
+}
+
+async function fillCopy(
+  context: Context,
+  repository: Repository,
+  login: SshLogin,
+  member: Pick<CloneResult, 'device' | 'granted'>,
+): Promise<HostCloneResult | ResultWithExitCode<HostCloneResult>> {
+  const { replica, work } = repository;
+  const { remote } = login;
+  const sync = async (): Promise<ExchangeResult> => {
+    const result = await exchangeWithRemotes(context, repository, [remote], 'sync');
+    if (result.ends[0]?.error) throw result.ends[0].error;
+    return result;
+  };
+  await sync();
+  const { request: _request, ...files } = await receiveOnHost(
+    context,
+    repository,
+    login,
+    '--finish',
+  );
+  // Fetches the commit with the host's name.
+  const { refusedCommits, notes: syncNotes } = await sync();
+  const { length: uncommitted } = (await work.status()).changes;
+  const notes = [
+    ...syncNotes,
+    ...(uncommitted > 0
+      ? [`that copy lacks ${countWithNoun(uncommitted, 'uncommitted change')}`]
+      : []),
+  ];
+  return partlyIfRefused({
+    workspace: showId(replica.ws),
+    name: replica.config.name,
+    commits: replica.history.commitCount(),
+    remote: { name: remote.name, url: remote.url },
+    ...member,
+    ...files,
+    ...(refusedCommits && { refusedCommits }),
+    ...(notes.length > 0 && { note: notes.join('; ') }),
+  });
+}
+
+function withResumeHint(error: WnError): WnError {
+  const { code, message, hint, details } = error;
+  const resume = 'the copy there isn’t finished: repeat this command to go on';
+  return new WnError(code, message, {
+    hint: hint ? `${hint}; ${resume}` : resume,
+    details,
+    cause: error,
+  });
+}

@@ -1,0 +1,71 @@
+/**
+ * Runs an ordinary `wn` command on a host, as the account of the SSH login. Making copies and giving
+ * rights go this way and never through `wn serve`, so a key that may only serve can do neither.
+ */
+import { EXIT_BY_ERROR_CODE, WnError, type ErrorCode } from '../../../core/errors.js';
+import { shellQuoteIfNeeded } from '../../../core/text/shellQuote.js';
+import { noWnAnswerError } from '../../../node/ssh/remoteCommand.js';
+import type { Config, Remote } from '../../../repo/config/configFiles.js';
+import type { SshAddress } from '../../remotes/connect/address.js';
+import { builtInSshOptions } from '../../remotes/connect/dialSsh.js';
+import { sshAndRemoteCommands } from '../../remotes/connect/sshCall.js';
+import type { Context } from '../../workspace/context.js';
+import { interruptedError } from '../../workspace/failure.js';
+
+export interface SshLogin {
+  readonly address: SshAddress;
+  readonly remote: Remote;
+  /** Null if there is no repository here yet. */
+  readonly config: Config | null;
+}
+
+interface JsonDocument {
+  readonly result?: unknown;
+  readonly error?: { readonly code: string; readonly message: string; readonly hint?: string };
+}
+
+/** The output of `wn serve --stdio`, or its error if it has no copy to serve. */
+const SERVE_OUTPUT = /^(wn-frames\/|wn: no wn repository)/m;
+
+/** Returns the command's JSON result. Throws the command's error, or `unreachable`. */
+export async function runOnHost<Result>(
+  context: Context,
+  login: SshLogin,
+  args: readonly string[],
+): Promise<Result> {
+  const { address, config } = login;
+  const { host } = address;
+  const {
+    network,
+    interruption: { signal },
+  } = context;
+  const { command, remote } = sshAndRemoteCommands(context, config, login.remote, address);
+  const line = [...remote.words, ...args, '--json'].map(shellQuoteIfNeeded).join(' ');
+  const { stdout, stderr } =
+    (await network.runBySystemSsh(command, address, line, signal)) ??
+    (await network.runBySsh2(address, line, builtInSshOptions(context, command), signal));
+  if (signal.aborted) throw interruptedError();
+  const { result, error } = jsonDocumentIn(stdout);
+  if (error !== undefined) {
+    const code = Object.hasOwn(EXIT_BY_ERROR_CODE, error.code)
+      ? (error.code as ErrorCode)
+      : 'failed';
+    const { message, hint } = error;
+    throw new WnError(code, `on ${host}: ${message}`, { ...(hint && { hint }), details: { host } });
+  }
+  if (result !== undefined) return result as Result;
+  if (!SERVE_OUTPUT.test(`${stdout}\n${stderr}`)) throw noWnAnswerError(host, remote, stderr);
+  throw new WnError('denied', `your SSH key may only run wn serve on ${host}`, {
+    hint: 'nothing was changed; such a key can’t make a copy or get a right; use a login that may run commands, or ask a member for a right: wn request',
+    details: { host, reason: 'restricted_key' },
+  });
+}
+
+/** Skips other lines, which a start-up file of the shell may print. Empty if there is no document. */
+function jsonDocumentIn(stdout: string): JsonDocument {
+  try {
+    return JSON.parse(/\{"ok":[^\n]*/.exec(stdout)?.[0] ?? '') as JsonDocument;
+  } catch {
+    return {};
+  }
+}
