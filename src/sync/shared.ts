@@ -30,6 +30,8 @@ const UNLIMITED: RateLimiter = {
 };
 
 export class SharedReplica {
+  /** How often sessions have stored chunks. Unlike commits, chunks show in no version vector. */
+  chunkWrites = 0;
   private readonly lock: ReadWriteLock;
   private readonly listeners = new Set<() => void>();
   private readonly promptListeners = new Set<() => void>();
@@ -124,7 +126,7 @@ export class SharedReplica {
 
   /** Returns the store for a session. Omit `checkpoints` if there is no peer, as with mail. */
   store(checkpoints?: CheckpointStore, limiter: RateLimiter = UNLIMITED): ReplicaStore {
-    return new SharedStore(this.replica, checkpoints, this.lock, limiter);
+    return new SharedStore(this.replica, checkpoints, this.lock, limiter, () => this.chunkWrites++);
   }
 
   /**
@@ -150,6 +152,7 @@ class SharedStore extends ReplicaStore {
     checkpoints: CheckpointStore | undefined,
     private readonly lock: ReadWriteLock,
     private readonly limiter: RateLimiter,
+    private readonly onChunks: () => void,
   ) {
     super(replica, checkpoints);
   }
@@ -176,6 +179,6 @@ class SharedStore extends ReplicaStore {
   }
 
   override writeBlobs(chunks: readonly Chunk[]): Promise<number> {
-    return this.lock.write(() => super.writeBlobs(chunks));
+    return this.lock.write(() => super.writeBlobs(chunks)).finally(this.onChunks);
   }
 }

@@ -41,6 +41,7 @@ export class SimNetwork {
   readonly #buckets = new Map<string, SimBucket>();
   /** Open connections, each with its pair of machines. */
   readonly #lines = new Map<SimLine, string>();
+  readonly #statusPages = new Map<string, (path: string) => Promise<string>>();
   readonly #dhts = new SimDhts();
   readonly #cuts = new Set<string>();
   #nextPort = FIRST_FREE_PORT;
@@ -83,12 +84,22 @@ export class SimNetwork {
           dial: (...args) => this.#dial(process, ...args),
           listen: (options) => this.#listen(process, options),
         }),
-      serveStatus: async (place) => ({ place: this.#bound(place), close: async () => undefined }),
+      serveStatus: async (place, routes) => {
+        this.#statusPages.set(process.machine, (path) =>
+          process.enter(async () => (await routes[path]!()).body),
+        );
+        return { place: this.#bound(place), close: async () => undefined };
+      },
       openStorage: (address, options) =>
         address.kind === 'folder'
           ? nodeNetwork.openStorage(address, options)
           : this.#openBucket(process, address),
     };
+  }
+
+  /** A page of the server on a machine, such as `/metrics`. */
+  statusPage(machine: string, path: string): Promise<string> {
+    return this.#statusPages.get(machine)!(path);
   }
 
   /** The buckets and Git repositories that commands have opened. */

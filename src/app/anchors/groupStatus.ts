@@ -20,6 +20,7 @@ import {
   membersWithoutVoteRight,
   roleOf,
 } from '../group/membership.js';
+import { countCommitsOnlyAt, fetchHoldings, type AnchorLag, type Holdings } from './holdings.js';
 
 export interface MemberStatusResult {
   /** `did:key:…` */
@@ -36,6 +37,8 @@ export interface MemberStatusResult {
    * voter until somebody removes it.
    */
   readonly rightless?: true;
+  /** Present if the anchor lacks commits that another anchor has, or chunks of its own commits. */
+  readonly lacks?: AnchorLag;
   /** Present for a storage. `name` is then that of its remote. */
   readonly storage?: true;
   /** Why a storage can't decide for this copy now. */
@@ -70,11 +73,14 @@ export async function fetchGroupStatus(
   const known = membersOf(configuration);
   const answers = new Map<DeviceId, GroupStatus>();
   const voteless = new Set<DeviceId>();
+  const holdings = new Map<DeviceId, Holdings>();
   await Promise.all(
     known.map(async (member) => {
       const answer = await probeMember(context, replica, member, timeoutMs);
       if (answer === 'voteless') voteless.add(member.device);
       else if (answer !== null) answers.set(member.device, answer);
+      const held = answer && (await fetchHoldings(context, replica, member, timeoutMs));
+      if (held !== null) holdings.set(member.device, held);
     }),
   );
   // A member that missed the last election may still report the previous leader.
@@ -100,8 +106,21 @@ export async function fetchGroupStatus(
         ? { state: 'voteless' as const, hint: rejoinGroupHint(configuration, device) }
         : { state: device === leader ? 'leader' : stateOf(answers.has(device), seen) }),
       ...(rightless.has(device) && { rightless: true as const }),
+      ...lagOf(replica, holdings, device),
     })),
   };
+}
+
+function lagOf(
+  replica: Replica,
+  holdings: ReadonlyMap<DeviceId, Holdings>,
+  device: DeviceId,
+): Pick<MemberStatusResult, 'lacks'> {
+  const own = holdings.get(device);
+  if (own === undefined) return {};
+  const commits = countCommitsOnlyAt(replica, [...holdings.values()], [own]);
+  const chunks = own.missingChunks.size;
+  return commits + chunks === 0 ? {} : { lacks: { commits, chunks } };
 }
 
 /** Null unless a storage decides. */

@@ -23,7 +23,6 @@ import { MemberLinks, type IncomingMemberConnection } from '../../consensus/driv
 import type { Progress } from '../../consensus/raft/progress.js';
 import type { SettledEntry } from '../../consensus/ledger/ledgerIndex.js';
 import { basisOfRecords } from '../../consensus/ledger/recordBases.js';
-import type { Basis } from '../../consensus/strong/basis.js';
 import { membersOf } from '../../consensus/strong/configuration.js';
 import { attestLastChange } from '../../consensus/strong/fresh.js';
 import { genesisOf } from '../../consensus/strong/group.js';
@@ -170,16 +169,6 @@ export class Voter implements Decider {
   /** Aborted when the voter stops. */
   get stopped(): AbortSignal {
     return this.ending.signal;
-  }
-
-  /** Sends commits to the leader, or as the leader to all voters. False if that failed for one. */
-  async shareCommits(commits: Basis): Promise<boolean> {
-    const { leader, configuration } = this;
-    if (leader === null) return commits.size === 0;
-    return this.options.commits.share(
-      this.isLeading ? configuration : { voters: [leader], outgoing: [] },
-      commits,
-    );
   }
 
   /** Null if no leader is known. */

@@ -10,12 +10,10 @@ import type { Configuration, Member, MemberId } from '../../consensus/strong/typ
 import { sleep } from '../../core/retry.js';
 import { includesAll, missingCommits } from '../../repo/history/frontier.js';
 import { frontierOfLogHeads } from '../../repo/runs.js';
-import { runSync, type SyncReport } from '../../sync/driver.js';
+import type { SyncReport } from '../../sync/driver.js';
 import type { SharedReplica } from '../../sync/shared.js';
 import type { Context } from '../workspace/context.js';
-import { logDebug } from '../workspace/debugLog.js';
-import { rethrowIfBug } from '../workspace/failure.js';
-import { openAtAnyAddress } from './callMember.js';
+import { syncWithMember } from './syncWithMember.js';
 
 /** The sessions with one other voter. They run one at a time. */
 interface Peer {
@@ -26,8 +24,6 @@ interface Peer {
   next: Promise<boolean> | null;
 }
 
-type Voters = Pick<Configuration, 'voters' | 'outgoing'>;
-
 export class VoterCommits {
   private readonly peers = new Map<MemberId, Peer>();
   private readonly stopping = new AbortController();
@@ -37,6 +33,8 @@ export class VoterCommits {
   constructor(
     private readonly context: Context,
     private readonly shared: SharedReplica,
+    /** Receives the report of each successful session. */
+    private readonly onSession?: (report: SyncReport) => void,
   ) {}
 
   /** Sends commits to all voters. Resolves true as soon as a majority has them. */
@@ -48,14 +46,6 @@ export class VoterCommits {
       isMajority(configuration, (id) => holds(id) || !others.some((one) => one.id === id));
     const lacking = others.filter(({ id }) => !holds(id));
     return this.syncUntil(configuration, lacking, isEnough, timeoutMs);
-  }
-
-  /** Like `spread`, but waits for all voters. False if one of them didn't answer. */
-  async share(to: Voters, commits: Basis): Promise<boolean> {
-    const lacking = this.othersIn(to).filter(
-      ({ id }) => !includesAll(this.peer(id).holds, commits),
-    );
-    return !(await Promise.all(lacking.map((member) => this.syncWith(member)))).includes(false);
   }
 
   /**
@@ -83,7 +73,7 @@ export class VoterCommits {
   }
 
   /** The other voters that can be called. A founder that still votes has no address. */
-  private othersIn({ voters, outgoing }: Voters): readonly Member[] {
+  private othersIn({ voters, outgoing }: Configuration): readonly Member[] {
     const all = new Map([...voters, ...outgoing].map((member) => [member.id, member]));
     const { device } = this.shared.replica;
     return [...all.values()].filter((one) => one.device !== device && one.address !== '');
@@ -122,39 +112,20 @@ export class VoterCommits {
     const peer = this.peer(member.id);
     return (peer.next ??= peer.running.then(async () => {
       peer.next = null;
-      const session = this.runSession(member).catch(rethrowIfBug);
-      peer.running = session;
-      const report = await session;
-      const error = report instanceof Error ? report : report.error;
-      logDebug(
-        this.context,
-        'exchange',
-        () => `with voter ${member.id}: ${error?.message ?? 'ok'}`,
-      );
-      if (report instanceof Error || !report.ok) return false;
-      peer.holds = frontierOfLogHeads(report.peerHave ?? []);
-      return true;
-    }));
-  }
-
-  private async runSession(member: Member): Promise<SyncReport> {
-    const { context, shared } = this;
-    // A signal of its own, because Node.js warns of more than ten listeners on one.
-    const signal = AbortSignal.any([this.stopping.signal]);
-    const idleMs = STRONG_SILENCE_TIMEOUT_MS;
-    const dialOptions = { connectMs: idleMs, signal };
-    const channel = await openAtAnyAddress(context, shared.replica, member, dialOptions);
-    const options = { expected: member.device, signal, admissionMs: idleMs, idleMs };
-    const report = await shared.read(() =>
-      runSync(shared.store(), shared.channel(channel), context, {
-        ...options,
+      const session = syncWithMember(this.context, this.shared, member, {
         mode: 'sync',
+        signal: this.stopping.signal,
+        idleMs: STRONG_SILENCE_TIMEOUT_MS,
         // Voters get their entries from Raft.
         withoutStrongLog: true,
-      }),
-    );
-    if (report.received + report.blobsReceived > 0) shared.announce();
-    return report;
+      });
+      peer.running = session;
+      const report = await session;
+      if (report instanceof Error) return false;
+      peer.holds = frontierOfLogHeads(report.peerHave ?? []);
+      this.onSession?.(report);
+      return true;
+    }));
   }
 
   private peer(id: MemberId): Peer {

@@ -95,6 +95,7 @@ export async function runAnchor(
     following: () => host.callers.followers,
     workspaces: () => host.workspaces.pool.size,
     groups: () => host.voters.gauges(),
+    replication: () => host.peers.gauges(),
     queues: async () => {
       const queues = new Map<string, readonly QueueGauges[]>();
       for (const [label, workspace] of host.voters.byLabel())
@@ -103,7 +104,7 @@ export async function runAnchor(
     },
   });
   const host: AnchorHost = new AnchorHost(asAnchor, folder, key, config, metrics, options.jobs);
-  const { log, callers, voters, workspaces } = host;
+  const { log, callers, voters, peers, workspaces } = host;
 
   let state: AnchorState = 'starting';
   const listenAt = parseListenAddress(options.listen);
@@ -156,6 +157,7 @@ export async function runAnchor(
     ...(board && { board: board.address }),
   });
   await voters.begin();
+  peers.lookAtAll();
   await trimMemoryUntilStopped(context);
 
   process.off('SIGHUP', reload);
@@ -163,7 +165,7 @@ export async function runAnchor(
   log.info('draining', { connections: callers.size });
   // Disconnects followers now, since they never hang up. Running exchanges get time to finish.
   callers.disconnect(({ isFollowing }) => isFollowing);
-  await Promise.all([listener.close(ANCHOR_DRAIN_MS), inDht?.close(), voters.stop()]);
+  await Promise.all([listener.close(ANCHOR_DRAIN_MS), inDht?.close(), voters.stop(), peers.stop()]);
   await board?.close();
   callers.disconnect(() => true);
   await workspaces.pool.closeAll();

@@ -28,6 +28,7 @@ import type { Context } from '../workspace/context.js';
 import { createDiskPorts } from '../workspace/repository.js';
 import type { AnchorConfig } from './anchorConfig.js';
 import type { AnchorFolder } from './anchorFolder.js';
+import { AnchorPeers } from './anchorPeers.js';
 import { HostedWorkspacePool, type HostedWorkspace } from './anchorWorkspaces.js';
 import { CallerRateLimiter } from './callers.js';
 import type { AnchorJobService, WorkerCall } from './jobService.js';
@@ -51,6 +52,7 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
   readonly callers: CallerRateLimiter;
   readonly workspaces: HostedWorkspacePool;
   readonly voters: AnchorVoters;
+  readonly peers: AnchorPeers;
   private readonly server: SessionServer<HostedWorkspace>;
   private readonly refusalLines: LogRateLimiter;
   private readonly quotas = new RequestQuotas();
@@ -73,7 +75,9 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
     });
     this.signer = signerFromSeed(key.seed);
     const { workspaces, log, signer, onError } = this;
-    this.voters = new AnchorVoters({ context, workspaces, log, metrics, signer, jobs, onError });
+    const isRefused = (device: DeviceId): boolean => this.config.refuse.has(device);
+    const peers = (this.peers = new AnchorPeers({ context, workspaces, log, isRefused, onError }));
+    this.voters = new AnchorVoters({ context, workspaces, log, metrics, signer, peers, onError });
     this.server = new SessionServer(context, this);
   }
 
@@ -89,7 +93,10 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
     const caller = this.callers.add(device, from, (bytes) => this.metrics.bytes(bytes));
     try {
       const result = await this.server.answer(channel, caller);
-      this.logResult(result, who);
+      const isFromPeer =
+        result.kind === 'exchange' && this.peers.noteSession(result.workspace, result.report);
+      // Idle anchors sync all the time, which would fill the log.
+      if (!isFromPeer || hasNews(result.report)) this.logResult(result, who);
       // The exchange may have brought the entry that makes this anchor a voter.
       if (result.kind === 'exchange') await this.voters.look(result.workspace);
     } finally {
@@ -101,6 +108,7 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
   reconfigure(config: AnchorConfig): void {
     this.config = config;
     this.callers.reconfigure(config);
+    this.peers.lookAtAll();
     this.workspaces.pool.closeIdle(0);
   }
 
@@ -176,6 +184,7 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
    * exchange. After a failure, the next exchange tries again.
    */
   readonly afterExchange = async ({ shared }: HostedWorkspace): Promise<void> => {
+    this.peers.look(shared.replica.ws);
     try {
       if (!(await shared.read(() => needsIntroductionCommit(shared.replica)))) return;
       const signer = (): Promise<Signer> => Promise.resolve(this.signer);
@@ -255,6 +264,10 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
       why,
     });
   }
+}
+
+function hasNews({ sent, received, pending, blobsSent, blobsReceived }: SyncReport): boolean {
+  return sent + received + pending + blobsSent + blobsReceived > 0;
 }
 
 function provenDevice({ peer }: SecureChannel): DeviceId {

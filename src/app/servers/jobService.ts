@@ -26,8 +26,6 @@ export interface WorkerCall {
 }
 
 export interface AnchorJobService {
-  /** Called when the workspace's voter has started. */
-  begin(workspace: VotingWorkspace): void;
   queues(workspace: VotingWorkspace): Promise<readonly QueueGauges[]>;
   /** Resolves when the connection has ended, or at once if this anchor doesn't lead. */
   serveWorker(workspace: VotingWorkspace, call: WorkerCall): Promise<void>;

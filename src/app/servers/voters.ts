@@ -8,7 +8,7 @@ import type { Signer } from '../../core/model/crypto.js';
 import { showId, type WorkspaceId } from '../../core/model/ids.js';
 import type { SecureChannel } from '../../core/ports.js';
 import { isWriteBlocked, sleep } from '../../core/retry.js';
-import type { AnchorMetrics, GroupGauges } from '../../node/net/metrics.js';
+import { metricLabel, type AnchorMetrics, type GroupGauges } from '../../node/net/metrics.js';
 import { finishPurges, hasUnfinishedPurges, isLedgerDue } from '../../repo/upkeep/erasePurged.js';
 import type { Replica } from '../../repo/replica.js';
 import { membersOf } from '../../consensus/strong/configuration.js';
@@ -22,8 +22,9 @@ import { giveUpSeat, noteLedgerSize, readSeat, writeAnchorSeat } from '../../rep
 import { membersWithoutVoteRight } from '../group/membership.js';
 import { Voter, type VoterOptions } from '../group/voter.js';
 import { VoterCommits } from '../group/voterCommits.js';
+import type { AnchorPeers } from './anchorPeers.js';
 import type { HostedWorkspacePool, HostedWorkspace } from './anchorWorkspaces.js';
-import type { AnchorJobService, VotingWorkspace } from './jobService.js';
+import type { VotingWorkspace } from './jobService.js';
 import type { ServerLog } from './log.js';
 
 /** Time that a removed member still answers others that may not know of its removal. */
@@ -35,7 +36,7 @@ export interface AnchorVotersOptions {
   readonly workspaces: HostedWorkspacePool;
   readonly signer: Signer;
   readonly log: ServerLog;
-  readonly jobs: AnchorJobService;
+  readonly peers: AnchorPeers;
   readonly onError: (error: unknown) => void;
   readonly metrics: Pick<AnchorMetrics, 'decided' | 'synced'>;
 }
@@ -108,7 +109,7 @@ export class AnchorVoters {
     workspace: WorkspaceId,
     call: IncomingMemberConnection | null,
   ): Promise<Voter | null> {
-    const { context, workspaces, signer, log, metrics } = this.options;
+    const { context, workspaces, signer, log, metrics, peers } = this.options;
     const hosted = await workspaces.acquire(workspace);
     if (hosted === null) return null;
     const { shared } = hosted;
@@ -131,7 +132,9 @@ export class AnchorVoters {
       const options: VoterOptions = {
         ...{ replica: shared.replica, signer, lockTimeoutMs: context.lockTimeoutMs },
         write: (work) => shared.write(work).finally(() => shared.announce()),
-        commits: new VoterCommits(context, shared),
+        commits: new VoterCommits(context, shared, (report) =>
+          peers.noteSession(workspace, report),
+        ),
         dial: (to) => this.call(shared.replica, to),
         left: () => void this.leave(workspace, hosted),
         failed: (error) => void this.onVoterFailed(workspace, hosted, error),
@@ -149,7 +152,7 @@ export class AnchorVoters {
       }
       const voting = { shared, voter, onError: this.options.onError };
       this.running.set(workspace, voting);
-      this.options.jobs.begin(voting);
+      peers.look(workspace);
       this.held.set(workspace, hosted);
       this.seatless.delete(workspace);
       log.info('votes', { workspace: showId(workspace), member: voter.self.id });
@@ -308,12 +311,6 @@ export class AnchorVoters {
   }
 }
 
-/**
- * A short id for metrics, which distinguishes the anchor's workspaces but can't be used as an
- * address.
- */
 function labelOf(workspace: WorkspaceId): string {
-  return showId(workspace).slice(0, LABEL_CHARS);
+  return metricLabel(showId(workspace));
 }
-
-const LABEL_CHARS = 12;

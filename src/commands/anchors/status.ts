@@ -2,17 +2,21 @@
 import { WnCommand, type TextOutput } from '../../cli/command.js';
 import { timeoutFlag } from '../../cli/options/groupFlags.js';
 import { fetchGroupStatus, type GroupStatusResult } from '../../app/anchors/groupStatus.js';
+import { anchorLagText } from '../../app/anchors/holdings.js';
 
 export default class AnchorsStatus extends WnCommand<typeof AnchorsStatus, GroupStatusResult> {
-  static override readonly summary = 'Show who votes, and who answers';
+  static override readonly summary = 'Show who votes, who answers, and who lags';
   static override readonly purpose = 'decisions';
   static override readonly description =
     'Asks every member of the consensus group. The group can decide while more than half of its ' +
-    'voters reach each other.';
+    'voters reach each other.\n\n' +
+    'An anchor lags if it lacks commits that another anchor has, or chunks of files. Anchors that ' +
+    'reach each other catch up within seconds. If all of them lack chunks, run wn sync on the ' +
+    'device that committed the files.';
   static override readonly flags = { timeout: timeoutFlag };
   static override readonly examples = ['wn anchors status'];
   static override readonly result =
-    '{group, term, leader, commit, members: [{device, address, role, state, hint?, rightless?, storage?, problem?}], lost: [{file, from, entries}], needsRecovery?}';
+    '{group, term, leader, commit, members: [{device, address, role, state, hint?, rightless?, lacks?: {commits, chunks}, storage?, problem?}], lost: [{file, from, entries}], needsRecovery?}';
 
   protected async execute(): Promise<GroupStatusResult> {
     const repository = await this.repository();
@@ -21,14 +25,15 @@ export default class AnchorsStatus extends WnCommand<typeof AnchorsStatus, Group
 
   protected render(shown: GroupStatusResult, out: TextOutput): void {
     const { members, leader, commit, lost, needsRecovery = false } = shown;
-    for (const { device, name, address, role, state, storage, problem } of members) {
+    for (const { device, name, address, role, state, storage, problem, lacks } of members) {
       if (storage === true) {
         out.line`${out.style.bold(name ?? '')} decides: ${address}`;
         if (problem !== undefined) out.line(problem);
         continue;
       }
       const where = address === '' ? 'a repository without an address' : address;
-      out.line`${out.style.bold(state)} ${name ?? device} ${role} ${where}`;
+      const lag = lacks === undefined ? '' : ` (lags: lacks ${anchorLagText(lacks)})`;
+      out.line`${out.style.bold(state)} ${name ?? device} ${role} ${where}${lag}`;
     }
     for (const { device, hint } of members) {
       if (hint === undefined) continue;

@@ -1,7 +1,7 @@
 /**
- * An anchor's metrics for Prometheus. No label names a device or an address: their number has no
+ * An anchor's metrics for Prometheus. No label names a caller or an address: their number has no
  * bound, and readers of metrics need not know them. Groups are told apart by the beginning of their
- * workspace's id, up to a bound.
+ * workspace's id, up to a bound, and other anchors by the beginning of their key.
  */
 import type { Counter, Registry } from 'prom-client';
 
@@ -10,13 +10,32 @@ const ANCHOR_GROUP_LABELS_MAX = 64;
 /** Queues of one workspace in the metrics. Members choose their names, so there can be any number. */
 const QUEUE_LABELS_MAX = 256;
 
+const LABEL_CHARS = 12;
+
+/** The beginning of an id, which tells it from the anchor's others but can't be used as an address. */
+export function metricLabel(id: string): string {
+  return id.slice(0, LABEL_CHARS);
+}
+
 export interface AnchorGauges {
   readonly connections: () => number;
   readonly following: () => number;
   readonly workspaces: () => number;
   readonly groups: () => readonly GroupGauges[];
+  readonly replication: () => Promise<readonly ReplicationGauges[]>;
   /** The queues of jobs, by the label of their workspace. */
   readonly queues: () => Promise<ReadonlyMap<string, readonly QueueGauges[]>>;
+}
+
+/** A workspace that other anchors have, too. */
+export interface ReplicationGauges {
+  readonly workspace: string;
+  readonly missingChunks: number;
+  readonly peers: readonly {
+    readonly peer: string;
+    readonly lagCommits: number;
+    readonly msSinceSync: number;
+  }[];
 }
 
 export interface QueueGauges {
@@ -106,6 +125,7 @@ export async function createAnchorMetrics(gauges: AnchorGauges): Promise<AnchorM
     Number(g.led),
   );
   const updateQueues = createQueueGauges(prometheus, registers);
+  const updateReplication = createReplicationGauges(prometheus, registers);
   const known = new Set<string>();
   const timed = (name: string, help: string): AnchorMetrics['decided'] => {
     const buckets = [0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5];
@@ -130,8 +150,38 @@ export async function createAnchorMetrics(gauges: AnchorGauges): Promise<AnchorM
     synced: timed('wn_group_sync_seconds', 'Time to write a batch of the group to disk.'),
     async text() {
       updateQueues(await gauges.queues());
+      updateReplication(await gauges.replication());
       return text();
     },
+  };
+}
+
+/** Returns the function that sets the gauges. */
+function createReplicationGauges(
+  { Gauge }: Pick<typeof import('prom-client'), 'Gauge'>,
+  registers: Registry[],
+): (workspaces: readonly ReplicationGauges[]) => void {
+  const gauge = (name: string, help: string, ...labels: string[]) =>
+    new Gauge({ name, help, registers, labelNames: ['workspace', ...labels] });
+  const chunks = gauge('wn_anchor_missing_chunks', 'Chunks that this anchor lacks.');
+  const lag = gauge(
+    'wn_anchor_peer_lag_commits',
+    'Commits that another anchor hasn’t confirmed.',
+    'peer',
+  );
+  const age = gauge('wn_anchor_peer_sync_age_seconds', 'Time since the last sync with it.', 'peer');
+  return (workspaces) => {
+    for (const each of [chunks, lag, age]) each.reset();
+    for (const { workspace, missingChunks, peers } of workspaces.slice(
+      0,
+      ANCHOR_GROUP_LABELS_MAX,
+    )) {
+      chunks.set({ workspace }, missingChunks);
+      for (const { peer, lagCommits, msSinceSync } of peers) {
+        lag.set({ workspace, peer }, lagCommits);
+        age.set({ workspace, peer }, msSinceSync / 1_000);
+      }
+    }
   };
 }
 

@@ -29,6 +29,9 @@ async function exported(): Promise<ReadonlyMap<string, ReadonlySet<string>>> {
   const group = { workspace: 'w', term: 1, commit: 1, leads: true, led: true };
   const metrics = await createAnchorMetrics({
     ...{ connections: zero, following: zero, workspaces: zero },
+    replication: async () => [
+      { workspace: 'w', missingChunks: 1, peers: [{ peer: 'p', lagCommits: 1, msSinceSync: 1 }] },
+    ],
     queues: async () =>
       new Map([['w', [{ queue: 'default', due: 0, oldestDueMs: 0, running: 0 }]]]),
     groups: () => [group],

@@ -1,0 +1,75 @@
+/**
+ * Finds out what anchors have and lack. The question is a push that sends nothing, so anchors of every
+ * version answer it: they list their logs, and ask for the chunks that they lack.
+ */
+import { mergeBases } from '../../consensus/strong/basis.js';
+import { WnError } from '../../core/errors.js';
+import { countCommitsBeyond, type Frontier } from '../../repo/history/frontier.js';
+import type { AdvertisedLogHead } from '../../repo/history/transfer.js';
+import type { Replica } from '../../repo/replica.js';
+import { frontierOfLogHeads } from '../../repo/runs.js';
+import { ReplicaStore } from '../../sync/replicaStore.js';
+import { SharedReplica } from '../../sync/shared.js';
+import { syncWithMember, type MemberAddress } from '../group/syncWithMember.js';
+import { countWithNoun } from '../results/counted.js';
+import type { Context } from '../workspace/context.js';
+
+export interface Holdings {
+  readonly commits: Frontier;
+  /** Chunks that its commits refer to, and that it lacks. An anchor names a few thousand at most. */
+  readonly missingChunks: ReadonlySet<string>;
+}
+
+export interface AnchorLag {
+  readonly commits: number;
+  readonly chunks: number;
+}
+
+/** Records what a session wants to send, and gives it nothing. */
+class ProbeStore extends ReplicaStore implements Holdings {
+  commits: Frontier = new Map();
+  readonly missingChunks = new Set<string>();
+
+  override since(theirs: readonly AdvertisedLogHead[]): [] {
+    this.commits = frontierOfLogHeads(theirs);
+    return [];
+  }
+
+  override readBlob(hash: string): null {
+    this.missingChunks.add(hash);
+    return null;
+  }
+}
+
+/** Null if the anchor doesn't answer. */
+export async function fetchHoldings(
+  context: Context,
+  replica: Replica,
+  anchor: MemberAddress,
+  timeoutMs: number,
+): Promise<Holdings | null> {
+  const store = new ProbeStore(replica);
+  const result = await syncWithMember(context, new SharedReplica(replica, context.clock), anchor, {
+    ...{ mode: 'push', store, withoutStrongLog: true },
+    ...{ signal: context.interruption.signal, connectMs: timeoutMs, idleMs: timeoutMs },
+  });
+  return result instanceof WnError ? null : store;
+}
+
+/** The number of commits that at least one of `these` has, and none of `others`. */
+export function countCommitsOnlyAt(
+  { history }: Replica,
+  these: readonly Holdings[],
+  others: readonly Holdings[],
+): number {
+  const union = (all: readonly Holdings[]): Frontier => mergeBases(all.map((one) => one.commits));
+  return countCommitsBeyond(history, union(these), union(others));
+}
+
+/** Such as "2 commits and 1 chunk of files". */
+export function anchorLagText({ commits, chunks }: AnchorLag): string {
+  return [
+    ...(commits > 0 ? [countWithNoun(commits, 'commit')] : []),
+    ...(chunks > 0 ? [`${countWithNoun(chunks, 'chunk')} of files`] : []),
+  ].join(' and ');
+}

@@ -1,0 +1,171 @@
+/**
+ * Lets an anchor follow the other anchors that each workspace's ledger names. It needs no vote for
+ * that: a new anchor fills itself before it votes, and a removed one still passes on what devices
+ * with its address bring.
+ */
+import { membersOf, storageOf } from '../../consensus/strong/configuration.js';
+import { BackgroundTask } from '../../core/backgroundTask.js';
+import { WnError } from '../../core/errors.js';
+import { SYNC_ABSENT_BLOBS_MAX } from '../../core/limits.js';
+import { showDevice, showId, type DeviceId, type WorkspaceId } from '../../core/model/ids.js';
+import { metricLabel, type ReplicationGauges } from '../../node/net/metrics.js';
+import type { Replica } from '../../repo/replica.js';
+import type { SyncReport } from '../../sync/driver.js';
+import type { MemberAddress } from '../group/syncWithMember.js';
+import type { Context } from '../workspace/context.js';
+import { rethrowIfBug } from '../workspace/failure.js';
+import { ledgerStoreOf, openLedger } from '../workspace/ledger.js';
+import type { HostedWorkspace, HostedWorkspacePool } from './anchorWorkspaces.js';
+import type { ServerLog } from './log.js';
+import { PeerFollower } from './peerFollower.js';
+
+export interface AnchorPeersOptions {
+  /** A context whose `WN_HOME` is the folder with the anchor's own key. */
+  readonly context: Context;
+  readonly workspaces: HostedWorkspacePool;
+  readonly log: ServerLog;
+  /** True for a device that the anchor's operator has locked out. */
+  readonly isRefused: (device: DeviceId) => boolean;
+  readonly onError: (error: unknown) => void;
+}
+
+export class AnchorPeers {
+  private readonly byWorkspace = new Map<WorkspaceId, WorkspacePeers>();
+  private isStopping = false;
+
+  constructor(private readonly options: AnchorPeersOptions) {}
+
+  /** Call this when a workspace's ledger may name other anchors than before. */
+  look(workspace: WorkspaceId): void {
+    if (this.isStopping) return;
+    const peers = this.byWorkspace.get(workspace) ?? new WorkspacePeers(this.options, workspace);
+    this.byWorkspace.set(workspace, peers);
+    peers.look();
+  }
+
+  lookAtAll(): void {
+    const hosted = this.options.workspaces.folder.hosted();
+    for (const workspace of new Set([...hosted, ...this.byWorkspace.keys()])) this.look(workspace);
+  }
+
+  /** Takes note of a session that no follower has run. True if it succeeded, and was with a peer. */
+  noteSession(workspace: WorkspaceId, report: SyncReport): boolean {
+    if (!report.ok || report.peer === null) return false;
+    const follower = this.byWorkspace.get(workspace)?.followers.get(report.peer);
+    follower?.noteSession(report);
+    return follower !== undefined;
+  }
+
+  async gauges(): Promise<readonly ReplicationGauges[]> {
+    const all = await Promise.all([...this.byWorkspace.values()].map((peers) => peers.gauges()));
+    return all.filter((gauges) => gauges !== null);
+  }
+
+  async stop(): Promise<void> {
+    this.isStopping = true;
+    await Promise.all([...this.byWorkspace.values()].map((peers) => peers.stop()));
+  }
+}
+
+/** The followers of one workspace. Keeps the workspace open only while there are any, or a voter. */
+class WorkspacePeers {
+  readonly followers = new Map<DeviceId, PeerFollower>();
+  private readonly task: BackgroundTask;
+  private hosted: HostedWorkspace | null = null;
+  private stopListening: () => void = () => undefined;
+
+  constructor(
+    private readonly options: AnchorPeersOptions,
+    private readonly workspace: WorkspaceId,
+  ) {
+    this.task = new BackgroundTask(options.context.clock, () => this.update(), options.onError);
+  }
+
+  look(): void {
+    this.task.schedule();
+  }
+
+  async gauges(): Promise<ReplicationGauges | null> {
+    if (this.hosted === null) return null;
+    const { shared } = this.hosted;
+    return shared.read(() => ({
+      workspace: metricLabel(showId(this.workspace)),
+      missingChunks: shared.replica.wanted.list(SYNC_ABSENT_BLOBS_MAX).length,
+      peers: [...this.followers].map(([device, { lagCommits, msSinceSync }]) => ({
+        peer: metricLabel(showDevice(device).replace('did:key:', '')),
+        lagCommits,
+        msSinceSync,
+      })),
+    }));
+  }
+
+  async stop(): Promise<void> {
+    await this.task.stop();
+    await this.followOnly([]);
+    this.release();
+  }
+
+  private async update(): Promise<void> {
+    const peers = await this.findPeers().catch(rethrowIfBug);
+    // Sessions and the voter report a workspace or a ledger that can't be read.
+    const known = [...this.followers.values()].map(({ peer }) => peer);
+    await this.followOnly(peers instanceof WnError ? known : peers);
+    // A voter learns of new anchors from Raft, without an exchange that would call `look`.
+    const isVoting =
+      this.hosted !== null && ledgerStoreOf(this.hosted.shared.replica).voter !== null;
+    if (this.followers.size === 0 && !isVoting) this.release();
+  }
+
+  private async findPeers(): Promise<readonly MemberAddress[]> {
+    const { workspaces, isRefused } = this.options;
+    if (!workspaces.folder.isHosted(this.workspace)) return [];
+    if (this.hosted === null) {
+      this.hosted = await workspaces.acquire(this.workspace);
+      if (this.hosted === null) return [];
+      this.stopListening = this.hosted.shared.listen(() => this.look());
+    }
+    const { shared } = this.hosted;
+    const anchors = await shared.read(() => otherAnchors(shared.replica));
+    return anchors.filter(({ device }) => !isRefused(device));
+  }
+
+  private async followOnly(peers: readonly MemberAddress[]): Promise<void> {
+    const { followers, hosted } = this;
+    if (hosted === null) return;
+    for (const [device, follower] of followers) {
+      if (peers.some(({ address }) => address === follower.peer.address)) continue;
+      followers.delete(device);
+      await follower.stop();
+    }
+    for (const peer of peers) {
+      const follower = followers.get(peer.device) ?? this.newFollower(hosted, peer);
+      followers.set(peer.device, follower);
+      follower.wake();
+    }
+  }
+
+  private release(): void {
+    this.stopListening();
+    this.hosted?.release();
+    this.hosted = null;
+  }
+
+  private newFollower({ shared }: HostedWorkspace, peer: MemberAddress): PeerFollower {
+    const { context, log, onError } = this.options;
+    const who = { workspace: showId(this.workspace), peer: peer.address };
+    const onProblem = (problem: WnError | null): void =>
+      problem === null
+        ? log.info('peer_synced', who)
+        : log.warn('peer_not_synced', { ...who, why: problem.message });
+    return new PeerFollower(context, shared, peer, { onProblem, onError });
+  }
+}
+
+async function otherAnchors(replica: Replica): Promise<readonly MemberAddress[]> {
+  if (replica.genesis === null || replica.strong.index === 0) return [];
+  const { configuration } = (await openLedger(replica)).state;
+  if (storageOf(configuration) !== null) return [];
+  return membersOf(configuration).filter(
+    ({ device, address }) => address !== '' && device !== replica.device,
+  );
+}
