@@ -80,6 +80,7 @@ export const COMMANDS: Readonly<Record<string, () => Promise<{ readonly default:
   'remote add': () => import('../commands/remote/add.js'),
   'remote list': () => import('../commands/remote/list.js'),
   'remote remove': () => import('../commands/remote/remove.js'),
+  'remote set-url': () => import('../commands/remote/set-url.js'),
   renew: () => import('../commands/renew.js'),
   request: () => import('../commands/request.js'),
   restore: () => import('../commands/restore.js'),

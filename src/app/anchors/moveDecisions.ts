@@ -16,18 +16,26 @@ import type { StorageAddress } from '../../node/storage/openFileStorage.js';
 import type { Remote } from '../../repo/config/configFiles.js';
 import { giveUpSeat, readSeat, SEAT_BYTES, writeSeat } from '../../repo/seat.js';
 import { beginSlotLog } from '../../sync/storage/beginSlots.js';
+import { loadStorageState } from '../../sync/storage/memory.js';
+import { slotWriterName } from '../../sync/storage/names.js';
 import type { ConsensusClient } from '../group/client.js';
 import { ownMemberIfAlone } from '../group/membership.js';
 import { refusalFor } from '../group/requests/refusals.js';
 import { entitledSigner } from '../group/requests/rights.js';
 import { noteDecided } from '../group/rollback.js';
 import { openStorage } from '../remotes/connect/openStorage.js';
-import { decidingRemoteOf, leadsToStorage } from '../remotes/decidingStorage.js';
+import {
+  decidingRemoteOf,
+  leadsToStorage,
+  type StorageRemote,
+} from '../remotes/decidingStorage.js';
 import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
 import { slotSealingInputs } from '../remotes/overStorage.js';
 import { putRemote } from '../remotes/remotes.js';
 import type { Context } from '../workspace/context.js';
+import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
+import { collectDecisions } from './collectDecisions.js';
 
 export interface StorageMove {
   /** A configured remote, or one that is added once the storage has passed its test. */
@@ -53,6 +61,7 @@ export async function letStorageDecide(
   const present = decidingRemoteOf(repository);
   const isSame = present !== null && leadsToStorage(present.url, storage);
   if (present === null) await checkDecidesHere(group);
+  const renamed = isSame ? undefined : await asRenamedStorage(group, remote, timeoutMs);
   await sync(context, repository, remote);
   if (isSame && (await group.storage.takesThisClock(timeoutMs))) return;
   const seat = toHex(replica.ports.rng.bytes(SEAT_BYTES));
@@ -61,9 +70,37 @@ export async function letStorageDecide(
   await putRemote(replica, remote);
   const to = { device: STORAGE_DEVICE, seat, address: addressForAll(remote, storage) };
   if (present === null) await moveFromHere(group, to, admin);
-  else await moveFromStorage(group, to, admin, timeoutMs);
+  else await moveFromStorage(group, to, admin, timeoutMs, renamed);
   await announceFormat(repository);
   await sync(context, repository, remote);
+}
+
+/**
+ * Returns `remote` in the place of the deciding storage, if that storage's files have moved there.
+ * A mirror has the same files, and deciding there would fork the log. So the old address must say
+ * that they are gone, or the user must have taken it out of the remotes. Otherwise throws
+ * `no_quorum`.
+ */
+async function asRenamedStorage(
+  group: ConsensusClient,
+  remote: Remote,
+  timeoutMs: number,
+): Promise<StorageRemote | undefined> {
+  const { repository } = group;
+  const { strong, ports, config } = repository.replica;
+  const [{ storage }, old] = [strong, decidingRemoteOf(repository)];
+  if (storage === null || old === null) return undefined;
+  const { segments } = await loadStorageState(ports.storage, remote.name);
+  if (!segments.some(({ writer }) => writer === slotWriterName(storage.seat))) return undefined;
+  const fault = await group.refresh(timeoutMs).catch(rethrowIfBug);
+  if (!(fault instanceof WnError)) return undefined;
+  const isGone =
+    fault.details['reason'] === 'slots_lost' ||
+    (fault.cause instanceof WnError && fault.cause.code === 'not_found');
+  if (!isGone && config.remotes.some(({ name }) => name === old.name)) throw fault;
+  // If the files were copied too early, another copy's newer entries make the move fail.
+  await collectDecisions(group, timeoutMs);
+  return { ...remote, inPlaceOf: storage.address };
 }
 
 /** Makes this repository the only voter again. Throws `denied`, `no_quorum` or `unknown_outcome`. */
@@ -143,6 +180,7 @@ async function moveFromStorage(
   to: Omit<Member, 'id'>,
   admin: EntitledSigner,
   timeoutMs: number,
+  renamed?: StorageRemote,
 ): Promise<void> {
   const { replica } = group.repository;
   const isMoved = ({ state }: Ledger): boolean => state.configuration.voters[0]?.seat === to.seat;
@@ -151,6 +189,7 @@ async function moveFromStorage(
       accepted(runForMove(state, to, admin, { ...admin, ...(await now()) })),
     isMoved,
     timeoutMs,
+    renamed,
   );
   const ledger = await group.ledger();
   if (isMoved(ledger)) return noteDecided(replica, ledger);

@@ -7,7 +7,8 @@ import { toHex } from '../../core/bytes.js';
 import { assert, WnError } from '../../core/errors.js';
 import { isUnanswered } from '../../core/retry.js';
 import { showId } from '../../core/model/ids.js';
-import { storageOf } from '../../consensus/strong/configuration.js';
+import type { StrongState } from '../../consensus/strong/state.js';
+import { sameConfiguration, storageOf } from '../../consensus/strong/configuration.js';
 import {
   vouchForRecoveredEntries,
   type RecoveryOptions,
@@ -27,6 +28,7 @@ import { genesisControlGroup, holdsAnyCapability } from '../group/requests/right
 import { beginNewGroup } from '../group/rollback.js';
 import { readSeat, SEAT_BYTES, writeSeat } from '../../repo/seat.js';
 import { readRecoveryKey } from '../workspace/recoveryKey.js';
+import { collectDecisions, type DroppedDecisions } from './collectDecisions.js';
 
 export interface GroupRecoveryResult {
   readonly group: string;
@@ -36,41 +38,55 @@ export interface GroupRecoveryResult {
   readonly upTo: number;
   /** The number of voters of the lost group. */
   readonly without: number;
+  /** The places whose later decisions are void, if they have any. */
+  readonly dropped: readonly DroppedDecisions[];
+  /** Present if the group wasn't replaced. `group` is then the same as `predecessor`. */
+  readonly dryRun?: true;
 }
 
 export interface RecoverLostGroupOptions {
   /** The recovery key's file. If undefined, uses this device's own key. */
   readonly key: string | undefined;
   readonly timeoutMs: number;
+  readonly dryRun?: boolean;
 }
 
 /** Throws `conflict` if the group still decides, `denied` or `invalid`. */
 export async function recoverLostGroup(
   context: Context,
   group: ConsensusClient,
-  { key, timeoutMs }: RecoverLostGroupOptions,
+  { key, timeoutMs, dryRun = false }: RecoverLostGroupOptions,
 ): Promise<GroupRecoveryResult> {
   const { replica, signer } = group.repository;
   const by = await recoveryAuthority(context, group, key);
   await checkGroupIsLost(group, timeoutMs);
-  await group.collect(timeoutMs);
+  const before = (await group.ledger()).state.configuration;
+  const dropped = await collectDecisions(group, timeoutMs);
+  const { state } = await group.ledger();
+  // The entries may show that others decide by now, who weren't asked yet.
+  if (!sameConfiguration(before, state.configuration))
+    return recoverLostGroup(context, group, { key, timeoutMs, dryRun });
+  if (dryRun) return { group: showId(state.group.id), ...endOf(state), dropped, dryRun };
   const { ports, device } = replica;
   const seat = (await readSeat(ports)) ?? toHex(ports.rng.bytes(SEAT_BYTES));
   await writeSeat(ports, seat);
   const own = await signer();
   return ledgerStoreOf(replica).grow(context.lockTimeoutMs, async (ledger) => {
-    const { group: old, index, configuration } = ledger.state;
+    const old = ledger.state;
     const voter = { device, seat, address: '' };
     const options = { nowMs: ports.clock.wallMs(), voter, signer: own, by };
     await beginNewGroup(replica, ledger, options);
-    if (storageOf(configuration) !== null) await vouchForRecoveredEntries(ledger, options);
-    return {
-      group: showId(ledger.state.group.id),
-      predecessor: showId(old.id),
-      upTo: index,
-      without: configuration.voters.length,
-    };
+    if (storageOf(old.configuration) !== null) await vouchForRecoveredEntries(ledger, options);
+    return { group: showId(ledger.state.group.id), ...endOf(old), dropped };
   });
+}
+
+function endOf({
+  group,
+  index,
+  configuration,
+}: StrongState): Pick<GroupRecoveryResult, 'predecessor' | 'upTo' | 'without'> {
+  return { predecessor: showId(group.id), upTo: index, without: configuration.voters.length };
 }
 
 /** Throws `conflict` if a majority answers or this repository decides alone. */

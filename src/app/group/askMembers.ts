@@ -118,11 +118,11 @@ function noContacts(storages: readonly string[]): WnError {
       hint:
         'nothing was changed; to let a Git repository, a bucket or an SFTP folder decide, run this ' +
         `where the workspace was made: wn anchors add ${storage}; or add a remote that leads to the ` +
-        `consensus group: wn remote add desk me@desk:notes; ${IF_LOST}`,
+        'consensus group: wn remote add desk me@desk:notes',
     });
   }
   return new WnError('no_quorum', 'no remote leads to the consensus group', {
-    hint: `nothing was changed; add a remote that does: wn remote add; ${IF_LOST}`,
+    hint: 'nothing was changed; add a remote that does: wn remote add; to see who decides: wn anchors status',
   });
 }
 
@@ -139,7 +139,7 @@ function notAdmitted(cause: WnError): WnError {
 function unreachableGroup(cause: WnError | null): WnError {
   // A gateway's error already has this prefix. Strips it, so that it doesn't appear twice.
   const why = cause?.message.replace(UNREACHABLE, '') ?? 'no voter answered in time';
-  const last = cause !== null && isRefusedRecordsError(cause) ? FORKED_LEDGER_HINT : IF_LOST;
+  const last = cause !== null && isRefusedRecordsError(cause) ? FORKED_LEDGER_HINT : IF_SILENT;
   return new WnError('no_quorum', UNREACHABLE + why, {
     hint: `nothing was changed; try again later, and make ordinary commits meanwhile; ${last}`,
     ...(cause !== null && { cause }),
@@ -147,4 +147,6 @@ function unreachableGroup(cause: WnError | null): WnError {
 }
 
 const UNREACHABLE = 'the consensus group can’t be reached: ';
-const IF_LOST = 'if most voters are lost for good: wn anchors recover';
+/** Offers no recovery, which may drop decisions: silence doesn't show that a voter is lost. */
+const IF_SILENT =
+  'on a slow link, wait longer: --timeout 60s; to see who answers: wn anchors status';

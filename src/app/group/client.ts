@@ -116,6 +116,11 @@ export class ConsensusClient {
     return this.route.carrier.fetch(null, isDone, idleMs);
   }
 
+  /** The voters or the storage that decides, then the other remotes. */
+  places(): Promise<readonly Remote[]> {
+    return this.route.carrier.sources();
+  }
+
   /** Runs one sync session with a voter, which ends after `idleMs` of silence. */
   exchange(voter: Remote, mode: 'push' | 'pull' | 'sync', idleMs: number): Promise<RemoteOutcome> {
     return this.route.carrier.exchange(voter, mode, idleMs);

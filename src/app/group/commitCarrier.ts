@@ -108,7 +108,8 @@ export class CommitCarrier {
     return slots.outcome;
   }
 
-  private async sources(): Promise<readonly Remote[]> {
+  /** Whoever decides, then the other remotes. */
+  async sources(): Promise<readonly Remote[]> {
     const { repository } = this.copy;
     const storage = decidingRemoteOf(repository);
     const voters = storage

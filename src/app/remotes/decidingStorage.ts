@@ -7,6 +7,14 @@ import type { Repository } from '../workspace/repository.js';
 import { parseAddressOfKind } from './connect/address.js';
 import { MISSING_KEY_HINT } from './lag.js';
 
+export interface StorageRemote extends Remote {
+  /**
+   * The address in the ledger of the storage that decides. Set it to trust this remote as if it were
+   * that storage: at a change of its address, and for a recovery.
+   */
+  readonly inPlaceOf?: string | undefined;
+}
+
 /**
  * Null if voters decide. A copy needn't have the storage among its remotes: the ledger has its
  * address.
@@ -17,7 +25,11 @@ export function decidingRemoteOf({ replica }: Pick<Repository, 'replica'>): Remo
   // The address comes from another device, so it must not name a folder of this machine.
   if (storage === null || address === null || address.kind === 'folder') return null;
   const known = replica.config.remotes.find(({ url }) => leadsToStorage(url, address));
-  return known ?? { name: `storage-${storage.seat.slice(0, 8)}`, url: storage.address };
+  if (known !== undefined) return known;
+  const name = `storage-${storage.seat.slice(0, 8)}`;
+  // `wn remote set-url` may have given that name another address, and a remote's state goes by name.
+  const isTaken = replica.config.remotes.some((remote) => remote.name === name);
+  return { name: isTaken ? `${name}-old` : name, url: storage.address };
 }
 
 /**
@@ -61,6 +73,11 @@ function placeOf(address: StorageAddress): string {
   }
 }
 
+/** The hint for a deciding storage that isn't at the address in the ledger. */
+export function newAddressHint(name: string): string {
+  return `if it has a new address: wn remote set-url ${name} ADDRESS, and once, as an administrator: wn anchors add ${name}`;
+}
+
 const GO_ON = 'wn anchors recover, then wn anchors add';
 
 /** The error for a storage that can't decide for this copy now. */
@@ -81,6 +98,11 @@ export function slotLogError(name: string, state: Exclude<SlotLogState, 'current
       return new WnError('no_quorum', `a decision in ${name} is damaged`, {
         hint: `nothing was changed; put the file back, or go on without it: ${GO_ON} ${name}`,
         details,
+      });
+    case 'absent':
+      return new WnError('no_quorum', `${name} decides, but its decisions aren’t there`, {
+        hint: `nothing was changed; ${newAddressHint(name)}; if they were deleted, put them back, or see: wn help anchors`,
+        details: { reason: 'slots_lost' },
       });
     case 'lost':
       return new WnError(

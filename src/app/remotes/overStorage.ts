@@ -22,16 +22,17 @@ import type { SlotSealingInputs } from '../../sync/storage/beginSlots.js';
 import { currentKey } from '../../sync/storage/keys.js';
 import { countWithNoun } from '../results/counted.js';
 import { deviceKey, type Repository } from '../workspace/repository.js';
+import { openLedger } from '../workspace/ledger.js';
 import type { ExchangeContext } from './exchangeContext.js';
 import { openStorage } from './connect/openStorage.js';
-import { leadsToStorage, slotLogError } from './decidingStorage.js';
+import { leadsToStorage, slotLogError, type StorageRemote } from './decidingStorage.js';
 import { MISSING_KEY_HINT } from './lag.js';
 import { saveMissingKeyState } from './remotes.js';
 import { remoteStatePath } from '../../sync/remoteFiles.js';
 
 export async function exchangeOverStorage(
   { context, here, shared, warnings, settings }: ExchangeContext,
-  remote: Remote,
+  remote: StorageRemote,
   address: StorageAddress,
   mode: SyncMode,
 ): Promise<SyncReport> {
@@ -74,7 +75,11 @@ export async function exchangeOverStorage(
           keep: (now) => saveStorageState(disk, remote.name, now),
           signal: context.interruption.signal,
           slots: {
-            isThisStorage: (url) => address.kind !== 'folder' && leadsToStorage(url, address),
+            isThisStorage: (url) =>
+              url === remote.inPlaceOf ||
+              (address.kind !== 'folder' && leadsToStorage(url, address)),
+            trustsEntries: remote.inPlaceOf !== undefined,
+            endedPeriods: async () => (await openLedger(replica)).endedStoragePeriods(),
             revocations: () => replica.authority.revocations.all.length,
             ...(slots?.next && { next: slots.next }),
           },
@@ -85,8 +90,8 @@ export async function exchangeOverStorage(
     for (const warning of warningsAbout(outcome.troubles))
       warnings.push(`${remote.name}: ${warning}`);
     if (slots !== undefined) slots.outcome = outcome.slots;
-    if (outcome.slots?.state === 'lost') {
-      const { message, hint } = slotLogError(remote.name, 'lost');
+    if (outcome.slots?.state === 'lost' || outcome.slots?.state === 'absent') {
+      const { message, hint } = slotLogError(remote.name, outcome.slots.state);
       warnings.push(`${message}; ${hint}`);
     }
     const { error, sent, added, pending, chunks, forks, have } = outcome;

@@ -8,9 +8,11 @@ export default class AnchorsRecover extends WnCommand<typeof AnchorsRecover, Gro
   static override readonly summary = 'Replace a consensus group that has lost most anchors';
   static override readonly purpose = 'decisions';
   static override readonly description =
-    'Use this command only if most anchors are lost for good. If they can come back, wait for ' +
-    'them or start them again.\n\n' +
-    'This repository collects all that it can reach of the strong log. From then on it decides ' +
+    'Use this command only if most anchors, or the storage that decides, are lost for good. If they ' +
+    'can come back, wait for them or start them again. For a new address, use wn anchors add.\n\n' +
+    'This repository collects the decisions from all voters and remotes, and names each place whose ' +
+    'decisions it can’t get. So first add the copies that were in use last as remotes, and try ' +
+    '--dry-run. From then on this repository decides ' +
     'alone. Fields, claims and tokens stay. Next, add anchors again with wn anchors add, also ' +
     'those that are left.\n\n' +
     'Decisions that only lost anchors had are void. If a copy still has some, wn anchors status ' +
@@ -20,22 +22,33 @@ export default class AnchorsRecover extends WnCommand<typeof AnchorsRecover, Gro
     'recover with the key.';
   static override readonly flags = {
     key: Flags.string({ helpValue: 'FILE', description: 'The recovery key that wn init wrote.' }),
+    'dry-run': Flags.boolean({
+      description: 'Only collect the decisions, and say what would be dropped.',
+    }),
     timeout: timeoutFlag,
   };
   static override readonly examples = [
+    'wn anchors recover --dry-run',
     'wn anchors recover',
     'wn anchors recover --key ../runbooks.recovery',
   ];
   static override readonly reports = true;
-  static override readonly result = '{group, predecessor, upTo, without}';
+  static override readonly result =
+    '{group, predecessor, upTo, without, dropped: [{place, why}], dryRun?}';
 
   protected async execute(): Promise<GroupRecoveryResult> {
     const group = new ConsensusClient(this.context, await this.repository());
-    const { key, timeout: timeoutMs } = this.flags;
-    return recoverLostGroup(this.context, group, { key, timeoutMs });
+    const { key, timeout: timeoutMs, 'dry-run': dryRun } = this.flags;
+    return recoverLostGroup(this.context, group, { key, timeoutMs, dryRun });
   }
 
-  protected render({ upTo }: GroupRecoveryResult, out: TextOutput): void {
+  protected render({ upTo, dropped, dryRun }: GroupRecoveryResult, out: TextOutput): void {
+    for (const { place, why } of dropped)
+      out.line`${dryRun ? 'would drop' : 'dropped'} any decision that only ${place} has: ${why}`;
+    if (dryRun) {
+      out.line`the group would go on from entry ${upTo}; to do that, leave out --dry-run`;
+      return;
+    }
     out.line`the group goes on from entry ${upTo}; this repository decides alone`;
     out.line('next: wn anchors add URL, for each anchor; wn sync tells the others');
   }

@@ -1,14 +1,9 @@
 /** Adds a remote. */
-import {
-  checkNotWildcardAddress,
-  appendWorkspaceId,
-  normaliseAddress,
-} from '../../app/remotes/connect/address.js';
 import { Args, Flags, WnCommand, type TextOutput } from '../../cli/command.js';
 import { checkServeCommand } from '../../app/remotes/connect/dialSsh.js';
 import { checkRemoteName, putRemote } from '../../app/remotes/remotes.js';
 import { endpointOf } from '../../app/remotes/endpoint.js';
-import { withConfiguredS3Endpoint } from '../../app/remotes/connect/storageAddress.js';
+import { completeAddress } from '../../app/remotes/changeAddress.js';
 
 interface RemoteAddResult {
   readonly name: string;
@@ -58,14 +53,9 @@ export default class RemoteAdd extends WnCommand<typeof RemoteAdd, RemoteAddResu
     const repository = await this.repository();
     const { name } = this.args;
     checkRemoteName(name);
-    const { cwd, env } = this.context;
-    const url = withConfiguredS3Endpoint(
-      normaliseAddress(appendWorkspaceId(this.args.url, repository.replica.ws), cwd),
-      env,
-    );
-    checkNotWildcardAddress(url);
+    const url = completeAddress(this.context, repository, this.args.url);
     const servePath = checkServeCommand(this.flags['serve-command'], url);
-    endpointOf(url, cwd).prepare();
+    endpointOf(url, this.context.cwd).prepare();
     await putRemote(repository.replica, { name, url, ...servePath });
     return { name, url };
   }

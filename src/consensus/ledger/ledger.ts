@@ -15,6 +15,7 @@ import { standInOfEntry } from '../strong/standIn.js';
 import { LedgerIndex, type LedgerHead, type SettledEntry } from './ledgerIndex.js';
 import { basisOfEntryData, type Basis } from '../strong/basis.js';
 import { whyInvalidCertificate } from '../strong/certificate.js';
+import { storageOf } from '../strong/configuration.js';
 import { encodeEvidence, type EquivocationEvidence } from './evidence.js';
 import { groupFromGenesis } from '../strong/group.js';
 import { frontierOf, rootOf } from '../strong/merkle.js';
@@ -181,6 +182,16 @@ export class Ledger {
       this.knownMove = { among: configurations, index };
     }
     return this.knownMove.index;
+  }
+
+  /** For each storage that has decided: its entries, up to the one that ended its time. */
+  endedStoragePeriods(): readonly { readonly after: number; readonly upTo: number }[] {
+    const { configurations } = this.current;
+    return configurations.slice(0, -1).flatMap((after, at) => {
+      const configuration = this.configurationAt(after);
+      const isStorage = configuration !== null && storageOf(configuration) !== null;
+      return isStorage ? [{ after, upTo: configurations[at + 1]! }] : [];
+    });
   }
 
   /**

@@ -84,6 +84,7 @@ class Exchange {
 
   constructor(private readonly session: StorageSession) {
     this.intake = new FrameImporter(session.given.store);
+    this.intake.trustsEntries = session.given.slots?.trustsEntries === true;
     this.slots = new SlotLog(session);
   }
 
@@ -241,11 +242,17 @@ class Exchange {
     const { session } = this;
     const { store } = session.given;
     const fetch = (part: ListedSegment): Promise<SegmentOrFailure> => this.slots.fetch(part);
+    const [heldBefore, indexBefore] = [heldBy(store), store.strong?.index() ?? 0];
     const imported = await importSegments(unread, fetch, this.intake);
     const { fault } = imported;
     const read = await this.slots.takeEntries(imported.read, fault === null);
-    const held = heldBy(store);
-    await this.note(read, (header) => (holds(store, header) ? undefined : held));
+    const [held, index] = [heldBy(store), store.strong?.index() ?? 0];
+    // The entries before a segment's own may have arrived only after it was read.
+    const wasEarly = ({ strong }: SegmentHeader): boolean =>
+      strong !== null && indexBefore < strong.after && strong.after <= index && index < strong.upTo;
+    await this.note(read, (header) =>
+      holds(store, header) ? undefined : wasEarly(header) ? heldBefore : held,
+    );
     if (fault !== null) throw fault;
   }
 

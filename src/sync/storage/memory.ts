@@ -60,6 +60,8 @@ export interface KnownStorageState {
   readonly lostChunks?: ChunkIds;
   /** If the storage decides: the number of revocations that its last slot has taken into account. */
   readonly revocations?: number;
+  /** Up to this entry, the storage has each move together with the entries that it vouches for. */
+  readonly vouchedUpTo?: number;
   readonly checked?: CheckedFiles;
   /** The number of purge orders that were carried out in the whole storage. */
   readonly erasedOrders?: number;

@@ -16,7 +16,7 @@ import {
 } from './names.js';
 import type { Segment } from './segment.js';
 import type { StorageSession } from './session.js';
-import { vectorHeldByStorage, strongIndexHeldByStorage } from './survey.js';
+import { isInOneSegment, vectorHeldByStorage, strongIndexHeldByStorage } from './survey.js';
 import {
   mergeSegments,
   chooseSegmentsToMerge,
@@ -78,7 +78,7 @@ class Publisher {
     const covered = {
       ...memory,
       have: vectorHeldByStorage(memory.segments, given.store),
-      strong: strongIndexHeldByStorage(memory.segments, branch),
+      strong: await this.usableEntries(branch),
     };
     // An interrupted upload may have left large segments without a catalogue.
     let uncatalogued = uncataloguedSegments(this.ownSegments()).filter(
@@ -95,6 +95,29 @@ class Publisher {
     if (uncatalogued > 0) await this.addCatalogue();
     await this.put();
     if (memory.lostChunks) await session.keep({ lostChunks: '' });
+  }
+
+  /**
+   * The last entry that a new copy can get from this storage. Once a storage no longer decides,
+   * readers take its entries only with the move that vouches for them. Slots and earlier uploads
+   * lack that move, so their entries are uploaded once more.
+   */
+  private async usableEntries(branch: string): Promise<number> {
+    const { session } = this;
+    const { segments, vouchedUpTo = 0 } = session.memory;
+    const { store, slots, isSilent } = session.given;
+    const held = strongIndexHeldByStorage(segments, branch);
+    const index = store.strong?.index() ?? 0;
+    const movesUpTo = store.strong?.storage?.()?.since ?? index;
+    // Spares most syncs the opening of the ledger.
+    const isChecked = held >= index && vouchedUpTo === movesUpTo;
+    if (isChecked || slots === undefined || isSilent === true) return held;
+    const unvouched = (await slots.endedPeriods()).find(
+      (period) => period.upTo <= index && !isInOneSegment(segments, branch, period),
+    );
+    if (unvouched !== undefined) return Math.min(held, unvouched.after);
+    await session.keep({ vouchedUpTo: movesUpTo });
+    return held;
   }
 
   private addCatalogue(): Promise<void> {

@@ -27,6 +27,7 @@ import type { SegmentOrFailure, SegmentReadResult } from './reading.js';
 import type { TimedFrame } from './segment.js';
 import type { StorageSession } from './session.js';
 import { conditionalOf, slotsWithoutGap, SlotWriter, type NewSlot } from './slotWriter.js';
+import type { EntryRange } from './survey.js';
 
 /** Keeps one step of the ledger well below `STRONG_RECEIVED_BYTES_MAX`. */
 const RECORDS_TOGETHER_MAX = 1024 * 1024;
@@ -38,12 +39,17 @@ const RECORDS_TOGETHER_MAX = 1024 * 1024;
  * - `late`: the storage has more, but something that it listed didn't arrive
  * - `locked`, `damaged`: a file can't be opened
  * - `lost`: the storage lacks entries that this copy has, or has others in their place
+ * - `absent`: it has no slot at all, as after its files have moved to another address
  */
-export type SlotLogState = 'current' | 'late' | 'locked' | 'damaged' | 'lost';
+export type SlotLogState = 'current' | 'late' | 'locked' | 'damaged' | 'lost' | 'absent';
 
 export interface SlotOptions {
   /** True if this address leads to the storage of this exchange. */
   readonly isThisStorage: (address: string) => boolean;
+  /** True to take a storage's entries also from ordinary segments, which any member can write. */
+  readonly trustsEntries: boolean;
+  /** The parts of the strong log that storages have ordered, each from one move up to the next. */
+  readonly endedPeriods: () => Promise<readonly EntryRange[]>;
   /** The number of revocations in this copy. */
   readonly revocations: () => number;
   /**
@@ -91,8 +97,10 @@ export class SlotLog {
 
   /** True if a known segment must be read again, because the ledger lacks its entries. */
   lacksEntriesOf(known: KnownSegment): boolean {
-    const index = this.session.given.store.strong?.index() ?? Infinity;
-    return (known.strong?.upTo ?? 0) > index && (index === 0 || this.isInUse(known));
+    const { store, slots } = this.session.given;
+    const index = store.strong?.index() ?? Infinity;
+    const isUsable = index === 0 || this.isInUse(known) || slots?.trustsEntries === true;
+    return (known.strong?.upTo ?? 0) > index && isUsable;
   }
 
   /** True for a slot or pack of the present log. */
@@ -232,6 +240,7 @@ export class SlotLog {
   ): SlotLogState {
     const { memory, given } = this.session;
     const writer = slotWriterName(seat);
+    if (listed.every((part) => part.writer !== writer)) return 'absent';
     const last = slotsWithoutGap(listed, writer).at(-1);
     const isPast = (part: SegmentRange): boolean =>
       part.writer === writer && part.last > last!.last;

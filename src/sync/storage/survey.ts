@@ -7,7 +7,12 @@ import { logId, type DeviceId, type Epoch, type LogId } from '../../core/model/i
 import { STORED_FILE_REUPLOAD_AFTER_MS } from '../../core/limits.js';
 import type { AdvertisedLogHead, SyncStoreQueries } from '../session/store.js';
 import type { KnownSegment } from './memory.js';
-import { containsSegmentRange, type ListedSegment, type SegmentRange } from './names.js';
+import {
+  containsSegmentRange,
+  isSlotWriter,
+  type ListedSegment,
+  type SegmentRange,
+} from './names.js';
 import type { CommitSpan, SegmentHeader, StrongSpan } from './segment.js';
 
 export interface ListingComparison {
@@ -179,5 +184,22 @@ export function strongIndexHeldByStorage(
   return own.reduce(
     (upTo, strong) => (strong.after <= upTo ? Math.max(upTo, strong.upTo) : upTo),
     start,
+  );
+}
+
+export type EntryRange = Pick<StrongSpan, 'after' | 'upTo'>;
+
+/** True if one ordinary segment has all of these entries. */
+export function isInOneSegment(
+  known: readonly KnownSegment[],
+  branch: string,
+  { after, upTo }: EntryRange,
+): boolean {
+  return known.some(
+    ({ writer, strong }) =>
+      !isSlotWriter(writer) &&
+      strong?.branch === branch &&
+      strong.after <= after &&
+      strong.upTo >= upTo,
   );
 }

@@ -15,10 +15,10 @@ import {
 } from '../../../consensus/driver/decider.js';
 import { recordsOfRun, runForStorage, type Appender } from '../../../consensus/ledger/appender.js';
 import type { Ledger } from '../../../consensus/ledger/ledger.js';
-import type { CertifiedRun } from '../../../consensus/ledger/stagedAppend.js';
+import { isRefusedRecordsError, type CertifiedRun } from '../../../consensus/ledger/stagedAppend.js';
 import { STRONG_TIMEOUT_MS } from '../../../consensus/limits.js';
 import { basisOfEntryData } from '../../../consensus/strong/basis.js';
-import { STORAGE_DEVICE } from '../../../consensus/strong/configuration.js';
+import { sameConfiguration, STORAGE_DEVICE } from '../../../consensus/strong/configuration.js';
 import { provesRight } from '../../../consensus/strong/deviceProof.js';
 import { whyInadmissible } from '../../../consensus/strong/evaluate.js';
 import { requestId } from '../../../consensus/strong/request.js';
@@ -34,8 +34,14 @@ import { backOffMs, isRetryable, randomBelow, sleep } from '../../../core/retry.
 import type { Remote } from '../../../repo/config/configFiles.js';
 import { commitDeviceIntroduction } from '../../../repo/introduction.js';
 import type { SlotOptions, SlotOutcome } from '../../../sync/storage/slots.js';
-import { decidingRemoteOf, isBrokenSlotLog, slotLogError } from '../../remotes/decidingStorage.js';
-import { endpointOf, storageRemotesOf } from '../../remotes/endpoint.js';
+import {
+  decidingRemoteOf,
+  isBrokenSlotLog,
+  newAddressHint,
+  slotLogError,
+  storageAddressOf,
+  type StorageRemote,
+} from '../../remotes/decidingStorage.js';
 import type { Context } from '../../workspace/context.js';
 import { logDebug } from '../../workspace/debugLog.js';
 import { rethrowIfBug } from '../../workspace/failure.js';
@@ -63,6 +69,8 @@ const BAD_LISTINGS_MAX = 3;
 
 /** A waiter whose voters are away asks every second, which a storage must not feel. */
 const LOOK_FOR_MOVE_EVERY_MS = 120_000;
+/** Devices have just failed to answer, so that look gives them only this share of the time-out. */
+const LOOK_AT_DEVICES_SHARE = 0.2;
 
 /** Makes the entries to append after the ledger's last one. Null if there are none. */
 type RunMaker = (ledger: Ledger, now: () => Promise<Clocked>) => Promise<CertifiedRun | null>;
@@ -77,6 +85,7 @@ interface LedgerAccess {
 
 /** What it needs of `CommitCarrier`. */
 interface SlotCarrier {
+  sources(): Promise<readonly Remote[]>;
   exchangeSlots(
     remote: Remote,
     next: SlotOptions['next'],
@@ -156,8 +165,10 @@ export class StorageDecider extends DeciderWrapper {
     return isTaken;
   }
 
-  private remote(): Remote | null {
-    return decidingRemoteOf(this.copy.repository);
+  private remote(renamed?: StorageRemote): Remote | null {
+    const { repository } = this.copy;
+    const isRenamed = renamed && renamed.inPlaceOf === repository.replica.strong.storage?.address;
+    return isRenamed ? renamed : decidingRemoteOf(repository);
   }
 
   /** The decisions may move to a storage or away from it during the call. */
@@ -166,12 +177,25 @@ export class StorageDecider extends DeciderWrapper {
     { timeoutMs }: CallOptions,
     pass: () => Promise<number>,
   ): Promise<number> {
-    if (this.remote() === null) {
-      const answer = await pass().catch(rethrowIfBug);
-      if (!(answer instanceof WnError)) return answer;
-      if (answer.code === 'no_quorum' && this.remote() === null) await this.lookForMove(timeoutMs);
-      if (this.remote() === null) throw answer;
+    for (;;) {
+      const isStorage = this.remote() !== null;
+      const answer = await (isStorage ? this.decide(requests, timeoutMs) : pass()).catch(
+        rethrowIfBug,
+      );
+      if (typeof answer === 'number') return answer;
+      if (answer === null || (!isStorage && this.remote() !== null)) continue;
+      // A host may answer for a deleted repository or bucket as it does for a wrong password.
+      const mayBeGone = answer.code === 'no_quorum' || (isStorage && answer.code === 'denied');
+      const isForked = answer.cause instanceof WnError && isRefusedRecordsError(answer.cause);
+      if (!mayBeGone || isForked || !(await this.lookForMove(timeoutMs))) throw answer;
     }
+  }
+
+  /** Null if the storage has handed over to voters, which must answer instead. */
+  private async decide(
+    requests: readonly SignedRequest[],
+    timeoutMs: number,
+  ): Promise<number | null> {
     const { context, copy } = this;
     const { replica, signer } = copy.repository;
     // Others can name or revoke only a device that they know. A runner may have made no commit yet.
@@ -188,19 +212,24 @@ export class StorageDecider extends DeciderWrapper {
     const ledger = await copy.open();
     await watchLeases(replica.ports, ledger);
     const isAnswered = this.remote() !== null || (requests.length > 0 && isDone(ledger));
-    return isAnswered ? ledger.head().index : pass();
+    return isAnswered ? ledger.head().index : null;
   }
 
-  /** A copy that hasn't synced since the move finds it in the storage. */
-  private async lookForMove(timeoutMs: number): Promise<void> {
-    const { repository } = this.copy;
+  /** A copy that hasn't synced since a move finds it at a remote. True if others decide now. */
+  private async lookForMove(timeoutMs: number): Promise<boolean> {
+    const { copy, carrier } = this;
     const nowMs = this.context.clock.monotonicMs();
-    if (nowMs - this.lookedMs < LOOK_FOR_MOVE_EVERY_MS) return;
+    if (nowMs - this.lookedMs < LOOK_FOR_MOVE_EVERY_MS) return false;
     this.lookedMs = nowMs;
-    for (const remote of storageRemotesOf(repository)) {
-      if (endpointOf(remote, repository.location.root).storage?.kind === 'folder') continue;
-      await this.carrier.exchangeSlots(remote, undefined, timeoutMs).catch(rethrowIfBug);
-    }
+    const before = (await copy.open()).state.configuration;
+    const others = (await carrier.sources()).filter(({ url }) => url !== this.remote()?.url);
+    await Promise.all(
+      others.map((remote) => {
+        const share = storageAddressOf(remote.url) === null ? LOOK_AT_DEVICES_SHARE : 1;
+        return carrier.exchangeSlots(remote, undefined, share * timeoutMs).catch(rethrowIfBug);
+      }),
+    );
+    return !sameConfiguration(before, (await copy.open()).state.configuration);
   }
 
   /** The entries for the requests, after those that end expired claims. Throws `denied` or `clock`. */
@@ -245,12 +274,13 @@ export class StorageDecider extends DeciderWrapper {
   /**
    * Reads the slots and appends what `make` returns, until `isDone` or until the storage no longer
    * decides. Without `isDone`, one whole reading suffices. Throws `no_quorum`, or `unknown_outcome`
-   * if a slot may have arrived.
+   * if a slot may have arrived. `renamed` is the storage at an address that the ledger lacks.
    */
   async append(
     make: RunMaker,
     isDone: ((ledger: Ledger) => boolean) | null,
     timeoutMs: number,
+    renamed?: StorageRemote,
   ): Promise<void> {
     const { context, copy } = this;
     const { clock, rng } = context;
@@ -258,7 +288,7 @@ export class StorageDecider extends DeciderWrapper {
     /** The ledger's end when a slot was last sent. While it stays, that slot may still count. */
     let sentAfter = -1;
     const tries = { failures: 0, races: 0, badListings: 0, failingSinceMs: startMs };
-    for (let remote = this.remote(); remote !== null; remote = this.remote()) {
+    for (let remote = this.remote(renamed); remote !== null; remote = this.remote(renamed)) {
       const [triedMs, sentBefore] = [clock.monotonicMs(), sentAfter];
       const next = this.slotMaker(make, (after) => (sentAfter = after));
       const outcome = await this.carrier.exchangeSlots(remote, next, timeoutMs).catch(rethrowIfBug);
@@ -330,7 +360,7 @@ function asGroupError(name: string, error: WnError): WnError {
   return new WnError('no_quorum', `${name} decides, but can’t be reached: ${error.message}`, {
     hint:
       `${error.hint ?? 'nothing was changed; try again later'}; ordinary commits go on; ` +
-      `if ${name} is lost for good: wn anchors recover`,
+      newAddressHint(name),
     details: error.details,
     cause: error,
   });
