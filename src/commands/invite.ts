@@ -1,8 +1,7 @@
 /** Makes a ticket: one line that lets another device join. */
 import { resolve } from 'node:path';
 import { Flags, WnCommand, type TextOutput } from '../cli/command.js';
-import { normaliseFetchAddresses } from '../app/remotes/connect/address.js';
-import { storageRemotesOf } from '../app/remotes/endpoint.js';
+import { defaultFetchAddresses, resolveFetchAddresses } from '../app/rights/fetchAddresses.js';
 import { pushStorageKeysForTicket } from '../app/remotes/exchangeAll.js';
 import {
   issueTicket,
@@ -42,8 +41,8 @@ export default class Invite extends WnCommand<typeof Invite, InviteResult> {
       multiple: true,
       helpValue: 'ADDRESS',
       description:
-        'Address at which others can fetch the workspace. Default: the remotes that are storages, or ' +
-        'else this folder.',
+        'Address at which others can fetch the workspace, or the name of a remote. Default: the ' +
+        'anchors and storages, or else this folder.',
     }),
     out: Flags.string({
       helpValue: 'FILE',
@@ -63,12 +62,12 @@ export default class Invite extends WnCommand<typeof Invite, InviteResult> {
     const repository = await this.repository();
     const { act, path, expires, via, out, name } = this.flags;
     const file = out === undefined ? null : resolve(this.context.cwd, out);
-    const stored = storageRemotesOf(repository).map(({ url }) => url);
+    const addresses = via ?? (await defaultFetchAddresses(repository));
     const options = {
       act,
       path: path === undefined ? null : repository.path(path),
       expiresMs: expires === 0 ? null : expires,
-      via: normaliseFetchAddresses(via ?? stored, repository.replica.ws, this.context.cwd),
+      via: resolveFetchAddresses(addresses, repository.replica, this.context.cwd),
       name: name ?? null,
     };
     if (file === null) this.context.stdout.check?.();

@@ -35,8 +35,9 @@ export default class Join extends WnCommand<typeof Join, Joined> {
     'With the four words that wn pair shows, wn finds that device, fetches the workspace from it ' +
     'and writes its files. At a terminal, wn then does what wn up does. Case doesn’t matter, and spaces may stand for the hyphens. Without an ' +
     'argument, wn asks for the words: other users of this machine can see arguments.\n\n' +
-    'With a ticket from wn invite, wn fetches the workspace from the ticket’s first address, which ' +
-    'becomes the remote origin. The other members see this device in wn device list. They get ' +
+    'With a ticket from wn invite, wn fetches the workspace from the first of its addresses that ' +
+    'answers. All of them become remotes, and so do the workspace’s anchors. ' +
+    'The other members see this device in wn device list. They get ' +
     'none of your files before you commit and sync.\n\n' +
     'The folder may have files already. wn merges a text if one version only has more lines. If ' +
     'two versions differ otherwise, yours stays beside the other one, as in “todo (lap).md”. If ' +
@@ -63,7 +64,7 @@ export default class Join extends WnCommand<typeof Join, Joined> {
   static override readonly flags = {
     via: Flags.string({
       helpValue: 'ADDRESS',
-      description: 'Fetch the workspace from here, not from the ticket’s address.',
+      description: 'Fetch the workspace from here, not from the ticket’s addresses.',
     }),
     as: Flags.string({
       helpValue: 'NAME',

@@ -4,7 +4,7 @@ import { EXIT, Flags, ResultWithExitCode, WnCommand, type TextOutput } from '../
 import { chooseMeetingWays, isRelayLocation, trackWaysOfUp } from '../app/pairing/chooseWays.js';
 import { startPairing, type OpenPairing, type PairedDevice } from '../app/pairing/invite.js';
 import type { MeetingWay } from '../app/pairing/meetingWays.js';
-import { normaliseFetchAddresses, showRelayLocation } from '../app/remotes/connect/address.js';
+import { showRelayLocation } from '../app/remotes/connect/address.js';
 import { NO_INTERNET_HINT } from '../app/remotes/connect/discovery.js';
 import { rightText } from '../app/results/capabilities.js';
 import { rightsForOwnDevice } from '../app/rights/delegation.js';
@@ -15,6 +15,7 @@ import { writeSecretFile } from '../app/workspace/secretFile.js';
 import { meetingFlags } from '../cli/options/meetingFlags.js';
 import { rightFlags } from '../cli/options/rightFlags.js';
 import { shellQuoteIfNeeded } from '../core/text/shellQuote.js';
+import { resolveFetchAddresses } from '../app/rights/fetchAddresses.js';
 
 const OTHER_FILE = 'nothing was changed; name another file: wn pair --out FILE';
 
@@ -81,7 +82,7 @@ export default class Pair extends WnCommand<typeof Pair, PairedDevice> {
       act: act ?? rightsForOwnDevice(replica),
       path: path === undefined ? null : repository.path(path),
       expiresMs: expires === 0 ? null : expires,
-      via: normaliseFetchAddresses(addresses, replica.ws, context.cwd),
+      via: resolveFetchAddresses(addresses, replica, context.cwd),
       name: name ?? null,
       ways: await chooseMeetingWays(context, replica.config, {
         relays,

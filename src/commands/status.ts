@@ -8,7 +8,8 @@ import {
   type TextOutput,
 } from '../cli/command.js';
 import { countWithNoun } from '../app/results/counted.js';
-import { remoteCheckFailure, remoteStatusText } from '../app/remotes/lag.js';
+import type { Config } from '../repo/config/configFiles.js';
+import { remoteCheckFailures, remoteStatusText } from '../app/remotes/lag.js';
 import { remoteStatuses, type RemoteStatus } from '../app/remotes/remotes.js';
 import { listOverriddenChanges, type OverriddenChangeResult } from '../app/results/overridden.js';
 import { showTimeOrNull } from '../app/results/capabilities.js';
@@ -158,10 +159,13 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
       remotes: await remoteStatuses(replica),
       ...(await backgroundStatus(repository)),
     };
-    return this.flags.check ? this.checked(result) : result;
+    return this.flags.check ? this.checked(result, replica.config) : result;
   }
 
-  private checked(result: StatusResult): StatusResult | ResultWithExitCode<StatusResult> {
+  private checked(
+    result: StatusResult,
+    config: Config,
+  ): StatusResult | ResultWithExitCode<StatusResult> {
     const { changes, incomplete, conflicts, remotes } = result;
     const nowMs = this.context.clock.wallMs();
     const against = [
@@ -171,7 +175,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
         : null,
       incompleteCommitsText(result.incompleteCommits),
       conflicts > 0 ? `${countWithNoun(conflicts, 'conflict')} open` : null,
-      ...remotes.map((remote) => remoteCheckFailure(remote, nowMs, this.flags['max-lag'])),
+      ...remoteCheckFailures(config, remotes, nowMs, this.flags['max-lag']),
     ].filter((each) => each !== null);
     if (against.length === 0) return result;
     return new ResultWithExitCode(result, EXIT.conditionNotMet, against.join('; '));

@@ -19,7 +19,7 @@ export function withoutUntrustedCommands(config: Config, place: CopyLocation): C
   const isTrusted = commandsMark !== undefined && place.isOthers !== true;
   if (isTrusted && commandsMark === place.placeMark) return config;
   const { [SETTING]: _command, ...settings } = config.settings;
-  const remotes = config.remotes.map(({ name, url }) => ({ name, url }));
+  const remotes = config.remotes.map(({ servePath: _program, ...remote }) => remote);
   return { ...config, settings, remotes };
 }
 

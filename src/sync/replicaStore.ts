@@ -4,7 +4,13 @@
  */
 import { asArray, asBytes, decodeCanonical, encodeCanonical } from '../core/encoding/canonical.js';
 import { RIGHT_BITS, hasRights } from '../caps/acts.js';
-import { leafOf, withExtraCaps, type CapLookup, type CapChain } from '../caps/attenuate.js';
+import {
+  leafOf,
+  withExtraCaps,
+  type CapLookup,
+  type CapChain,
+  type CapChainResult,
+} from '../caps/attenuate.js';
 import { decodeCap, encodeCap, type Cap, type ReceivedCap, type SignedCap } from '../caps/cap.js';
 import { authorizeSession } from '../caps/verdict.js';
 import { orNull } from '../core/errors.js';
@@ -196,22 +202,31 @@ export class ReplicaStore implements SyncStore, BundleSource {
     // The capability that the peer shows may have ended, while a newer one is known only here.
     const known = device && authority.actingCap(device, ports.clock.wallMs(), mayRead);
     if (known && mayRead(known.cap)) return { ok: true };
-    const presented = orNull(() => readCredential(credential));
-    const last = presented?.at(-1);
-    const leaf = last?.known === true ? last : null;
-    if (presented === null || leaf === null) return { ok: false, why: 'no capability was shown' };
     const view = authority.genesis() === null ? this.viewUnfilled() : authority;
-    if (view === null) return { ok: true };
-    const admitted = authorizeSession(
-      device ?? leaf.cap.aud,
-      leaf.id,
+    if (view === null && shownCaps(credential) !== null) return { ok: true };
+    const admitted = view && this.verifyCredential(device, credential, view);
+    if (admitted === null) return { ok: false, why: 'no capability was shown' };
+    return admitted.ok ? { ok: true } : { ok: false, why: admitted.detail };
+  }
+
+  /** Checks the chain that a peer shows against `view`. Null if the peer shows none. */
+  protected verifyCredential(
+    device: DeviceId | null,
+    credential: Uint8Array,
+    view: CapLookup,
+  ): CapChainResult | null {
+    const { authority, ports } = this.replica;
+    const shown = shownCaps(credential);
+    if (shown === null) return null;
+    return authorizeSession(
+      device ?? shown.leaf.cap.aud,
+      shown.leaf.id,
       {
-        ...withExtraCaps(view, presented),
+        ...withExtraCaps(view, shown.all),
         isRevoked: (chain, at) => authority.isRevoked(chain, at),
       },
       ports.clock.wallMs(),
     );
-    return admitted.ok ? { ok: true } : { ok: false, why: admitted.detail };
   }
 
   /**
@@ -234,6 +249,14 @@ export class ReplicaStore implements SyncStore, BundleSource {
 
 function mayRead({ act }: Cap): boolean {
   return hasRights(act, RIGHT_BITS.read);
+}
+
+function shownCaps(
+  credential: Uint8Array,
+): { readonly all: readonly ReceivedCap[]; readonly leaf: SignedCap } | null {
+  const all = orNull(() => readCredential(credential)) ?? [];
+  const leaf = all.at(-1);
+  return leaf?.known === true ? { all, leaf } : null;
 }
 
 function readCredential(bytes: Uint8Array): readonly ReceivedCap[] | null {

@@ -26,6 +26,7 @@ import { askToHost } from '../remotes/hostRequest.js';
 import {
   checkNotWildcardAddress,
   appendWorkspaceId,
+  isWnUrl,
   normaliseAddress,
   parseAddressOfKind,
   showDhtAddress,
@@ -47,6 +48,7 @@ import type { ConsensusClient } from '../group/client.js';
 import { workspaceWideCapFilter } from '../group/requests/rights.js';
 import { sendStrongRequest } from '../group/send.js';
 import { letStorageDecide, takeDecisionsBack } from './moveDecisions.js';
+import { currentRemotes, freeRemoteName } from '../remotes/learnedRemotes.js';
 
 export interface AddAnchorResult {
   readonly device: string;
@@ -114,11 +116,12 @@ export async function addAnchor(
   const { voters } = await group.whileVoting(() => join(context, group, joining));
   // Devices that only know the storage learn of the anchor there.
   if (before !== null) await exchangeWithRemotes(context, repository, [before], 'push');
+  const remotes = await currentRemotes(repository.replica);
   const founderLeft = !voters.some((member) => member.address === '');
   return {
     device: showDevice(anchor.device),
     address: anchor.address,
-    remote,
+    remote: remotes.find(({ url }) => url === anchor.address)?.name ?? remote,
     voters: voters.length,
     founderLeft,
   };
@@ -137,10 +140,9 @@ function remoteFor({ cwd, env }: Context, repository: Repository, nameOrUrl: str
 }
 
 function remoteAt({ config: { remotes } }: Replica, url: string): Remote {
-  const names = new Set(remotes.map(({ name }) => name));
-  let name = 'anchor';
-  for (let number = 2; names.has(name); number++) name = `anchor-${number}`;
-  return remotes.find((one) => one.url === url) ?? { name, url };
+  const name = freeRemoteName(remotes, 'anchor');
+  const added: Remote = { name, url, ...(isWnUrl(url) && { learned: true }) };
+  return remotes.find((one) => one.url === url) ?? added;
 }
 
 function storageDecidesAlone(): WnError {

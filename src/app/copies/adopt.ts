@@ -5,9 +5,9 @@
 import { resolve } from 'node:path';
 import { RIGHT_BITS } from '../../caps/acts.js';
 import type { SignedCap } from '../../caps/cap.js';
-import { decodeTicket, redeemTicket } from '../../caps/ticket.js';
+import { decodeTicket, redeemTicket, type Ticket } from '../../caps/ticket.js';
 import { toHex } from '../../core/bytes.js';
-import { assert, WnError } from '../../core/errors.js';
+import { orNull, WnError } from '../../core/errors.js';
 import { showId, type WorkspaceId } from '../../core/model/ids.js';
 import { SSH_LOGIN_MS } from '../../core/limits.js';
 import type { Storage } from '../../core/ports.js';
@@ -24,12 +24,11 @@ import {
 } from '../../repo/config/configFiles.js';
 import { beginReconcilingFiles } from '../../tree/commit/adoptFiles.js';
 import { discoverWorkspace } from '../../sync/askWorkspace.js';
-import { saveStorageState, type KnownStorageState } from '../../sync/storage/memory.js';
-import { defaultFolderName, normaliseAddress } from '../remotes/connect/address.js';
+import { saveStorageState } from '../../sync/storage/memory.js';
+import { defaultFolderName, isWnUrl, normaliseAddress } from '../remotes/connect/address.js';
 import { checkEmpty, isNonEmptyFolder, prepareLocation } from './create.js';
 import type { Context } from '../workspace/context.js';
 import { checkServeCommand } from '../remotes/connect/dialSsh.js';
-import type { OpenedStorage } from '../remotes/connect/openStorage.js';
 import { checkDeviceName } from '../rights/devices.js';
 import type { OpenedConnection } from '../remotes/exchangeContext.js';
 import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
@@ -53,6 +52,9 @@ import {
 } from '../workspace/repository.js';
 import { checkSomethingArrived, missingContentNotes } from '../results/refusedCommits.js';
 import { oldVersionsNotes } from '../results/oldVersions.js';
+import { currentRemotes, withLearnedRemotes } from '../remotes/learnedRemotes.js';
+import { rethrowIfBug } from '../workspace/failure.js';
+import { pullFromAnySource, type CopySource } from './firstPull.js';
 
 export interface JoinOrCloneOptions {
   /**
@@ -82,41 +84,48 @@ export async function joinWorkspace(
   const folder = safeFolderName(name);
   const copy = await findExistingCopy(context, ticket, dir, folder);
   if (copy !== null) return renewMembership(context, copy, ticket, runnerName);
-  const address = via ?? ticket.addresses[0];
+  const [address, ...others] = via === undefined ? ticket.addresses : [via];
   if (address === undefined) {
     throw new WnError('invalid_ticket', 'the ticket names no address to fetch from', {
       hint: 'nothing was changed; ask for one with an address: wn invite --via ADDRESS',
     });
   }
-  const origin = originRemote(context, address, serveCommand);
+  const first = originRemote(context, address, serveCommand);
+  const origin: Remote = via === undefined ? { ...first, learned: true } : first;
+  // A newer wn may know more kinds of addresses.
+  const urls = others.flatMap((url) => orNull(() => normaliseAddress(url, context.cwd)) ?? []);
   const root = targetFolder(context, dir, folder);
-  const stored = await storageKeysAt(context, origin, ticket.seed, ws);
+  const sources: CopySource[] = [];
   try {
+    for (const remote of withLearnedRemotes([origin], urls))
+      sources.push(await sourceOfTicket(context, remote, ticket));
+    const hasStorage = sources.some(({ memory }) => memory !== undefined);
     const key = await deviceKey(context, null);
     const device = toHex(key.publicKey);
     // A CI job whose ticket only reads may have no right to write to the storage either.
     const isReadingJob =
-      context.env['CI'] === 'true' && ticket.act === RIGHT_BITS.read && stored.memory !== undefined;
+      context.env['CI'] === 'true' && ticket.act === RIGHT_BITS.read && hasStorage;
     const isRunner = runnerName !== undefined || isReadingJob;
     const caps = redeemTicket(ticket, device, context.clock.wallMs(), context.rng, isRunner);
     const config = { workspace: ws, name, device, remotes: [], settings: {} };
     const joining = { deviceName: runnerName ?? key.name, caps };
-    return await createCopyFrom(context, root, { config, joining, ...stored }, origin);
+    return await createCopyFrom(context, root, { config, joining, sources }, origin);
   } finally {
-    await stored.openedStorage?.closeUnlessTaken();
+    for (const { openedStorage } of sources) await openedStorage?.closeUnlessTaken();
   }
 }
 
-/** The keys for the files of a storage. Empty if the workspace is anywhere else. */
-async function storageKeysAt(
+/** Gets the keys to a storage now, even if another source fills the copy: only the ticket opens them. */
+async function sourceOfTicket(
   context: Context,
-  origin: Remote,
-  seed: Uint8Array,
-  workspace: WorkspaceId | null,
-): Promise<Partial<WorkspaceInStorage>> {
-  const { storage } = endpointOf(origin, context.cwd);
-  if (storage === null) return {};
-  return (await import('./stored.js')).findWorkspaceInStorage(context, storage, seed, workspace);
+  remote: Remote,
+  { seed, ws }: Ticket,
+): Promise<CopySource> {
+  const { storage } = endpointOf(remote, context.cwd);
+  if (storage === null) return { remote };
+  const { findWorkspaceInStorage } = await import('./stored.js');
+  const found = await findWorkspaceInStorage(context, storage, seed, ws).catch(rethrowIfBug);
+  return found instanceof WnError ? { remote, error: found } : { remote, ...found };
 }
 
 /** Makes another copy for this device. The copy writes to a log of its own. */
@@ -135,10 +144,8 @@ export async function cloneWorkspace(
     const root = targetFolder(context, dir, safeFolderName(name));
     const config = { workspace, name, device, remotes: [], settings: {} };
     const joining = { deviceName: key.name, caps };
-    const initial = { config, joining, openedStorage, ...(memory !== undefined && { memory }) };
-    return await createCopyFrom(context, root, initial, origin, (mode) =>
-      mode === 'pull' ? opened : null,
-    );
+    const sources = [{ remote: origin, opened, memory, openedStorage }];
+    return await createCopyFrom(context, root, { config, joining, sources }, origin);
   } finally {
     await opened?.channel.close();
     await openedStorage?.closeUnlessTaken();
@@ -151,7 +158,12 @@ export function originRemote(
   serveCommand: string | undefined,
 ): Remote {
   const url = normaliseAddress(address, context.cwd);
-  return { name: 'origin', url, ...checkServeCommand(serveCommand, url) };
+  return {
+    name: 'origin',
+    url,
+    ...checkServeCommand(serveCommand, url),
+    ...(isWnUrl(url) && { learned: true }),
+  };
 }
 
 /** Existing files join the workspace only if the user named their folder. */
@@ -249,9 +261,8 @@ const NO_PERMISSIONS_WARNING =
 export interface NewCopySetup {
   readonly config: Config;
   readonly joining: JoinCredentials;
-  /** What is known of the storage that the workspace comes from. */
-  readonly memory?: KnownStorageState;
-  readonly openedStorage?: OpenedStorage | undefined;
+  /** The copy's remotes, best first. Default: its origin alone. */
+  readonly sources?: readonly CopySource[];
   /** Runs once the workspace has arrived. If it fails, the new copy is removed. */
   readonly confirm?: () => Promise<void>;
 }
@@ -273,49 +284,46 @@ export async function createCopyFrom(
   try {
     const ports = location.openPorts();
     await recordDeviceHome(context, ports);
-    const { config, joining, confirm, memory, openedStorage } =
+    const { config, joining, confirm, sources } =
       typeof initial === 'function' ? await initial(location) : initial;
-    if (memory !== undefined) await saveStorageState(ports.storage, origin.name, memory);
+    for (const { remote, memory } of sources ?? [])
+      if (memory !== undefined) await saveStorageState(ports.storage, remote.name, memory);
     const withOrigin = applyTrustedConfigChange(config, ports, (was) => ({
       ...was,
-      remotes: [origin],
+      remotes: sources?.map(({ remote }) => remote) ?? [origin],
       oldVersionsUpToMs: context.clock.wallMs(),
     }));
     if (hasFiles) await beginReconcilingFiles(ports.storage, joining.deviceName);
     const replica = await createEmptyReplica(ports, withOrigin, joining);
     const repository = repositoryFromReplica(context, location, replica);
     try {
-      const { ends, takenIn, unwritten, incomplete, refusedCommits } = await exchangeWithRemotes(
-        context,
-        repository,
-        [origin],
-        'pull',
-        { opened: openedFor('pull'), openedStorage },
-      );
-      arrived = confirm === undefined && replica.authority.genesis() !== null;
-      const [end] = ends;
-      assert(end !== undefined, `the exchange with ${origin.name} returned no result`);
-      if (end.error !== null) throw end.error;
+      const { remote, received, takenIn, unwritten, incomplete, refusedCommits } =
+        await pullFromAnySource(
+          context,
+          repository,
+          sources ?? [{ remote: origin, opened: openedFor('pull') }],
+        );
       checkSomethingArrived(replica, refusedCommits);
       await confirm?.();
       arrived = true;
       // Introduces the new device to the other members. If this fails, the next sync does it.
       if (needsIntroductionCommit(replica) && !isSilentRunner(replica))
-        await exchangeWithRemotes(context, repository, [origin], 'sync', {
+        await exchangeWithRemotes(context, repository, [remote], 'sync', {
           opened: openedFor('sync'),
         });
+      await currentRemotes(replica);
       const { workspace, name } = config;
       const notes = [
         ...(isOpenToAll(location.data) ? [NO_PERMISSIONS_WARNING] : []),
         ...missingContentNotes(replica, incomplete),
-        ...(await oldVersionsNotes(replica, origin.name)),
+        ...(await oldVersionsNotes(replica, remote.name)),
         ...futureCommitWarnings(replica, commitsWaitingForTime(replica).early),
       ];
       return {
         workspace: showId(workspace),
         name,
         path: root,
-        commits: end.received,
+        commits: received,
         device: joining.deviceName,
         ...(takenIn && { folder: await adoptedFilesResult(repository.work, takenIn) }),
         ...(unwritten.length > 0 && { unwritten }),
@@ -323,9 +331,7 @@ export async function createCopyFrom(
         ...(notes.length > 0 && { note: notes.join('; ') }),
       };
     } catch (error) {
-      // Removing the files that were written so far would take seconds, and Ctrl-C must end at once.
-      const isInterrupted = error instanceof WnError && error.code === 'interrupted';
-      arrived ||= isInterrupted && confirm === undefined && replica.authority.genesis() !== null;
+      arrived ||= confirm === undefined && replica.authority.genesis() !== null;
       throw error;
     } finally {
       await repository.close();

@@ -33,6 +33,7 @@ import {
 import type { SkippedPath } from '../../tree/paths/names.js';
 import type { AdoptedFilesResult } from '../results/adoptedFiles.js';
 import type { WithRefusedCommits } from '../results/refusedCommits.js';
+import { learnAnchorsOfTicket } from '../remotes/learnedRemotes.js';
 
 export interface RightSummary {
   readonly act: string;
@@ -132,6 +133,7 @@ export async function renewMembership(
     // A runner's capability is the same at each join with one ticket.
     const isKnown = replica.author.joining?.caps.at(-1)?.id === caps.at(-1)?.id;
     if (!isKnown) await commitCapabilities(repository, { deviceName, caps }, context.lockTimeoutMs);
+    await learnAnchorsOfTicket(replica, ticket.addresses);
     const given = caps.at(-1);
     assert(given !== undefined, 'a ticket that gives nothing');
     const acting = [...replica.authority.actingCaps(device, context.clock.wallMs())];

@@ -23,6 +23,7 @@ import { linkedRemotes } from '../remotes/connect/upLinks.js';
 import { repositoryLocationAt } from '../workspace/location.js';
 import type { Repository } from '../workspace/repository.js';
 import type { Contact, Dialer, DialerTiers } from './connectMembers.js';
+import { openRemoteOrSuccessor } from '../remotes/successor.js';
 
 export interface ContactOptions {
   readonly context: Context;
@@ -128,9 +129,10 @@ async function connect(
   const { replica } = here;
   const { clock } = replica.ports;
   const dialOptions = { connectMs: timeoutMs, signal };
-  const stream = await endpoint.open(
+  const stream = await openRemoteOrSuccessor(
     { ...context, interactive: false },
-    replica.config,
+    replica,
+    endpoint,
     dialOptions,
   );
   const hangUp = (): void => void stream.channel.close();

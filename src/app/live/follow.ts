@@ -17,6 +17,9 @@ const REFRESH_MS = 500;
 /** The interval while nothing happens, if a notification would report a change of that list. */
 const REFRESH_IDLE_MS = 10_000;
 
+/** A wiped anchor refuses everybody until it is added again, so its refusal isn't final. */
+const REFUSED_ANCHOR_PAUSE_MS = 60_000;
+
 const REMOVED = 'this is no longer a remote, so wn has stopped syncing with it';
 
 export interface FollowOptions extends FollowerOptions {
@@ -42,6 +45,8 @@ class FollowerSet {
   private readonly followers = new Map<string, RemoteFollower>();
   /** Remotes that were given up, with the errors. */
   private readonly failures = new Map<string, WnError>();
+  /** The monotonic times at which learned remotes that have failed get another try. */
+  private readonly retryAtMs = new WeakMap<RemoteFollower, number>();
   private readonly paused = new WeakSet<RemoteFollower>();
   private readonly running: Promise<void>[] = [];
   /** Aborted when the last remote fails, so that the command needn't wait for the next refresh. */
@@ -103,7 +108,8 @@ class FollowerSet {
     const { isPaused = () => false } = this.options;
     for (const [name, follower] of this.followers) {
       const isKept = remotes.some((remote) => isSame(remote, follower.remote));
-      if (isKept && !isPaused(follower.remote)) continue;
+      const isDue = this.context.clock.monotonicMs() >= (this.retryAtMs.get(follower) ?? Infinity);
+      if (isKept && !isDue && !isPaused(follower.remote)) continue;
       this.followers.delete(name);
       this.failures.delete(name);
       follower.stop();
@@ -138,6 +144,10 @@ class FollowerSet {
       // With a single remote, the command itself ends with this error.
       if (this.followers.size < 2) return;
       const { message, hint = 'see: wn sync' } = failure;
+      if (this.hasAlternative(name)) {
+        this.retryAtMs.set(follower, this.context.clock.monotonicMs() + REFUSED_ANCHOR_PAUSE_MS);
+        return follower.reportProblem(message);
+      }
       await follower.reportProblem(`${message}; wn doesn’t try it again: ${hint}`);
     }
   }
@@ -150,12 +160,22 @@ class FollowerSet {
     for (const follower of this.followers.values()) await follower.saveState().catch(rethrowIfBug);
   }
 
+  /** True for a learned remote, unless all of them have failed. */
+  private hasAlternative(name: string): boolean {
+    const learned = [...this.followers].flatMap(([each, { remote }]) =>
+      remote.learned ? each : [],
+    );
+    return learned.includes(name) && learned.some((each) => !this.failures.has(each));
+  }
+
   private checkFailures(): void {
     const [first] = this.failures.values();
     if (first === undefined) return;
     if (this.allFailed) throw first;
-    const names = [...this.failures.keys()].join(', ');
-    const count = `${this.failures.size} of ${this.followers.size} remotes`;
+    const lost = [...this.failures.keys()].filter((name) => !this.hasAlternative(name));
+    if (lost.length === 0) return;
+    const names = lost.join(', ');
+    const count = `${lost.length} of ${this.followers.size} remotes`;
     throw new WnError(
       'partly',
       `${count} failed for good (${names}); the others stayed connected`,

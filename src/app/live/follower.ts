@@ -42,6 +42,7 @@ import {
   refusedInExchange,
   type RefusedCommits,
 } from '../results/refusedCommits.js';
+import { openRemoteOrSuccessor } from '../remotes/successor.js';
 
 const RECONNECT: BackOff = { firstMs: 500, maxMs: 30_000 };
 /**
@@ -288,9 +289,9 @@ export class RemoteFollower {
     const dialling = new AbortController();
     const giveUp = (): void => dialling.abort();
     signal.addEventListener('abort', giveUp);
-    return this.endpoint
-      .open(this.context, this.live.repository.replica.config, { signal: dialling.signal })
-      .finally(() => signal.removeEventListener('abort', giveUp));
+    return openRemoteOrSuccessor(this.context, this.live.repository.replica, this.endpoint, {
+      signal: dialling.signal,
+    }).finally(() => signal.removeEventListener('abort', giveUp));
   }
 
   /** A link of `wn up` to the remote's device does this follower's work while it lasts. */

@@ -9,7 +9,7 @@ import type { Remote } from '../../repo/config/configFiles.js';
 import { advertisedLogHeads } from '../../repo/runs.js';
 import { meansAllLanMembers } from '../remotes/connect/address.js';
 import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
-import { countMissingCommits, loadRemoteState, readConfiguredRemotes } from '../remotes/remotes.js';
+import { countMissingCommits, loadRemoteState } from '../remotes/remotes.js';
 import { decidingRemoteOf } from '../remotes/decidingStorage.js';
 import { endpointOf } from '../remotes/endpoint.js';
 import { withInterruptSignal, type Context } from '../workspace/context.js';
@@ -19,6 +19,9 @@ import type { LiveWorkspace } from './liveWorkspace.js';
 import { Pace, paceRulesOf, POLL_MIN_MS } from '../remotes/pace.js';
 import { ProblemDeduplicator } from './problemFilter.js';
 import { refusedCommitsText, refusedInExchange } from '../results/refusedCommits.js';
+import { currentRemotes } from '../remotes/learnedRemotes.js';
+import { coveringRemote } from '../remotes/failover.js';
+import { lastDeviceAtRemote } from '../../sync/checkpointStore.js';
 
 /** The delay before a change is looked at, so that connected remotes get it first. */
 const CHANGE_DELAY_MS = 100;
@@ -38,6 +41,8 @@ interface PolledRemote {
 
 export class BackgroundRemoteSync {
   private readonly problems = new ProblemDeduplicator();
+  /** The outcome of the last contact with each remote: an error, or null. */
+  private readonly errors = new Map<string, string | null>();
   private polled: readonly PolledRemote[] = [];
   private isFollowing = false;
   private task: BackgroundTask | null = null;
@@ -60,7 +65,7 @@ export class BackgroundRemoteSync {
       // The configuration may be unreadable while somebody edits it.
       const remotes = await this.remotes().catch(rethrowIfBug);
       if (remotes instanceof WnError) return POLL_MIN_MS;
-      this.forgetRemoved(remotes);
+      this.showProblems(remotes);
       const polled = remotes.filter((remote) => !this.canFollow(remote));
       const isWanted = (remote: Remote): boolean =>
         this.canFollow(remote) && this.options.isPaused?.(remote) !== true;
@@ -166,7 +171,7 @@ export class BackgroundRemoteSync {
     if (remotes.length === 0) return [];
     const { repository, shared } = this.live;
     const decided = repository.replica.strong.index;
-    const options = { shared, backOffAfterRefusedLogin: true };
+    const options = { shared, backOffAfterRefusedLogin: true, withFailover: true };
     // A prompt for a password would come back at each poll.
     const unattended = { ...context, interactive: false };
     const result = await exchangeWithRemotes(unattended, repository, remotes, mode, options).catch(
@@ -188,7 +193,7 @@ export class BackgroundRemoteSync {
   }
 
   private async remotes(): Promise<readonly Remote[]> {
-    const all = await readConfiguredRemotes(this.live.repository.replica);
+    const all = await currentRemotes(this.live.repository.replica, this.live.shared);
     const storage = decidingRemoteOf(this.live.repository);
     const isListed = storage === null || all.some(({ name }) => name === storage.name);
     return [...all.filter(({ url }) => !meansAllLanMembers(url)), ...(isListed ? [] : [storage])];
@@ -198,20 +203,29 @@ export class BackgroundRemoteSync {
     return endpointOf(remote, this.live.repository.location.root).canFollow;
   }
 
-  /** Nothing else would ever clear the problem of a remote that the user has removed. */
-  private forgetRemoved(remotes: readonly Remote[]): void {
-    const { problems } = this.live;
-    for (const subject of problems.subjectsOf('remote')) {
-      const isKept =
-        subject === THIS_COPY ? remotes.length > 0 : remotes.some(({ name }) => name === subject);
-      if (!isKept) problems.set('remote', subject, null);
+  /** A removed remote has no problem, and neither has an anchor while another one answers. */
+  private showProblems(remotes: readonly Remote[]): void {
+    const { errors, live } = this;
+    for (const name of errors.keys()) {
+      if (remotes.some((remote) => name === THIS_COPY || name === remote.name)) continue;
+      errors.delete(name);
+      live.problems.set('remote', name, null);
+    }
+    const { config, ports } = live.repository.replica;
+    const working = remotes.map(({ name }) => name).filter((name) => errors.get(name) === null);
+    for (const [name, error] of errors) {
+      const failed = { name, wasEverReached: lastDeviceAtRemote(ports.storage, name) !== null };
+      const isFine =
+        error === null || coveringRemote({ ...config, remotes }, failed, working) !== undefined;
+      live.problems.set('remote', name, isFine ? null : new WnError('failed', error));
     }
   }
 
   private async report(remote: string, error: string | null): Promise<void> {
-    this.live.problems.set('remote', remote, error === null ? null : new WnError('failed', error));
-    // A follower makes its last report after the removal.
-    if (error !== null) await this.remotes().then((all) => this.forgetRemoved(all), rethrowIfBug);
+    const isChange = this.errors.get(remote) !== error;
+    this.errors.set(remote, error);
+    // Reads the remotes again, because a follower makes its last report after its removal.
+    if (isChange) await this.remotes().then((all) => this.showProblems(all), rethrowIfBug);
     if (error === null) this.problems.clear(remote);
     else if (this.problems.isNew(remote, error)) await this.warn(`${remote}: ${error}`);
   }

@@ -12,8 +12,9 @@ import type { SharedReplica } from '../../sync/shared.js';
 import { decidingRemoteOf } from './decidingStorage.js';
 import { exchangeWithRemotes, type ExchangeOptions } from './exchangeAll.js';
 import { throughUpLinks } from './linked.js';
-import { fileHasUnsentChanges, readConfiguredRemotes, remoteStatuses } from './remotes.js';
+import { fileHasUnsentChanges, remoteStatuses } from './remotes.js';
 import { refusedCommitsText } from '../results/refusedCommits.js';
+import { currentRemotes } from './learnedRemotes.js';
 
 /** Returns a line for each remote that failed: its name and the cause. */
 export function catchUpWithRemotes(
@@ -68,7 +69,7 @@ async function exchangeWithAll(
   withinMs: number,
   { except, ...more }: Pick<ExchangeOptions, 'shared'> & { except?: string | undefined } = {},
 ): Promise<readonly string[]> {
-  const all = await readConfiguredRemotes(repository.replica);
+  const all = await currentRemotes(repository.replica, more.shared);
   const named = all.filter(({ name, url }) => name !== except && !meansAllLanMembers(url));
   const remotes = await throughUpLinks(repository, named, false);
   if (remotes.length === 0) return [];
@@ -80,15 +81,20 @@ async function exchangeWithAll(
   // push its remaining commits.
   signal.addEventListener('abort', end);
   const unattended = { ...withInterruptSignal(context, ending.signal), interactive: false };
-  const options = { backOffAfterRefusedLogin: true, connectMs: withinMs, ...more };
+  const options = {
+    backOffAfterRefusedLogin: true,
+    connectMs: withinMs,
+    withFailover: true,
+    ...more,
+  };
   const done = await exchangeWithRemotes(unattended, repository, remotes, mode, options).catch(
     rethrowIfBug,
   );
   signal.removeEventListener('abort', end);
   cancel();
   if (done instanceof WnError) return [done.message];
-  const failures = done.ends.flatMap(({ name, error }) => {
-    if (error === null) return [];
+  const failures = done.ends.flatMap(({ name, error, coveredBy }) => {
+    if (error === null || coveredBy !== undefined) return [];
     return `${name}: ${error.code === 'interrupted' ? 'no answer in time' : error.message}`;
   });
   return [...failures, refusedCommitsText(done.refusedCommits) ?? []].flat();

@@ -20,6 +20,7 @@ import { createStorageFolder } from './connect/openStorage.js';
 import type { ExchangeContext } from './exchangeContext.js';
 import { exchangeOverFolder } from './overFolder.js';
 import { exchangeOverStream } from './overStream.js';
+import { openRemoteOrSuccessor } from './successor.js';
 
 /** A remote with its address parsed. */
 export interface Endpoint {
@@ -191,9 +192,12 @@ function streamRecord(remote: Remote, { mayPrompt = false, ...kind }: StreamKind
     canDecide: true,
     open,
     exchange(exchange, mode) {
-      const { context, here, dialOptions } = exchange;
+      const { context, here, dialOptions, failover } = exchange;
       if ((kind.workspace ?? here.replica.ws) !== here.replica.ws) throw otherWorkspace(remote);
-      const connect = (): Promise<Connection> => open(context, here.replica.config, dialOptions);
+      const connect = (): Promise<Connection> =>
+        failover.dial(remote, dialOptions, (options) =>
+          openRemoteOrSuccessor(context, here.replica, { remote, open }, options),
+        );
       return exchangeOverStream(exchange, remote, { connect, mayPrompt }, mode);
     },
   };

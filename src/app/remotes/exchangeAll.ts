@@ -15,7 +15,12 @@ import type { Context } from '../workspace/context.js';
 import { FileUpdater, type FileUpdateTotals } from '../workspace/fileUpdater.js';
 import { exchangeWithLan, nameLanOutcomes, type LanOptions } from './lan.js';
 import { mapConcurrent } from '../../core/pool.js';
-import { countMissingCommits, loadMissingKeySince } from './remotes.js';
+import {
+  countMissingCommits,
+  loadMissingKeySince,
+  loadRemoteState,
+  readConfiguredRemotes,
+} from './remotes.js';
 import {
   sumRemoteOutcomes,
   ExchangeContext,
@@ -36,6 +41,8 @@ import {
   withRefusedCommits,
   type WithRefusedCommits,
 } from '../results/refusedCommits.js';
+import { currentRemotes, remotesNotIn } from './learnedRemotes.js';
+import { coveringRemote } from './failover.js';
 
 /**
  * Files are written once, after all exchanges, unless a remote takes this much longer than another.
@@ -55,6 +62,11 @@ export interface ExchangeResult extends FileUpdateTotals, WithRefusedCommits {
 export interface ExchangeOptions extends ExchangeSettings {
   /** Set to exchange with members in the local network, too. */
   readonly lan?: LanOptions | null;
+  /**
+   * Set unless the user has named the remotes. One learned remote then makes up for the others, and
+   * anchors that the exchange reveals get their turn, too.
+   */
+  readonly withFailover?: boolean;
 }
 
 /**
@@ -68,7 +80,7 @@ export async function exchangeWithRemotes(
   mode: SyncMode,
   options: ExchangeOptions = {},
 ): Promise<ExchangeResult> {
-  const { lan = null } = options;
+  const { lan = null, withFailover = false } = options;
   const state = new ExchangeContext(context, here, options);
   const { shared, warnings } = state;
   // Commits the earlier lines of a batch first, so that the exchange sends them.
@@ -89,24 +101,30 @@ export async function exchangeWithRemotes(
   const exchangeWithEach = (all: readonly Remote[]): Promise<RemoteOutcome[]> =>
     mapConcurrent(REMOTES_AT_ONCE_MAX, all, async (remote) => {
       const end = await exchangeOne(state, remote, mode);
+      if (withFailover && end.error === null) state.failover.noteSuccess(remote);
       // Schedules a file update if the exchange brought commits, strong entries or file content.
       if (here.replica.hasDirtyNodes()) updater.schedule(SLOW_REMOTE_MS);
       return end;
     });
   const [named, nearby] = await Promise.all([
-    exchangeWithEach(remotes),
+    withFailover
+      ? exchangeAndLearn(state, remotes, exchangeWithEach)
+      : exchangeWithEach(remotes).then((ends) => ({ remotes, ends })),
     lan && exchangeWithLan(state.lan, lan, exchangeWithEach),
   ]);
   // Closes the connection if no exchange has used it, because of an interruption.
   await state.takeOpened()?.channel.close();
   await confirmOfferedEntries(state, remotes);
-  const all = [...remotes, ...(nearby?.remotes ?? [])];
-  const first = [...named, ...(nearby?.ends ?? [])];
+  const all = [...named.remotes, ...(nearby?.remotes ?? [])];
+  const first = [...named.ends, ...(nearby?.ends ?? [])];
   const forwarded = mode === 'sync' ? await forwardToOthers(state, all, first) : first;
-  const ends =
-    lan === null ? forwarded : await nameLanOutcomes(state, lan, remotes.length, forwarded);
+  const outcomes =
+    lan === null ? forwarded : await nameLanOutcomes(state, lan, named.ends.length, forwarded);
+  const ends = withFailover ? await markCovered(here, named.remotes, outcomes) : outcomes;
   const files = await updater.flush();
-  const allSucceeded = ends.every(({ error }) => error === null);
+  const allSucceeded = ends.every(
+    ({ error, coveredBy }) => error === null || coveredBy !== undefined,
+  );
   const takenIn = allSucceeded ? await endReconcilingFiles(here.replica.ports.storage) : null;
   const conflicts = countConflicts(here.replica);
   const lost = await quarantineCountIfGrown(here.replica, voided);
@@ -134,6 +152,43 @@ export async function exchangeWithRemotes(
     ...withRefusedCommits(refused),
     ...(takenIn && { takenIn }),
   };
+}
+
+/**
+ * Exchanges with `remotes`, then with the anchors that this copy has just learned of. Otherwise a
+ * runner's only sync could leave its commits at an anchor that is about to be switched off.
+ */
+async function exchangeAndLearn(
+  { here, shared }: ExchangeContext,
+  remotes: readonly Remote[],
+  exchangeWithEach: (remotes: readonly Remote[]) => Promise<readonly RemoteOutcome[]>,
+): Promise<{ readonly remotes: readonly Remote[]; readonly ends: readonly RemoteOutcome[] }> {
+  const before = await readConfiguredRemotes(here.replica);
+  const first = await exchangeWithEach(remotes);
+  const added = remotesNotIn(before, await currentRemotes(here.replica, shared));
+  // A new anchor may have taken over the name of a removed one.
+  const byName = new Map([...remotes, ...added].map((remote) => [remote.name, remote]));
+  const ends = mergeExchangeRounds(first, await exchangeWithEach(added));
+  return { remotes: [...byName.values()], ends };
+}
+
+/** Wrong data needs the user's attention, whichever other remote has answered. */
+const NEVER_COVERED: ReadonlySet<WnError['code']> = new Set(['invalid', 'damage']);
+
+async function markCovered(
+  { replica: { config, ports } }: Repository,
+  remotes: readonly Remote[],
+  ends: readonly RemoteOutcome[],
+): Promise<readonly RemoteOutcome[]> {
+  const working = ends.filter(({ error }) => error === null).map(({ name }) => name);
+  const marked = ends.map(async (end) => {
+    const { name, error } = end;
+    if (error === null || NEVER_COVERED.has(error.code)) return end;
+    const wasEverReached = (await loadRemoteState(ports.storage, name)) !== null;
+    const coveredBy = coveringRemote({ ...config, remotes }, { name, wasEverReached }, working);
+    return coveredBy === undefined ? end : { ...end, coveredBy };
+  });
+  return Promise.all(marked);
 }
 
 /**
@@ -184,10 +239,11 @@ export function mergeExchangeRounds(
   ends: readonly RemoteOutcome[],
   again: readonly RemoteOutcome[],
 ): readonly RemoteOutcome[] {
-  return ends.map((end) => {
+  const merged = ends.map((end) => {
     const next = again.find(({ name }) => name === end.name);
     return next === undefined ? end : sumRemoteOutcomes(end, next);
   });
+  return [...merged, ...again.filter(({ name }) => ends.every((end) => end.name !== name))];
 }
 
 /**

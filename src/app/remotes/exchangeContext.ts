@@ -10,6 +10,7 @@ import type { Repository } from '../workspace/repository.js';
 import { LanDiscovery } from './connect/lanMembers.js';
 import { LoginQueue } from './connect/logins.js';
 import type { OpenedStorage } from './connect/openStorage.js';
+import { Failover } from './failover.js';
 
 /**
  * A connection that is open before its exchange starts, as after `wn clone` asked for the
@@ -60,6 +61,7 @@ export class ExchangeContext {
   readonly shared: SharedReplica;
   readonly logins = new LoginQueue();
   readonly lan: LanDiscovery;
+  readonly failover: Failover;
   /** Messages about remotes that look suspicious but didn't fail. */
   readonly warnings: string[] = [];
   readonly dialOptions: DialOptions;
@@ -76,6 +78,7 @@ export class ExchangeContext {
     const { signal } = context.interruption;
     this.shared = shared ?? new SharedReplica(here.replica, here.replica.ports.clock);
     this.lan = new LanDiscovery(context, here.replica);
+    this.failover = new Failover(context.clock);
     this.dialOptions = connectMs === undefined ? {} : { connectMs, signal };
     this.opened = opened;
   }
@@ -97,6 +100,8 @@ export interface RemoteOutcome {
   readonly ms: number;
   /** The error that ended the exchange. Null if it succeeded. */
   readonly error: WnError | null;
+  /** The remote that has answered instead, so that `error` is no failure of the command. */
+  readonly coveredBy?: string;
   /** What the remote holds after the exchange. Null if unknown. */
   readonly holds: readonly AdvertisedLogHead[] | null;
   /** True if the device was offline and its mailbox has all that it is known to lack. */

@@ -62,7 +62,7 @@ export async function exchangeOne(
       return outcome.error;
     };
     if (settings.backOffAfterRefusedLogin === true) await checkLoginPause(storage, clock, name);
-    await retry({ clock, rng }, retryPolicy(exchange, name), async () => {
+    await retry({ clock, rng }, retryPolicy(exchange, remote), async () => {
       const error = await attempt();
       if (error !== null) throw error;
     }).catch(rethrowIfBug);
@@ -77,11 +77,15 @@ export async function exchangeOne(
   }
 }
 
-function retryPolicy({ context, settings }: ExchangeContext, name: string): RetryPolicy {
+function retryPolicy(
+  { context, settings, failover }: ExchangeContext,
+  remote: Remote,
+): RetryPolicy {
+  const { name } = remote;
   return {
     ...EXCHANGE_RETRY_POLICY,
     forMs: settings.retryMs ?? 0,
-    signal: context.interruption.signal,
+    signal: failover.retrySignal(remote, context.interruption.signal),
     onRetry: ({ message }, delayMs) =>
       logDebug(context, 'retry', () => `${name} in ${Math.round(delayMs)} ms, after: ${message}`),
   };

@@ -1,8 +1,10 @@
 /** Describes how far this copy is ahead of or behind its remotes, without contacting them. */
 import { timeAgoText, countWithNoun } from '../results/counted.js';
 import { shortTime } from '../results/authorship.js';
+import type { Config } from '../../repo/config/configFiles.js';
 import type { RemoteStatus } from './remotes.js';
 import { newAnchorHintSuffix } from './advice.js';
+import { coveringRemote } from './failover.js';
 
 /**
  * The hint for a device that lacks a key to a storage. It names two causes, because a revoked
@@ -36,6 +38,24 @@ export function remoteCheckFailure(
   const sinceMs = msSinceLastExchange(remote, nowMs);
   if (maxLagMs === undefined) return ahead + behind > 0 ? distance(remote) : null;
   return sinceMs > maxLagMs ? `${name} was last synced ${timeAgoText(sinceMs)}` : null;
+}
+
+/** The same for all remotes. One learned remote that passes makes up for those that lag. */
+export function remoteCheckFailures(
+  config: Config,
+  remotes: readonly RemoteStatus[],
+  nowMs: number,
+  maxLagMs: number | undefined,
+): readonly string[] {
+  const failureOf = (remote: RemoteStatus): string | null =>
+    remoteCheckFailure(remote, nowMs, maxLagMs);
+  const working = remotes.filter((remote) => failureOf(remote) === null).map(({ name }) => name);
+  const isCovered = ({ name, lastOkAt, behind }: RemoteStatus): boolean =>
+    behind === 0 &&
+    coveringRemote(config, { name, wasEverReached: lastOkAt !== null }, working) !== undefined;
+  return remotes
+    .filter((remote) => !isCovered(remote))
+    .flatMap((remote) => failureOf(remote) ?? []);
 }
 
 /** Whether a key has been missing for less than `forMs`. */

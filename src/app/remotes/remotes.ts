@@ -26,6 +26,8 @@ import type { ReplicaStatePorts } from '../../repo/replicaState.js';
 export interface RemoteStatus {
   readonly name: string;
   readonly url: string;
+  /** Present for an anchor or a ticket's address that wn has added. */
+  readonly learned?: true;
   /** Commits here that the remote lacked at the last exchange. */
   readonly ahead: number;
   /** Commits that the remote had then and that this copy lacks. */
@@ -131,7 +133,7 @@ export async function remoteStatuses(replica: Replica): Promise<readonly RemoteS
   if (replica.config.remotes.length === 0) return [];
   const ours = advertisedLogHeads(replica.history);
   const statuses: RemoteStatus[] = [];
-  for (const { name, url } of replica.config.remotes) {
+  for (const { name, url, learned } of replica.config.remotes) {
     const memory = await loadRemoteState(replica.ports.storage, name);
     const theirs = memory?.have ?? [];
     const refused = await replica.ports.storage.read(remoteStatePath(name, 'refused'));
@@ -139,6 +141,7 @@ export async function remoteStatuses(replica: Replica): Promise<readonly RemoteS
     statuses.push({
       name,
       url,
+      ...(learned && { learned }),
       ahead: countMissingCommits(replica, ours, theirs),
       behind: countMissingCommits(replica, theirs, ours),
       lastOkAt: memory?.lastOkAt ?? null,

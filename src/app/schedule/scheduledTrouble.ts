@@ -35,8 +35,8 @@ export async function showProblemsOfRun(
   const error = ending instanceof WnError ? ending : null;
   const result = ending instanceof WnError ? (ending.result as SyncResult | undefined) : ending;
   const problems = [
-    ...(result?.remotes ?? []).flatMap(({ name, error }) =>
-      error ? problem('remote', name, error) : [],
+    ...(result?.remotes ?? []).flatMap(({ name, error, coveredBy }) =>
+      error && coveredBy === undefined ? problem('remote', name, error) : [],
     ),
     ...(result?.refused ?? []).map(({ path, why }) =>
       problem('left_out', path, { message: `left out ${path}: ${why}` }),

@@ -42,7 +42,7 @@ import { throughUpLinks } from '../remotes/linked.js';
 import type { LanOptions } from '../remotes/lan.js';
 import { ResultWithExitCode } from '../workspace/outcome.js';
 import type { RemoteOutcome } from '../remotes/exchangeContext.js';
-import { loadRemoteState, newestSentSeq, readConfiguredRemotes } from '../remotes/remotes.js';
+import { loadRemoteState, newestSentSeq } from '../remotes/remotes.js';
 import { openCurrentRepository, type Repository } from '../workspace/repository.js';
 import { newestKeepingCommit } from '../../tree/commit/keepEdited.js';
 import { committerOf } from '../strong/commitLevel.js';
@@ -52,10 +52,12 @@ import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import { FILE_CHANGE_RIGHTS } from '../../repo/author.js';
 import type { FileUpdateTotals } from '../workspace/fileUpdater.js';
 import { refusedCommitsText, type WithRefusedCommits } from '../results/refusedCommits.js';
+import { currentRemotes } from '../remotes/learnedRemotes.js';
+import { endpointOrNull } from '../remotes/endpoint.js';
 
 export interface RemoteResult extends Pick<
   RemoteOutcome,
-  'name' | 'sent' | 'received' | 'bytes' | 'ms'
+  'name' | 'sent' | 'received' | 'bytes' | 'ms' | 'coveredBy'
 > {
   readonly ok: boolean;
   /**
@@ -119,7 +121,7 @@ const NO_REMOTE = 'no remote is configured; add one: wn remote add NAME ADDRESS'
 
 /**
  * If the only remote fails, throws its error. If some of several fail, or commits are refused, the
- * exit code is 3.
+ * exit code is 3. The learned remotes count as one, which fails if none of them answers.
  */
 export async function synchronise(
   context: Context,
@@ -150,6 +152,7 @@ async function exchangeAndReport(
   const first = await exchangeWithRemotes(context, repository, remotes, mode, {
     retryMs,
     lan,
+    withFailover: options.remotes === null,
     backOffAfterRefusedLogin,
   });
   const purgeNotes = await purgeNotesAfterExchange(context, repository, mode);
@@ -161,7 +164,9 @@ async function exchangeAndReport(
   const hasKept = newestKeepingCommit(repository.replica) !== keptBefore;
   const secondMode = hasKept ? mode : 'push';
   const isDone = mode === 'pull' || (again === null && !hasKept && !hasPurged);
-  const exchanged = isDone ? first : await exchangeAgain(context, start, secondMode, first);
+  const exchanged = isDone
+    ? first
+    : await exchangeAgain(context, repository, { ...options, mode: secondMode }, first);
   const { ends, notes: exchangeNotes, takenIn, ...rest } = exchanged;
   const overridden = await takeUnreportedOverrides(context, repository);
   // The exchange may have brought claims that this copy didn't know when it committed.
@@ -182,20 +187,20 @@ async function exchangeAndReport(
     ...(takenIn && { folder: await adoptedFilesResult(repository.work, takenIn) }),
     ...(allNotes.length > 0 && { note: allNotes.join('; ') }),
   };
-  const failed = results.filter(({ ok, toleratedMs }) => !ok && toleratedMs === undefined);
+  const failed = failuresAmong(repository, results);
   const refusal = refusedCommitsText(rest.refusedCommits);
   const partly =
     refusal ??
     skippedPathsMessage(refused, rest.unwritten) ??
     (waits && 'the commit waits; the rest is done');
   const [only] = ends;
-  if (failed.length > 0 && ends.length === 1 && only?.error) {
+  if (only?.error && isTotalFailure(remotes, failed, results)) {
     // The error must include local results, such as paths that weren't committed.
     const hasLocalResults = partly !== null || overridden.length + claimed.length > 0;
     throw withNotes(
       only.error,
       refusal === null ? notes : [refusal, ...notes],
-      hasLocalResults ? result : undefined,
+      hasLocalResults || ends.length > 1 ? result : undefined,
     );
   }
   if (failed.length > 0) {
@@ -203,6 +208,32 @@ async function exchangeAndReport(
     return new ResultWithExitCode(result, EXIT.partly, message);
   }
   return withExitCode(result, partly, options);
+}
+
+/** The failures that count. A recent exchange with one learned remote excuses the others, too. */
+function failuresAmong(
+  { replica }: Repository,
+  results: readonly RemoteResult[],
+): readonly RemoteResult[] {
+  const isLearned = ({ name }: RemoteResult): boolean =>
+    replica.config.remotes.some((remote) => remote.name === name && remote.learned === true);
+  const isOffline = results.every(({ ok }) => !ok);
+  const isRecent = results.some(
+    (one) => one.toleratedMs !== undefined && (isOffline || isLearned(one)),
+  );
+  return results
+    .filter(({ ok, toleratedMs, coveredBy }) => !ok && (toleratedMs ?? coveredBy) === undefined)
+    .filter((one) => !(isRecent && isLearned(one) && one.error?.code === 'unreachable'));
+}
+
+/** True if the only remote has failed, and so have all that wn has added to it. */
+function isTotalFailure(
+  remotes: readonly Remote[],
+  failed: readonly RemoteResult[],
+  all: readonly RemoteResult[],
+): boolean {
+  const added = remotes.slice(1).filter(({ learned }) => learned === true);
+  return failed.length === all.length && all.length === added.length + 1;
 }
 
 /** Erases late edits of purged files, and returns what the user must know of purges. */
@@ -282,18 +313,33 @@ export async function stayInSync(
   if (waits !== null) await context.stderr.write(`${waits}\n`);
   if (remotes.length === 0) throw new WnError('usage', 'nothing to follow', { hint: NO_REMOTE });
   await tryIntroduceDevice(context, repository);
-  const now = async (): Promise<readonly Remote[]> =>
-    (await readConfiguredRemotes(repository.replica)).filter(
-      ({ name, url }) => !meansAllLanMembers(url) && options.remotes?.includes(name) !== false,
-    );
   const warn = (text: string): Promise<void> => context.stderr.write(`${escapeTerminal(text)}\n`);
   if (options.commit !== null && !commitsSaves)
     await warn('under a claim, wn commits only once; for later changes, run wn commit');
   await withLiveWorkspace(context, repository, (live) => {
     if (commitsSaves)
       autoCommitSavedFiles(live, new ConflictWatch(live), (problem) => warn(problemText(problem)));
+    const now = async (): Promise<readonly Remote[]> =>
+      remotesToFollow(context, await currentRemotes(repository.replica, live.shared), options);
     return followRemotes(context, live, now, told);
   });
+}
+
+/** Leaves out a ticket's folders and storages, if wn can stay connected to another of its addresses. */
+function remotesToFollow(
+  { cwd }: Context,
+  all: readonly Remote[],
+  { remotes: names }: SynchroniseOptions,
+): readonly Remote[] {
+  const wanted = all.filter((remote) => isWanted(remote, names));
+  const fit = wanted.filter(
+    (remote) => remote.learned !== true || endpointOrNull(remote, cwd)?.canFollow,
+  );
+  return fit.some(({ learned }) => learned) ? fit : wanted;
+}
+
+function isWanted({ name, url }: Remote, names: readonly string[] | null): boolean {
+  return !meansAllLanMembers(url) && names?.includes(name) !== false;
 }
 
 interface SyncStart {
@@ -325,7 +371,7 @@ async function begin(context: Context, options: SynchroniseOptions): Promise<Syn
     else waits = waitingFor(error);
     return null;
   });
-  const all = chosen(repository, options.remotes);
+  const all = chosen(await currentRemotes(replica), options.remotes);
   const remotes = all.filter(({ url }) => !meansAllLanMembers(url));
   const lan = lanOptions(repository, options, all);
   const { refused = [], late = [] } = committed ?? {};
@@ -356,11 +402,15 @@ async function commitRegained(
 /** Sends a commit that was made after the exchange. */
 async function exchangeAgain(
   context: Context,
-  { repository, remotes }: SyncStart,
-  mode: SyncMode,
+  repository: Repository,
+  { mode, remotes: names }: SynchroniseOptions,
   first: ExchangeResult,
 ): Promise<ExchangeResult> {
-  const { ends } = await exchangeWithRemotes(context, repository, remotes, mode);
+  const withFailover = names === null;
+  // The first exchange may have changed the anchors.
+  const current = repository.replica.config.remotes.filter((remote) => isWanted(remote, names));
+  const remotes = await throughUpLinks(repository, current, withFailover);
+  const { ends } = await exchangeWithRemotes(context, repository, remotes, mode, { withFailover });
   return { ...first, ends: mergeExchangeRounds(first.ends, ends) };
 }
 
@@ -403,8 +453,7 @@ function lanOptions(
 }
 
 /** Throws `not_found`. */
-function chosen({ replica }: Repository, names: readonly string[] | null): readonly Remote[] {
-  const { remotes } = replica.config;
+function chosen(remotes: readonly Remote[], names: readonly string[] | null): readonly Remote[] {
   if (names === null) return remotes;
   return [...new Set(names)].map((name) => {
     const found = remotes.find((remote) => remote.name === name);
@@ -418,13 +467,14 @@ function chosen({ replica }: Repository, names: readonly string[] | null): reado
 
 async function resultOf(
   repository: Repository,
-  { name, sent, received, bytes, ms, error, mailbox }: RemoteOutcome,
+  { name, sent, received, bytes, ms, error, mailbox, coveredBy }: RemoteOutcome,
   tolerateMs: number,
 ): Promise<RemoteResult> {
   const counts = { sent, received, bytes, ms };
   if (error === null) return { name, ok: true, ...counts, ...(mailbox && { mailbox }) };
   const { code, message, hint } = error;
   const failure = { code, message, ...(hint !== undefined && { hint }) };
+  if (coveredBy !== undefined) return { name, ok: false, ...counts, error: failure, coveredBy };
   const sinceMs = isRetryable(error) ? await msSinceLastSync(repository, name) : null;
   // After the clock was set back, the last exchange seems to be in the future.
   const tolerated = sinceMs !== null && Math.abs(sinceMs) < tolerateMs;

@@ -20,10 +20,21 @@ import type { BlockedIncomingChange } from '../../tree/write/plan.js';
 export function renderSync(result: SyncResult, out: TextOutput): void {
   const { style } = out;
   if (result.note !== undefined) out.line(result.note);
-  for (const { name, ok, sent, received, mailbox, error, toleratedMs } of result.remotes) {
+  for (const {
+    name,
+    ok,
+    sent,
+    received,
+    mailbox,
+    error,
+    toleratedMs,
+    coveredBy,
+  } of result.remotes) {
     const why = error?.message ?? 'failed';
     if (mailbox) out.line`${name}: ${LEFT_IN_MAILBOX_TEXT}`;
     else if (ok) out.line`${style.green(name)}: ${sent} sent, ${received} received`;
+    else if (coveredBy !== undefined)
+      out.line`${style.yellow(name)}: ${why}; synced with ${coveredBy} instead`;
     else if (toleratedMs === undefined) out.line`${style.red(name)}: ${why}`;
     else
       out.line`${style.yellow(name)}: ${why}; last synced ${timeAgoText(toleratedMs)}, so this is no failure`;

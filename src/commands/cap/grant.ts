@@ -1,7 +1,7 @@
 /** Answers a device's request with a capability. */
 import { Args, Flags, WnCommand, type TextOutput } from '../../cli/command.js';
 import { readTextArgument } from '../../app/workspace/input.js';
-import { normaliseFetchAddresses } from '../../app/remotes/connect/address.js';
+import { resolveFetchAddresses } from '../../app/rights/fetchAddresses.js';
 import { rightText } from '../../app/results/capabilities.js';
 import { grantRequestedRights, type GrantResult } from '../../app/rights/grant.js';
 import { rightFlags } from '../../cli/options/rightFlags.js';
@@ -34,7 +34,7 @@ export default class CapGrant extends WnCommand<typeof CapGrant, GrantResult> {
     via: Flags.string({
       multiple: true,
       helpValue: 'ADDRESS',
-      description: 'Address at which that device can fetch the workspace.',
+      description: 'Address at which that device can fetch the workspace, or the name of a remote.',
     }),
   };
   static override readonly examples = [
@@ -54,7 +54,7 @@ export default class CapGrant extends WnCommand<typeof CapGrant, GrantResult> {
       act,
       path: path === undefined ? null : repository.path(path),
       expiresMs: expires === 0 ? null : expires,
-      via: normaliseFetchAddresses(via, repository.replica.ws, this.context.cwd),
+      via: resolveFetchAddresses(via, repository.replica, this.context.cwd),
     });
     for (const warning of granted.warnings) await this.notice(warning);
     return granted;

@@ -64,9 +64,10 @@ export async function startSshClientChannel(
   const client = new Client();
   const guard = new Guard(transport, () => client.destroy());
   let wrong = false;
+  let shown: string | null = null;
   let peer = '';
   const opened = new Promise<FramedChannel>((resolve, reject) => {
-    client.on('error', (error) => reject(wrong ? otherDevice() : unreachable(error.message)));
+    client.on('error', (error) => reject(wrong ? otherDevice(shown) : unreachable(error.message)));
     client.on('close', () => reject(unreachable('the connection was closed')));
     client.on('ready', () => {
       client.subsys(SUBSYSTEM, (error, stream) => {
@@ -84,6 +85,7 @@ export async function startSshClientChannel(
       readyTimeout: 0,
       hostVerifier: (blob: Buffer) => {
         const device = deviceOfBlob(blob);
+        shown = device;
         // A later key exchange must show the same host key as the first.
         wrong = device === null || device !== (options.expected ?? (peer || device));
         if (device !== null && !wrong) peer = device;
@@ -318,9 +320,10 @@ function unreachable(why: string, remedy?: string): WnError {
   });
 }
 
-function otherDevice(): WnError {
+/** `answeredBy` is the key that the other side has named. It hasn't proved that it has this key. */
+export function otherDevice(answeredBy: string | null): WnError {
   return new WnError('unreachable', 'a different device answers there than expected', {
     hint: 'nothing was exchanged; if its owner has changed it, ask for the new address',
-    details: { reason: 'host_key' },
+    details: { reason: 'host_key', answeredBy },
   });
 }

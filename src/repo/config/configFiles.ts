@@ -16,6 +16,8 @@ export interface Remote {
   readonly name: string;
   readonly url: string;
   readonly servePath?: string;
+  /** Set for an anchor or a ticket's address that wn has added. A sync needs only one of these. */
+  readonly learned?: true;
 }
 
 export interface Config {
@@ -31,6 +33,8 @@ export interface Config {
   readonly commandsMark?: string;
   /** Old versions of large files that were committed up to this time may be at remotes only. */
   readonly oldVersionsUpToMs?: number;
+  /** The addresses of the group's anchors when `remotes` was last adjusted to them. */
+  readonly knownAnchors?: readonly string[];
 }
 
 /** The log that this copy writes, and the mark of the location that it belongs to. */
@@ -105,10 +109,12 @@ export function parseConfig(value: object): Config | null {
   if (whyInvalidConfig(value) !== null) return null;
   const { workspace, name, device, remotes, settings, commandsMark, oldVersionsUpToMs } =
     value as Config;
+  const { knownAnchors } = value as Config;
   return {
     ...{ workspace, name, device, remotes: remotes ?? [], settings: settings ?? {} },
     ...(commandsMark !== undefined && { commandsMark }),
     ...(typeof oldVersionsUpToMs === 'number' && { oldVersionsUpToMs }),
+    ...(Array.isArray(knownAnchors) && { knownAnchors: knownAnchors.map(String) }),
   };
 }
 

@@ -324,15 +324,6 @@ export function appendWorkspaceId(url: string, workspace: WorkspaceId): string {
   return /^wn:\/\/[^/]+\/?$/i.test(url) ? `${url.replace(/\/$/, '')}/${showId(workspace)}` : url;
 }
 
-/** The addresses at which others can fetch a workspace. Throws `usage`. */
-export function normaliseFetchAddresses(
-  via: readonly string[] | undefined,
-  workspace: WorkspaceId,
-  cwd: string,
-): readonly string[] {
-  return (via ?? []).map((url) => normaliseAddress(appendWorkspaceId(url, workspace), cwd));
-}
-
 /** A hint for anchors without a public name. */
 export const ANCHOR_ADDRESS_HINT =
   'for an anchor, write the address that others can reach into its anchor.json (HOST:PORT)';

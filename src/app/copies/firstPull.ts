@@ -1,0 +1,96 @@
+/** Fills a new copy from the first of its sources that has the workspace. */
+import { assert, WnError } from '../../core/errors.js';
+import type { Remote } from '../../repo/config/configFiles.js';
+import type { KnownStorageState } from '../../sync/storage/memory.js';
+import { isWnUrl } from '../remotes/connect/address.js';
+import { firstConnection } from '../remotes/connect/firstConnection.js';
+import type { OpenedStorage } from '../remotes/connect/openStorage.js';
+import { endpointOf } from '../remotes/endpoint.js';
+import { exchangeWithRemotes, type ExchangeResult } from '../remotes/exchangeAll.js';
+import type { OpenedConnection } from '../remotes/exchangeContext.js';
+import { openRemoteOrSuccessor } from '../remotes/successor.js';
+import type { Context } from '../workspace/context.js';
+import { interruptedError } from '../workspace/failure.js';
+import type { Repository } from '../workspace/repository.js';
+
+/** The time that an anchor has to accept the connection, before the next is dialled too. */
+const HEAD_START_MS = 500;
+
+export interface CopySource {
+  readonly remote: Remote;
+  readonly opened?: OpenedConnection | null;
+  /** For a storage: its keys and the open storage, or why the ticket got no keys there. */
+  readonly memory?: KnownStorageState | undefined;
+  readonly openedStorage?: OpenedStorage | undefined;
+  readonly error?: WnError | undefined;
+}
+
+export interface FirstPull extends ExchangeResult {
+  /** The source that completed the copy. */
+  readonly remote: Remote;
+  readonly received: number;
+}
+
+/** If a transfer breaks off, the next source sends the rest. Throws if all sources fail. */
+export async function pullFromAnySource(
+  context: Context,
+  repository: Repository,
+  sources: readonly CopySource[],
+): Promise<FirstPull> {
+  const failures = new Map<Remote, WnError>();
+  let received = 0;
+  while (failures.size < sources.length) {
+    const left = sources.filter(({ remote }) => !failures.has(remote));
+    const next = await nextSources(context, repository, left);
+    for (const { remote, error, opened = null, openedStorage } of next) {
+      if (error !== undefined) {
+        failures.set(remote, error);
+        continue;
+      }
+      const settings = { opened, openedStorage };
+      const result = await exchangeWithRemotes(context, repository, [remote], 'pull', settings);
+      const [end] = result.ends;
+      assert(end !== undefined, `the exchange with ${remote.name} returned no result`);
+      received += end.received;
+      const isEmpty = repository.replica.genesis === null && left.length > 1;
+      if (end.error === null && !isEmpty) return { ...result, remote, received };
+      if (end.error?.code === 'interrupted') throw end.error;
+      failures.set(remote, end.error ?? new WnError('unreachable', 'it has no commits yet'));
+    }
+    if (context.interruption.signal.aborted) throw interruptedError();
+  }
+  throw noSourceError([...failures.values()]);
+}
+
+/**
+ * The first source. If that is one of several anchors, dials them side by side, and returns the first
+ * that answers, or all with their errors.
+ */
+async function nextSources(
+  context: Context,
+  { replica, location }: Repository,
+  left: readonly CopySource[],
+): Promise<readonly CopySource[]> {
+  const anchors = left.filter(({ remote }) => isWnUrl(remote.url));
+  if (anchors.length < 2 || anchors[0] !== left[0]) return left.slice(0, 1);
+  const attempts = anchors.map(({ remote }, index) => ({
+    remote,
+    delayMs: index * HEAD_START_MS,
+    dial: (signal: AbortSignal) =>
+      openRemoteOrSuccessor(context, replica, endpointOf(remote, location.root), { signal }),
+  }));
+  const first = await firstConnection(context.clock, attempts, context.interruption.signal);
+  if ('connection' in first) return [{ remote: first.attempt.remote, opened: first.connection }];
+  return first.failures.map(({ attempt: { remote }, error }) => ({ remote, error }));
+}
+
+/** A source that has answered, if only with a refusal, says more than those that are away. */
+function noSourceError(errors: readonly WnError[]): WnError {
+  const answer = errors.find(({ code }) => code !== 'unreachable' || errors.length === 1);
+  if (answer !== undefined) return answer;
+  const reasons = [...new Set(errors.map(({ message }) => message))].join('; ');
+  return new WnError('unreachable', `none of the ticket’s addresses works: ${reasons}`, {
+    hint: 'nothing was changed; try again later; if the workspace has moved, name its new address: wn join TICKET --via ADDRESS',
+    details: errors[0]?.details ?? {},
+  });
+}

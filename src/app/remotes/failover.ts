@@ -1,0 +1,63 @@
+/** Learned remotes are ways to one service: if one of them answers, the others may fail. */
+import type { Clock } from '../../core/ports.js';
+import type { Connection } from '../../node/net/connection.js';
+import type { DialOptions } from '../../node/net/tcp.js';
+import type { Config, Remote } from '../../repo/config/configFiles.js';
+
+/** After an exchange with one learned remote, the others have this long to accept a connection. */
+const GRACE_MS = 2_000;
+
+/**
+ * The remote among `working` that makes up for the failure of the remote `name`, if there is one.
+ * Any remote does so for an anchor that this copy has never reached, as behind a firewall.
+ */
+export function coveringRemote(
+  { remotes, knownAnchors = [] }: Pick<Config, 'remotes' | 'knownAnchors'>,
+  { name, wasEverReached }: { readonly name: string; readonly wasEverReached: boolean },
+  working: readonly string[],
+): string | undefined {
+  if (remotes.find((remote) => remote.name === name)?.learned !== true) return undefined;
+  const equal = remotes.find(
+    (other) =>
+      working.includes(other.name) && (other.learned === true || knownAnchors.includes(other.url)),
+  );
+  return equal?.name ?? (wasEverReached ? undefined : working[0]);
+}
+
+/** Keeps a silent anchor from holding up a command that another one has served. */
+export class Failover {
+  private readonly served = new AbortController();
+
+  constructor(private readonly clock: Clock) {}
+
+  noteSuccess({ learned }: Remote): void {
+    if (learned === true) this.served.abort();
+  }
+
+  /** Like `signal`, but also aborted once another try with `remote` is needless. */
+  retrySignal({ learned }: Remote, signal: AbortSignal): AbortSignal {
+    return learned === true ? AbortSignal.any([signal, this.served.signal]) : signal;
+  }
+
+  /** Gives up only while connecting. A session that has begun may take its time. */
+  async dial(
+    { learned }: Remote,
+    options: DialOptions,
+    open: (options: DialOptions) => Promise<Connection>,
+  ): Promise<Connection> {
+    if (learned !== true) return open(options);
+    const late = new AbortController();
+    let cancel = (): void => undefined;
+    const startGrace = (): void => void (cancel = this.clock.after(GRACE_MS, () => late.abort()));
+    const served = this.served.signal;
+    if (served.aborted) startGrace();
+    served.addEventListener('abort', startGrace);
+    try {
+      const signal = options.signal ? AbortSignal.any([late.signal, options.signal]) : late.signal;
+      return await open({ ...options, signal });
+    } finally {
+      served.removeEventListener('abort', startGrace);
+      cancel();
+    }
+  }
+}

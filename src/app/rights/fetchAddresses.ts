@@ -1,0 +1,31 @@
+/** Chooses the addresses at which an invited device fetches the workspace. */
+import { RIGHT_BITS } from '../../caps/acts.js';
+import { TICKET_ADDRESSES_MAX } from '../../core/limits.js';
+import type { Replica } from '../../repo/replica.js';
+import { appendWorkspaceId, normaliseAddress } from '../remotes/connect/address.js';
+import { storageRemotesOf } from '../remotes/endpoint.js';
+import { anchorAddresses, rightsOfDeviceAt } from '../remotes/learnedRemotes.js';
+import type { Repository } from '../workspace/repository.js';
+
+/** Resolves the values of `--via`, which are addresses or names of remotes. Throws `usage`. */
+export function resolveFetchAddresses(
+  via: readonly string[] | undefined,
+  { config, ws }: Replica,
+  cwd: string,
+): readonly string[] {
+  return (via ?? [])
+    .map((given) => config.remotes.find(({ name }) => name === given)?.url ?? given)
+    .map((url) => normaliseAddress(appendWorkspaceId(url, ws), cwd));
+}
+
+/** The anchors come before the storages, because they need no login. */
+export async function defaultFetchAddresses(repository: Repository): Promise<readonly string[]> {
+  const { replica } = repository;
+  // An anchor outside the group has joined with a ticket that only reads.
+  const nonVoting = replica.config.remotes
+    .map(({ url }) => url)
+    .filter((url) => rightsOfDeviceAt(replica, url) === RIGHT_BITS.read);
+  const storages = storageRemotesOf(repository).map(({ url }) => url);
+  const all = new Set([...(await anchorAddresses(replica)), ...nonVoting, ...storages]);
+  return [...all].slice(0, TICKET_ADDRESSES_MAX);
+}
