@@ -162,6 +162,8 @@ export interface ParallelStatCheck {
 export interface DirEntry {
   readonly name: string;
   readonly kind: FileKind;
+  /** Only for a name that isn't UTF-8, which no path can reach. */
+  readonly stat?: FileStat;
 }
 
 export interface WriteAllResult {
@@ -177,6 +179,8 @@ export interface WriteAllResult {
 
 export interface WriteOptions {
   readonly executable?: boolean;
+  /** True if only the file's owner may read it, whatever the old file allowed. */
+  readonly isPrivate?: boolean;
   readonly saveAs?: Path;
   /**
    * The modification time; now if left out. Editors notice a change by time and size. So the file
@@ -235,8 +239,7 @@ export interface WorkDir {
   rulesIgnoreCase(): boolean;
   /**
    * Entries of a folder in no particular order, without our own temporary files. Null if it isn't a
-   * folder. A name that isn't UTF-8 appears escaped (`caf\xe9`) with the kind `other`, and has no
-   * `stat`.
+   * folder. A name that isn't UTF-8 appears escaped (`caf\xe9`) with the kind `other`.
    */
   list(path: Path): readonly DirEntry[] | null;
   stat(path: Path): FileStat | null;

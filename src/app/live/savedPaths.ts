@@ -5,7 +5,7 @@ import type { FileStat, WorkDir } from '../../core/ports.js';
 import { baseName, isGitOrWnName, joinPath, splitPath } from '../../tree/paths/names.js';
 import { IgnoreRules } from '../../tree/scan/ignore.js';
 import { IGNORE_FILES, isIgnored, rulesInFolder } from '../../tree/scan/scan.js';
-import { isVimProbe } from '../../tree/scan/temporaryNames.js';
+import { isSideFile, isVimProbe } from '../../tree/scan/temporaryNames.js';
 import type { TreeEntries } from '../../tree/snapshot/entries.js';
 import type { ChangeKind } from './saveQueue.js';
 
@@ -17,7 +17,7 @@ const BLOCK_BYTES = 4_096;
 const ORDINARY_NAME = /^(?!.*\.(?:te?mp|new|bak|lock)$)[^.]+\.[A-Za-z][A-Za-z0-9]{0,5}$/;
 
 export function changeKindAt(dir: WorkDir, entries: TreeEntries, path: string): ChangeKind {
-  if (splitPath(path).some(isGitOrWnName)) return 'ignored';
+  if (splitPath(path).some(isGitOrWnName) || isSideFile(dir, path)) return 'ignored';
   const name = baseName(path);
   if (path === '' || IGNORE_FILES.includes(name)) return 'tree';
   // A full scan says what is wrong with a path that can't be looked at.

@@ -125,7 +125,8 @@ function writeFile(
     throw new WnError('busy', `${CONFLICTS_FILE} was just saved`);
   const text = conflictsText(notes);
   if (notes.length === 0) work.dir.remove(CONFLICTS_FILE);
-  else if (text !== before) work.dir.write(CONFLICTS_FILE, utf8(text));
+  // The file quotes notes that other users of this machine may not be allowed to read.
+  else if (text !== before) work.dir.write(CONFLICTS_FILE, utf8(text), { isPrivate: true });
 }
 
 /** Returns why it wasn't done, or null. Throws `busy`, so that the tick stays for another try. */

@@ -71,7 +71,7 @@ function kindOfEntry(entry: fs.Dirent): FileKind {
 
 /** Lists a folder by raw bytes. Slower, but needed if a name may not be valid UTF-8. */
 function entriesByBytes(folder: string): readonly DirEntry[] {
-  const found = new Map<string, FileKind>();
+  const found = new Map<string, DirEntry>();
   const foreign: Buffer[] = [];
   for (const bytes of fs.readdirSync(folder, { encoding: 'buffer' })) {
     if (!isUtf8(bytes)) {
@@ -80,14 +80,20 @@ function entriesByBytes(folder: string): readonly DirEntry[] {
     }
     const name = bytes.toString('utf8');
     const stat = fs.lstatSync(`${folder}/${name}`, { throwIfNoEntry: false });
-    if (stat !== undefined && !name.startsWith(TEMP_PREFIX)) found.set(name, kindOfMode(stat.mode));
+    if (stat !== undefined && !name.startsWith(TEMP_PREFIX))
+      found.set(name, { name, kind: kindOfMode(stat.mode) });
   }
-  for (const bytes of foreign) found.set(escapedName(bytes, found), 'other');
-  return [...found].map(([name, kind]) => ({ name, kind }));
+  for (const bytes of foreign) {
+    const name = escapedName(bytes, found);
+    const path = Buffer.concat([Buffer.from(`${folder}/`), bytes]);
+    const stat = fs.lstatSync(path, { throwIfNoEntry: false });
+    found.set(name, { name, kind: 'other', ...(stat && { stat: toFileStat(stat) }) });
+  }
+  return [...found.values()];
 }
 
 /** Escapes non-ASCII bytes (`caf\xe9`). Appends backslashes until no other entry has the name. */
-function escapedName(bytes: Buffer, taken: ReadonlyMap<string, FileKind>): string {
+function escapedName(bytes: Buffer, taken: ReadonlyMap<string, DirEntry>): string {
   let name = bytes
     .toString('latin1')
     .replace(/[^\x20-\x7e]/g, (char) => `\\x${char.charCodeAt(0).toString(16).padStart(2, '0')}`);

@@ -280,7 +280,7 @@ class DiskWorkDir implements WorkDir {
 
   /** Writes the new content to a temporary file. Null if the target no longer matches `over`. */
   #begin(file: FileWrite, slot: number): StagedWrite | null {
-    const { path, content, over, executable, saveAs, modifiedMs, isSameContent = false } = file;
+    const { path, content, over, saveAs, modifiedMs, isSameContent = false } = file;
     return this.#change(path, (target) => {
       const there = workfile.lstatIfExists(target);
       if (!isFileUnchanged(over, there === undefined ? null : this.#toFileStat(path, there)))
@@ -289,7 +289,7 @@ class DiskWorkDir implements WorkDir {
       this.#makeFolders(path);
       const old = there?.isFile() === true ? there : null;
       const folder = workfile.lstatIfExists(dirname(target));
-      const temp = workfile.writeTemp(target, slot, content(), old, executable);
+      const temp = workfile.writeTemp(target, slot, content(), old, file);
       if (modifiedMs !== undefined)
         workfile.setModifiedTime(temp, modifiedMs, isSameContent ? null : old);
       return { path, over, old, folder, temp, saveAs };
@@ -297,11 +297,11 @@ class DiskWorkDir implements WorkDir {
   }
 
   #beginBeside(file: FileWrite, slot: number, { folder }: StagedWrite): StagedWrite {
-    const { path, content, executable, modifiedMs } = file;
+    const { path, content, modifiedMs } = file;
     if (namesStream(path)) throw badFileNameError(path);
     checkLastPathPart(path, parentOf(path));
     try {
-      const temp = workfile.writeTemp(this.#absolute(path), slot, content(), null, executable);
+      const temp = workfile.writeTemp(this.#absolute(path), slot, content(), null, file);
       if (modifiedMs !== undefined) workfile.setModifiedTime(temp, modifiedMs, null);
       return { path, over: null, old: null, folder, temp, saveAs: undefined };
     } catch (error) {

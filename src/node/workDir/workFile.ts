@@ -4,6 +4,7 @@
  */
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
+import type { WriteOptions } from '../../core/ports.js';
 import {
   ensureFolder,
   FILE_MODE,
@@ -85,14 +86,15 @@ export function writeTemp(
   slot: number,
   pieces: Iterable<Uint8Array>,
   old: fs.Stats | null,
-  executable = old !== null && (old.mode & RUN_BITS) !== 0,
+  { executable = old !== null && (old.mode & RUN_BITS) !== 0, isPrivate = false }: WriteOptions,
 ): OpenTempFile {
   const path = `${dirname(target)}/${TEMP_PREFIX}write-${slot}`;
-  const fd = openNew(path, executable ? 0o777 : 0o666);
+  // Others must not be able to open the file before it has the old one's permissions.
+  const fd = openNew(path, withRunBits(isPrivate || old !== null ? FILE_MODE : 0o666, executable));
   const temp = { path, fd, bytes: 0 };
   try {
     for (const piece of pieces) appendToTemp(temp, piece);
-    if (old !== null) fs.fchmodSync(fd, withRunBits(old.mode, executable));
+    if (old !== null && !isPrivate) fs.fchmodSync(fd, withRunBits(old.mode, executable));
     return temp;
   } catch (error) {
     discardTemp(temp);

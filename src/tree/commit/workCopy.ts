@@ -20,6 +20,7 @@ import { restampFutureCommits } from './clockAhead.js';
 import { keepEditedFiles } from './keepEdited.js';
 import { withoutLargeOrSecret } from '../scan/accidents.js';
 import { withoutNewColons } from '../scan/colons.js';
+import { withoutLeftOutDeletes } from '../scan/leftOut.js';
 import { refuseMassChange } from '../scan/massChange.js';
 import { decodeText, decodeSettingsFile } from '../../core/text/textForm.js';
 import { SCHEMA_PATH } from '../fields/committedSchema.js';
@@ -335,9 +336,12 @@ export class WorkCopy {
     leavesNewUnread = false,
   ) {
     const all = this.scan(state, { ...(under && { under }), leavesNewUnread }, restored?.paths);
-    if (force) return { all, found: all, moves: this.moves(state, all) };
-    const { found, moves } = withoutNewColons(all, this.moves(state, all), restored?.paths);
-    return { all, found: withoutLargeOrSecret(this, found, moves, restored?.paths), moves };
+    let taken = { found: all as ScanResult, moves: this.moves(state, all) };
+    if (!force) {
+      const { found, moves } = withoutNewColons(all, taken.moves, restored?.paths);
+      taken = { found: withoutLargeOrSecret(this, found, moves, restored?.paths), moves };
+    }
+    return { all, ...withoutLeftOutDeletes(this, taken, (found) => this.moves(state, found)) };
   }
 
   private scan(
@@ -360,7 +364,7 @@ export class WorkCopy {
       tracked: state.entries,
       before: (entry) => textOfEntry(this.replica, entry),
       now: (item) => {
-        const bytes = readForDecoding(this.dir, item.path);
+        const bytes = orNull(() => readForDecoding(this.dir, item.path));
         const decoded = bytes === null ? null : decodeText(bytes);
         return decoded?.ok === true ? decoded.text : null;
       },

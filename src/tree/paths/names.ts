@@ -124,14 +124,19 @@ export function isBelowAnyFolder(path: string, folders: ReadonlySet<string>): bo
 
 /** Whether a symlink at `path` with this target stays inside the tree. The target needn't exist. */
 export function linkStaysInWorkspace(path: string, target: string): boolean {
-  if (/^(?:[/\\]|[A-Za-z]:)/.test(target)) return false;
+  return linkDestination(path, target) !== null;
+}
+
+/** The path to which such a symlink leads. Null if that is outside the tree. */
+export function linkDestination(path: string, target: string): string | null {
+  if (/^(?:[/\\]|[A-Za-z]:)/.test(target)) return null;
   const at = [...splitPath(parentPath(path))];
   for (const part of target.split(/[/\\]/)) {
     if (part === '' || part === '.') continue;
     if (part !== '..') at.push(part);
-    else if (at.pop() === undefined) return false;
+    else if (at.pop() === undefined) return null;
   }
-  return !at.some(isGitOrWnName);
+  return at.some(isGitOrWnName) ? null : at.join('/');
 }
 
 /** Why no file system can make a link with this target; null if one can. */

@@ -10,7 +10,6 @@ const WHY =
   'the name holds a colon, which Windows doesn’t allow; rename it, or wn commit --force takes it ' +
   'for the other systems, or .wnignore leaves it out for good';
 
-/** A file that was renamed to such a name isn't deleted either: its rename stays uncommitted. */
 export function withoutNewColons(
   found: ScanResult,
   moves: DetectedMoves,
@@ -28,12 +27,10 @@ export function withoutNewColons(
   const refused = [...named]
     .filter((path) => !isBelowAnyFolder(path, named))
     .map((path): SkippedPath => ({ path, why: WHY }));
-  const staying = new Set([...moves.moved].flatMap(([to, from]) => (isLeftOut(to) ? [from] : [])));
   return {
     found: {
       ...found,
       added: found.added.filter(({ path }) => !isLeftOut(path)),
-      vanished: found.vanished.filter((entry) => !staying.has(entry)),
       refused: [...found.refused, ...refused],
     },
     moves: { ...moves, moved: new Map([...moves.moved].filter(([to]) => !isLeftOut(to))) },

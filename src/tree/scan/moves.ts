@@ -33,7 +33,7 @@ export interface MoveTextReader {
 export const MOVE_SIMILARITY_MIN = 0.6;
 
 /** Obsidian and Logseq delete a note by moving it here. */
-const IN_TRASH = /(?:^|\/)(?:\.trash|logseq\/\.recycle)(?:\/|$)/i;
+export const IN_TRASH = /(?:^|\/)(?:\.trash|logseq\/\.recycle)(?:\/|$)/i;
 
 export function findMoves({ added, vanished }: ScanResult, texts: MoveTextReader): DetectedMoves {
   const moved = new Map<string, TreeEntry>();

@@ -4,6 +4,7 @@
  */
 import { hashHex } from '../../core/model/crypto.js';
 import { orNull, pathFaultOrThrow } from '../../core/errors.js';
+import { databasePathOf } from '../../core/sqliteFiles.js';
 import { utf8 } from '../../core/bytes.js';
 import type { NodeType } from '../../core/model/op.js';
 import {
@@ -29,7 +30,7 @@ import {
   type SkippedPath,
 } from '../paths/names.js';
 import { isOnlyInICloud, nameBehindPlaceholder, ONLY_IN_ICLOUD } from './placeholders.js';
-import { isVimProbe } from './temporaryNames.js';
+import { isSideFile, isVimProbe } from './temporaryNames.js';
 import type { TreeState } from '../snapshot/state.js';
 import { hashOfFile } from '../text/fileBytes.js';
 
@@ -59,6 +60,8 @@ export interface ScanResult {
   /** Entries with the same content but another stamp, which is worth recording. */
   readonly restamped: readonly TreeEntry[];
   readonly refused: readonly SkippedPath[];
+  /** The ignored paths in the folders that were listed. */
+  readonly ignored: readonly string[];
   readonly skippedPatterns: readonly SkippedIgnorePatterns[];
   /** Folders that need no listing any more once their new names are tracked. */
   readonly listed: readonly ListedFolder[];
@@ -94,6 +97,7 @@ function begin(dir: WorkDir, state: TreeState, options: ScanOptions) {
     modified: [] as ScannedItem[],
     restamped: [] as TreeEntry[],
     refused: [] as SkippedPath[],
+    ignored: [] as string[],
     skippedPatterns: new Map<string, SkippedIgnorePatterns>(),
     listed: [] as ListedFolder[],
     /** Names of untracked files that are only in iCloud. They may be tracked ones that moved. */
@@ -110,9 +114,18 @@ export function scan(dir: WorkDir, state: TreeState, options: ScanOptions): Scan
   } finally {
     walk.ahead?.stop();
   }
-  const { added, modified, restamped, refused, listed } = walk;
+  const { added, modified, restamped, refused, ignored, listed } = walk;
   const skippedPatterns = [...walk.skippedPatterns.values()];
-  return { added, modified, vanished: vanished(walk), restamped, refused, skippedPatterns, listed };
+  return {
+    added,
+    modified,
+    vanished: vanished(walk),
+    restamped,
+    refused,
+    ignored,
+    skippedPatterns,
+    listed,
+  };
 }
 
 /** Whether the ignore rules would leave out something new at this path. */
@@ -142,7 +155,9 @@ function vanished({ dir, state, options, seen, inICloud }: Walk): readonly TreeE
     if (inICloud.has(baseName(path)) || isOnlyInICloud(dir, path)) continue;
     gone.push(state.entries.at(number));
   }
-  return gone;
+  // An earlier wn on another device would carry out the delete of a side file.
+  const paths = new Set(gone.map(({ path }) => path));
+  return gone.filter(({ path }) => !isSideFile(dir, path) || paths.has(databasePathOf(path) ?? ''));
 }
 
 /** The numbers of the entries that `under` names. Null if it names a tracked folder, or everything. */
@@ -331,6 +346,7 @@ function visitIgnored(walk: Walk, path: string, name: string, inside: boolean): 
     if (inside) refuse(walk, path, 'is reserved for Git or wn');
     return 'open';
   }
+  walk.ignored.push(path);
   // The rules of an ignored ignore file can change. A folder with nothing else, such as a cache
   // that ignores itself, isn't new.
   return IGNORE_FILES.includes(name) ? 'idle' : 'ignored';
@@ -416,6 +432,7 @@ function visitFolder(walk: Walk, path: string, known: number): void {
 }
 
 function visitFile(walk: Walk, path: string, known: number): void {
+  if (isSideFile(walk.dir, path)) return visitSideFile(walk, path, known);
   const stat = walk.dir.stat(path);
   if (stat === null) {
     // A tracked file has vanished, maybe long ago if its deletion couldn't be committed.
@@ -430,6 +447,12 @@ function visitFile(walk: Walk, path: string, known: number): void {
   countFiles(walk, 1);
   if (known >= 0 && walk.state.entries.isUntouched(known, stat)) markSeen(walk, known);
   else visitTouched(walk, path, known, stat);
+}
+
+function visitSideFile(walk: Walk, path: string, known: number): void {
+  markSeen(walk, known);
+  if (walk.options.under?.includes(path) === true)
+    refuse(walk, path, 'is a side file of SQLite, which never syncs; commit its database instead');
 }
 
 /**

@@ -3,7 +3,9 @@
  * downloads, and the notes of desktops and other sync programs. The names come from the programs'
  * documentation or source. No commit takes such files unless the user names them.
  */
+import { orNull } from '../../core/errors.js';
 import type { WorkDir } from '../../core/ports.js';
+import { isSqliteSideFile, SQLITE_HEAD_BYTES, type HeadReader } from '../../core/sqliteFiles.js';
 
 const MACOS_SAVE = /\.sb-[0-9a-f]{8}-[A-Za-z0-9]{6}$/;
 
@@ -48,6 +50,16 @@ const FOLDERS: readonly (readonly [program: string, pattern: RegExp])[] = [
 /** Whether a new file or folder of this name belongs to a program. */
 export function isTemporaryName(name: string, isFolder: boolean): boolean {
   return (isFolder ? FOLDERS : FILES).some(([, pattern]) => pattern.test(name));
+}
+
+/**
+ * Whether SQLite keeps this file beside a database. Such a file never syncs, even if the user names
+ * it, or an earlier wn has committed it. `readMissing` supplies the files that aren't on disk.
+ */
+export function isSideFile(dir: WorkDir, path: string, readMissing?: HeadReader): boolean {
+  return isSqliteSideFile(path, (file) =>
+    orNull(() => dir.read(file, SQLITE_HEAD_BYTES) ?? readMissing?.(file) ?? null),
+  );
 }
 
 /** Vim tries 4913 first, and adds 123 while the name is taken. */

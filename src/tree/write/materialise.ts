@@ -240,15 +240,16 @@ async function carryOut(pass: Pass): Promise<readonly NodeId[]> {
   return [...pass.settled, ...gone.map(({ node }) => node)];
 }
 
-/** Stops tracking the deleted files that stay because of `.wnignore`. */
-async function forget({ replica, state, forgotten, settled, unsynced }: Pass): Promise<void> {
+/** Stops tracking the files that belong to this device alone. */
+async function forget(pass: Pass): Promise<void> {
+  const { replica, state, forgotten, settled, unsynced, isUnsynced } = pass;
   if (forgotten.length === 0) return;
   await replica.flush(null, [
     state.record({ put: [], removed: forgotten.map(({ path }) => path) }, null),
   ]);
   for (const { node, path, type } of forgotten) {
     settled.push(node);
-    if (type !== 'folder') unsynced.push(path);
+    if (type !== 'folder' && isUnsynced({ path, type })) unsynced.push(path);
   }
 }
 

@@ -37,7 +37,7 @@ import type { Schema } from '../fields/schema.js';
 import { showsOwnStrongContent, type StrongSentFiles } from '../text/strongSentFiles.js';
 import type { TreeState } from '../snapshot/state.js';
 import type { WriteTargets } from './targets.js';
-import { unsyncedAfterWriting, unsyncedByChangedRules } from './withheld.js';
+import { isCommittedSideFile, unsyncedAfterWriting, unsyncedByChangedRules } from './withheld.js';
 import { fileBytesOf, hashOfFile, type FileBytes } from '../text/fileBytes.js';
 
 export interface WritePlanInput {
@@ -106,7 +106,7 @@ function begin(input: WritePlanInput, targets: WriteTargets, sent: StrongSentFil
     unsynced: unsyncedByChangedRules(input, targets, isUnsynced),
     /** Paths that don't sync, and so don't get an incoming change. Their worknodes stay marked. */
     withheld: new Set<string>(),
-    /** Entries that don't sync, and whose worknodes were deleted. The files stay, untracked. */
+    /** Side files, and deleted entries that don't sync. The files stay, untracked. */
     forgotten: [] as TreeEntry[],
     steps: new Map<NodeId, WriteStep>(),
     /** Entries whose files show nowhere any more, by worknode. */
@@ -138,7 +138,11 @@ export function makeWritePlan(input: WritePlanInput, targets: WriteTargets, sent
   for (const [node, entry] of planning.targets) {
     const path = input.state.pathOf(node);
     const known = path === null ? null : (input.state.entries.get(path) ?? null);
-    if (entry !== null) {
+    const item = entry ?? known;
+    if (item?.type === 'file' && isCommittedSideFile(input, item.path)) {
+      if (known === null) planning.settled.push(node);
+      else planning.forgotten.push(known);
+    } else if (entry !== null) {
       readOrDefer(planning, node, path ?? entry.path, () =>
         planShown(planning, entry, known ?? newlySent(planning, entry)),
       );
@@ -362,7 +366,7 @@ function stepTo(
     executable: false,
   };
   if (shown.type !== 'file') {
-    const there = shown.type === 'folder' && dir.stat(entry.path)?.kind === 'folder';
+    const there = shown.type === 'folder' && statOf(dir, entry.path)?.kind === 'folder';
     // A disk that ignores case finds the folder under its old name, too.
     const isOldName = known !== null && isSameNameOnDisk(dir, known.path, entry.path);
     return { ...step, writes: !there || isOldName };

@@ -5,6 +5,7 @@
 import { utf8 } from '../../core/bytes.js';
 import { decodeSettingsFile } from '../../core/text/textForm.js';
 import { baseName } from '../paths/names.js';
+import { isSideFile } from '../scan/temporaryNames.js';
 import { unsyncedTest, WN_IGNORE, type UnsyncedTest } from '../scan/unsynced.js';
 import { fileHash, renderNode, type RenderedFile } from '../text/renderFile.js';
 import type { WritePlanInput } from './plan.js';
@@ -29,6 +30,14 @@ export function unsyncedAfterWriting({ replica, dir, state }: Places): UnsyncedT
 /** Judges by the committed ignore files alone. */
 export function unsyncedInWorkspace({ replica, dir }: Places): UnsyncedTest {
   return unsyncedTest(dir, (path) => committedFile(replica, path)?.read() ?? null);
+}
+
+/** Whether an earlier wn has committed a side file of SQLite at this path. */
+export function isCommittedSideFile({ replica, dir }: Places, path: string): boolean {
+  return isSideFile(dir, path, (file) => {
+    const [head = null] = committedFile(replica, file)?.pieces() ?? [];
+    return head;
+  });
 }
 
 function committedFile(replica: Places['replica'], path: string): RenderedFile | null {

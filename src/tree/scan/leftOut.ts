@@ -1,0 +1,195 @@
+/**
+ * Keeps a commit from deleting what is still on disk, in a place that the commit leaves out: under a
+ * refused or ignored name, or behind a link. Other devices keep such files at their old paths.
+ */
+import { groupBy } from '../../core/collections.js';
+import { orNull } from '../../core/errors.js';
+import type { FileStat, WorkDir } from '../../core/ports.js';
+import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import type { Replica } from '../../repo/replica.js';
+import {
+  baseName,
+  isBelowAnyFolder,
+  joinPath,
+  linkDestination,
+  parentPath,
+  type SkippedPath,
+} from '../paths/names.js';
+import type { TreeEntry } from '../snapshot/entry.js';
+import { hashOfFile } from '../text/fileBytes.js';
+import { IN_TRASH, type DetectedMoves } from './moves.js';
+import type { ScannedItem, ScanResult } from './scan.js';
+
+interface Findings {
+  readonly found: ScanResult;
+  readonly moves: DetectedMoves;
+}
+
+/** Vanished entries, each with the path where it is now. */
+type Whereabouts = Map<TreeEntry, string>;
+
+/** NFS and FUSE give such a name to a deleted file that is still open. */
+const DELETED_BUT_OPEN = /^\.(?:nfs|fuse_hidden)[0-9a-f]+$/;
+
+export function withoutLeftOutDeletes(
+  { dir, replica }: { readonly dir: WorkDir; readonly replica: Replica },
+  { found, moves }: Findings,
+  findMoves: (found: ScanResult) => DetectedMoves,
+): Findings {
+  const movedTo = new Map([...moves.moved].map(([to, { path }]) => [path, to]));
+  const gone = found.vanished.filter(
+    ({ path, node }) => !movedTo.has(path) && replica.view.record(node).shown,
+  );
+  if (gone.length === 0) return { found, moves };
+  const pathAfterMoves = (path: string): string =>
+    path && (movedTo.get(path) ?? joinPath(pathAfterMoves(parentPath(path)), baseName(path)));
+
+  const renamed = findUnderIgnoredNames(dir, found, gone);
+  const added = refusedItems(dir, found.refused, gone);
+  const changedMs = new Map(added.map(({ path, stat }) => [path, stat.ctimeMs]));
+  for (const [path, entry] of findMoves({ ...found, added, vanished: gone }).moved) {
+    // An older file with the same content is a copy that was there before.
+    if ((changedMs.get(path) ?? 0) >= (entry.stamp?.ctimeMs ?? 0)) renamed.set(entry, path);
+  }
+
+  const leftOut = [...found.refused.map(({ path }) => path), ...found.ignored];
+  const places = new Set([
+    ...leftOut,
+    ...[...renamed.keys()].map(({ path }) => pathAfterMoves(path)),
+  ]);
+  const kept = new Set<string>();
+  for (const { path } of gone) {
+    if (!isWithin(pathAfterMoves(path), places)) continue;
+    // The delete of a folder above would take the file along.
+    for (let at = path; at !== ''; at = parentPath(at)) kept.add(at);
+  }
+  const staying = gone.filter(({ path }) => kept.has(path));
+  if (staying.length === 0) return { found, moves };
+  const refused = withRenamesExplained(found.refused, renamed, pathAfterMoves);
+  // The next scan must see the ignored names again.
+  return keepEntries({ found: { ...found, refused, listed: [] }, moves }, staying, pathAfterMoves);
+}
+
+function isWithin(path: string, places: ReadonlySet<string>): boolean {
+  return places.has(path) || isBelowAnyFolder(path, places);
+}
+
+/** An entry whose folder has moved goes along unchanged. The others stay as they are. */
+function keepEntries(
+  { found, moves }: Findings,
+  entries: readonly TreeEntry[],
+  pathAfterMoves: (path: string) => string,
+): Findings {
+  const taken = new Set(entries.map(({ path }) => pathAfterMoves(path)));
+  const added = found.added.filter(({ path }) => !isWithin(path, taken));
+  const vanished = new Set(found.vanished);
+  const moved = new Map<string, TreeEntry>();
+  for (const [path, entry] of moves.moved) {
+    if (isWithin(path, taken)) vanished.delete(entry);
+    else moved.set(path, entry);
+  }
+  for (const entry of entries) {
+    const path = pathAfterMoves(entry.path);
+    if (path === entry.path) vanished.delete(entry);
+    else {
+      moved.set(path, entry);
+      added.push(unchangedItem(entry, path));
+    }
+  }
+  return { found: { ...found, added, vanished: [...vanished] }, moves: { ...moves, moved } };
+}
+
+const NO_STAMP = { size: 0, ctimeMs: 0, birthtimeMs: 0, ino: 0, executable: false };
+
+/** An entry at another path, with a stamp that makes the next scan read the file. */
+export function unchangedItem({ type, hash, stamp }: TreeEntry, path: string): ScannedItem {
+  const stat = { ...(stamp ?? NO_STAMP), kind: type, mtimeMs: -1 };
+  return { path, type, stat, hash: type === 'folder' ? '' : hash };
+}
+
+/** All that is at or below the refused paths. Hashes only files that have a vanished file's size. */
+function refusedItems(
+  dir: WorkDir,
+  refused: readonly SkippedPath[],
+  gone: readonly TreeEntry[],
+): readonly ScannedItem[] {
+  const sizes = new Set(gone.map(({ stamp }) => stamp?.size));
+  const items = new Map<string, ScannedItem>();
+  const list = (folder: string) => orNull(() => dir.list(folder)) ?? [];
+  const visit = (path: string): void => {
+    const stat =
+      orNull(() => dir.stat(path)) ??
+      list(parentPath(path)).find(({ name }) => name === baseName(path))?.stat;
+    if (stat === undefined || stat.kind === 'other' || items.has(path)) return;
+    const mayMatch = stat.kind === 'file' && sizes.has(stat.size);
+    const hash = (mayMatch ? orNull(() => hashOfFile(dir, path)) : null) ?? '';
+    items.set(path, { path, type: stat.kind, stat, hash });
+    for (const { name } of stat.kind === 'folder' ? list(path) : [])
+      if (name !== '.git' && name !== '.wn') visit(joinPath(path, name));
+  };
+  for (const { path } of refused) visit(path);
+  return [...items.values()];
+}
+
+/**
+ * Finds entries that got an ignored name, or to which a new link leads. Only inodes count, because
+ * backups and build results often have the content of a tracked file. Ignored folders aren't
+ * searched: they can be huge, and a move into one is how a trash folder deletes.
+ */
+function findUnderIgnoredNames(
+  dir: WorkDir,
+  { ignored, added }: ScanResult,
+  gone: readonly TreeEntry[],
+): Whereabouts {
+  const links = added.filter(({ type }) => type === 'symlink');
+  const linked = links.flatMap(({ path }) => linkDestination(path, dir.readLink(path) ?? '') ?? []);
+  const byInode = groupBy(gone, ({ stamp }) => stamp?.ino);
+  const samples = sampleFiles(gone);
+  const whereabouts: Whereabouts = new Map();
+  for (const path of [...ignored, ...linked]) {
+    if (IN_TRASH.test(path) || DELETED_BUT_OPEN.test(baseName(path))) continue;
+    const stat = orNull(() => dir.stat(path));
+    const entry = byInode.get(stat?.ino)?.find((each) => isSameFile(each, stat));
+    // An editor leaves the old inode behind as its backup.
+    if (entry !== undefined && path !== `${entry.path}~`) whereabouts.set(entry, path);
+    for (const [folder, file] of stat?.kind === 'folder' ? samples : []) {
+      const inside = orNull(() => dir.stat(path + file.path.slice(folder.path.length)));
+      if (isSameFile(file, inside)) whereabouts.set(folder, path);
+    }
+  }
+  return whereabouts;
+}
+
+/** A folder that came from another device has no recorded inode, so one of its files stands for it. */
+function sampleFiles(gone: readonly TreeEntry[]): ReadonlyMap<TreeEntry, TreeEntry> {
+  const byPath = new Map(gone.map((entry) => [entry.path, entry]));
+  const topOf = (entry: TreeEntry): TreeEntry => {
+    const folder = byPath.get(parentPath(entry.path));
+    return folder === undefined ? entry : topOf(folder);
+  };
+  const files = gone.filter(({ type, path }) => type === 'file' && byPath.has(parentPath(path)));
+  return new Map(files.map((file) => [topOf(file), file]));
+}
+
+/** Inodes are reused, so a time must match, too. */
+function isSameFile({ stamp }: TreeEntry, stat: FileStat | null): boolean {
+  if (stamp === null || stamp.ino !== stat?.ino) return false;
+  const time = stat.birthtimeMs > 0 ? 'birthtimeMs' : 'mtimeMs';
+  return stat[time] > 0 && stat[time] === stamp[time];
+}
+
+/** Reports the renames to ignored names. A refused name has its reason already. */
+function withRenamesExplained(
+  refused: readonly SkippedPath[],
+  renamed: Whereabouts,
+  pathAfterMoves: (path: string) => string,
+): readonly SkippedPath[] {
+  const explained = new Set(refused.map(({ path }) => path));
+  const more = [...renamed].flatMap(([entry, now]): SkippedPath[] => {
+    const path = pathAfterMoves(entry.path);
+    if (path === now || isWithin(now, explained)) return [];
+    const next = `rename it, or delete it there with: wn rm ${pathAsShellArgument(path)}`;
+    return [{ path, why: `is now ${now}, which wn ignores, so other devices keep it; ${next}` }];
+  });
+  return [...refused, ...more];
+}
