@@ -7,7 +7,7 @@
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { dirname, join, relative, resolve, sep } from 'node:path';
+import { basename, dirname, join, relative, resolve, sep } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { compileFunction } from 'node:vm';
 import { build, type Plugin } from 'esbuild';
@@ -31,6 +31,13 @@ const REPLACED: Readonly<Record<string, string>> = {
   'jobs/node/engineProcess.js': 'engineProcess.ts',
 };
 
+/** Each import that matches costs a call from esbuild's process, and there are thousands. */
+const MAY_BE_REPLACED = new RegExp(
+  Object.keys(REPLACED)
+    .map((name) => `${basename(name)}$`)
+    .join('|'),
+);
+
 /** `require` can't load such a package, so it goes into the bundle. There it gets the stand-ins, too. */
 function isEsModule(specifier: string): boolean {
   const [name = ''] = /^(@[^/]+\/)?[^/]+/.exec(specifier) ?? [];
@@ -50,7 +57,7 @@ export type WorldFactory = (options?: WorldOptions) => SimWorld;
 const useStandIns: Plugin = {
   name: 'stand-ins',
   setup(builder) {
-    builder.onResolve({ filter: /^node:|\.js$/ }, (found) => {
+    builder.onResolve({ filter: MAY_BE_REPLACED }, (found) => {
       const { path, importer } = found;
       if (!importer.startsWith(SOURCE)) return null;
       const name = path.startsWith('.') ? relative(SOURCE, resolve(dirname(importer), path)) : path;
