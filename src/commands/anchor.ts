@@ -6,6 +6,8 @@ import { AnchorJobs } from '../jobs/dispatch/anchorJobs.js';
 import { serveAnchorBoard } from '../board/anchorBoard.js';
 import { readTlsFiles, type TlsCertAndKey } from '../board/server.js';
 import { isWildcardAddress, ANCHOR_ADDRESS_HINT } from '../app/remotes/connect/address.js';
+import { isHostAndPort } from '../app/servers/anchorConfig.js';
+import { WnError } from '../core/errors.js';
 
 export default class Anchor extends ServerCommand<typeof Anchor> {
   static override readonly summary = 'Run a server that keeps workspaces reachable';
@@ -13,7 +15,7 @@ export default class Anchor extends ServerCommand<typeof Anchor> {
   static override readonly description =
     'An anchor stores the commits of its workspaces and passes them on. Members can sync with it ' +
     'while other devices are off. It never writes out the workspace’s files. Add a workspace with ' +
-    'wn anchor allow.\n\n' +
+    'wn anchors add, or with wn anchor allow if the anchor shouldn’t vote.\n\n' +
     'The anchor has a device key of its own, which it keeps in DIR. Only members of a workspace ' +
     'can find out that the anchor hosts it.\n\n' +
     'With --dht the anchor needs no public address, and can run behind a home router. It prints ' +
@@ -46,6 +48,11 @@ export default class Anchor extends ServerCommand<typeof Anchor> {
       helpValue: 'HOST:PORT',
       description: 'Address to listen on; :PORT means every address of this machine.',
     }),
+    address: Flags.string({
+      helpValue: 'HOST:PORT',
+      description:
+        'Address at which others reach the anchor. Default: that of anchor.json, or of --listen.',
+    }),
     dht: Flags.boolean({
       description:
         'Also listen in the DHT: that of WN_DHT, or with discovery.internet the public one.',
@@ -71,17 +78,22 @@ export default class Anchor extends ServerCommand<typeof Anchor> {
   };
   static override readonly graceMs = 10_000;
   static override readonly examples = [
-    'wn anchor --root /var/lib/wn --listen :5000',
+    'wn anchor --root /var/lib/wn --listen :5000 --address a1.example:5000',
     'wn anchor allow ticket --root /var/lib/wn',
   ];
   static override readonly result = '{ready, address, dht?, http, board?}, once it listens';
 
   protected async execute(): Promise<void> {
-    const { root, listen, http, board, dht } = this.flags;
+    const { root, listen, address, http, board, dht } = this.flags;
+    if (address !== undefined && !isHostAndPort(address)) {
+      throw new WnError('usage', `--address needs a host and a port: ${address}`, {
+        hint: 'nothing is served; give both, as in --address a1.example:5000',
+      });
+    }
     const withBoard = board === undefined ? {} : { startBoard: this.boardAt(board) };
     await runAnchor(
       this.context,
-      { root, listen, http: http ?? null, dht, jobs: new AnchorJobs(), ...withBoard },
+      { root, listen, address, http: http ?? null, dht, jobs: new AnchorJobs(), ...withBoard },
       (ready) => {
         const next = isWildcardAddress(ready.address) && !dht ? `; ${ANCHOR_ADDRESS_HINT}` : '';
         const all = [ready.address, ready.dht, ready.http, ready.board].filter(

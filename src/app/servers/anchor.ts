@@ -38,6 +38,8 @@ const ANCHOR_DRAIN_MS = 9_000;
 export interface AnchorOptions {
   readonly root: string;
   readonly listen: string;
+  /** The `HOST:PORT` at which others reach the anchor. Overrides that of `anchor.json`. */
+  readonly address?: string | undefined;
   /**
    * `HOST:PORT` for health checks and metrics. If null, uses the port after `listen` on 127.0.0.1.
    */
@@ -115,7 +117,8 @@ export async function runAnchor(
     options.http === null ? nextLocalPort(listenAt) : parseListenAddress(options.http),
     statusRoutes(() => state, metrics),
   );
-  const publishAddress = async ({ address: configured }: AnchorConfig): Promise<string> => {
+  const publishAddress = async (settings: AnchorConfig): Promise<string> => {
+    const configured = options.address ?? settings.address;
     const address = showAnchorAddress(device, configured ?? showHostPort(listener.place));
     // `wn anchor allow` prints this one, so it has to be an address that others can reach.
     const usesDht = inDht !== null && configured === null;

@@ -121,9 +121,12 @@ function positive(file: string, name: string, value: unknown): number {
   throw bad(file, `${name} is no whole number above 0`);
 }
 
+export function isHostAndPort(text: string): boolean {
+  return /^(\[[0-9a-fA-F:.]+\]|[\w.-]+):\d{1,5}$/.test(text);
+}
+
 function hostAndPort(file: string, value: unknown): string {
-  if (typeof value === 'string' && /^(\[[0-9a-fA-F:.]+\]|[\w.-]+):\d{1,5}$/.test(value))
-    return value;
+  if (typeof value === 'string' && isHostAndPort(value)) return value;
   throw bad(file, 'address is no HOST:PORT');
 }
 

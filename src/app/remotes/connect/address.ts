@@ -326,7 +326,7 @@ export function appendWorkspaceId(url: string, workspace: WorkspaceId): string {
 
 /** A hint for anchors without a public name. */
 export const ANCHOR_ADDRESS_HINT =
-  'for an anchor, write the address that others can reach into its anchor.json (HOST:PORT)';
+  'give an anchor the address that others can reach: --address HOST:PORT, or address in its anchor.json';
 
 /**
  * True for `[::]` and `0.0.0.0`. Others can't call these, because they mean every address of a
