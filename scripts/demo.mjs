@@ -1,142 +1,172 @@
 /**
- * A demonstration of the main task. Two devices edit one folder separately and sync over a path. In
- * the end both have the same files with every edit. Prints the commands that it runs.
+ * Shows the main job with real processes on loopback: three anchors, two devices and a CI runner.
+ * Prints each command with its output, and fails if a result is wrong.
  */
-import { spawnSync } from 'node:child_process';
-import {
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, relative } from 'node:path';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
 
 const WN = join(import.meta.dirname, '../bin/wn.js');
-const top = mkdtempSync(join(tmpdir(), 'wn-demo-'));
-const started = Date.now();
+const EXIT_LOST_RACE = 14;
+/** The user's own settings must not steer the demo. Certificates only slow each start down. */
+const IGNORED_VARIABLES = /^(?:WN_|NODE_EXTRA_CA_CERTS$)/;
 
-/** Runs a command as one of the devices. Prints the command and its output. */
-function wn(device, folder, ...args) {
-  return ends(0, device, folder, ...args);
-}
+const top = realpathSync(mkdtempSync(join(tmpdir(), 'wn-demo-')));
+const startedMs = Date.now();
+const anchorProcesses = [];
 
-/** Like `wn`, for a command that must end with another exit code. */
-function ends(exit, device, folder, ...args) {
-  console.log(
-    `\n${device}$ wn ${args.map((arg) => (/[\s"]/.test(arg) ? JSON.stringify(arg) : arg)).join(' ')}`,
-  );
-  const env = { ...process.env, WN_HOME: join(top, `home-${device}`), NO_COLOR: '1' };
-  const ended = spawnSync(process.execPath, [WN, ...args], { cwd: folder, env, encoding: 'utf8' });
-  const { status, stdout, stderr } = ended;
-  process.stdout.write((stdout + stderr).trim().replaceAll(top, '~').replace(/^/gm, '      '));
-  process.stdout.write('\n');
-  if (status !== exit) throw new Error(`the demo failed: exit ${status}, and not ${exit}`);
-  return stdout;
-}
-
-function edit(device, file, from, to) {
-  console.log(`\n${device}  edits ${relative(top, file)}: "${from}" becomes "${to}"`);
-  const text = readFileSync(file, 'utf8');
-  if (!text.includes(from)) throw new Error(`${file} does not hold "${from}"`);
-  writeFileSync(file, text.replace(from, to));
-}
-
-function tree(folder) {
-  const files = new Map();
-  for (const entry of readdirSync(folder, { recursive: true })) {
-    const path = join(folder, entry);
-    if (/^\.wn($|[/\\])/.test(entry) || !statSync(path).isFile()) continue;
-    files.set(entry, readFileSync(path).toString('hex'));
+/** A folder and a device key of its own stand for a machine. */
+class Machine {
+  constructor(name) {
+    this.name = name;
+    this.folder = join(top, name);
+    mkdirSync(this.folder);
+    const inherited = Object.entries(process.env).filter(([key]) => !IGNORED_VARIABLES.test(key));
+    const own = { WN_HOME: join(top, 'homes', name), NO_COLOR: '1' };
+    mkdirSync(own.WN_HOME, { recursive: true, mode: 0o700 });
+    writeFileSync(join(own.WN_HOME, 'device.json'), JSON.stringify({ name }));
+    this.options = { cwd: this.folder, env: { ...Object.fromEntries(inherited), ...own } };
   }
-  return files;
+
+  /** Runs `wn` without printing. */
+  execute(args) {
+    return new Promise((resolve) => {
+      execFile(process.execPath, [WN, ...args], this.options, (error, stdout, stderr) =>
+        resolve({ exit: error ? error.code : 0, stdout, stderr }),
+      );
+    });
+  }
+
+  /** Returns the exit code. */
+  async attempt(line) {
+    const { exit, stdout, stderr } = await this.execute(line.split(' '));
+    this.print(line, stdout + stderr);
+    return exit;
+  }
+
+  async wn(line) {
+    const exit = await this.attempt(line);
+    if (exit !== 0) throw new Error(`the demo failed: wn ${line} ended with ${exit}`);
+  }
+
+  async startAnchor() {
+    const line = 'anchor --root . --listen 127.0.0.1:0';
+    const stdio = ['ignore', 'pipe', 'ignore'];
+    const child = spawn(process.execPath, [WN, ...line.split(' ')], { ...this.options, stdio });
+    anchorProcesses.push(child);
+    for await (const output of createInterface(child.stdout)) {
+      this.print(`${line} &`, output);
+      return { name: this.name, child, address: /wn:\/\/[^\s,]+/.exec(output)[0] };
+    }
+    throw new Error(`the demo failed: ${this.name} didn't start`);
+  }
+
+  /** Shortens keys and ids. */
+  print(line, output) {
+    const text = `${this.name}$ wn ${line}\n${output.replace(/^(?=.)/gm, '    ')}`;
+    console.log(
+      text
+        .trimEnd()
+        .replaceAll(top, '~')
+        .replace(/(\w{8})\w{18,}/g, '$1…'),
+    );
+  }
+
+  read(file) {
+    return readFileSync(join(this.folder, file), 'utf8');
+  }
+
+  write(file, text) {
+    writeFileSync(join(this.folder, file), text);
+  }
+
+  edit(file, from, to) {
+    console.log(`${this.name} edits ${file}: "${from}" becomes "${to}"`);
+    this.write(file, this.read(file).replace(from, to));
+  }
+}
+
+function heading(text) {
+  console.log(`\n== ${text}\n`);
 }
 
 function expect(condition, what) {
-  if (!condition) throw new Error(`the demo failed: ${what}`);
-  console.log(`  ✓ ${what}`);
+  if (!condition) throw new Error(`the demo failed; it expected that ${what}`);
+  console.log(`✓ ${what}`);
+}
+
+async function kill(child) {
+  if (child.kill('SIGKILL')) await once(child, 'exit');
+}
+
+async function setUp(desk, lap) {
+  heading('A folder gets three anchors, and a second device joins');
+  const hosts = ['host-1', 'host-2', 'host-3'].map((name) => new Machine(name));
+  const anchors = await Promise.all(hosts.map((host) => host.startAnchor()));
+  desk.write('backup.md', '# Backup\n\n1. Stop the writer.\n2. Copy the data.\n');
+  desk.write('release.md', '---\nowner: nobody\n---\n# Release\n');
+  desk.write('counters.md', '---\nbuild: 41\n---\n');
+  await desk.wn('init --name runbooks');
+  await desk.wn('commit -m import');
+  for (const { address } of anchors) await desk.wn(`anchors add ${address}`);
+  await desk.wn('invite --act write,strong --out ../ticket');
+  await lap.wn('join ../ticket .');
+  return anchors;
+}
+
+async function mergeEdits(desk, lap) {
+  heading('Both edit one file, and the edits merge');
+  desk.edit('backup.md', 'Copy the data.', 'Copy the data to the vault.');
+  lap.edit('backup.md', 'Stop the writer.', 'Stop the writer and wait.');
+  await desk.wn('sync -m vault');
+  await lap.wn('sync -m wait');
+  await desk.wn('sync');
+  const merged = '# Backup\n\n1. Stop the writer and wait.\n2. Copy the data to the vault.\n';
+  const haveBoth = [desk, lap].every((device) => device.read('backup.md') === merged);
+  expect(haveBoth, 'both devices have both edits');
+}
+
+async function raceStrongCommits(devices) {
+  heading('Two strong commits race, and one wins');
+  for (const device of devices) device.edit('release.md', 'owner: nobody', `owner: ${device.name}`);
+  const exits = await Promise.all(devices.map((each) => each.attempt('commit --strong -m mine')));
+  const [winner, loser] = [0, EXIT_LOST_RACE].map((exit) => devices[exits.indexOf(exit)]);
+  expect(winner && loser, `one device won, and the other ended with ${EXIT_LOST_RACE}`);
+  return winner;
+}
+
+async function killLeader(device, anchors) {
+  heading('The leader is killed, and the other two go on');
+  const { stdout } = await device.execute(['anchors', 'status', '--json']);
+  const key = JSON.parse(stdout).result.leader.replace('did:key:', '');
+  const leader = anchors.find(({ address }) => address.includes(key));
+  console.log(`${leader.name}$ kill -9 ${leader.child.pid}`);
+  await kill(leader.child);
+  await device.wn('set release.md status=approved --strong --timeout 20s');
+  expect(device.read('release.md').includes('status: approved'), 'two of three anchors decide');
+}
+
+async function drawNumber(device) {
+  heading('A CI runner joins with the ticket, and draws a build number');
+  const runner = new Machine('runner');
+  await runner.wn('join ../ticket . --as ci');
+  await runner.wn('set counters.md build++ --strong');
+  await device.wn('sync');
+  expect(device.read('counters.md').includes('build: 42'), `${device.name} sees build 42`);
 }
 
 try {
-  const desk = join(top, 'runbooks');
-  const lap = join(top, 'laptop');
-  mkdirSync(join(desk, 'oncall'), { recursive: true });
-  writeFileSync(
-    join(desk, 'backup.md'),
-    '# Backup\n\n1. Stop the writer.\n2. Copy the data.\n3. Start the writer.\n',
-  );
-  writeFileSync(
-    join(desk, 'oncall/pager.md'),
-    '---\nstatus: todo\nowner: mia\n---\n# Pager\n\nWho is called first.\n',
-  );
-  writeFileSync(join(desk, 'oncall/tree.txt'), 'a phone tree\n');
-
-  console.log('Two devices, one folder, no server.');
-  wn('desk', desk, 'init');
-  wn('desk', desk, 'commit', '-m', 'import');
-  wn('desk', desk, 'invite', '--act', 'write,strong', '--via', desk, '--out', join(top, 'ticket'));
-  wn('lap', top, 'join', join(top, 'ticket'), 'laptop');
-
-  console.log('\nNow both edit the same files, apart from each other.');
-  edit('desk', join(desk, 'backup.md'), 'Copy the data.', 'Copy the data to the vault. 🗄');
-  edit('desk', join(desk, 'oncall/pager.md'), 'owner: mia', 'owner: jo');
-  wn('desk', desk, 'mv', 'oncall/tree.txt', 'phones.txt');
-  wn('desk', desk, 'commit', '-m', 'desk');
-  edit('lap', join(lap, 'backup.md'), 'Stop the writer.', 'Stop the writer and wait. 待つ');
-  edit('lap', join(lap, 'oncall/tree.txt'), 'a phone tree', 'a phone tree, with numbers');
-  wn('lap', lap, 'set', 'oncall/pager.md', 'status=doing');
-  wn('lap', lap, 'status');
-
-  wn('lap', lap, 'sync', '-m', 'laptop');
-  console.log('\nWhat both hold:');
-  console.log(readFileSync(join(desk, 'backup.md'), 'utf8').replace(/^/gm, '      '));
-  const backup = readFileSync(join(desk, 'backup.md'), 'utf8');
-  const pager = readFileSync(join(lap, 'oncall/pager.md'), 'utf8');
-  expect(
-    backup.includes('vault. 🗄') && backup.includes('wait. 待つ'),
-    'both edits of one file are there',
-  );
-  expect(
-    pager.includes('owner: jo') && pager.includes('status: doing'),
-    'both fields of one file are there',
-  );
-  expect(
-    readFileSync(join(desk, 'phones.txt'), 'utf8').includes('with numbers'),
-    'moved on one side, edited on the other: both',
-  );
-  const [a, b] = [tree(desk), tree(lap)];
-  expect(
-    a.size === b.size && [...a].every(([path, bytes]) => b.get(path) === bytes),
-    `equal trees: ${[...a.keys()].sort().join(', ')}`,
-  );
-
-  wn('lap', lap, 'undo');
-  expect(
-    readFileSync(join(lap, 'backup.md'), 'utf8').includes('wait.') === false,
-    "undo took back the laptop's own last commit and nothing of the desk's",
-  );
-  expect(
-    readFileSync(join(lap, 'backup.md'), 'utf8').includes('vault'),
-    "the desk's edit is still there",
-  );
-
-  console.log('\nAnd where only one may win:');
-  wn('lap', lap, 'claim', 'oncall/pager.md');
-  ends(14, 'desk', desk, 'claim', 'oncall/pager.md');
-  wn('lap', lap, 'set', 'oncall/pager.md', 'status=done', '--strong');
-  expect(
-    readFileSync(join(desk, 'oncall/pager.md'), 'utf8').includes('status: done'),
-    'the desk was told who has it, and what he did',
-  );
-  const check = JSON.parse(wn('desk', desk, 'fsck', '--full', '--json'));
-  expect(
-    check.ok && check.result.ok,
-    `fsck: ${check.result.commits} commits in ${check.result.logs} logs are whole`,
-  );
-  console.log(`\nDone in ${((Date.now() - started) / 1000).toFixed(1)} s.`);
+  const [desk, lap] = [new Machine('desk'), new Machine('lap')];
+  const anchors = await setUp(desk, lap);
+  await mergeEdits(desk, lap);
+  const winner = await raceStrongCommits([desk, lap]);
+  await killLeader(winner, anchors);
+  await drawNumber(winner);
+  console.log(`\nDone in ${((Date.now() - startedMs) / 1000).toFixed(1)} s.`);
 } finally {
-  rmSync(top, { recursive: true, force: true });
+  await Promise.all(anchorProcesses.map(kill));
+  rmSync(top, { recursive: true, force: true, maxRetries: 5 });
 }

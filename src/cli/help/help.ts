@@ -77,15 +77,25 @@ export function commandHelp(command: CommandDescription): string {
 const FIRST_STEPS: readonly (readonly [command: string, text: string])[] = [
   ['wn init', 'Make the current folder a workspace.'],
   ['wn commit', 'Record your changes.'],
-  ['wn clone ADDRESS', 'Copy the workspace to another folder or machine.'],
+  ['wn clone . HOST:DIR', 'Make a copy on a server, by SSH.'],
+  ['wn clone HOST:DIR', 'Fetch that copy to another device.'],
   ['wn sync', 'Exchange changes between the copies.'],
+  ['wn up', 'Or sync each save by itself from now on.'],
+];
+
+const STEPS_WITH_ANCHORS: typeof FIRST_STEPS = [
+  ['wn anchor', 'Run a server that is always there, on each of 3 hosts.'],
+  ['wn anchors add URL', 'Let it keep the workspace, and vote on strong commits.'],
+  ['wn commit --strong', 'Commit so that only one of several racing writers wins.'],
+  ['wn schedule', 'Sync by cron.'],
+  ['wn invite', 'Make a ticket, with which a CI job runs wn join.'],
 ];
 
 /** The commands that `wn help` lists without `--all`. */
 const EVERYDAY = new Set([
   ...['init', 'status', 'commit', 'log', 'diff', 'undo', 'restore', 'conflicts'],
-  ...['clone', 'sync', 'remote add', 'schedule', 'invite', 'join'],
-  ...['list', 'set', 'claim', 'release', 'board', 'backup'],
+  ...['clone', 'sync', 'remote add', 'schedule', 'up', 'down', 'pair', 'invite', 'join'],
+  ...['list', 'set', 'claim', 'release', 'board', 'backup', 'anchors status', 'doctor'],
 ]);
 
 /** The text of `wn` and `wn help`. */
@@ -103,7 +113,8 @@ export function fullOverview(commands: readonly CommandDescription[], version: s
   return [
     `wn ${version} - keeps a folder of plain files in sync across machines`,
     section('USAGE', '  wn [-C DIR] COMMAND [arguments] [flags]'),
-    section('FIRST STEPS', list(FIRST_STEPS, COMMAND_CHARS_MAX)),
+    section('FIRST STEPS', list(FIRST_STEPS)),
+    section('ANCHORS, CRON AND CI', list(STEPS_WITH_ANCHORS)),
     ...groups.filter((group) => group !== ''),
     'For more about a command, run wn help COMMAND.\n',
   ].join('\n\n');

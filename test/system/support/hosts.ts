@@ -1,0 +1,121 @@
+/**
+ * Linux hosts on one switch, each with its own name, network, home folder and crontab. They have no
+ * route to the machine's network. Needs root, iproute2, util-linux, OpenSSH, cron and faketime.
+ */
+import { execFile, spawn, type ChildProcess } from 'node:child_process';
+import * as fs from 'node:fs';
+import { dirname, join } from 'node:path';
+import { promisify } from 'node:util';
+import { ROOT } from '../../support/program.js';
+import { whyNo } from '../../support/skip.js';
+import { type Network, whyNoNamespaces, type Node } from './namespaces.js';
+import { keygen, whyNoSshd } from './sshd.js';
+
+/** Hides the machine's own cron jobs too, which a host's cron must not run. */
+const ENTER_HOST = `
+hostname "$1"
+for path in etc/hosts etc/passwd etc/crontab etc/cron.d var/spool/cron run; do
+  mount --bind "$0/$path" "/$path"
+done
+shift
+exec "$@"`;
+
+export function whyNoHosts(): string | null {
+  const noCron = fs.existsSync('/usr/sbin/cron') ? null : 'no cron here: install cron';
+  return whyNoNamespaces() ?? whyNoSshd() ?? noCron ?? whyNo('faketime', '--version', 'faketime');
+}
+
+export class Host {
+  readonly home: string;
+  private readonly folder: string;
+  private readonly path: string;
+
+  constructor(
+    readonly name: string,
+    readonly node: Node,
+    private readonly top: string,
+  ) {
+    this.folder = join(top, name);
+    this.home = join(this.folder, 'home');
+    this.path = `${top}/bin:${dirname(process.execPath)}:/usr/sbin:/usr/bin:/sbin:/bin`;
+  }
+
+  install(hostsFile: string): void {
+    const key = (name: string): string => fs.readFileSync(join(this.top, name), 'utf8');
+    const others = fs.readFileSync('/etc/passwd', 'utf8').replace(/^root:.*\n/m, '');
+    for (const path of ['etc/cron.d', 'var/spool/cron/crontabs', 'run/sshd', 'home/.ssh']) {
+      fs.mkdirSync(join(this.folder, path), { recursive: true });
+    }
+    const files = {
+      'etc/hosts': hostsFile,
+      'etc/passwd': `root:x:0:0:root:${this.home}:/bin/bash\n${others}`,
+      'etc/crontab': '',
+      'home/.ssh/id_ed25519': key('user-key'),
+      'home/.ssh/authorized_keys': key('user-key.pub'),
+      'home/.ssh/known_hosts': `* ${key('host-key.pub')}`,
+    };
+    for (const [path, text] of Object.entries(files)) {
+      fs.writeFileSync(join(this.folder, path), text, { mode: 0o600 });
+    }
+  }
+
+  /** Returns the script's output. Throws if one of its commands fails. */
+  async run(script: string, variables: Readonly<Record<string, string>> = {}): Promise<string> {
+    try {
+      return (await promisify(execFile)(...this.invocation(script, variables))).stdout;
+    } catch (error) {
+      const { code, stdout, stderr } = error as Record<string, string>;
+      throw new Error(`${this.name}$ ${script}\nended with ${code}\n${stdout}${stderr}`);
+    }
+  }
+
+  /** Starts a server, and resolves once it has printed `ready`, with the match. */
+  start(command: string, ready: RegExp): Promise<{ child: ChildProcess; match: string }> {
+    const child = spawn(...this.invocation(`exec ${command} 2>&1`, {}));
+    let output = '';
+    return new Promise((resolve, reject) => {
+      child.stdout.on('data', (chunk: Buffer) => {
+        output = (output + chunk.toString()).slice(-10_000);
+        const [match] = ready.exec(output) ?? [];
+        if (match !== undefined) resolve({ child, match });
+      });
+      child.once('close', () => reject(new Error(`${this.name}$ ${command}\n${output}`)));
+    });
+  }
+
+  async startSshd(): Promise<void> {
+    const options = `-h ${this.top}/host-key -o StrictModes=no -o SetEnv=PATH=${this.path}`;
+    await this.start(`/usr/sbin/sshd -D -e -f /dev/null ${options}`, /Server listening/);
+  }
+
+  /** A minute lasts ten seconds for cron. Its jobs don't inherit that, and see the real time. */
+  startCron(): void {
+    spawn(...this.invocation(`exec faketime -f '+0 x6' cron -f > /dev/null 2>&1`, {}));
+  }
+
+  private invocation(script: string, variables: Readonly<Record<string, string>>) {
+    const [command = '', ...args] = [
+      ...this.node.launcher,
+      ...['unshare', '--mount', '--uts', 'sh', '-ec', ENTER_HOST, this.folder, this.name],
+      ...['bash', '-eo', 'pipefail', '-c', script],
+    ];
+    const env = { PATH: this.path, HOME: this.home, ...variables };
+    return [command, args, { cwd: env.HOME, env }] as const;
+  }
+}
+
+/** Each host knows the others as NAME and NAME.example. Closing `network` ends their processes. */
+export function createHosts(
+  network: Network,
+  top: string,
+  names: readonly string[],
+): ReadonlyMap<string, Host> {
+  fs.mkdirSync(join(top, 'bin'));
+  fs.symlinkSync(join(ROOT, 'bin/wn.js'), join(top, 'bin/wn'));
+  for (const key of ['user-key', 'host-key']) keygen(join(top, key), '');
+  const hosts = names.map((name) => new Host(name, network.node(name), top));
+  network.bridge(hosts.map(({ node }) => node));
+  const lines = hosts.map(({ name, node }) => `${node.address} ${name} ${name}.example\n`);
+  for (const host of hosts) host.install(`127.0.0.1 localhost\n${lines.join('')}`);
+  return new Map(hosts.map((host) => [host.name, host]));
+}
