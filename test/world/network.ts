@@ -13,6 +13,7 @@ import { SimLine } from '../sim/channel.js';
 import { SimBucket } from '../sim/filestorage.js';
 import { SimDhts } from './dht.js';
 import type { SimProcess } from './process.js';
+import { otherDevice } from '../../src/node/ssh/secureSsh.js';
 
 const CONNECT_MS = 10_000;
 const SYN_RETRY_MS = 1_000;
@@ -155,8 +156,7 @@ export class SimNetwork {
     }
     const server = findServer();
     if (server === undefined) throw noConnectionError(address, 'ECONNREFUSED');
-    if (server.device !== address.device)
-      throw new WnError('unreachable', 'another device answers');
+    if (server.device !== address.device) throw otherDevice(server.device);
     const line = new SimLine({
       clock: process.machineClock,
       random: process.random.fork(),

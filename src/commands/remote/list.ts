@@ -13,7 +13,7 @@ export default class RemoteList extends WnCommand<typeof RemoteList, RemoteListR
     'Shows how many commits each remote lacked when you last reached it.';
   static override readonly examples = ['wn remote list'];
   static override readonly result =
-    '{items: [{name, url, ahead, behind, lastOkAt, refusedAt?, lockedAt?}]}';
+    '{items: [{name, url, learned?, ahead, behind, lastOkAt, refusedAt?, lockedAt?}]}';
 
   protected async execute(): Promise<RemoteListResult> {
     const { replica } = await this.repository();
