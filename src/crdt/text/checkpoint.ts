@@ -45,8 +45,12 @@ export interface CheckpointOp {
 export const EARLIER_LIVE = 0;
 export const EARLIER_VOID = 1;
 
+/** The usual number of ops between two checkpoints. */
+export const CHECKPOINT_OPS = 8;
 /** An op may arrive this many ops late without the need for an older checkpoint. */
 const RECENT_OPS = 16;
+/** A checkpoint has more ops than this only if it includes a long branch. */
+export const USUAL_OPS_MAX = 4 * RECENT_OPS;
 
 /** The ops with which a checkpoint begins. */
 export function earlierOps(hasVoid: boolean): CheckpointOp[] {
@@ -88,8 +92,21 @@ export interface CheckpointLayout {
 
 export function layOutCheckpoint(graph: EventGraph): CheckpointLayout {
   const all = Array.from({ length: graph.size }, (_, op) => op);
+  const recent = all.slice(-RECENT_OPS);
+  const layout = layOutBelow(graph, all, recent);
+  // One late edit would keep all ops since its base, although a later op has merged it. Several
+  // merges suggest that its author is still behind, so that these ops are needed again.
+  const isMergedOnce = recent.filter((op) => graph.parents(op).length > 1).length === 1;
+  return isMergedOnce && layout.kept.length > USUAL_OPS_MAX ? layOutBelow(graph, all, []) : layout;
+}
+
+function layOutBelow(
+  graph: EventGraph,
+  all: readonly number[],
+  recent: readonly number[],
+): CheckpointLayout {
   // Later ops will most likely have seen all that the heads and the recent ops have seen.
-  const seen = sharedPast(graph, [...graph.heads, ...all.slice(-RECENT_OPS)]);
+  const seen = sharedPast(graph, [...graph.heads, ...recent]);
   // A merge reads the texts before and after each op that only one side has.
   const isEarlier = sharedPast(
     graph,

@@ -8,7 +8,7 @@
  */
 import { assert } from '../../core/errors.js';
 import { TextBuffer } from './buffer.js';
-import { linearCheckpoint, type TextCheckpoint } from './checkpoint.js';
+import { CHECKPOINT_OPS, linearCheckpoint, type TextCheckpoint } from './checkpoint.js';
 import type { DiamondTypes } from './diamond.js';
 import { BelowFloorError } from './graph.js';
 import {
@@ -165,9 +165,12 @@ export class TextDocument {
     return !this.#isLinear && this.#merging((text) => text.isByUnits);
   }
 
-  /** The ops in memory: those that came from a checkpoint, and those added since. */
-  get opCounts(): ConcurrentText['opCounts'] {
-    return this.#merged?.opCounts ?? { restored: 0, added: 0 };
+  /**
+   * Checks whether a checkpoint would save more work than it takes. `newOps` is the number of ops
+   * since the last checkpoint.
+   */
+  isCheckpointDue(newOps: number): boolean {
+    return this.#merged?.isCheckpointDue(newOps) ?? newOps >= CHECKPOINT_OPS;
   }
 
   /**

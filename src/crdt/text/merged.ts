@@ -11,10 +11,12 @@ import { WnError } from '../../core/errors.js';
 import { MERGE_RULES } from '../../core/model/op.js';
 import { diffToTextRuns } from '../diff/diff.js';
 import {
+  CHECKPOINT_OPS,
   EARLIER_LIVE,
   EARLIER_VOID,
   earlierOps,
   layOutCheckpoint,
+  USUAL_OPS_MAX,
   type CheckpointOp,
   type TextCheckpoint,
 } from './checkpoint.js';
@@ -189,9 +191,17 @@ export class ConcurrentText {
     };
   }
 
-  /** The number of ops that came from the checkpoint, and the number of ops added since. */
-  get opCounts(): { readonly restored: number; readonly added: number } {
-    return { restored: this.#restored, added: this.#graph.size - this.#restored };
+  /** See `TextDocument.isCheckpointDue`. */
+  isCheckpointDue(newOps: number): boolean {
+    const { size } = this.#graph;
+    const replayed = Math.max(newOps, size - this.#restored);
+    // Without a checkpoint, each later process would compute the same merges again.
+    if (this.#restored <= USUAL_OPS_MAX)
+      return replayed >= CHECKPOINT_OPS || this.#versions.hasNewMerges;
+    // While a branch stays unmerged, each checkpoint has all ops since the fork. So they get rarer,
+    // until one can drop the branch.
+    if (replayed >= Math.max(CHECKPOINT_OPS, this.#restored / 4)) return true;
+    return layOutCheckpoint(this.#graph).kept.length < this.#restored / 2;
   }
 
   /** Checks for an op that Diamond Types can't merge: its positions count hidden text too. */

@@ -66,6 +66,8 @@ const EMPTY: TextWithClashes = { text: '', clashes: [] };
 export class TextVersions {
   private readonly states = new Map<string, TextWithClashes>();
   private readonly merges = new Map<string, MergedVersion>();
+  /** True once this object has computed a merge, instead of taking it from a checkpoint. */
+  hasNewMerges = false;
 
   /** `clashes`: the open clashes after each op. This class adds those of further ops as needed. */
   constructor(
@@ -112,7 +114,9 @@ export class TextVersions {
   private clashesAfter(op: number): readonly OpenClash[] {
     const parents = this.history.graph.parents(op);
     if (parents.length === 0) return [];
-    if (parents.length === 1 && this.clashes[parents[0]!]!.length === 0) return [];
+    const known =
+      parents.length === 1 ? this.clashes[parents[0]!] : this.merges.get(parents.join())?.clashes;
+    if (known?.length === 0) return [];
     const { text, clashes } = this.at(parents);
     if (clashes.length === 0) return [];
     const runs = parents.length === 1 ? this.history.runsOf(op) : null;
@@ -133,6 +137,7 @@ export class TextVersions {
     }
     const { text, clashes } = this.merged(version);
     this.merges.set(key, { version, runs: diffToTextRuns(letters, text), clashes });
+    this.hasNewMerges = true;
     return { text, clashes };
   }
 

@@ -47,8 +47,8 @@ const NO_HEADS: DocumentHeads = {
 };
 /** A shorter history is replayed quickly, so most files need no space for checkpoints. */
 const LONG_HISTORY_OPS = 32;
-/** The ops between two checkpoints, for ops that arrive one by one and for many at once. */
-const CHECKPOINT_OPS = { saved: 8, unsaved: 128 } as const;
+/** If many ops arrive at once, a document gets at most one checkpoint for this many. */
+const UNSAVED_CHECK_OPS = 128;
 
 export class TextDocumentStore {
   private readonly open = new Map<NodeId, TextDocument>();
@@ -96,17 +96,17 @@ export class TextDocumentStore {
       origin: known.origin || hlcToHex(at.time),
     };
     this.known.set(node, after);
-    if (document !== undefined) this.checkpointIfDue(node, document, CHECKPOINT_OPS.unsaved);
+    if (document !== undefined && after.size % UNSAVED_CHECK_OPS === 0) {
+      this.checkpointIfDue(node, document);
+    }
     return after;
   }
 
-  private checkpointIfDue(node: NodeId, document: TextDocument, everyOps: number): void {
+  private checkpointIfDue(node: NodeId, document: TextDocument): void {
     const known = this.known.get(node) ?? NO_HEADS;
     if (known.size < LONG_HISTORY_OPS) return;
-    const { restored, added } = document.opCounts;
-    const since = Math.max(added, known.size - (this.checkpoints.of(node).at(-1)?.size ?? 0));
-    // While a branch stays unmerged, each checkpoint has all ops since the fork. So they get rarer.
-    if (since < Math.max(everyOps, restored / 4)) return;
+    const newOps = known.size - (this.checkpoints.of(node).at(-1)?.size ?? 0);
+    if (!document.isCheckpointDue(newOps)) return;
     this.checkpoints.put(node, known, document.checkpoint());
   }
 
@@ -211,7 +211,7 @@ export class TextDocumentStore {
       if (document.isByUnits) {
         this.tables.put(key.clashes(node), encodeClashes(document.clashes()));
       } else if (known.size > 1 && this.needsHistory(node)) this.tables.remove(key.clashes(node));
-      this.checkpointIfDue(node, document, CHECKPOINT_OPS.saved);
+      this.checkpointIfDue(node, document);
       if (this.open.size > DOCUMENTS_OPEN_MAX) this.close(node);
     }
     this.checkpoints.save(this.changed);
