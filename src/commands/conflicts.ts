@@ -96,7 +96,7 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     'wn conflicts notes.md --resolve notes-lap.md',
   ];
   static override readonly result =
-    '{items: [{id, path, field, kind, kept, mine, theirs, lost: [{value, by, byName, hlc, time, commit}], late?: {claim, token, next, commits}}], total, next, typedOver?: [like items]}; with --resolve {commit, hlc, ops, level, resolved, remaining}';
+    '{items: [{id, path, field, kind, kept, mine, theirs, lost: [{value, by, byName, hlc, time, commit}], reason?, late?: {claim, token, next, commits}}], total, next, typedOver?: [like items]}; with --resolve {commit, hlc, ops, level, resolved, remaining}';
   static override readonly paged = true;
 
   /** Turns a path of the workspace into an argument for a command in the current folder. */
@@ -202,6 +202,7 @@ function renderList(
     }
     const { path, kind, field, kept, mine, lost } = item;
     out.line`${style.bold(path)}  ${style.yellow(field ?? kind)}`;
+    renderReason(item.reason, out);
     out.line`  kept ${valueText(kept)}`;
     for (const { value, by, byName, time, commit } of lost) {
       const isMine = isDeepStrictEqual(value, mine) ? '  mine' : '';
@@ -255,7 +256,7 @@ function renderLateWork(
 
 /** Shows both versions with the lines around them. */
 function renderPlace(
-  { path, kept, mine, lost, place: { line, before, after, keptBy } }: InText,
+  { path, kept, mine, lost, reason, place: { line, before, after, keptBy } }: InText,
   out: TextOutput,
 ): void {
   const { style } = out;
@@ -263,11 +264,16 @@ function renderPlace(
     if (text !== null && text.trim() !== '') out.line`       ${style.dim(text)}`;
   };
   out.line`${style.bold(path)}  ${style.yellow(`line ${line}`)}`;
+  renderReason(reason, out);
   around(before);
   renderVersion('kept', String(kept), keptBy, false, out);
   for (const { value, ...by } of lost)
     renderVersion('lost', String(value), by, value === mine, out);
   around(after);
+}
+
+function renderReason(reason: string | undefined, out: TextOutput): void {
+  if (reason !== undefined) out.line`  ${out.style.dim(`why: ${reason}`)}`;
 }
 
 function renderVersion(

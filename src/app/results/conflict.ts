@@ -1,5 +1,6 @@
 /** A conflict as `--json` shows it: the winning value, and each losing value with its author. */
 import { utf8 } from '../../core/bytes.js';
+import { TEXT_BYTES_MAX } from '../../core/limits.js';
 import { stamp, type Stamp } from '../../core/model/hlc.js';
 import { showId } from '../../core/model/ids.js';
 import type { Value } from '../../crdt/value.js';
@@ -12,6 +13,7 @@ import { isFileWithoutStrongState } from '../../tree/text/contentSides.js';
 import { lateWorkDecision } from '../../tree/conflicts/lateWork.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { joinPath } from '../../tree/paths/names.js';
+import { isMedia } from '../../tree/scan/largeFiles.js';
 import { chosenClashText } from '../../tree/conflicts/textClashes.js';
 import { authorship, type Authorship } from './authorship.js';
 import { describeLateWork, lateWorkResult, type LateWorkResult } from './lateWork.js';
@@ -40,6 +42,8 @@ export interface ConflictResult {
   readonly mine: unknown;
   readonly theirs: unknown;
   readonly lost: readonly LosingValue[];
+  /** Why the versions didn't merge, if a size limit or an older program is the cause. */
+  readonly reason?: string;
   /** For overlapping edits of a text: their position, and the author of the version that shows. */
   readonly place?: TextConflictLocation;
   /**
@@ -64,13 +68,26 @@ export function conflictFieldName(conflict: Conflict): string | null {
 
 export function conflictResult(replica: Replica, conflict: Conflict): ConflictResult {
   const { node, path, kind } = conflict;
+  const found = sides(replica, conflict);
+  const reason = reasonOf(conflict, found);
   return {
     id: showId(node),
     path,
     field: conflictFieldName(conflict),
     kind,
-    ...sides(replica, conflict),
+    ...found,
+    ...(reason !== undefined && { reason }),
   };
+}
+
+function reasonOf(conflict: Conflict, { kept, lost }: Sides): string | undefined {
+  if (conflict.kind === 'text') return conflict.place.clash.reason;
+  // Pictures and films don't merge at any size.
+  if (conflict.kind !== 'body' || isMedia(conflict.path)) return undefined;
+  const isTooLarge = [kept, ...lost.map(({ value }) => value)].some(
+    (side) => side instanceof Object && 'size' in side && Number(side.size) > TEXT_BYTES_MAX,
+  );
+  return isTooLarge ? `a file above ${TEXT_BYTES_MAX / 2 ** 20} MiB doesn’t merge` : undefined;
 }
 
 type Sides = Pick<ConflictResult, 'kept' | 'mine' | 'theirs' | 'lost' | 'place' | 'late'>;

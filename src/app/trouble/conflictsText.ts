@@ -69,6 +69,7 @@ function section({ key, conflict, isTypedOver, refusal }: ConflictNote): readonl
   );
   return [
     `## ${inline(placeText(conflict))}`,
+    ...(conflict.reason === undefined ? [] : [`Why: ${conflict.reason}.`]),
     ...paragraphs,
     ...(refusal === undefined ? [] : ['Your answer had no effect:', block(refusal)]),
     boxes.join('\n'),

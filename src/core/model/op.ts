@@ -130,18 +130,22 @@ interface TextOp {
   readonly rules?: number;
   /** Stored with `rules`: the ending of the file's name, if it was created with another one. */
   readonly ending?: string;
+  /** Stored with `rules`: the author's `wn.yaml` declares the file a log. */
+  readonly isLog?: boolean;
 }
 
-function encodeMark({ rules, ending }: TextOp): Canonical {
+function encodeMark({ rules, ending, isLog }: TextOp): Canonical {
   if (rules === undefined) return false;
+  if (isLog === true) return [rules, ending ?? null, true];
   return ending === undefined ? rules : [rules, ending];
 }
 
 /** Never throws, because older programs accept any value here. */
-function decodeMark(value: Canonical | undefined): Pick<TextOp, 'rules' | 'ending'> {
-  const [rules, ending] = Array.isArray(value) ? (value as readonly Canonical[]) : [value];
+function decodeMark(value: Canonical | undefined): Pick<TextOp, 'rules' | 'ending' | 'isLog'> {
+  const [rules, ending, isLog] = Array.isArray(value) ? (value as readonly Canonical[]) : [value];
   if (typeof rules !== 'number' || rules <= MERGE_RULES.units) return {};
-  return typeof ending === 'string' ? { rules, ending } : { rules };
+  const mark = typeof ending === 'string' ? { rules, ending } : { rules };
+  return isLog === true ? { ...mark, isLog } : mark;
 }
 
 /** Parts that an ordinary edit doesn't need are left out. */

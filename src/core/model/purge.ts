@@ -149,7 +149,8 @@ function erasedOp(op: Op, keepsFieldNames: boolean): Op {
     case 'place':
       return { ...op, name: PURGED_NAME };
     case 'text': {
-      const { ending: _ending, ...rest } = op;
+      // Programs that know no logs must compute the same stand-in.
+      const { ending: _ending, isLog: _isLog, ...rest } = op;
       return { ...rest, runs: [] };
     }
     case 'field': {

@@ -27,7 +27,7 @@ export function clashesOpenAfterEdits(
 ): readonly OpenClash[] {
   const isOpen = (clash: OpenClash): boolean =>
     !edits.some((edit) => decides(edit, clash, before, after));
-  return clashes.filter(isOpen).map((clash) => moved(clash, edits));
+  return clashes.filter(isOpen).map((clash) => movedByEdits(clash, edits));
 }
 
 /**
@@ -68,14 +68,19 @@ export function mergeOpenClashes(
       const isDecided =
         before.has(name) &&
         sides.some((other) => !other.clashes.some((one) => clashName(one) === name));
-      if (!isDecided && !open.has(name)) open.set(name, moved(clash, edits));
+      if (!isDecided && !open.has(name)) open.set(name, movedByEdits(clash, edits));
     }
   }
   return { text, clashes: [...open.values()].sort(compareClashes) };
 }
 
-function compareClashes(a: OpenClash, b: OpenClash): number {
+export function compareClashes(a: OpenClash, b: OpenClash): number {
   return a.range[0] - b.range[0] || (clashName(a) < clashName(b) ? -1 : 1);
+}
+
+/** An empty range overlaps an equal one, and one that surrounds it. */
+export function rangesOverlap(a: Clash['range'], b: Clash['range']): boolean {
+  return (a[0] < b[1] && b[0] < a[1]) || (a[0] === b[0] && a[1] === b[1]);
 }
 
 /** Identifies a clash, wherever it is in the text. */
@@ -94,7 +99,7 @@ export function containsWholeWords(text: string, piece: string): boolean {
   return false;
 }
 
-function moved(clash: OpenClash, edits: readonly DiffEdit[]): OpenClash {
+export function movedByEdits(clash: OpenClash, edits: readonly DiffEdit[]): OpenClash {
   const [start, end] = clash.range;
   return { ...clash, range: [placeAfter(start, edits, 'bStart'), placeAfter(end, edits, 'bEnd')] };
 }

@@ -124,18 +124,21 @@ export class TextDocument {
     return this.#isLinear ? this.text() : this.#merging((text) => text.fullText());
   }
 
-  /** The text at earlier heads. Throws `not_found` for a head that isn't in this document. */
-  textAt(heads: readonly TextOpId[]): string {
+  /**
+   * The text at earlier heads, optionally as a program with older `rules` merges them. Throws
+   * `not_found` for a head that isn't in this document.
+   */
+  textAt(heads: readonly TextOpId[], rules?: number): string {
     if (this.#isLinear && sameHeads(heads, this.#heads)) return this.text();
     const present = this.#merging((text) => text);
     try {
-      return present.textAt(heads);
+      return present.textAt(heads, rules);
     } catch (error) {
       if (!(error instanceof BelowFloorError)) throw error;
     }
     this.#merged = this.#past;
     try {
-      return this.#merging((text) => text.textAt(heads));
+      return this.#merging((text) => text.textAt(heads, rules));
     } finally {
       [this.#past, this.#merged] = [this.#merged, present];
     }

@@ -173,7 +173,7 @@ export class ConcurrentText {
       parents: isEarlier[op] === 1 ? [EARLIER_VOID] : renumbered(graph.parents(op)),
       live: !this.#dead.has(op),
       time: this.#times[op]!,
-      mark: isEarlier[op] === 1 ? undefined : this.#byUnits.get(op),
+      mark: isEarlier[op] === 1 ? withoutRuns(this.#byUnits.get(op)) : this.#byUnits.get(op),
       clashes: this.#versions.clashesOf(op),
     }));
     const keptOps = new Set(kept);
@@ -229,8 +229,10 @@ export class ConcurrentText {
     const { base, own, why } = this.#check(change, parents, found.includes(undefined));
     const op = this.#graph.add(change, parents);
     if (!change.live) this.#dead.add(op);
-    const { runs, rules = MERGE_RULES.characters, ending } = change;
-    if (rules >= MERGE_RULES.units) this.#byUnits.set(op, { runs, rules, ending });
+    const { runs, rules = MERGE_RULES.characters, ending, isLog, tombstones, isSettling } = change;
+    if (rules >= MERGE_RULES.units)
+      this.#byUnits.set(op, { runs, rules, ending, isLog, tombstones });
+    else if (isSettling === true) this.#byUnits.set(op, { ...NO_MARK, isSettling });
     this.#hasUnits ||= rules >= MERGE_RULES.units;
     this.#needsTombstones ||= ConcurrentText.needsWalker(change);
     this.#times.push(change.time ?? 0n);
@@ -280,8 +282,10 @@ export class ConcurrentText {
   }
 
   /** Throws `not_found` for a head that isn't in this document. */
-  textAt(heads: readonly TextOpId[]): string {
-    return this.#shown(this.#versionAt(heads));
+  textAt(heads: readonly TextOpId[], rules?: number): string {
+    const version = this.#versionAt(heads);
+    if (rules === undefined || version.length < 2) return this.#shown(version);
+    return this.#versions.textByRules(version, rules);
   }
 
   /**
@@ -375,6 +379,10 @@ export class ConcurrentText {
     });
     return this.#graph.version(ops);
   }
+}
+
+function withoutRuns(mark: MergeMark | undefined): MergeMark | undefined {
+  return mark && { ...mark, runs: [] };
 }
 
 function fits(change: TextOp, needs: number, base: TextLengthAtVersion): boolean {

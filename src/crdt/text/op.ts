@@ -33,6 +33,10 @@ export interface TextOp extends TextOpId {
   readonly rules?: number;
   /** The ending of the file's name, such as `.csv`, if it was created with another one. */
   readonly ending?: string | undefined;
+  /** True for a user's edit of a log, in which equal additions both stay. */
+  readonly isLog?: boolean | undefined;
+  /** True if the op is no edit, but turns a merge by characters into the text that its author saw. */
+  readonly isSettling?: boolean;
 }
 
 export interface TextRunSizes {

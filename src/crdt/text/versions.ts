@@ -6,31 +6,38 @@
  *
  * The first release merged by characters. Concurrent ops of that release are still merged in that
  * way. Otherwise the oldest rules among the heads count, so that a device with an older program
- * gets the same result for every merge in which it has a head.
+ * gets the same result for every merge in which it has a head. `olderMerges.ts` lists what the older
+ * rules lose.
  */
 import { groupBy } from '../../core/collections.js';
 import { MERGE_RULES } from '../../core/model/op.js';
 import { diffToTextRuns, editsBetween } from '../diff/diff.js';
 import { withFinalNewline } from '../diff/lines.js';
 import { applyRuns } from './buffer.js';
-import type { EventGraph, Version } from './graph.js';
+import type { EventGraph, Version, VersionDiff } from './graph.js';
 import {
+  compareClashes,
   containsWholeWords,
   clashesOpenAfterEdits,
   mergeOpenClashes,
   type OpenClash,
   type TextWithClashes,
 } from './clashes.js';
+import { clashesOfOlderEdit, clashesOfOlderMerge } from './olderMerges.js';
 import type { TextRun } from './op.js';
 import type { DiffEdit } from '../diff/myers.js';
 import type { TextMergeResult } from '../merge/common/merged.js';
 import { mergeFile } from '../merge/mergeFile.js';
+import { mergeLog } from '../merge/mergeLog.js';
 
 /** The parts of a `TextOp` that say how it merges. Ops that merge by characters have no runs here. */
 export interface MergeMark {
   readonly runs: readonly TextRun[];
   readonly rules: number;
   readonly ending: string | undefined;
+  readonly isLog?: boolean | undefined;
+  readonly tombstones?: boolean | undefined;
+  readonly isSettling?: boolean;
 }
 
 /** The result of merging several heads, in little space. */
@@ -54,6 +61,16 @@ export interface TextOpLookup {
    * The runs that an op typed on the text at its parents. Null if void ops make that text differ.
    */
   readonly runsOf: (op: number) => readonly TextRun[] | null;
+}
+
+/** Several heads as two sides: the newest head, and the rest. */
+interface MergeSides extends VersionDiff {
+  readonly version: Version;
+  readonly rest: Version;
+  readonly last: number;
+  /** The oldest rules among the heads. */
+  readonly rules: number;
+  readonly ending: string | undefined;
 }
 
 const STATES_MAX = 64;
@@ -97,7 +114,7 @@ export class TextVersions {
     this.history.graph.requireFloor(version);
     // In the order of ops, so that the clashes of each op's parents are known.
     for (let op = this.clashes.length; op <= version.at(-1)!; op += 1) {
-      this.clashes.push(this.clashesAfter(op));
+      this.clashes.push(this.withOlderEdit(op, this.clashesAfter(op)));
     }
     const state =
       version.length === 1
@@ -110,6 +127,45 @@ export class TextVersions {
     return state;
   }
 
+  /** The text of several heads in a program that knows only these rules. */
+  textByRules(version: Version, rules: number): string {
+    if (rules === MERGE_RULES.characters) return this.history.letters(version);
+    const sides = this.sidesOf(version);
+    return rules >= sides.rules ? this.at(version).text : this.mergedBy(sides, rules).text;
+  }
+
+  /** Adds clashes if an older program has edited a merge, and so has made its own result final. */
+  private withOlderEdit(op: number, clashes: readonly OpenClash[]): readonly OpenClash[] {
+    const { graph, markOf, letters, runsOf } = this.history;
+    // Such ops have no room for their author's rules. The op after them names the rules.
+    const isUnmarked = (one: number): boolean =>
+      markOf(one).isSettling === true || markOf(one).tombstones === true;
+    const { rules } = markOf(op);
+    if (rules >= MERGE_RULES.checked || isUnmarked(op)) return clashes;
+    let [version, hasVoid] = [graph.parents(op), runsOf(op) === null];
+    while (version.length === 1 && isUnmarked(version[0]!)) {
+      hasVoid ||= markOf(version[0]!).tombstones === true;
+      version = graph.parents(version[0]!);
+      graph.requireFloor(version);
+    }
+    if (version.length < 2 || !this.hasCheckedOp(version)) return clashes;
+    // With void ops, no op has the text that the author saw.
+    const seen = hasVoid ? this.textByRules(version, rules) : letters(graph.parents(op));
+    const authors = { keptBy: graph.name(op), lostBy: graph.name(this.newestOf(version).at(-1)!) };
+    const more = clashesOfOlderEdit(
+      this.at(version),
+      seen,
+      { text: letters([op]), clashes },
+      authors,
+    );
+    return [...clashes, ...more].sort(compareClashes);
+  }
+
+  /** Without such an op, a merge may be stored history, whose conflicts must not change. */
+  private hasCheckedOp(ops: readonly number[]): boolean {
+    return ops.some((op) => this.history.markOf(op).rules >= MERGE_RULES.checked);
+  }
+
   /** An author decides a clash by changing that place. */
   private clashesAfter(op: number): readonly OpenClash[] {
     const parents = this.history.graph.parents(op);
@@ -119,7 +175,9 @@ export class TextVersions {
     if (known?.length === 0) return [];
     const { text, clashes } = this.at(parents);
     if (clashes.length === 0) return [];
-    const runs = parents.length === 1 ? this.history.runsOf(op) : null;
+    const isTypedOnText =
+      parents.length === 1 || (this.hasCheckedOp([op]) && this.history.letters(parents) === text);
+    const runs = isTypedOnText ? this.history.runsOf(op) : null;
     const edits: DiffEdit[] = [];
     const after = runs === null ? this.history.letters([op]) : applied(text, runs, edits);
     if (runs === null) edits.push(...editsBetween(text, after));
@@ -142,25 +200,50 @@ export class TextVersions {
   }
 
   private merged(version: Version): TextWithClashes {
-    const { graph, markOf, letters } = this.history;
+    const { graph } = this.history;
+    const sides = this.sidesOf(version);
+    const { rules, rest, last, onlyA, onlyB } = sides;
+    const { text, clashes, base } = this.mergedBy(sides, rules);
+    const fresh = [...clashes];
+    if (rules < MERGE_RULES.checked && this.hasCheckedOp([...onlyA, ...onlyB])) {
+      const authors = { keptBy: graph.name(last), lostBy: graph.name(this.newestOf(rest)[0]!) };
+      const newer = this.mergedBy(sides, MERGE_RULES.checked);
+      fresh.push(...clashesOfOlderMerge(newer, { text, clashes }, authors));
+    }
+    return mergeOpenClashes(text, fresh, base, [this.at(rest), this.at([last])]);
+  }
+
+  private sidesOf(version: Version): MergeSides {
+    const { graph, markOf } = this.history;
     const heads = version.toSorted((a, b) => (this.isLater(a, b) ? 1 : -1));
+    const marks = heads.map(markOf);
     const last = heads.pop()!;
     const rest = heads.toSorted((a, b) => a - b);
-    const { onlyA, onlyB } = graph.diff(rest, [last]);
-    const [earlier, later] = [this.at(rest), this.at([last])];
-    const isOld = [...onlyA, ...onlyB].every((op) => markOf(op).rules === MERGE_RULES.characters);
-    const marks = [...heads, last].map(markOf);
     const rules = Math.min(...marks.map((mark) => mark.rules));
     const ending = marks.findLast((mark) => mark.ending !== undefined)?.ending;
+    return { version, rest, last, rules, ending, ...graph.diff(rest, [last]) };
+  }
+
+  /** The merged text with only its new clashes, and the common version. */
+  private mergedBy(
+    { version, rest, last, ending, onlyA, onlyB }: MergeSides,
+    rules: number,
+  ): TextWithClashes & { readonly base: TextWithClashes } {
+    const { markOf, letters } = this.history;
+    const [earlier, later] = [this.at(rest).text, this.at([last]).text];
+    const marks = [...onlyA, ...onlyB].map(markOf);
     const path =
       rules < MERGE_RULES.structure || ending === undefined ? this.path : `file${ending}`;
-    const start = rules < MERGE_RULES.structure ? null : this.lastEqualOp(onlyA, onlyB);
+    const isLog = rules >= MERGE_RULES.checked && marks.some((mark) => mark.isLog === true);
+    const start = rules < MERGE_RULES.structure ? null : this.lastEqualOp(onlyA, onlyB, isLog);
     const base = this.at(start === null ? this.common(onlyA, onlyB) : [start]);
-    const merged = isOld
-      ? { text: letters(version), clashes: [] }
-      : mergeFile(path, base.text, earlier.text, later.text, rules);
-    const settled = this.settle(merged, base.text, onlyA, onlyB, rules);
-    return mergeOpenClashes(settled.text, settled.clashes, base, [earlier, later]);
+    if (marks.every((mark) => mark.rules === MERGE_RULES.characters)) {
+      return { text: letters(version), clashes: [], base };
+    }
+    const merged =
+      (isLog ? mergeLog(path, { base: base.text, earlier, later }, letters(version)) : null) ??
+      mergeFile(path, base.text, earlier, later, rules);
+    return { ...this.settle(merged, base.text, onlyA, onlyB, rules), base };
   }
 
   /**
@@ -179,7 +262,7 @@ export class TextVersions {
     const open: OpenClash[] = [];
     let settled = '';
     let done = 0;
-    for (const { range, lost, keptSide } of clashes) {
+    for (const { range, lost, keptSide, reason } of clashes) {
       const kept = text.slice(...range);
       settled += text.slice(done, range[0]);
       [, done] = range;
@@ -199,6 +282,7 @@ export class TextVersions {
         lost: isLater ? lost : kept,
         keptBy: this.history.graph.name(isLater ? by : other),
         lostBy: this.history.graph.name(isLater ? other : by),
+        ...(reason !== undefined && { reason }),
       });
     }
     return { text: settled + text.slice(done), clashes: open };
@@ -251,9 +335,14 @@ export class TextVersions {
 
   /**
    * Both sides may begin with the same ops, as when they convert one file to UTF-8. Returns the last
-   * of these on the first side, so that only the edits after it are merged.
+   * of these on the first side, so that only the edits after it are merged. In a log, equal edits by
+   * users are two entries.
    */
-  private lastEqualOp(onlyA: readonly number[], onlyB: readonly number[]): number | null {
+  private lastEqualOp(
+    onlyA: readonly number[],
+    onlyB: readonly number[],
+    isLog: boolean,
+  ): number | null {
     const { graph, letters, markOf } = this.history;
     const [ofA, ofB] = [onlyA, onlyB].map((ops) => {
       const own = new Set(ops);
@@ -271,6 +360,7 @@ export class TextVersions {
       if (one.length !== 1 || other.length !== 1) break;
       const [runs, others] = [markOf(one[0]!).runs, markOf(other[0]!).runs];
       if (runs.length === 0 || !sameRuns(runs, others)) break;
+      if (isLog && [...one, ...other].some((op) => markOf(op).isLog === true)) break;
       last = [one[0]!, other[0]!];
     }
     return last !== null && letters([last[0]]) === letters([last[1]]) ? last[0] : null;

@@ -143,6 +143,18 @@ export class TextDocumentStore {
     return this.checkpoints.earlierText(node, at, compute);
   }
 
+  /** The texts that older programs show at several heads, those of the newest program first. */
+  *olderTextsAt(
+    node: NodeId,
+    heads: DocumentHeads | null,
+    at: readonly TextOpId[],
+  ): Iterable<string> {
+    if (heads === null || at.length < 2) return;
+    for (const rules of Object.values(MERGE_RULES).slice(0, -1).reverse()) {
+      yield this.document(node, heads).textAt(at, rules);
+    }
+  }
+
   /** Converts runs typed on the text at `at` to the form that ops carry. */
   edited(
     node: NodeId,
@@ -425,7 +437,8 @@ export function includesOp(ops: LastOps, op: TextOpId): boolean {
  * The parts of an op that change the text. An empty `instead` list marks an op from a version of
  * `wn` that merges by units.
  */
-function changeOf(op: TextOpOf): Pick<TextOp, 'runs' | 'tombstones' | 'rules' | 'ending'> {
+function changeOf(op: TextOpOf): Omit<TextOp, keyof TextOpId | 'base' | 'live'> {
   const older = op.instead?.length === 0 ? MERGE_RULES.units : MERGE_RULES.characters;
-  return { runs: op.runs, tombstones: op.tombstones, rules: op.rules ?? older, ending: op.ending };
+  const { runs, tombstones, rules = older, ending, isLog, instead = [] } = op;
+  return { runs, tombstones, rules, ending, isLog, isSettling: instead.length > 0 };
 }

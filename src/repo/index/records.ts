@@ -164,12 +164,14 @@ const CLASH = record('clash', {
   lost: text('text'),
   keptBy: HEAD,
   lostBy: HEAD,
+  reason: nullable(text('reason')),
 });
 const CLASHES: Codec<readonly OpenClash[]> = list('clashes', {
-  encode: ({ range: [start, end], ...clash }) => CLASH.encode({ start, end, ...clash }),
+  encode: ({ range: [start, end], reason = null, ...clash }) =>
+    CLASH.encode({ start, end, reason, ...clash }),
   decode: (value) => {
-    const { start, end, ...clash } = CLASH.decode(value);
-    return { range: [start, end], ...clash };
+    const { start, end, reason, ...clash } = CLASH.decode(value);
+    return { range: [start, end], ...clash, ...(reason !== null && { reason }) };
   },
 });
 

@@ -17,7 +17,7 @@ import { decodeSeq, type LogNumber } from './records.js';
 export type Key = string;
 
 /** Table numbers. Increase INDEX_VERSION after changing one of them or a record's layout. */
-export const INDEX_VERSION = 25;
+export const INDEX_VERSION = 26;
 const TABLE = {
   meta: '00',
   log: '01',

@@ -12,6 +12,7 @@ import { unpackBase, type BaseVersion } from '../snapshot/entry.js';
 import { parseSavedFile } from '../text/parseFile.js';
 import { bodyText } from '../text/readFile.js';
 import { renderDocumentAtPath, textAt, strongTextAt } from '../text/renderFile.js';
+import { markedIfLog } from '../text/textOps.js';
 import type { ChangeCommitter, WorkCopyWithoutCommit } from './edit.js';
 import { replaceTextOps } from './setFields.js';
 
@@ -38,7 +39,8 @@ export function editBody<Done>(
     const read = parseSavedFile(path, projection, docText, front + body, work.schema());
     const retyped = replaceTextOps(work, draft, node, read.docText, base.heads);
     const changed = fieldOps(replica, node, base.fields, read.fields);
-    addOpsUnlessOwned(draft, replica, [...retyped, ...changed], EDIT_STRONGLY);
+    const ops = [...markedIfLog(work.schema(), path, retyped), ...changed];
+    addOpsUnlessOwned(draft, replica, ops, EDIT_STRONGLY);
   });
 }
 

@@ -61,7 +61,7 @@ import {
 import type { ScannedItem, ScanResult } from '../scan/scan.js';
 import type { Schema } from '../fields/schema.js';
 import type { TreeStateChanges, TreeState } from '../snapshot/state.js';
-import { textOps, textOpsVia } from '../text/textOps.js';
+import { markedIfLog, textOps, textOpsVia } from '../text/textOps.js';
 
 export interface ScanToDraftInput {
   readonly replica: Replica;
@@ -432,7 +432,11 @@ function writeText(
     const whole = wasWhole ? textOfWhole(replica, from, content.text) : null;
     const ops =
       whole === null
-        ? textOps(replica, node, base.heads, diffToTextRuns(docText, read.docText))
+        ? markedIfLog(
+            schema,
+            item.path,
+            textOps(replica, node, base.heads, diffToTextRuns(docText, read.docText)),
+          )
         : textOpsVia(replica, node, base.heads, [docText, whole, read.docText]);
     for (const op of ops) draft.add(op);
     recording.texts.add(node);

@@ -21,6 +21,7 @@ import { keepEditedFiles } from './keepEdited.js';
 import { withoutLargeOrSecret } from '../scan/accidents.js';
 import { withoutNewColons } from '../scan/colons.js';
 import { withoutLeftOutDeletes } from '../scan/leftOut.js';
+import { unmergedByGitTest } from '../scan/mergeAttributes.js';
 import { refuseMassChange } from '../scan/massChange.js';
 import { decodeText, decodeSettingsFile } from '../../core/text/textForm.js';
 import { SCHEMA_PATH } from '../fields/committedSchema.js';
@@ -260,7 +261,8 @@ export class WorkCopy {
 
   /** A broken `wn.yaml` counts as an empty schema, so that it doesn't block commits and syncs. */
   private schemaOrNone(): Schema {
-    return orNull(() => this.schema()) ?? parseSchema('');
+    const schema = orNull(() => this.schema()) ?? parseSchema('');
+    return schema.withWholeFiles(unmergedByGitTest(this.dir));
   }
 
   protected async materialise(state: TreeState): Promise<MaterialiseResult> {

@@ -199,7 +199,8 @@ function textOpsOf(
   const chosen = conflicts.flatMap((conflict) => {
     const { node } = conflict;
     if (conflict.kind === 'text') {
-      return [{ node, place: conflict.place, version: textChosen(replica, conflict, choice) }];
+      const version = textChosen(replica, conflict, choice);
+      return [{ node, place: conflict.place, version, keepsBoth: choice.take === 'both' }];
     }
     // The field is rendered over this text, whichever version stays.
     const places = 'places' in conflict ? (conflict.places ?? []) : [];

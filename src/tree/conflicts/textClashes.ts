@@ -7,7 +7,7 @@ import type { NodeId } from '../../core/model/ids.js';
 import type { Op, TextRun } from '../../core/model/op.js';
 import { countCodePoints } from '../../crdt/diff/codepoints.js';
 import type { TextOpId } from '../../crdt/text/op.js';
-import type { OpenClash } from '../../crdt/text/clashes.js';
+import { rangesOverlap, type OpenClash } from '../../crdt/text/clashes.js';
 import type { CommitRef } from '../../repo/history/history.js';
 import { key } from '../../repo/index/tables.js';
 import type { Replica } from '../../repo/replica.js';
@@ -79,6 +79,33 @@ export function stampOfTextOp({ history }: Replica, { log, seq, index }: TextOpI
   return stamp((history.record({ log, seq })?.hlc ?? 0n) + BigInt(index), log);
 }
 
+interface ChosenVersion {
+  readonly place: TextClash;
+  readonly version: string;
+  /** True if `version` is the lost text followed by the kept one. */
+  readonly keepsBoth?: boolean;
+}
+
+/**
+ * A place with three versions has two clashes. Replacing it twice would delete the text after it, so
+ * the first choice that changes the place counts. Those that keep both versions add up.
+ */
+function onePerPlace(chosen: readonly ChosenVersion[]): readonly ChosenVersion[] {
+  const isUnchanged = ({ place, version }: ChosenVersion): number => Number(version === place.kept);
+  const result: ChosenVersion[] = [];
+  for (const next of chosen.toSorted((a, b) => isUnchanged(a) - isUnchanged(b))) {
+    const { place, version, keepsBoth = false } = next;
+    const at = result.findIndex((one) => rangesOverlap(one.place.clash.range, place.clash.range));
+    const first = result[at];
+    if (first === undefined) result.push(next);
+    else if (keepsBoth) {
+      const lost = version.slice(0, version.length - place.kept.length);
+      result[at] = { ...first, version: lost + first.version };
+    }
+  }
+  return result;
+}
+
 /**
  * Text ops that write the chosen version at each clash. A version that already shows is deleted and
  * inserted again, since only an edit resolves a clash.
@@ -86,12 +113,16 @@ export function stampOfTextOp({ history }: Replica, { log, seq, index }: TextOpI
 export function resolveClashOps(
   replica: Replica,
   node: NodeId,
-  chosen: readonly { readonly place: TextClash; readonly version: string }[],
+  chosen: readonly ChosenVersion[],
 ): readonly Op[] {
   const text = replica.view.text(node);
   // Goes backwards, so that no edit moves the clashes still to come.
-  const runs = chosen
-    .toSorted((a, b) => b.place.clash.range[0] - a.place.clash.range[0])
+  const runs = onePerPlace(chosen)
+    .toSorted(
+      (a, b) =>
+        b.place.clash.range[0] - a.place.clash.range[0] ||
+        b.place.kept.length - a.place.kept.length,
+    )
     .flatMap(({ place: { clash, kept }, version }): readonly TextRun[] => {
       const at = countCodePoints(text.slice(0, clash.range[0]));
       const length = countCodePoints(kept);

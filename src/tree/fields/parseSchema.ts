@@ -73,7 +73,8 @@ function readType(name: string, node: Node): WorknodeTypeSpec {
     patterns: compilePatterns(patterns),
     fields: specs,
     task: task === undefined ? defaults : readTaskRules(`task of ${name}`, task, defaults),
-    merge: merge === undefined ? undefined : oneOf(merge, 'merge', ['text', 'whole'] as const),
+    merge:
+      merge === undefined ? undefined : oneOf(merge, 'merge', ['text', 'whole', 'log'] as const),
   };
 }
 

@@ -22,7 +22,7 @@ export interface WorknodeTypeSpec {
   readonly match: readonly string[];
   readonly patterns: PathMatcher;
   readonly fields: ReadonlyMap<string, FieldSpec>;
-  readonly merge: 'text' | 'whole' | undefined;
+  readonly merge: 'text' | 'whole' | 'log' | undefined;
   readonly task: TaskRules;
 }
 
@@ -40,7 +40,13 @@ export class Schema {
     readonly types: readonly WorknodeTypeSpec[],
     /** How long workers keep an ended job, by its state. They keep jobs of other states for ever. */
     readonly keepJobsMs: ReadonlyMap<string, number> = new Map(),
+    private readonly isWholeByDefault: (path: string) => boolean = () => false,
   ) {}
+
+  /** This schema, with `merge: whole` for more files. A type's own `merge` comes first. */
+  withWholeFiles(isWhole: (path: string) => boolean): Schema {
+    return new Schema(this.types, this.keepJobsMs, isWhole);
+  }
 
   /** The first type whose pattern matches a path. */
   typeOf(path: string): WorknodeTypeSpec | null {
@@ -59,7 +65,14 @@ export class Schema {
   }
 
   mergeOf(path: string): 'text' | 'whole' | undefined {
-    return this.typeOf(path)?.merge;
+    const merge = this.typeOf(path)?.merge;
+    if (merge === undefined) return this.isWholeByDefault(path) ? 'whole' : undefined;
+    return merge === 'log' ? 'text' : merge;
+  }
+
+  /** A log is a text in which equal additions both stay. */
+  isLog(path: string): boolean {
+    return this.typeOf(path)?.merge === 'log';
   }
 
   taskRulesOf(path: string): TaskRules {

@@ -39,7 +39,7 @@ export function whyTooLarge(config: Settings, path: string, bytes: number): stri
   );
 }
 
-function isMedia(path: string): boolean {
+export function isMedia(path: string): boolean {
   const ending = /\.(\w+)$/.exec(path)?.[1]?.toLowerCase() ?? '';
   return Object.values(MEDIA_ENDINGS).some((endings) => endings.split(' ').includes(ending));
 }

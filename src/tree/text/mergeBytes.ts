@@ -15,6 +15,7 @@ import {
 import { decodeText, encodeText, mergeEolAndBom } from '../../core/text/textForm.js';
 import { mapVersions, winningSide, type ThreeWay } from '../../crdt/merge/common/merged.js';
 import { mergeFile } from '../../crdt/merge/mergeFile.js';
+import { mergeLog } from '../../crdt/merge/mergeLog.js';
 import type { Schema } from '../fields/schema.js';
 import { classifyContent, CLASSIFY_HEAD_BYTES, isProse } from './content.js';
 
@@ -33,7 +34,7 @@ interface Version {
  */
 export function mergeBytes(
   path: string,
-  schema: Pick<Schema, 'mergeOf'>,
+  schema: Pick<Schema, 'mergeOf' | 'isLog'>,
   files: ThreeWay<Uint8Array>,
 ): Uint8Array | null {
   const found = mapVersions(files, (bytes) => ({ bytes, encoding: encodingOf(bytes) }));
@@ -50,6 +51,9 @@ export function mergeBytes(
     return kind === 'text' ? decodeText(recoded) : null;
   });
   if (!base?.ok || !earlier?.ok || !later?.ok) return null;
+  const texts = { base: base.text, earlier: earlier.text, later: later.text };
+  // Equal lines of a log may be two entries, or the same merge that two devices have committed.
+  if (schema.isLog(path) && mergeLog(path, texts) !== null) return null;
   const { text, clashes } = mergeFile(path, base.text, earlier.text, later.text);
   if (clashes.length > 0) return null;
   const form = mergeEolAndBom(base, later, earlier);

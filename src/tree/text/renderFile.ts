@@ -188,9 +188,15 @@ export function lastTextOnDisk(
   const wasThere = (text: string): boolean => matchesEntryHash(entry, base, text);
   const former = replica.view.formerTexts(node).find(wasThere);
   if (former !== undefined && !wasThere(named)) return former;
-  if (!involvesStrongText(replica, node, base.heads)) return named;
-  if (wasThere(named)) return named;
   const { view, fold } = replica;
+  if (!involvesStrongText(replica, node, base.heads)) {
+    if (base.heads.length < 2 || wasThere(named)) return named;
+    // Before an upgrade, an older program may have written its own merge of these heads.
+    const older = fold.documents.olderTextsAt(node, view.record(node).document, base.heads);
+    for (const text of older) if (wasThere(text)) return text;
+    return named;
+  }
+  if (wasThere(named)) return named;
   const merged = fold.documents.text(node, view.record(node).document);
   for (const text of [view.text(node), merged]) if (wasThere(text)) return text;
   for (const text of fold.wholeTexts.strongTexts(node)) if (wasThere(text)) return text;

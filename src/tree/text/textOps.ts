@@ -4,6 +4,7 @@ import { MERGE_RULES, type BaseRef, type Op, type TextRun } from '../../core/mod
 import { diffToTextRuns } from '../../crdt/diff/diff.js';
 import { sameHeads, type TextOpId } from '../../crdt/text/op.js';
 import type { Replica } from '../../repo/replica.js';
+import type { Schema } from '../fields/schema.js';
 
 /** Size of one text op that this program writes. */
 const TEXT_OP_BYTES_TARGET = 256 * 1024;
@@ -47,6 +48,17 @@ export function textOps(
     base: index > 0 || implied ? null : heads.map(refTo),
     ...part,
   }));
+}
+
+/**
+ * Marks the ops of a user's edit if the file is a log. Edits that `wn` makes by itself get no such
+ * mark, because several devices may make the same one.
+ */
+export function markedIfLog(schema: Schema, path: string, ops: readonly Op[]): readonly Op[] {
+  if (!schema.isLog(path)) return ops;
+  return ops.map((op) =>
+    op.op === 'text' && op.rules !== undefined ? { ...op, isLog: true } : op,
+  );
 }
 
 /** The one op with a new file's text. Null for an empty text, and for one that needs several ops. */

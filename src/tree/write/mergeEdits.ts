@@ -7,6 +7,7 @@ import { editsBetween } from '../../crdt/diff/diff.js';
 import { register } from '../../crdt/register.js';
 import { pathKey, shownFieldAt } from '../../crdt/registry.js';
 import { mergeFile } from '../../crdt/merge/mergeFile.js';
+import { mergeLog } from '../../crdt/merge/mergeLog.js';
 import { clashesOpenAfterEdits } from '../../crdt/text/clashes.js';
 import { commitOfStamp } from '../../repo/history/frontier.js';
 import type { CommitRef } from '../../repo/history/history.js';
@@ -76,7 +77,10 @@ export function mergeEdits(
   const types = withCurrentFieldTypes(replica, node, schema);
   const saved = parseSavedFile(known.path, projection, docText, decoded.text, types);
   const shown = replica.view.text(node);
-  const merged = mergeFile(path, docText, shown, saved.docText);
+  const versions = { base: docText, earlier: shown, later: saved.docText };
+  const merged =
+    (schema.isLog(path) ? mergeLog(path, versions) : null) ??
+    mergeFile(path, docText, shown, saved.docText);
   if (merged.clashes.length > 0 || hidesClash(replica, node, shown, merged.text)) return null;
   const now = currentBase(replica, node);
   const fields = new Map(fieldsOver(replica, entry, known, named));

@@ -385,7 +385,9 @@ function stepTo(
   const { hash: edited, bytes } = seen.file;
   if (edited === known.hash) return { ...step, executable: mode, edited };
   // The same change has arrived, as after a strong commit of it: there is nothing to merge.
-  if (edited === entry.hash && known.path === entry.path) {
+  // In a log, though, somebody else's equal addition is another entry.
+  const isLog = schema.isLog(entry.path) && !showsOwnStrongContent(replica, sent, entry);
+  if (edited === entry.hash && known.path === entry.path && !isLog) {
     return { ...step, executable: mode, writes: seen.executable !== mode };
   }
   // Nor is there anything to merge if this copy sent the content, and the user edited it since.

@@ -26,10 +26,10 @@ function edited(text: string, random: Seeded, seq: number): string {
 
 function play(seed: number): void {
   const random = new Seeded(seed);
-  // Every fourth history has void ops, and every third a program that merges by characters.
+  // Every fourth history has void ops. In turn, no program, one or all merge by characters.
   const hasVoid = seed % 4 === 0;
   const devices = ['b', 'a', 'c'].slice(0, 2 + below(random, 2)).map((log, at) => {
-    const isOld = seed % 3 === 0 && (at === 0 || seed % 2 === 1);
+    const isOld = seed % 3 === 0 || (seed % 3 === 2 && at === 0);
     return new Device(log, 1 + below(random, 9), isOld ? MERGE_RULES.characters : undefined);
   });
   const pick = (): Device => devices[below(random, devices.length)]!;
@@ -40,7 +40,9 @@ function play(seed: number): void {
     if (below(random, 4) === 0) device.reopen();
     if (seq % 10 === 0) assertAsWithoutCheckpoints(device, random);
     const isVoid = hasVoid && seq > 30 && below(random, 15) === 0;
-    device.save(edited(device.document.text(), random, seq), seq, !isVoid);
+    const edit = (text: string): string => edited(text, random, seq);
+    if (seed % 3 === 2 && !hasVoid) device.editOwnMerge(edit, seq);
+    else device.save(edit(device.document.text()), seq, !isVoid);
   }
 }
 
@@ -63,6 +65,24 @@ describe('checkpoints of a text', function () {
   for (let seed = 1; seed <= RUNS; seed += 1) {
     it(`give the results of the whole history, seed ${seed}`, () => play(seed));
   }
+
+  it('keep a merge for the next process, and drop a late edit once a save has merged it', () => {
+    const [desk, lap] = [new Device('a', 8), new Device('b', 8)];
+    desk.save('Week 0.\n\nEnd.\n', 0);
+    lap.take(desk.ops);
+    lap.save('No week.\n\nEnd.\n', 1);
+    for (let seq = 2; seq <= 200; seq += 1) desk.save(`Week ${seq}.\n\nEnd.\n`, seq);
+    desk.take(lap.ops);
+    const { document } = desk;
+    assert.equal(document.clashes().length, 1);
+    assert.ok(document.isCheckpointDue(1));
+    assert.ok(document.checkpoint().ops.length > 200);
+    assert.ok(!document.isCheckpointDue(0));
+    desk.save(`${document.text()}More.\n`, 201);
+    assert.ok(document.isCheckpointDue(1));
+    assert.ok(document.checkpoint().ops.length < 8);
+    assertAsWithoutCheckpoints(desk, new Seeded(1));
+  });
 
   for (const [how, lateSaves] of [
     ['take turns', 0],

@@ -60,6 +60,7 @@ describe('the mark of merge rules', () => {
       [{}, false],
       [{ rules: 2 }, 2],
       [{ rules: 2, ending: '.md' }, [2, '.md']],
+      [{ rules: 4, isLog: true }, [4, null, true]],
     ] as const) {
       const encoded = encodeOp({ ...op, ...mark }) as unknown[];
       assert.deepEqual(encoded.slice(4), [stored, []]);

@@ -68,13 +68,15 @@ export const NAME = 'notes.txt';
 export class Device extends StoredDocument {
   /** The heads after each save. */
   readonly versions: (readonly TextOpId[])[] = [];
+  isLog = false;
 
   constructor(
     readonly log: string,
     everyOps: number,
-    private readonly rules: number = MERGE_RULES.sentences,
+    private readonly rules: number = MERGE_RULES.checked,
+    name = NAME,
   ) {
-    super(NAME, everyOps);
+    super(name, everyOps);
   }
 
   save(text: string, seq: number, live = true): void {
@@ -86,10 +88,25 @@ export class Device extends StoredDocument {
       const rules = index === 1 ? this.rules : MERGE_RULES.characters;
       const time = BigInt(2 * seq + index);
       const op = { ...head, base, runs, live, time, rules, tombstones: edit.tombstones };
-      assert.deepEqual(this.add(op), { ok: true });
+      const mark = index === 0 ? { isSettling: true } : { isLog: this.isLog };
+      assert.deepEqual(this.add({ ...op, ...mark }), { ok: true });
       base = [head];
     }
     this.versions.push(base);
+  }
+
+  /** Saves as a program with this device's rules does, which shows its own merge. */
+  editOwnMerge(edit: (shown: string) => string, seq: number): void {
+    const { document, log, rules } = this;
+    const shown = document.textAt(document.heads(), rules);
+    const parts = [
+      { runs: diffToTextRuns(document.fullText(), shown), isSettling: true },
+      { runs: diffToTextRuns(shown, edit(shown)), rules },
+    ].filter(({ runs }) => runs.length > 0);
+    for (const [index, part] of parts.entries()) {
+      const time = BigInt(2 * seq + index);
+      this.add({ log, seq, index, time, base: document.heads(), live: true, ...part });
+    }
   }
 
   take(ops: readonly TextOp[]): void {

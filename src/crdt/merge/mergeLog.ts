@@ -1,0 +1,119 @@
+/**
+ * Merges a file that `wn.yaml` declares a log. Each added line is an event of its own there, so two
+ * equal payments both stay. Other files keep equal additions once.
+ */
+import { diffByLine, linesOf, withFinalNewline } from '../diff/lines.js';
+import {
+  applyTextReplacements,
+  mapVersions,
+  MERGE_SIDES,
+  withMergedEnding,
+  type Clash,
+  type MergeSide,
+  type TextMergeResult,
+  type TextReplacement,
+  type ThreeWay,
+} from './common/merged.js';
+import { isValidData } from './data/mergeData.js';
+
+/**
+ * Null if the ordinary merge is right, because the sides added no equal line.
+ *
+ * `byCharacters` is the text CRDT's merge. It is the best result if both sides only added lines,
+ * because it orders the entries alike on devices that receive them in different orders.
+ */
+export function mergeLog(
+  path: string,
+  saved: ThreeWay<string>,
+  byCharacters?: string,
+): TextMergeResult | null {
+  const counts = mapVersions(saved, countLines);
+  const lines = [...new Set(Object.values(counts).flatMap((each) => [...each.keys()]))];
+  const gain = (of: LineCounts, line: string): number =>
+    (of.get(line) ?? 0) - (counts.base.get(line) ?? 0);
+  const gains = (line: string): number[] => MERGE_SIDES.map((side) => gain(counts[side], line));
+  const added = (line: string): number => gains(line).reduce((sum, n) => sum + Math.max(0, n), 0);
+  const parses = (text: string): boolean =>
+    isValidData(path, text) || MERGE_SIDES.some((side) => !isValidData(path, saved[side]));
+
+  if (byCharacters !== undefined && lines.every((line) => Math.min(...gains(line)) >= 0)) {
+    const found = countLines(byCharacters);
+    const isExact = [...lines, ...found.keys()].every((line) => gain(found, line) === added(line));
+    if (isExact && parses(byCharacters)) return { text: byCharacters, clashes: [] };
+  }
+  if (!lines.some((line) => line !== '' && Math.min(...gains(line)) > 0)) return null;
+  const merged = withMergedEnding(mergeByLines(mapVersions(saved, withFinalNewline)), saved);
+  const found = countLines(merged.text);
+  // A line that both sides moved would pass for two new entries.
+  const hasCopies = lines.some((line) => line !== '' && gain(found, line) > added(line));
+  if (!hasCopies && parses(merged.text)) return merged;
+  return { text: saved.later, clashes: [{ range: [0, saved.later.length], lost: saved.earlier }] };
+}
+
+type LineCounts = ReadonlyMap<string, number>;
+
+/** Ignores a comma at the end, which the last element of a JSON array gets with the next one. */
+function countLines(text: string): LineCounts {
+  const counts = new Map<string, number>();
+  for (const line of linesOf(text)) {
+    const entry = line.trimEnd().replace(/,$/, '');
+    counts.set(entry, (counts.get(entry) ?? 0) + 1);
+  }
+  return counts;
+}
+
+interface SideChange extends TextReplacement {
+  readonly side: MergeSide;
+  readonly addsLines: boolean;
+}
+
+/** Keeps all insertions. Changes of the same lines conflict, unless they are one correction. */
+function mergeByLines(texts: ThreeWay<string>): TextMergeResult {
+  const clashes: Clash[] = [];
+  let [text, done] = ['', 0];
+  for (const { start, end, changes } of overlappingChanges(texts)) {
+    const versionOf = (wanted: MergeSide): string =>
+      applyTextReplacements(
+        texts.base.slice(start, end),
+        changes
+          .filter(({ side }) => side === wanted)
+          .map(({ range, by }) => ({ range: [range[0] - start, range[1] - start], by })),
+      );
+    const kept = changes.length === 1 ? changes[0]!.by : versionOf('later');
+    const lost = versionOf('earlier');
+    text += texts.base.slice(done, start) + kept;
+    done = end;
+    if (changes.length > 1 && (kept !== lost || changes.some(({ addsLines }) => addsLines))) {
+      clashes.push({ range: [text.length - kept.length, text.length], lost });
+    }
+  }
+  return { text: text + texts.base.slice(done), clashes };
+}
+
+interface ChangeGroup {
+  readonly start: number;
+  end: number;
+  readonly changes: SideChange[];
+}
+
+function overlappingChanges(texts: ThreeWay<string>): readonly ChangeGroup[] {
+  const changes = MERGE_SIDES.flatMap((side) => {
+    const { edits, aStarts, bStarts } = diffByLine(texts.base, texts[side]);
+    return edits.map(({ aStart, aEnd, bStart, bEnd }): SideChange => ({
+      side,
+      range: [aStarts[aStart]!, aStarts[aEnd]!],
+      by: texts[side].slice(bStarts[bStart], bStarts[bEnd]),
+      addsLines: bEnd - bStart > aEnd - aStart,
+    }));
+  });
+  const groups: ChangeGroup[] = [];
+  for (const change of changes.sort((a, b) => a.range[0] - b.range[0] || a.range[1] - b.range[1])) {
+    const [start, end] = change.range;
+    const last = groups.at(-1);
+    if (last !== undefined && start < last.end) {
+      last.end = Math.max(last.end, end);
+      last.changes.push(change);
+    } else groups.push({ start, end, changes: [change] });
+  }
+  return groups;
+}

@@ -1,0 +1,67 @@
+/** In a log, each addition stays, also beside an equal one. */
+import assert from 'node:assert/strict';
+import { Seeded } from '../../sim/random.js';
+import { Device } from '../text/storedDocument.js';
+
+function devicesWith(name: string, base: string, count: number): Device[] {
+  const devices = [...'abc'.slice(0, count)].map((log) => new Device(log, 5, undefined, name));
+  devices[0]!.save(base, 0);
+  for (const device of devices) {
+    device.isLog = true;
+    device.take(devices[0]!.ops);
+  }
+  return devices;
+}
+
+function merged(name: string, base: string, earlier: string, later = earlier): string[] {
+  const [ann, ben] = devicesWith(name, base, 2) as [Device, Device];
+  ann.save(earlier, 1);
+  ben.save(later, 2);
+  ann.take(ben.ops);
+  return [ann.document.text(), ...ann.document.clashes().map(({ lost }) => lost)];
+}
+
+describe('the merge of a log', () => {
+  it('keeps equal entries, with or without a last line end, and in a JSON array', () => {
+    assert.deepEqual(merged('l.csv', 'a,1\n', 'a,1\nb,2\n'), ['a,1\nb,2\nb,2\n']);
+    assert.deepEqual(merged('l.csv', 'a,1', 'a,1\nb,2'), ['a,1\nb,2\nb,2']);
+    assert.deepEqual(merged('l.json', '[\n1\n]\n', '[\n1,\n2\n]\n'), ['[\n1,\n2,\n2\n]\n']);
+  });
+
+  it('makes one correction of two equal ones, and lists different ones', () => {
+    assert.deepEqual(merged('l', 'a\nb\n', 'A\nb\nc\n'), ['A\nb\nc\nc\n']);
+    assert.deepEqual(merged('l', 'a\nb\n', 'X\nb\nc\n', 'Y\nb\nc\n'), ['Y\nb\nc\nc\n', 'X\n']);
+  });
+
+  it('still merges cells, and copies no line that both sides moved', () => {
+    assert.deepEqual(merged('l.csv', 'n,a,b\nx,1,2\n', 'n,a,b\nx,3,2\n', 'n,a,b\nx,1,4\n'), [
+      'n,a,b\nx,3,4\n',
+    ]);
+    assert.deepEqual(merged('l', 'c\na\nb\n', 'a\nb\nc\n'), ['a\nb\nc\n']);
+  });
+
+  for (let seed = 1; seed <= Number(process.env['LOG_RUNS'] ?? 6); seed += 1) {
+    it(`has each entry whole after three devices synced at random, seed ${seed}`, () => {
+      const random = new Seeded(seed);
+      const devices = devicesWith('cash.ledger', '; cash\n', 3);
+      const entries = ['; cash\n'];
+      for (let seq = 1; seq <= 30; seq += 1) {
+        const device = devices[random.int(0, 2)]!;
+        device.take(devices[random.int(0, 2)]!.ops);
+        entries.push(`Tea\n  food ${random.int(1, 2)}\n  cash\n`);
+        device.save(device.document.text() + entries.at(-1)!, seq);
+      }
+      for (const device of devices) {
+        for (const { ops } of devices) device.take(ops);
+        assert.deepEqual(
+          device.document
+            .text()
+            .split(/(?=Tea)/)
+            .sort(),
+          entries.toSorted(),
+        );
+        assert.deepEqual(device.document.clashes(), []);
+      }
+    });
+  }
+});

@@ -1,0 +1,33 @@
+/** Which files `.gitattributes` keeps from merging. */
+import assert from 'node:assert/strict';
+import { unmergedByGitTest } from '../../src/tree/scan/mergeAttributes.js';
+
+function assertWhole(files: Record<string, string>, whole: string[], merging: string[]): void {
+  const read = (path: string) => (path in files ? Buffer.from(files[path]!) : null);
+  assert.deepEqual([...whole, ...merging].filter(unmergedByGitTest({ read })), whole);
+}
+
+describe('merge attributes', () => {
+  it('take the last line that says how to merge, from the deepest folder', () => {
+    const files = {
+      '.gitattributes':
+        '\ufeff*.a binary\r\n# *.c binary\r\n*.b\t-merge -diff\r\nx.* text\r\ny.a merge\r\n"a b" merge=binary',
+      'sub/.gitattributes': '*.a !merge\n/x.c binary\n',
+    };
+    assertWhole(
+      files,
+      ['x.a', 'sub/x.b', 'sub/x.c', 'a b'],
+      ['y.a', 'x.c', 'sub/x.a', 'sub/in/x.c'],
+    );
+  });
+
+  it('reach into a folder only with stars', () => {
+    const files = { '.gitattributes': 'a binary\nb/ binary\nc/* binary\nd/** binary\n' };
+    assertWhole(files, ['c/x', 'd/x', 'd/in/x'], ['a/x', 'b/x', 'c/in/x']);
+  });
+
+  it('leave the schema and files with fields alone', () => {
+    const files = { '.gitattributes': '* binary\n', 'task.md': '---\nstatus: todo\n---\n' };
+    assertWhole(files, ['note.md'], ['task.md', 'wn.yaml']);
+  });
+});
