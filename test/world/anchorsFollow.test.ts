@@ -90,3 +90,43 @@ describe('anchors that follow each other', () => {
       assert.match(anchors[0]!.command.stderr, /"peer_not_synced".*"peer_synced"/s);
     }));
 });
+
+describe('wn anchors remove of an anchor with last copies', () => {
+  it('carries them to anchors that it can’t reach', () =>
+    inWorld(async (world) => {
+      const { ann, anchors } = await setUp(world, 3);
+      cutOffFirstAnchor(world);
+      const commit = await leaveOldVersion(ann);
+      await world.advance(5_000);
+      assert.equal((await ann.ok('anchors', 'remove', 'anchor')).warning, undefined);
+      await anchors[0]!.command.kill();
+      assert.deepEqual(await lags(ann), [undefined, undefined]);
+      await assertRestores(ann, commit);
+    }));
+
+  it('fetches them if no anchor is left', () =>
+    inWorld(async (world) => {
+      const { ann, anchors } = await setUp(world, 1, '--keep-founder');
+      const commit = await leaveOldVersion(ann);
+      assert.equal((await ann.ok('anchors', 'remove', 'anchor')).warning, undefined);
+      await anchors[0]!.command.kill();
+      await assertRestores(ann, commit);
+    }));
+
+  it('warns if the anchor is away, with commands that save them', () =>
+    inWorld(async (world) => {
+      const { ann, anchors } = await setUp(world, 3);
+      cutOffFirstAnchor(world);
+      const commit = await leaveOldVersion(ann);
+      await anchors[0]!.command.kill();
+      await ann.ok('push', 'anchor-2');
+      await world.advance(5_000);
+      const { warning } = await ann.ok('anchors', 'remove', 'anchor');
+      assert.match(warning, /may have the last copy of \d+ chunks/);
+      const back = await world.machine('anchor').serveAnchor();
+      for (const line of warning.split(/: wn | && wn /).slice(1)) await ann.ok(...line.split(' '));
+      await back.command.kill();
+      assert.deepEqual(await lags(ann), [undefined, undefined]);
+      await assertRestores(ann, commit);
+    }));
+});

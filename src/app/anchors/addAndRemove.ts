@@ -47,6 +47,7 @@ import { fetchStatusFromMember } from '../group/callMember.js';
 import type { ConsensusClient } from '../group/client.js';
 import { workspaceWideCapFilter } from '../group/requests/rights.js';
 import { sendStrongRequest } from '../group/send.js';
+import { saveLastCopies } from './lastCopies.js';
 import { letStorageDecide, takeDecisionsBack } from './moveDecisions.js';
 import { currentRemotes, freeRemoteName } from '../remotes/learnedRemotes.js';
 
@@ -383,6 +384,8 @@ export interface RemoveAnchorResult {
   readonly voters: number;
   /** Present if the anchor was a storage. This repository decides then. */
   readonly storage?: true;
+  /** Present if the anchor may have the last copy of something. Says how to save it. */
+  readonly warning?: string;
 }
 
 /**
@@ -393,6 +396,7 @@ export async function removeAnchor(
   group: ConsensusClient,
   who: string,
   timeoutMs: number,
+  { savesLastCopies = false } = {},
 ): Promise<RemoveAnchorResult> {
   const { replica } = group.repository;
   const before = (await group.ledger()).state.configuration;
@@ -406,7 +410,7 @@ export async function removeAnchor(
   }
   // Starting a voter adds an entry to the log, so a lone voter checks the argument first.
   if (storage !== null || (await group.isCurrent())) removable(replica, before, who);
-  return group.whileVoting(async () => {
+  const { removed, voters } = await group.whileVoting(async () => {
     await group.refresh(timeoutMs);
     // An earlier command may have been killed or timed out, and its change ends only now.
     let changed = await finishedConfiguration(group, timeoutMs);
@@ -420,8 +424,13 @@ export async function removeAnchor(
     // by then.
     const left = changed.voters.filter(({ address }) => address !== '');
     if (left.length > 0) await untilMajorityHas(context, group, left, changed.index, timeoutMs);
-    return { device: showDevice(member.device), voters: changed.voters.length };
+    return { removed: member, voters: changed.voters.length };
   });
+  const warning =
+    savesLastCopies && removed.address !== ''
+      ? await saveLastCopies(context, group, removed, timeoutMs)
+      : null;
+  return { device: showDevice(removed.device), voters, ...(warning !== null && { warning }) };
 }
 
 function findMember(

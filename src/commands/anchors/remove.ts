@@ -10,6 +10,9 @@ export default class AnchorsRemove extends WnCommand<typeof AnchorsRemove, Remov
   static override readonly description =
     'The anchor stops voting but still hosts the workspace. To replace an anchor, first add the ' +
     'new one with wn anchors add.\n\n' +
+    'If only this anchor has some commits or old versions, wn copies them to the other anchors, ' +
+    'or to this copy if no anchor is left. It warns you if it can’t, or if the anchor doesn’t ' +
+    'answer.\n\n' +
     'If a storage decides, removing it lets this repository decide. The storage stays a remote.\n\n' +
     'If the anchor is gone for good, also run wn remote remove and wn device revoke.';
   static override readonly args = {
@@ -21,15 +24,18 @@ export default class AnchorsRemove extends WnCommand<typeof AnchorsRemove, Remov
   static override readonly flags = { timeout: timeoutFlag };
   static override readonly examples = ['wn anchors remove anchor-2'];
   static override readonly reports = true;
-  static override readonly result = '{device, voters, storage?}';
+  static override readonly result = '{device, voters, storage?, warning?}';
 
   protected async execute(): Promise<RemoveAnchorResult> {
     const group = new ConsensusClient(this.context, await this.repository());
-    return removeAnchor(this.context, group, this.args.device, this.flags.timeout);
+    return removeAnchor(this.context, group, this.args.device, this.flags.timeout, {
+      savesLastCopies: true,
+    });
   }
 
-  protected render({ voters, storage }: RemoveAnchorResult, out: TextOutput): void {
+  protected render({ voters, storage, warning }: RemoveAnchorResult, out: TextOutput): void {
     if (storage === true) out.line`it no longer decides; this repository does`;
     else out.line`it no longer votes; voters: ${voters}`;
+    if (warning !== undefined) out.line(warning);
   }
 }
