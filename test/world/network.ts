@@ -45,6 +45,7 @@ export class SimNetwork {
   readonly #statusPages = new Map<string, (path: string) => Promise<string>>();
   readonly #dhts = new SimDhts();
   readonly #cuts = new Set<string>();
+  readonly #goneStorages: string[] = [];
   #nextPort = FIRST_FREE_PORT;
 
   /** `wallMs` is the right time. All storages tell it, except Git hosts by SSH. */
@@ -66,6 +67,15 @@ export class SimNetwork {
     this.#cuts.clear();
     for (const line of this.#lines.keys()) line.resume();
     for (const bucket of this.#buckets.values()) bucket.arrive();
+  }
+
+  /** Renames the storage that has `name` in its address, or deletes it. The old address fails from now on. */
+  moveStorage(name: string, newName: string | null): void {
+    this.#goneStorages.push(name);
+    for (const [address, bucket] of [...this.#buckets].filter(([at]) => at.includes(name))) {
+      this.#buckets.delete(address);
+      if (newName !== null) this.#buckets.set(address.replaceAll(name, newName), bucket);
+    }
   }
 
   /** The network as a process sees it. */
@@ -186,7 +196,8 @@ export class SimNetwork {
     const travel = async (): Promise<void> => {
       bucket.requesters.push(process.machine);
       await process.sleep(process.random.float() * this.latencyMs);
-      if (!this.#cuts.has(pairOf(process.machine, this.storageHost))) return;
+      const isGone = this.#goneStorages.some((gone) => name.includes(gone));
+      if (!isGone && !this.#cuts.has(pairOf(process.machine, this.storageHost))) return;
       throw noConnectionError({ host: this.storageHost, port: 443 }, 'ENETUNREACH');
     };
     return bucket.at(process.random.fork(), this.lossRate, travel);
