@@ -9,6 +9,8 @@ export const REMOTE_STATE_EXTENSIONS = [
   /** The remote's state at the last exchange. */
   'json',
   'checkpoint',
+  /** Present while it may lack old versions that this copy has left out. */
+  'seeding',
   /** Since when the remote has refused this device, and the logins that it has refused. */
   'refused',
   'logins',

@@ -82,11 +82,66 @@ describe('large files', () => {
     assert(filmOf(lap).equals(version(1)));
     assert(chunkBytes(lap) < 1.6 * MB);
     assert.equal((await lap.ok('fsck', '--full')).missing, undefined);
-    const backup = join(desk.root, 'backup');
-    assert.equal((await lap.ok('backup', backup)).oldVersionsLeftOut, 1);
     await lap.ok('pull', '--old-versions');
-    assert.equal((await lap.ok('backup', backup)).oldVersionsLeftOut, undefined);
     assert(chunkBytes(lap) > 3 * MB);
+  });
+
+  async function whileDeskIsAway(work: () => Promise<void>): Promise<void> {
+    fs.renameSync(desk.folder, `${desk.folder}-away`);
+    await work();
+    fs.renameSync(`${desk.folder}-away`, desk.folder);
+  }
+
+  /** Fails unless the copy that `command` makes can get the first version without `desk`. */
+  function assertWhole(lap: Machine, ...command: string[]): Promise<void> {
+    return whileDeskIsAway(async () => {
+      const copy = join(desk.root, 'copy');
+      await lap.ok(...command, copy);
+      await lap.ok('restore', 'film.mp4', '--at', commits[0]!, '-C', copy);
+      assert(fs.readFileSync(join(copy, 'film.mp4')).equals(version(0)));
+    });
+  }
+
+  it('are all in the backup of a new copy, or the backup exits with 3', async () => {
+    const lap = await joined(desk.folder);
+    const file = join(desk.root, 'backup');
+    await whileDeskIsAway(async () => {
+      for (const command of ['backup', 'bundle']) {
+        const { exit, result } = await lap.run(command, file);
+        assert.deepEqual([exit, result.oldVersionsLeftOut], [3, 1]);
+      }
+    });
+    await lap.ok('backup', file);
+    await assertWhole(lap, 'restore-backup', file);
+  });
+
+  it('are all in a storage that a new copy seeds, or each sync exits with 3', async () => {
+    const lap = await joined(desk.folder);
+    await lap.ok('remote', 'add', 'box', `file:${box}`);
+    await whileDeskIsAway(async () => {
+      for (const command of ['push', 'sync']) {
+        const { exit, failure } = await lap.run(command, 'box');
+        assert.equal(exit, 3);
+        assert.match(failure!.message, /^box lacks 1 old version.*origin: /);
+      }
+    });
+    await lap.ok('push', 'box');
+    await assertWhole(lap, 'clone', `file:${box}`);
+  });
+
+  it('fail only the first sync with a new remote if no remote has them', async () => {
+    const lap = await joined(desk.folder);
+    await lap.ok('remote', 'add', 'origin', `file:${box}`);
+    assert.equal((await lap.run('sync')).exit, 3);
+    await lap.ok('sync');
+  });
+
+  it('are not fetched for a new remote that has them', async () => {
+    const lap = await joined(desk.folder);
+    await addStorage();
+    await lap.ok('remote', 'add', 'box', `file:${box}`);
+    await lap.ok('sync');
+    assert(chunkBytes(lap) < 1.6 * MB);
   });
 
   it('are read from a storage only where a version is needed', async () => {

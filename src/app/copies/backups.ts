@@ -33,14 +33,14 @@ import {
 } from '../workspace/repository.js';
 import {
   checkSomethingArrived,
-  partlyIfIncomplete,
   refusedHere,
   withRefusedCommits,
   type WithRefusedCommits,
 } from '../results/refusedCommits.js';
 import type { ResultWithExitCode } from '../workspace/outcome.js';
 import { pathInside } from '../../node/disk/nativePaths.js';
-import { withOldVersionsLeftOut, type WithOldVersionsLeftOut } from '../results/oldVersions.js';
+import { writeWholeHistory } from './wholeHistory.js';
+import type { WithOldVersionsLeftOut } from '../results/oldVersions.js';
 
 /** The most missing chunks that a backup's result counts. */
 const MISSING_COUNTED_MAX = 10_000;
@@ -64,22 +64,18 @@ export async function backUp(
   context: Context,
   name: string,
 ): Promise<BackupResult | ResultWithExitCode<BackupResult>> {
-  const { replica, location } = await openCurrentRepository(context);
+  const repository = await openCurrentRepository(context);
+  const { replica, location } = repository;
   const file = resolve(context.cwd, name);
   if (pathInside(location.root, file) !== null) {
     throw new WnError('usage', 'the backup would be inside the workspace', {
       hint: 'nothing was written; name a file outside of it, best on another disk',
     });
   }
-  const missing = replica.wanted.list(MISSING_COUNTED_MAX).length;
-  const bytes = await writeStreamAtomically(file, writeBackup(replica));
-  const commits = replica.history.commitCount();
-  return partlyIfIncomplete(replica, {
-    file,
-    bytes,
-    commits,
-    missing,
-    ...(await withOldVersionsLeftOut(replica)),
+  return writeWholeHistory<BackupResult>(context, repository, async () => {
+    const missing = replica.wanted.list(MISSING_COUNTED_MAX).length;
+    const bytes = await writeStreamAtomically(file, writeBackup(replica));
+    return { file, bytes, commits: replica.history.commitCount(), missing };
   });
 }
 

@@ -24,7 +24,8 @@ import {
 import type { ResultWithExitCode } from '../workspace/outcome.js';
 import { lacksChunks } from '../../tree/write/upToDate.js';
 import { TWO_HISTORIES_TEXT } from '../remotes/advice.js';
-import { withOldVersionsLeftOut, type WithOldVersionsLeftOut } from '../results/oldVersions.js';
+import { writeWholeHistory } from './wholeHistory.js';
+import type { WithOldVersionsLeftOut } from '../results/oldVersions.js';
 
 export interface BundleFileResult extends WithOldVersionsLeftOut {
   readonly file: string;
@@ -40,7 +41,8 @@ export async function writeBundleFile(
   name: string,
   remote: string | null,
 ): Promise<BundleFileResult | ResultWithExitCode<BundleFileResult>> {
-  const { replica } = await openCurrentRepository(context);
+  const repository = await openCurrentRepository(context);
+  const { replica } = repository;
   const file = resolve(context.cwd, name);
   const memory = remote === null ? null : await loadRemoteState(replica.ports.storage, remote);
   if (remote !== null && memory === null) {
@@ -48,12 +50,13 @@ export async function writeBundleFile(
       hint: 'write a whole bundle, without --for',
     });
   }
-  const bytes = await writeStreamAtomically(
-    file,
-    writeBundle(new ReplicaStore(replica), memory?.have ?? []),
-  );
-  const leftOut = remote === null ? await withOldVersionsLeftOut(replica) : {};
-  return partlyIfIncomplete(replica, { file, bytes, ...leftOut });
+  const write = async (): Promise<BundleFileResult> => {
+    const parts = writeBundle(new ReplicaStore(replica), memory?.have ?? []);
+    return { file, bytes: await writeStreamAtomically(file, parts) };
+  };
+  return remote === null
+    ? writeWholeHistory(context, repository, write)
+    : partlyIfIncomplete(replica, await write());
 }
 
 /**

@@ -9,6 +9,7 @@ import { backOffMs, isWriteBlocked, sleep, type BackOff } from '../../core/retry
 import type { Connection } from '../../node/net/connection.js';
 import type { Remote } from '../../repo/config/configFiles.js';
 import type { AdvertisedLogHead } from '../../repo/history/transfer.js';
+import { oldVersionsNotHere } from '../../repo/upkeep/largeFiles.js';
 import { runSync } from '../../sync/driver.js';
 import { CheckpointStore, lastDeviceAtRemote } from '../../sync/checkpointStore.js';
 import { remoteStatePath } from '../../sync/remoteFiles.js';
@@ -21,8 +22,10 @@ import {
   type ClaimedFile,
 } from '../../tree/commit/claimedFiles.js';
 import { takeUnreportedOverrides, type OverriddenChangeResult } from '../results/overridden.js';
-import type { Context } from '../workspace/context.js';
+import { withInterruptSignal, type Context } from '../workspace/context.js';
 import { endpointOf, type Endpoint } from '../remotes/endpoint.js';
+import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
+import { loadSeedingState } from '../remotes/seedingState.js';
 import { explainDenial, isRefusedByRemote } from '../remotes/refusals.js';
 import {
   LEFT_IN_MAILBOX_TEXT,
@@ -236,6 +239,7 @@ export class RemoteFollower {
     const mail = await collectMailBeforeSession({ context, here, shared }, this.endpoint, 'follow');
     if (mail.added > 0) this.countChanges(mail.added, 0, 0);
     this.noteRefused(await live.read(() => refusedHere(here.replica, remote.name, mail.rejected)));
+    await this.seedIfNew();
     const connection = await this.dial();
     let session: FollowSession | null = null;
     let hasSettled = false;
@@ -281,6 +285,20 @@ export class RemoteFollower {
     if (isRefusedByRemote(error)) await saveRefusedByRemote(here.replica.ports, remote.name);
     const fault = error?.code === 'unreachable' ? await connection.fault() : null;
     return fault ?? explainDenial(here, remote, error);
+  }
+
+  /** A following session alone wouldn't fetch the old versions that a new remote lacks. */
+  private async seedIfNew(): Promise<void> {
+    const { live, remote } = this;
+    const { repository, shared } = live;
+    if ((await loadSeedingState(repository.replica, remote.name)) === null) return;
+    if ((await live.read(() => oldVersionsNotHere(repository.replica))).length === 0) return;
+    const context = withInterruptSignal(this.context, this.attempt.signal);
+    const { ends } = await exchangeWithRemotes(context, repository, [remote], 'push', { shared });
+    shared.announce();
+    if (ends[0]?.error) throw ends[0].error;
+    const problem = (await loadSeedingState(repository.replica, remote.name))?.problem;
+    if (problem !== undefined) await this.reportProblem(problem);
   }
 
   /** Gives up when the attempt ends. After that, the session closes the connection in good order. */

@@ -29,6 +29,7 @@ import {
   type RemoteOutcome,
 } from './exchangeContext.js';
 import { exchangeOne } from './exchangeOne.js';
+import { seedNewRemotes } from './seeding.js';
 import { confirmOfferedEntries } from './confirmEntries.js';
 import { storageRemotesOf } from './endpoint.js';
 import type { Repository } from '../workspace/repository.js';
@@ -117,7 +118,9 @@ export async function exchangeWithRemotes(
   await confirmOfferedEntries(state, remotes);
   const all = [...named.remotes, ...(nearby?.remotes ?? [])];
   const first = [...named.ends, ...(nearby?.ends ?? [])];
-  const forwarded = mode === 'sync' ? await forwardToOthers(state, all, first) : first;
+  const seeded =
+    mode === 'pull' ? first : mergeExchangeRounds(first, await seedNewRemotes(state, first));
+  const forwarded = mode === 'sync' ? await forwardToOthers(state, all, seeded) : seeded;
   const outcomes =
     lan === null ? forwarded : await nameLanOutcomes(state, lan, named.ends.length, forwarded);
   const ends = withFailover ? await markCovered(here, named.remotes, outcomes) : outcomes;

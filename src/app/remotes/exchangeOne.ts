@@ -24,6 +24,7 @@ import {
 import { leaveMailIfOffline, collectMailBeforeSession, NO_MAIL } from './mailbox.js';
 import { explainDenial, isRefusedByRemote } from './refusals.js';
 import { saveRelayPeerVector, saveRefusedByRemote, saveRemoteState } from './remotes.js';
+import { updateSeedingState } from './seedingState.js';
 
 export const EXCHANGE_RETRY_POLICY: RetryPolicy = {
   backOff: { firstMs: 500, maxMs: 30_000 },
@@ -134,6 +135,7 @@ export async function runSession(
   const have = report.peerHave ?? [];
   await Promise.all([
     report.ok && saveRemoteState(ports, remote.name, have),
+    report.ok && mode !== 'pull' && updateSeedingState(exchange.here.replica, remote.name, report),
     checksRights && isRefusedByRemote(report.error) && saveRefusedByRemote(ports, remote.name),
     report.ok && mailbox !== null && saveRelayPeerVector(ports.storage, mailbox.device, have),
   ]);

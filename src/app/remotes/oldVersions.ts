@@ -5,9 +5,14 @@
 import { WnError } from '../../core/errors.js';
 import type { BlobRef } from '../../repo/blobs/blobs.js';
 import { dropChunks } from '../../repo/upkeep/dropChunks.js';
-import { allBlobWrites, chunksOfOldVersionsOnly } from '../../repo/upkeep/largeFiles.js';
+import {
+  allBlobWrites,
+  chunksOfOldVersionsOnly,
+  oldVersionsNotHere,
+} from '../../repo/upkeep/largeFiles.js';
 import { missingChunkHashes } from '../../repo/blobs/wanted.js';
 import type { Remote } from '../../repo/config/configFiles.js';
+import type { Replica } from '../../repo/replica.js';
 import type { SyncReport } from '../../sync/driver.js';
 import type { Context } from '../workspace/context.js';
 import { interruptedError, rethrowIfBug } from '../workspace/failure.js';
@@ -15,6 +20,8 @@ import type { Repository } from '../workspace/repository.js';
 import { endpointOf } from './endpoint.js';
 import { ExchangeContext } from './exchangeContext.js';
 import { runSession } from './exchangeOne.js';
+import { updateFilesAfterReceive } from './overFolder.js';
+import { meansAllLanMembers } from './connect/address.js';
 import { missingContentNotes } from '../results/refusedCommits.js';
 
 export interface RemoteFailure {
@@ -34,16 +41,45 @@ export async function fetchBlobs(
   const { replica } = repository;
   if (replica.config.oldVersionsUpToMs === undefined) return [];
   const hashes = (): Iterable<string> => missingChunkHashes(replica.blobs, refs);
+  return fetchChunks(replica, hashes, (remote) => pull(context, repository, remote));
+}
+
+/** Like `fetchBlobs`, for every chunk of the history. A copy that can't be written counts as a failure. */
+export async function fetchAllChunks(
+  context: Context,
+  repository: Repository,
+): Promise<readonly RemoteFailure[]> {
+  const { replica } = repository;
+  const [refs, wanted] = [await oldVersionsNotHere(replica), replica.wanted.list(Infinity)];
+  function* hashes(): Iterable<string> {
+    yield* missingChunkHashes(replica.blobs, refs);
+    for (const hash of wanted) if (!replica.blobs.holds(hash)) yield hash;
+  }
+  const failed = await fetchChunks(replica, hashes, (remote) =>
+    pull(context, repository, remote, updateFilesAfterReceive).catch(rethrowIfBug),
+  );
+  if (context.interruption.signal.aborted) throw interruptedError();
+  return failed;
+}
+
+/** Calls `pullFrom` for one remote after the other, until `hashes` yields no more missing chunks. */
+export async function fetchChunks(
+  { config, wanted }: Replica,
+  hashes: () => Iterable<string>,
+  pullFrom: (remote: Remote) => Promise<SyncReport | WnError | null>,
+): Promise<readonly RemoteFailure[]> {
   const failed: RemoteFailure[] = [];
-  for (const remote of replica.config.remotes) {
+  for (const remote of config.remotes.filter(({ url }) => !meansAllLanMembers(url))) {
     const [missing] = hashes();
     if (missing === undefined) break;
-    const pulled = await replica.wanted.requesting({ hashes }, () =>
-      pull(context, repository, remote),
-    );
+    const pulled = await wanted.requesting({ hashes }, () => pullFrom(remote));
     if (pulled instanceof WnError) failed.push({ name: remote.name, message: pulled.message });
   }
   return failed;
+}
+
+export function failuresText(failed: readonly RemoteFailure[]): string {
+  return failed.map(({ name, message }) => `${name}: ${message}`).join('; ');
 }
 
 /** Like `fetchBlobs`, but throws `unreachable` if a blob is missing and a remote didn't answer. */
@@ -54,7 +90,7 @@ export async function fetchBlobsOrThrow(
 ): Promise<void> {
   const failed = await fetchBlobs(context, repository, refs);
   if (failed.length === 0 || refs.every((ref) => repository.replica.view.holdsBlob(ref))) return;
-  const why = failed.map(({ name, message }) => `${name}: ${message}`).join('; ');
+  const why = failuresText(failed);
   throw new WnError('unreachable', `an old version of a large file isn’t here, and ${why}`, {
     hint: 'nothing was changed; run the command again when a remote is in reach',
   });
@@ -89,6 +125,7 @@ async function pull(
   context: Context,
   repository: Repository,
   remote: Remote,
+  updateFiles = ({ work }: Repository): Promise<unknown> => work.updateFiles(),
 ): Promise<SyncReport | WnError> {
   await repository.flush();
   const exchange = new ExchangeContext(context, repository, { searchesAll: true });
@@ -96,7 +133,7 @@ async function pull(
     runSession(exchange, endpointOf(remote, repository.location.root), 'pull');
   const report = await run().catch(rethrowIfBug);
   if (context.interruption.signal.aborted) throw interruptedError();
-  await repository.work.updateFiles();
+  await updateFiles(repository);
   return report instanceof WnError ? report : (report.error ?? report);
 }
 

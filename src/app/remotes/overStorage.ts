@@ -57,7 +57,7 @@ export async function exchangeOverStorage(
     });
   }
   try {
-    const memory = await loadStorageState(disk, remote.name);
+    let memory = await loadStorageState(disk, remote.name);
     const outcome = await shared.read(() =>
       syncWithStorage(
         {
@@ -72,7 +72,10 @@ export async function exchangeOverStorage(
           hasEnded: (span) => hasLogEnded(replica, span),
           signer: async () => signerFromSeed(await seed()),
           own: cacheFile(disk, remoteStatePath(remote.name, 'segments')),
-          keep: (now) => saveStorageState(disk, remote.name, now),
+          keep: (now) => {
+            memory = now;
+            return saveStorageState(disk, remote.name, now);
+          },
           signal: context.interruption.signal,
           slots: {
             isThisStorage: (url) =>
@@ -107,6 +110,7 @@ export async function exchangeOverStorage(
       ...{ blobsSent: 0, blobsReceived: chunks.size, blobsAbsent: 0, forksProven: forks },
       ...{ wentBack: false, peerHave: have, ok: error === null, forks: [], rejectedByPeer: [] },
       keepsAllVersions: true,
+      ...(memory.absent.length > 0 && { peerLacksChunks: true }),
       ...{ bytes: traffic.bytes, frames: traffic.requests, ms: clock.monotonicMs() - startedMs },
     };
   } finally {

@@ -22,6 +22,7 @@ import {
 import { countCommitsBeyond, includes } from '../../repo/history/frontier.js';
 import { hlcFromMs, showTime } from '../../core/model/hlc.js';
 import type { ReplicaStatePorts } from '../../repo/replicaState.js';
+import { saveSeedingState } from './seedingState.js';
 
 export interface RemoteStatus {
   readonly name: string;
@@ -211,6 +212,7 @@ export async function putRemote(replica: Replica, remote: Remote): Promise<void>
   const before = replica.config.remotes.find(({ name }) => name === remote.name);
   if (before !== undefined && before.url !== remote.url)
     await deleteRemoteState(replica, remote.name);
+  await saveSeedingState(replica, remote.name, {});
   await changeRemotes(replica, (remotes) => [
     ...remotes.filter((other) => other.name !== remote.name),
     remote,

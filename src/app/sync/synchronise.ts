@@ -38,6 +38,7 @@ import { autoCommitSavedFiles } from '../live/saves.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import { escapeTerminal } from '../../core/text/escapeTerminal.js';
 import type { FollowReport } from '../live/follower.js';
+import { takeSeedingProblem } from '../remotes/seedingState.js';
 import { throughUpLinks } from '../remotes/linked.js';
 import type { LanOptions } from '../remotes/lan.js';
 import { ResultWithExitCode } from '../workspace/outcome.js';
@@ -188,7 +189,10 @@ async function exchangeAndReport(
     ...(allNotes.length > 0 && { note: allNotes.join('; ') }),
   };
   const failed = failuresAmong(repository, results);
-  const refusal = refusedCommitsText(rest.refusedCommits);
+  const sentTo = mode === 'pull' ? [] : ends.map(({ name }) => name);
+  const refusal =
+    refusedCommitsText(rest.refusedCommits) ??
+    (await takeSeedingProblem(repository.replica, sentTo));
   const partly =
     refusal ??
     skippedPathsMessage(refused, rest.unwritten) ??

@@ -1,9 +1,5 @@
 /** Says that a backup, bundle or export lacks old versions of large files. */
-import {
-  FETCH_OLD_VERSIONS,
-  oldVersionsText,
-  type WithOldVersionsLeftOut,
-} from '../../app/results/oldVersions.js';
+import { oldVersionsText, type WithOldVersionsLeftOut } from '../../app/results/oldVersions.js';
 import type { TextOutput } from '../output.js';
 
 export function renderOldVersionsLeftOut(
@@ -11,5 +7,5 @@ export function renderOldVersionsLeftOut(
   out: TextOutput,
 ): void {
   if (oldVersionsLeftOut === undefined) return;
-  out.line`${out.style.yellow('!')} it lacks ${oldVersionsText(oldVersionsLeftOut)}, as this copy does: run ${FETCH_OLD_VERSIONS} with a remote that has everything, then repeat the command`;
+  out.line`${out.style.yellow('!')} it lacks ${oldVersionsText(oldVersionsLeftOut)}, as this copy does`;
 }

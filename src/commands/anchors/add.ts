@@ -1,5 +1,12 @@
 /** Lets a storage decide claims and strong commits, or makes an anchor a voter on them. */
-import { Args, Flags, WnCommand, type TextOutput } from '../../cli/command.js';
+import { partlyIfUnseeded } from '../../app/remotes/seedingState.js';
+import {
+  Args,
+  Flags,
+  WnCommand,
+  type ResultWithExitCode,
+  type TextOutput,
+} from '../../cli/command.js';
 import { timeoutFlag } from '../../cli/options/groupFlags.js';
 import { addAnchor, type AddAnchorResult } from '../../app/anchors/addAndRemove.js';
 import { ConsensusClient } from '../../app/group/client.js';
@@ -42,10 +49,15 @@ export default class AnchorsAdd extends WnCommand<typeof AnchorsAdd, AddAnchorRe
   static override readonly reports = true;
   static override readonly result = '{device, address, remote, voters, founderLeft, storage?}';
 
-  protected async execute(): Promise<AddAnchorResult> {
+  protected async execute(): Promise<AddAnchorResult | ResultWithExitCode<AddAnchorResult>> {
     const group = new ConsensusClient(this.context, await this.repository());
     const { timeout, 'keep-founder': keepFounder } = this.flags;
-    return addAnchor(this.context, group, { url: this.args.url, keepFounder, timeoutMs: timeout });
+    const result = await addAnchor(this.context, group, {
+      url: this.args.url,
+      keepFounder,
+      timeoutMs: timeout,
+    });
+    return partlyIfUnseeded(group.repository.replica, result.remote, result);
   }
 
   protected render(

@@ -2,7 +2,7 @@
 import { checkIsFolder } from '../../app/copies/folderArgument.js';
 import { exportGit, type GitExportResult } from '../../app/copies/exportGit.js';
 import { countWithNoun } from '../../app/results/counted.js';
-import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
+import { Args, EXIT, ResultWithExitCode, WnCommand, type TextOutput } from '../../cli/command.js';
 import { renderOldVersionsLeftOut } from '../../cli/render/oldVersions.js';
 
 export default class ExportGit extends WnCommand<typeof ExportGit, GitExportResult> {
@@ -20,11 +20,17 @@ export default class ExportGit extends WnCommand<typeof ExportGit, GitExportResu
   static override readonly reports = true;
   static override readonly result = '{folder, commits, oldVersionsLeftOut?}';
 
-  protected async execute(): Promise<GitExportResult> {
+  protected async execute(): Promise<GitExportResult | ResultWithExitCode<GitExportResult>> {
     checkIsFolder(this.args.folder);
     const repository = await this.repository();
     await repository.flush();
-    return exportGit(this.context, repository, this.args.folder);
+    const result = await exportGit(this.context, repository, this.args.folder);
+    if (result.oldVersionsLeftOut === undefined) return result;
+    return new ResultWithExitCode(
+      result,
+      EXIT.partly,
+      'no remote has the old versions that the export lacks; add one that does, then export again',
+    );
   }
 
   protected render(result: GitExportResult, out: TextOutput): void {

@@ -103,6 +103,8 @@ export interface SyncOutcome {
   readonly rejectedByPeer: readonly RejectedRun[];
   /** Set if the peer is a storage, or an anchor that was asked for chunks. */
   readonly keepsAllVersions?: true;
+  /** Set if the peer wants chunks that this side doesn't hold either. */
+  readonly peerLacksChunks?: true;
   readonly blobsSent: number;
   readonly blobsReceived: number;
   /** Chunks that the peer doesn't hold either. */

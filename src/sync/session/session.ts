@@ -456,6 +456,7 @@ export class SyncSession {
       rejected: incoming?.rejected ?? [],
       rejectedByPeer: this.rejectedByPeer,
       ...(this.peerKeepsAll && { keepsAllVersions: true }),
+      ...(this.out.absent > 0 && { peerLacksChunks: true }),
       blobsSent: this.out.blobs,
       blobsReceived: incoming?.blobs ?? 0,
       blobsAbsent: incoming?.blobsAbsent ?? 0,

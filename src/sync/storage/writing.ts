@@ -94,6 +94,12 @@ async function* chunksToStore(
   store: StorageSyncReplica,
   isStored: (hash: string) => boolean,
 ): AsyncIterable<string> {
+  // A full list names only some of the chunks that are absent. The others go first, so that the list
+  // is still full after an interruption.
+  if (absent.length >= STORED_ABSENT_CHUNKS_MAX && absent.some((hash) => store.holdsBlob(hash))) {
+    const listed = new Set(absent);
+    for await (const hash of store.blobsNamedSince([])) if (!listed.has(hash)) yield hash;
+  }
   for (const hash of absent) {
     if (!isStored(hash) && store.holdsBlob(hash)) yield* withListedChunks(store, hash);
   }

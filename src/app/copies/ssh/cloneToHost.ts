@@ -15,6 +15,7 @@ import { checkServeCommand } from '../../remotes/connect/dialSsh.js';
 import { endpointOf } from '../../remotes/endpoint.js';
 import { exchangeWithRemotes, type ExchangeResult } from '../../remotes/exchangeAll.js';
 import { deleteRemoteState, putRemote } from '../../remotes/remotes.js';
+import { partlyIfUnseeded } from '../../remotes/seedingState.js';
 import { countWithNoun } from '../../results/counted.js';
 import { partlyIfRefused } from '../../results/refusedCommits.js';
 import { rightsForOwnDevice, type DelegationOptions } from '../../rights/delegation.js';
@@ -181,7 +182,7 @@ async function fillCopy(
       ? [`that copy lacks ${countWithNoun(uncommitted, 'uncommitted change')}`]
       : []),
   ];
-  return partlyIfRefused({
+  const result = {
     workspace: showId(replica.ws),
     name: replica.config.name,
     commits: replica.history.commitCount(),
@@ -190,7 +191,8 @@ async function fillCopy(
     ...files,
     ...(refusedCommits && { refusedCommits }),
     ...(notes.length > 0 && { note: notes.join('; ') }),
-  });
+  };
+  return refusedCommits ? partlyIfRefused(result) : partlyIfUnseeded(replica, remote.name, result);
 }
 
 function withResumeHint(error: WnError): WnError {

@@ -1,0 +1,56 @@
+/**
+ * Gives new remotes the old versions that this copy has left out. It runs after their exchange, which
+ * shows whether they lack any: adding a remote that has everything must not fill this disk.
+ */
+import { missingChunkHashes } from '../../repo/blobs/wanted.js';
+import type { Remote } from '../../repo/config/configFiles.js';
+import { oldVersionsNotHere } from '../../repo/upkeep/largeFiles.js';
+import { FETCH_OLD_VERSIONS, oldVersionsText } from '../results/oldVersions.js';
+import { ExchangeContext, type RemoteOutcome } from './exchangeContext.js';
+import { exchangeOne } from './exchangeOne.js';
+import { failuresText, fetchChunks } from './oldVersions.js';
+import { loadSeedingState, saveSeedingState } from './seedingState.js';
+
+/** Returns the outcomes of the pushes that it has made. `ends` are those of the exchange before. */
+export async function seedNewRemotes(
+  exchange: ExchangeContext,
+  ends: readonly RemoteOutcome[],
+): Promise<readonly RemoteOutcome[]> {
+  const { replica } = exchange.here;
+  const pushes: RemoteOutcome[] = [];
+  for (const { name, error, mailbox } of ends) {
+    const remote = replica.config.remotes.find((each) => each.name === name);
+    if (remote === undefined || error !== null || mailbox) continue;
+    const state = await loadSeedingState(replica, name);
+    if (state !== null && state.isFinal !== true) pushes.push(await seed(exchange, remote));
+  }
+  return pushes;
+}
+
+async function seed(exchange: ExchangeContext, remote: Remote): Promise<RemoteOutcome> {
+  const { context, here, shared, settings } = exchange;
+  const { replica } = here;
+  const { name } = remote;
+  const refs = await shared.read(() => oldVersionsNotHere(replica));
+  const searching = new ExchangeContext(context, here, {
+    ...settings,
+    shared,
+    opened: null,
+    searchesAll: true,
+  });
+  const failed = await fetchChunks(
+    replica,
+    () => missingChunkHashes(replica.blobs, refs),
+    async (source) => (await exchangeOne(searching, source, 'pull')).error,
+  );
+  const pushed = await exchangeOne(exchange, remote, 'push');
+  if (pushed.error !== null || (await loadSeedingState(replica, name)) === null) return pushed;
+  const { length } = await shared.read(() => oldVersionsNotHere(replica));
+  const isFinal = failed.length === 0;
+  const next = isFinal
+    ? `, which no other remote has; add one that does, then run ${FETCH_OLD_VERSIONS} and wn sync`
+    : ` (${failuresText(failed)}); run wn sync again when that remote is in reach`;
+  const problem = `${name} lacks ${oldVersionsText(length)}${next}`;
+  await saveSeedingState(replica, name, length === 0 ? null : { problem, isFinal });
+  return pushed;
+}
