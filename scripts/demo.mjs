@@ -132,7 +132,9 @@ async function mergeEdits(desk, lap) {
 async function raceStrongCommits(devices) {
   heading('Two strong commits race, and one wins');
   for (const device of devices) device.edit('release.md', 'owner: nobody', `owner: ${device.name}`);
-  const exits = await Promise.all(devices.map((each) => each.attempt('commit --strong -m mine')));
+  const exits = await Promise.all(
+    devices.map((each) => each.attempt('commit --strong -m mine --timeout 20s')),
+  );
   const [winner, loser] = [0, EXIT_LOST_RACE].map((exit) => devices[exits.indexOf(exit)]);
   expect(winner && loser, `one device won, and the other ended with ${EXIT_LOST_RACE}`);
   return winner;
