@@ -25,7 +25,12 @@ import {
 import { beginReconcilingFiles } from '../../tree/commit/adoptFiles.js';
 import { discoverWorkspace } from '../../sync/askWorkspace.js';
 import { saveStorageState } from '../../sync/storage/memory.js';
-import { defaultFolderName, isWnUrl, normaliseAddress } from '../remotes/connect/address.js';
+import {
+  defaultFolderName,
+  isWnUrl,
+  normaliseAddress,
+  parseAddressOfKind,
+} from '../remotes/connect/address.js';
 import { checkEmpty, isNonEmptyFolder, prepareLocation } from './create.js';
 import type { Context } from '../workspace/context.js';
 import { checkServeCommand } from '../remotes/connect/dialSsh.js';
@@ -97,8 +102,11 @@ export async function joinWorkspace(
   const root = targetFolder(context, dir, folder);
   const sources: CopySource[] = [];
   try {
-    for (const remote of withLearnedRemotes([origin], urls))
-      sources.push(await sourceOfTicket(context, remote, ticket));
+    for (const remote of withLearnedRemotes([origin], urls)) {
+      const isSsh = parseAddressOfKind('ssh', remote.url, context.cwd) !== null;
+      const served = { ...remote, ...(isSsh && checkServeCommand(serveCommand, remote.url)) };
+      sources.push(await sourceOfTicket(context, served, ticket));
+    }
     const hasStorage = sources.some(({ memory }) => memory !== undefined);
     const key = await deviceKey(context, null);
     const device = toHex(key.publicKey);
