@@ -2,6 +2,7 @@
 import { EXIT } from '../../core/errors.js';
 import { showHlc } from '../../core/model/hlc.js';
 import { showId } from '../../core/model/ids.js';
+import type { BoundFile } from '../../tree/commit/boundFiles.js';
 import type { ClaimedFile } from '../../tree/commit/claimedFiles.js';
 import type { CommitOutcome, StrongCommitInfo } from '../../tree/commit/workCopy.js';
 import { countWithNoun } from './counted.js';
@@ -45,6 +46,7 @@ export interface CommitCommandResult {
   readonly term?: number;
   readonly outcome?: 'accepted';
   readonly receipt?: string;
+  readonly bound?: readonly BoundFile[];
   /** The values that the group gave to fields changed with `++`, `--`, `+=` or `-=`. */
   readonly values?: Readonly<Record<string, unknown>>;
 }
@@ -114,6 +116,7 @@ function strongPartResult({
   index,
   term,
   receipt,
+  bound,
   values = new Map(),
 }: StrongCommitInfo): Partial<CommitCommandResult> {
   const shown = [...values].map(([name, value]) => [name, fieldValueForJson(value)] as const);
@@ -122,6 +125,7 @@ function strongPartResult({
     term,
     outcome: 'accepted',
     ...(receipt !== null && { receipt }),
+    ...(bound.length > 0 && { bound }),
     ...(shown.length > 0 && { values: Object.fromEntries(shown) }),
   };
 }

@@ -16,6 +16,7 @@ import { asValue, type Value } from '../../crdt/value.js';
 import type { OpSink } from '../../repo/draft.js';
 import { isOwned } from '../../repo/fold/strong.js';
 import type { Replica } from '../../repo/replica.js';
+import { filesBoundBy } from '../../tree/commit/boundFiles.js';
 import { claimedByOthers } from '../../tree/commit/claimedFiles.js';
 import type { ChangeCommitter } from '../../tree/commit/edit.js';
 import { StrongDraft } from '../../tree/commit/strongDraft.js';
@@ -229,6 +230,7 @@ export async function acceptedRequestReport(
     request: requestId(bytes),
     hlc: hlc ?? 0n,
     claimed: claimedByOthers(group.repository.replica, nodes),
+    bound: filesBoundBy(group.repository.own, index, nodes),
     // The group has already accepted the commit, so a receipt that is too long must not fail the
     // command.
     receipt: orNull(() => encodeReceipt(receipt)),
@@ -261,24 +263,26 @@ function contentPaths({ view }: Replica, node: NodeId): readonly FieldPath[] {
 }
 
 /**
- * Gives a field back to ordinary commits. `body` stands for the whole content. Throws `conflict`.
+ * Gives fields back to ordinary commits. `body` stands for the whole content. Throws `conflict`.
  */
-export async function releaseField(
+export async function releaseFields(
   group: ConsensusClient,
   path: string,
-  field: string,
+  fields: readonly string[],
   timeoutMs: number,
 ): Promise<CommitOutcome> {
   const { replica } = group.repository;
   const node = nodeAt(replica, path);
-  const paths = field === 'body' ? contentPaths(replica, node) : [field.split('.')];
+  const paths = [...new Set(fields)].flatMap((field) =>
+    field === 'body' ? contentPaths(replica, node) : [field.split('.')],
+  );
   const actions = paths.map((each) => ({ action: 'release', node, path: each }) as const);
   // The release passes on the mark of the write that it ends, so this copy must have that write.
   const { strong: owned } = replica.view.record(node);
   if (!paths.every((each) => isOwned(owned, each))) await group.refresh(timeoutMs);
   const guarded = guardWrites(replica, new StrongDraft(replica, newNonce(replica)), actions);
   const stored = { purpose: 'commit', message: null } as const;
-  const proposal = { ...guarded, about: () => `${path}, ${field}`, stored };
+  const proposal = { ...guarded, about: () => [path, ...fields].join(', '), stored };
   const { strong } = await commitStrong(group, proposal, timeoutMs);
   return { commit: null, ops: actions.length, refused: [], materialised: null, strong };
 }

@@ -12,6 +12,7 @@ import type {
 } from '../../app/results/committed.js';
 import { deviceNameOrShortKey } from '../../app/results/authorship.js';
 import type { OverriddenChangeResult } from '../../app/results/overridden.js';
+import { releaseHint } from '../../tree/fields/owned.js';
 
 export function renderCommitted(result: CommitCommandResult, out: TextOutput): void {
   const { style } = out;
@@ -19,6 +20,7 @@ export function renderCommitted(result: CommitCommandResult, out: TextOutput): v
   else
     out.line`${style.yellow(result.commit.slice(0, 10))} ${countWithNoun(result.ops, 'operation')}`;
   if (result.index !== undefined) out.line`strong entry ${result.index}, term ${result.term}`;
+  renderBoundFiles(result, out);
   for (const [name, value] of Object.entries(result.values ?? {})) {
     out.line`${name}: ${JSON.stringify(value)}`;
   }
@@ -35,6 +37,15 @@ export function renderCommitted(result: CommitCommandResult, out: TextOutput): v
   }
   renderOverriddenChanges(result.overridden, out);
   renderClaimedFiles(result.claimed, out);
+}
+
+function renderBoundFiles({ bound = [] }: CommitCommandResult, out: TextOutput): void {
+  for (const { path, fields } of bound.slice(0, SHOWN_MAX)) {
+    const what = fields.map((name) => (name === 'body' ? 'its content' : name)).join(', ');
+    out.line`${path}: from now on, only strong commits can change ${what}; ${releaseHint(path, fields)}`;
+  }
+  const more = bound.length - SHOWN_MAX;
+  if (more > 0) out.line`… and the same for ${countWithNoun(more, 'more file')}`;
 }
 
 export function renderClaimedFiles(all: readonly ClaimedFile[] | undefined, out: TextOutput): void {

@@ -1,7 +1,7 @@
 /** Releases a field that only strong commits may change, so that ordinary commits can again. */
 import { Args, type ResultWithExitCode } from '../../cli/command.js';
 import { commitCommandResult, type CommitCommandResult } from '../../app/results/committed.js';
-import { releaseField } from '../../app/strong/strongCommit.js';
+import { releaseFields } from '../../app/strong/strongCommit.js';
 import { CommitCommand } from '../../cli/options/commitCommand.js';
 import { timeoutFlag } from '../../cli/options/groupFlags.js';
 import { ConsensusClient } from '../../app/group/client.js';
@@ -15,10 +15,17 @@ export default class StrongRelease extends CommitCommand<typeof StrongRelease> {
     'author has received the release.';
   static override readonly args = {
     path: Args.string({ required: true, description: 'The file.' }),
-    field: Args.string({ required: true, description: 'The field; body means the file’s text.' }),
+    field: Args.string({
+      required: true,
+      multiple: true,
+      description: 'A field; body means the file’s text.',
+    }),
   };
   static override readonly flags = { timeout: timeoutFlag };
-  static override readonly examples = ['wn strong release tasks/7.md status'];
+  static override readonly examples = [
+    'wn strong release tasks/7.md status',
+    'wn strong release plan.md body',
+  ];
   static override readonly result = '{commit, hlc, ops, level, index, term, outcome, receipt}';
 
   protected async execute(): Promise<
@@ -28,7 +35,7 @@ export default class StrongRelease extends CommitCommand<typeof StrongRelease> {
     const { path, field } = this.args;
     const group = new ConsensusClient(this.context, repository);
     return commitCommandResult(
-      await releaseField(group, repository.path(path), field, this.flags.timeout),
+      await releaseFields(group, repository.path(path), field, this.flags.timeout),
     );
   }
 }

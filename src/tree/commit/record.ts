@@ -37,7 +37,7 @@ import { fullyTrackedFolderEntries } from '../scan/listedFolders.js';
 import { mergeMovedFile } from '../write/mergeEdits.js';
 import type { DetectedMoves } from '../scan/moves.js';
 import { baseName, parentPath, type SkippedPath } from '../paths/names.js';
-import { firstStrongOnlyField, whyDeleteIgnored, whyWriteIgnored } from '../fields/owned.js';
+import { COMMIT_STRONGLY, whyDeleteIgnored, whyEditNeedsStrong } from '../fields/owned.js';
 import { supportsFields } from '../text/renderFields.js';
 import {
   currentBase,
@@ -125,8 +125,6 @@ function begin(input: ScanToDraftInput, replaced: ReplacedVersionsByNode, found:
     onDisk: new Set<NodeId>(),
   };
 }
-
-const STRONGLY = 'commit that with: wn commit --strong';
 
 /** Adds the operations of a scan to a draft, and stores new blobs. */
 export async function addScanToDraft(
@@ -309,7 +307,7 @@ function recordDelete(recording: RecordState, entry: TreeEntry, stays: boolean):
   const isMeant = shown && hadSeenCurrentVersion(recording, entry);
   const why = draft.whole || !isMeant ? null : whyDeleteIgnored(strong);
   if (why !== null) {
-    refused.push({ path: entry.path, why: `${why}; ${STRONGLY}` });
+    refused.push({ path: entry.path, why: `${why}; ${COMMIT_STRONGLY}` });
     return;
   }
   removed.add(entry.path);
@@ -417,8 +415,7 @@ function writeText(
   const edited = read.docText !== docText;
   const paths = changes.flatMap((op) => (op.op === 'field' ? [op.path] : []));
   const written = edited || wasWhole ? [BODY_FIELD_PATH, ...paths] : paths;
-  if (refusesOwned(recording, node, item.path, written)) return;
-  if (from !== null && refusesDeclared(recording, item.path, paths)) return;
+  if (refusesOwned(recording, node, item.path, written, from === null)) return;
   const { eol, bom } = content.form;
   if (eol !== base.form.eol) setAttribute(recording, node, ATTRIBUTE.eol, eol);
   if (bom !== base.form.bom) setAttribute(recording, node, ATTRIBUTE.bom, bom);
@@ -503,31 +500,17 @@ function refusesFormerText(
 
 /** Leaves out a file if only a strong commit may record its edits, and reports it. */
 function refusesOwned(
-  { replica, draft, refused }: RecordState,
+  { replica, draft, refused, schema }: RecordState,
   node: NodeId,
   path: string,
   written: readonly FieldPath[],
+  isNew = false,
 ): boolean {
   if (draft.whole) return false;
-  const why = whyWriteIgnored(replica.view.record(node).strong, written);
-  if (why !== null) refused.push({ path, why: `${why}; ${STRONGLY}` });
+  const { strong } = replica.view.record(node);
+  const why = whyEditNeedsStrong(strong, path, written, isNew ? null : schema);
+  if (why !== null) refused.push({ path, why });
   return why !== null;
-}
-
-/**
- * Leaves out and reports a file whose edits write a field that `wn.yaml` reserves for strong
- * commits. A new file may set such fields.
- */
-function refusesDeclared(
-  { draft, schema, refused }: RecordState,
-  path: string,
-  written: readonly FieldPath[],
-): boolean {
-  const names = written.map(([name]) => name);
-  const name = draft.whole ? null : firstStrongOnlyField(schema, path, names);
-  if (name === null) return false;
-  refused.push({ path, why: `wn.yaml wants ${name} strong; ${STRONGLY}` });
-  return true;
 }
 
 /**

@@ -15,6 +15,7 @@ import type { Draft, OpSink } from '../../repo/draft.js';
 import { AUTOSAVE_MESSAGE } from '../../repo/history/autosave.js';
 import { finishPurges } from '../../repo/upkeep/erasePurged.js';
 import type { Replica } from '../../repo/replica.js';
+import type { BoundFile } from './boundFiles.js';
 import { claimedInDraft, type ClaimedFile } from './claimedFiles.js';
 import { restampFutureCommits } from './clockAhead.js';
 import { keepEditedFiles } from './keepEdited.js';
@@ -97,6 +98,7 @@ export interface StrongCommitInfo {
   readonly values?: ReadonlyMap<string, Value>;
   /** The written files that other devices have claimed. */
   readonly claimed: readonly ClaimedFile[];
+  readonly bound: readonly BoundFile[];
 }
 
 export interface CommitOutcome {
@@ -260,7 +262,7 @@ export class WorkCopy {
   }
 
   /** A broken `wn.yaml` counts as an empty schema, so that it doesn't block commits and syncs. */
-  private schemaOrNone(): Schema {
+  schemaOrNone(): Schema {
     const schema = orNull(() => this.schema()) ?? parseSchema('');
     return schema.withWholeFiles(unmergedByGitTest(this.dir));
   }

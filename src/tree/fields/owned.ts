@@ -10,6 +10,7 @@ import type { OpSink } from '../../repo/draft.js';
 import type { Replica } from '../../repo/replica.js';
 import { lastKnownPath } from '../paths/lastPath.js';
 import type { Schema } from './schema.js';
+import { pathAsShellArgument, shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 
 /** Why writes to these paths would have no effect; null if they would have one. */
 export function whyWriteIgnored(
@@ -20,6 +21,37 @@ export function whyWriteIgnored(
   if (owned === undefined) return null;
   const what = typeof owned[0] === 'string' ? owned.join('.') : 'its content';
   return `only strong commits can change ${what}`;
+}
+
+export const COMMIT_STRONGLY = 'commit that with: wn commit --strong';
+
+/** Why an ordinary commit leaves out a file with these edits, and what to do; null if it doesn't. */
+export function whyEditNeedsStrong(
+  strong: StrongNode | null,
+  path: string,
+  written: readonly FieldPath[],
+  /** Null for a new file, which may set the fields that `wn.yaml` reserves. */
+  schema: Schema | null,
+): string | null {
+  const names = written.map(([name]) => name);
+  const declared = schema && firstStrongOnlyField(schema, path, names);
+  const why = whyWriteIgnored(strong, written);
+  if (declared !== null) return `${why ?? `wn.yaml wants ${declared} strong`}; ${COMMIT_STRONGLY}`;
+  if (why === null) return null;
+  const owned = written.filter((field) => isOwned(strong, field));
+  return `${why}; ${COMMIT_STRONGLY}; ${releaseHint(path, releaseNamesOf(owned))}`;
+}
+
+/** The names that `wn strong release` takes. All of a file's attributes go by the name `body`. */
+export function releaseNamesOf(fields: readonly FieldPath[]): readonly string[] {
+  return [
+    ...new Set(fields.map((path) => (typeof path[0] === 'string' ? path.join('.') : 'body'))),
+  ];
+}
+
+export function releaseHint(path: string, names: readonly string[]): string {
+  const words = [pathAsShellArgument(path), ...names.map((name) => shellQuoteIfNeeded(name))];
+  return `to allow ordinary commits again: wn strong release ${words.join(' ')}`;
 }
 
 /** The first of these fields that `wn.yaml` reserves for strong commits; null if there is none. */

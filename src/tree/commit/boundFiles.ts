@@ -1,0 +1,121 @@
+/** Finds the files that only strong commits can change, so that users know before a commit fails. */
+import { orNull } from '../../core/errors.js';
+import type { NodeId } from '../../core/model/ids.js';
+import { BODY_FIELD_PATH, type FieldPath } from '../../core/model/op.js';
+import type { WorkDir } from '../../core/ports.js';
+import { decodeText } from '../../core/text/textForm.js';
+import type { Replica } from '../../repo/replica.js';
+import { fieldOps } from '../fields/fieldOps.js';
+import {
+  COMMIT_STRONGLY,
+  firstStrongOnlyField,
+  releaseNamesOf,
+  whyDeleteIgnored,
+  whyEditNeedsStrong,
+} from '../fields/owned.js';
+import type { Schema } from '../fields/schema.js';
+import type { SkippedPath } from '../paths/names.js';
+import type { UncommittedChange } from '../scan/uncommitted.js';
+import type { TreeEntry } from '../snapshot/entry.js';
+import type { TreeState } from '../snapshot/state.js';
+import { recordedOrCurrentBase } from '../text/editedBase.js';
+import { readForDecoding } from '../text/fileBytes.js';
+import { parseSavedFile } from '../text/parseFile.js';
+import {
+  fileHash,
+  renderDocumentAtPath,
+  textAt,
+  withCurrentFieldTypes,
+} from '../text/renderFile.js';
+
+/** What a strong commit has bound: from then on, only strong commits can change these fields. */
+export interface BoundFile {
+  readonly path: string;
+  /** `body` stands for the content. */
+  readonly fields: readonly string[];
+}
+
+interface Files {
+  readonly replica: Replica;
+  readonly dir: WorkDir;
+  schemaOrNone(): Schema;
+}
+
+/** What the entry `index` has bound. Leaves out fields that `wn.yaml` reserves anyway. */
+export function filesBoundBy(
+  work: Files,
+  index: number,
+  nodes: readonly NodeId[],
+): readonly BoundFile[] {
+  const { view } = work.replica;
+  return [...new Set(nodes)].flatMap((node) => {
+    const taken = [...(view.record(node).strong?.fields.values() ?? [])]
+      .filter(({ taken, released }) => taken.index === index && released === null)
+      .map(({ path }) => path)
+      .filter(([name]) => typeof name === 'string' || name === BODY_FIELD_PATH[0]);
+    const path = taken.length === 0 ? null : view.pathOf(node);
+    if (path === null) return [];
+    const schema = work.schemaOrNone();
+    const bound = taken.filter(([name]) => firstStrongOnlyField(schema, path, [name]) === null);
+    return bound.length === 0 ? [] : [{ path, fields: releaseNamesOf(bound) }];
+  });
+}
+
+/** The changes that an ordinary commit would leave out. Reads only files with strong fields. */
+export function changesNeedingStrong(
+  work: Files,
+  { entries }: TreeState,
+  changes: readonly UncommittedChange[],
+): readonly SkippedPath[] {
+  const { replica } = work;
+  const schema = work.schemaOrNone();
+  const reserving = schema.types.filter(({ fields }) =>
+    [...fields.values()].some(({ strong }) => strong),
+  );
+  if (replica.strong.index === 0 && reserving.length === 0) return [];
+  const whyOf = (change: UncommittedChange): string | null => {
+    const { path, from = path, change: kind } = change;
+    const entry = kind === 'added' ? undefined : entries.get(from);
+    if (entry === undefined) return null;
+    const { strong } = replica.view.record(entry.node);
+    // A commit takes such a file as new.
+    if (strong?.deleted === true) return null;
+    if (kind === 'deleted') {
+      const why = whyDeleteIgnored(strong);
+      return why && `${why}; ${COMMIT_STRONGLY}`;
+    }
+    if (strong === null && !reserving.some((type) => type === schema.typeOf(path))) return null;
+    // The file may have become unreadable since the scan.
+    const written = orNull(() => editedFields(work, schema, entry, change)) ?? [];
+    return whyEditNeedsStrong(strong, path, written, schema);
+  };
+  return changes.flatMap((change) => {
+    const why = whyOf(change);
+    return why === null ? [] : [{ path: change.path, why }];
+  });
+}
+
+function editedFields(
+  { replica, dir }: Files,
+  schema: Schema,
+  { node, type, hash, base: packed }: TreeEntry,
+  { path, change }: UncommittedChange,
+): readonly FieldPath[] {
+  const bytes = type === 'file' ? readForDecoding(dir, path) : null;
+  if (bytes !== null && fileHash(bytes) === hash) return [];
+  const saved = bytes && decodeText(bytes);
+  if (packed === null || saved?.ok !== true) return change === 'moved' ? [] : [BODY_FIELD_PATH];
+  const { heads, fields } = recordedOrCurrentBase(replica, node, packed);
+  const text = textAt(replica, node, heads);
+  const types = withCurrentFieldTypes(replica, node, schema);
+  const read = parseSavedFile(
+    path,
+    renderDocumentAtPath(text, path, fields),
+    text,
+    saved.text,
+    types,
+  );
+  const ops = fieldOps(replica, node, fields, read.fields);
+  const paths = ops.flatMap((op) => (op.op === 'field' ? [op.path] : []));
+  return read.docText === text ? paths : [BODY_FIELD_PATH, ...paths];
+}
