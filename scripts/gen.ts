@@ -8,7 +8,7 @@ import { join } from 'node:path';
 
 import { format, resolveConfig } from 'prettier';
 
-import { tableSource, TABLE, writeTable } from './table.js';
+import { outdatedSources, writeTable } from './table.js';
 
 const ROOT = join(import.meta.dirname, '..');
 
@@ -17,7 +17,7 @@ type Files = ReadonlyMap<string, string>;
 async function generate(): Promise<Files> {
   // Imported late, because these modules load the command classes, which need the table.
   const { describeAll } = await import('../src/main/bundle.js');
-  const { VERSION } = await import('../src/main/commandTable.js');
+  const { VERSION } = await import('../src/core/version.js');
   const { commandPage, mainPage, pageName } = await import('./man.js');
   const { reference } = await import('./reference.js');
   const commands = (await describeAll()).filter((command) => !command.hidden);
@@ -67,7 +67,7 @@ function write(files: Files): void {
 }
 
 if (process.argv.includes('--check')) {
-  const outdated = current(TABLE) === tableSource() ? [] : [TABLE];
+  const outdated = outdatedSources().map(([path]) => path);
   if (outdated.length === 0) outdated.push(...stale(await generate()));
   if (outdated.length > 0) {
     console.error(`out of date, run npm run gen:\n  ${outdated.join('\n  ')}`);

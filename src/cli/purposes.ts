@@ -24,7 +24,10 @@ const GROUPS = {
     title: 'Tasks and jobs',
     usual: ['ready', 'claim', 'note', 'close', 'release', 'job submit'],
   },
-  care: { title: 'Care', usual: ['backup', 'restore-backup', 'recover', 'fsck', 'config'] },
+  care: {
+    title: 'Care',
+    usual: ['doctor', 'backup', 'restore-backup', 'recover', 'fsck', 'config'],
+  },
 } as const satisfies Record<string, Group>;
 
 export type CommandPurpose = keyof typeof GROUPS;

@@ -9,7 +9,7 @@ import {
 } from '../cli/command.js';
 import { countWithNoun } from '../app/results/counted.js';
 import type { Config } from '../repo/config/configFiles.js';
-import { remoteCheckFailures, remoteStatusText } from '../app/remotes/lag.js';
+import { remoteCheckFailures, remoteStatusText, syncFailureText } from '../app/remotes/lag.js';
 import { remoteStatuses, type RemoteStatus } from '../app/remotes/remotes.js';
 import { listOverriddenChanges, type OverriddenChangeResult } from '../app/results/overridden.js';
 import { showTimeOrNull } from '../app/results/capabilities.js';
@@ -33,6 +33,7 @@ import {
   joinPath,
   parentPath,
   matchesPathFilter,
+  type SkippedPath,
 } from '../tree/paths/names.js';
 import { lacksChunks, unwrittenPaths } from '../tree/write/upToDate.js';
 import { discardHint } from '../tree/commit/forbidden.js';
@@ -46,6 +47,7 @@ import { incompleteCommitIds, incompleteCommitsText } from '../app/results/refus
 import { backgroundStatus, type BackgroundStatus } from '../app/up/backgroundStatus.js';
 import { renderBackground } from '../cli/render/background.js';
 import { ITEMS_PER_STEP } from '../core/progress.js';
+import { changesNeedingStrong } from '../tree/commit/boundFiles.js';
 
 interface StatusResult extends Omit<WorkDirStatus, 'files' | 'bytes'>, BackgroundStatus {
   readonly clean: boolean;
@@ -73,6 +75,8 @@ interface StatusResult extends Omit<WorkDirStatus, 'files' | 'bytes'>, Backgroun
   readonly held: number;
   /** Why wn doesn't commit the changes by itself. Absent unless it has held a commit back. */
   readonly heldBack?: string;
+  /** Changes that an ordinary commit leaves out. Absent if there are none. */
+  readonly needStrong?: readonly SkippedPath[];
   readonly conflicts: number;
   /**
    * This copy's deletes and renames that other people's work undid, until the user resolves them.
@@ -96,13 +100,15 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
   static override readonly summary = 'Show uncommitted changes';
   static override readonly purpose = 'files';
   static override readonly description =
-    'Lists added, modified, deleted and moved files, and files that wn refuses to commit. It also ' +
-    'shows how many commits you and your remotes lack, as of the last sync with each. After wn up, it ' +
+    'Lists added, modified, deleted and moved files, files that wn refuses to commit, and edits ' +
+    'that need wn commit --strong. It also ' +
+    'shows how many commits you and your remotes lack, as of the last sync with each, and why ' +
+    'that sync failed, if it did. After wn up, it ' +
     'shows each other device: how it is reached, how far behind it is, or why it can’t be reached. ' +
     'The command ' +
     'writes nothing and needs no lock.\n\n' +
     'With --check, wn exits with 4 if there are uncommitted changes, open conflicts or missing ' +
-    'contents, or if a remote isn’t up to date.';
+    'contents, or if a remote isn’t up to date or the last sync with it failed.';
   static override readonly args = {
     path: Args.string({ description: 'Only this path and everything below it.' }),
   };
@@ -121,7 +127,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     'wn status --check --max-lag 1d',
   ];
   static override readonly result =
-    '{clean, changes: [{path, change, from?}], mayCommit, mayCommitUntil, mayRead, mayReadUntil, refused, denied, ambiguous, invalid, skippedPatterns, unsynced?, waiting, incomplete, incompleteCommits?, frontier, pending, early?: [text], held, heldBack?, conflicts, overridden: [{path, kind, wanted, by, byName, hint}], group: {commit, voters, spare, rightless?: [device]}, unsettled, remotes, up: off|running|stopped, devices: [{device, name, connected, way, rttMs, behind, ahead, lastSeenAt, lastCommitAt, error}], problems: [{kind, subject, message, hint?, since}], typedOver}';
+    '{clean, changes: [{path, change, from?}], mayCommit, mayCommitUntil, mayRead, mayReadUntil, refused, denied, ambiguous, invalid, skippedPatterns, unsynced?, waiting, incomplete, incompleteCommits?, frontier, pending, early?: [text], held, heldBack?, needStrong?: [{path, why}], conflicts, overridden: [{path, kind, wanted, by, byName, hint}], group: {commit, voters, spare, rightless?: [device]}, unsettled, remotes: [{name, url, ahead, behind, lastOkAt, failure?: {at, code, message, hint?}}], up: off|running|stopped, devices: [{device, name, connected, way, rttMs, behind, ahead, lastSeenAt, lastCommitAt, error}], problems: [{kind, subject, message, hint?, since}], typedOver}';
 
   protected async execute(): Promise<StatusResult | ResultWithExitCode<StatusResult>> {
     const repository = await this.repository();
@@ -139,6 +145,8 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     const conflicts = countConflicts(replica);
     const incompleteCommits = incompleteCommitIds(replica);
     const heldBack = tree.changes.length === 0 ? null : readHeldBackCommit(replica);
+    const needStrong =
+      tree.changes.length === 0 ? [] : changesNeedingStrong(work, state, tree.changes);
     const result = {
       clean: tree.changes.length === 0,
       ...tree,
@@ -152,6 +160,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
       ...(incompleteCommits.length > 0 && { incompleteCommits }),
       ...waitingIn(replica),
       ...(heldBack !== null && { heldBack }),
+      ...(needStrong.length > 0 && { needStrong }),
       conflicts,
       overridden: conflicts === 0 ? [] : listOverriddenChanges(this.context, repository),
       group: await localGroupSummary(replica),
@@ -216,7 +225,8 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     if (result.heldBack !== undefined)
       out.line`${style.yellow('!')} wn doesn’t commit this by itself: ${result.heldBack}; if you meant it, run: wn commit --force`;
     this.renderRights(result, out);
-    for (const { path, why } of result.refused) out.line`${style.yellow('!')} ${path}: ${why}`;
+    for (const { path, why } of [...result.refused, ...(result.needStrong ?? [])])
+      out.line`${style.yellow('!')} ${path}: ${why}`;
     for (const path of result.ambiguous) {
       out.line`${style.yellow('?')} ${path}: could be any of several moved files, so wn takes it as new; wn mv moves a file for certain`;
     }
@@ -260,8 +270,19 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     if (result.unsettled > 0) {
       out.line`${style.yellow('!')} ${countWithNoun(result.unsettled, 'strong request')} without an answer; to find the outcome: wn commit --resume`;
     }
-    for (const remote of result.remotes) out.line(remoteStatusText(remote, nowMs));
+    renderRemotes(result, nowMs, out);
     renderBackground(result, nowMs, out);
+  }
+}
+
+function renderRemotes({ remotes, problems }: StatusResult, nowMs: number, out: TextOutput): void {
+  for (const remote of remotes) {
+    out.line(remoteStatusText(remote, nowMs));
+    // `renderBackground` shows the failures of wn up and of a schedule.
+    if (problems.some(({ kind, subject }) => kind === 'remote' && subject === remote.name))
+      continue;
+    const failure = syncFailureText(remote, nowMs);
+    if (failure !== null) out.line`${out.style.yellow('!')} ${failure}`;
   }
 }
 

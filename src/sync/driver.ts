@@ -8,7 +8,7 @@ import type { DeviceId } from '../core/model/ids.js';
 import { SYNC_ADMISSION_MS, SYNC_CLOSE_MS, SYNC_IDLE_MS } from '../core/limits.js';
 import type { Clock, Rng, SecureChannel } from '../core/ports.js';
 import type { SyncEffect, SyncEvent, SyncOutcome } from './session/effects.js';
-import { NONCE_BYTES, SYNC_VERSIONS, type SyncMode } from './session/frames.js';
+import { NONCE_BYTES, SYNC_VERSIONS, type AboutMessage, type SyncMode } from './session/frames.js';
 import type { ForkEvidence } from './session/have.js';
 import { SyncSession } from './session/session.js';
 import type { AdvertisedLogHead, SyncStore, StrongRecordBatch } from './session/store.js';
@@ -34,6 +34,8 @@ export interface SyncOptions {
   readonly wantsBlobs?: boolean;
   /** If true, only commits and chunks are exchanged. */
   readonly withoutStrongLog?: boolean;
+  /** Describes this side to the peer. Left out if this process runs both sides. */
+  readonly about?: () => AboutMessage;
   /** Set if the session may continue after the exchange. */
   readonly live?: FollowHooks;
   readonly signal?: AbortSignal;
@@ -122,6 +124,7 @@ class Drive {
       versions: options.versions ?? SYNC_VERSIONS,
       wantsBlobs: options.wantsBlobs ?? true,
       withoutStrongLog: options.withoutStrongLog ?? false,
+      about: options.about,
       mayFollow: options.live !== undefined,
     });
     this.session.out.framesPerCallMax = 1;

@@ -12,7 +12,7 @@ import {
   encodeMessage,
   NONCE_BYTES,
   SYNC_VERSIONS,
-  type ChannelPurpose,
+  type HelloMessage,
 } from './session/frames.js';
 import { channelWithReplay, sendErrorAndClose, type Greeting } from './session/readHello.js';
 import { admitAndPickVersion, makeHello, type GreetingConfig } from './session/hello.js';
@@ -32,7 +32,7 @@ export interface AdmittedChannel {
  * `denied`, `unreachable`, or `invalid` for a malformed answer.
  */
 export async function greetForPurpose(
-  purpose: ChannelPurpose,
+  purpose: HelloMessage['mode'],
   store: SyncStoreQueries,
   channel: SecureChannel,
   { clock, rng }: SyncClockAndRng,
@@ -61,7 +61,11 @@ export async function greetForPurpose(
 }
 
 /** Returns the member that answered for the same purpose. Throws for anything else. */
-function answererOf(frame: Uint8Array, config: GreetingConfig, purpose: ChannelPurpose): DeviceId {
+function answererOf(
+  frame: Uint8Array,
+  config: GreetingConfig,
+  purpose: HelloMessage['mode'],
+): DeviceId {
   const message = decodeMessage(frame, SYNC_UNPROVEN_FRAME_BYTES);
   if (message?.type === 'error') {
     // Older versions answer this if they don't know the purpose.

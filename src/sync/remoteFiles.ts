@@ -11,6 +11,8 @@ export const REMOTE_STATE_EXTENSIONS = [
   'checkpoint',
   /** Present while it may lack old versions that this copy has left out. */
   'seeding',
+  /** Why the last exchange failed. */
+  'failed',
   /** Since when the remote has refused this device, and the logins that it has refused. */
   'refused',
   'logins',
@@ -34,8 +36,9 @@ export function remoteStatePath(
 /** Reads a JSON file. Returns null if it is missing, or was truncated by a power cut. */
 export async function readJsonCache<T>(storage: Storage, path: Path): Promise<T | null> {
   const bytes = await storage.read(path);
+  if (bytes === null) return null;
   try {
-    return JSON.parse(Buffer.from(bytes ?? []).toString('utf8')) as T;
+    return JSON.parse(Buffer.from(bytes).toString('utf8')) as T;
   } catch {
     return null;
   }

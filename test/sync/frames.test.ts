@@ -69,6 +69,12 @@ const message: fc.Arbitrary<SyncMessage> = fc.oneof(
   fc.constant({ type: 'ask' as const }),
   fc.constant({ type: 'keeps' as const }),
   fc.record({
+    type: fc.constant('about' as const),
+    program: fc.constant('1.20.3-rc.1'),
+    wallMs: fc.maxSafeNat(),
+    isDiskFull: fc.boolean(),
+  }),
+  fc.record({
     type: fc.constant('runs' as const),
     runs: fc.array(run, { minLength: 1, maxLength: 4 }),
   }),
@@ -169,6 +175,7 @@ const NUMBER = {
   recovered: 130,
   refused: 131,
   keeps: 132,
+  about: 133,
 } as const satisfies Record<SyncMessage['type'], number>;
 
 /** Encodes a message of `type` without the product's encoder. */
@@ -188,6 +195,10 @@ describe('sync frames', () => {
       { numRuns: 300 },
     );
     assert.equal(seen.size, Object.keys(NUMBER).length);
+  });
+
+  it('refuse a version that could steer a terminal', () => {
+    refused(raw('about', '1.0\u001b[2J', 0, false), /version/);
   });
 
   it('are refused when cut at any byte', () => {

@@ -46,6 +46,8 @@ import {
   type RefusedCommits,
 } from '../results/refusedCommits.js';
 import { openRemoteOrSuccessor } from '../remotes/successor.js';
+import { aboutThisSide, savePeerProgram } from '../../sync/about.js';
+import { saveSyncFailure } from '../remotes/syncFailure.js';
 
 const RECONNECT: BackOff = { firstMs: 500, maxMs: 30_000 };
 /**
@@ -147,6 +149,9 @@ export class RemoteFollower {
         error = await this.connectOnce().catch(rethrowIfBug);
         await this.reporter.drain();
         if (this.attempt.signal.aborted) continue;
+        // A device that is away gets the commits as mail.
+        if (!isDeviceUnavailableError(error))
+          await saveSyncFailure(this.live.repository.replica, this.remote.name, error);
         if (error?.code === 'usage') throw error;
         if (error?.code === 'denied' && this.options.retriesRefusals !== true) throw error;
         await this.waitForRetry(error);
@@ -176,6 +181,7 @@ export class RemoteFollower {
     const { repository } = this.live;
     const { ports } = repository.replica;
     await saveRemoteState(ports, this.remote.name, have, inSyncMs);
+    await saveSyncFailure(repository.replica, this.remote.name, null);
     const device = this.endpoint.mailbox?.device;
     if (device !== undefined) await saveRelayPeerVector(ports.storage, device, have);
   }
@@ -250,6 +256,7 @@ export class RemoteFollower {
         { clock, rng },
         {
           mode: 'follow',
+          about: () => aboutThisSide(clock),
           likely: lastDeviceAtRemote(storage, remote.name),
           signal: this.attempt.signal,
           live: {
@@ -258,6 +265,7 @@ export class RemoteFollower {
               const { received, sent, blobsReceived } = outcome;
               this.noteRefused(refusedInExchange(here.replica, remote.name, outcome));
               hasSettled = true;
+              void savePeerProgram(storage, outcome);
               this.failures = 0;
               this.peerHolds = peerHolds;
               this.inSyncMs = clock.wallMs();

@@ -49,6 +49,8 @@ export interface Endpoint {
   readonly folder: string | null;
   /** Set for a place that only keeps files. */
   readonly storage: StorageAddress | null;
+  /** Set if it is looked for in the local network. `device` is null for any member. */
+  readonly lan: { readonly device: DeviceId | null } | null;
   /** Set if a relay keeps mail for the device while it is offline. */
   readonly mailbox: RelayAddress | null;
   /**
@@ -75,6 +77,7 @@ const DEFAULTS = {
   workspace: null,
   folder: null,
   storage: null,
+  lan: null,
   mailbox: null,
   open: () => Promise.reject(new WnError('unreachable', 'no wn answers calls at such an address')),
   prepare: () => undefined,
@@ -146,6 +149,7 @@ const KINDS: {
     canFollow: false,
     canDecide: false,
     needsHistory: true,
+    lan: { device },
     exchange(exchange, mode) {
       assert(device !== null, `remote ${remote.name} means all members nearby, not one device`);
       const connect = (): Promise<Connection> => exchange.lan.connect(device);

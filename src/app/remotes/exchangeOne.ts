@@ -25,6 +25,7 @@ import { leaveMailIfOffline, collectMailBeforeSession, NO_MAIL } from './mailbox
 import { explainDenial, isRefusedByRemote } from './refusals.js';
 import { saveRelayPeerVector, saveRefusedByRemote, saveRemoteState } from './remotes.js';
 import { updateSeedingState } from './seedingState.js';
+import { saveSyncFailure } from './syncFailure.js';
 
 export const EXCHANGE_RETRY_POLICY: RetryPolicy = {
   backOff: { firstMs: 500, maxMs: 30_000 },
@@ -37,6 +38,16 @@ export const EXCHANGE_RETRY_POLICY: RetryPolicy = {
  * failed remote doesn't abort the exchanges with the others.
  */
 export async function exchangeOne(
+  exchange: ExchangeContext,
+  remote: Remote,
+  mode: SyncMode,
+): Promise<RemoteOutcome> {
+  const outcome = await exchangeWithRetries(exchange, remote, mode);
+  await saveSyncFailure(exchange.here.replica, remote.name, outcome.error);
+  return outcome;
+}
+
+async function exchangeWithRetries(
   exchange: ExchangeContext,
   remote: Remote,
   mode: SyncMode,

@@ -22,7 +22,7 @@ export function msSinceLastExchange({ lastOkAt }: RemoteStatus, nowMs: number): 
 /**
  * The reason why `status --check` fails for a remote, or null. With `maxLagMs`, the check fails if
  * the last successful exchange is older than that. Without it, the check fails if either side lacks
- * a commit.
+ * a commit, or if the last exchange failed.
  */
 export function remoteCheckFailure(
   remote: RemoteStatus,
@@ -36,6 +36,7 @@ export function remoteCheckFailure(
   }
   if (lastOkAt === null) return `${name} was never reached`;
   const sinceMs = msSinceLastExchange(remote, nowMs);
+  if (maxLagMs === undefined && remote.failure) return `the last sync with ${name} failed`;
   if (maxLagMs === undefined) return ahead + behind > 0 ? distance(remote) : null;
   return sinceMs > maxLagMs ? `${name} was last synced ${timeAgoText(sinceMs)}` : null;
 }
@@ -77,6 +78,16 @@ export function remoteStatusText(remote: RemoteStatus, nowMs: number): string {
   return ahead + behind === 0
     ? `${name}: synced ${since}`
     : `${distance(remote)}; last synced ${since}`;
+}
+
+/** Null if the last exchange succeeded, or if `remoteStatusText` already says why it didn't. */
+export function syncFailureText(
+  { name, failure, refusedAt }: RemoteStatus,
+  nowMs: number,
+): string | null {
+  if (failure === undefined || refusedAt !== undefined) return null;
+  const when = timeAgoText(nowMs - Date.parse(failure.at));
+  return `${name}: the last sync failed ${when}: ${failure.message}; for the repair: wn doctor`;
 }
 
 function distance({ name, ahead, behind }: RemoteStatus): string {

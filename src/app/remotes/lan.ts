@@ -9,6 +9,7 @@ import { showLanAddress } from './connect/address.js';
 import type { LanDiscovery } from './connect/lanMembers.js';
 import { saveRemoteState } from './remotes.js';
 import { NOTHING_EXCHANGED, type ExchangeContext, type RemoteOutcome } from './exchangeContext.js';
+import { saveSyncFailure } from './syncFailure.js';
 
 /** Options for the search in the local network. */
 export interface LanOptions {
@@ -72,10 +73,12 @@ export async function nameLanOutcomes(
       await saveRemoteState(here.replica.ports, name, end.holds ?? []);
     }
   }
+  const failed = named.slice(configuredCount).find(({ error }) => error !== null);
+  if (remembered) await saveSyncFailure(here.replica, name, failed?.error ?? null);
   return named;
 }
 
-function noMemberFound(): WnError {
+export function noMemberFound(): WnError {
   return new WnError('unreachable', 'no member of this workspace answers in the local network', {
     hint: 'is wn serve --lan running on another device, in the same network?',
     details: { reason: 'no_connection' },

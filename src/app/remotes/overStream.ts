@@ -9,6 +9,7 @@ import { remoteStatePath } from '../../sync/remoteFiles.js';
 import type { SyncMode } from '../../sync/session/frames.js';
 import { heldBackWarning } from '../results/clocks.js';
 import type { ExchangeContext, OpenedConnection } from './exchangeContext.js';
+import { aboutThisSide, savePeerProgram } from '../../sync/about.js';
 
 interface StreamDialer {
   readonly connect: () => Promise<Connection>;
@@ -41,6 +42,7 @@ export async function exchangeOverStream(
           { clock, rng },
           {
             mode,
+            about: () => aboutThisSide(clock),
             likely: lastDeviceAtRemote(storage, remote.name),
             ...(hello !== undefined && { hello }),
             // The user may be typing a passphrase, or a jump host may be slow.
@@ -55,7 +57,7 @@ export async function exchangeOverStream(
   );
   if (report.heldBack > 0 && report.rejectedByPeer.length === 0)
     warnings.push(heldBackWarning(remote.name, report.heldBack, clock.wallMs()));
-  await checkpoints.save();
+  await Promise.all([checkpoints.save(), savePeerProgram(storage, report)]);
   // Waits until the remote has updated its files, so that they are current when the command ends.
   if (report.ok && report.sent + report.blobsSent > 0) {
     exchange.whileRemoteWrites();

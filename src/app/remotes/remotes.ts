@@ -23,6 +23,7 @@ import { countCommitsBeyond, includes } from '../../repo/history/frontier.js';
 import { hlcFromMs, showTime } from '../../core/model/hlc.js';
 import type { ReplicaStatePorts } from '../../repo/replicaState.js';
 import { saveSeedingState } from './seedingState.js';
+import type { SyncFailure } from './syncFailure.js';
 
 export interface RemoteStatus {
   readonly name: string;
@@ -42,6 +43,8 @@ export interface RemoteStatus {
   readonly refusedAt?: string;
   /** The time since which this device lacks a key for part of a storage. Absent if it has all. */
   readonly lockedAt?: string;
+  /** Present if the last exchange failed. */
+  readonly failure?: SyncFailure;
 }
 
 /** A remote's state at the last exchange. */
@@ -139,6 +142,10 @@ export async function remoteStatuses(replica: Replica): Promise<readonly RemoteS
     const theirs = memory?.have ?? [];
     const refused = await replica.ports.storage.read(remoteStatePath(name, 'refused'));
     const lockedAt = await loadMissingKeySince(replica.ports.storage, name);
+    const failure = await readJsonCache<SyncFailure>(
+      replica.ports.storage,
+      remoteStatePath(name, 'failed'),
+    );
     statuses.push({
       name,
       url,
@@ -148,6 +155,7 @@ export async function remoteStatuses(replica: Replica): Promise<readonly RemoteS
       lastOkAt: memory?.lastOkAt ?? null,
       ...(refused !== null && { refusedAt: Buffer.from(refused).toString('utf8') }),
       ...(lockedAt !== null && { lockedAt }),
+      ...(failure !== null && { failure }),
     });
   }
   return statuses;

@@ -97,12 +97,17 @@ export function heldBackWarning(remote: string, commits: number, nowMs: number):
 
 /** Warns a user whose clock and that of the remote disagree. */
 export function clockSkewWarning(remote: string, aheadMs: number): string {
-  const far = duration(Math.abs(aheadMs));
+  const skew = clockSkewText(remote, aheadMs);
   return aheadMs > 0
-    ? `this clock is ${far} ahead of that of ${remote}: your commits count elsewhere only when the other clock reaches their time. ` +
+    ? `${skew}: your commits count elsewhere only when the other clock reaches their time. ` +
         `Correct the wrong clock, then run here: ${AGAIN}`
-    : `this clock is ${far} behind that of ${remote}: commits of others count here only when this clock reaches their time. ` +
+    : `${skew}: commits of others count here only when this clock reaches their time. ` +
         'Correct the wrong clock, then run: wn sync';
+}
+
+export function clockSkewText(remote: string, aheadMs: number): string {
+  const side = aheadMs > 0 ? 'ahead of' : 'behind';
+  return `this clock is ${duration(Math.abs(aheadMs))} ${side} that of ${remote}`;
 }
 
 function timeText(ms: number): string {

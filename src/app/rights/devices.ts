@@ -25,6 +25,8 @@ import {
 } from '../results/capabilities.js';
 import { allCaps } from './chains.js';
 import { CapHolderLookup, RECOVERY_KEY_NAME } from './holders.js';
+import { VERSION } from '../../core/version.js';
+import { loadPeerProgram } from '../../sync/about.js';
 
 export interface DeviceResult {
   readonly device: string;
@@ -41,6 +43,8 @@ export interface DeviceResult {
   readonly ticket: string | null;
   /** True if it joined with `wn join --as`. */
   readonly runner: boolean;
+  /** Its version of wn, as of its last direct sync with this copy. Absent if unknown. */
+  readonly version?: string;
   /** Set by `listDevicesByTicket`: the number of devices that this item stands for. */
   readonly count?: number;
 }
@@ -112,6 +116,8 @@ function deviceResult(
   const by = right === null ? null : holders.giverOf(right);
   const holder = holders.show(device);
   const parent = right?.cap.prf == null ? null : replica.authority.signedCap(right.cap.prf);
+  const version =
+    device === replica.device ? VERSION : loadPeerProgram(replica.ports.storage, device);
   return {
     device: holder.device,
     name: holder.deviceName,
@@ -122,6 +128,7 @@ function deviceResult(
     lastWriteAt: written === undefined ? null : showTime(written),
     ticket: parent !== null && isTicketCap(parent.cap) ? showId(parent.id) : null,
     runner: right !== null && isRunnerCap(right.cap),
+    ...(version !== null && { version }),
   };
 }
 

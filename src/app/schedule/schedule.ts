@@ -104,19 +104,29 @@ function removeFrom(
   return ids.flatMap((id) => programs.filter((program) => program.remove(env, id))).length;
 }
 
-function list(
-  { env }: Context,
-  { root }: RepositoryLocation,
-  ids: readonly string[],
-): ScheduleListResult {
-  const items = ids.flatMap((id) =>
-    NAMES.flatMap((using): readonly InstalledSchedule[] => {
-      const entry = SCHEDULERS[using].entry(env, id);
+export type ScheduleWithCommand = InstalledSchedule & Pick<ScheduleEntry, 'words'>;
+
+export function readSchedules(
+  context: Context,
+  location: RepositoryLocation,
+  ids = idsOf(context, location),
+): readonly ScheduleWithCommand[] {
+  return ids.flatMap((id) =>
+    NAMES.flatMap((using) => {
+      const entry = SCHEDULERS[using].entry(context.env, id);
       if (entry === null) return [];
       const { every, jitter, at, active, log, words } = entry;
-      return [{ using, every, jitter, at, active, log, ...ranBy(words, root) }];
+      return [{ using, every, jitter, at, active, log, words, ...ranBy(words, location.root) }];
     }),
   );
+}
+
+function list(
+  context: Context,
+  location: RepositoryLocation,
+  ids: readonly string[],
+): ScheduleListResult {
+  const items = readSchedules(context, location, ids).map(({ words: _words, ...item }) => item);
   return { items, total: items.length, next: null, removed: 0, notKept: [] };
 }
 

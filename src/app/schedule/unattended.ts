@@ -124,12 +124,24 @@ async function checkReadable(
  * all later ones.
  */
 async function checkBegun(storage: Storage, clock: Clock): Promise<void> {
-  const begun = await storage.read(BEGUN_PATH);
-  const workedMs = begun === null ? 0 : clock.wallMs() - Number(Buffer.from(begun).toString());
+  const workedMs = clock.wallMs() - ((await lastRunStartMs(storage)) ?? Infinity);
   if (!(workedMs > SCHEDULE_RUN_OVERDUE_MS)) return;
   throw new WnError('busy', `the run that started ${timeAgoText(workedMs)} is still running`, {
     hint: "nothing was done; if it hangs, end its process; to find it: pgrep -af 'schedule run'",
   });
+}
+
+/** Null if no scheduled sync has run yet. */
+export async function lastRunStartMs(storage: Storage): Promise<number | null> {
+  const begun = await storage.read(BEGUN_PATH);
+  return begun && Number(Buffer.from(begun).toString());
+}
+
+/** Throws `busy` if a run hangs. */
+export async function checkNoRunHangs(storage: Storage, clock: Clock): Promise<void> {
+  const release = await storage.lock(LOCK_PATH);
+  if (release === null) await checkBegun(storage, clock);
+  else release();
 }
 
 /** A run reports failures, new conflicts, and files in which it has restored overwritten changes. */

@@ -76,8 +76,9 @@ export interface AnchorReadyResult {
 
 /** The interval at which an idle anchor gives back the memory that it needed while it was busy. */
 const TRIM_MS = 10_000;
+const DISK_CHECK_MS = 10_000;
 
-type AnchorState = 'starting' | 'ready' | 'draining';
+type AnchorState = 'starting' | 'ready' | 'draining' | 'the disk is full';
 
 /** Runs until it is interrupted. Throws `usage`. */
 export async function runAnchor(
@@ -115,7 +116,7 @@ export async function runAnchor(
   const inDht = access && (await listenInDht(context, access, listening, host));
   const statusServer = await context.network.serveStatus(
     options.http === null ? nextLocalPort(listenAt) : parseListenAddress(options.http),
-    statusRoutes(() => state, metrics),
+    statusRoutes(() => (host.disk.check() ? 'the disk is full' : state), metrics),
   );
   const publishAddress = async (settings: AnchorConfig): Promise<string> => {
     const configured = options.address ?? settings.address;
@@ -161,7 +162,7 @@ export async function runAnchor(
   });
   await voters.begin();
   peers.lookAtAll();
-  await trimMemoryUntilStopped(context);
+  await maintainUntilStopped(context, host);
 
   process.off('SIGHUP', reload);
   state = 'draining';
@@ -177,10 +178,12 @@ export async function runAnchor(
   unlock();
 }
 
-async function trimMemoryUntilStopped(context: Context): Promise<void> {
+async function maintainUntilStopped(context: Context, { disk }: AnchorHost): Promise<void> {
   const { clock, trimIdleMemory } = context;
   const stopTrimming = trimIdleMemory && every(clock, TRIM_MS, () => void trimIdleMemory());
+  const stopChecking = every(clock, DISK_CHECK_MS, () => void disk.check());
   await untilStopped(context);
+  stopChecking();
   stopTrimming?.();
 }
 
@@ -238,7 +241,10 @@ function statusRoutes(
   });
   return {
     '/healthz': () => text(200, 'ok'),
-    '/readyz': () => text(state() === 'ready' ? 200 : 503, state()),
+    '/readyz': () => {
+      const now = state();
+      return text(now === 'ready' ? 200 : 503, now);
+    },
     '/metrics': async () => ({ status: 200, ...(await metrics.text()) }),
   };
 }

@@ -31,6 +31,7 @@ import type { AnchorFolder } from './anchorFolder.js';
 import { AnchorPeers } from './anchorPeers.js';
 import { HostedWorkspacePool, type HostedWorkspace } from './anchorWorkspaces.js';
 import { CallerRateLimiter } from './callers.js';
+import { DiskWatch } from './diskWatch.js';
 import type { AnchorJobService, WorkerCall } from './jobService.js';
 import { describeError, LogRateLimiter, ServerLog, type LogFields } from './log.js';
 import {
@@ -49,6 +50,7 @@ type RefusalReason = 'connection' | 'device' | 'greeting' | 'workspace' | 'denie
 
 export class AnchorHost implements SessionHost<HostedWorkspace> {
   readonly log: ServerLog;
+  readonly disk: DiskWatch;
   readonly callers: CallerRateLimiter;
   readonly workspaces: HostedWorkspacePool;
   readonly voters: AnchorVoters;
@@ -68,6 +70,7 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
     private readonly jobs: AnchorJobService,
   ) {
     this.log = new ServerLog(context);
+    this.disk = new DiskWatch(folder.root, context.clock, this.log);
     this.refusalLines = new LogRateLimiter(context.clock);
     this.callers = new CallerRateLimiter(context.clock, config);
     this.workspaces = new HostedWorkspacePool(context, folder, this.onError, (workspace) => {
@@ -93,6 +96,8 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
     const caller = this.callers.add(device, from, (bytes) => this.metrics.bytes(bytes));
     try {
       const result = await this.server.answer(channel, caller);
+      if (result.kind !== 'unknown_workspace')
+        this.disk.noteError(result.kind === 'exchange' ? result.report.error : result.error);
       const isFromPeer =
         result.kind === 'exchange' && this.peers.noteSession(result.workspace, result.report);
       // Idle anchors sync all the time, which would fill the log.
@@ -195,7 +200,10 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
     }
   };
 
+  readonly isDiskFull = (): boolean => this.disk.check();
+
   readonly onError = (error: unknown): void => {
+    this.disk.noteError(error);
     this.log.error('failed', { why: describeError(error) });
   };
 

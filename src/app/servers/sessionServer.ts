@@ -22,6 +22,7 @@ import { logDebug } from '../workspace/debugLog.js';
 import type { WorkerCall } from './jobService.js';
 import { sessionProblem } from '../remotes/advice.js';
 import { refusedCommitsText, refusedHere } from '../results/refusedCommits.js';
+import { aboutThisSide, savePeerProgram } from '../../sync/about.js';
 
 /** An open workspace, for the length of one session. */
 export interface ServedWorkspace {
@@ -64,6 +65,8 @@ export interface SessionHost<Workspace extends ServedWorkspace> {
   readonly acceptLink?: (channel: SecureChannel, caller: Caller) => Promise<void>;
   /** Answers a request to host a workspace. Only an anchor takes these. */
   readonly acceptHosting?: (greeting: Greeting) => Promise<void>;
+  /** Whether to report a full disk to callers. */
+  readonly isDiskFull?: () => boolean;
   /** Receives the numbers of commits that moved since the last call. */
   readonly onCommits?: (received: number, sent: number) => void;
   /** Runs before an exchange reads the workspace. Must not reject. */
@@ -215,7 +218,8 @@ export class SessionServer<Workspace extends ServedWorkspace> {
     const following: FollowHooks = {
       listen: (listener) =>
         live === undefined ? shared.listen(listener) : live.subscribe(listener),
-      settled: ({ received, sent, blobsReceived, rejected, peer: device }, holds) => {
+      settled: (outcome, holds) => {
+        const { received, sent, blobsReceived, rejected, peer: device } = outcome;
         // A follower's session may last for days, so this doesn't wait for its end.
         const refused = refusedCommitsText(refusedHere(shared.replica, caller.from, rejected));
         if (refused !== null) host.onError(new WnError('invalid', refused));
@@ -226,6 +230,7 @@ export class SessionServer<Workspace extends ServedWorkspace> {
         live?.sessions.update(followed);
         onProgress(received, sent, blobsReceived);
         checkpoints.save().catch(host.onError);
+        if (live) savePeerProgram(storage, outcome).catch(host.onError);
         void host.afterExchange?.(workspace);
       },
       moved: (received, sent, chunks) => {
@@ -243,7 +248,13 @@ export class SessionServer<Workspace extends ServedWorkspace> {
           shared.store(checkpoints, rateLimiter),
           shared.channel(session, rateLimiter),
           { clock, rng },
-          { mode, signal, live: following, likely: mode === 'follow' ? channel.peer : null },
+          {
+            mode,
+            signal,
+            about: () => aboutThisSide(clock, host.isDiskFull?.()),
+            live: following,
+            likely: mode === 'follow' ? channel.peer : null,
+          },
         ),
       )
       .finally(() => live?.sessions.remove(followed));
@@ -255,6 +266,7 @@ export class SessionServer<Workspace extends ServedWorkspace> {
     const hasReceived = report.received + report.blobsReceived > 0;
     await Promise.all([
       checkpoints.save(),
+      live && savePeerProgram(storage, report),
       hasReceived ? live?.files.flush() : live?.files.drain(),
     ]);
     await host.afterExchange?.(workspace);

@@ -13,7 +13,8 @@ export default class DeviceList extends WnCommand<typeof DeviceList, Page<Device
     'Shows this device first. For each device, you see its widest right, who granted that, and ' +
     'when it last wrote something that arrived here. If all its rights have ended, you see the ' +
     'last one. For all rights, run wn cap list.\n\n' +
-    'A new device appears once its first commit has arrived: run wn sync.\n\n' +
+    'A new device appears once its first commit has arrived: run wn sync. Its version of wn ' +
+    'appears once it has synced with this copy over a direct connection.\n\n' +
     'The runners of one ticket (wn join --as) share a line, and so do more than eight devices of ' +
     'one ticket. The line ends with the ticket’s id for wn cap revoke. --json lists each device.';
   static override readonly flags = {
@@ -22,7 +23,7 @@ export default class DeviceList extends WnCommand<typeof DeviceList, Page<Device
   };
   static override readonly examples = ['wn device list', 'wn device list --json --limit 0'];
   static override readonly result =
-    '{items: [{device, name, self, right: {act, path, from, expires, valid, why?} or null, by, byName, lastWriteAt, ticket, runner}], total, next}';
+    '{items: [{device, name, self, right: {act, path, from, expires, valid, why?} or null, by, byName, lastWriteAt, ticket, runner, version?}], total, next}';
 
   protected async execute(): Promise<Page<DeviceResult>> {
     const { replica } = await this.repository();
@@ -38,7 +39,7 @@ export default class DeviceList extends WnCommand<typeof DeviceList, Page<Device
         style.bold(nameText(item)),
         item.right === null ? 'no right' : rightText(item.right),
         grantedByText(item),
-        item.lastWriteAt === null ? 'never wrote' : `wrote ${shortTime(item.lastWriteAt)}`,
+        activityText(item),
         style.dim(item.count === undefined ? item.device : `ticket ${item.ticket ?? ''}`),
       ]),
     );
@@ -53,4 +54,9 @@ function nameText({ name, count }: DeviceResult): string {
 function grantedByText({ by, byName, right }: DeviceResult): string {
   if (by !== null) return `let in by ${deviceNameOrShortKey(by, byName)}`;
   return right === null ? '' : 'made the workspace';
+}
+
+function activityText({ lastWriteAt, version, self }: DeviceResult): string {
+  const wrote = lastWriteAt === null ? 'never wrote' : `wrote ${shortTime(lastWriteAt)}`;
+  return version === undefined || self ? wrote : `${wrote}, runs wn ${version}`;
 }

@@ -93,10 +93,16 @@ export function toFileError(error: unknown, path: string, options: WnErrorOption
   return new WnError(fault.code, fault.message(path), { ...options, ...hint, cause: error });
 }
 
-const ROOM_BYTES_MIN = 1024 * 1024;
+/** A disk with less room counts as full. */
+export const ROOM_BYTES_MIN = 1024 * 1024;
 
-/** True if the disk has less than a megabyte of room. Some virtual disks report no size at all. */
+/** Zero if the disk can't take another file. Infinite for virtual disks that report no size. */
+export function freeDiskBytes(folder: string): number {
+  const { bavail, bsize, blocks, files, ffree } = statfsSync(folder);
+  if (blocks === 0) return Infinity;
+  return files > 0 && ffree === 0 ? 0 : bavail * bsize;
+}
+
 export function isDiskFull(folder: string): boolean {
-  const { bavail, bsize, blocks } = statfsSync(folder);
-  return blocks > 0 && bavail * bsize < ROOM_BYTES_MIN;
+  return freeDiskBytes(folder) < ROOM_BYTES_MIN;
 }

@@ -105,6 +105,8 @@ export interface SyncOutcome {
   readonly keepsAllVersions?: true;
   /** Set if the peer wants chunks that this side doesn't hold either. */
   readonly peerLacksChunks?: true;
+  /** The version of the peer's program, if the peer has named it. */
+  readonly peerProgram?: string;
   readonly blobsSent: number;
   readonly blobsReceived: number;
   /** Chunks that the peer doesn't hold either. */

@@ -21,6 +21,7 @@
  * 130 RECOVERED index, [[index, group, by the recovery key?]…]    instead of LEDGER after a recovery
  * 131 REFUSED [[[device, epoch, from, to, seq, id | null], reason]…]    before DONE
  * 132 KEEPS   (an anchor never drops old versions)    before its first BLOB
+ * 133 ABOUT   program version, wall clock, disk full?    once the peer is admitted
  *
  * Unknown types below 128 are refused. Those from 128 on are ignored, so that later versions can
  * add hints.
@@ -268,11 +269,18 @@ const REFUSED_RUN = record('refused run', {
   why: REASON,
 });
 
+const PROGRAM_VERSION: Codec<string> = validated(
+  identityCodec((value) => asText(value, 'version')),
+  (text) => /^[\w.+-]{1,64}$/.test(text),
+  'a malformed version of the program',
+);
+
 const ADVISORIES = {
   ...STRONG_LOG_MESSAGES,
   /** Names the commits that the sender of this message refused. */
   refused: { runs: list('refused runs', REFUSED_RUN, SYNC_REFUSED_NAMED_MAX) },
   keeps: {},
+  about: { program: PROGRAM_VERSION, wallMs: uint('time'), isDiskFull: YES_NO },
 };
 
 const MESSAGE = union('message', 'type', MESSAGES);
@@ -286,6 +294,7 @@ export type MessageOf<Type extends SyncMessage['type']> = Extract<
   { readonly type: Type }
 >;
 export type HelloMessage = MessageOf<'hello'>;
+export type AboutMessage = MessageOf<'about'>;
 export type HaveMessage = MessageOf<'have'>;
 export type EndMessage = MessageOf<'end'>;
 export type BlobMessage = MessageOf<'blob'>;

@@ -24,6 +24,7 @@ import {
   creditMax,
   isChannelPurpose,
   encodeMessage,
+  type AboutMessage,
   type DoneMessage,
   type HaveMessage,
   type HelloMessage,
@@ -68,6 +69,8 @@ export interface SessionConfig extends HandshakeConfig {
   /** True if the session may continue after the exchange, as with `follow`. */
   readonly mayFollow: boolean;
   readonly withoutStrongLog?: boolean;
+  /** Describes this side to an admitted peer. */
+  readonly about?: (() => AboutMessage) | undefined;
 }
 
 /** State that exists once the peer is admitted. */
@@ -91,6 +94,7 @@ export class SyncSession {
   /** Whether the peer has sent KEEPS, and whether the time for this side's KEEPS has passed. */
   private peerKeepsAll = false;
   private hasPromised = false;
+  private peerProgram: string | null = null;
   /** Reason for an early end, kept while the store finishes. */
   private failure: WnError | null = null;
   private ending = false;
@@ -176,8 +180,10 @@ export class SyncSession {
     const bytesMax = this.admitted ? SYNC_FRAME_BYTES_MAX : SYNC_UNPROVEN_FRAME_BYTES;
     const message = decodeMessage(frame, bytesMax);
     if (message?.type === 'error') {
-      // An `interrupted` from a side that follows is its normal way to leave.
-      const leaves = this.following && message.code === 'interrupted';
+      // An `interrupted` from a side that follows or probes is its normal way to leave.
+      const isProbe =
+        this.config.mode === 'answer' && this.admitted && this.opening.compared === null;
+      const leaves = (this.following || isProbe) && message.code === 'interrupted';
       return this.salvage(leaves ? null : refusedByPeerError(message.code, message.text));
     }
     if (this.halves === null) {
@@ -210,7 +216,7 @@ export class SyncSession {
     const flight = this.opening.greet(hello, frame);
     const { peer } = this.opening;
     assert(peer !== null, 'the peer must be known once its greeting is accepted');
-    const { store, wantsBlobs } = this.config;
+    const { store, wantsBlobs, about } = this.config;
     this.strong.setPeerVersion(peer.version);
     this.halves = {
       peer,
@@ -222,7 +228,7 @@ export class SyncSession {
         strong: this.strong,
       }),
     };
-    return sends(flight);
+    return sends(about === undefined ? flight : [...flight, encodeMessage(about())]);
   }
 
   private onMessage(
@@ -257,6 +263,10 @@ export class SyncSession {
       case 'keeps':
         if (this.peerKeepsAll) throw new WnError('invalid', 'a second KEEPS');
         this.peerKeepsAll = true;
+        return [];
+      case 'about':
+        if (this.peerProgram !== null) throw new WnError('invalid', 'a second ABOUT');
+        this.peerProgram = message.program;
         return [];
       case 'done':
         return this.onDone(peer, message);
@@ -457,6 +467,7 @@ export class SyncSession {
       rejectedByPeer: this.rejectedByPeer,
       ...(this.peerKeepsAll && { keepsAllVersions: true }),
       ...(this.out.absent > 0 && { peerLacksChunks: true }),
+      ...(this.peerProgram !== null && { peerProgram: this.peerProgram }),
       blobsSent: this.out.blobs,
       blobsReceived: incoming?.blobs ?? 0,
       blobsAbsent: incoming?.blobsAbsent ?? 0,

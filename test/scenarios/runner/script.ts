@@ -28,6 +28,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { join, sep } from 'node:path';
+import { VERSION } from '../../../src/core/version.js';
 
 export const SCENARIOS = join(import.meta.dirname, '..');
 
@@ -83,6 +84,8 @@ export class Placeholders {
   hide(output: string): string {
     let text = (sep === '/' ? output : asOnPosix(output, this.root))
       .replaceAll(this.root, '[ROOT]')
+      .replaceAll(`wn ${VERSION}`, 'wn [VERSION]')
+      .replaceAll(`"version":"${VERSION}"`, '"version":"[VERSION]"')
       .replace(/\b\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d(\.\d+)?)?Z/g, '[TIME]')
       .replace(/\b\d+(\.\d+)? (ms|kB|MB|KiB|MiB)\b/g, '[N] $2')
       .replace(/(?<=^ended: (?:ticket )?)\w{8}(?=,)/gm, '[NAME]')

@@ -1,0 +1,142 @@
+/** Finds out whether a remote answers and admits this device, without exchanging any commit. */
+import { WnError } from '../../core/errors.js';
+import { SSH_LOGIN_MS } from '../../core/limits.js';
+import type { DeviceId } from '../../core/model/ids.js';
+import { isDiskFull } from '../../node/disk/faults.js';
+import { diskTimeMs } from '../../node/disk/probes.js';
+import type { Connection } from '../../node/net/connection.js';
+import type { Remote } from '../../repo/config/configFiles.js';
+import { aboutThisSide } from '../../sync/about.js';
+import { greetForPurpose } from '../../sync/handover.js';
+import { ReplicaStore } from '../../sync/replicaStore.js';
+import { decodeMessage, encodeMessage } from '../../sync/session/frames.js';
+import { notAdmittedError } from '../../sync/session/hello.js';
+import { refusedByPeerError } from '../../sync/session/refusal.js';
+import { LanDiscovery } from '../remotes/connect/lanMembers.js';
+import { openStorage } from '../remotes/connect/openStorage.js';
+import { endpointOf } from '../remotes/endpoint.js';
+import { noMemberFound } from '../remotes/lan.js';
+import { openFolderRemote } from '../remotes/overFolder.js';
+import { explainDenial } from '../remotes/refusals.js';
+import type { Context } from '../workspace/context.js';
+import { rethrowIfBug } from '../workspace/failure.js';
+import type { Repository } from '../workspace/repository.js';
+
+/** Each kind of remote reveals only some of this. */
+interface ProbeAnswer {
+  /** Set if a wn answered. */
+  readonly device?: DeviceId;
+  readonly program?: string;
+  /** How far this machine's clock is ahead of the remote's. */
+  readonly aheadMs?: number;
+  readonly isDiskFull?: boolean;
+}
+
+export interface RemoteProbe extends ProbeAnswer {
+  readonly name: string;
+  readonly error: WnError | null;
+}
+
+export async function probeRemote(
+  context: Context,
+  here: Repository,
+  remote: Remote,
+  timeoutMs: number,
+): Promise<RemoteProbe> {
+  const { name } = remote;
+  const answer = await ask(context, here, remote, timeoutMs).catch(rethrowIfBug);
+  return answer instanceof WnError ? { name, error: answer } : { name, error: null, ...answer };
+}
+
+async function ask(
+  context: Context,
+  here: Repository,
+  remote: Remote,
+  timeoutMs: number,
+): Promise<ProbeAnswer> {
+  const endpoint = endpointOf(remote, here.location.root);
+  const { storage, folder, lan, device } = endpoint;
+  if (storage !== null) {
+    const files = openStorage(context, storage, here, remote.name);
+    await files.list('').finally(() => files.close());
+    return { isDiskFull: storage.kind === 'folder' && isDiskFull(storage.folder) };
+  }
+  const explain = (error: unknown): never => {
+    throw explainDenial(here, remote, rethrowIfBug(error))!;
+  };
+  if (folder !== null) return askFolder(context, here, remote, folder).catch(explain);
+  // An address without a device's key needs a login, which may ask for a passphrase.
+  const answerMs = device !== null ? timeoutMs : Math.max(timeoutMs, SSH_LOGIN_MS);
+  const late = new AbortController();
+  const cancel = context.clock.after(answerMs, () => late.abort(new Error('no answer in time')));
+  const signal = AbortSignal.any([late.signal, context.interruption.signal]);
+  const connection = await (
+    lan !== null
+      ? connectInLan(new LanDiscovery(context, here.replica), lan.device)
+      : endpoint.open(context, here.replica.config, { signal })
+  ).finally(cancel);
+  try {
+    return await askProgram(here, connection, answerMs).catch(explain);
+  } catch (error) {
+    throw (await connection.fault()) ?? error;
+  }
+}
+
+async function connectInLan(lan: LanDiscovery, named: DeviceId | null): Promise<Connection> {
+  const device = named ?? (await lan.findMembers())[0];
+  if (device === undefined) throw noMemberFound();
+  return lan.connect(device);
+}
+
+async function askFolder(
+  context: Context,
+  here: Repository,
+  remote: Remote,
+  folder: string,
+): Promise<ProbeAnswer> {
+  const there = await openFolderRemote(context, here, remote, folder);
+  try {
+    const [near, far] = [new ReplicaStore(here.replica), new ReplicaStore(there.replica)];
+    if (!far.admit(near.device, near.credential()).ok)
+      throw refusedByPeerError('denied', notAdmittedError().message);
+    if (!near.admit(far.device, far.credential()).ok) throw notAdmittedError();
+    const { data } = there.location;
+    const timeMs = diskTimeMs(data);
+    return {
+      isDiskFull: isDiskFull(data),
+      ...(timeMs !== null && { aheadMs: context.clock.wallMs() - timeMs }),
+    };
+  } finally {
+    await there.close();
+  }
+}
+
+/** Begins a session, and leaves it after the greetings. A program without ABOUT just hangs up. */
+async function askProgram(
+  { replica }: Repository,
+  connection: Connection,
+  timeoutMs: number,
+): Promise<ProbeAnswer> {
+  const { ports } = replica;
+  const { clock } = ports;
+  const store = new ReplicaStore(replica);
+  const { channel, device } = await greetForPurpose('pull', store, connection.channel, ports, {
+    timeoutMs,
+  });
+  const cancel = clock.after(timeoutMs, () => void channel.close());
+  try {
+    await channel.send(encodeMessage(aboutThisSide(clock)));
+    const text = 'wn doctor has only checked the connection';
+    await channel.send(encodeMessage({ type: 'error', code: 'interrupted', text }));
+    for await (const frame of channel.frames()) {
+      const message = decodeMessage(frame);
+      if (message?.type !== 'about') continue;
+      const { program, wallMs, isDiskFull } = message;
+      return { device, program, aheadMs: clock.wallMs() - wallMs, isDiskFull };
+    }
+    return { device };
+  } finally {
+    cancel();
+    await channel.close();
+  }
+}

@@ -1,0 +1,109 @@
+/** The check of `wn doctor` that strong commits and claims can be decided. */
+import { WnError } from '../../core/errors.js';
+import { fetchGroupStatus, type MemberStatusResult } from '../anchors/groupStatus.js';
+import { anchorLagText } from '../anchors/holdings.js';
+import { ConsensusClient } from '../group/client.js';
+import { countPendingRequests } from '../group/summary.js';
+import { decidingRemoteOf } from '../remotes/decidingStorage.js';
+import { deviceNameOrShortKey } from '../results/authorship.js';
+import { countWithNoun } from '../results/counted.js';
+import type { Context } from '../workspace/context.js';
+import { rethrowIfBug } from '../workspace/failure.js';
+import type { Repository } from '../workspace/repository.js';
+import { ok, orOk, problem, warning, type Finding } from './finding.js';
+import type { RemoteProbe } from './probe.js';
+
+const STOPPED = 'strong commits and claims don’t work';
+
+export async function checkQuorum(
+  context: Context,
+  here: Repository,
+  probes: readonly RemoteProbe[],
+  timeoutMs: number,
+): Promise<readonly Finding[]> {
+  const deciding = decidingRemoteOf(here);
+  const storage = probes.find(({ name }) => name === deciding?.name);
+  const findings = storage
+    ? [storageFinding(storage)]
+    : await checkVoters(context, here, timeoutMs);
+  const pending = await countPendingRequests(here.replica);
+  if (pending === 0) return findings;
+  const message = `${countWithNoun(pending, 'strong request')} without an answer`;
+  return [...findings, warning(message, 'wn commit --resume')];
+}
+
+function storageFinding({ name, error }: RemoteProbe): Finding {
+  return error === null
+    ? ok(`${name} decides`)
+    : problem(
+        `${STOPPED}: ${name} decides, and can’t be reached`,
+        `see the repair for the remote ${name}`,
+      );
+}
+
+async function checkVoters(
+  context: Context,
+  here: Repository,
+  timeoutMs: number,
+): Promise<readonly Finding[]> {
+  const { members, leader, commit, needsRecovery } = await fetchGroupStatus(
+    context,
+    here,
+    timeoutMs,
+  );
+  if (needsRecovery)
+    return [problem('most voters have lost their right to vote', 'wn anchors recover')];
+  const voters = members.filter(({ role }) => role === 'voter');
+  const answering = voters.filter(({ state }) => state === 'leader' || state === 'follower');
+  const count = `${answering.length} of ${countWithNoun(voters.length, 'voter')} reached`;
+  if (leader !== null && answering.length > voters.length / 2)
+    return orOk(
+      members.flatMap((member) => memberFindings(member, true)),
+      count,
+    );
+  // A remote may pass requests on to voters that this copy can't call.
+  const passedOn = await new ConsensusClient(context, here).status(timeoutMs).catch(rethrowIfBug);
+  if (answering.length === 0 && !(passedOn instanceof WnError) && passedOn.leader !== null)
+    return [ok('the group answers through a remote')];
+  const [founder] = voters.filter(({ address }) => address === '');
+  const repair = founder
+    ? `add or repair a remote that leads to ${nameOf(founder)}: wn remote add NAME ADDRESS; or let an anchor or a storage decide, by running there: wn anchors add ADDRESS`
+    : 'more than half of the voters must run and reach each other; to see them: wn anchors status';
+  // Many workspaces never need a decision.
+  const finding = commit === 0 ? warning : problem;
+  return [
+    finding(`${STOPPED}: ${count}, and no leader`, repair),
+    ...members.flatMap((member) => memberFindings(member, false)),
+  ];
+}
+
+function memberFindings(member: MemberStatusResult, hasQuorum: boolean): readonly Finding[] {
+  const { device, address, state, hint, rightless, lacks } = member;
+  const name = nameOf(member);
+  const remove = `wn anchors remove ${device}`;
+  if (rightless) return [problem(`${name} is still a voter, though its right has ended`, remove)];
+  if (hint !== undefined)
+    return [
+      problem(
+        `${name} answers, but can’t vote`,
+        `if its disk is full, free some space; if its data was restored, copied or damaged: ${hint}`,
+      ),
+    ];
+  if (lacks !== undefined) {
+    const repair =
+      'if that lasts, let the anchors reach each other, and run on the device that committed it: wn sync';
+    return [warning(`${name} lacks ${anchorLagText(lacks)}`, repair)];
+  }
+  if (state !== 'unreachable' || address === '') return [];
+  const start = 'start wn anchor there, or repair the network';
+  return [
+    problem(
+      `${name} doesn’t answer at ${address}`,
+      hasQuorum ? `${start}; if it is lost for good: ${remove}` : start,
+    ),
+  ];
+}
+
+function nameOf({ device, name }: MemberStatusResult): string {
+  return deviceNameOrShortKey(device, name);
+}

@@ -1,0 +1,85 @@
+/** The check of `wn doctor` for rights that end soon. */
+import { formatRights } from '../../caps/acts.js';
+import { capCovers } from '../../caps/attenuate.js';
+import { isRunnerCap, type SignedCap } from '../../caps/cap.js';
+import { groupBy } from '../../core/collections.js';
+import { showId } from '../../core/model/ids.js';
+import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import type { Replica } from '../../repo/replica.js';
+import { shortTime } from '../results/authorship.js';
+import { rightResult, whyNotInForce } from '../results/capabilities.js';
+import { allCaps } from '../rights/chains.js';
+import { CapHolderLookup, holderText } from '../rights/holders.js';
+import type { Repository } from '../workspace/repository.js';
+import { orOk, problem, warning, type Finding } from './finding.js';
+
+const DAY_MS = 86_400_000;
+const WARNING_DAYS = 14;
+/** Long enough that a daily check reports the right before a weekend. */
+const PROBLEM_DAYS = 3;
+
+export function checkRights({ replica }: Repository): readonly Finding[] {
+  if (replica.author.held.length === 0) {
+    return [
+      problem(
+        'the right of this device has ended',
+        'ask a member for a ticket (wn invite), then run here: wn join TICKET, then wn sync',
+      ),
+    ];
+  }
+  const nowMs = replica.ports.clock.wallMs();
+  const endsWithin = (days: number, { cap }: SignedCap): boolean =>
+    (cap.exp ?? Infinity) < nowMs + days * DAY_MS;
+  const holders = new CapHolderLookup(replica);
+  const all = allCaps(replica);
+  const runnerTickets = new Map(
+    all.filter(({ cap }) => isRunnerCap(cap)).map((runner) => [runner.cap.prf, runner]),
+  );
+  // A ticket stands for its runners. Other tickets have done their work once a device has joined.
+  const inUse = all.filter(({ id, cap }) =>
+    isRunnerCap(cap)
+      ? cap.aud === replica.device
+      : runnerTickets.has(id) || holders.kindOf(cap.aud) === 'device',
+  );
+  const valid = inUse.filter((signed) => whyNotInForce(replica, signed) === null);
+  const ending = [...groupBy(valid, ({ cap }) => cap.aud).values()].flatMap((held) =>
+    held.filter((signed) => endsWithin(WARNING_DAYS, signed) && !isRenewed(signed, held)),
+  );
+  const findings = ending.map((signed) => {
+    const { id, cap } = signed;
+    const ends = `ends ${shortTime(rightResult(replica, signed).expires ?? '')}`;
+    // A ticket itself may also delegate, which its runners must not get.
+    const invite = `on a device that may invite, run: ${inviteCommand(replica, runnerTickets.get(id) ?? signed)}`;
+    const urgent = endsWithin(PROBLEM_DAYS, signed) ? problem : warning;
+    if (cap.aud === replica.device)
+      return urgent(
+        `the right of this device ${ends}`,
+        `${invite}; here: wn join TICKET, then wn sync`,
+      );
+    if (runnerTickets.has(id)) {
+      return urgent(
+        `a ticket that runners use ${ends}`,
+        `${invite}; give the runners the new ticket, then end the old one: wn cap revoke ${showId(id)}`,
+      );
+    }
+    const name = holderText(holders.show(cap.aud));
+    return warning(
+      `the right of ${name} ${ends}`,
+      `${invite}; at ${name}: wn join TICKET, then wn sync; for an anchor instead: wn anchor allow TICKET --root DIR`,
+    );
+  });
+  return orOk(findings, `no right ends within ${WARNING_DAYS} days`);
+}
+
+/** True if another right allows as much for longer. */
+function isRenewed({ cap }: SignedCap, held: readonly SignedCap[]): boolean {
+  return held.some(
+    ({ cap: other }) => (other.exp ?? Infinity) > (cap.exp ?? Infinity) && capCovers(other, cap),
+  );
+}
+
+function inviteCommand(replica: Replica, signed: SignedCap): string {
+  const { path } = rightResult(replica, signed);
+  const below = path ? ` --path ${pathAsShellArgument(path)}` : '';
+  return `wn invite --act ${formatRights(signed.cap.act)}${below} --expires 90d`;
+}

@@ -1,0 +1,47 @@
+/** Looks for what keeps this copy from syncing and deciding, and names the repairs. */
+import { EXIT, Flags, ResultWithExitCode, WnCommand, type TextOutput } from '../cli/command.js';
+import { runChecks, type DoctorResult } from '../app/doctor/doctor.js';
+import { countWithNoun } from '../app/results/counted.js';
+
+/** Long enough to find a device in the DHT. */
+const ANSWER_MS = 15_000;
+const COLOURS = { ok: 'green', warning: 'yellow', problem: 'red' } as const;
+
+export default class Doctor extends WnCommand<typeof Doctor, DoctorResult> {
+  static override readonly summary = 'Find out what is wrong, and how to repair it';
+  static override readonly purpose = 'care';
+  static override readonly description =
+    'Checks the remotes, the quorum, clocks, versions of wn, rights that end soon, the schedule, ' +
+    'the service of wn up, and disks. It calls each remote and voter, but commits and syncs ' +
+    'nothing. Each problem and warning comes with its repair.\n\n' +
+    'wn exits with 4 if there is a problem. With --quiet it prints nothing otherwise, so cron ' +
+    'sends mail only if you need to act. To check the stored data, run wn fsck.';
+  static override readonly flags = {
+    strict: Flags.boolean({ description: 'Exit with 4 for warnings, too.' }),
+    timeout: Flags.duration({
+      default: ANSWER_MS,
+      description: 'Wait this long for each anchor or device (15s).',
+    }),
+  };
+  static override readonly examples = ['wn doctor', 'wn doctor --quiet --strict'];
+  static override readonly reports = true;
+  static override readonly result =
+    '{findings: [{check, level: ok|warning|problem, message, repair?}], problems, warnings}';
+
+  protected async execute(): Promise<DoctorResult | ResultWithExitCode<DoctorResult>> {
+    const result = await runChecks(this.context, await this.repository(), this.flags.timeout);
+    const { problems, warnings } = result;
+    if (problems === 0 && (warnings === 0 || !this.flags.strict)) return result;
+    const message = `found ${countWithNoun(problems, 'problem')} and ${countWithNoun(warnings, 'warning')}`;
+    return new ResultWithExitCode(result, EXIT.conditionNotMet, message);
+  }
+
+  protected render({ findings }: DoctorResult, out: TextOutput): void {
+    for (const finding of findings) {
+      const { level, check, message } = finding;
+      if (level === 'ok' && this.context.quiet) continue;
+      out.line`${out.style[COLOURS[level]](level.padEnd(7))}  ${check.padEnd(8)}  ${message}`;
+      if (level !== 'ok') out.line`         repair:   ${finding.repair}`;
+    }
+  }
+}
