@@ -137,6 +137,9 @@ export function withLearnedRemotes(
 /** `stem`, or `stem-2` and so on if that is taken. */
 export function freeRemoteName(remotes: readonly Remote[], stem: string): string {
   const names = new Set(remotes.map(({ name }) => name));
+  // A joined copy calls the first anchor `origin`. The others keep the numbers that the inviter uses.
+  if (remotes.some(({ name, url, learned }) => name === ORIGIN && learned && isWnUrl(url)))
+    names.add('anchor');
   let name = stem;
   for (let number = 2; names.has(name); number++) name = `${stem}-${number}`;
   return name;

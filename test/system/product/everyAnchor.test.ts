@@ -79,11 +79,11 @@ describe('every anchor serves a copy or a ticket', function () {
       for (const command of ['push', 'pull', 'sync']) {
         const startMs = world.clock.monotonicMs();
         const { remotes } = await ben.ok(command, '--retry', '5m');
-        assert.equal(remotes[0].coveredBy, 'anchor');
+        assert.equal(remotes[0].coveredBy, 'anchor-2');
         assert.ok(world.clock.monotonicMs() - startMs < 3_000, 'it waited for the silent anchor');
       }
       await ben.ok('status', '--check');
-      assert.equal((await ben.run('sync', 'origin', 'anchor')).exit, 3);
+      assert.equal((await ben.run('sync', 'origin', 'anchor-2')).exit, 3);
       await ben.ok('remote', 'add', 'usb', '../unplugged');
       assert.equal((await ben.run('sync')).exit, 3);
       await ben.ok('remote', 'remove', 'usb');
