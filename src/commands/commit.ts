@@ -39,7 +39,8 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
     'of those, name it (wn commit a.md~) or add the line !*~ to .wnignore.\n\n' +
     'With --strong, the consensus group accepts the whole commit or nothing. If several devices ' +
     'change the same thing at once, one wins. For the others, wn names the winner, exits with 14, ' +
-    'and leaves their files as they are.\n\n' +
+    'and leaves their files as they are. Afterwards, only strong commits can change what this one ' +
+    'wrote, until you run wn strong release.\n\n' +
     'If there is no quorum, wn commits nothing and exits with 13. If it says that the outcome is ' +
     'unknown, run wn commit --resume. That finds the outcome and answers as the first command ' +
     'would have. For several requests, settled lists the answers, oldest first, and the exit code ' +
@@ -67,6 +68,7 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
   static override readonly reports = true;
   static override readonly result =
     '{commit, hlc, ops, level, refused, unwritten?: [{path, why}], unsynced?, clashing?, ' +
+    'bound?: [{path, fields}], ' +
     'invalid?: [{path, code, why}], overridden?: [{path, kind, wanted, by, byName, hint}]}';
 
   protected async execute(): Promise<CommitResult | ResultWithExitCode<CommitCommandResult>> {
