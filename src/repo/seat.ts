@@ -14,9 +14,9 @@
  *
  * All other seats are tied to the place mark, which includes the machine.
  */
-import { utf8 } from '../core/bytes.js';
+import { toHex, utf8 } from '../core/bytes.js';
 import type { Epoch } from '../core/model/ids.js';
-import type { Storage } from '../core/ports.js';
+import type { Rng, Storage } from '../core/ports.js';
 import { readCopyIdentity, writeCopyIdentity, type CopyIdentity } from './config/configFiles.js';
 import type { LogHighWaterMarks } from './log/highWaterMarks.js';
 
@@ -69,6 +69,13 @@ export async function readSeat(ports: Ports): Promise<Seat | null> {
 
 export async function writeSeat({ storage, placeMark }: Ports, seat: Seat): Promise<void> {
   await storage.replace(SEAT, utf8(`${seat} ${placeMark}\n`));
+}
+
+/** The seat with which a repository that isn't an anchor becomes a member. */
+export async function readOrMakeSeat(ports: Ports & { readonly rng: Rng }): Promise<Seat> {
+  const seat = (await readSeat(ports)) ?? toHex(ports.rng.bytes(SEAT_BYTES));
+  await writeSeat(ports, seat);
+  return seat;
 }
 
 /** Ties an anchor's seat to its folder and its ledger. Returns false if there is no ledger yet. */

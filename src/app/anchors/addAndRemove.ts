@@ -9,13 +9,11 @@ import { RIGHT_BITS } from '../../caps/acts.js';
 import { delegateCap, leafOf, verifyChain, type CapChain } from '../../caps/attenuate.js';
 import { encodeSignedCap } from '../../caps/cap.js';
 import { WnError } from '../../core/errors.js';
-import { sleep } from '../../core/retry.js';
 import { showDevice, type DeviceId } from '../../core/model/ids.js';
-import { STRONG_TICK_MS } from '../../consensus/limits.js';
 import { NONCE_BYTES, SYNC_VERSIONS } from '../../sync/session/frames.js';
 import { makeHello } from '../../sync/session/hello.js';
 import { ReplicaStore } from '../../sync/replicaStore.js';
-import { isJoint, membersOf, STORAGE_DEVICE } from '../../consensus/strong/configuration.js';
+import { membersOf, STORAGE_DEVICE } from '../../consensus/strong/configuration.js';
 import type {
   MembershipChange,
   Configuration,
@@ -36,7 +34,6 @@ import { withConfiguredS3Endpoint } from '../remotes/connect/storageAddress.js';
 import { decidingRemoteOf } from '../remotes/decidingStorage.js';
 import { deviceIdAndName } from '../results/authorship.js';
 import type { Context } from '../workspace/context.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
 import { putRemote } from '../remotes/remotes.js';
 import { endpointOf, endpointOrNull } from '../remotes/endpoint.js';
@@ -46,9 +43,15 @@ import type { Repository } from '../workspace/repository.js';
 import { fetchStatusFromMember } from '../group/callMember.js';
 import type { ConsensusClient } from '../group/client.js';
 import { workspaceWideCapFilter } from '../group/requests/rights.js';
-import { sendStrongRequest } from '../group/send.js';
+import { configure, finishedConfiguration, untilMajorityHas } from './changeMembers.js';
+import { takeOverFromAnchors } from './takeOver.js';
 import { saveLastCopies } from './lastCopies.js';
-import { letStorageDecide, takeDecisionsBack } from './moveDecisions.js';
+import {
+  letRepositoryDecide,
+  letStorageDecide,
+  takeDecisionsBack,
+  tellFormerPlaces,
+} from './moveDecisions.js';
 import { currentRemotes, freeRemoteName } from '../remotes/learnedRemotes.js';
 
 export interface AddAnchorResult {
@@ -62,10 +65,14 @@ export interface AddAnchorResult {
   readonly founderLeft: boolean;
   /** Present if the anchor is a storage. `device` is then a key of zeros. */
   readonly storage?: true;
+  /** Present if this repository decides. `address` and `remote` are then empty. */
+  readonly here?: true;
+  /** What the user must know before the places that decided until now are switched off. */
+  readonly notes?: readonly string[];
 }
 
 export interface AddAnchorOptions {
-  /** An address, or the name of a remote. */
+  /** An address, the name of a remote, or `.` for this repository. */
   readonly url: string;
   readonly keepFounder: boolean;
   /** The timeout for each step of adding the anchor. */
@@ -82,13 +89,34 @@ export async function addAnchor(
   { url, keepFounder, timeoutMs }: AddAnchorOptions,
 ): Promise<AddAnchorResult> {
   const { repository } = group;
+  if (url === '.') {
+    const notes = await letRepositoryDecide(context, group, timeoutMs);
+    const device = showDevice(repository.replica.device);
+    return {
+      device,
+      address: '',
+      remote: '',
+      voters: 1,
+      founderLeft: false,
+      here: true,
+      ...withNotes(notes),
+    };
+  }
   const given = remoteFor(context, repository, url);
   const storage = endpointOrNull(given, repository.location.root)?.storage ?? null;
   if (storage !== null) {
     if (keepFounder) throw storageDecidesAlone();
-    await letStorageDecide(context, group, { remote: given, storage, timeoutMs });
+    const notes = await letStorageDecide(context, group, { remote: given, storage, timeoutMs });
     const [device, address] = [showDevice(STORAGE_DEVICE), given.url];
-    return { device, address, remote: given.name, voters: 1, founderLeft: true, storage: true };
+    return {
+      device,
+      address,
+      remote: given.name,
+      voters: 1,
+      founderLeft: true,
+      storage: true,
+      ...withNotes(notes),
+    };
   }
   const address = anchorAddress(repository, given.url);
   const { chain, isNew } = await rightToVote(repository, address.device);
@@ -104,19 +132,14 @@ export async function addAnchor(
     // Raft carries no move, so the anchor gets it by a sync.
     await push(context, repository, anchor.address);
   }
-  const moved = await hasMoved(group, anchor);
-  if (moved) {
-    // The group can't change a member's address. So this removes the anchor, pushes the removal to
-    // it, and adds it again below.
-    await removeAnchor(context, group, showDevice(anchor.device), timeoutMs);
-    await push(context, repository, anchor.address);
-  }
-  // If the founder still votes together with anchors, a user chose to keep it as a voter.
-  const wasFounderKept = moved && (await group.ledger()).state.configuration.voters.length > 1;
+  const { configuration } = (await group.ledger()).state;
+  const moved = await removeIfMoved(context, group, anchor, timeoutMs);
+  if (moved) await push(context, repository, anchor.address);
+  // If the founder voted together with anchors, a user chose to keep it as a voter.
+  const wasFounderKept = moved && configuration.voters.length > 1;
   const joining = { anchor, chain, keepFounder: keepFounder || wasFounderKept, timeoutMs };
   const { voters } = await group.whileVoting(() => join(context, group, joining));
-  // Devices that only know the storage learn of the anchor there.
-  if (before !== null) await exchangeWithRemotes(context, repository, [before], 'push');
+  const notes = before === null ? [] : await tellFormerPlaces(context, repository, [before]);
   const remotes = await currentRemotes(repository.replica);
   const founderLeft = !voters.some((member) => member.address === '');
   return {
@@ -125,7 +148,12 @@ export async function addAnchor(
     remote: remotes.find(({ url }) => url === anchor.address)?.name ?? remote,
     voters: voters.length,
     founderLeft,
+    ...withNotes(notes),
   };
+}
+
+function withNotes(notes: readonly string[]): Pick<AddAnchorResult, 'notes'> {
+  return notes.length > 0 ? { notes } : {};
 }
 
 /** The remote with this name or address. For a new address, a remote that isn't added yet. */
@@ -245,29 +273,26 @@ async function push(context: Context, repository: Repository, url: string): Prom
 type Anchor = Pick<Member, 'device' | 'seat' | 'address'>;
 
 /**
- * True if the group has another address for this anchor. Throws `conflict` if the anchor is a voter
- * and no other anchor votes, because the group then can't remove it and add it again.
+ * The group can't change a member's address, so an anchor that has moved leaves and joins again.
+ * This repository decides meanwhile if no other anchor votes. False if the anchor hasn't moved.
  */
-async function hasMoved(
+async function removeIfMoved(
+  context: Context,
   group: ConsensusClient,
   { device, seat, address }: Anchor,
+  timeoutMs: number,
 ): Promise<boolean> {
   const { configuration } = (await group.ledger()).state;
   const known = membersOf(configuration).find((one) => one.device === device && one.seat === seat);
   if (known === undefined || known.address === address) return false;
-  const others = configuration.voters.filter(({ id }) => id !== known.id);
-  const isVoter = others.length < configuration.voters.length;
-  if (!isVoter || others.some((other) => other.address !== '')) return true;
-  throw new WnError(
-    'conflict',
-    `the group knows that anchor only by its old address: ${known.address}`,
-    {
-      hint:
-        others.length === 0
-          ? 'the only voter can’t move, but it still decides at the new address; first add another voter: wn anchors add, then run this again'
-          : 'make the anchor reachable there again, so that the group can decide; if you can’t: wn anchors recover',
-    },
-  );
+  const isLearner = configuration.learners.some(({ id }) => id === known.id);
+  if (
+    isLearner ||
+    configuration.voters.some((other) => other.id !== known.id && other.address !== '')
+  )
+    await removeAnchor(context, group, showDevice(device), timeoutMs);
+  else await takeOverFromAnchors(group, timeoutMs);
+  return true;
 }
 
 interface JoinOptions {
@@ -320,64 +345,6 @@ function seatChanged(device: DeviceId): WnError {
   );
 }
 
-/** Resolves once the change is complete, including the end of the joint configuration. */
-async function configure(
-  group: ConsensusClient,
-  changes: readonly MembershipChange[],
-  timeoutMs: number,
-): Promise<Configuration> {
-  const actions = [{ action: 'configure', changes } as const];
-  await sendStrongRequest(group, { actions, about: 'the group' }, timeoutMs);
-  return finishedConfiguration(group, timeoutMs);
-}
-
-/** Waits for the end of a joint configuration, during which the group takes no other change. */
-async function finishedConfiguration(
-  group: ConsensusClient,
-  timeoutMs: number,
-): Promise<Configuration> {
-  const { clock } = group.repository.replica.ports;
-  const untilMs = clock.monotonicMs() + timeoutMs;
-  for (;;) {
-    const { configuration } = (await group.ledger()).state;
-    if (!isJoint(configuration)) return configuration;
-    if (clock.monotonicMs() > untilMs) throw changeUnfinished();
-    await sleep(clock, STRONG_TICK_MS);
-    await group.follow(timeoutMs);
-  }
-}
-
-/** Resolves once a majority of these anchors has the entry `index`. */
-async function untilMajorityHas(
-  context: Context,
-  group: ConsensusClient,
-  anchors: readonly Pick<Member, 'device' | 'address'>[],
-  index: number,
-  timeoutMs: number,
-): Promise<void> {
-  const { replica } = group.repository;
-  const { clock } = replica.ports;
-  const untilMs = clock.monotonicMs() + timeoutMs;
-  for (;;) {
-    const asked = anchors.map((anchor) =>
-      fetchStatusFromMember(context, replica, anchor, timeoutMs),
-    );
-    const answered = (await Promise.all(asked)).filter((status) => (status?.commit ?? -1) >= index);
-    if (answered.length > anchors.length / 2) return;
-    if (clock.monotonicMs() > untilMs) throw changeUnfinished();
-    await sleep(clock, STRONG_TICK_MS);
-    // A founder on another machine runs its voter only while it answers a call. So this keeps
-    // calling, to make the founder send its entries to the anchors.
-    await group.follow(timeoutMs).catch(rethrowIfBug);
-  }
-}
-
-function changeUnfinished(): WnError {
-  return new WnError('no_quorum', 'the group has not finished this change yet', {
-    hint: 'the group finishes it once its members reach each other; to check, run the command again; if it never finishes, the anchor’s log says why',
-  });
-}
-
 export interface RemoveAnchorResult {
   readonly device: string;
   /** The number of remaining voters. */
@@ -405,8 +372,13 @@ export async function removeAnchor(
     storage !== null &&
     (storage.name === who || storage.url === who || findMember(replica, before, who))
   ) {
-    await takeDecisionsBack(group, timeoutMs);
-    return { device: showDevice(STORAGE_DEVICE), voters: 1, storage: true };
+    const [warning] = await letRepositoryDecide(context, group, timeoutMs);
+    return {
+      device: showDevice(STORAGE_DEVICE),
+      voters: 1,
+      storage: true,
+      ...(warning && { warning }),
+    };
   }
   // Starting a voter adds an entry to the log, so a lone voter checks the argument first.
   if (storage !== null || (await group.isCurrent())) removable(replica, before, who);
@@ -457,7 +429,7 @@ function removable(replica: Replica, configuration: Configuration, who: string):
   }
   if (configuration.voters.every(({ id }) => id === member.id)) {
     throw new WnError('conflict', 'without it, nobody could decide: it is the only voter', {
-      hint: 'nothing was changed; first add another voter: wn anchors add',
+      hint: 'nothing was changed; first add another voter: wn anchors add ADDRESS; or let this repository decide: wn anchors add .',
     });
   }
   return member;

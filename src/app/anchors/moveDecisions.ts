@@ -1,25 +1,26 @@
 /**
  * Lets a storage decide, and takes the decisions back from it. Both are one entry, a move, so claims
- * and tokens stay. From a storage to anchors, the way leads over this repository.
+ * and tokens stay. Between a storage and anchors, the way leads over this repository.
  */
 import { recordsOfRun, runForMove } from '../../consensus/ledger/appender.js';
 import type { Ledger } from '../../consensus/ledger/ledger.js';
 import type { CertifiedRun } from '../../consensus/ledger/stagedAppend.js';
 import { STRONG_ADDRESS_BYTES_MAX } from '../../consensus/limits.js';
-import { membersOf, STORAGE_DEVICE } from '../../consensus/strong/configuration.js';
+import { STORAGE_DEVICE } from '../../consensus/strong/configuration.js';
 import type { EntitledSigner } from '../../consensus/strong/deviceProof.js';
 import type { Member } from '../../consensus/strong/types.js';
 import { toHex, utf8 } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import { FORMAT_WITH_MOVES } from '../../core/model/op.js';
+import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import type { StorageAddress } from '../../node/storage/openFileStorage.js';
 import type { Remote } from '../../repo/config/configFiles.js';
-import { giveUpSeat, readSeat, SEAT_BYTES, writeSeat } from '../../repo/seat.js';
+import { giveUpSeat, readOrMakeSeat, SEAT_BYTES } from '../../repo/seat.js';
 import { beginSlotLog } from '../../sync/storage/beginSlots.js';
 import { loadStorageState } from '../../sync/storage/memory.js';
 import { slotWriterName } from '../../sync/storage/names.js';
 import type { ConsensusClient } from '../group/client.js';
-import { ownMemberIfAlone } from '../group/membership.js';
+import { voterRemotes } from '../group/contacts.js';
 import { refusalFor } from '../group/requests/refusals.js';
 import { entitledSigner } from '../group/requests/rights.js';
 import { noteDecided } from '../group/rollback.js';
@@ -30,12 +31,15 @@ import {
   type StorageRemote,
 } from '../remotes/decidingStorage.js';
 import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
+import { currentRemotes } from '../remotes/learnedRemotes.js';
 import { slotSealingInputs } from '../remotes/overStorage.js';
 import { putRemote } from '../remotes/remotes.js';
 import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import { collectDecisions } from './collectDecisions.js';
+import { saveLastCopies } from './lastCopies.js';
+import { checkNoOtherRepositoryVotes, takeOverFromAnchors } from './takeOver.js';
 
 export interface StorageMove {
   /** A configured remote, or one that is added once the storage has passed its test. */
@@ -46,33 +50,106 @@ export interface StorageMove {
 
 /**
  * Throws `usage` for a storage that can't decide, `denied`, `conflict` or `unreachable`. After a
- * failure, a second call continues where the first one stopped.
+ * failure, a second call continues where the first one stopped. Returns notes for the user.
  */
 export async function letStorageDecide(
   context: Context,
   group: ConsensusClient,
   { remote, storage, timeoutMs }: StorageMove,
-): Promise<void> {
+): Promise<readonly string[]> {
   const { repository } = group;
   const { replica } = repository;
   checkAddress(remote, storage);
   const admin = await adminOf(repository);
   await sync(context, repository, remote, 'pull');
-  const present = decidingRemoteOf(repository);
+  const [present, former] = [decidingRemoteOf(repository), await placesInUse(group)];
   const isSame = present !== null && leadsToStorage(present.url, storage);
-  if (present === null) await checkDecidesHere(group);
+  if (present === null) await checkNoOtherRepositoryVotes(group);
   const renamed = isSame ? undefined : await asRenamedStorage(group, remote, timeoutMs);
   await sync(context, repository, remote);
-  if (isSame && (await group.storage.takesThisClock(timeoutMs))) return;
-  const seat = toHex(replica.ports.rng.bytes(SEAT_BYTES));
-  const open = () => openStorage(context, storage, repository, remote.name, { isCached: false });
-  await beginSlotLog(open, remote.name, seat, await slotSealingInputs(repository, remote));
-  await putRemote(replica, remote);
-  const to = { device: STORAGE_DEVICE, seat, address: addressForAll(remote, storage) };
-  if (present === null) await moveFromHere(group, to, admin);
-  else await moveFromStorage(group, to, admin, timeoutMs, renamed);
-  await announceFormat(repository);
+  const notes: string[] = [];
+  if (!isSame || !(await group.storage.takesThisClock(timeoutMs))) {
+    const seat = toHex(replica.ports.rng.bytes(SEAT_BYTES));
+    const open = () => openStorage(context, storage, repository, remote.name, { isCached: false });
+    await beginSlotLog(open, remote.name, seat, await slotSealingInputs(repository, remote));
+    await putRemote(replica, remote);
+    const to = { device: STORAGE_DEVICE, seat, address: addressForAll(remote, storage) };
+    if (present === null) {
+      notes.push(...(await replaceAnchors(context, group, timeoutMs)));
+      await moveFromHere(group, to, admin);
+    } else await moveFromStorage(group, to, admin, timeoutMs, renamed);
+    await announceFormat(repository);
+  }
+  const others = former.filter(({ url }) => !leadsToStorage(url, storage));
+  if (renamed === undefined) notes.push(...(await tellFormerPlaces(context, repository, others)));
+  else notes.push(renamedNote(renamed, addressForAll(remote, storage)));
   await sync(context, repository, remote);
+  await currentRemotes(replica);
+  return notes;
+}
+
+/** Makes this repository the only voter, whoever decides now. Otherwise like `letStorageDecide`. */
+export async function letRepositoryDecide(
+  context: Context,
+  group: ConsensusClient,
+  timeoutMs: number,
+): Promise<readonly string[]> {
+  const { repository } = group;
+  const former = await placesInUse(group);
+  if (decidingRemoteOf(repository) !== null) await takeDecisionsBack(group, timeoutMs);
+  const notes = await replaceAnchors(context, group, timeoutMs);
+  return [...notes, ...(await tellFormerPlaces(context, repository, former))];
+}
+
+/** Returns a warning for each anchor that may still have the last copy of something. */
+async function replaceAnchors(
+  context: Context,
+  group: ConsensusClient,
+  timeoutMs: number,
+): Promise<readonly string[]> {
+  const { voters } = (await group.ledger()).state.configuration;
+  await takeOverFromAnchors(group, timeoutMs);
+  const warnings: string[] = [];
+  for (const anchor of voters.filter(({ address }) => address !== '')) {
+    const warning = await saveLastCopies(context, group, anchor, timeoutMs);
+    if (warning !== null) warnings.push(warning);
+  }
+  return warnings;
+}
+
+/** Where members look for decisions. After an interrupted move, only the remotes name the anchors. */
+async function placesInUse(group: ConsensusClient): Promise<readonly Remote[]> {
+  const { repository } = group;
+  const storage = decidingRemoteOf(repository);
+  const { remotes, knownAnchors = [] } = repository.replica.config;
+  const deciding = storage
+    ? [storage]
+    : voterRemotes(repository, (await group.ledger()).state.configuration);
+  return [...new Set([...deciding, ...remotes.filter(({ url }) => knownAnchors.includes(url))])];
+}
+
+/**
+ * Members and tickets may know only the places that decided until now, and find the move there.
+ * Returns a note for each place that failed.
+ */
+export async function tellFormerPlaces(
+  context: Context,
+  repository: Repository,
+  places: readonly Remote[],
+): Promise<readonly string[]> {
+  if (places.length === 0) return [];
+  const { ends } = await exchangeWithRemotes(context, repository, places, 'sync');
+  return ends.flatMap(({ name, error }) =>
+    error === null
+      ? []
+      : [
+          `${name} hasn’t got the move: ${error.message}; if members still use it, run wn sync once it answers`,
+        ],
+  );
+}
+
+function renamedNote({ inPlaceOf = '' }: StorageRemote, address: string): string {
+  return `it continues the decisions of ${inPlaceOf}, which nobody may use any more; on other copies, run: wn remote set-url NAME ${shellQuoteIfNeeded(address)}`;
 }
 
 /**
@@ -107,8 +184,7 @@ async function asRenamedStorage(
 export async function takeDecisionsBack(group: ConsensusClient, timeoutMs: number): Promise<void> {
   const { ports, device } = group.repository.replica;
   const admin = await adminOf(group.repository);
-  const seat = (await readSeat(ports)) ?? toHex(ports.rng.bytes(SEAT_BYTES));
-  await writeSeat(ports, seat);
+  const seat = await readOrMakeSeat(ports);
   await moveFromStorage(group, { device, seat, address: '' }, admin, timeoutMs);
 }
 
@@ -139,23 +215,6 @@ async function adminOf({ replica, signer }: Repository): Promise<EntitledSigner>
   });
 }
 
-async function checkDecidesHere(group: ConsensusClient): Promise<void> {
-  const ledger = await group.ledger();
-  if ((await ownMemberIfAlone(group.repository.replica, ledger)) === null)
-    throw decidesElsewhere(ledger);
-}
-
-function decidesElsewhere({ state: { configuration } }: Ledger): WnError {
-  if (membersOf(configuration).some(({ address }) => address !== '')) {
-    return new WnError('conflict', 'anchors decide, and they can’t hand that over to a storage', {
-      hint: 'nothing was changed; to do without them: wn sync, stop them, wn anchors recover, then run this again',
-    });
-  }
-  return new WnError('conflict', 'another repository decides, and only that one can hand it over', {
-    hint: 'nothing was changed; run this in the folder where the workspace was made; if that is lost for good: wn anchors recover, then run this again',
-  });
-}
-
 async function moveFromHere(
   group: ConsensusClient,
   to: Omit<Member, 'id'>,
@@ -169,7 +228,7 @@ async function moveFromHere(
     );
   });
   const ledger = await group.ledger();
-  if (!isMoved) throw decidesElsewhere(ledger);
+  if (!isMoved) throw changedMeanwhile();
   // A backup from before the move must not decide beside the storage.
   noteDecided(replica, ledger);
   await giveUpSeat(replica.ports);
@@ -193,7 +252,11 @@ async function moveFromStorage(
   );
   const ledger = await group.ledger();
   if (isMoved(ledger)) return noteDecided(replica, ledger);
-  throw new WnError('conflict', 'another device has changed who decides meanwhile', {
+  throw changedMeanwhile();
+}
+
+function changedMeanwhile(): WnError {
+  return new WnError('conflict', 'another device has changed who decides meanwhile', {
     hint: 'nothing was changed; see who does: wn anchors status',
   });
 }

@@ -3,7 +3,6 @@
  * lost for good. Only the device that made the workspace may do this, or a user with the recovery
  * key. First fetches ledger entries from everybody within reach.
  */
-import { toHex } from '../../core/bytes.js';
 import { assert, WnError } from '../../core/errors.js';
 import { isUnanswered } from '../../core/retry.js';
 import { showId } from '../../core/model/ids.js';
@@ -26,7 +25,7 @@ import { rethrowIfBug } from '../workspace/failure.js';
 import { ledgerStoreOf } from '../workspace/ledger.js';
 import { genesisControlGroup, holdsAnyCapability } from '../group/requests/rights.js';
 import { beginNewGroup } from '../group/rollback.js';
-import { readSeat, SEAT_BYTES, writeSeat } from '../../repo/seat.js';
+import { readOrMakeSeat } from '../../repo/seat.js';
 import { readRecoveryKey } from '../workspace/recoveryKey.js';
 import { collectDecisions, type DroppedDecisions } from './collectDecisions.js';
 
@@ -68,8 +67,7 @@ export async function recoverLostGroup(
     return recoverLostGroup(context, group, { key, timeoutMs, dryRun });
   if (dryRun) return { group: showId(state.group.id), ...endOf(state), dropped, dryRun };
   const { ports, device } = replica;
-  const seat = (await readSeat(ports)) ?? toHex(ports.rng.bytes(SEAT_BYTES));
-  await writeSeat(ports, seat);
+  const seat = await readOrMakeSeat(ports);
   const own = await signer();
   return ledgerStoreOf(replica).grow(context.lockTimeoutMs, async (ledger) => {
     const old = ledger.state;

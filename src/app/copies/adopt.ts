@@ -58,6 +58,7 @@ import {
 import { checkSomethingArrived, missingContentNotes } from '../results/refusedCommits.js';
 import { oldVersionsNotes } from '../results/oldVersions.js';
 import { currentRemotes, withLearnedRemotes } from '../remotes/learnedRemotes.js';
+import { decidingRemoteOf } from '../remotes/decidingStorage.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import { pullFromAnySource, type CopySource } from './firstPull.js';
 
@@ -117,7 +118,7 @@ export async function joinWorkspace(
     const caps = redeemTicket(ticket, device, context.clock.wallMs(), context.rng, isRunner);
     const config = { workspace: ws, name, device, remotes: [], settings: {} };
     const joining = { deviceName: runnerName ?? key.name, caps };
-    return await createCopyFrom(context, root, { config, joining, sources }, origin);
+    return await createCopyFrom(context, root, { config, joining, sources, ticket }, origin);
   } finally {
     for (const { openedStorage } of sources) await openedStorage?.closeUnlessTaken();
   }
@@ -134,6 +135,32 @@ async function sourceOfTicket(
   const { findWorkspaceInStorage } = await import('./stored.js');
   const found = await findWorkspaceInStorage(context, storage, seed, ws).catch(rethrowIfBug);
   return found instanceof WnError ? { remote, error: found } : { remote, ...found };
+}
+
+/**
+ * Pulls from a storage that decides although the ticket doesn't name it, and from its successors.
+ * Their keys are sealed for the ticket, which later commands lack. Returns a note if one fails.
+ */
+async function followMoves(
+  context: Context,
+  repository: Repository,
+  ticket: Ticket,
+): Promise<readonly string[]> {
+  const { config, ports } = repository.replica;
+  const tried = new Set(config.remotes.map(({ name }) => name));
+  for (;;) {
+    const remote = decidingRemoteOf(repository);
+    if (remote === null || tried.has(remote.name)) return [];
+    tried.add(remote.name);
+    const source = await sourceOfTicket(context, remote, ticket);
+    if (source.memory !== undefined)
+      await saveStorageState(ports.storage, remote.name, source.memory);
+    const pulled = await pullFromAnySource(context, repository, [source])
+      .catch(rethrowIfBug)
+      .finally(() => source.openedStorage?.closeUnlessTaken());
+    if (pulled instanceof WnError)
+      return [`claims need ${remote.url}, which wasn’t read: ${pulled.message}`];
+  }
 }
 
 /** Makes another copy for this device. The copy writes to a log of its own. */
@@ -271,6 +298,7 @@ export interface NewCopySetup {
   readonly joining: JoinCredentials;
   /** The copy's remotes, best first. Default: its origin alone. */
   readonly sources?: readonly CopySource[];
+  readonly ticket?: Ticket;
   /** Runs once the workspace has arrived. If it fails, the new copy is removed. */
   readonly confirm?: () => Promise<void>;
 }
@@ -292,7 +320,7 @@ export async function createCopyFrom(
   try {
     const ports = location.openPorts();
     await recordDeviceHome(context, ports);
-    const { config, joining, confirm, sources } =
+    const { config, joining, confirm, sources, ticket } =
       typeof initial === 'function' ? await initial(location) : initial;
     for (const { remote, memory } of sources ?? [])
       if (memory !== undefined) await saveStorageState(ports.storage, remote.name, memory);
@@ -314,6 +342,7 @@ export async function createCopyFrom(
       checkSomethingArrived(replica, refusedCommits);
       await confirm?.();
       arrived = true;
+      const unread = ticket ? await followMoves(context, repository, ticket) : [];
       // Introduces the new device to the other members. If this fails, the next sync does it.
       if (needsIntroductionCommit(replica) && !isSilentRunner(replica))
         await exchangeWithRemotes(context, repository, [remote], 'sync', {
@@ -323,6 +352,7 @@ export async function createCopyFrom(
       const { workspace, name } = config;
       const notes = [
         ...(isOpenToAll(location.data) ? [NO_PERMISSIONS_WARNING] : []),
+        ...unread,
         ...missingContentNotes(replica, incomplete),
         ...(await oldVersionsNotes(replica, remote.name)),
         ...futureCommitWarnings(replica, commitsWaitingForTime(replica).early),

@@ -239,6 +239,9 @@ export class Voter implements Decider {
     const { replica } = this.options;
     const { clock } = replica.ports;
     const startMs = clock.monotonicMs();
+    // No leader hears a removed member, so the caller would wait for an unknown outcome.
+    if (this.self.id < this.ledger.state.nextMember && !this.isInGroup)
+      throw new WnError('no_quorum', 'this voter has left the group');
     checkReceivedRequests(replica, this.ledger, requests);
     const index = await this.decide(requests, options);
     this.promisedIndex = Math.max(this.promisedIndex, index);

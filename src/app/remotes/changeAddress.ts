@@ -11,6 +11,7 @@ import {
 import { withConfiguredS3Endpoint } from './connect/storageAddress.js';
 import { decidingRemoteOf } from './decidingStorage.js';
 import { endpointOf } from './endpoint.js';
+import { currentRemotes } from './learnedRemotes.js';
 import { putRemote } from './remotes.js';
 
 export interface AddressChange {
@@ -43,8 +44,10 @@ export async function changeAddress(
   typed: string,
 ): Promise<AddressChange> {
   const { replica } = repository;
+  // Otherwise the next sync could add the old address again, from the ledger.
+  const remotes = await currentRemotes(replica);
   const deciding = decidingRemoteOf(repository);
-  const old = [...replica.config.remotes, deciding].find((one) => one?.name === name);
+  const old = [...remotes, deciding].find((one) => one?.name === name);
   if (old == null) {
     throw new WnError('not_found', `no remote is named ${name}`, {
       hint: 'nothing was changed; see wn remote list, or add it: wn remote add',
@@ -53,7 +56,12 @@ export async function changeAddress(
   const url = completeAddress(context, repository, typed);
   endpointOf(url, context.cwd).prepare();
   const servePath = parseAddressOfKind('ssh', url, context.cwd) && old.servePath;
-  await putRemote(replica, { name, url, ...(servePath && { servePath }) });
+  await putRemote(replica, {
+    name,
+    url,
+    ...(old.learned && { learned: true }),
+    ...(servePath && { servePath }),
+  });
   const oldUrlDecides = deciding?.name === name && decidingRemoteOf(repository)?.url !== url;
   return { name, url, oldUrl: old.url, oldUrlDecides };
 }

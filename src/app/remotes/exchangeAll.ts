@@ -31,6 +31,7 @@ import {
 import { exchangeOne } from './exchangeOne.js';
 import { seedNewRemotes } from './seeding.js';
 import { confirmOfferedEntries } from './confirmEntries.js';
+import { decidingRemoteOf } from './decidingStorage.js';
 import { storageRemotesOf } from './endpoint.js';
 import type { Repository } from '../workspace/repository.js';
 import { futureCommitWarnings, commitsWaitingForTime } from '../results/clocks.js';
@@ -250,15 +251,16 @@ export function mergeExchangeRounds(
 }
 
 /**
- * Gives a new ticket the keys to the storages among its `addresses`, by pushing there. Returns a
- * message for each storage that couldn't be reached.
+ * Gives a new ticket the keys to the storages among its `addresses` and to the one that decides, by
+ * pushing there. Returns a message for each storage that couldn't be reached.
  */
 export async function pushStorageKeysForTicket(
   context: Context,
   repository: Repository,
   addresses: readonly string[],
 ): Promise<readonly string[]> {
-  const storages = storageRemotesOf(repository).filter(({ url }) => addresses.includes(url));
+  const needed = [...addresses, decidingRemoteOf(repository)?.url];
+  const storages = storageRemotesOf(repository).filter(({ url }) => needed.includes(url));
   if (storages.length === 0) return [];
   const { ends } = await exchangeWithRemotes(context, repository, storages, 'push');
   return ends.flatMap(({ name, error }) =>

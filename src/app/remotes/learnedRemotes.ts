@@ -1,4 +1,4 @@
-/** Keeps a copy's remotes in step with the anchors that its ledger names. */
+/** Keeps a copy's remotes in step with the anchors or the storage that its ledger names. */
 import { RIGHT_BITS } from '../../caps/acts.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import { readConfig, type Config, type Remote } from '../../repo/config/configFiles.js';
@@ -7,6 +7,7 @@ import { readJsonCache, writeJsonCache } from '../../sync/remoteFiles.js';
 import type { SharedReplica } from '../../sync/shared.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import { isWnUrl } from './connect/address.js';
+import { decidingRemoteOf } from './decidingStorage.js';
 import { endpointOrNull } from './endpoint.js';
 import { deleteRemoteState, readConfiguredRemotes } from './remotes.js';
 
@@ -24,13 +25,37 @@ export async function currentRemotes(
   shared?: SharedReplica,
 ): Promise<readonly Remote[]> {
   // A copy that is busy or can't be written still syncs with the remotes that it has.
-  await learnAnchors(replica, shared).catch(rethrowIfBug);
+  const learn = replica.strong.storage === null ? learnAnchors : learnStorage;
+  if (replica.ports.isBare !== true) await learn(replica, shared).catch(rethrowIfBug);
   return readConfiguredRemotes(replica);
+}
+
+/**
+ * Adds the deciding storage once, so that syncs go on when the former places are gone. Those stay
+ * remotes, because this device may lack the storage's password.
+ */
+async function learnStorage(replica: Replica, shared?: SharedReplica): Promise<void> {
+  const { strong, ports } = replica;
+  const [seat, storage] = [strong.storage?.seat, decidingRemoteOf({ replica })];
+  if (storage === null || (await readJsonCache(ports.storage, CHECKED_PATH)) === seat) return;
+  const withStorage = (config: Config): Config => {
+    const { remotes, knownAnchors = [] } = config;
+    const known = remotes.find(({ name }) => name === storage.name);
+    if (known === undefined)
+      return { ...config, remotes: [...remotes, { ...storage, learned: true }] };
+    // The user's own remote makes up for learned ones, as it does if it leads to an anchor.
+    return known.learned
+      ? config
+      : { ...config, knownAnchors: [...new Set([...knownAnchors, known.url])] };
+  };
+  const update = (): Promise<void> => replica.transact(() => replica.configure(withStorage));
+  await (shared?.write(update) ?? update());
+  await writeJsonCache(ports.storage, CHECKED_PATH, seat);
 }
 
 async function learnAnchors(replica: Replica, shared?: SharedReplica): Promise<void> {
   const { strong, ports } = replica;
-  if (strong.index === 0 || strong.storage !== null || ports.isBare === true) return;
+  if (strong.index === 0) return;
   const position = [strong.successions.length, strong.index];
   if (String(await readJsonCache(ports.storage, CHECKED_PATH)) === String(position)) return;
   const anchors = await anchorAddresses(replica);

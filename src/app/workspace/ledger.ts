@@ -284,7 +284,8 @@ export function recordBatchAfter(
 
 /**
  * True if the records show that the group has removed this voter. The leader doesn't tell removed
- * members, so they learn it from a sync.
+ * members, so they learn it from a sync. A voter that knows it already keeps answering the others
+ * for a while, but not past the next change: that may be a move, which members must find here.
  */
 function wasRemoved(
   { ledger: { state }, id: self }: AttachedVoter,
@@ -294,7 +295,9 @@ function wasRemoved(
   const isIn = (configuration: Configuration): boolean =>
     membersOf(configuration).some(({ id }) => id === self);
   // A member that was just added isn't in its own configuration yet.
-  return isIn(state.configuration) && !isIn(configurationAfterRecords(state, after, records));
+  if (self >= state.nextMember) return false;
+  const later = configurationAfterRecords(state, after, records);
+  return later.index > state.configuration.index && !isIn(later);
 }
 
 /**

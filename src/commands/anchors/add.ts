@@ -18,9 +18,9 @@ export default class AnchorsAdd extends WnCommand<typeof AnchorsAdd, AddAnchorRe
     'The consensus group decides claims, strong commits and jobs. At first that is the repository ' +
     'in which the workspace was made. This command lets something decide that all devices reach.\n\n' +
     'A Git repository, a bucket or an SFTP folder decides alone, and needs no server. wn first ' +
-    'tests that it lets only one of two racing writes through. Run the command in the repository ' +
-    'that decides now. Afterwards every device needs access to the storage, and a version of wn ' +
-    'that knows this feature. Claims and tokens stay, also if you move on to anchors later.\n\n' +
+    'tests that it lets only one of two racing writes through. If a repository decides now, run the ' +
+    'command there. Afterwards every device needs access to the storage, and a version of wn ' +
+    'that knows this feature.\n\n' +
     'An anchor is a server that runs wn anchor. It receives the workspace’s history, then starts to vote. With three anchors, ' +
     'the group still decides while one of them is away.\n\n' +
     'The repository in which the workspace was made leaves the group ' +
@@ -28,12 +28,16 @@ export default class AnchorsAdd extends WnCommand<typeof AnchorsAdd, AddAnchorRe
     'vote.\n\n' +
     'An anchor accepts new workspaces only from its owners. Its anchor.json names them. Otherwise ' +
     'the owner is the first device that brings a workspace.\n\n' +
-    'If a voting anchor has a new address, run this command with that address. If the command was ' +
-    'interrupted, run it again.';
+    'You can move between anchors and storages at any time, or back to this repository with a dot ' +
+    'as the address. Claims and tokens stay. Keep the old place until all members have synced: ' +
+    'they find the new one there.\n\n' +
+    'If an anchor or a storage has a new address, run wn remote set-url, then this command. If the ' +
+    'command was interrupted, run it again.';
   static override readonly args = {
     url: Args.string({
       required: true,
-      description: 'A remote’s name, a storage’s address, or the address that wn anchor prints.',
+      description:
+        'A remote’s name, a storage’s address, the address that wn anchor prints, or a dot.',
     }),
   };
   static override readonly flags = {
@@ -45,9 +49,11 @@ export default class AnchorsAdd extends WnCommand<typeof AnchorsAdd, AddAnchorRe
   static override readonly examples = [
     'wn anchors add origin',
     'wn anchors add wn://z6Mk…@anchor-1.example:5000',
+    'wn anchors add .',
   ];
   static override readonly reports = true;
-  static override readonly result = '{device, address, remote, voters, founderLeft, storage?}';
+  static override readonly result =
+    '{device, address, remote, voters, founderLeft, storage?, here?, notes?}';
 
   protected async execute(): Promise<AddAnchorResult | ResultWithExitCode<AddAnchorResult>> {
     const group = new ConsensusClient(this.context, await this.repository());
@@ -60,7 +66,14 @@ export default class AnchorsAdd extends WnCommand<typeof AnchorsAdd, AddAnchorRe
     return partlyIfUnseeded(group.repository.replica, result.remote, result);
   }
 
-  protected render(
+  protected render(result: AddAnchorResult, out: TextOutput): void {
+    if (result.here === true) {
+      out.line`this repository decides alone; to claim, other devices need a remote that leads to it`;
+    } else this.renderPlace(result, out);
+    for (const note of result.notes ?? []) out.line(note);
+  }
+
+  private renderPlace(
     { remote, voters, founderLeft, storage }: AddAnchorResult,
     out: TextOutput,
   ): void {

@@ -29,17 +29,13 @@ describe('changes of the anchors that vote', function () {
     await first?.stop('SIGTERM');
   });
 
-  it('the only one that has moved needs another that votes', async () => {
+  it('the only one that has moved votes at its new address', async () => {
     const [only] = await group.running(1);
     assert.ok(only !== undefined);
     await only.stop('SIGTERM');
     const moved = await group.start(only.root);
     const add = ['anchors', 'add', moved.address, ...PATIENCE];
-    const said = await group.desk.refuses(add, 14, 'conflict');
-    assert.match(said, /by its old address: wn:.*\n.*first add another voter: wn anchors add/);
-    await claim();
-    await group.add();
-    assert.equal((await group.desk.json(add)).result?.['voters'], 2);
+    assert.equal((await group.desk.json(add)).result?.['voters'], 1);
     await claim();
   });
 

@@ -95,13 +95,9 @@ describe('an anchor that has moved, and votes beside the founder', function () {
     assert.deepEqual([result?.['voters'], result?.['founderLeft']], [1, true]);
   });
 
-  it('can’t be called there where nobody else could decide so, and decides at its old address', async () => {
-    const hint = /make the anchor reachable there again.*wn anchors recover/;
-    await assert.rejects(moveFirstOf(1), { code: 'conflict', hint });
-    const [first, moved] = group.anchors;
-    await moved?.stop('SIGTERM');
-    assert.ok(first !== undefined);
-    await group.restart(first);
+  it('votes again beside the founder, though no other anchor does', async () => {
+    const { voters, founderLeft } = await moveFirstOf(1);
+    assert.deepEqual({ voters, founderLeft }, { voters: 2, founderLeft: false });
     await group.desk.json(['claim', 'tasks/1.md', '--timeout', `${TIMEOUT_MS}ms`]);
   });
 });

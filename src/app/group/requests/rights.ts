@@ -186,8 +186,18 @@ export function entitledSigner(
   const control = chain.some(({ cap }) => cap.aud === recovery)
     ? genesisControlGroup(replica)
     : null;
-  const caps = chain.filter(({ sig }) => sig !== null).map(encodeSignedCap);
-  return { signer, cap: leaf.id, caps, control };
+  return { signer, cap: leaf.id, caps: encodeWithoutRoot(chain), control };
+}
+
+/** The proof that this device may vote. Null if it may not. */
+export function capsToVote(replica: Replica): EntitledSigner['caps'] | null {
+  const mayVote = workspaceWideCapFilter(replica, RIGHT_BITS.vote);
+  const leaf = replica.author.held.find(({ cap }) => mayVote(cap));
+  return leaf === undefined ? null : encodeWithoutRoot(chainOfHeld(replica, leaf));
+}
+
+function encodeWithoutRoot(chain: CapChain): EntitledSigner['caps'] {
+  return chain.filter(({ sig }) => sig !== null).map(encodeSignedCap);
 }
 
 /** The op group of the genesis commit that names the recovery key. */
