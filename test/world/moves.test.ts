@@ -1,6 +1,7 @@
 /** Moves the decisions between all kinds of places, while devices draw numbers. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
+import { firstSeeds } from '../support/seed.js';
 import { inWorld } from './load.js';
 import type { SimMachine, SimWorld } from './world.js';
 
@@ -175,6 +176,22 @@ describe('a move of the decisions', function () {
       await team.ann.ok('anchors', 'recover');
       await team.draw(team.ann);
     }));
+
+  for (const killedAfterMs of firstSeeds([150, 80, 250])) {
+    it(`from an anchor goes on after a kill at ${killedAfterMs} ms`, () =>
+      inWorld(async (world) => {
+        const team = new Team(world);
+        const { ben } = await team.found('anchor');
+        const move = team.ann.start('anchors', 'add', gitHost('new'));
+        await world.advance(killedAfterMs);
+        assert.ok(move.isRunning);
+        await move.kill();
+        await world.advance(15_000);
+        await team.moveTo('Git host', 'new');
+        assert.equal((await ben.ok('anchors', 'status')).members[0].address, gitHost('new'));
+        await team.draw(ben);
+      }));
+  }
 
   it('follows the only anchor to its new address', () =>
     inWorld(async (world) => {

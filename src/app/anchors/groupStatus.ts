@@ -2,7 +2,11 @@
 import { WnError } from '../../core/errors.js';
 import { showDevice, showId, type DeviceId } from '../../core/model/ids.js';
 import type { GroupStatus, MemberStatus } from '../../consensus/driver/decider.js';
-import { membersOf, STORAGE_DEVICE } from '../../consensus/strong/configuration.js';
+import {
+  membersOf,
+  sameConfiguration,
+  STORAGE_DEVICE,
+} from '../../consensus/strong/configuration.js';
 import { listLostEntries, type LostEntriesFile } from '../../consensus/ledger/succession.js';
 import type { Configuration, Member } from '../../consensus/strong/types.js';
 import type { Replica } from '../../repo/replica.js';
@@ -11,6 +15,7 @@ import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import { probeMember } from '../group/callMember.js';
 import { ConsensusClient } from '../group/client.js';
+import { voterRemotes } from '../group/contacts.js';
 import { decidingRemoteOf } from '../remotes/decidingStorage.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import { openLedger } from '../workspace/ledger.js';
@@ -83,6 +88,16 @@ export async function fetchGroupStatus(
       if (held !== null) holdings.set(member.device, held);
     }),
   );
+  // An anchor is also voteless after the decisions have moved on, which this copy may have missed.
+  if (
+    await hasNewerConfiguration(
+      context,
+      repository,
+      known.filter(({ device }) => voteless.has(device)),
+      timeoutMs,
+    )
+  )
+    return fetchGroupStatus(context, repository, timeoutMs);
   // A member that missed the last election may still report the previous leader.
   const [newest] = [...answers.values()].sort((a, b) => b.term - a.term || b.commit - a.commit);
   const decidesAlone = here !== null && configuration.voters.length === 1;
@@ -109,6 +124,22 @@ export async function fetchGroupStatus(
       ...lagOf(replica, holdings, device),
     })),
   };
+}
+
+/** Pulls from these members. True if that has changed the group. */
+async function hasNewerConfiguration(
+  context: Context,
+  repository: Repository,
+  members: readonly Member[],
+  timeoutMs: number,
+): Promise<boolean> {
+  if (members.length === 0) return false;
+  const group = new ConsensusClient(context, repository);
+  const before = (await group.ledger()).state.configuration;
+  const remotes = voterRemotes(repository, { ...before, voters: members, outgoing: [] });
+  await Promise.all(remotes.map((remote) => group.exchange(remote, 'pull', timeoutMs)));
+  await group.updateFiles();
+  return !sameConfiguration(before, (await group.ledger()).state.configuration);
 }
 
 function lagOf(

@@ -20,6 +20,7 @@ import {
   lacksMajorityWithout,
   membersWithoutVoteRight,
 } from '../group/membership.js';
+import { decidingRemoteOf } from '../remotes/decidingStorage.js';
 import { wasDeviceRevoked } from '../remotes/refusals.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import { ledgerStoreOf } from '../workspace/ledger.js';
@@ -28,6 +29,8 @@ import { beginNewGroup } from '../group/rollback.js';
 import { readOrMakeSeat } from '../../repo/seat.js';
 import { readRecoveryKey } from '../workspace/recoveryKey.js';
 import { collectDecisions, type DroppedDecisions } from './collectDecisions.js';
+
+const SLOW_STORAGE_MS = 60_000;
 
 export interface GroupRecoveryResult {
   readonly group: string;
@@ -65,6 +68,10 @@ export async function recoverLostGroup(
   // The entries may show that others decide by now, who weren't asked yet.
   if (!sameConfiguration(before, state.configuration))
     return recoverLostGroup(context, group, { key, timeoutMs, dryRun });
+  const storage = decidingRemoteOf(group.repository);
+  // A storage that a patient pull could read may only be slow.
+  if (storage !== null && dropped.every(({ place }) => place !== storage.name))
+    await checkGroupIsLost(group, Math.max(timeoutMs, SLOW_STORAGE_MS));
   if (dryRun) return { group: showId(state.group.id), ...endOf(state), dropped, dryRun };
   const { ports, device } = replica;
   const seat = await readOrMakeSeat(ports);

@@ -54,6 +54,7 @@ import {
   recordDeviceHome,
   createDiskPorts,
   repositoryFromReplica,
+  type Repository,
 } from '../workspace/repository.js';
 import { checkSomethingArrived, missingContentNotes } from '../results/refusedCommits.js';
 import { oldVersionsNotes } from '../results/oldVersions.js';

@@ -29,7 +29,7 @@ import { WnError } from '../../core/errors.js';
 import { GROUP_POLL_INTERVAL_MS } from '../../core/limits.js';
 import { isDeviceRefused, sleep } from '../../core/retry.js';
 import { missingCommits } from '../../repo/history/frontier.js';
-import { storageRemotesOf } from '../remotes/endpoint.js';
+import { endpointOrNull, storageRemotesOf } from '../remotes/endpoint.js';
 import type { Context } from '../workspace/context.js';
 import { logDebug } from '../workspace/debugLog.js';
 import { rethrowIfBug } from '../workspace/failure.js';
@@ -242,7 +242,11 @@ export class RemoteDecider implements Decider {
     }
     // The group's only voter never asks remotely. If the ledger names this device as that voter,
     // this folder must be a copy of the voter's folder, without its seat.
-    return !isRefused && isOnlyGroupMember(replica, ledger) ? onlyOriginalDecides(error) : error;
+    if (isRefused || !isOnlyGroupMember(replica, ledger)) return error;
+    const mayBeSlow = replica.config.remotes
+      .map((remote) => endpointOrNull(remote, this.copy.repository.location.root))
+      .some((endpoint) => endpoint?.canDecide === true && endpoint.folder === null);
+    return onlyOriginalDecides(error, mayBeSlow);
   }
 
   private async contacts(timeoutMs: number, { withLearners = false } = {}): Promise<DialerTiers> {
@@ -268,14 +272,15 @@ export function missingOutcomeError(cause?: WnError): WnError {
   });
 }
 
-function onlyOriginalDecides(cause: WnError): WnError {
+function onlyOriginalDecides(cause: WnError, mayBeSlow: boolean): WnError {
+  const otherwise = mayBeSlow
+    ? 'on a slow link, wait longer: --timeout 60s; to see who answers: wn anchors status'
+    : 'only if it is lost for good: wn anchors recover';
   return new WnError(
     'no_quorum',
     `this is a copy, and only the original can decide: ${cause.message}`,
     {
-      hint:
-        'nothing was changed; add the original as a remote: wn remote add NAME ADDRESS; only if it is ' +
-        'lost for good: wn anchors recover',
+      hint: `nothing was changed; add the original as a remote: wn remote add NAME ADDRESS; ${otherwise}`,
       cause,
     },
   );

@@ -4,7 +4,10 @@ import { decidingRemoteOf } from './decidingStorage.js';
 import type { ExchangeContext } from './exchangeContext.js';
 import { exchangeOne } from './exchangeOne.js';
 
-/** Does nothing if the storage is among the remotes that were just `asked`. A failure is a warning. */
+/**
+ * A failure is a warning. Does nothing if the storage is one of the user's own remotes that were just
+ * `asked`, because its failure is an error then.
+ */
 export async function confirmOfferedEntries(
   exchange: ExchangeContext,
   asked: readonly Remote[] = [],
@@ -12,7 +15,8 @@ export async function confirmOfferedEntries(
   const { strong } = exchange.here.replica;
   const remote = strong.hasUnconfirmed ? decidingRemoteOf(exchange.here) : null;
   strong.hasUnconfirmed = false;
-  if (remote === null || asked.some(({ name }) => name === remote.name)) return;
+  if (remote === null || asked.some(({ name, learned }) => name === remote.name && !learned))
+    return;
   const { error } = await exchangeOne(exchange, remote, 'pull');
   if (error === null) return;
   exchange.warnings.push(

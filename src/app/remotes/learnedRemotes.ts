@@ -37,7 +37,7 @@ export async function currentRemotes(
 async function learnStorage(replica: Replica, shared?: SharedReplica): Promise<void> {
   const { strong, ports } = replica;
   const [seat, storage] = [strong.storage?.seat, decidingRemoteOf({ replica })];
-  if (storage === null || (await readJsonCache(ports.storage, CHECKED_PATH)) === seat) return;
+  if (storage === null || String(await readJsonCache(ports.storage, CHECKED_PATH)) === seat) return;
   const withStorage = (config: Config): Config => {
     const { remotes, knownAnchors = [] } = config;
     const known = remotes.find(({ name }) => name === storage.name);
@@ -50,7 +50,7 @@ async function learnStorage(replica: Replica, shared?: SharedReplica): Promise<v
   };
   const update = (): Promise<void> => replica.transact(() => replica.configure(withStorage));
   await (shared?.write(update) ?? update());
-  await writeJsonCache(ports.storage, CHECKED_PATH, seat);
+  await writeJsonCache(ports.storage, CHECKED_PATH, [seat]);
 }
 
 async function learnAnchors(replica: Replica, shared?: SharedReplica): Promise<void> {

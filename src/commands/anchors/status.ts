@@ -44,6 +44,8 @@ export default class AnchorsStatus extends WnCommand<typeof AnchorsStatus, Group
       out.line`${device} is still a voter, though its right has ended; to remove it: wn anchors ${next}`;
     }
     out.line`${leader === null ? 'no leader; ' : ''}decided up to entry ${commit}`;
+    if (leader === null && !needsRecovery && members.some(({ state }) => state === 'unreachable'))
+      out.line`if an address has changed: wn anchors add ADDRESS; for a place that is lost for good, see: wn help anchors`;
     for (const { file, from, entries } of lost) {
       out.line`the recovered group lacks ${entries} that were decided here, from entry ${from} on: they are void, and kept in ${file}`;
     }

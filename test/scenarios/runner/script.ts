@@ -59,6 +59,7 @@ const NUMBERED: readonly (readonly [name: string, pattern: RegExp])[] = [
   ['KEY', /\bz6Mk\w{44}\b/g],
   ['TOKEN', /(?<=\btoken"?[ :]+)\d{6,}/g],
   ['CURSOR', /(?<=--after |"next":")[\w-]{20,}/g],
+  ['SEAT', /(?<=\bstorage-)[0-9a-f]{8}\b/g],
   ['STAMP', /\b\d{13}\.\d+/g],
   ['ID', /\b(?!\d+\b)(?:[0-9a-hjkmnp-tv-z]{10}|[0-9a-hjkmnp-tv-z]{20,})\b/g],
 ];
