@@ -145,14 +145,14 @@ export class TextDocument {
   }
 
   /**
-   * Converts `runs`, typed on `textAt(heads)`, to the form that ops carry. If the document has void
+   * Converts `runs`, typed on `textAt(heads, rules)`, to the form that ops carry. If the document has void
    * ops, throws `invalid` for a run that doesn't fit and `not_found` for an unknown head.
    */
-  edited(heads: readonly TextOpId[], runs: readonly TextRun[]): PreparedTextEdit {
+  edited(heads: readonly TextOpId[], runs: readonly TextRun[], rules?: number): PreparedTextEdit {
     if (this.#isLinear && (heads.length < 2 || sameHeads(heads, this.#heads))) {
       return { settling: [], merged: [], runs, tombstones: false };
     }
-    return this.#merging((text) => text.edited(heads, runs));
+    return this.#merging((text) => text.edited(heads, runs, rules));
   }
 
   /**

@@ -330,10 +330,10 @@ export class ConcurrentText {
   }
 
   /** Converts runs that were typed on the text shown at some heads. */
-  edited(heads: readonly TextOpId[], runs: readonly TextRun[]): PreparedTextEdit {
+  edited(heads: readonly TextOpId[], runs: readonly TextRun[], rules?: number): PreparedTextEdit {
     const version = this.#versionAt(heads);
     for (const head of version) this.#graph.requireFloor([head]);
-    const settling = diffToTextRuns(this.#letters(version), this.#shown(version));
+    const settling = diffToTextRuns(this.#letters(version), this.textAt(heads, rules));
     if (!this.hasDead) {
       const merged = settling.length === 0 ? [] : this.#concurrentIn(version);
       return { settling, merged, runs, tombstones: false };

@@ -13,7 +13,7 @@ import {
   type TextWithClashes,
 } from './clashes.js';
 
-const REASON = 'a device with an older wn merges this place differently; upgrade wn there';
+const REASON = 'an older wn merged this place differently; upgrade all devices';
 
 type ClashAuthors = Pick<OpenClash, 'keptBy' | 'lostBy'>;
 

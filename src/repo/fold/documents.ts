@@ -143,16 +143,9 @@ export class TextDocumentStore {
     return this.checkpoints.earlierText(node, at, compute);
   }
 
-  /** The texts that older programs show at several heads, those of the newest program first. */
-  *olderTextsAt(
-    node: NodeId,
-    heads: DocumentHeads | null,
-    at: readonly TextOpId[],
-  ): Iterable<string> {
-    if (heads === null || at.length < 2) return;
-    for (const rules of Object.values(MERGE_RULES).slice(0, -1).reverse()) {
-      yield this.document(node, heads).textAt(at, rules);
-    }
+  /** The text that a program with older rules shows at several heads. */
+  textByRules(node: NodeId, heads: DocumentHeads, at: readonly TextOpId[], rules: number): string {
+    return this.document(node, heads).textAt(at, rules);
   }
 
   /** Converts runs typed on the text at `at` to the form that ops carry. */
@@ -161,11 +154,12 @@ export class TextDocumentStore {
     heads: DocumentHeads | null,
     at: readonly TextOpId[],
     runs: readonly TextRun[],
+    rules?: number,
   ): PreparedTextEdit {
     if (heads === null || (!heads.whiteout && at.length < 2)) {
       return { settling: [], merged: [], runs, tombstones: false };
     }
-    return this.document(node, heads).edited(at, runs);
+    return this.document(node, heads).edited(at, runs, rules);
   }
 
   /**

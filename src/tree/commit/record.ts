@@ -24,7 +24,7 @@ import {
   addConflictingDeletesAndMoves,
   nodesUnitedWithEntry,
 } from '../write/conflictingDeletes.js';
-import { inferEditedBase, textOfEntry } from '../text/editedBase.js';
+import { editedVersion, textOfEntry } from '../text/editedBase.js';
 import { fieldOps, makeFieldOp, registerWriteOp } from '../fields/fieldOps.js';
 import { withoutFieldEdits, type ScannedText } from './fieldsLeftOut.js';
 import type { FieldOfNode } from './strongDraft.js';
@@ -397,17 +397,14 @@ function writeText(
   from: TreeEntry | null,
 ): void {
   const { replica, schema, draft } = recording;
-  const packed = from?.base ?? null;
-  const wasWhole = from !== null && packed === null;
+  const wasWhole = from !== null && from.base === null;
   const isValue = isTextWrittenWhole(recording, node);
-  const base =
-    packed !== null
-      ? inferEditedBase(recording, found.path, node, packed, saved.text)
-      : from === null
-        ? EMPTY_BASE
-        : currentBase(replica, node);
+  const {
+    base,
+    text: docText,
+    rules,
+  } = editedVersion(recording, found.path, node, from, saved.text);
   const { item, content } = withoutFieldEdits(recording.fieldsLeftOut, node, base, found, saved);
-  const docText = textAt(replica, node, base.heads);
   const projection = renderDocumentAtPath(docText, item.path, base.fields);
   const types = withCurrentFieldTypes(replica, node, schema);
   const read = parseSavedFile(item.path, projection, docText, content.text, types);
@@ -432,7 +429,7 @@ function writeText(
         ? markedIfLog(
             schema,
             item.path,
-            textOps(replica, node, base.heads, diffToTextRuns(docText, read.docText)),
+            textOps(replica, node, base.heads, diffToTextRuns(docText, read.docText), rules),
           )
         : textOpsVia(replica, node, base.heads, [docText, whole, read.docText]);
     for (const op of ops) draft.add(op);

@@ -14,7 +14,13 @@ import {
   type StaleSaveCandidate,
   type ReplacedVersionsByNode,
 } from './staleSave.js';
-import { currentBase, renderDocumentAtPath, textAt } from './renderFile.js';
+import {
+  currentBase,
+  EMPTY_BASE,
+  olderMergeOnDisk,
+  renderDocumentAtPath,
+  textAt,
+} from './renderFile.js';
 import type { TreeStateChanges } from '../snapshot/state.js';
 import type { LastTextOps } from '../../repo/author.js';
 
@@ -58,23 +64,34 @@ export function textOfEntry(replica: Replica, { node, path, base }: TreeEntry): 
  * Infers from the `saved` text which version was on disk when the file was opened. If that isn't
  * the last version, adds the path to `late`.
  */
-export function inferEditedBase(
+export function editedVersion(
   { replica, replaced, late }: Opened,
   path: string,
   node: NodeId,
-  packed: Uint8Array,
+  from: TreeEntry | null,
   saved: string,
-): BaseVersion {
-  const current = recordedOrCurrentBase(replica, node, packed);
-  const opened = earlierEditedBase(
-    replica,
-    replaced.get(node) ?? [],
-    { path, node },
-    current,
-    saved,
-  );
-  if (opened !== null) late.push(path);
-  return opened ?? current;
+): EditedVersion {
+  const versionAt = (base: BaseVersion): EditedVersion => ({
+    base,
+    text: textAt(replica, node, base.heads),
+  });
+  if (from === null) return versionAt(EMPTY_BASE);
+  if (from.base === null) return versionAt(currentBase(replica, node));
+  const current = recordedOrCurrentBase(replica, node, from.base);
+  const earlier = replaced.get(node) ?? [];
+  const opened = earlierEditedBase(replica, earlier, { path, node }, current, saved);
+  if (opened === null)
+    return { ...versionAt(current), ...olderMergeOnDisk(replica, from, current) };
+  late.push(path);
+  return versionAt(opened);
+}
+
+interface EditedVersion {
+  readonly base: BaseVersion;
+  /** The document's text, without the fields. */
+  readonly text: string;
+  /** Set if an older program merged the text, by these rules. */
+  readonly rules?: number;
 }
 
 /** The replaced version of which `saved` is an edit. Null if it is an edit of `current`. */

@@ -7,7 +7,7 @@ import { hashHex } from '../../core/model/crypto.js';
 import { assert } from '../../core/errors.js';
 import { TEXT_BYTES_MAX } from '../../core/limits.js';
 import type { NodeId } from '../../core/model/ids.js';
-import { ATTRIBUTE, BODY_FIELD_PATH } from '../../core/model/op.js';
+import { ATTRIBUTE, BODY_FIELD_PATH, MERGE_RULES } from '../../core/model/op.js';
 import { pathKey, shownFieldAt, type ShownField } from '../../crdt/registry.js';
 import type { TextOpId } from '../../crdt/text/op.js';
 import type { FoldedState } from '../../repo/past.js';
@@ -188,18 +188,35 @@ export function lastTextOnDisk(
   const wasThere = (text: string): boolean => matchesEntryHash(entry, base, text);
   const former = replica.view.formerTexts(node).find(wasThere);
   if (former !== undefined && !wasThere(named)) return former;
-  const { view, fold } = replica;
   if (!involvesStrongText(replica, node, base.heads)) {
-    if (base.heads.length < 2 || wasThere(named)) return named;
-    // Before an upgrade, an older program may have written its own merge of these heads.
-    const older = fold.documents.olderTextsAt(node, view.record(node).document, base.heads);
-    for (const text of older) if (wasThere(text)) return text;
-    return named;
+    return olderMergeOnDisk(replica, entry, base)?.text ?? named;
   }
   if (wasThere(named)) return named;
+  const { view, fold } = replica;
   const merged = fold.documents.text(node, view.record(node).document);
   for (const text of [view.text(node), merged]) if (wasThere(text)) return text;
   for (const text of fold.wholeTexts.strongTexts(node)) if (wasThere(text)) return text;
+  return null;
+}
+
+/**
+ * Before an upgrade, an older program may have written its own merge to the entry's file. Returns
+ * that merge if it differs from today's, so that the difference doesn't pass for the user's edit.
+ */
+export function olderMergeOnDisk(
+  replica: FoldedState,
+  entry: TreeEntry,
+  base: BaseVersion,
+): { readonly text: string; readonly rules: number } | null {
+  const [{ node }, { heads }] = [entry, base];
+  const { document } = replica.view.record(node);
+  if (document === null || heads.length < 2 || involvesStrongText(replica, node, heads))
+    return null;
+  if (matchesEntryHash(entry, base, textAt(replica, node, heads))) return null;
+  for (let rules = MERGE_RULES.checked - 1; rules >= MERGE_RULES.characters; rules -= 1) {
+    const text = replica.fold.documents.textByRules(node, document, heads, rules);
+    if (matchesEntryHash(entry, base, text)) return { text, rules };
+  }
   return null;
 }
 

@@ -15,15 +15,18 @@ const TEXT_OP_BYTES_TARGET = 256 * 1024;
  *
  * Older programs may show another text for a merge at `heads`. Then an extra op comes first that
  * produces the merged text for them. This op counts as long as everything that was merged does.
+ *
+ * If the runs were typed on an older program's merge, `olderRules` makes the ops say so.
  */
 export function textOps(
   replica: Replica,
   node: NodeId,
   heads: readonly TextOpId[],
   runs: readonly TextRun[],
+  olderRules?: number,
 ): readonly Op[] {
   const { document, created, placed } = replica.view.record(node);
-  const full = replica.fold.documents.edited(node, document, heads, runs);
+  const full = replica.fold.documents.edited(node, document, heads, runs, olderRules);
   const own = replica.author.writingLog();
   const last = document?.last.get(own);
   const implied =
@@ -33,7 +36,12 @@ export function textOps(
   const { tombstones } = full;
   const ending = endingOf(placed?.name);
   const renamed = ending !== endingOf(created?.name) && { ending };
-  const mark = { tombstones: false, instead: [], rules: MERGE_RULES.checked, ...renamed };
+  const rules = olderRules ?? MERGE_RULES.checked;
+  const mark = {
+    tombstones: false,
+    instead: [],
+    ...(rules > MERGE_RULES.units && { rules, ...renamed }),
+  };
   const settling = { tombstones, instead: [...merged.values()] };
   const edits = cutRuns(full.runs);
   const parts = [

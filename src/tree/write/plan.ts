@@ -347,6 +347,16 @@ function newFileStep(entry: TreeEntry, shown: RenderedNode): WriteStep {
   return { entry, shown, mine, executable, from, over, edited, writes: true, merged: false };
 }
 
+/** In a log, somebody else's equal addition is another entry, and so another change. */
+function isSameChange(
+  { replica, schema, sent }: PlanState,
+  arrived: TreeEntry,
+  editedHash: string,
+): boolean {
+  if (editedHash !== arrived.hash) return false;
+  return !schema.isLog(arrived.path) || showsOwnStrongContent(replica, sent, arrived);
+}
+
 function stepTo(
   planning: PlanState,
   entry: TreeEntry,
@@ -385,9 +395,7 @@ function stepTo(
   const { hash: edited, bytes } = seen.file;
   if (edited === known.hash) return { ...step, executable: mode, edited };
   // The same change has arrived, as after a strong commit of it: there is nothing to merge.
-  // In a log, though, somebody else's equal addition is another entry.
-  const isLog = schema.isLog(entry.path) && !showsOwnStrongContent(replica, sent, entry);
-  if (edited === entry.hash && known.path === entry.path && !isLog) {
+  if (known.path === entry.path && isSameChange(planning, entry, edited)) {
     return { ...step, executable: mode, writes: seen.executable !== mode };
   }
   // Nor is there anything to merge if this copy sent the content, and the user edited it since.
