@@ -22,7 +22,7 @@ async function afterMerge(base: string, earlier: string, later: string): Promise
   await save(ann, base);
   await world.sync(ben, ann);
   await save(ann, earlier);
-  ben.clock.jump(10_000);
+  ben.clock.jump(ann.clock.wallMs() - ben.clock.wallMs());
   await save(ben, later);
   await world.sync(ben, ann);
   await ann.work.updateFiles();
@@ -52,6 +52,7 @@ describe('the reason of a conflict', function () {
       await ann.replica.flush(null, [state.record({ put, removed: [] }, null)]);
     });
     await save(ann, `${row('1,999')}bolt,2,20\n`);
+    assert.equal(ann.files.text(PATH), `${row('1,999')}bolt,2,20\n`);
     assert.match(reasons(ann), /^an older wn merged/);
   });
 });

@@ -4,6 +4,8 @@
  */
 
 const CHUNK_UNITS = 8_192;
+const BULK_POINTS_MIN = 1_024;
+const IS_LITTLE_ENDIAN = new Uint8Array(Uint16Array.of(1).buffer)[0] === 1;
 /** Most texts have none, and this finds that out many times faster than a loop. */
 const SURROGATE = /[\ud800-\udfff]/;
 
@@ -30,6 +32,12 @@ export function countCodePointsIfWellFormed(text: string): number | undefined {
  * Writes the code points of `text` to `out` from index `at` on. Returns the index after the last.
  */
 export function writeCodePoints(text: string, out: Uint32Array, at: number): number {
+  if (isWorthBulkCopy(text.length) && !SURROGATE.test(text)) {
+    const units = new Uint16Array(text.length);
+    bytesOf(units).write(text, 'utf16le');
+    out.set(units, at);
+    return at + text.length;
+  }
   let end = at;
   for (let i = 0; i < text.length; i += 1) {
     const unit = text.charCodeAt(i);
@@ -48,6 +56,12 @@ export function toCodePoints(text: string): Uint32Array {
 }
 
 export function fromCodePoints(points: Uint32Array, start = 0, end = points.length): string {
+  if (isWorthBulkCopy(end - start)) {
+    const wanted = points.subarray(start, end);
+    const narrow = new Uint16Array(wanted);
+    const fits = bytesOf(new Uint32Array(narrow)).equals(bytesOf(wanted));
+    if (fits) return bytesOf(narrow).toString('utf16le');
+  }
   // In chunks, because an argument list as long as a document would overflow the stack.
   const units = new Uint16Array(CHUNK_UNITS + 1);
   let text = '';
@@ -64,6 +78,15 @@ export function fromCodePoints(points: Uint32Array, start = 0, end = points.leng
     text += String.fromCharCode.apply(null, units.subarray(0, filled) as unknown as number[]);
   }
   return text;
+}
+
+/** Native copies are many times faster than a loop, if each code point is one code unit. */
+function isWorthBulkCopy(length: number): boolean {
+  return length >= BULK_POINTS_MIN && IS_LITTLE_ENDIAN;
+}
+
+function bytesOf({ buffer, byteOffset, byteLength }: Uint16Array | Uint32Array): Buffer {
+  return Buffer.from(buffer, byteOffset, byteLength);
 }
 
 /** Checks whether the code units at `at` and after it form one code point. */

@@ -47,6 +47,8 @@ export interface SpanPosition {
 }
 
 const BLOCK_SPANS_MAX = 256;
+/** From this length on, a native copy beats a loop, by far in a process that has just started. */
+const BULK_ITEMS_MIN = 64;
 
 export class SpanList {
   private readonly blocks: Block[] = [{ order: 0, spans: [], visible: 0, inserted: 0 }];
@@ -70,7 +72,10 @@ export class SpanList {
       if (visible === 0) continue;
       for (const { id, length, state } of spans) {
         if (state !== VISIBLE) continue;
-        for (let item = id; item < id + length; item += 1) out[end++] = values[item]!;
+        if (length < BULK_ITEMS_MIN) {
+          for (let at = 0; at < length; at += 1) out[end + at] = values[id + at]!;
+        } else out.set(values.subarray(id, id + length), end);
+        end += length;
       }
     }
     return out;
@@ -192,7 +197,9 @@ export class SpanList {
   }
 
   private claim(span: ItemSpan): void {
-    for (let id = span.id; id < span.id + span.length; id += 1) this.spanOf[id] = span;
+    const end = span.id + span.length;
+    if (end > this.spanOf.length) this.spanOf.length = end;
+    this.spanOf.fill(span, span.id, end);
   }
 
   private count(span: ItemSpan, sign: 1 | -1): void {
