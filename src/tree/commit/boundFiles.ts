@@ -4,6 +4,7 @@ import type { NodeId } from '../../core/model/ids.js';
 import { BODY_FIELD_PATH, type FieldPath } from '../../core/model/op.js';
 import type { WorkDir } from '../../core/ports.js';
 import { decodeText } from '../../core/text/textForm.js';
+import { key } from '../../repo/index/tables.js';
 import type { Replica } from '../../repo/replica.js';
 import { fieldOps } from '../fields/fieldOps.js';
 import {
@@ -27,6 +28,9 @@ import {
   textAt,
   withCurrentFieldTypes,
 } from '../text/renderFile.js';
+
+/** Reading a worknode's record costs more than reading this many keys of the index. */
+const KEYS_PER_RECORD = 10;
 
 /** What a strong commit has bound: from then on, only strong commits can change these fields. */
 export interface BoundFile {
@@ -73,11 +77,13 @@ export function changesNeedingStrong(
     [...fields.values()].some(({ strong }) => strong),
   );
   if (replica.strong.index === 0 && reserving.length === 0) return [];
+  const strongNodes = nodesWithStrongWrites(replica, KEYS_PER_RECORD * changes.length);
   const whyOf = (change: UncommittedChange): string | null => {
     const { path, from = path, change: kind } = change;
     const entry = kind === 'added' ? undefined : entries.get(from);
     if (entry === undefined) return null;
-    const { strong } = replica.view.record(entry.node);
+    const isOrdinary = kind !== 'deleted' && strongNodes?.has(entry.node) === false;
+    const strong = isOrdinary ? null : replica.view.record(entry.node).strong;
     // A commit takes such a file as new.
     if (strong?.deleted === true) return null;
     if (kind === 'deleted') {
@@ -93,6 +99,16 @@ export function changesNeedingStrong(
     const why = whyOf(change);
     return why === null ? [] : [{ path: change.path, why }];
   });
+}
+
+/** Null if the strong log has more than `writesMax` writes. */
+function nodesWithStrongWrites({ tables }: Replica, writesMax: number): ReadonlySet<NodeId> | null {
+  const nodes: NodeId[] = [];
+  const start = key.strongWritesOf(0).length;
+  for (const [written] of tables.prefix(key.table('strongWrite'))) {
+    if (nodes.push(written.slice(start)) > writesMax) return null;
+  }
+  return new Set(nodes);
 }
 
 function editedFields(
