@@ -170,7 +170,7 @@ function remoteFor({ cwd, env }: Context, repository: Repository, nameOrUrl: str
 
 function remoteAt({ config: { remotes } }: Replica, url: string): Remote {
   const name = freeRemoteName(remotes, 'anchor');
-  const added: Remote = { name, url, ...(isWnUrl(url) && { learned: true }) };
+  const added: Remote = { name, url, ...(isWnUrl(url) && { learned: true, addedHere: true }) };
   return remotes.find((one) => one.url === url) ?? added;
 }
 

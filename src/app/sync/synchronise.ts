@@ -236,7 +236,7 @@ function isTotalFailure(
   failed: readonly RemoteResult[],
   all: readonly RemoteResult[],
 ): boolean {
-  const added = remotes.slice(1).filter(({ learned }) => learned === true);
+  const added = remotes.slice(1).filter(({ learned, addedHere }) => learned && !addedHere);
   return failed.length === all.length && all.length === added.length + 1;
 }
 

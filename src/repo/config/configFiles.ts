@@ -18,6 +18,8 @@ export interface Remote {
   readonly servePath?: string;
   /** Set for an anchor or a ticket's address that wn has added. A sync needs only one of these. */
   readonly learned?: true;
+  /** Set if `wn anchors add` ran in this copy. Scripts expect exit 3 if several such remotes fail. */
+  readonly addedHere?: true;
 }
 
 export interface Config {
