@@ -18,6 +18,7 @@ import { runHundred, runTen } from '../test/system/soak/anchor.js';
 import { runAnchorKills } from '../test/system/soak/anchorkill.js';
 import { runBehindRelay } from '../test/system/soak/behindrelay.js';
 import { DAMAGE_PARTS, runDamagePart } from '../test/system/soak/damage.js';
+import { runDatabases } from '../test/system/soak/databases.js';
 import { runOnKubernetes } from '../test/system/soak/deploy/kubernetes.js';
 import { runInMicroVm } from '../test/system/soak/deploy/microVm.js';
 import { runNixPackage } from '../test/system/soak/deploy/nix.js';
@@ -325,6 +326,11 @@ const SOAKS: Readonly<Record<string, Soak>> = {
     what: 'half hours (or MINUTES) in which two editors save under wn up, amid kills and cuts',
     n: 1,
     run: (seed) => runEditors(seed, Number(process.env['MINUTES'] ?? 30)),
+  },
+  databases: {
+    what: 'five minutes (or MINUTES) in which two sqlite3 processes write under wn up, amid kills and cuts',
+    n: 1,
+    run: (seed) => runDatabases(seed, Number(process.env['MINUTES'] ?? 5)),
   },
   behindrelay: {
     what: 'minutes of three nodes in networks of their own, between them only a relay',

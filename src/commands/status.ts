@@ -35,7 +35,7 @@ import {
   matchesPathFilter,
   type SkippedPath,
 } from '../tree/paths/names.js';
-import { lacksChunks, unwrittenPaths } from '../tree/write/upToDate.js';
+import { lacksChunks, pathsInUse, unwrittenPaths } from '../tree/write/upToDate.js';
 import { discardHint } from '../tree/commit/forbidden.js';
 import type { UncommittedChange, WorkDirStatus } from '../tree/scan/uncommitted.js';
 import {
@@ -63,6 +63,8 @@ interface StatusResult extends Omit<WorkDirStatus, 'files' | 'bytes'>, Backgroun
   readonly waiting: readonly string[];
   /** The part of `waiting` whose content hasn't arrived completely. */
   readonly incomplete: readonly string[];
+  /** The part of `waiting` that a program is using. Absent if there is none. */
+  readonly inUse?: readonly SkippedPath[];
   /** Commits that are stored without their content. Absent if there are none. */
   readonly incompleteCommits?: readonly string[];
   /**
@@ -127,7 +129,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     'wn status --check --max-lag 1d',
   ];
   static override readonly result =
-    '{clean, changes: [{path, change, from?}], mayCommit, mayCommitUntil, mayRead, mayReadUntil, refused, denied, ambiguous, invalid, skippedPatterns, unsynced?, waiting, incomplete, incompleteCommits?, frontier, pending, early?: [text], held, heldBack?, needStrong?: [{path, why}], conflicts, overridden: [{path, kind, wanted, by, byName, hint}], group: {commit, voters, spare, rightless?: [device]}, unsettled, remotes: [{name, url, ahead, behind, lastOkAt, failure?: {at, code, message, hint?}}], up: off|running|stopped, devices: [{device, name, connected, way, rttMs, behind, ahead, lastSeenAt, lastCommitAt, error}], problems: [{kind, subject, message, hint?, since}], typedOver}';
+    '{clean, changes: [{path, change, from?}], mayCommit, mayCommitUntil, mayRead, mayReadUntil, refused, denied, ambiguous, invalid, skippedPatterns, unsynced?, waiting, incomplete, inUse?: [{path, why}], incompleteCommits?, frontier, pending, early?: [text], held, heldBack?, needStrong?: [{path, why}], conflicts, overridden: [{path, kind, wanted, by, byName, hint}], group: {commit, voters, spare, rightless?: [device]}, unsettled, remotes: [{name, url, ahead, behind, lastOkAt, failure?: {at, code, message, hint?}}], up: off|running|stopped, devices: [{device, name, connected, way, rttMs, behind, ahead, lastSeenAt, lastCommitAt, error}], problems: [{kind, subject, message, hint?, since}], typedOver}';
 
   protected async execute(): Promise<StatusResult | ResultWithExitCode<StatusResult>> {
     const repository = await this.repository();
@@ -143,6 +145,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
       : findUnwritten();
     const waiting = unwritten.filter((path) => matchesPathFilter(path, under));
     const conflicts = countConflicts(replica);
+    const inUse = pathsInUse(replica, state, work.dir, waiting);
     const incompleteCommits = incompleteCommitIds(replica);
     const heldBack = tree.changes.length === 0 ? null : readHeldBackCommit(replica);
     const needStrong =
@@ -157,6 +160,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
       frontier: replica.view.frontier().map(showId),
       waiting,
       incomplete: waiting.filter((path) => lacksChunks(replica, path)),
+      ...(inUse.length > 0 && { inUse }),
       ...(incompleteCommits.length > 0 && { incompleteCommits }),
       ...waitingIn(replica),
       ...(heldBack !== null && { heldBack }),
@@ -236,11 +240,14 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
       const which = count === 1 ? first : `${first} and ${count - 1} more`;
       out.line`${style.yellow('!')} ${folder}/: ignore patterns not applied, too slow or too many: ${which}`;
     }
+    const { inUse = [] } = result;
+    for (const { path, why } of inUse)
+      out.line`${style.yellow('!')} ${path}: received changes wait, because ${why}`;
     const all = new Set(result.waiting);
-    // Skips paths that this device may not commit, because the output has already explained them.
-    const denied = new Set(result.denied.map(({ path }) => path));
+    // Skips paths that the output has already explained.
+    const explained = new Set([...result.denied, ...inUse].map(({ path }) => path));
     const waiting = result.waiting.filter(
-      (path) => !isBelowAnyFolder(path, all) && !denied.has(path),
+      (path) => !isBelowAnyFolder(path, all) && !explained.has(path),
     );
     const incomplete = new Set(result.incomplete);
     for (const path of waiting.slice(0, WAITING_SHOWN)) {

@@ -1,4 +1,4 @@
-/** Detects whether a file changed since the last `stat`. */
+/** Detects whether a file changed since the last `stat`, or is in use. */
 import type { FileStat } from './ports.js';
 
 /**
@@ -14,4 +14,11 @@ export function isFileUnchanged(was: FileStat | null, is: FileStat | null): bool
     was.mtimeMs === is.mtimeMs &&
     was.executable === is.executable
   );
+}
+
+/** The start of each reason that ends when another program is done with the file. */
+export const IN_USE = 'it is in use';
+
+export function isInUse({ why }: { readonly why: string }): boolean {
+  return why.startsWith(IN_USE);
 }

@@ -181,12 +181,14 @@ export interface WriteOptions {
   readonly executable?: boolean;
   /** True if only the file's owner may read it, whatever the old file allowed. */
   readonly isPrivate?: boolean;
+  /** The old path of a moved file, whose permissions, owner and tags the new file gets. */
+  readonly movedFrom?: Path | undefined;
   readonly saveAs?: Path;
   /**
    * The modification time; now if left out. Editors notice a change by time and size. So the file
    * gets a slightly later time if it would otherwise look like the one that it replaces.
    */
-  readonly modifiedMs?: number;
+  readonly modifiedMs?: number | undefined;
   /** True if the replaced file has the same bytes, so that nobody needs to notice. */
   readonly isSameContent?: boolean;
 }
@@ -255,6 +257,13 @@ export interface WorkDir {
   readPieces(path: Path): Iterable<Uint8Array>;
   readLink(path: Path): string | null;
   /**
+   * Why a database or an office document must not be replaced now; null if it may. Writes, renames
+   * and a `remove` with `over` check this themselves, and fail for that path.
+   */
+  whyInUse(path: Path): string | null;
+  /** Why a copy of this database would lack rows, or have half a transaction. Null for other files. */
+  whyInconsistent(path: Path): string | null;
+  /**
    * Starts checking many files, in threads if there are enough. Returns null if that wouldn't save time. It doesn't
    * check the folders on the way: use a result only after `stat` or `list` confirmed the file's
    * folder.
@@ -264,8 +273,10 @@ export interface WorkDir {
   prepareLookAhead?(files: number): void;
   /**
    * Writes a whole file atomically: temporary file in the same folder, fsync, rename. Creates
-   * missing folders. The new file keeps the old one's permissions, and its executable bit unless
-   * `executable` is given. With `saveAs`, a path in the repository's storage, the old file is first
+   * missing folders. The new file keeps the old one's permissions, owner, group and extended
+   * attributes, and its executable bit unless `executable` is given.
+   *
+   * With `saveAs`, a path in the repository's storage, the old file is first
    * hard-linked there.
    *
    * Throws `exists` if `saveAs` is taken, if `path` is a folder, or if a file has the name of a
@@ -286,9 +297,9 @@ export interface WorkDir {
   symlink(path: Path, target: string): FileStat;
   /**
    * Creates a folder and its missing parents. Throws `exists` if something else has one of the
-   * names.
+   * names. `movedFrom` works as in `WriteOptions`.
    */
-  makeFolder(path: Path): void;
+  makeFolder(path: Path, movedFrom?: Path): void;
   /**
    * Renames a file, symlink or folder without replacing anything. Creates missing folders. Throws
    * `not_found` without `from`, and `exists` if `to` is taken (other than by another spelling of

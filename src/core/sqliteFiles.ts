@@ -15,6 +15,11 @@ const DATABASE_ENDING = /\.(?:db3?|s3db|sqlite3?|sqlitedb)$/i;
 /** The magic numbers of the write-ahead log and the rollback journal. */
 const SIDE_FILE_START = /^(?:377f068[23]|d9d505f920a163d7)/;
 
+/** A database consists of pages of 512 bytes or a multiple. This spares most files a closer look. */
+export function mayBeDatabaseSize(bytes: number): boolean {
+  return bytes % 512 === 0;
+}
+
 export function hasSqliteHeader(head: Uint8Array | null): boolean {
   return (
     head !== null && bufferOf(head).toString('latin1', 0, SQLITE_HEAD_BYTES) === 'SQLite format 3\0'

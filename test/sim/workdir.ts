@@ -35,6 +35,8 @@ export class SimWorkDir implements WorkDir {
   /** Called before each step. The program gets any error that it throws. */
   before: (step: Step, path: Path) => void = () => undefined;
   outerRules: WorkDir['outerRules'] = () => [];
+  whyInUse: WorkDir['whyInUse'] = () => null;
+  whyInconsistent: WorkDir['whyInconsistent'] = () => null;
   rulesIgnoreCase: WorkDir['rulesIgnoreCase'] = () => this.traits.caseInsensitive;
   readonly #files: SimFiles;
   readonly #saved: SimDisk | null;

@@ -93,6 +93,7 @@ export class LiveWorkspace {
       const before = newestOwnSeq(repository.replica);
       const result = await updateFiles();
       this.problems.set('files', '', null);
+      this.files.retryIfInUse(result ?? null);
       // Writing files can make commits, as when two new notes have the same name.
       if (newestOwnSeq(repository.replica) !== before) this.shared.announce();
       return result;

@@ -2,7 +2,9 @@
  * Commits the files that people save in a live workspace, so that subscribers and remotes get them.
  * A notification names the file, and only that file is scanned. `saveQueue.ts` says when.
  */
-import { WnError } from '../../core/errors.js';
+import type { BackgroundTask } from '../../core/backgroundTask.js';
+import { orNull, WnError } from '../../core/errors.js';
+import { isInUse } from '../../core/fileStat.js';
 import { gitWorkTreeRoot } from '../../node/workDir/gitCheckout.js';
 import type { FolderWatch } from '../../node/workDir/folderWatch.js';
 import { AUTOSAVE_MESSAGE } from '../../repo/history/autosave.js';
@@ -10,6 +12,7 @@ import type { CommitOutcome } from '../../tree/commit/workCopy.js';
 import { commitUnlessBranchSwitched } from '../remotes/gitBranch.js';
 import { logDebug } from '../workspace/debugLog.js';
 import { rethrowIfBug } from '../workspace/failure.js';
+import { IN_USE_RETRY_MS } from '../workspace/fileUpdater.js';
 import { readHeldBackCommit } from '../workspace/heldBack.js';
 import { checkWorkspaceIsThere } from '../workspace/location.js';
 import type { LiveWorkspace } from './liveWorkspace.js';
@@ -56,6 +59,8 @@ class SaveCommitter {
   private scanIntervalMs = SCAN_MS.first;
   private nextScanMs = -Infinity;
   private failure: WnError | null = null;
+  /** Databases that were left out because a program was changing them. */
+  private readonly inUse = new Set<string>();
 
   constructor(
     private readonly live: LiveWorkspace,
@@ -71,7 +76,21 @@ class SaveCommitter {
     const watch = context.watchFolders(repository.location.root, (path) =>
       task.schedule(queue.note(path)),
     );
-    const task = live.start(() => this.commitDue(watch));
+    const task = live.start(async () => {
+      const waitMs = await this.commitDue(watch);
+      if (this.inUse.size > 0) retry.schedule(IN_USE_RETRY_MS);
+      return waitMs;
+    });
+    const retry: BackgroundTask = live.start(() => {
+      const { dir } = repository.own;
+      const isReady = (path: string): boolean => orNull(() => dir.whyInconsistent(path)) === null;
+      // A full scan, because the database may also have been renamed.
+      if ([...this.inUse].some(isReady)) {
+        this.inUse.clear();
+        task.schedule(queue.note(''));
+      }
+      return Promise.resolve(this.inUse.size > 0 ? IN_USE_RETRY_MS : undefined);
+    });
     // The user may have made the commit that was held back.
     const unsubscribe = live.subscribe(() => {
       if (this.failure?.code !== 'mass_change') return;
@@ -137,6 +156,9 @@ class SaveCommitter {
     );
     // A commit also writes the files, which may make commits of its own.
     shared.announceAtOnce();
+    this.live.files.retryIfInUse(outcome.materialised);
+    for (const path of under ?? this.inUse) this.inUse.delete(path);
+    for (const { path } of outcome.refused.filter(isInUse)) this.inUse.add(path);
     const leftOut = new Map(outcome.refused.map(({ path, why }) => [path, why]));
     for (const path of under ?? problems.subjectsOf('left_out'))
       if (!leftOut.has(path)) problems.set('left_out', path, null);

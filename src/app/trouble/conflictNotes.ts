@@ -14,7 +14,10 @@ import { AUTOSAVE_MESSAGE } from '../../repo/history/autosave.js';
 import { liveCommitsAfter, type Frontier } from '../../repo/history/frontier.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Conflict } from '../../tree/conflicts/conflicts.js';
-import { conflictResult, type ConflictResult } from '../results/conflict.js';
+import { isDatabaseFile } from '../../tree/text/fileBytes.js';
+import { conflictCopyPath } from '../../tree/commit/databaseVersions.js';
+import { conflictResult, type ConflictResult, type LosingValue } from '../results/conflict.js';
+import type { Repository } from '../workspace/repository.js';
 
 export interface ConflictNote {
   /** Stays the same while the text around the conflict changes. */
@@ -73,6 +76,22 @@ export function typedOverNotes(
     const { key, node, conflict } = note;
     return [{ key, node, conflict: { ...conflict, path }, isTypedOver: true }];
   });
+}
+
+/**
+ * Each write to a database in conflict closes a note, but loses no version. Only a note that explains
+ * a conflict copy is worth keeping.
+ */
+export function isOutdatedDatabaseNote(
+  { replica, work }: Repository,
+  { conflict }: ConflictNote,
+): boolean {
+  const { kind, path, lost } = conflict;
+  const hasCopy = ({ value }: LosingValue): boolean => {
+    const { hash = '' } = (value ?? {}) as { readonly hash?: string };
+    return replica.view.entry(conflictCopyPath(path, hash)) !== null;
+  };
+  return kind === 'body' && isDatabaseFile(work.dir, path) && !lost.some(hasCopy);
 }
 
 /** The devices that edited each file in commits without a message. Omits resolved files. */

@@ -14,7 +14,13 @@ import { CONFLICTS_FILE } from '../../tree/scan/ignore.js';
 import type { ConflictResult } from '../results/conflict.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
-import { noteOf, sideOf, typedOverNotes, type ConflictNote } from './conflictNotes.js';
+import {
+  isOutdatedDatabaseNote,
+  noteOf,
+  sideOf,
+  typedOverNotes,
+  type ConflictNote,
+} from './conflictNotes.js';
 import {
   conflictsText,
   isConflictsText,
@@ -95,7 +101,8 @@ async function update(repository: Repository): Promise<ConflictsFileUpdate> {
   const isDismissed = ({ key, isTypedOver }: ConflictNote): boolean =>
     answers.get(key) === 'keep' || (isTypedOver === true && text === null);
   const closed = [...before.values()].filter(
-    (note) => !openKeys.has(note.key) && !isDismissed(note),
+    (note) =>
+      !openKeys.has(note.key) && !isDismissed(note) && !isOutdatedDatabaseNote(repository, note),
   );
   const notes = [...open, ...typedOverNotes(replica, closed, new Map(stored?.frontier))];
   const isChanged = JSON.stringify(notes) !== JSON.stringify(stored?.notes);

@@ -4,6 +4,7 @@
  * disk.
  */
 import { BackgroundTask } from '../../core/backgroundTask.js';
+import { isInUse } from '../../core/fileStat.js';
 import type { Clock } from '../../core/ports.js';
 import type { SharedReplica } from '../../sync/shared.js';
 import type { SkippedPath } from '../../tree/paths/names.js';
@@ -40,6 +41,8 @@ export interface FileUpdateTotals {
  */
 export type UpdateFiles = () => Promise<MaterialiseResult | void>;
 
+export const IN_USE_RETRY_MS = 2_000;
+
 export class FileUpdater {
   private readonly task: BackgroundTask;
   private applied = 0;
@@ -65,6 +68,11 @@ export class FileUpdater {
   /** Updates the files after `delayMs` at the latest. */
   schedule(delayMs = 0): void {
     this.task.schedule(delayMs);
+  }
+
+  /** No notification says that a program has closed a file, so this looks again from time to time. */
+  retryIfInUse(result: MaterialiseResult | null): void {
+    if (result?.unwritten.some(isInUse) === true) this.schedule(IN_USE_RETRY_MS);
   }
 
   /** Finishes the scheduled update now. Does nothing if there is none. */

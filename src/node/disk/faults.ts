@@ -28,6 +28,16 @@ export function withFileErrors<T>(path: string, work: () => T): T {
   }
 }
 
+/** For a step that some disks or users can't take, and that the work doesn't depend on. */
+export function ignoringSystemErrors<T>(step: () => T): T | undefined {
+  try {
+    return step();
+  } catch (error) {
+    if (errnoOf(error) === undefined) throw error;
+    return undefined;
+  }
+}
+
 interface Fault {
   readonly code: ErrorCode;
   readonly message: (path: string) => string;

@@ -8,6 +8,10 @@ declare module 'fs-native-extensions' {
     unlock(fd: number, offset: number, length: number): void;
     /** Atomic on Linux and macOS. On Windows it takes three renames. */
     swapSync(from: string, to: string): void;
+    /** The names of a file's extended attributes. */
+    listAttrsSync(fd: number): string[];
+    getAttrSync(fd: number, name: string): Buffer | null;
+    setAttrSync(fd: number, name: string, value: Buffer): void;
   };
   export default native;
 }

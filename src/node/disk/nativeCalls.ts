@@ -9,6 +9,10 @@ export async function loadNativeCalls(): Promise<NativeCalls> {
   return (loaded ??= (await import('fs-native-extensions')).default);
 }
 
+export function loadedNativeCalls(): NativeCalls | undefined {
+  return loaded;
+}
+
 /**
  * Gives two files each other's name in one step. False if nothing happened: the system or the file
  * system can't, as with NFS and most FUSE drivers, or `loadNativeCalls` hasn't run.

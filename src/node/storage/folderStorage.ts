@@ -2,6 +2,7 @@
  * A plain folder as a storage. Dropbox, Syncthing, a USB drive or a network drive carries it to
  * other machines. Files may arrive there late, in any order and in parts.
  */
+import { constants, existsSync, fchmodSync, fchownSync, fstatSync, type Stats } from 'node:fs';
 import * as fs from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { WnError } from '../../core/errors.js';
@@ -14,8 +15,10 @@ import {
   removeEmptyFolders,
   TEMP_PREFIX,
 } from '../disk/durable.js';
-import { isMissingFileError, toFileError } from '../disk/faults.js';
+import { errnoOf, ignoringSystemErrors, isMissingFileError, toFileError } from '../disk/faults.js';
 import { retryWhileHeld } from '../disk/heldFiles.js';
+import { withOpenFile } from '../disk/readFile.js';
+import { SYSTEM } from '../system/current.js';
 import { checkStoredName, foldersOf } from './names.js';
 
 /** Others may need to read the folder, so the process's umask decides the permissions. */
@@ -87,7 +90,7 @@ export class FolderStorage implements FileStorage {
       await fs.access(this.#root);
       return await work();
     } catch (error) {
-      if (!isMissingFileError(error)) throw toFileError(error, this.#root);
+      if (!isMissingFileError(error)) throw toFileError(error, refusingPath(error) ?? this.#root);
       throw new WnError('unreachable', `there is no folder ${this.#root}`, {
         hint: 'plug in or mount its disk, or make the folder',
         cause: error,
@@ -114,9 +117,12 @@ export class FolderStorage implements FileStorage {
   async #write(path: string, bytes: Uint8Array): Promise<void> {
     const folder = dirname(path);
     ensureFolder(folder, FOLDER_MODE);
+    const root = await fs.stat(this.#root);
+    for (let at = folder; at.length > this.#root.length; at = dirname(at)) shareLike(root, at);
     const temporary = `${folder}/${TEMP_PREFIX}${process.pid}`;
     try {
       await writeAndSync(temporary, bytes);
+      shareLike(root, temporary);
       await retryWhileHeld(() => fs.rename(temporary, path));
     } catch (error) {
       await fs.rm(temporary, { force: true });
@@ -124,6 +130,32 @@ export class FolderStorage implements FileStorage {
     }
     await fsyncFolder(folder);
   }
+}
+
+const SHARED_BITS = 0o3077;
+const OTHERS_WRITE_BITS = 0o022;
+const OTHERS_READ_BITS = 0o044;
+
+/**
+ * If other users may write in the root, gives them the same rights below it, which the umask would
+ * take away. Only an owner can do that, so each user's push repairs that user's folders.
+ */
+function shareLike(root: Stats, path: string): void {
+  if (!SYSTEM.files.hasModes || (root.mode & OTHERS_WRITE_BITS) === 0) return;
+  const share = (fd: number): void => {
+    const stat = fstatSync(fd);
+    if (stat.gid !== root.gid) ignoringSystemErrors(() => fchownSync(fd, -1, root.gid));
+    const mode = stat.mode | (root.mode & (stat.isDirectory() ? SHARED_BITS : OTHERS_READ_BITS));
+    if (mode !== stat.mode) fchmodSync(fd, mode);
+  };
+  ignoringSystemErrors(() => withOpenFile(path, constants.O_RDONLY | constants.O_NOFOLLOW, share));
+}
+
+/** The file that can't be read, or the folder in which a name can't be made or removed. */
+function refusingPath(error: unknown): string | undefined {
+  const { path, syscall } = error as NodeJS.ErrnoException;
+  if (errnoOf(error) !== 'EACCES' || path === undefined) return undefined;
+  return syscall !== 'unlink' && existsSync(path) ? path : dirname(path);
 }
 
 async function writeAndSync(path: string, bytes: Uint8Array): Promise<void> {

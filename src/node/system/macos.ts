@@ -5,6 +5,7 @@
 import { statfsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { orNull } from '../../core/errors.js';
 import { askProgram, bootMinute, oncePerBoot } from './oncePerBoot.js';
 import type { OperatingSystem } from './operatingSystem.js';
 import { mountAt, POSIX } from './posix.js';
@@ -14,7 +15,7 @@ display notification (item 2 of argv) with title (item 1 of argv)
 end run`;
 
 export const MACOS: OperatingSystem = {
-  files: { ...POSIX.files, networkFileSystem, watchesTrees: true },
+  files: { ...POSIX.files, networkFileSystem, watchesTrees: true, isOpen },
   machine: {
     ...POSIX.machine,
     id: () => oncePerBoot(cacheFile('machine.json'), askMachineId),
@@ -30,6 +31,11 @@ export const MACOS: OperatingSystem = {
     }),
   },
 };
+
+/** Without an answer in time, the file may be open. */
+function isOpen(path: string): boolean {
+  return orNull(() => askProgram('/usr/sbin/lsof', ['-t', '--', path])) !== '';
+}
 
 function cacheFile(name: string): string {
   return join(homedir(), 'Library/Caches/wn', name);

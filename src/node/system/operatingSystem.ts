@@ -3,6 +3,7 @@
  * `current.ts` chooses one. Other code asks for a property, never for the system's name. What
  * differs between the disks of one system is probed instead (`../disk/probes.ts`).
  */
+import type { Stats } from 'node:fs';
 
 export interface OperatingSystem {
   readonly files: FileRules;
@@ -19,6 +20,10 @@ export interface FileRules {
   readonly syncsFolders: boolean;
   /** Whether a file can be renamed over one that some process has open. */
   readonly replacesOpenFiles: boolean;
+  /** Whether a process that this user can see has the file open. False if the system doesn't say. */
+  isOpen(path: string, stat: Stats): boolean;
+  /** Whether SQLite holds the exclusive lock of this file. False if the system doesn't say. */
+  isWritingDatabase(stat: Stats): boolean;
   /** Whether two files can get each other's name in one step. */
   readonly swapsFiles: boolean;
   /** Whether a descriptor that was opened for appending can also truncate its file. */

@@ -30,6 +30,8 @@ export const POSIX: OperatingSystem = {
     hasDriveLetters: false,
     syncsFolders: true,
     replacesOpenFiles: true,
+    isOpen: () => false,
+    isWritingDatabase: () => false,
     swapsFiles: true,
     truncatesAppendedFiles: true,
     renumbersFatFiles: false,

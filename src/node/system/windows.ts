@@ -26,6 +26,8 @@ export const WINDOWS: OperatingSystem = {
     hasDriveLetters: true,
     syncsFolders: false,
     replacesOpenFiles: false,
+    isOpen: () => false,
+    isWritingDatabase: () => false,
     swapsFiles: false,
     truncatesAppendedFiles: false,
     renumbersFatFiles: false,

@@ -1,7 +1,7 @@
 /**
  * Keeps a save that comes between our last look at a file and its replacement or removal. No system
  * call changes a file only if it is as expected. So the old file first gets a temporary name, and
- * is checked there. If it has changed, it gets its name back.
+ * is checked there. If it has changed, or is an open database, it gets its name back.
  *
  * The last check comes after the folder's fsync. That gives an editor which has just opened the old
  * file the time to start writing.
@@ -11,6 +11,7 @@ import { dirname } from 'node:path';
 import { fsyncFolderSync, TEMP_PREFIX } from '../disk/durable.js';
 import { retryWhileHeldSync } from '../disk/heldFiles.js';
 import { swapFiles } from '../disk/nativeCalls.js';
+import { isOpenDatabase } from './filesInUse.js';
 import { lstatIfExists } from './workFile.js';
 
 /** Two files that have just swapped their names. Paths are absolute. */
@@ -32,7 +33,7 @@ export function swapInto(target: string, temp: string, old: fs.Stats): SwappedFi
 /** Returns true if the replaced file holds a save, and so has its name again. */
 export function undoSwapIfSaved({ target, aside, old, ours }: SwappedFiles): boolean {
   // A still later save over our file replaces both.
-  if (!isChanged(aside, old) || isChanged(target, ours)) return false;
+  if (!isStillNeeded(aside, old) || isChanged(target, ours)) return false;
   fs.renameSync(aside, target);
   fsyncFolderSync(dirname(target));
   return true;
@@ -50,15 +51,20 @@ export function removeUnlessSaved(target: string, old: fs.Stats): boolean {
   const folder = dirname(target);
   const aside = `${folder}/${TEMP_PREFIX}removed`;
   retryWhileHeldSync(() => fs.renameSync(target, aside));
-  const isSavedAtOnce = isChanged(aside, old);
+  const isSavedAtOnce = isStillNeeded(aside, old);
   if (!isSavedAtOnce) fsyncFolderSync(folder);
-  if (!(isSavedAtOnce || isChanged(aside, old)) || lstatIfExists(target) !== undefined) {
+  if (!(isSavedAtOnce || isStillNeeded(aside, old)) || lstatIfExists(target) !== undefined) {
     retryWhileHeldSync(() => fs.rmSync(aside, { force: true }));
     return true;
   }
   retryWhileHeldSync(() => fs.renameSync(aside, target));
   fsyncFolderSync(folder);
   return false;
+}
+
+/** In this order, because a program may write and close the file between the two checks. */
+function isStillNeeded(aside: string, old: fs.Stats): boolean {
+  return isOpenDatabase(aside) || isChanged(aside, old);
 }
 
 /** False for a missing file. Ignores the inode, which a rename changes on some disks. */

@@ -6,7 +6,7 @@
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
 import { assert, WnError } from '../../core/errors.js';
-import { isFileUnchanged } from '../../core/fileStat.js';
+import { IN_USE, isFileUnchanged } from '../../core/fileStat.js';
 import { WORKDIR_FILE_BYTES_MAX, WORKDIR_READ_BYTES_MAX } from '../../core/limits.js';
 import type {
   DirEntry,
@@ -29,6 +29,9 @@ import { lookAhead, prepareStatThreads } from './lookAhead.js';
 import { checkLastPathPart, checkRelativePath, foldersAbove, parentOf } from '../disk/paths.js';
 import { readBytes, readInPieces } from '../disk/readFile.js';
 import { keepsPermissions, probeTraits } from '../disk/probes.js';
+import { removeCopiedLog } from './databaseState.js';
+import { whyInconsistent, whyInUse } from './filesInUse.js';
+import { copyFolderAttributes } from './localAttributes.js';
 import { finishSwap, removeUnlessSaved, swapInto, undoSwapIfSaved } from './lateSaves.js';
 import { writeFilesInBatches, type PlacedFile, type StagedWrite } from './writeFiles.js';
 import type { Traits } from '../disk/probes.js';
@@ -39,6 +42,7 @@ import {
   changedMeanwhileError,
   pathTakenError,
   fileGoneError,
+  fileInUseError,
   fileTooLargeError,
   toWorkFileError,
 } from './workFaults.js';
@@ -162,6 +166,14 @@ class DiskWorkDir implements WorkDir {
     });
   }
 
+  whyInUse(path: Path): string | null {
+    return this.#inspect(path, whyInUse);
+  }
+
+  whyInconsistent(path: Path): string | null {
+    return this.#inspect(path, whyInconsistent);
+  }
+
   lookAhead(files: PackedFileStats): ParallelStatCheck | null {
     return lookAhead(this.#root, files);
   }
@@ -224,8 +236,11 @@ class DiskWorkDir implements WorkDir {
     return this.#made(path);
   }
 
-  makeFolder(path: Path): void {
-    this.#change(path, () => this.#makeFolders(`${path}/.`));
+  makeFolder(path: Path, movedFrom?: Path): void {
+    this.#change(path, (folder) => {
+      this.#makeFolders(`${path}/.`);
+      if (movedFrom !== undefined) copyFolderAttributes(this.#absolute(movedFrom), folder);
+    });
   }
 
   rename(from: Path, to: Path): FileStat {
@@ -233,6 +248,7 @@ class DiskWorkDir implements WorkDir {
       const target = this.#locate(to);
       const moving = workfile.lstatIfExists(source);
       if (moving === undefined) throw new WnError('not_found', `there is no '${from}'`);
+      if (moving.isFile()) prepareToReplace(source, from);
       this.#makeFolders(to);
       const respelled = workfile.lstatIfExists(target) !== undefined && this.#isOneName(from, to);
       if (respelled) workfile.renameToEquivalentName(source, target);
@@ -255,6 +271,7 @@ class DiskWorkDir implements WorkDir {
       if (old.isDirectory()) throw new WnError('invalid', `'${path}' is a folder, not a file`);
       if (over !== undefined && !isFileUnchanged(over, this.#toFileStat(path, old)))
         throw changedMeanwhileError(path);
+      if (old.isFile() && over !== undefined) prepareToReplace(target, path);
       if (old.isFile()) this.#save(target, saveAs);
       if (!removeUnlessSaved(target, old)) throw changedMeanwhileError(path);
     });
@@ -289,7 +306,13 @@ class DiskWorkDir implements WorkDir {
       this.#makeFolders(path);
       const old = there?.isFile() === true ? there : null;
       const folder = workfile.lstatIfExists(dirname(target));
-      const temp = workfile.writeTemp(target, slot, content(), old, file);
+      const temp = workfile.writeTemp(
+        target,
+        slot,
+        content(),
+        this.#absolute(file.movedFrom ?? path),
+        file,
+      );
       if (modifiedMs !== undefined)
         workfile.setModifiedTime(temp, modifiedMs, isSameContent ? null : old);
       return { path, over, old, folder, temp, saveAs };
@@ -351,6 +374,7 @@ class DiskWorkDir implements WorkDir {
     try {
       made = this.#change(path, (target) => {
         if (failure !== null) throw failure;
+        if (old !== null) prepareToReplace(target, path);
         const saved = old === null ? null : this.#save(target, saveAs);
         // Checks before each attempt, since the program that holds the file may be saving it.
         return retryWhileHeldSync(() => {
@@ -499,6 +523,12 @@ class DiskWorkDir implements WorkDir {
       hint: 'run the command again',
     });
   }
+}
+
+/** Throws `busy` if a program is using the file. */
+function prepareToReplace(absolute: string, path: Path): void {
+  const why = whyInUse(absolute) ?? (removeCopiedLog(absolute) ? null : IN_USE);
+  if (why !== null) throw fileInUseError(path, why);
 }
 
 /** Windows doesn't refuse `a:b`, but takes it for a hidden stream of the file `a`. */

@@ -52,6 +52,13 @@ export function changedMeanwhileError(path: Path): WnError {
   });
 }
 
+export function fileInUseError(path: Path, ofPath: string): WnError {
+  return new WnError('busy', `'${path}' was left as it is, because ${ofPath}`, {
+    hint: 'close the file, then run the command again',
+    ofPath,
+  });
+}
+
 export function fileGoneError(path: Path): WnError {
   return new WnError('not_found', `there is no file '${path}'`, { ofPath: 'it is gone' });
 }

@@ -16,6 +16,7 @@ import { retryWhileHeldSync } from '../disk/heldFiles.js';
 import { errnoOf, isMissingFileError } from '../disk/faults.js';
 import { withOpenFile } from '../disk/readFile.js';
 import { SYSTEM } from '../system/current.js';
+import { copyLocalAttributes } from './localAttributes.js';
 
 const { O_NOFOLLOW, O_NONBLOCK, O_RDONLY } = fs.constants;
 const PERMISSION_BITS = 0o777;
@@ -77,24 +78,29 @@ export interface OpenTempFile {
 }
 
 /**
- * Writes new content beside `target`, without syncing it. The rights are those of the file that it
- * will replace, or of a new file. `slot` tells apart files written at the same time; leftovers of a
+ * Writes new content beside `target`, without syncing it. Rights and tags are those of the file
+ * at `former`, or of a new file. `slot` tells apart files written at the same time; leftovers of a
  * crash in a slot are replaced.
  */
 export function writeTemp(
   target: string,
   slot: number,
   pieces: Iterable<Uint8Array>,
-  old: fs.Stats | null,
-  { executable = old !== null && (old.mode & RUN_BITS) !== 0, isPrivate = false }: WriteOptions,
+  former: string | null,
+  options: WriteOptions,
 ): OpenTempFile {
+  const there = former === null ? undefined : lstatIfExists(former);
+  const old = there?.isFile() === true ? there : null;
+  const { executable = old !== null && (old.mode & RUN_BITS) !== 0, isPrivate = false } = options;
   const path = `${dirname(target)}/${TEMP_PREFIX}write-${slot}`;
   // Others must not be able to open the file before it has the old one's permissions.
   const fd = openNew(path, withRunBits(isPrivate || old !== null ? FILE_MODE : 0o666, executable));
   const temp = { path, fd, bytes: 0 };
   try {
     for (const piece of pieces) appendToTemp(temp, piece);
-    if (old !== null && !isPrivate) fs.fchmodSync(fd, withRunBits(old.mode, executable));
+    if (former === null || old === null || isPrivate) return temp;
+    copyLocalAttributes(former, old, fd);
+    fs.fchmodSync(fd, withRunBits(old.mode, executable));
     return temp;
   } catch (error) {
     discardTemp(temp);

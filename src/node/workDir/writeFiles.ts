@@ -94,7 +94,11 @@ export async function writeFilesInBatches(
 
 type Begun = ReturnType<Steps['begin']>;
 
-function isNewBeside({ path, over, afterPiece }: FileWrite, before: StagedWrite): boolean {
+function isNewBeside(
+  { path, over, afterPiece, movedFrom }: FileWrite,
+  before: StagedWrite,
+): boolean {
+  if (movedFrom !== undefined) return false;
   return over === null && afterPiece === undefined && parentOf(path) === parentOf(before.path);
 }
 

@@ -102,6 +102,11 @@ export const SETTINGS = {
     'Show conflicts and lasting problems of background syncs on the desktop.',
     boolean,
   ),
+  'receive.fileTime': spec(
+    'edit',
+    'Whether a received file gets the time of its last edit, or of its arrival, as make needs it.',
+    oneOf('edit', 'arrival'),
+  ),
   'receive.materialise': spec(
     true,
     'When another device pushes here, update files that have no uncommitted edits.',

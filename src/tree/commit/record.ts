@@ -33,6 +33,9 @@ import { newTextOps } from '../text/newText.js';
 import { fileHashOfBodyValue, isUpToDate } from '../write/upToDate.js';
 import { filesWithInvalidFields, whyFrontMatterInvalid } from '../text/invalid.js';
 import { readReplacedVersions, type ReplacedVersionsByNode } from '../text/staleSave.js';
+import { isDatabaseFile } from '../text/fileBytes.js';
+import { writeDatabaseVersion } from './databaseVersions.js';
+import { unchangedItem } from '../scan/leftOut.js';
 import { fullyTrackedFolderEntries } from '../scan/listedFolders.js';
 import { mergeMovedFile } from '../write/mergeEdits.js';
 import type { DetectedMoves } from '../scan/moves.js';
@@ -226,7 +229,8 @@ async function recordMove(
     keep(recording, item, node, from.base, isInvalidAt(recording, item.path, from));
   } else {
     const found = await readScannedContent(recording, item, node);
-    if (found === null) return;
+    if (found === null)
+      return keep(recording, unchangedItem(from, item.path), node, from.base, from.invalid);
     const { replica, schema, literal, draft } = recording;
     const isMerged = !literal && !draft.whole && !showsAlike(item.path, from.path);
     const seen = isMerged ? await mergeMovedFile(replica, schema, from, found) : null;
@@ -346,7 +350,11 @@ function writeContent(
   } else if (content.kind === 'whole') {
     const isNew = from === null || from.base !== null;
     // A change of the mode alone doesn't choose between conflicting contents.
-    if (isNew || item.hash !== from.hash) setBody(recording, node, content.value as Value, from);
+    if (isNew || item.hash !== from.hash) {
+      if (!isNew && !recording.draft.whole && isDatabaseFile(recording.dir, item.path))
+        writeDatabaseVersion(recording, from, content.value as Value);
+      else setBody(recording, node, content.value as Value, from);
+    }
     // If text edits arrived that the user hasn't seen, the file stays text, and the user's content
     // is listed as a conflict.
     if (isNew && !hasUnseenText(recording, node, from)) {

@@ -5,6 +5,7 @@
 import type { Canonical } from '../../core/encoding/canonical.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { WorkDir } from '../../core/ports.js';
+import { hasSqliteHeader, mayBeDatabaseSize } from '../../core/sqliteFiles.js';
 import { pathKey } from '../../crdt/registry.js';
 import { encodeBlobRef } from '../../repo/blobs/blobs.js';
 import type { OpSink } from '../../repo/draft.js';
@@ -18,7 +19,7 @@ import type { ScannedItem } from './scan.js';
 import type { Schema } from '../fields/schema.js';
 import { BODY_FIELD_PATH } from '../../core/model/op.js';
 import type { SkippedPath } from '../paths/names.js';
-import { pathFaultOrThrow, WnError } from '../../core/errors.js';
+import { orNull, pathFaultOrThrow, WnError } from '../../core/errors.js';
 import { TEXT_BYTES_MAX } from '../../core/limits.js';
 
 /** Larger contents are stored as a blob instead of in the op itself. */
@@ -76,7 +77,10 @@ function readUnchanged(reading: Reading, item: ScannedItem): Uint8Array | null {
   const { dir } = reading;
   try {
     const bytes = dir.read(item.path);
-    return bytes === null || hasChanged(dir, item) ? refuse(reading, item, CHANGED) : bytes;
+    // A transaction can keep the size, and come within the same tick of the disk's clock.
+    if (bytes === null || (hasSqliteHeader(bytes) && fileHash(bytes) !== item.hash))
+      return refuse(reading, item, CHANGED);
+    return hasChanged(dir, item) ? refuse(reading, item, CHANGED) : bytes;
   } catch (error) {
     if (!(error instanceof WnError)) throw error;
     return refuse(reading, item, 'can’t be read');
@@ -122,6 +126,7 @@ async function storeLargeFile(reading: Reading, item: ScannedItem): Promise<Scan
 const CHANGED = 'changed while it was read; commit again';
 
 function hasChanged(dir: WorkDir, { path, stat }: ScannedItem): boolean {
+  if (mayBeDatabaseSize(stat.size) && orNull(() => dir.whyInconsistent(path)) !== null) return true;
   const now = dir.stat(path);
   return now?.mtimeMs !== stat.mtimeMs || now.size !== stat.size;
 }

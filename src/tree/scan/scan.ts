@@ -4,7 +4,7 @@
  */
 import { hashHex } from '../../core/model/crypto.js';
 import { orNull, pathFaultOrThrow } from '../../core/errors.js';
-import { databasePathOf } from '../../core/sqliteFiles.js';
+import { databasePathOf, mayBeDatabaseSize } from '../../core/sqliteFiles.js';
 import { utf8 } from '../../core/bytes.js';
 import type { NodeType } from '../../core/model/op.js';
 import {
@@ -128,12 +128,20 @@ export function scan(dir: WorkDir, state: TreeState, options: ScanOptions): Scan
   };
 }
 
-/** Whether the ignore rules would leave out something new at this path. */
-export function isIgnored(dir: WorkDir, path: string, isFolder: boolean): boolean {
+/**
+ * Whether the ignore rules would leave out something new at this path. `whereNow` finds the ignore
+ * files that are about to move.
+ */
+export function isIgnored(
+  dir: WorkDir,
+  path: string,
+  isFolder: boolean,
+  whereNow?: (path: string) => string,
+): boolean {
   let rules = IgnoreRules.root({ caseInsensitive: dir.rulesIgnoreCase() }, dir.outerRules());
   let above = '';
   for (const name of splitPath(path)) {
-    rules = rulesInFolder(dir, above, rules);
+    rules = rulesInFolder(dir, above, rules, whereNow);
     above = joinPath(above, name);
     if (rules.ignores(above, above !== path || isFolder)) return true;
   }
@@ -141,8 +149,15 @@ export function isIgnored(dir: WorkDir, path: string, isFolder: boolean): boolea
 }
 
 /** The rules `above` a folder, with those of its own ignore files. */
-export function rulesInFolder(dir: WorkDir, folder: string, above: IgnoreRules): IgnoreRules {
-  const [gitignore, wnignore] = IGNORE_FILES.map((file) => readText(dir, joinPath(folder, file)));
+export function rulesInFolder(
+  dir: WorkDir,
+  folder: string,
+  above: IgnoreRules,
+  whereNow = (path: string): string => path,
+): IgnoreRules {
+  const [gitignore, wnignore] = IGNORE_FILES.map((file) =>
+    readText(dir, whereNow(joinPath(folder, file))),
+  );
   return above.enter(folder, gitignore, wnignore);
 }
 
@@ -453,6 +468,15 @@ function visitSideFile(walk: Walk, path: string, known: number): void {
   markSeen(walk, known);
   if (walk.options.under?.includes(path) === true)
     refuse(walk, path, 'is a side file of SQLite, which never syncs; commit its database instead');
+  // New rows leave the database's own file untouched at first.
+  const database = databasePathOf(path) ?? '';
+  if (walk.state.entries.has(database)) refusesInconsistent(walk, database);
+}
+
+function refusesInconsistent(walk: Walk, path: string): boolean {
+  const why = orNull(() => walk.dir.whyInconsistent(path));
+  if (why !== null && !walk.refused.some((each) => each.path === path)) refuse(walk, path, why);
+  return why !== null;
 }
 
 /**
@@ -476,6 +500,7 @@ function visitTouched(walk: Walk, path: string, at: number, stat: FileStat): voi
   const type: NodeType = stat.kind === 'symlink' ? 'symlink' : 'file';
   const known = at < 0 ? undefined : walk.state.entries.at(at);
   if (known?.type === type) markSeen(walk, at);
+  if (mayBeDatabaseSize(stat.size) && refusesInconsistent(walk, path)) return;
   if (known === undefined && mayStayUnread(walk, path, stat)) {
     walk.added.push(new UnreadFile(walk.dir, path, stat));
     return;

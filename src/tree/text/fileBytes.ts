@@ -7,6 +7,7 @@ import { TEXT_BYTES_MAX } from '../../core/limits.js';
 import { hasher, hashHex } from '../../core/model/crypto.js';
 import type { WorkDir } from '../../core/ports.js';
 import type { ProgressPort } from '../../core/progress.js';
+import { hasSqliteHeader, SQLITE_HEAD_BYTES } from '../../core/sqliteFiles.js';
 
 export interface FileBytes {
   readonly size: number;
@@ -52,6 +53,10 @@ export function hashOfFile(dir: WorkDir, path: string): string | null {
  */
 export function readForDecoding(dir: WorkDir, path: string): Uint8Array | null {
   return dir.read(path, TEXT_BYTES_MAX + 1);
+}
+
+export function isDatabaseFile(dir: WorkDir, path: string): boolean {
+  return hasSqliteHeader(orNull(() => dir.read(path, SQLITE_HEAD_BYTES)));
 }
 
 /** Runs `read`, which reads the file at `path`. If that file is large, Ctrl-C can stop it. */

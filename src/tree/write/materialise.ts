@@ -33,6 +33,7 @@ import {
   type WritePlanInput,
   type WriteStep,
 } from './plan.js';
+import { moveLocalFiles, planLocalFileMoves } from './localFiles.js';
 import { removeFile, removeFolder } from './removal.js';
 import { whyCaseCollision } from './caseCollisions.js';
 import { readStrongSentFiles } from '../text/strongSentFiles.js';
@@ -40,6 +41,7 @@ import type { FileWriteIntent, TreeState } from '../snapshot/state.js';
 import type { SkippedPath } from '../paths/names.js';
 import { forEachInSteps, ITEMS_PER_STEP, stepAfterPiece } from '../../core/progress.js';
 import { FILES_PER_BATCH, MARKS_PER_WRITE, targetBatches } from './batches.js';
+import { settingOf } from '../../repo/config/setting.js';
 import { key } from '../../repo/index/tables.js';
 
 export interface MaterialiseResult {
@@ -228,13 +230,16 @@ function unmark(replica: MaterialiseInput['replica'], nodes: readonly NodeId[]):
 async function carryOut(pass: Pass): Promise<readonly NodeId[]> {
   const { state } = pass;
   await forget(pass);
+  const localFiles = planLocalFileMoves(pass);
   await writeAll(pass, pass.free);
+  moveLocalFiles(pass, localFiles);
   await clear(pass, [...pass.hidden, ...leftoversOf(state), ...sourcesInTheWay(pass)]);
   const unblocked = pass.blocked.flatMap(
     (step) =>
       catchPathFault(pass.faults, step.entry.path, () => withReplacedFile(pass, step)) ?? [],
   );
   await writeAll(pass, unblocked);
+  moveLocalFiles(pass, localFiles);
   await clear(pass, leftoversOf(state));
   const gone = pass.hidden.filter(({ node }) => state.pathOf(node) === null);
   return [...pass.settled, ...gone.map(({ node }) => node)];
@@ -370,7 +375,7 @@ function make(
   if (isOtherwise) dir.rename(from.path, path);
   if (shown.type === 'file') return 'file';
   if (shown.type === 'folder') {
-    dir.makeFolder(path);
+    dir.makeFolder(path, from?.path);
     return 'folder';
   }
   const old = there?.kind === 'symlink' ? dir.readLink(path) : null;
@@ -408,16 +413,28 @@ function fileOf(input: MaterialiseInput, step: WriteStep): FileWrite {
   const modifiedMs = modifiedMsOf(input, step, isSameContent);
   const size = mine?.size ?? (shown.type === 'file' ? shown.size : 0);
   const afterPiece = stepAfterPiece(replica.progress, 'writing', size);
-  const file = { path, content, over, executable, modifiedMs, isSameContent, afterPiece };
+  const movedFrom =
+    from === null || isSameNameOnDisk(input.dir, from.path, path) ? undefined : from.path;
+  const file = {
+    path,
+    content,
+    over,
+    movedFrom,
+    executable,
+    modifiedMs,
+    isSameContent,
+    afterPiece,
+  };
   return merged ? { ...file, saveAs: savedCopyPath(replica.ports.storage, nowMs(), node) } : file;
 }
 
-/** Never in the future, since each scan would read such a file again. */
+/** Never in the future, since each scan would read such a file again. Undefined means now. */
 function modifiedMsOf(
   { replica, dir, nowMs }: MaterialiseInput,
   { entry, shown, from, mine }: WriteStep,
   isSameContent: boolean,
-): number {
+): number | undefined {
+  if (settingOf(replica.config, 'receive.fileTime') === 'arrival') return undefined;
   const knownMs = shown.type === 'file' ? shown.lastChangeMs : undefined;
   const committedMs = knownMs ?? lastChangeMs(replica, entry.node);
   const own = mine === null || from === null ? null : orNull(() => dir.stat(from.path));
@@ -499,7 +516,7 @@ async function clear(pass: Pass, entries: readonly TreeEntry[]): Promise<void> {
   await forEachInSteps(replica.progress, 'removing', inOrder, (entry) => {
     const remove = (): boolean =>
       entry.type === 'folder'
-        ? removeFolder(pass, entry, removed, hidden.includes(entry))
+        ? !faults.has(entry.path) && removeFolder(pass, entry, removed, hidden.includes(entry))
         : removeFile(pass, entry);
     if (catchPathFault(faults, entry.path, remove) === true) removed.push(entry.path);
   });

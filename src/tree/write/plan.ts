@@ -2,9 +2,10 @@
  * Plans the changes on disk that make the files show the view. A file waits if the user's
  * uncommitted work is in its way. Only reads; `materialise.ts` carries out the plan.
  */
-import { assert } from '../../core/errors.js';
+import { assert, orNull } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { FileStat, WorkDir } from '../../core/ports.js';
+import { mayBeDatabaseSize } from '../../core/sqliteFiles.js';
 import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
@@ -207,11 +208,10 @@ function withRight(
  * Plans the removal of a file whose worknode no longer shows. An edited file stays, since
  * committing the edit revives the worknode. A vanished file needs no step.
  */
-function planHidden(
-  { replica, dir, hiding, staying, crossings, isUnsynced, forgotten }: PlanState,
-  known: TreeEntry,
-): void {
+function planHidden(planning: PlanState, known: TreeEntry): void {
+  const { replica, dir, hiding, staying, crossings, isUnsynced, forgotten } = planning;
   const { node, path } = known;
+  if (!isUnsynced(known) && defersInUse(planning, known)) return;
   const isSame = compareWithDisk(dir, known).is === 'same';
   // `wn rm` deletes the file on its own device, even if the file doesn't sync.
   const isOwnDelete = replica.view.record(node).deletes.at(-1)?.log === replica.author.log;
@@ -229,7 +229,7 @@ function planShown(
   { path, node, type }: ViewEntry,
   known: TreeEntry | null,
 ): void {
-  const { replica, dir, schema, state } = planning;
+  const { replica, dir, state } = planning;
   if (willBeRestamped(replica, known)) return void planning.staying.set(node, path);
   if (known?.path === path && state.pathOf(node) === path && isUpToDate(replica, known)) {
     if (type === 'folder' && statOf(dir, path) === null) planning.gone.add(path);
@@ -256,6 +256,21 @@ function planShown(
     planning.staying.set(node, path);
     return;
   }
+  if (
+    mayDisturbProgram(planning, path, shown, known) &&
+    defersInUse(planning, known ?? { node, path })
+  )
+    return;
+  planStep(planning, { path, node, type }, shown, known);
+}
+
+function planStep(
+  planning: PlanState,
+  { path, node, type }: Pick<ViewEntry, 'path' | 'node' | 'type'>,
+  shown: RenderedNode,
+  known: TreeEntry | null,
+): void {
+  const { replica, dir, schema } = planning;
   const stays = known !== null && (known.path === path || isSameNameOnDisk(dir, known.path, path));
   const over = stays ? statOf(dir, known.path) : null;
   const seen = known === null ? null : compareWithDisk(dir, known);
@@ -275,6 +290,31 @@ function planShown(
   if (step.entry === known && !replica.author.may(['write'], [node]))
     planning.staying.set(node, path);
   else planning.steps.set(node, { ...step, over });
+}
+
+function mayDisturbProgram(
+  { replica, dir }: PlanState,
+  path: string,
+  shown: RenderedNode,
+  known: TreeEntry | null,
+): boolean {
+  if (shown.type !== 'file') return false;
+  if (known === null) return mayBeDatabaseSize(shown.size);
+  // After a strong commit from this device, the file has the incoming content already.
+  const mayBeThere = known.path === path && replica.view.record(known.node).strong !== null;
+  return !mayBeThere || orNull(() => hashOfFile(dir, path)) !== shown.hash;
+}
+
+/** Lets a worknode wait while a program is using its file. */
+function defersInUse(
+  { dir, faults, staying }: PlanState,
+  { node, path }: Pick<TreeEntry, 'node' | 'path'>,
+): boolean {
+  const why = orNull(() => dir.whyInUse(path));
+  if (why === null) return false;
+  faults.set(path, why);
+  staying.set(node, path);
+  return true;
 }
 
 function treeEntryOf(

@@ -21,7 +21,7 @@ import { isSameNameOnDisk } from './plan.js';
 import { scan, type ScannedItem } from '../scan/scan.js';
 import { textOfEntry } from '../text/editedBase.js';
 import type { FileWriteIntent } from '../snapshot/state.js';
-import { readForDecoding } from '../text/fileBytes.js';
+import { isDatabaseFile, readForDecoding } from '../text/fileBytes.js';
 
 interface Recovery extends MaterialiseInput {
   /** New files other than those that were being written; null until needed. */
@@ -128,10 +128,13 @@ function isEditOf(
   stat: FileStat,
   bytes: Uint8Array | null,
 ): boolean {
-  if (bytes === null) return false;
   const { state, dir } = input;
   const known = state.entries.get(entry.path) ?? state.entries.get(state.pathOf(entry.node) ?? '');
   if (known !== undefined && isSameInode(known, stat)) return false;
+  // SQLite changes its file in place, so another inode is the one that was written.
+  if (known?.path === entry.path && isDatabaseFile(dir, entry.path))
+    return stat.birthtimeMs > 0 && known.stamp !== null;
+  if (bytes === null) return false;
   const decoded = decodeText(bytes);
   const text = textOfEntry(input.replica, entry);
   if (!decoded.ok || text === null) return false;

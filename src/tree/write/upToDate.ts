@@ -1,5 +1,6 @@
 /** Compares the recorded state of files with the view, without reading the files. */
 import { utf8 } from '../../core/bytes.js';
+import { orNull } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE } from '../../core/model/op.js';
 import type { WorkDir } from '../../core/ports.js';
@@ -9,6 +10,7 @@ import { decodeBlobRef } from '../../repo/blobs/blobs.js';
 import type { Replica } from '../../repo/replica.js';
 import { unpackBase, type BaseVersion, type TreeEntry } from '../snapshot/entry.js';
 import { equalFieldsOrUnset } from '../fields/field.js';
+import type { SkippedPath } from '../paths/names.js';
 import { unsyncedTest } from '../scan/unsynced.js';
 import { statOf } from './onDisk.js';
 import { currentBase, fileHash, textHeadsOf, renderNode } from '../text/renderFile.js';
@@ -63,6 +65,19 @@ export function unwrittenPaths(
     if (entry !== null || statOf(dir, path) !== null) paths.add(path);
   }
   return [...paths].sort();
+}
+
+/** Those of the unwritten paths whose files a program is using, also at the path before a move. */
+export function pathsInUse(
+  { view }: Replica,
+  state: TreeState,
+  dir: WorkDir,
+  paths: readonly string[],
+): readonly SkippedPath[] {
+  return paths.flatMap((path) => {
+    const why = orNull(() => dir.whyInUse(state.pathOf(view.entry(path)?.node ?? '') ?? path));
+    return why === null ? [] : [{ path, why }];
+  });
 }
 
 /** Whether the file shown at a path lacks some of its chunks. */

@@ -1,0 +1,76 @@
+/**
+ * Finds out whether a program is using a database or an office document. Such a program doesn't
+ * notice that its file was replaced: it writes on into the old one, or saves over the new one. Text
+ * editors reload their files, so they don't count. Paths are absolute.
+ */
+import type { Stats } from 'node:fs';
+import { basename, dirname, normalize } from 'node:path';
+import { IN_USE } from '../../core/fileStat.js';
+import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { SYSTEM } from '../system/current.js';
+import { isDatabase, neededSideFile, statOfCompanion } from './databaseState.js';
+import { lstatIfExists } from './workFile.js';
+
+/**
+ * A lock file counts for this long if no visible process has the document open. Its program may have
+ * crashed, but it may also run as another user, or on another machine.
+ */
+const LOCK_FILE_MS = 3_600_000;
+
+const OPEN = `${IN_USE}: a program has it open`;
+
+/** See `WorkDir.whyInUse`. */
+export function whyInUse(path: string): string | null {
+  const stat = lstatIfExists(path);
+  if (stat === undefined) {
+    const side = neededSideFile(path);
+    return side && `${basename(side)} is left from another database; move that file away`;
+  }
+  if (!stat.isFile()) return null;
+  if (!isDatabase(path, stat)) return whyLocked(path, stat);
+  if (SYSTEM.files.isOpen(path, stat)) return OPEN;
+  const side = neededSideFile(path);
+  return side && whyAbandoned(path, side);
+}
+
+/** See `WorkDir.whyInconsistent`. */
+export function whyInconsistent(path: string): string | null {
+  const stat = lstatIfExists(path);
+  if (stat?.isFile() !== true || !isDatabase(path, stat)) return null;
+  const writing = `${IN_USE}: a program is changing this database; it can be committed once the program closes it`;
+  const side = neededSideFile(path);
+  // A writer that keeps its journal in memory shows only by its lock.
+  if (side === null) return SYSTEM.files.isWritingDatabase(stat) ? writing : null;
+  const mayBeOpen = !SYSTEM.files.replacesOpenFiles || SYSTEM.files.isOpen(path, stat);
+  return mayBeOpen ? writing : whyAbandoned(path, side);
+}
+
+/** For a file that has just lost its name, and that a program may have opened a moment before. */
+export function isOpenDatabase(path: string): boolean {
+  const stat = lstatIfExists(path);
+  return stat?.isFile() === true && isDatabase(path, stat) && SYSTEM.files.isOpen(path, stat);
+}
+
+/** Such a side file is data, not a lock, so it never expires. */
+function whyAbandoned(path: string, side: string): string {
+  const command = `sqlite3 ${pathAsShellArgument(normalize(path))} "pragma quick_check"`;
+  return `${IN_USE}, or its program crashed: a part of it is in ${basename(side)}; open and close it with that program, or run: ${command}`;
+}
+
+function whyLocked(path: string, stat: Stats): string | null {
+  for (const name of lockFileNames(basename(path))) {
+    const lock = statOfCompanion(`${dirname(path)}/${name}`);
+    if (lock === null) continue;
+    if (SYSTEM.files.isOpen(path, stat)) return OPEN;
+    if (Math.abs(Date.now() - lock.mtimeMs) < LOCK_FILE_MS)
+      return `${IN_USE}: an office program has locked it; if it isn’t open, delete ${name}`;
+  }
+  return null;
+}
+
+/** LibreOffice's and Microsoft Office's. Word drops up to two characters of a long name. */
+function lockFileNames(name: string): readonly string[] {
+  const stem = /^(.*)\.(?:do[ct][xm]?|rtf|odt)$/i.exec(name)?.[1] ?? '';
+  const shortened = stem.length > 6 ? [`~$${name.slice(stem.length === 7 ? 1 : 2)}`] : [];
+  return [`.~lock.${name}#`, `~$${name}`, ...shortened];
+}

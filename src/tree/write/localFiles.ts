@@ -1,0 +1,88 @@
+/**
+ * Takes the untracked files of a folder along when another device moves that folder. Tracked files are
+ * written at their new paths one by one, so the others would stay behind in the old folder.
+ */
+import type { DirEntry, WorkDir } from '../../core/ports.js';
+import { isGitOrWnName, joinPath, matchesPathFilter } from '../paths/names.js';
+import { IGNORE_FILES, isIgnored } from '../scan/scan.js';
+import { catchPathFault, statOf } from './onDisk.js';
+import { isSameNameOnDisk, type WritePlan, type WritePlanInput } from './plan.js';
+
+type Pass = WritePlanInput & WritePlan;
+
+/** The untracked names that are still to move. */
+export interface LocalFilesMove {
+  readonly from: string;
+  readonly to: string;
+  readonly names: Set<string>;
+}
+
+/** Call it before anything is written, since another folder may take the old path. */
+export function planLocalFileMoves(pass: Pass): readonly LocalFilesMove[] {
+  const { replica, dir, state, faults } = pass;
+  const leaving = [
+    ...[...pass.free, ...pass.blocked].map(({ from }) => from),
+    ...[...state.leftovers].map((path) => state.entries.get(path)),
+    // A folder that is united with another has no place of its own any more.
+    ...pass.hidden,
+  ];
+  return leaving.flatMap((entry) => {
+    if (entry?.type !== 'folder') return [];
+    const from = entry.path;
+    const to = replica.view.entryOf(entry.node)?.path ?? from;
+    if (to === from || isSameNameOnDisk(dir, from, to)) return [];
+    const names = catchPathFault(faults, from, () => untrackedNames(pass, from, to));
+    return names === null ? [] : [{ from, to, names: new Set(names) }];
+  });
+}
+
+/** None while a file in the folder is in use, because its side files and locks must stay with it. */
+function untrackedNames({ dir, state, faults }: Pass, from: string, to: string): readonly string[] {
+  const all = (statOf(dir, from) && dir.list(from)) ?? [];
+  const isUntracked = ({ name }: DirEntry): boolean =>
+    !state.entries.has(joinPath(from, name)) && !`${to}/`.startsWith(`${from}/${name}/`);
+  const names = all.filter(isUntracked).map(({ name }) => name);
+  for (const { name } of names.length > 0 ? all : []) {
+    const why = dir.whyInUse(joinPath(from, name));
+    if (why === null) continue;
+    faults.set(from, why);
+    return [];
+  }
+  // Ignore files go first, so that their rules hold for the others.
+  return [...IGNORE_FILES.filter((name) => names.includes(name)), ...names];
+}
+
+/** Moves what has a free place by now. Never replaces anything. */
+export function moveLocalFiles(pass: Pass, moves: readonly LocalFilesMove[]): void {
+  const { replica, dir, state, faults } = pass;
+  for (const { from, to, names } of moves) {
+    if (state.entries.get(to)?.node !== replica.view.entry(to)?.node) continue;
+    for (const name of names) {
+      const [source, target] = [joinPath(from, name), joinPath(to, name)];
+      catchPathFault(faults, from, () => {
+        const isThere = !state.entries.has(source) && statOf(dir, source) !== null;
+        const isFree = statOf(dir, target) === null && replica.view.entry(target) === null;
+        const hasFolder = statOf(dir, to)?.kind === 'folder';
+        if (!isThere || !isFree || !hasFolder || wouldStartSyncing(dir, source, target)) return;
+        dir.rename(source, target);
+        names.delete(name);
+      });
+    }
+  }
+}
+
+/** A rule such as `/site/keys` names only the old path. The next commit would send such a file. */
+function wouldStartSyncing(dir: WorkDir, source: string, target: string): boolean {
+  // Ignore files in what moves will hold at the new path, too.
+  const whereNow = (path: string): string =>
+    matchesPathFilter(path, [target]) ? source + path.slice(target.length) : path;
+  const isExposed = (path: string): boolean => {
+    const entries = dir.list(whereNow(path));
+    if (isIgnored(dir, path, entries !== null, whereNow)) return false;
+    const names = (entries ?? []).map(({ name }) => name);
+    if (names.some(isGitOrWnName)) return false;
+    if (isIgnored(dir, whereNow(path), entries !== null)) return true;
+    return names.some((name) => isExposed(joinPath(path, name)));
+  };
+  return isExposed(target);
+}
