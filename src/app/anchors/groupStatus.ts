@@ -9,6 +9,8 @@ import {
 } from '../../consensus/strong/configuration.js';
 import { listLostEntries, type LostEntriesFile } from '../../consensus/ledger/succession.js';
 import type { Configuration, Member } from '../../consensus/strong/types.js';
+import type { Remote } from '../../repo/config/configFiles.js';
+import { probeRemote } from '../remotes/probe.js';
 import type { Replica } from '../../repo/replica.js';
 import { deviceIdAndName } from '../results/authorship.js';
 import type { Context } from '../workspace/context.js';
@@ -37,6 +39,8 @@ export interface MemberStatusResult {
   readonly state: 'leader' | 'follower' | 'voteless' | 'unreachable';
   /** The commands that restore the member's vote. Present if the state is `voteless`. */
   readonly hint?: string;
+  /** Present if a full disk is why the member is `voteless`. */
+  readonly diskFull?: true;
   /**
    * Present if the member's right to vote was revoked or has expired. The member still counts as a
    * voter until somebody removes it.
@@ -88,16 +92,18 @@ export async function fetchGroupStatus(
       if (held !== null) holdings.set(member.device, held);
     }),
   );
-  // An anchor is also voteless after the decisions have moved on, which this copy may have missed.
-  if (
-    await hasNewerConfiguration(
-      context,
-      repository,
-      known.filter(({ device }) => voteless.has(device)),
-      timeoutMs,
-    )
-  )
+  const voters = known.filter(({ device }) => voteless.has(device));
+  const withoutVote = voterRemotes(repository, { ...configuration, voters, outgoing: [] });
+  // An anchor is also voteless after a move that this copy has missed, and while its disk is full.
+  if (await hasNewerConfiguration(context, repository, withoutVote, timeoutMs))
     return fetchGroupStatus(context, repository, timeoutMs);
+  const probes = await Promise.all(
+    withoutVote.map((one) => probeRemote(context, repository, one, timeoutMs)),
+  );
+  const repairFor = (device: DeviceId): Pick<MemberStatusResult, 'hint' | 'diskFull'> =>
+    probes.some((probe) => probe.device === device && probe.isDiskFull === true)
+      ? { diskFull: true, hint: 'free some space there' }
+      : { hint: rejoinGroupHint(configuration, device) };
   // A member that missed the last election may still report the previous leader.
   const [newest] = [...answers.values()].sort((a, b) => b.term - a.term || b.commit - a.commit);
   const decidesAlone = here !== null && configuration.voters.length === 1;
@@ -118,7 +124,7 @@ export async function fetchGroupStatus(
       address,
       role: role === 'learner' ? 'learner' : 'voter',
       ...(voteless.has(device)
-        ? { state: 'voteless' as const, hint: rejoinGroupHint(configuration, device) }
+        ? { state: 'voteless' as const, ...repairFor(device) }
         : { state: device === leader ? 'leader' : stateOf(answers.has(device), seen) }),
       ...(rightless.has(device) && { rightless: true as const }),
       ...lagOf(replica, holdings, device),
@@ -126,20 +132,23 @@ export async function fetchGroupStatus(
   };
 }
 
-/** Pulls from these members. True if that has changed the group. */
+/** Pulls from these remotes. True if that has changed the group. */
 async function hasNewerConfiguration(
   context: Context,
   repository: Repository,
-  members: readonly Member[],
+  remotes: readonly Remote[],
   timeoutMs: number,
 ): Promise<boolean> {
-  if (members.length === 0) return false;
+  if (remotes.length === 0) return false;
   const group = new ConsensusClient(context, repository);
   const before = (await group.ledger()).state.configuration;
-  const remotes = voterRemotes(repository, { ...before, voters: members, outgoing: [] });
   await Promise.all(remotes.map((remote) => group.exchange(remote, 'pull', timeoutMs)));
-  await group.updateFiles();
+  await group.updateFiles().catch(rethrowIfBug);
   return !sameConfiguration(before, (await group.ledger()).state.configuration);
+}
+
+export function whyVoteless({ diskFull }: MemberStatusResult): string {
+  return diskFull ? 'its disk is full' : 'its data was restored, copied or damaged';
 }
 
 function lagOf(

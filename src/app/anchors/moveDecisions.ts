@@ -155,8 +155,8 @@ function renamedNote({ inPlaceOf = '' }: StorageRemote, address: string): string
 /**
  * Returns `remote` in the place of the deciding storage, if that storage's files have moved there.
  * A mirror has the same files, and deciding there would fork the log. So the old address must say
- * that they are gone, or the user must have taken it out of the remotes. Otherwise throws
- * `no_quorum`.
+ * that they are gone, or the user must have taken it out of the remotes. Otherwise throws the
+ * old address's error.
  */
 async function asRenamedStorage(
   group: ConsensusClient,
@@ -171,10 +171,13 @@ async function asRenamedStorage(
   if (!segments.some(({ writer }) => writer === slotWriterName(storage.seat))) return undefined;
   const fault = await group.refresh(timeoutMs).catch(rethrowIfBug);
   if (!(fault instanceof WnError)) return undefined;
-  const isGone =
-    fault.details['reason'] === 'slots_lost' ||
-    (fault.cause instanceof WnError && fault.cause.code === 'not_found');
-  if (!isGone && config.remotes.some(({ name }) => name === old.name)) throw fault;
+  const { code } =
+    fault.cause instanceof WnError && fault.code === 'no_quorum' ? fault.cause : fault;
+  const isGone = fault.details['reason'] === 'slots_lost' || code === 'not_found';
+  const isGivenUp =
+    (code === 'unreachable' || code === 'denied') &&
+    config.remotes.every(({ name }) => name !== old.name);
+  if (!isGone && !isGivenUp) throw fault;
   // If the files were copied too early, another copy's newer entries make the move fail.
   await collectDecisions(group, timeoutMs);
   return { ...remote, inPlaceOf: storage.address };

@@ -9,7 +9,7 @@ import { interruptedError, rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import { problem, repairOf, type Finding } from './finding.js';
 import { checkDisk, checkSchedule, checkService } from './machineChecks.js';
-import { probeRemote, type RemoteProbe } from './probe.js';
+import { probeRemote, type RemoteProbe } from '../remotes/probe.js';
 import { checkQuorum } from './quorumCheck.js';
 import { checkClocks, checkRemotes, checkVersions } from './remoteChecks.js';
 import { checkRights } from './rightsCheck.js';

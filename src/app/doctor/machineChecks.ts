@@ -15,7 +15,7 @@ import { readUpState } from '../up/state.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import { ok, orOk, problem, repairOf, warning, type Finding } from './finding.js';
-import type { RemoteProbe } from './probe.js';
+import type { RemoteProbe } from '../remotes/probe.js';
 
 const LOW_DISK_BYTES = 256 * 1024 * 1024;
 /** One missed run is no trouble, and a run may start up to one interval late. */

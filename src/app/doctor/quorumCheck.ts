@@ -1,6 +1,6 @@
 /** The check of `wn doctor` that strong commits and claims can be decided. */
 import { WnError } from '../../core/errors.js';
-import { fetchGroupStatus, type MemberStatusResult } from '../anchors/groupStatus.js';
+import { fetchGroupStatus, whyVoteless, type MemberStatusResult } from '../anchors/groupStatus.js';
 import { anchorLagText } from '../anchors/holdings.js';
 import { ConsensusClient } from '../group/client.js';
 import { countPendingRequests } from '../group/summary.js';
@@ -11,7 +11,7 @@ import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import { ok, orOk, problem, warning, type Finding } from './finding.js';
-import type { RemoteProbe } from './probe.js';
+import type { RemoteProbe } from '../remotes/probe.js';
 
 const STOPPED = 'strong commits and claims don’t work';
 
@@ -83,12 +83,7 @@ function memberFindings(member: MemberStatusResult, hasQuorum: boolean): readonl
   const remove = `wn anchors remove ${device}`;
   if (rightless) return [problem(`${name} is still a voter, though its right has ended`, remove)];
   if (hint !== undefined)
-    return [
-      problem(
-        `${name} answers, but can’t vote`,
-        `if its disk is full, free some space; if its data was restored, copied or damaged: ${hint}`,
-      ),
-    ];
+    return [problem(`${name} answers, but can’t vote: ${whyVoteless(member)}`, hint)];
   if (lacks !== undefined) {
     const repair =
       'if that lasts, let the anchors reach each other, and run on the device that committed it: wn sync';

@@ -13,7 +13,7 @@ import { listDevicesByTicket } from '../rights/devices.js';
 import { readUpState } from '../up/state.js';
 import type { Repository } from '../workspace/repository.js';
 import { ok, orOk, problem, repairOf, warning, type Finding } from './finding.js';
-import type { RemoteProbe } from './probe.js';
+import type { RemoteProbe } from '../remotes/probe.js';
 
 export async function checkRemotes(
   { replica }: Repository,

@@ -1,7 +1,11 @@
 /** Shows the members of the consensus group, and which of them are reachable. */
 import { WnCommand, type TextOutput } from '../../cli/command.js';
 import { timeoutFlag } from '../../cli/options/groupFlags.js';
-import { fetchGroupStatus, type GroupStatusResult } from '../../app/anchors/groupStatus.js';
+import {
+  fetchGroupStatus,
+  whyVoteless,
+  type GroupStatusResult,
+} from '../../app/anchors/groupStatus.js';
 import { anchorLagText } from '../../app/anchors/holdings.js';
 
 export default class AnchorsStatus extends WnCommand<typeof AnchorsStatus, GroupStatusResult> {
@@ -16,7 +20,7 @@ export default class AnchorsStatus extends WnCommand<typeof AnchorsStatus, Group
   static override readonly flags = { timeout: timeoutFlag };
   static override readonly examples = ['wn anchors status'];
   static override readonly result =
-    '{group, term, leader, commit, members: [{device, address, role, state, hint?, rightless?, lacks?: {commits, chunks}, storage?, problem?}], lost: [{file, from, entries}], needsRecovery?}';
+    '{group, term, leader, commit, members: [{device, address, role, state, hint?, diskFull?, rightless?, lacks?: {commits, chunks}, storage?, problem?}], lost: [{file, from, entries}], needsRecovery?}';
 
   protected async execute(): Promise<GroupStatusResult> {
     const repository = await this.repository();
@@ -35,9 +39,10 @@ export default class AnchorsStatus extends WnCommand<typeof AnchorsStatus, Group
       const lag = lacks === undefined ? '' : ` (lags: lacks ${anchorLagText(lacks)})`;
       out.line`${out.style.bold(state)} ${name ?? device} ${role} ${where}${lag}`;
     }
-    for (const { device, hint } of members) {
+    for (const member of members) {
+      const { device, hint } = member;
       if (hint === undefined) continue;
-      out.line`${device} answers, but can’t vote: its data was restored, copied or damaged; to let it vote again: ${hint}`;
+      out.line`${device} answers, but can’t vote: ${whyVoteless(member)}; to let it vote again: ${hint}`;
     }
     for (const { device } of members.filter(({ rightless }) => rightless === true)) {
       const next = needsRecovery ? 'recover' : `remove ${device}`;

@@ -35,7 +35,10 @@ export interface Config {
   readonly commandsMark?: string;
   /** Old versions of large files that were committed up to this time may be at remotes only. */
   readonly oldVersionsUpToMs?: number;
-  /** The addresses of the group's anchors when `remotes` was last adjusted to them. */
+  /**
+   * The addresses of the group's anchors when `remotes` was last adjusted to them, and of the user's
+   * own remotes that have decided as storages since.
+   */
   readonly knownAnchors?: readonly string[];
 }
 
