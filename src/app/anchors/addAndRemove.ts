@@ -411,7 +411,9 @@ function findMember(
   who: string,
 ): Member | undefined {
   const members = membersOf(configuration);
-  const url = replica.config.remotes.find(({ name }) => name === who)?.url ?? who;
+  const url =
+    replica.config.remotes.find(({ name }) => name === who)?.url ??
+    appendWorkspaceId(who, replica.ws);
   const named = members.filter(({ device }) => deviceIdAndName(replica, device).deviceName === who);
   return (
     members.find(({ device, address }) => showDevice(device) === who || address === url) ??
