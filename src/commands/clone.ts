@@ -17,6 +17,8 @@ import { cloneForAgent } from '../app/copies/agent.js';
 import { renderUnwrittenPaths } from '../cli/render/committed.js';
 import { renderAdoptedFiles } from '../cli/render/adoptedFiles.js';
 import { partlyIfRefused, REFUSED_COMMITS_SHAPE } from '../app/results/refusedCommits.js';
+import { omitInCopy, settingsWithout } from '../app/copies/omitFolders.js';
+import { withoutFlag } from '../cli/options/withoutFlag.js';
 
 type Cloned = CloneResult | HostCloneResult;
 
@@ -63,6 +65,7 @@ export default class Clone extends WnCommand<typeof Clone, Cloned> {
     for: Flags.duration({
       description: 'How long the rights of that device are valid; 0 means for ever.',
     }),
+    ...withoutFlag,
     'serve-command': Flags.string({
       helpValue: 'PATH',
       description: 'Path of wn on the other machine, if ssh doesn’t find it there.',
@@ -87,29 +90,43 @@ export default class Clone extends WnCommand<typeof Clone, Cloned> {
     const { as, grant, act, path, for: forMs, 'serve-command': serveCommand } = this.flags;
     const { address, dir } = this.args;
     const limits = { act, path, forMs };
+    const settings = settingsWithout(this.flags.without);
     if (as !== undefined) {
       checkIsFolder(dir);
       const joined = await cloneForAgent(context, address, {
         ...limits,
         act: act ?? 'write',
         as,
+        settings,
         dir,
       });
       await this.notice(
         `these limits don’t hold for programs that can read your own keys: ${as} has its own in ${joined.path}`,
       );
-      return partlyIfRefused(joined);
+      return this.finish(joined);
     }
-    if (dir !== undefined && looksLikeAddress(dir))
+    if (dir !== undefined && looksLikeAddress(dir)) {
+      if (this.flags.without?.length) {
+        throw new WnError('usage', '--without is for a copy on this machine', {
+          hint: 'nothing was changed; leave it out, or run wn clone or wn join with it on that machine',
+        });
+      }
       return cloneToHost(context, address, dir, { limits, serveCommand });
+    }
     if (!grant && (act ?? path ?? forMs) !== undefined) {
       throw new WnError('usage', '--act, --path and --for limit the right of a new device', {
         hint: 'nothing was changed; add --as NAME or --grant, or leave them out',
       });
     }
-    return partlyIfRefused(
-      await cloneAndGetRight(context, address, { dir, serveCommand, grant, limits }),
+    return this.finish(
+      await cloneAndGetRight(context, address, { dir, serveCommand, grant, limits, settings }),
     );
+  }
+
+  private async finish(copy: Cloned): Promise<Cloned | ResultWithExitCode<Cloned>> {
+    for (const text of await omitInCopy(this.context, copy.path, this.flags.without))
+      await this.notice(text);
+    return partlyIfRefused(copy);
   }
 
   protected render(result: Cloned, out: TextOutput): void {

@@ -13,6 +13,7 @@ import {
   type SettingValue,
 } from '../repo/config/setting.js';
 import type { Config as RepositoryConfig } from '../repo/config/configFiles.js';
+import { updateOmittedFiles } from '../app/copies/omitFolders.js';
 
 interface SettingResult {
   readonly key: string;
@@ -50,6 +51,7 @@ export default class Config extends WnCommand<typeof Config, ConfigResult> {
   static override readonly examples = [
     'wn config',
     'wn config commit.newFileBytesMax 20MB',
+    'wn config receive.without videos,photos/raw',
     'wn config receive.materialise false',
     'wn config receive.materialise --unset',
   ];
@@ -106,13 +108,16 @@ export default class Config extends WnCommand<typeof Config, ConfigResult> {
   private async change(name: SettingName, value: SettingValue | null): Promise<void> {
     if (name === 'discovery.relay' && value !== null) checkRelay(String(value));
     if (isDeviceSetting(name)) return writeDeviceSetting(this.context.env, name, value);
-    const { replica } = await this.repository();
+    const repository = await this.repository();
+    const { replica } = repository;
     await replica.transact(() =>
       replica.configure((config): RepositoryConfig => {
         const { [name]: _before, ...others } = config.settings;
         return { ...config, settings: value === null ? others : { ...others, [name]: value } };
       }),
     );
+    if (name === 'receive.without')
+      for (const text of await updateOmittedFiles(repository)) await this.notice(text);
   }
 }
 

@@ -19,7 +19,8 @@ export default class Gc extends WnCommand<typeof Gc, GcResult> {
     'With --old-versions, wn also drops old versions of files above 1 MiB from this copy, if an ' +
     'anchor or a storage has them. To be sure of that, wn pulls, and downloads them once more. ' +
     'Other devices don’t count. If some have to stay, wn exits with 3. wn restore fetches a ' +
-    'dropped version again.';
+    'dropped version again. In the folders of the setting receive.without, wn drops the current ' +
+    'versions, too.';
   static override readonly flags = {
     'old-versions': Flags.duration({
       description: 'Drop versions that were replaced or deleted at least this long ago; 0 for all.',

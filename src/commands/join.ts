@@ -23,6 +23,8 @@ import type { JoinResult, MembershipRenewalResult, RightSummary } from '../app/c
 import { renderUnwrittenPaths } from '../cli/render/committed.js';
 import { renderAdoptedFiles } from '../cli/render/adoptedFiles.js';
 import { partlyIfRefused, REFUSED_COMMITS_SHAPE } from '../app/results/refusedCommits.js';
+import { omitInCopy, settingsWithout } from '../app/copies/omitFolders.js';
+import { withoutFlag } from '../cli/options/withoutFlag.js';
 
 /** `up` is present if the new copy syncs in the background. */
 type JoinedByWords = PairedJoinResult & { readonly up?: UpResult };
@@ -76,12 +78,14 @@ export default class Join extends WnCommand<typeof Join, Joined> {
       helpValue: 'PATH',
       description: 'Path of wn on the other machine, if ssh doesn’t find it there.',
     }),
+    ...withoutFlag,
     ...meetingFlags,
   };
   static override readonly examples = [
     'wn join lemon-river-guitar-sunset',
     'wn join ticket notes && cd notes',
     'wn join ticket ~/notes',
+    'wn join ticket --without videos',
     'wn join ticket state --as ci',
   ];
   static override readonly reports = true;
@@ -96,7 +100,7 @@ export default class Join extends WnCommand<typeof Join, Joined> {
     const { ticket, dir: second, third, fourth, fifth } = this.args;
     const words = [ticket, second, third, fourth, fifth].filter((word) => word !== undefined);
     const given = await readJoinArgument(this.context, words);
-    if ('words' in given) return partlyIfRefused(await this.pair(given.words, given.dir));
+    if ('words' in given) return this.finish(await this.pair(given.words, given.dir));
     if (this.flags.relay !== undefined) {
       throw new WnError('usage', '--relay is for the four words of wn pair, not for a ticket', {
         hint: 'nothing was changed; to fetch from another address than the ticket’s, give --via',
@@ -109,9 +113,16 @@ export default class Join extends WnCommand<typeof Join, Joined> {
       );
     const { via, as: runnerName, 'serve-command': serveCommand } = this.flags;
     const { dir } = given;
-    return partlyIfRefused(
-      await joinWorkspace(this.context, text, { dir, serveCommand, via, runnerName }),
+    const settings = settingsWithout(this.flags.without);
+    return this.finish(
+      await joinWorkspace(this.context, text, { dir, serveCommand, via, runnerName, settings }),
     );
+  }
+
+  private async finish(copy: JoinResult): Promise<JoinResult | ResultWithExitCode<JoinResult>> {
+    for (const text of await omitInCopy(this.context, copy.path, this.flags.without))
+      await this.notice(text);
+    return partlyIfRefused(copy);
   }
 
   private async pair(words: PairingWords, dir: string | undefined): Promise<JoinedByWords> {
@@ -121,9 +132,10 @@ export default class Join extends WnCommand<typeof Join, Joined> {
         hint: 'nothing was changed; join without it, then run wn device rename NAME',
       });
     }
+    const settings = settingsWithout(flags.without);
     const relays = [flags.relay, flags.via].filter((relay) => relay !== undefined);
     const ways = await chooseMeetingWays(context, null, { relays, lan: !flags['no-lan'] });
-    const joined = await joinByWords(context, words, { dir, ways });
+    const joined = await joinByWords(context, words, { dir, ways, settings });
     if (!context.interactive) return joined;
     // The copy is complete, so the command must not fail if only the service does.
     const up = await bringUp(context, findRepository(joined.path, {})).catch(rethrowIfBug);

@@ -48,6 +48,7 @@ import { backgroundStatus, type BackgroundStatus } from '../app/up/backgroundSta
 import { renderBackground } from '../cli/render/background.js';
 import { ITEMS_PER_STEP } from '../core/progress.js';
 import { changesNeedingStrong } from '../tree/commit/boundFiles.js';
+import { OmittedFolders, WITHOUT } from '../repo/omittedFolders.js';
 
 interface StatusResult extends Omit<WorkDirStatus, 'files' | 'bytes'>, BackgroundStatus {
   readonly clean: boolean;
@@ -65,6 +66,8 @@ interface StatusResult extends Omit<WorkDirStatus, 'files' | 'bytes'>, Backgroun
   readonly incomplete: readonly string[];
   /** The part of `waiting` that a program is using. Absent if there is none. */
   readonly inUse?: readonly SkippedPath[];
+  /** The folders that this copy leaves out. Absent if there are none. */
+  readonly without?: readonly string[];
   /** Commits that are stored without their content. Absent if there are none. */
   readonly incompleteCommits?: readonly string[];
   /**
@@ -129,7 +132,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     'wn status --check --max-lag 1d',
   ];
   static override readonly result =
-    '{clean, changes: [{path, change, from?}], mayCommit, mayCommitUntil, mayRead, mayReadUntil, refused, denied, ambiguous, invalid, skippedPatterns, unsynced?, waiting, incomplete, inUse?: [{path, why}], incompleteCommits?, frontier, pending, early?: [text], held, heldBack?, needStrong?: [{path, why}], conflicts, overridden: [{path, kind, wanted, by, byName, hint}], group: {commit, voters, spare, rightless?: [device]}, unsettled, remotes: [{name, url, ahead, behind, lastOkAt, failure?: {at, code, message, hint?}}], up: off|running|stopped, devices: [{device, name, connected, way, rttMs, behind, ahead, lastSeenAt, lastCommitAt, error}], problems: [{kind, subject, message, hint?, since}], typedOver}';
+    '{clean, changes: [{path, change, from?}], mayCommit, mayCommitUntil, mayRead, mayReadUntil, refused, denied, ambiguous, invalid, skippedPatterns, unsynced?, waiting, incomplete, inUse?: [{path, why}], without?: [folder], incompleteCommits?, frontier, pending, early?: [text], held, heldBack?, needStrong?: [{path, why}], conflicts, overridden: [{path, kind, wanted, by, byName, hint}], group: {commit, voters, spare, rightless?: [device]}, unsettled, remotes: [{name, url, ahead, behind, lastOkAt, failure?: {at, code, message, hint?}}], up: off|running|stopped, devices: [{device, name, connected, way, rttMs, behind, ahead, lastSeenAt, lastCommitAt, error}], problems: [{kind, subject, message, hint?, since}], typedOver}';
 
   protected async execute(): Promise<StatusResult | ResultWithExitCode<StatusResult>> {
     const repository = await this.repository();
@@ -146,6 +149,11 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     const waiting = unwritten.filter((path) => matchesPathFilter(path, under));
     const conflicts = countConflicts(replica);
     const inUse = pathsInUse(replica, state, work.dir, waiting);
+    const without = new OmittedFolders(replica).paths.filter(
+      (folder) =>
+        matchesPathFilter(folder, under) ||
+        under?.some((path) => matchesPathFilter(path, [folder])),
+    );
     const incompleteCommits = incompleteCommitIds(replica);
     const heldBack = tree.changes.length === 0 ? null : readHeldBackCommit(replica);
     const needStrong =
@@ -161,6 +169,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
       waiting,
       incomplete: waiting.filter((path) => lacksChunks(replica, path)),
       ...(inUse.length > 0 && { inUse }),
+      ...(without.length > 0 && { without }),
       ...(incompleteCommits.length > 0 && { incompleteCommits }),
       ...waitingIn(replica),
       ...(heldBack !== null && { heldBack }),
@@ -235,6 +244,8 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
       out.line`${style.yellow('?')} ${path}: could be any of several moved files, so wn takes it as new; wn mv moves a file for certain`;
     }
     renderUnsyncedPaths(result.unsynced, out);
+    if (result.without)
+      out.line`this copy leaves out ${result.without.join(', ')}; see: wn config ${WITHOUT}`;
     renderInvalidFiles(result.invalid, out);
     for (const { folder, first, count } of result.skippedPatterns) {
       const which = count === 1 ? first : `${first} and ${count - 1} more`;

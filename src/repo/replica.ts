@@ -10,6 +10,7 @@ import { LOCK_TIMEOUT_MS } from '../core/limits.js';
 import { CommitAuthor } from './author.js';
 import {
   readConfig,
+  readConfigIfValid,
   readJoinCredentials,
   readCopyIdentity,
   writeConfig,
@@ -40,7 +41,7 @@ import {
 } from './rebuild.js';
 import { ReplicaState, type ReplicaStatePorts } from './replicaState.js';
 import type { StrongRecordBatch, StrongLogUpdate } from './strongLog.js';
-import { applyTrustedConfigChange } from './trustedCommands.js';
+import { applyTrustedConfigChange, withoutUntrustedCommands } from './trustedCommands.js';
 import { writeCommits } from './writer.js';
 
 /**
@@ -278,7 +279,7 @@ export class Replica extends ReplicaState {
   private async catchUpLocked(): Promise<void> {
     const { tables } = this;
     await this.followNewIndex();
-    this.readOthersWrites();
+    if (!this.readOthersWrites()) this.readSettings();
     this.isPartial = tables.has(key.meta('partial'));
     if (storedIndexVersion(tables) === INDEX_VERSION_REBUILDING) await this.renew();
     const writing = tables.get(key.meta('writing'));
@@ -326,8 +327,19 @@ export class Replica extends ReplicaState {
   private readOthersWrites(): boolean {
     if (this.readGeneration() === this.generation) return false;
     this.refresh();
+    this.readSettings();
     this.catchUps += 1;
     return true;
+  }
+
+  /** Lets a process that runs for long, such as `wn up`, follow `wn config`. Its remotes stay. */
+  private readSettings(): void {
+    const stored = readConfigIfValid(this.ports.storage);
+    if (stored?.workspace !== this.ws || stored.device !== this.device) return;
+    this.settings = {
+      ...withoutUntrustedCommands(stored, this.ports),
+      remotes: this.config.remotes,
+    };
   }
 
   override refresh(): void {

@@ -22,6 +22,7 @@ import { withoutUntrustedCommands } from './trustedCommands.js';
 import { View } from './view.js';
 import type { LogHighWaterMarks } from './log/highWaterMarks.js';
 import { NO_PROGRESS, type ProgressPort } from '../core/progress.js';
+import { omitsFolders, OmittedFolders } from './omittedFolders.js';
 
 export interface ReplicaStatePorts extends CopyLocation {
   readonly storage: Storage;
@@ -88,7 +89,9 @@ export class ReplicaState {
     this.blobs = new Blobs(ports.storage, tables, ports.chunks);
     this.wanted = new MissingChunkTracker(tables, this.blobs, {
       recordOf: (node) => this.fold.node(node),
-      oldVersionsUpToMs: () => this.settings.oldVersionsUpToMs,
+      oldVersionsUpToMs: () =>
+        omitsFolders(this.settings) ? Infinity : this.settings.oldVersionsUpToMs,
+      omitted: () => new OmittedFolders(this),
     });
     this.strong = new StrongLog(tables, this.fold, this.wanted, this.history);
     this.view = new View(tables, this.history, this.fold, this.blobs, ws);

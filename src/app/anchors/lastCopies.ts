@@ -8,7 +8,7 @@ import { missingChunkHashes } from '../../repo/blobs/wanted.js';
 import { includesAll } from '../../repo/history/frontier.js';
 import type { Replica } from '../../repo/replica.js';
 import { advertisedLogHeads, frontierOfLogHeads } from '../../repo/runs.js';
-import { oldVersionsNotHere } from '../../repo/upkeep/largeFiles.js';
+import { oldVersionsNotHere, omittedContents } from '../../repo/upkeep/largeFiles.js';
 import { SharedReplica } from '../../sync/shared.js';
 import type { ConsensusClient } from '../group/client.js';
 import { syncWithMember, type MemberAddress } from '../group/syncWithMember.js';
@@ -57,7 +57,8 @@ export async function saveLastCopies(
 }
 
 async function ownHoldings(replica: Replica): Promise<Holdings> {
-  const old = missingChunkHashes(replica.blobs, await oldVersionsNotHere(replica));
+  const refs = [...(await oldVersionsNotHere(replica)), ...(await omittedContents(replica))];
+  const old = missingChunkHashes(replica.blobs, refs);
   return {
     commits: frontierOfLogHeads(advertisedLogHeads(replica.history)),
     missingChunks: new Set([...replica.wanted.list(Infinity), ...old]),

@@ -74,6 +74,7 @@ export interface JoinOrCloneOptions {
   readonly via?: string | undefined;
   /** Joins as a runner with this name. */
   readonly runnerName?: string | undefined;
+  readonly settings?: Config['settings'];
 }
 
 /**
@@ -83,7 +84,7 @@ export interface JoinOrCloneOptions {
 export async function joinWorkspace(
   context: Context,
   ticketText: string,
-  { dir, serveCommand, via, runnerName }: JoinOrCloneOptions,
+  { dir, serveCommand, via, runnerName, settings = {} }: JoinOrCloneOptions,
 ): Promise<JoinResult | MembershipRenewalResult> {
   if (runnerName !== undefined) checkDeviceName(runnerName);
   const ticket = decodeTicket(ticketText, context.clock.wallMs());
@@ -117,7 +118,7 @@ export async function joinWorkspace(
       context.env['CI'] === 'true' && ticket.act === RIGHT_BITS.read && hasStorage;
     const isRunner = runnerName !== undefined || isReadingJob;
     const caps = redeemTicket(ticket, device, context.clock.wallMs(), context.rng, isRunner);
-    const config = { workspace: ws, name, device, remotes: [], settings: {} };
+    const config = { workspace: ws, name, device, remotes: [], settings };
     const joining = { deviceName: runnerName ?? key.name, caps };
     return await createCopyFrom(context, root, { config, joining, sources, ticket }, origin);
   } finally {
@@ -168,7 +169,7 @@ async function followMoves(
 export async function cloneWorkspace(
   context: Context,
   address: string,
-  { dir, serveCommand }: JoinOrCloneOptions,
+  { dir, serveCommand, settings = {} }: JoinOrCloneOptions,
 ): Promise<JoinResult> {
   const origin = originRemote(context, address, serveCommand);
   if (dir !== undefined) targetFolder(context, dir, dir);
@@ -178,7 +179,7 @@ export async function cloneWorkspace(
   const { workspace, name, caps = [], opened = null, memory, openedStorage } = source;
   try {
     const root = targetFolder(context, dir, safeFolderName(name));
-    const config = { workspace, name, device, remotes: [], settings: {} };
+    const config = { workspace, name, device, remotes: [], settings };
     const joining = { deviceName: key.name, caps };
     const sources = [{ remote: origin, opened, memory, openedStorage }];
     return await createCopyFrom(context, root, { config, joining, sources }, origin);

@@ -3,6 +3,7 @@ import { resolve } from 'node:path';
 import { redeemTicket } from '../../caps/ticket.js';
 import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
+import type { Config } from '../../repo/config/configFiles.js';
 import { endpointOf } from '../remotes/endpoint.js';
 import { createCopyFrom, originRemote, targetFolder } from './adopt.js';
 import type { JoinResult } from './renewal.js';
@@ -21,6 +22,7 @@ export interface AgentCloneOptions {
   readonly path: string | undefined;
   /** How long its rights last. 0 means for ever. */
   readonly forMs: number | undefined;
+  readonly settings?: Config['settings'];
 }
 
 /**
@@ -30,7 +32,7 @@ export interface AgentCloneOptions {
 export async function cloneForAgent(
   context: Context,
   address: string,
-  { as, dir, act, path, forMs }: AgentCloneOptions,
+  { as, dir, act, path, forMs, settings = {} }: AgentCloneOptions,
 ): Promise<JoinResult> {
   if (as.trim() === '') {
     throw new WnError('usage', 'the new device has no name', {
@@ -65,7 +67,7 @@ export async function cloneForAgent(
       const key = await deviceKeyIn(context, ownDeviceFolder(location), as);
       const device = toHex(key.publicKey);
       const caps = redeemTicket(ticket, device, context.clock.wallMs(), context.rng);
-      const config = { workspace: ticket.ws, name: ticket.name, device, remotes: [], settings: {} };
+      const config = { workspace: ticket.ws, name: ticket.name, device, remotes: [], settings };
       const confirm = (): Promise<void> =>
         withRepositoryAt(there, from, (repository) => commitTicketCap(repository, ticket));
       return { config, joining: { deviceName: key.name, caps }, confirm };

@@ -48,6 +48,7 @@ import {
 import { openRemoteOrSuccessor } from '../remotes/successor.js';
 import { aboutThisSide, savePeerProgram } from '../../sync/about.js';
 import { saveSyncFailure } from '../remotes/syncFailure.js';
+import { omitsFolders } from '../../repo/omittedFolders.js';
 
 const RECONNECT: BackOff = { firstMs: 500, maxMs: 30_000 };
 /**
@@ -300,7 +301,8 @@ export class RemoteFollower {
     const { live, remote } = this;
     const { repository, shared } = live;
     if ((await loadSeedingState(repository.replica, remote.name)) === null) return;
-    if ((await live.read(() => oldVersionsNotHere(repository.replica))).length === 0) return;
+    const old = await live.read(() => oldVersionsNotHere(repository.replica));
+    if (old.length === 0 && !omitsFolders(repository.replica.config)) return;
     const context = withInterruptSignal(this.context, this.attempt.signal);
     const { ends } = await exchangeWithRemotes(context, repository, [remote], 'push', { shared });
     shared.announce();

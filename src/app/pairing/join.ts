@@ -14,7 +14,12 @@ import type { Replica } from '../../repo/replica.js';
 import { checkPairingProof, signPairing } from '../../sync/pairing/handshake.js';
 import type { PairingMessageOf } from '../../sync/pairing/messages.js';
 import type { PairingWords } from '../../sync/pairing/words.js';
-import { createCopyFrom, safeFolderName, targetFolder } from '../copies/adopt.js';
+import {
+  createCopyFrom,
+  safeFolderName,
+  targetFolder,
+  type JoinOrCloneOptions,
+} from '../copies/adopt.js';
 import { isNonEmptyFolder } from '../copies/create.js';
 import { copiedWithData, findExistingCopy, type JoinResult } from '../copies/renewal.js';
 import {
@@ -48,6 +53,7 @@ export interface PairedJoinResult extends JoinResult {
 }
 
 type Offer = PairingMessageOf<'offer'>;
+type CopyOptions = Pick<JoinOrCloneOptions, 'dir' | 'settings'>;
 
 /**
  * Makes a copy in `dir`, by default in a new folder with the workspace's name. If this device has a
@@ -56,7 +62,7 @@ type Offer = PairingMessageOf<'offer'>;
 export async function joinByWords(
   context: Context,
   words: PairingWords,
-  { dir, ways }: { readonly dir: string | undefined; readonly ways: readonly MeetingWay[] },
+  { dir, ways, settings = {} }: CopyOptions & { readonly ways: readonly MeetingWay[] },
 ): Promise<PairedJoinResult> {
   // A bad folder or an unreadable key must not cost a try.
   if (dir !== undefined) isNonEmptyFolder(resolve(context.cwd, dir));
@@ -64,7 +70,7 @@ export async function joinByWords(
   return withInviter(context, words, ways, async (inviter) => {
     const offer = await inviter.channel.receive('offer');
     checkPairingProof(offer, 'inviter', inviter.key);
-    const joined = await acceptOffer(context, inviter, offer, dir);
+    const joined = await acceptOffer(context, inviter, offer, { dir, settings });
     const { device, deviceName: name } = offer;
     return { ...joined, inviter: { device: showDevice(device), name }, way: inviter.way.name };
   });
@@ -74,7 +80,7 @@ async function acceptOffer(
   context: Context,
   { channel, key, way }: InviterConnection,
   offer: Offer,
-  dir: string | undefined,
+  { dir, settings }: Required<CopyOptions>,
 ): Promise<JoinResult & { readonly files: number }> {
   const { workspace, name } = offer;
   const folder = safeFolderName(name);
@@ -93,7 +99,7 @@ async function acceptOffer(
   const url = addressOf(offer, way);
   const joined = await withSessions(context, channel.remainder(offer.device), async (open) => {
     if (copy === null) {
-      const config = { workspace, name, device, remotes: [], settings: {} };
+      const config = { workspace, name, device, remotes: [], settings };
       const initial = { config, joining: { deviceName, caps: [] } };
       return createCopyFrom(context, root, initial, { name: 'origin', url }, open).catch(
         (error: unknown) => {

@@ -23,6 +23,7 @@ import { runSession } from './exchangeOne.js';
 import { updateFilesAfterReceive } from './overFolder.js';
 import { meansAllLanMembers } from './connect/address.js';
 import { missingContentNotes } from '../results/refusedCommits.js';
+import { omitsFolders, OmittedFolders } from '../../repo/omittedFolders.js';
 
 export interface RemoteFailure {
   readonly name: string;
@@ -91,7 +92,8 @@ export async function fetchBlobsOrThrow(
   const failed = await fetchBlobs(context, repository, refs);
   if (failed.length === 0 || refs.every((ref) => repository.replica.view.holdsBlob(ref))) return;
   const why = failuresText(failed);
-  throw new WnError('unreachable', `an old version of a large file isn’t here, and ${why}`, {
+  const what = `${omitsFolders(repository.replica.config) ? 'the content' : 'an old version'} of a large file`;
+  throw new WnError('unreachable', `${what} isn’t here, and ${why}`, {
     hint: 'nothing was changed; run the command again when a remote is in reach',
   });
 }
@@ -137,12 +139,15 @@ async function pull(
   return report instanceof WnError ? report : (report.error ?? report);
 }
 
-/** Makes this copy keep all versions. The next pull fetches the missing ones. */
+/** Makes this copy keep all versions, except in omitted folders. The next pull fetches the missing ones. */
 export async function keepAllVersions({ replica }: Repository): Promise<void> {
   if (replica.config.oldVersionsUpToMs === undefined) return;
   await replica.transact(async () => {
-    for await (const { ref } of allBlobWrites(replica)) replica.wanted.want(ref);
+    const omitted = new OmittedFolders(replica);
+    for await (const { node, ref } of allBlobWrites(replica))
+      if (!omitted.hasNode(node)) replica.wanted.want(ref);
     await replica.flush(null);
+    if (omitted.paths.length > 0) return;
     await replica.configure(({ oldVersionsUpToMs: _, ...config }) => config);
   });
 }

@@ -5,7 +5,11 @@
 import { missingChunkHashes } from '../../repo/blobs/wanted.js';
 import type { Remote } from '../../repo/config/configFiles.js';
 import { oldVersionsNotHere } from '../../repo/upkeep/largeFiles.js';
-import { FETCH_OLD_VERSIONS, oldVersionsText } from '../results/oldVersions.js';
+import {
+  FETCH_OLD_VERSIONS,
+  oldVersionsText,
+  omittedContentsText,
+} from '../results/oldVersions.js';
 import { ExchangeContext, type RemoteOutcome } from './exchangeContext.js';
 import { exchangeOne } from './exchangeOne.js';
 import { failuresText, fetchChunks } from './oldVersions.js';
@@ -50,7 +54,11 @@ async function seed(exchange: ExchangeContext, remote: Remote): Promise<RemoteOu
   const next = isFinal
     ? `, which no other remote has; add one that does, then run ${FETCH_OLD_VERSIONS} and wn sync`
     : ` (${failuresText(failed)}); run wn sync again when that remote is in reach`;
-  const problem = `${name} lacks ${oldVersionsText(length)}${next}`;
-  await saveSeedingState(replica, name, length === 0 ? null : { problem, isFinal });
+  const omitted = await shared.read(() => omittedContentsText(replica));
+  const problem = [
+    ...(length === 0 ? [] : [`${name} lacks ${oldVersionsText(length)}${next}`]),
+    ...(omitted === null ? [] : [`${name} lacks ${omitted}; sync it with a copy that has them`]),
+  ].join('; ');
+  await saveSeedingState(replica, name, problem === '' ? null : { problem, isFinal });
   return pushed;
 }

@@ -1,7 +1,8 @@
 /** Tells the user about old versions of large files that this copy has left to its remotes. */
-import { oldVersionsNotHere } from '../../repo/upkeep/largeFiles.js';
+import { oldVersionsNotHere, omittedContents } from '../../repo/upkeep/largeFiles.js';
 import type { Replica } from '../../repo/replica.js';
 import { countWithNoun } from './counted.js';
+import { OmittedFolders } from '../../repo/omittedFolders.js';
 
 export const FETCH_OLD_VERSIONS = 'wn pull --old-versions';
 
@@ -17,6 +18,12 @@ export interface WithOldVersionsLeftOut {
 export async function withOldVersionsLeftOut(replica: Replica): Promise<WithOldVersionsLeftOut> {
   const { length } = await oldVersionsNotHere(replica);
   return length === 0 ? {} : { oldVersionsLeftOut: length };
+}
+
+/** Completes “lacks …”. Null if this copy has all contents of the folders that it leaves out. */
+export async function omittedContentsText(replica: Replica): Promise<string | null> {
+  if ((await omittedContents(replica)).every((ref) => replica.view.holdsBlob(ref))) return null;
+  return `large files in ${new OmittedFolders(replica).paths.join(', ')}, which this copy leaves out`;
 }
 
 /** For a new copy. */

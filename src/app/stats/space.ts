@@ -37,8 +37,8 @@ export async function measureSpace(replica: Replica, nowMs: number): Promise<Spa
     }
     return bytes;
   };
-  const files = (await largeFiles(replica)).map(({ node, current, old }) => ({
-    ...{ node, old, oldVersions: 0 },
+  const files = (await largeFiles(replica)).map(({ node, current, old, isOmitted }) => ({
+    ...{ node, old, isOmitted, oldVersions: 0 },
     current: sum(current.map(newBytesOf)),
   }));
   const versions = files.flatMap((file) => file.old.map((version) => ({ file, ...version })));
@@ -56,7 +56,8 @@ export async function measureSpace(replica: Replica, nowMs: number): Promise<Spa
     current: sum(files.map(({ current }) => current)),
     oldVersions: sum(files.map(({ oldVersions }) => oldVersions)),
     olderThan30Days,
-    versionsNotHere: versions.filter(({ ref }) => !view.holdsBlob(ref)).length,
+    versionsNotHere: versions.filter(({ file, ref }) => !file.isOmitted && !view.holdsBlob(ref))
+      .length,
     files: largest.map(({ node, current, oldVersions }) => ({
       ...{ path: lastKnownPath(view, node), deleted: !view.record(node).shown },
       ...{ current, oldVersions },

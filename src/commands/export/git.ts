@@ -4,6 +4,7 @@ import { exportGit, type GitExportResult } from '../../app/copies/exportGit.js';
 import { countWithNoun } from '../../app/results/counted.js';
 import { Args, EXIT, ResultWithExitCode, WnCommand, type TextOutput } from '../../cli/command.js';
 import { renderOldVersionsLeftOut } from '../../cli/render/oldVersions.js';
+import { omittedContentsText } from '../../app/results/oldVersions.js';
 
 export default class ExportGit extends WnCommand<typeof ExportGit, GitExportResult> {
   static override readonly purpose = 'files';
@@ -25,6 +26,11 @@ export default class ExportGit extends WnCommand<typeof ExportGit, GitExportResu
     const repository = await this.repository();
     await repository.flush();
     const result = await exportGit(this.context, repository, this.args.folder);
+    const omitted = await omittedContentsText(repository.replica);
+    if (omitted !== null) {
+      const message = `the export lacks ${omitted}; for a whole one, export from a copy that has all folders`;
+      return new ResultWithExitCode(result, EXIT.partly, message);
+    }
     if (result.oldVersionsLeftOut === undefined) return result;
     return new ResultWithExitCode(
       result,

@@ -1,7 +1,11 @@
 /** Removes a remote. */
 import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
 import { dropRemote } from '../../app/remotes/remotes.js';
-import { FETCH_OLD_VERSIONS, oldVersionsText } from '../../app/results/oldVersions.js';
+import {
+  FETCH_OLD_VERSIONS,
+  oldVersionsText,
+  omittedContentsText,
+} from '../../app/results/oldVersions.js';
 import { oldVersionsNotHere } from '../../repo/upkeep/largeFiles.js';
 
 interface RemoteRemoveResult {
@@ -28,6 +32,11 @@ export default class RemoteRemove extends WnCommand<typeof RemoteRemove, RemoteR
         `this copy lacks ${oldVersionsText(length)}; if no other remote has everything, add ${this.args.name} again and run ${FETCH_OLD_VERSIONS}`,
       );
     }
+    const omitted = await omittedContentsText(replica);
+    if (omitted !== null)
+      await this.notice(
+        `keep the data of ${this.args.name}, unless another copy has the ${omitted}`,
+      );
     return { name: this.args.name };
   }
 

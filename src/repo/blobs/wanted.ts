@@ -3,6 +3,7 @@
  *
  * A copy may leave old versions of large files to its remotes. It then wants a version from before
  * `Config.oldVersionsUpToMs` only while a file shows that version, or while a command asks for it.
+ * A copy that leaves folders out treats all versions so, because a file may still move into one.
  */
 import type { Canonical } from '../../core/encoding/canonical.js';
 import { LARGE_FILE_BYTES } from '../../core/limits.js';
@@ -40,9 +41,16 @@ interface NodeState {
   readonly fields: NodeFieldStates;
 }
 
+/** The part of `OmittedFolders` that the tracker needs. */
+interface OmittedNodes {
+  hasNode(node: NodeId): boolean;
+  switchedNodes(tables: Tables, candidates: Iterable<NodeId>): Iterable<NodeId>;
+}
+
 interface Source {
   readonly recordOf: (node: NodeId) => NodeState;
   readonly oldVersionsUpToMs: () => number | undefined;
+  readonly omitted: () => OmittedNodes;
 }
 
 export class MissingChunkTracker {
@@ -117,10 +125,20 @@ export class MissingChunkTracker {
     if (source.oldVersionsUpToMs() === undefined) return;
     const [anyLargeFile] = tables.prefix(key.table('largeFile'));
     if (anyLargeFile === undefined) return;
+    const omitted = source.omitted();
+    for (const node of this.possiblyUnwritten(omitted)) {
+      if (tables.has(key.largeFile(node)) && !omitted.hasNode(node))
+        yield* currentBlobRefs(source.recordOf(node));
+    }
+  }
+
+  private *possiblyUnwritten(omitted: OmittedNodes): Generator<NodeId> {
+    const { tables } = this;
     for (const table of ['dirty', 'conflict'] as const) {
       for (const [at] of tables.prefix(key.table(table))) {
         const node = at.slice(2);
-        if (tables.has(key.largeFile(node))) yield* currentBlobRefs(source.recordOf(node));
+        yield node;
+        if (tables.has(key.omitted(node))) yield* omitted.switchedNodes(tables, [node]);
       }
     }
   }

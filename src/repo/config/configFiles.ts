@@ -6,7 +6,7 @@
 import { WnError } from '../../core/errors.js';
 import { fromHex, toHex, utf8 } from '../../core/bytes.js';
 import { decodeCap, encodeCap, type SignedCap } from '../../caps/cap.js';
-import type { DeviceId, Epoch, WorkspaceId } from '../../core/model/ids.js';
+import type { DeviceId, Epoch, NodeId, WorkspaceId } from '../../core/model/ids.js';
 import { FORMAT_WITH_PURGES } from '../../core/model/op.js';
 import type { Storage } from '../../core/ports.js';
 
@@ -35,6 +35,8 @@ export interface Config {
   readonly commandsMark?: string;
   /** Old versions of large files that were committed up to this time may be at remotes only. */
   readonly oldVersionsUpToMs?: number;
+  /** The paths of `receive.without` when the files were last updated, with the folders then there. */
+  readonly omittedFolders?: readonly { readonly path: string; readonly node: NodeId | null }[];
   /**
    * The addresses of the group's anchors when `remotes` was last adjusted to them, and of the user's
    * own remotes that have decided as storages since.
@@ -109,16 +111,28 @@ export async function readConfig(storage: Storage): Promise<Config> {
   );
 }
 
+/** Null while the file is invalid, as it may be while somebody edits it. */
+export function readConfigIfValid(storage: Storage): Config | null {
+  try {
+    return parseConfig(
+      JSON.parse(Buffer.from(storage.readSync('config') ?? []).toString()) as object,
+    );
+  } catch {
+    return null;
+  }
+}
+
 /** Null for an invalid configuration. */
 export function parseConfig(value: object): Config | null {
   if (whyInvalidConfig(value) !== null) return null;
   const { workspace, name, device, remotes, settings, commandsMark, oldVersionsUpToMs } =
     value as Config;
-  const { knownAnchors } = value as Config;
+  const { knownAnchors, omittedFolders } = value as Config;
   return {
     ...{ workspace, name, device, remotes: remotes ?? [], settings: settings ?? {} },
     ...(commandsMark !== undefined && { commandsMark }),
     ...(typeof oldVersionsUpToMs === 'number' && { oldVersionsUpToMs }),
+    ...(Array.isArray(omittedFolders) && { omittedFolders }),
     ...(Array.isArray(knownAnchors) && { knownAnchors: knownAnchors.map(String) }),
   };
 }

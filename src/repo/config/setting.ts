@@ -10,6 +10,7 @@ import {
   WORKDIR_FILE_BYTES_MAX,
 } from '../../core/limits.js';
 import { parseSize } from '../../core/text/sizes.js';
+import { folderListText, parseFolderList } from './folderList.js';
 
 /** An SSH login stays open for this long after its last exchange by default. At most a day. */
 const SSH_PERSIST_SECONDS = 30;
@@ -49,6 +50,14 @@ const size = [
   (given: string) => {
     const bytes = parseSize(given);
     return bytes !== null && bytes <= WORKDIR_FILE_BYTES_MAX ? bytes : null;
+  },
+] as const;
+
+const folders = [
+  'paths from the top of the workspace, such as videos,photos/raw',
+  (given: string) => {
+    const list = parseFolderList(given);
+    return list && folderListText(list);
   },
 ] as const;
 
@@ -111,6 +120,11 @@ export const SETTINGS = {
     true,
     'When another device pushes here, update files that have no uncommitted edits.',
     boolean,
+  ),
+  'receive.without': spec(
+    '',
+    'Folders that this copy doesn’t write, and whose large files it doesn’t fetch.',
+    folders,
   ),
   'serve.enrol': spec(
     'ask',

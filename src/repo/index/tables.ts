@@ -56,6 +56,7 @@ const TABLE = {
   lateWork: '24',
   lateNodes: '25',
   handIn: '26',
+  omitted: '2e',
   largeFile: '2f',
   summary: '30',
 } as const;
@@ -164,6 +165,8 @@ export const key = {
   blob: (hash: string): Key => TABLE.blob + hash,
   /** A worknode that has a large content, or had one. */
   largeFile: (node: NodeId): Key => TABLE.largeFile + node,
+  /** A folder that this copy left out when it last updated its files. */
+  omitted: (node: NodeId): Key => TABLE.omitted + node,
   /** The position of a chunk in a pack. */
   packed: (hash: string): Key => TABLE.packed + hash,
   pending: (log: LogNumber): Key => TABLE.pending + uint(log, 4),

@@ -33,6 +33,7 @@ import { incompleteCommits, whyIncomplete } from '../history/incomplete.js';
 import { completeCommits } from '../completeCommits.js';
 import { allBlobWrites } from './largeFiles.js';
 import { chunkHashesOfBlobs, currentBlobRefs } from '../blobs/wanted.js';
+import { OmittedFolders } from '../omittedFolders.js';
 
 export interface FsckResult {
   readonly ok: boolean;
@@ -172,14 +173,16 @@ async function lostChunks(
   return problems;
 }
 
-/** The chunks that should be here, each once. Those of old versions may be at remotes only. */
+/** The chunks that should be here, each once. Old versions and omitted folders may be elsewhere. */
 async function* expectedChunkHashes(replica: Replica): AsyncIterable<string> {
   const { blobs, wanted, fold } = replica;
   const seen = new Set(wanted.list(Infinity));
+  const omitted = new OmittedFolders(replica);
   for await (const { node, ref, timeMs } of allBlobWrites(replica)) {
     const isOptional =
       wanted.mayLeaveOut(ref, timeMs) &&
-      !currentBlobRefs(fold.node(node)).some(({ hash }) => hash === ref.hash);
+      (omitted.hasNode(node) ||
+        !currentBlobRefs(fold.node(node)).some(({ hash }) => hash === ref.hash));
     for (const hash of chunkHashesOfBlobs(blobs, [ref])) {
       if (isOptional && !blobs.holds(hash)) continue;
       if (seen.size < seen.add(hash).size) yield hash;

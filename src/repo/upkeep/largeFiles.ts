@@ -18,6 +18,7 @@ import {
   currentBlobRefs,
   type BlobWrite,
 } from '../blobs/wanted.js';
+import { omitsFolders, OmittedFolders } from '../omittedFolders.js';
 
 export interface OldVersion {
   readonly ref: BlobRef;
@@ -31,6 +32,8 @@ export interface LargeFile {
   readonly current: readonly BlobRef[];
   /** The worknode's earlier large contents, each once. */
   readonly old: readonly OldVersion[];
+  /** True in a folder that this copy leaves out. */
+  readonly isOmitted: boolean;
 }
 
 interface BodyChange {
@@ -44,6 +47,7 @@ export async function largeFiles(replica: ReplicaState): Promise<readonly LargeF
   const nodes = [...replica.tables.prefix(key.table('largeFile'))].map(([at]) => at.slice(2));
   if (nodes.length === 0) return [];
   const strong = groupBy(strongBodyChanges(await strongChangesOf(replica)), ({ node }) => node);
+  const omitted = new OmittedFolders(replica);
   return nodes.map((node) => {
     const record = replica.fold.node(node);
     const changes = [...bodyChanges(replica, node), ...(strong.get(node) ?? [])];
@@ -56,7 +60,7 @@ export async function largeFiles(replica: ReplicaState): Promise<readonly LargeF
     }
     const current = currentBlobRefs(record);
     for (const { hash } of current) old.delete(hash);
-    return { node, current, old: [...old.values()] };
+    return { node, current, old: [...old.values()], isOmitted: omitted.hasNode(node) };
   });
 }
 
@@ -99,33 +103,46 @@ export async function* allBlobWrites(
 }
 
 /**
- * The stored chunks of versions that had ended by `endedByMs`, unless another version uses them.
- * Leaves out lists of chunks, which are small and name the chunks of a version.
+ * The stored chunks of versions that had ended by `endedByMs` or are in omitted folders, unless
+ * another version uses them. Leaves out lists of chunks, which are small.
  */
 export async function chunksOfOldVersionsOnly(
   replica: ReplicaState,
   endedByMs: number,
 ): Promise<Set<string>> {
   const { blobs } = replica;
-  const old = new Set<string>();
+  /** By worknode and hash: the time after which a write still needs the content. */
+  const old = new Map<string, number>();
   const chunks = new Set<string>();
   for (const file of await largeFiles(replica)) {
-    for (const { ref } of file.old.filter(({ endedMs }) => endedMs <= endedByMs)) {
-      old.add(file.node + ref.hash);
+    const ended = file.old.filter(({ endedMs }) => endedMs <= endedByMs).map(({ ref }) => ref);
+    for (const ref of file.isOmitted ? largeContentsOf(file) : ended) {
+      old.set(file.node + ref.hash, file.isOmitted ? Infinity : endedByMs);
       for (const hash of blobs.chunksOf(ref) ?? []) if (blobs.holds(hash)) chunks.add(hash);
     }
   }
   if (chunks.size === 0) return chunks;
   for await (const { node, ref, timeMs } of allBlobWrites(replica)) {
-    if (old.has(node + ref.hash) && timeMs <= endedByMs) continue;
+    if (timeMs <= (old.get(node + ref.hash) ?? -Infinity)) continue;
     for (const hash of chunkHashesOfBlobs(blobs, [ref])) chunks.delete(hash);
   }
   return chunks;
 }
 
-/** The old versions that this copy has left to its remotes, wholly or in part. */
+function largeContentsOf({ current, old }: LargeFile): readonly BlobRef[] {
+  return [...current.filter(({ size }) => size > LARGE_FILE_BYTES), ...old.map(({ ref }) => ref)];
+}
+
+/** All versions of the large files in omitted folders, whether they are here or not. */
+export async function omittedContents(replica: ReplicaState): Promise<readonly BlobRef[]> {
+  if (!omitsFolders(replica.config)) return [];
+  return (await largeFiles(replica)).filter(({ isOmitted }) => isOmitted).flatMap(largeContentsOf);
+}
+
+/** The old versions outside omitted folders that this copy lacks, wholly or in part. */
 export async function oldVersionsNotHere(replica: ReplicaState): Promise<readonly BlobRef[]> {
   if (replica.config.oldVersionsUpToMs === undefined) return [];
-  const refs = (await largeFiles(replica)).flatMap(({ old }) => old.map(({ ref }) => ref));
+  const files = (await largeFiles(replica)).filter(({ isOmitted }) => !isOmitted);
+  const refs = files.flatMap(({ old }) => old.map(({ ref }) => ref));
   return refs.filter((ref) => !replica.view.holdsBlob(ref));
 }

@@ -21,6 +21,7 @@ import { renderNode, type RenderedFile } from '../text/renderFile.js';
 import { mergeCopiesWithoutBase } from './uniteCopies.js';
 import { SECRET_SCAN_BYTES } from '../../core/limits.js';
 import { readFileBytes, type FileBytes } from '../text/fileBytes.js';
+import { OmittedFolders } from '../../repo/omittedFolders.js';
 
 /** A file that differs: the workspace's version keeps the name, and the local one gets another. */
 export interface RenamedLocalFile {
@@ -94,6 +95,7 @@ export async function reconcileExistingFiles(input: MaterialiseInput): Promise<v
   };
   const faults = new Map<string, string>();
   const isUnsynced = unsyncedInWorkspace(input);
+  const omitted = new OmittedFolders(replica);
   let put: TreeEntry[] = [];
   const record = async (): Promise<void> => {
     await replica.flush(null, [state.record({ put, removed: [] }, null)]);
@@ -102,6 +104,7 @@ export async function reconcileExistingFiles(input: MaterialiseInput): Promise<v
   };
   for (const entry of replica.view.walk()) {
     const { path } = entry;
+    if (omitted.has(entry)) continue;
     if (state.entries.has(path) || whyUnsafePath(path) !== null || isUnsynced(entry)) continue;
     // A file that can't be read or written waits, like anything else that is in the way.
     const met = catchPathFault(faults, path, () => compareWithLocal(input, entry, noted.name));
@@ -119,7 +122,10 @@ export async function reconcileExistingFiles(input: MaterialiseInput): Promise<v
 }
 
 type Comparison =
-  'free' | 'left' | RenamedLocalFile | { readonly entry: TreeEntry; readonly isMerged: boolean };
+  | 'free'
+  | 'left'
+  | RenamedLocalFile
+  | { readonly entry: TreeEntry; readonly isMerged: boolean };
 
 function compareWithLocal(input: MaterialiseInput, entry: ViewEntry, name: string): Comparison {
   const { replica, dir, nowMs } = input;

@@ -32,6 +32,7 @@ import { keysWithUnsupportedValues } from '../fields/unsupportedValues.js';
 import { applyAssignments, parseAssignment } from '../fields/assignments.js';
 import { addOpsUnlessOwned, refuseIgnoredOp } from '../fields/owned.js';
 import { nodeAt, type CommitOutcome, type WorkCopy } from './workCopy.js';
+import { OmittedFolders } from '../../repo/omittedFolders.js';
 
 const REMOVE_STRONGLY = 'nothing was deleted; let the group decide: wn rm --strong';
 
@@ -230,6 +231,7 @@ function refuseMissingFolder(
   { replica, dir }: WorkCopyWithoutCommit,
   { path, node }: ViewEntry,
 ): void {
+  if (new OmittedFolders(replica).hasNode(node)) return;
   // In a batch, the folder may not be written to disk yet.
   if (statOf(dir, path)?.kind === 'folder' || replica.tables.has(key.dirty(node))) return;
   throw new WnError('exists', `${path} was moved or deleted on disk, which isn’t committed yet`, {
@@ -282,6 +284,7 @@ export async function removeWorknode(
     throw new WnError('invalid', 'the workspace itself is not a file', {
       hint: 'nothing was changed',
     });
+  if (!force) refuseOmittedBelow(work.replica, path);
   if (!force) await refuseUncommitted(work, path);
   const saved = force ? await work.commit({ message, under: [path] }) : null;
   const removed = await by.change(message, (draft) => {
@@ -297,6 +300,14 @@ export function deleteOps({ view }: Replica, path: string): readonly Op[] {
   const below: ViewEntry[] = entry?.type === 'folder' ? [...view.walk(path)] : [];
   const all = [...below.reverse(), ...(entry === null ? [] : [entry])];
   return all.flatMap(({ united }) => united.map((node): Op => ({ op: 'delete', node })));
+}
+
+function refuseOmittedBelow(replica: Replica, path: string): void {
+  const folder = new OmittedFolders(replica).below(path);
+  if (folder === null) return;
+  throw new WnError('exists', `${path} also holds ${folder}, which this copy leaves out`, {
+    hint: 'nothing was deleted; to delete that on all devices, too: wn rm --force PATH',
+  });
 }
 
 async function refuseUncommitted(work: WorkCopyWithoutCommit, path: string): Promise<void> {

@@ -65,6 +65,7 @@ import type { ScannedItem, ScanResult } from '../scan/scan.js';
 import type { Schema } from '../fields/schema.js';
 import type { TreeStateChanges, TreeState } from '../snapshot/state.js';
 import { markedIfLog, textOps, textOpsVia } from '../text/textOps.js';
+import { OmittedFolders } from '../../repo/omittedFolders.js';
 
 export interface ScanToDraftInput {
   readonly replica: Replica;
@@ -308,7 +309,10 @@ function refuseUnseen(replica: Replica, entry: TreeEntry): void {
 function recordDelete(recording: RecordState, entry: TreeEntry, stays: boolean): void {
   const { replica, draft, refused, removed } = recording;
   const { shown, strong } = replica.view.record(entry.node);
-  const isMeant = shown && hadSeenCurrentVersion(recording, entry);
+  // The user didn't see an omitted folder, so the folders above it stay.
+  const holdsOmitted =
+    entry.type === 'folder' && new OmittedFolders(replica).below(entry.path) !== null;
+  const isMeant = shown && !holdsOmitted && hadSeenCurrentVersion(recording, entry);
   const why = draft.whole || !isMeant ? null : whyDeleteIgnored(strong);
   if (why !== null) {
     refused.push({ path: entry.path, why: `${why}; ${COMMIT_STRONGLY}` });

@@ -63,6 +63,8 @@ import type { TreeEntry } from '../snapshot/entry.js';
 import { TreeState } from '../snapshot/state.js';
 import { matchesPathFilter, type SkippedPath } from '../paths/names.js';
 import { readForDecoding } from '../text/fileBytes.js';
+import { applyOmissions } from '../../repo/upkeep/applyOmissions.js';
+import { withoutOmitted } from '../scan/omitted.js';
 
 export interface CommitOptions {
   readonly message: string | null;
@@ -271,6 +273,7 @@ export class WorkCopy {
     // Until its order is read, a purge looks like a delete, also of the files that it is to keep.
     if (this.replica.strong.unreadOrders.length > 0) return NOTHING_MATERIALISED;
     const input = this.materialiseInput(state);
+    await applyOmissions(this.replica);
     await unmarkUnchangedFiles(input);
     await keepEditedFiles(this.replica, this.signer);
     await commitFormMerges(input, this.signer);
@@ -357,7 +360,7 @@ export class WorkCopy {
     const progress = (files: number): void => replica.progress.show('looking', files);
     const options = { nowMs: this.now(), ...limits, progress };
     const found = withoutCaseCollisions({ replica, dir, state }, scan(dir, state, options));
-    return withoutUnsynced(dir, state, found, meant);
+    return withoutUnsynced(dir, state, withoutOmitted(replica, found), meant);
   }
 
   private moves(state: TreeState, found: ScanResult): DetectedMoves {

@@ -37,6 +37,7 @@ import {
   type SkippedPath,
 } from '../paths/names.js';
 import type { BlobRef } from '../../repo/blobs/blobs.js';
+import { OmittedFolders, WITHOUT } from '../../repo/omittedFolders.js';
 
 /** Makes the commit of restored files: this device, or the consensus group on request. */
 type Committer = Pick<WorkCopy, 'commit'>;
@@ -61,7 +62,7 @@ export async function restoreAt(
 ): Promise<CommitOutcome> {
   const { replica, dir } = work;
   const before = await stateAtMoment(replica, moment);
-  const wanted = entriesAt(before, path);
+  const wanted = entriesToRestore(replica, before, path);
   for (const { node, path: at } of wanted)
     await checkReadable(work, at, renderNode(before, node, at));
   const under = path === '' ? {} : { under: [path] };
@@ -94,7 +95,7 @@ export async function blobsToRestore(
   moment: Moment,
 ): Promise<readonly BlobRef[]> {
   const past = await stateAtMoment(replica, moment);
-  return entriesAt(past, path).flatMap(({ node }) => past.view.blobOf(node) ?? []);
+  return entriesToRestore(replica, past, path).flatMap(({ node }) => past.view.blobOf(node) ?? []);
 }
 
 function reviveFirst(
@@ -159,6 +160,17 @@ const NEXT: ReadonlyMap<string, string> = new Map([
   ['denied', 'ask a member with that right for a ticket: wn invite --act …'],
   ['clock', 'once the clocks agree: wn commit'],
 ]);
+
+/** A restore goes through the files on disk, so it skips omitted folders. */
+function entriesToRestore(replica: Replica, past: FoldedState, path: string): readonly ViewEntry[] {
+  const omitted = new OmittedFolders(replica);
+  const all = entriesAt(past, path);
+  const folder = all[0]?.path === path ? omitted.folderOf(all[0]) : null;
+  if (folder === null) return all.filter((entry) => !omitted.has(entry));
+  throw new WnError('not_found', `this copy leaves out ${folder}`, {
+    hint: `nothing was changed; restore it in another copy, or first run: wn config ${WITHOUT} --unset`,
+  });
+}
 
 function entriesAt({ view }: FoldedState, path: string): readonly ViewEntry[] {
   const entry = path === '' ? null : view.entry(path);

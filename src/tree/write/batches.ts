@@ -14,6 +14,7 @@ import type { TreeState } from '../snapshot/state.js';
 import type { WritePlanInput } from './plan.js';
 import { writeTargetsOf, type WriteTargets } from './targets.js';
 import { isUpToDate } from './upToDate.js';
+import { OmittedFolders } from '../../repo/omittedFolders.js';
 
 export const FILES_PER_BATCH = 256;
 /** Marks are spread over the index, so removing a few rewrites as many pages as removing thousands. */
@@ -52,13 +53,15 @@ const LISTING_COST = 0.2;
  * None if listing all folders would cost more than it saves.
  */
 function newFilesByListing(
-  { view }: Replica,
+  replica: Replica,
   state: TreeState,
   marked: ReadonlySet<NodeId>,
 ): Map<NodeId, ViewEntry | null> {
   const files = new Map<NodeId, ViewEntry | null>();
   if (marked.size < LISTING_COST * state.entries.size) return files;
-  for (const entry of view.walk()) {
+  const omitted = new OmittedFolders(replica);
+  for (const entry of replica.view.walk()) {
+    if (omitted.has(entry)) continue;
     const { node, path, name, type, united } = entry;
     const isAlone = type === 'file' && united.length === 1 && !name.includes('~');
     const isNew = marked.has(node) && state.pathOf(node) === null && !state.entries.has(path);
@@ -94,9 +97,10 @@ export async function unmarkUnchangedFiles(input: WritePlanInput): Promise<void>
   const { replica, state } = input;
   const dirty = state.entries.size === 0 ? [] : replica.dirtyNodes();
   if (dirty.length <= FILES_PER_BATCH) return;
+  const omitted = new OmittedFolders(replica);
   const unchanged: NodeId[] = [];
   await forEachInSteps(replica.progress, 'comparing', dirty, (node) => {
-    if (isUnchangedFile(input, node)) unchanged.push(node);
+    if (isUnchangedFile(input, node) && !omitted.hasNode(node)) unchanged.push(node);
   });
   for (const nodes of batches(unchanged, () => 1, MARKS_PER_WRITE)) {
     replica.markUpToDate(nodes);

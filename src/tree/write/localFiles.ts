@@ -56,14 +56,19 @@ function untrackedNames({ dir, state, faults }: Pass, from: string, to: string):
 export function moveLocalFiles(pass: Pass, moves: readonly LocalFilesMove[]): void {
   const { replica, dir, state, faults } = pass;
   for (const { from, to, names } of moves) {
-    if (state.entries.get(to)?.node !== replica.view.entry(to)?.node) continue;
+    const isOmitted = pass.omitted.has({ path: to, type: 'folder' });
+    if (!isOmitted && state.entries.get(to)?.node !== replica.view.entry(to)?.node) continue;
+    if (isOmitted && names.size > 0) catchPathFault(faults, from, () => dir.makeFolder(to));
     for (const name of names) {
       const [source, target] = [joinPath(from, name), joinPath(to, name)];
       catchPathFault(faults, from, () => {
         const isThere = !state.entries.has(source) && statOf(dir, source) !== null;
         const isFree = statOf(dir, target) === null && replica.view.entry(target) === null;
         const hasFolder = statOf(dir, to)?.kind === 'folder';
-        if (!isThere || !isFree || !hasFolder || wouldStartSyncing(dir, source, target)) return;
+        if (!isThere || !isFree || !hasFolder) return;
+        // The tracked ignore files aren't written in an omitted folder.
+        if (wouldStartSyncing(dir, target, isOmitted ? moves : [{ from: source, to: target }]))
+          return;
         dir.rename(source, target);
         names.delete(name);
       });
@@ -72,10 +77,16 @@ export function moveLocalFiles(pass: Pass, moves: readonly LocalFilesMove[]): vo
 }
 
 /** A rule such as `/site/keys` names only the old path. The next commit would send such a file. */
-function wouldStartSyncing(dir: WorkDir, source: string, target: string): boolean {
+function wouldStartSyncing(
+  dir: WorkDir,
+  target: string,
+  coming: readonly Omit<LocalFilesMove, 'names'>[],
+): boolean {
   // Ignore files in what moves will hold at the new path, too.
-  const whereNow = (path: string): string =>
-    matchesPathFilter(path, [target]) ? source + path.slice(target.length) : path;
+  const whereNow = (path: string): string => {
+    const move = coming.find(({ to }) => matchesPathFilter(path, [to]));
+    return move === undefined ? path : move.from + path.slice(move.to.length);
+  };
   const isExposed = (path: string): boolean => {
     const entries = dir.list(whereNow(path));
     if (isIgnored(dir, path, entries !== null, whereNow)) return false;

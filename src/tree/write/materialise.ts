@@ -512,11 +512,13 @@ async function clear(pass: Pass, entries: readonly TreeEntry[]): Promise<void> {
   await replica.flush(null, [state.intentRecord([], paths)]);
   const files = gone.filter(({ type }) => type !== 'folder');
   const folders = gone.filter(({ type }) => type === 'folder');
+  const isDeleted = (entry: TreeEntry): boolean =>
+    !pass.omitted.hasNode(entry.node) && hidden.includes(entry);
   const inOrder = [...files, ...folders.sort((a, b) => b.path.length - a.path.length)];
   await forEachInSteps(replica.progress, 'removing', inOrder, (entry) => {
     const remove = (): boolean =>
       entry.type === 'folder'
-        ? !faults.has(entry.path) && removeFolder(pass, entry, removed, hidden.includes(entry))
+        ? !faults.has(entry.path) && removeFolder(pass, entry, removed, isDeleted(entry))
         : removeFile(pass, entry);
     if (catchPathFault(faults, entry.path, remove) === true) removed.push(entry.path);
   });

@@ -40,6 +40,7 @@ import type { TreeState } from '../snapshot/state.js';
 import type { WriteTargets } from './targets.js';
 import { isCommittedSideFile, unsyncedAfterWriting, unsyncedByChangedRules } from './withheld.js';
 import { fileBytesOf, hashOfFile, type FileBytes } from '../text/fileBytes.js';
+import { OmittedFolders } from '../../repo/omittedFolders.js';
 
 export interface WritePlanInput {
   /** See `WorkCopy.commitsEachSave`. */
@@ -103,11 +104,12 @@ function begin(input: WritePlanInput, targets: WriteTargets, sent: StrongSentFil
     faults,
     targets,
     isUnsynced,
+    omitted: new OmittedFolders(input.replica),
     /** Files to report as not syncing. */
     unsynced: unsyncedByChangedRules(input, targets, isUnsynced),
     /** Paths that don't sync, and so don't get an incoming change. Their worknodes stay marked. */
     withheld: new Set<string>(),
-    /** Side files, and deleted entries that don't sync. The files stay, untracked. */
+    /** Entries to stop tracking, such as side files. Whatever is at their paths stays. */
     forgotten: [] as TreeEntry[],
     steps: new Map<NodeId, WriteStep>(),
     /** Entries whose files show nowhere any more, by worknode. */
@@ -205,14 +207,24 @@ function withRight(
 }
 
 /**
- * Plans the removal of a file whose worknode no longer shows. An edited file stays, since
- * committing the edit revives the worknode. A vanished file needs no step.
+ * Plans the removal of a file whose worknode no longer shows, or is in an omitted folder. An edited
+ * file stays until its commit, which revives a deleted worknode. A vanished file needs no step.
  */
 function planHidden(planning: PlanState, known: TreeEntry): void {
   const { replica, dir, hiding, staying, crossings, isUnsynced, forgotten } = planning;
   const { node, path } = known;
   if (!isUnsynced(known) && defersInUse(planning, known)) return;
-  const isSame = compareWithDisk(dir, known).is === 'same';
+  const { is } = compareWithDisk(dir, known);
+  const isSame = is === 'same';
+  if (planning.omitted.hasNode(node) && replica.view.record(node).shown) {
+    if (is === 'replaced') forgotten.push(known);
+    else if (isSame && !willBeRestamped(replica, known)) hiding.set(node, known);
+    else {
+      staying.set(node, path);
+      if (isUnsynced(known)) planning.withheld.add(path);
+    }
+    return;
+  }
   // `wn rm` deletes the file on its own device, even if the file doesn't sync.
   const isOwnDelete = replica.view.record(node).deletes.at(-1)?.log === replica.author.log;
   if (isUnsynced(known) && !(isSame && isOwnDelete)) forgotten.push(known);

@@ -13,8 +13,9 @@ import { SCHEMA_PATH } from '../fields/committedSchema.js';
 import { baseName, parentPath, parseSuffixedName } from '../paths/names.js';
 import type { TreeState } from '../snapshot/state.js';
 import { possiblyConflictedNodes } from '../fields/contested.js';
+import { OmittedFolders } from '../../repo/omittedFolders.js';
 
-/** Null for a worknode that is hidden, or shows as a part of another. */
+/** Null for a worknode that is hidden, is in an omitted folder, or shows as a part of another. */
 export type WriteTargets = ReadonlyMap<NodeId, ViewEntry | null>;
 
 /** Adds to `targets`, which may have files that are known to affect no others. */
@@ -28,10 +29,12 @@ export function writeTargetsOf(
   const queue = dirty.filter((node) => !targets.has(node));
   if (queue.some((node) => isSchema(view.record(node), root)))
     queue.push(...possiblyConflictedNodes(replica));
+  const omitted = new OmittedFolders(replica);
   let sorted: readonly string[] | null = null;
   for (let node = queue.pop(); node !== undefined; node = queue.pop()) {
     if (targets.has(node) || node === root) continue;
-    const entry = view.entryOf(node);
+    const shown = view.entryOf(node);
+    const entry = shown !== null && omitted.has(shown) ? null : shown;
     targets.set(node, entry?.node === node ? entry : null);
     const oldPath = state.pathOf(node);
     queue.push(...(entry?.united ?? []));

@@ -1,0 +1,66 @@
+/** Brings the index in line with `receive.without`, after the setting has changed or folders have moved. */
+import type { NodeId } from '../../core/model/ids.js';
+import { folderListText } from '../config/folderList.js';
+import { PRESENCE_MARKER } from '../index/records.js';
+import { key } from '../index/tables.js';
+import { omitsFolders, OmittedFolders, WITHOUT } from '../omittedFolders.js';
+import type { Replica } from '../replica.js';
+import { allBlobWrites } from './largeFiles.js';
+
+/**
+ * Marks the files that have to go or come back as changed. Needs the writer lock. The configuration
+ * records the result last, so that the next call repeats the work after a crash.
+ */
+export async function applyOmissions(replica: Replica): Promise<void> {
+  const { config, tables, view } = replica;
+  if (!omitsFolders(config)) return;
+  const omitted = new OmittedFolders(replica);
+  const folders = omitted.paths.map((path) => {
+    const entry = view.entry(path);
+    return { path, node: entry?.type === 'folder' ? entry.node : null };
+  });
+  if (JSON.stringify(folders) === JSON.stringify(config.omittedFolders))
+    return markSwitched(replica, omitted, replica.dirtyNodes());
+
+  const newestMs = await recomputeWantedChunks(replica);
+  await markSwitched(replica, omitted, [
+    ...folders.flatMap(({ node }) => node ?? []),
+    ...Array.from(tables.prefix(key.table('omitted')), ([at]) => at.slice(2)),
+  ]);
+  await replica.configure(({ omittedFolders: _, ...rest }) => {
+    const { [WITHOUT]: _before, ...settings } = rest.settings;
+    // The versions that this copy has skipped stay at the remotes, like those from before a clone.
+    const oldVersionsUpToMs = Math.max(rest.oldVersionsUpToMs ?? 0, newestMs);
+    if (folders.length === 0) return { ...rest, settings, oldVersionsUpToMs };
+    const named = { ...settings, [WITHOUT]: folderListText(omitted.paths) };
+    return { ...rest, settings: named, oldVersionsUpToMs, omittedFolders: folders };
+  });
+  await markSwitched(replica, omitted, replica.dirtyNodes());
+}
+
+async function markSwitched(
+  replica: Replica,
+  omitted: OmittedFolders,
+  candidates: readonly NodeId[],
+): Promise<void> {
+  const { tables, view } = replica;
+  for (const node of [...omitted.switchedNodes(tables, candidates)]) {
+    tables.put(key.dirty(node), PRESENCE_MARKER);
+    if (view.typeOf(node) !== 'folder') continue;
+    if (omitted.hasNode(node)) tables.put(key.omitted(node), PRESENCE_MARKER);
+    else tables.remove(key.omitted(node));
+  }
+  await replica.flush(null);
+}
+
+/** Ends downloads that began before the setting, as on a full disk. Returns the newest blob's time. */
+async function recomputeWantedChunks(replica: Replica): Promise<number> {
+  const { tables, wanted } = replica;
+  for (const [at] of [...tables.prefix(key.table('blob'))]) tables.remove(at);
+  let newestMs = 0;
+  for await (const write of allBlobWrites(replica)) {
+    wanted.note([write], write.timeMs);
+    newestMs = Math.max(newestMs, write.timeMs);
+  }
+  return newestMs;
+}

@@ -1,0 +1,22 @@
+/** Keeps a commit from adding or deleting files in the folders that this copy leaves out. */
+import { OmittedFolders, WITHOUT } from '../../repo/omittedFolders.js';
+import type { Replica } from '../../repo/replica.js';
+import type { ScanResult } from './scan.js';
+
+/**
+ * A new file there would vanish from the disk with its commit, so it stays on this device. An edit of a
+ * file that is still there is committed as usual.
+ */
+export function withoutOmitted(replica: Replica, found: ScanResult): ScanResult {
+  const omitted = new OmittedFolders(replica);
+  if (omitted.paths.length === 0) return found;
+  const files = found.added.filter(({ type }) => type !== 'folder');
+  const folders = new Set(files.flatMap((file) => omitted.folderOf(file) ?? []));
+  const why = `this copy leaves the folder out, so the files in it don’t sync; move them elsewhere, or sync all folders: wn config ${WITHOUT} --unset`;
+  return {
+    ...found,
+    added: found.added.filter((item) => !omitted.has(item)),
+    vanished: found.vanished.filter(({ node }) => !omitted.hasNode(node)),
+    refused: [...found.refused, ...[...folders].map((path) => ({ path, why }))],
+  };
+}
