@@ -20,6 +20,7 @@ const LOG = { headerBytes: 32, pageSizeAt: 8, saltAt: 16 };
 const FRAME = { headerBytes: 24, saltAt: 8 };
 const INDEX = { headerBytes: 100, framesAt: 16, saltAt: 32, copiedFramesAt: 96 };
 const SALT_BYTES = 8;
+const JOURNAL_FIRST_BYTE = 0xd9;
 
 function readPart(path: string, offset: number, length: number): Buffer | null {
   const file = openRegularFile(path);
@@ -53,7 +54,9 @@ export function isDatabase(path: string, { size }: fs.Stats): boolean {
 /** The side file without which the database lacks rows, or has half a transaction. Null if none. */
 export function neededSideFile(path: string): string | null {
   // SQLite writes a journal's first byte before it changes the database, and clears it afterwards.
-  const journal = sideFiles(path, '-journal').find((side) => (readHead(side)?.[0] ?? 0) !== 0);
+  const journal = sideFiles(path, '-journal').find(
+    (side) => readHead(side)?.[0] === JOURNAL_FIRST_BYTE,
+  );
   return journal ?? sideFiles(path, '-wal').find(() => !isLogCopied(path)) ?? null;
 }
 
@@ -74,14 +77,14 @@ function isLogCopied(path: string): boolean {
 }
 
 /**
- * Removes a log that the database doesn't need, as SQLite does when it closes. SQLite would apply it
- * to the next file at this path. False if a program has the database open, or the log is needed.
+ * Removes side files that the database doesn't need, because SQLite would apply a log to the next file
+ * at this path. False if one is needed, or if a program holds a lock, even from outside our container.
  */
-export function removeCopiedLog(path: string): boolean {
-  const sides = sideFiles(path, '-wal', '-shm');
-  if (sides.length === 0) return true;
+export function removeStaleSideFiles(path: string): boolean {
+  const sides = sideFiles(path, '-wal', '-shm', '-journal');
+  if (sides.length === 0 || !isDatabase(path, fs.lstatSync(path))) return true;
   return withOpenFile(path, 'r+', (fd) => {
-    if (loadedNativeCalls()?.tryLock(fd) !== true || !isLogCopied(path)) return false;
+    if (loadedNativeCalls()?.tryLock(fd) !== true || neededSideFile(path) !== null) return false;
     for (const side of sides) fs.rmSync(side, { force: true });
     return true;
   });

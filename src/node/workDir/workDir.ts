@@ -29,7 +29,7 @@ import { lookAhead, prepareStatThreads } from './lookAhead.js';
 import { checkLastPathPart, checkRelativePath, foldersAbove, parentOf } from '../disk/paths.js';
 import { readBytes, readInPieces } from '../disk/readFile.js';
 import { keepsPermissions, probeTraits } from '../disk/probes.js';
-import { removeCopiedLog } from './databaseState.js';
+import { removeStaleSideFiles } from './databaseState.js';
 import { whyInconsistent, whyInUse } from './filesInUse.js';
 import { copyFolderAttributes } from './localAttributes.js';
 import { finishSwap, removeUnlessSaved, swapInto, undoSwapIfSaved } from './lateSaves.js';
@@ -527,7 +527,7 @@ class DiskWorkDir implements WorkDir {
 
 /** Throws `busy` if a program is using the file. */
 function prepareToReplace(absolute: string, path: Path): void {
-  const why = whyInUse(absolute) ?? (removeCopiedLog(absolute) ? null : IN_USE);
+  const why = whyInUse(absolute) ?? (removeStaleSideFiles(absolute) ? null : IN_USE);
   if (why !== null) throw fileInUseError(path, why);
 }
 

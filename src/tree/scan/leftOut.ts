@@ -51,6 +51,7 @@ export function withoutLeftOutDeletes(
     // An older file with the same content is a copy that was there before.
     if ((changedMs.get(path) ?? 0) >= (entry.stamp?.ctimeMs ?? 0)) renamed.set(entry, path);
   }
+  for (const [entry, path] of findUnreadableFolders(dir, added, gone)) renamed.set(entry, path);
 
   const leftOut = [...found.refused.map(({ path }) => path), ...found.ignored];
   const places = new Set([
@@ -156,6 +157,29 @@ function findUnderIgnoredNames(
       const inside = orNull(() => dir.stat(path + file.path.slice(folder.path.length)));
       if (isSameFile(file, inside)) whereabouts.set(folder, path);
     }
+  }
+  return whereabouts;
+}
+
+/**
+ * Nothing says what is in a folder that can't be listed, as when its name isn't UTF-8. If it has
+ * changed lately, it may be any folder without a recorded inode that has vanished beside it.
+ */
+function findUnreadableFolders(
+  dir: WorkDir,
+  refused: readonly ScannedItem[],
+  gone: readonly TreeEntry[],
+): Whereabouts {
+  const closed = refused.filter(
+    ({ type, path }) => type === 'folder' && orNull(() => dir.list(path)) === null,
+  );
+  const whereabouts: Whereabouts = new Map();
+  for (const [folder, file] of sampleFiles(gone)) {
+    const now = closed.find(
+      ({ path, stat }) =>
+        parentPath(path) === parentPath(folder.path) && stat.ctimeMs >= (file.stamp?.ctimeMs ?? 0),
+    );
+    if (now !== undefined && folder.stamp === null) whereabouts.set(folder, now.path);
   }
   return whereabouts;
 }

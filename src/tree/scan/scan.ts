@@ -352,6 +352,9 @@ function visitName(
     if (!inside && walk.added.length > before) visitFolder(walk, path, known);
   } else if (inside) {
     visitFile(walk, path, known);
+  } else if (kind === 'symlink' && known >= 0) {
+    keepKnown(walk, path);
+    walk.refused.push({ path, why: 'is a link, and wn commits nothing behind a link' });
   }
   return known < 0 ? 'new' : 'tracked';
 }
@@ -379,8 +382,8 @@ function visitPlaceholder(walk: Walk, path: string, rules: IgnoreRules): NameSta
 }
 
 /**
- * Marks the entries below a folder as seen if it can't be read or has its own repository, so that
- * the commit doesn't delete them.
+ * Marks the entries below a folder as seen if the scan can't enter it, so that the commit doesn't
+ * delete them.
  */
 function keepKnown({ state: { entries }, seen }: Walk, folder: string): void {
   for (const number of entries.numbers()) {

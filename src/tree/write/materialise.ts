@@ -162,7 +162,9 @@ export async function materialise(input: MaterialiseInput): Promise<MaterialiseR
     if (stray !== null) faults.set(path, stray);
     return !faults.has(path);
   });
-  const unwritten = [...faults].map(([path, why]) => ({ path, why }));
+  const unwritten = [...faults]
+    .map(([path, why]) => ({ path, why }))
+    .sort((a, b) => (a.path < b.path ? -1 : 1));
   const local = { unsynced: [...unsynced].sort(), withheld: [...last.withheld] };
   return { ...done, waiting, crossings, unwritten, incomplete, ...local };
 }
