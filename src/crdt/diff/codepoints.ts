@@ -5,6 +5,7 @@
 
 const CHUNK_UNITS = 8_192;
 const BULK_POINTS_MIN = 1_024;
+const BULK_POINTS_MAX = 65_536;
 const IS_LITTLE_ENDIAN = new Uint8Array(Uint16Array.of(1).buffer)[0] === 1;
 /** Most texts have none, and this finds that out many times faster than a loop. */
 const SURROGATE = /[\ud800-\udfff]/;
@@ -56,12 +57,24 @@ export function toCodePoints(text: string): Uint32Array {
 }
 
 export function fromCodePoints(points: Uint32Array, start = 0, end = points.length): string {
-  if (isWorthBulkCopy(end - start)) {
-    const wanted = points.subarray(start, end);
-    const narrow = new Uint16Array(wanted);
-    const fits = bytesOf(new Uint32Array(narrow)).equals(bytesOf(wanted));
-    if (fits) return bytesOf(narrow).toString('utf16le');
+  if (!isWorthBulkCopy(end - start)) return fromAnyCodePoints(points, start, end);
+  // In chunks, because the copies take six bytes for each code point.
+  const size = Math.min(end - start, BULK_POINTS_MAX);
+  const [narrow, wide] = [new Uint16Array(size), new Uint32Array(size)];
+  let text = '';
+  for (let at = start; at < end; at += size) {
+    const wanted = points.subarray(at, Math.min(at + size, end));
+    narrow.set(wanted);
+    wide.set(narrow);
+    const fits = bytesOf(wide.subarray(0, wanted.length)).equals(bytesOf(wanted));
+    text += fits
+      ? bytesOf(narrow).toString('utf16le', 0, 2 * wanted.length)
+      : fromAnyCodePoints(wanted, 0, wanted.length);
   }
+  return text;
+}
+
+function fromAnyCodePoints(points: Uint32Array, start: number, end: number): string {
   // In chunks, because an argument list as long as a document would overflow the stack.
   const units = new Uint16Array(CHUNK_UNITS + 1);
   let text = '';

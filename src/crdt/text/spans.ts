@@ -4,6 +4,7 @@
  * takes about the square root of the length, and memory is plain arrays. `walker.ts` decides where
  * items go.
  */
+import { fromCodePoints } from '../diff/codepoints.js';
 
 /** Stand for the positions before the document's first item and after its last. */
 export const DOCUMENT_START = -1;
@@ -46,14 +47,16 @@ export interface SpanPosition {
   readonly offset: number;
 }
 
+const PAGE_ITEMS = 1_024;
+const BUFFER_ITEMS = 65_536;
 const BLOCK_SPANS_MAX = 256;
 /** From this length on, a native copy beats a loop, by far in a process that has just started. */
 const BULK_ITEMS_MIN = 64;
 
 export class SpanList {
   private readonly blocks: Block[] = [{ order: 0, spans: [], visible: 0, inserted: 0 }];
-  /** The span of each item. */
-  private readonly spanOf: ItemSpan[] = [];
+  /** The span of each item, in pages. A page within one span is only that span, which saves memory. */
+  private readonly pages: (ItemSpan | ItemSpan[])[] = [];
 
   *[Symbol.iterator](): Generator<ItemSpan> {
     for (const block of this.blocks) yield* block.spans;
@@ -64,21 +67,26 @@ export class SpanList {
     return this.blocks.reduce((sum, block) => sum + block.visible, 0);
   }
 
-  /** Copies the values of the visible items, in document order. */
-  pickVisible(values: Uint32Array): Uint32Array {
-    const out = new Uint32Array(this.visible);
-    let end = 0;
+  /** The visible text, given the code point of each item. */
+  visibleText(points: Uint32Array): string {
+    const out = new Uint32Array(Math.min(this.visible, BUFFER_ITEMS));
+    let [text, end] = ['', 0];
     for (const { visible, spans } of this.blocks) {
       if (visible === 0) continue;
       for (const { id, length, state } of spans) {
         if (state !== VISIBLE) continue;
+        if (end + length > out.length) {
+          text += fromCodePoints(out, 0, end) + fromCodePoints(points, id, id + length);
+          end = 0;
+          continue;
+        }
         if (length < BULK_ITEMS_MIN) {
-          for (let at = 0; at < length; at += 1) out[end + at] = values[id + at]!;
-        } else out.set(values.subarray(id, id + length), end);
+          for (let at = 0; at < length; at += 1) out[end + at] = points[id + at]!;
+        } else out.set(points.subarray(id, id + length), end);
         end += length;
       }
     }
-    return out;
+    return text + fromCodePoints(out, 0, end);
   }
 
   /** The item at a position. Undefined past the end. */
@@ -99,7 +107,8 @@ export class SpanList {
   }
 
   item(id: number): SpanPosition {
-    const span = this.spanOf[id]!;
+    const page = this.pages[Math.floor(id / PAGE_ITEMS)]!;
+    const span = Array.isArray(page) ? page[id % PAGE_ITEMS]! : page;
     return { span, offset: id - span.id };
   }
 
@@ -137,9 +146,7 @@ export class SpanList {
     this.count(span, -1);
     span.length += length;
     this.count(span, 1);
-    for (let id = span.id + span.length - length; id < span.id + span.length; id += 1) {
-      this.spanOf[id] = span;
-    }
+    this.claim(span, span.id + span.length - length, length);
   }
 
   /** Adds `delta` to the state of `length` items, beginning with `id`. */
@@ -166,7 +173,7 @@ export class SpanList {
       kept.originLeft = head.originLeft;
       kept.id = head.id;
       kept.length += gone.length;
-      for (let item = gone.id; item < gone.id + gone.length; item += 1) this.spanOf[item] = kept;
+      this.claim(kept, gone.id, gone.length);
     }
   }
 
@@ -196,10 +203,16 @@ export class SpanList {
     return [head, tail];
   }
 
-  private claim(span: ItemSpan): void {
-    const end = span.id + span.length;
-    if (end > this.spanOf.length) this.spanOf.length = end;
-    this.spanOf.fill(span, span.id, end);
+  private claim(span: ItemSpan, id = span.id, length = span.length): void {
+    for (let at = Math.floor(id / PAGE_ITEMS); at * PAGE_ITEMS < id + length; at += 1) {
+      const [from, to] = [id - at * PAGE_ITEMS, id + length - at * PAGE_ITEMS];
+      const page = this.pages[at] ?? span;
+      if (page === span || (from <= 0 && to >= PAGE_ITEMS)) this.pages[at] = span;
+      else {
+        const spans = Array.isArray(page) ? page : new Array<ItemSpan>(PAGE_ITEMS).fill(page);
+        this.pages[at] = spans.fill(span, Math.max(0, from), to);
+      }
+    }
   }
 
   private count(span: ItemSpan, sign: 1 | -1): void {

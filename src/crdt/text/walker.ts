@@ -66,7 +66,7 @@ export class EgWalker implements MergeEngine {
     for (const [length, op, originLeft, originRight] of spans) {
       const left = id === 0 ? undefined : this.#list.item(id - 1).span;
       this.#list.insertAfter(left, { id, length, originLeft, originRight });
-      this.#owners.fill(op, id, id + length);
+      this.#own(op, id, id + length);
       inserted[op]!.push([id, length]);
       id += length;
     }
@@ -110,7 +110,7 @@ export class EgWalker implements MergeEngine {
   fullText(version: Version): string {
     this.#replay();
     this.#moveTo(version);
-    return fromCodePoints(this.#list.pickVisible(this.#points));
+    return this.#list.visibleText(this.#points);
   }
 
   /** Length of the full text in code points. */
@@ -276,13 +276,19 @@ export class EgWalker implements MergeEngine {
     const id = this.#items;
     // A string has at most as many code points as code units.
     if (id + text.length > this.#points.length) {
-      const capacity = Math.max(id + text.length, this.#points.length * 2);
+      // With room to spare, so that the first edit of a long text doesn't copy it.
+      const capacity = Math.max(Math.ceil(1.125 * (id + text.length)), this.#points.length * 2);
       this.#points = grown(this.#points, capacity);
       this.#owners = grown(this.#owners, capacity);
     }
     this.#items = writeCodePoints(text, this.#points, id);
-    this.#owners.fill(op, id, this.#items);
+    this.#own(op, id, this.#items);
     return id;
+  }
+
+  /** New items have the owner 0 already, and zeros that nobody has written take no memory. */
+  #own(op: number, from: number, to: number): void {
+    if (op !== 0) this.#owners.fill(op, from, to);
   }
 }
 
