@@ -63,7 +63,7 @@ export function sequenceEdits(
   const edits: DiffEdit[] = [];
   let aFrom = 0;
   let bFrom = 0;
-  for (const [aTo, bTo] of [...anchors(a, b), [a.length, b.length] as const]) {
+  for (const [aTo, bTo] of [...uniqueAnchors(a, b), [a.length, b.length] as const]) {
     const gap = editScript(a.subarray(aFrom, aTo), b.subarray(bFrom, bTo), effort);
     for (const edit of gap.edits) edits.push(shiftEdit(edit, aFrom, bFrom));
     aFrom = aTo + 1;
@@ -136,7 +136,7 @@ function numberLines(text: string, starts: Int32Array, idOf: Map<string, number>
 }
 
 /** Pairs of equal lines that occur once in each text: the longest series that ascends in both. */
-function anchors(a: Int32Array, b: Int32Array): (readonly [number, number])[] {
+export function uniqueAnchors(a: Int32Array, b: Int32Array): (readonly [number, number])[] {
   const inB = positionsOfUniqueIds(b);
   const pairs: (readonly [number, number])[] = [];
   for (const [id, at] of positionsOfUniqueIds(a)) {

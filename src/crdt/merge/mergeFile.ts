@@ -1,15 +1,34 @@
-/** Merges two versions of a text file with the method for its format. */
+/** Merges two versions of a text file, by the finest method whose result passes the check. */
 import { MERGE_RULES } from '../../core/model/op.js';
-import type { TextMerge, TextMergeResult } from './common/merged.js';
-import { isValidData, mergeData } from './data/mergeData.js';
+import { withFinalNewline } from '../diff/lines.js';
+import { checkMerge } from './check/checkMerge.js';
+import type { MergeFault } from './check/fault.js';
+import {
+  mapVersions,
+  trivialMerge,
+  withMergedEnding,
+  type ThreeWay,
+  type TextMergeResult,
+} from './common/merged.js';
+import {
+  dataNameOf,
+  exceededDataLimit,
+  isDataFile,
+  isJsonFile,
+  mergeData,
+} from './data/mergeData.js';
 import { mergeFrontMatter } from './data/mergeFrontMatter.js';
-import { mergeStructure } from './mergeStructure.js';
-import { mergeText } from './lines/mergeText.js';
+import { mergeByFrozenRules } from './frozen/mergeFile.js';
+import { mergeRegions } from './lines/mergeText.js';
+import type { Region } from './common/regions.js';
+import { isPlainMerge, mergeStructure } from './mergeStructure.js';
+import { mergeAbridged } from './abridge.js';
+import { LineComparison } from './outline/comparison.js';
 
 /**
  * Merges two versions with the common version `base`. The path determines the format. In a conflict
  * the result has the text of `later`. This is a pure function, so all devices get the same result.
- * Stored history names older `rules`, and their results must never change.
+ * Stored history names its `rules`, and their results must never change.
  */
 export function mergeFile(
   path: string,
@@ -18,18 +37,88 @@ export function mergeFile(
   later: string,
   rules: number = MERGE_RULES.checked,
 ): TextMergeResult {
-  const bySentences = rules >= MERGE_RULES.sentences;
-  const mergeBody: TextMerge =
-    rules >= MERGE_RULES.structure
-      ? (...versions) => mergeStructure(...versions, bySentences)
-      : mergeText;
-  const data =
-    mergeData(path, base, earlier, later) ??
-    mergeFrontMatter(path, base, earlier, later, mergeBody);
-  if (data !== null) return data;
-  const merged = mergeBody(path, base, earlier, later);
-  const isBroken = !isValidData(path, merged.text) && isValidData(path, later);
-  // If both versions parse, the result must parse, too.
-  if (!isBroken || !isValidData(path, earlier)) return merged;
-  return { text: later, clashes: [{ range: [0, later.length], lost: earlier }] };
+  if (rules < MERGE_RULES.checked) return mergeByFrozenRules(path, base, earlier, later, rules);
+  const trivial = trivialMerge(base, earlier, later);
+  if (trivial !== null) return trivial;
+  const versions = [dataNameOf(path, { base, earlier, later }), base, earlier, later] as const;
+  return (
+    mergeValues(...versions) ??
+    mergeFrontMatter(...versions, mergeBody, mergeValues) ??
+    mergeBody(...versions)
+  );
+}
+
+/** Null if the versions are no data, or have to merge by lines. */
+function mergeValues(
+  path: string,
+  base: string,
+  earlier: string,
+  later: string,
+): TextMergeResult | null {
+  if (!isDataFile(path)) return null;
+  const saved = { base, earlier, later };
+  const comparison = new LineComparison(path, mapVersions(saved, withFinalNewline));
+  const merge = (texts: ThreeWay<string>): TextMergeResult | null =>
+    mergeData(path, texts.base, texts.earlier, texts.later);
+  // In YAML and TOML, a hidden line could change the meaning of the others.
+  const merged = isJsonFile(path) ? mergeAbridged(comparison, merge) : merge(comparison.texts);
+  if (merged === null) return null;
+  const faults = checkMerge(comparison, merged, true);
+  return withMergedEnding(faults.length === 0 ? merged : mergeCoarsely(comparison, faults), saved);
+}
+
+function mergeBody(path: string, base: string, earlier: string, later: string): TextMergeResult {
+  const saved = { base, earlier, later };
+  const comparison = new LineComparison(path, mapVersions(saved, withFinalNewline));
+  const merged =
+    trivialMerge(base, earlier, later) ?? withMergedEnding(mergeAndCheck(comparison), saved);
+  if (merged.clashes.length === 0) return merged;
+  const reason = exceededDataLimit(path, later) ?? exceededDataLimit(path, earlier);
+  return reason === undefined
+    ? merged
+    : { ...merged, clashes: merged.clashes.map((clash) => ({ ...clash, reason })) };
+}
+
+function mergeAndCheck(comparison: LineComparison): TextMergeResult {
+  if (isPlainMerge(comparison)) {
+    const plain = mergeRegions(comparison);
+    if (checkMerge(comparison, plain).length === 0) return plain;
+  }
+  const merged = mergeStructure(comparison);
+  const faults = checkMerge(comparison, merged);
+  return faults.length === 0 ? merged : mergeCoarsely(comparison, faults);
+}
+
+/** Lists more and more of the earlier side's changes as conflicts, until the check passes. */
+function mergeCoarsely(comparison: LineComparison, faults: readonly MergeFault[]): TextMergeResult {
+  const { regions, isContested } = comparison;
+  const isSuspect = (region: Region): boolean => {
+    const { base, earlier, later } = comparison.textsIn(region);
+    return (
+      earlier !== base && earlier !== later && faults.some((fault) => fault(base + earlier + later))
+    );
+  };
+  const steps: readonly ((region: Region) => boolean)[] = [
+    (region) => isContested(region) && isSuspect(region),
+    isSuspect,
+    (region) => isContested(region) || isSuspect(region),
+  ];
+  for (const isConflict of steps.filter((step) => regions.some(step))) {
+    const merged = mergeRegions(comparison, isConflict);
+    if (checkMerge(comparison, merged).length === 0) return merged;
+  }
+  return asOneConflict(comparison);
+}
+
+/** The later version, with one conflict from the first changed line to the last. */
+function asOneConflict({ regions, versions: { earlier, later } }: LineComparison): TextMergeResult {
+  const [first, last] = [regions[0]!, regions.at(-1)!];
+  const range = [
+    later.slice(0, first.later[0]).length,
+    later.slice(0, last.later[1]).length,
+  ] as const;
+  return {
+    text: later.text,
+    clashes: [{ range, lost: earlier.slice(first.earlier[0], last.earlier[1]) }],
+  };
 }

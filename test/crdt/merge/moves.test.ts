@@ -1,6 +1,6 @@
 /** One person sorts or rearranges a list while another edits its items. */
 import assert from 'node:assert/strict';
-import { mergeText } from '../../../src/crdt/merge/lines/mergeText.js';
+import { mergeFile } from '../../../src/crdt/merge/mergeFile.js';
 import { lines } from './cases.js';
 
 const TASKS = [4, 12, 7, 1, 9, 3, 10, 2, 8, 5, 11, 6].map((n) => `- [ ] Release ${n}: write notes`);
@@ -23,8 +23,8 @@ describe('merging a list that one rearranges', () => {
           );
         const [base, edited, moved] = [lines(...TASKS), edit(TASKS), lines(...order(TASKS))];
         const merged = { text: edit(order(TASKS)), clashes: [] };
-        assert.deepEqual(mergeText('tasks.md', base, edited, moved), merged);
-        assert.deepEqual(mergeText('tasks.md', base, moved, edited), merged);
+        assert.deepEqual(mergeFile('tasks.md', base, edited, moved), merged);
+        assert.deepEqual(mergeFile('tasks.md', base, moved, edited), merged);
       }
     });
   }
@@ -36,7 +36,7 @@ describe('merging a list that one rearranges', () => {
     );
     const edit = (row: string): string => (row.includes('7 ') ? `${row}, edited` : row);
     const sorted = [...rows].sort();
-    const merged = mergeText(
+    const merged = mergeFile(
       'rows.txt',
       lines(...rows),
       lines(...sorted),

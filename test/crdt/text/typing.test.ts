@@ -26,7 +26,7 @@ describe('typing with late arrivals', () => {
     for (let seed = 1; seed <= RUNS; seed++) {
       it(`keeps each sentence once, or in a conflict: ${way}, seed ${seed}`, () => {
         const random = new Seeded(seed);
-        const devices = ['a', 'b'].map((log) => new Device(log, 8, MERGE_RULES.sentences));
+        const devices = ['a', 'b'].map((log) => new Device(log, 8, MERGE_RULES.checked));
         const [ann, ben] = devices as [Device, Device];
         ann.save('# Notes\n\nIt begins.\n', 1);
         ben.take(ann.ops);

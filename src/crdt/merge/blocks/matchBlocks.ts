@@ -1,50 +1,131 @@
 /**
- * Finds the blocks of the base in one side's version, also if they were moved or edited. Notes
- * repeat lines such as `- done`, so equal words identify a block only among its siblings, unless
- * they occur once in the whole text.
+ * Finds the blocks of the base in one side's version, if they were moved or were edited in place. A
+ * similar block at another place is another block. Notes repeat lines such as `- done`, so equal
+ * words identify a block only among its siblings, unless they occur once in the whole text.
  */
-import { groupBy, internKey, memoize } from '../../../core/collections.js';
+import { groupBy, internKey } from '../../../core/collections.js';
 import { Pairing, type Likeness } from '../common/pairing.js';
-import { countShared, wordsOf } from '../lines/units.js';
-import { contentOf, type Block, type Blocks } from './readBlocks.js';
+import { isNamedByHead } from '../lines/entries.js';
+import { identifyLines, NO_ANCHOR } from '../outline/identifyLines.js';
+import { Outline } from '../outline/outline.js';
+import type { LineSyntax } from '../outline/syntax.js';
+import {
+  blockLikeness,
+  hasChildren,
+  isSameSort,
+  keyOf,
+  sameHeadings,
+  subtreeKeys,
+} from './likeness.js';
+import type { Block, Blocks } from './readBlocks.js';
 
-/** From this similarity on, a block counts as an edit of the one that was at its place. */
-const EDITED_MIN = 0.5;
-/** A block at another place must be more similar. */
-const MOVED_MIN = 0.6;
-/** Only the beginnings of long blocks are compared. */
-const COMPARED_CHARS = 2_000;
-/** Shorter blocks are also compared by their letters, because a word may be all that they have. */
-const SHORT_CHARS = 60;
-
-export function matchBlocks(base: Blocks, side: Blocks): Pairing<Block> {
-  const pairs = new Pairing<Block>();
+export function matchBlocks(base: Blocks, side: Blocks, syntax: LineSyntax): Pairing<Block> {
+  const [pairs, unique] = [new Pairing<Block>(), new Pairing<Block>()];
   const subtreeOf = subtreeKeys([...base, ...side]);
-  const words = memoize(Infinity, ({ key }: Block) => wordsOf(key.slice(0, COMPARED_CHARS)));
-  const edited = atLeast(EDITED_MIN, (a, b) =>
-    Math.max(overlap(words(a), words(b)), extension(words(a), words(b)), letterOverlap(a, b)),
+  const { edited } = blockLikeness();
+  unique.add(base[0], side[0]);
+  const anchors = anchorsOf(base, side, syntax);
+  const isAnchored = (block: Block): boolean => anchors.get(block) !== NO_ANCHOR;
+  const isInOneEntry = (a: Block, b: Block): boolean =>
+    isAnchored(a) && anchors.get(a) === anchors.get(b);
+  const inEntry = (block: Block): string => `${anchors.get(block) ?? ''} ${block.key}`;
+  // The lines of an address or the like are siblings of those of all other addresses.
+  const nameOf = (block: Block): string =>
+    block.kind === 'paragraph' ? inEntry(block) : ` ${block.key}`;
+  const [inBase, inSide] = [base, side].map((blocks) =>
+    [...groupBy(blocks, keyOf).values()].filter(({ length }) => length === 1).flat(),
   );
-  const moved = atLeast(MOVED_MIN, (a, b) => overlap(words(a), words(b)));
-  const pairChildren = (): void => {
-    for (const parent of base.filter(hasChildren)) {
-      const [children, others] = [parent.children, pairs.successors.get(parent)?.children ?? []];
-      pairs.addEqual(children, others, subtreeOf);
-      pairs.addEqual(children, others, keyOf);
-      pairs.addEditedInPlace(children, others, edited);
-      pairs.addSimilar(children, others, (a, b) => moved(a, b) || sameHeadings(a, b));
-    }
+  unique.addUnique(inBase!, inSide!, nameOf);
+  const isFree = (block: Block): boolean =>
+    !unique.successors.has(block) && !unique.origins.has(block);
+  const known = new Set(base.map(keyOf));
+  const isNewLeaf = (block: Block): boolean => !known.has(block.key) && !hasChildren(block);
+  const renamed: Likeness<Block> = (a, b) => {
+    const kept = a.children.filter((child) => unique.successors.get(child)?.parent === b).length;
+    const isMost = kept > 0 && 2 * kept >= Math.min(a.children.length, b.children.length);
+    return Number(isMost && isSameSort(a, b));
   };
+  const ifFree =
+    (likeness: Likeness<Block>): Likeness<Block> =>
+    (a, b) =>
+      isFree(a) && isFree(b) ? likeness(a, b) : 0;
   pairs.add(base[0], side[0]);
-  pairs.addUnique(base, side, keyOf);
-  pairByChildren(pairs, base);
-  pairChildren();
-  const count = pairs.origins.size;
-  // A repeated line that vanished here and appeared there is no sign of a move, but a subtree is.
-  const [gone, come] = pairs.unpaired(base, side);
-  pairs.addUnique(gone.filter(hasChildren), come.filter(hasChildren), subtreeOf);
-  pairs.addSimilar(gone, come, (a, b) => (a.key === b.key ? 0 : moved(a, b)));
-  if (pairs.origins.size > count) pairChildren();
+  for (const parent of base.filter(hasChildren)) {
+    const successor = pairs.successors.get(parent);
+    // A line that was replaced, or deleted with its entry, hasn't moved into a new entry that has it too.
+    const mayHaveLeft = successor?.children.some(isNewLeaf) === false;
+    for (const child of parent.children) {
+      const same = unique.successors.get(child);
+      if (same && (mayHaveLeft || same.parent === successor || !isFree(same.parent!)))
+        pairs.add(child, same);
+    }
+    const [children, others] = [parent.children, successor?.children ?? []];
+    pairs.addEqual(children.filter(isWhole), others.filter(isWhole), subtreeOf);
+    pairs.addEqual(children.filter(isAnchored), others.filter(isAnchored), inEntry);
+    pairs.addUnique(children.filter(isWhole), others.filter(isWhole), keyOf);
+    pairs.addEditedInPlace(
+      children,
+      others,
+      ifFree((a, b) => renamed(a, b) + edited(a, b) * (isInOneEntry(a, b) ? 2 : 1)),
+    );
+    pairs.addSimilar(children, others, ifFree(sameHeadings));
+  }
   return pairs;
+}
+
+/** False for a paragraph that may be one of several in an entry. */
+function isWhole(block: Block): boolean {
+  return block.kind !== 'paragraph' || hasChildren(block);
+}
+
+/** For each block whose first line is no anchor itself, the anchor of its entry. */
+function anchorsOf(base: Blocks, side: Blocks, syntax: LineSyntax): ReadonlyMap<Block, number> {
+  const outlines = [base, side].map(
+    (blocks) =>
+      new Outline(
+        blocks
+          .slice(1)
+          .map(({ gap, text }) => gap + text)
+          .join(''),
+        syntax,
+      ),
+  );
+  const found = new Map<Block, number>();
+  identifyLines(outlines[0]!, outlines[1]!).forEach(({ texts, anchors }, version) => {
+    let [at, start] = [0, 0];
+    for (const block of [base, side][version]!.slice(1)) {
+      while (start < block.start) start += outlines[version]!.lines[at++]!.length;
+      if (anchors[at] !== texts[at]) found.set(block, anchors[at]!);
+    }
+  });
+  return found;
+}
+
+/**
+ * Returns keys that are equal for new blocks which may become one: equal headings, and equal whole
+ * items and paragraphs. What follows a new paragraph may belong to it, and must be equal too.
+ */
+export function keysOfAdditions(added: readonly Block[], base: Outline): (block: Block) => string {
+  const subtreeOf = subtreeKeys(added);
+  const runs: Block[][] = [];
+  for (const block of added) {
+    const [first, last] = [runs.at(-1)?.[0], runs.at(-1)?.at(-1)];
+    const isBelow =
+      last !== undefined && last.start + last.text.length + block.gap.length === block.start;
+    if (isBelow && first!.kind === 'paragraph' && block.kind !== 'heading')
+      runs.at(-1)!.push(block);
+    else runs.push([block]);
+  }
+  const [numbers, keys] = [new Map<string, number>(), new Map<Block, string>()];
+  for (const run of runs) {
+    const { kind, text, children } = run[0]!;
+    const isNamed =
+      kind === 'heading' &&
+      isNamedByHead(text + children.map((child) => child.text).join(''), base);
+    const whole = isNamed ? '' : internKey(run.map(subtreeOf).join(), numbers);
+    for (const block of run) keys.set(block, `${whole} ${block.key}`);
+  }
+  return (block) => keys.get(block)!;
 }
 
 /**
@@ -62,75 +143,4 @@ export function pairReplacedBlocks(
       Number(a.kind === b.kind && canPair(a)),
     );
   }
-}
-
-function keyOf({ key }: Block): string {
-  return key;
-}
-
-function hasChildren({ children }: Block): boolean {
-  return children.length > 0;
-}
-
-/** Returns keys that are equal for blocks with equal contents and equal descendants. */
-function subtreeKeys(blocks: readonly Block[]): (block: Block) => string {
-  const numbers = new Map<string, number>();
-  const keys = new Map<Block, string>();
-  for (const block of blocks.toReversed()) {
-    const children = block.children.map((child) => keys.get(child));
-    keys.set(block, String(internKey(`${children.join()} ${contentOf(block)}`, numbers)));
-  }
-  return (block) => keys.get(block)!;
-}
-
-/** Recognises a renamed heading or item by its children. */
-function pairByChildren(pairs: Pairing<Block>, base: Blocks): void {
-  for (const block of base.toReversed()) {
-    if (pairs.successors.has(block) || !hasChildren(block)) continue;
-    const parents = block.children.flatMap((child) => pairs.successors.get(child)?.parent ?? []);
-    for (const [parent, { length }] of groupBy(parents, (parent) => parent)) {
-      const isMost =
-        2 * length > parents.length &&
-        2 * length >= Math.min(block.children.length, parent.children.length);
-      if (isMost && isSameSort(block, parent)) pairs.add(block, parent);
-    }
-  }
-}
-
-/** A paragraph can become a list item, but other blocks keep their kind. */
-function isSameSort(one: Block, other: Block): boolean {
-  const isText = ({ kind }: Block): boolean => kind === 'paragraph' || kind === 'item';
-  return one.kind === other.kind || (isText(one) && isText(other));
-}
-
-function atLeast(least: number, likeness: Likeness<Block>): Likeness<Block> {
-  return (one, other) => {
-    const like = isSameSort(one, other) ? likeness(one, other) : 0;
-    return like >= least ? like : 0;
-  };
-}
-
-function overlap(one: readonly string[], other: readonly string[]): number {
-  return one.length === 0 ? 0 : (2 * countShared(one, other)) / (one.length + other.length);
-}
-
-/** Counts a block as edited if words were only added, or only removed. */
-function extension(one: readonly string[], other: readonly string[]): number {
-  const shared = countShared(one, other);
-  return shared > 0 && shared === Math.min(one.length, other.length) ? EDITED_MIN : 0;
-}
-
-function letterOverlap(one: Block, other: Block): number {
-  if (Math.max(one.key.length, other.key.length) > SHORT_CHARS) return 0;
-  const lettersOf = ({ key }: Block): readonly string[] => {
-    const padded = ` ${key.replace(/^#/, '').replace(/[A-Z]/g, (letter) => letter.toLowerCase())} `;
-    return Array.from({ length: padded.length - 1 }, (_, at) => padded.slice(at, at + 2));
-  };
-  return overlap(lettersOf(one), lettersOf(other));
-}
-
-function sameHeadings(one: Block, other: Block): number {
-  if (one.kind !== 'table' || other.kind !== 'table') return 0;
-  const headingsOf = ({ text }: Block) => wordsOf(text.slice(0, text.indexOf('\n')));
-  return extension(headingsOf(one), headingsOf(other));
 }

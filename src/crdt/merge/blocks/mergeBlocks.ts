@@ -6,7 +6,7 @@ import { groupBy, internKey } from '../../../core/collections.js';
 import { mapVersions, otherSide, winningSide, type ThreeWay } from '../common/merged.js';
 import { mergeOrder } from '../common/mergeOrder.js';
 import type { Pairing } from '../common/pairing.js';
-import { matchBlocks, pairReplacedBlocks } from './matchBlocks.js';
+import { pairReplacedBlocks } from './matchBlocks.js';
 import { blocksAbove, contentOf, type Block, type Blocks } from './readBlocks.js';
 
 /** One block in its three versions. Undefined in a version that lacks it. */
@@ -26,7 +26,16 @@ export interface BlockTree extends AlignedBlocks {
   readonly root: MergedBlock;
 }
 
-export function alignBlocks(versions: ThreeWay<Blocks>): AlignedBlocks {
+export interface BlockMatcher {
+  readonly matchBlocks: (base: Blocks, side: Blocks) => Pairing<Block>;
+  /** Blocks that the two sides added at one place become one if their keys are equal. */
+  readonly keysOfAdditions: (added: readonly Block[]) => (block: Block) => string;
+}
+
+export function alignBlocks(
+  versions: ThreeWay<Blocks>,
+  { matchBlocks, keysOfAdditions }: BlockMatcher,
+): AlignedBlocks {
   const pairs = {
     earlier: matchBlocks(versions.base, versions.earlier),
     later: matchBlocks(versions.base, versions.later),
@@ -48,6 +57,8 @@ export function alignBlocks(versions: ThreeWay<Blocks>): AlignedBlocks {
     add(base, pairs.earlier.successors.get(base), pairs.later.successors.get(base));
   }
   const added = versions.earlier.filter((block) => !all.has(block));
+  const addedLater = versions.later.filter((block) => !all.has(block));
+  const keyOf = keysOfAdditions([...added, ...addedLater]);
   for (const block of added) add(undefined, block);
   // A block that both sides added under one parent appears once. A repeated paragraph such as
   // `Note:` is the same only below the same block.
@@ -55,10 +66,10 @@ export function alignBlocks(versions: ThreeWay<Blocks>): AlignedBlocks {
   const above = new Map([...blocksAbove(versions.earlier), ...blocksAbove(versions.later)]);
   const placeOf = (block: Block): string => {
     const anchor = block.kind === 'paragraph' ? above.get(block)! : block.parent!;
-    return `${internKey(all.get(anchor), numbers)} ${block.key}`;
+    return `${internKey(all.get(anchor), numbers)} ${keyOf(block)}`;
   };
   const twins = groupBy(added.reverse(), placeOf);
-  for (const block of versions.later.filter((block) => !all.has(block))) {
+  for (const block of addedLater) {
     const twin = twins.get(placeOf(block))?.pop();
     if (twin === undefined) add(undefined, undefined, block);
     else all.set(block, Object.assign(all.get(twin)!, { later: block }));

@@ -4,8 +4,9 @@
  * line such as `Fruit:` that introduces it.
  */
 import { linesOf } from '../../diff/lines.js';
+import { headingPatternOf, HEADINGS, ITEM } from '../outline/syntax.js';
 import { isLineOfDashes } from '../tables/readMarkdownTable.js';
-import { collapseWhitespace, WRAPPED_CHARS } from '../lines/units.js';
+import { collapseWhitespace, WRAPPED_CHARS } from '../common/units.js';
 
 export interface Block {
   readonly kind: 'root' | 'heading' | 'item' | 'paragraph' | 'table' | 'fence';
@@ -34,29 +35,10 @@ const DEPTH_MAX = 64;
 const TAB_COLUMNS = 4;
 
 const BULLET = /^\s*(?:[-*+\u2022]|\d{1,9}[.)])(?:\s+|$)/;
-const ITEM = /^\s*(?:[-*+\u2022]|\d{1,9}[.)]|\[[ xX]\])\s/;
 const CHECK_BOX = /^\[.\](?: |$)/;
 const FENCE = /^\s*(```+(?!.*`)|~~~+)/;
 const UNDERLINE = /^(?:={3,}|-{3,})\s*$/;
 const INTRODUCTION = /:\s*$|^\s*\*\*.*\*\*\s*$/;
-
-/** A heading begins with one sign for each level. The section of an INI file has level 1. */
-const HEADINGS = {
-  markdown: /^#{1,6}(?=[ \t]+\S)/,
-  org: /^\*+(?=[ \t]+\S)/,
-  asciidoc: /^=+(?=[ \t]+\S)/,
-  ini: /^\[(?=[^\]]+\]\s*$)/,
-} as const;
-
-function headingPatternOf(path: string): RegExp {
-  if (/\.org$/i.test(path)) return HEADINGS.org;
-  if (/\.(?:adoc|asciidoc|asc|typ|wiki)$/i.test(path)) return HEADINGS.asciidoc;
-  return isIni(path) ? HEADINGS.ini : HEADINGS.markdown;
-}
-
-export function isIni(path: string): boolean {
-  return /\.(?:ini|cfg|conf|editorconfig|gitconfig)$/i.test(path);
-}
 
 /** The text must end with a line end. */
 export function readBlocks(path: string, text: string): Blocks {

@@ -10,9 +10,9 @@ import {
   winningSide,
   type Clash,
   type MergeSide,
+  type TextMerge,
   type TextMergeResult,
 } from '../common/merged.js';
-import { mergeText } from '../lines/mergeText.js';
 import {
   isDeletedByOneSide,
   latestVersionOf,
@@ -32,8 +32,8 @@ interface Written {
   readonly level: number;
 }
 
-export function writeBlocks(path: string, tree: BlockTree): TextMergeResult {
-  return new BlockWriter(path, tree).result();
+export function writeBlocks(path: string, tree: BlockTree, mergeText: TextMerge): TextMergeResult {
+  return new BlockWriter(path, tree, mergeText).result();
 }
 
 class BlockWriter {
@@ -47,6 +47,7 @@ class BlockWriter {
   constructor(
     private readonly path: string,
     private readonly tree: BlockTree,
+    private readonly mergeText: TextMerge,
   ) {
     this.written = [{ block: tree.root, parent: null, start: 0, end: 0, indent: '', level: 0 }];
     for (const [block, above] of Object.values(tree.versions).flatMap(blocksAbove)) {
@@ -102,7 +103,7 @@ class BlockWriter {
     );
     const text = (later ?? earlier)!;
     if (earlier === undefined || later === undefined) return { text, clashes: [] };
-    if (base !== undefined) return mergeText(this.path, base, earlier, later);
+    if (base !== undefined) return this.mergeText(this.path, base, earlier, later);
     const isSame = contentOf(block.earlier!) === contentOf(block.later!);
     return { text, clashes: isSame ? [] : [{ range: [0, text.length], lost: earlier }] };
   }

@@ -57,9 +57,9 @@ export function applyTextReplacements(text: string, edits: readonly TextReplacem
 
 export function mapVersions<From, To>(
   { base, earlier, later }: ThreeWay<From>,
-  map: (version: From) => To,
+  map: (version: From, name: keyof ThreeWay<From>) => To,
 ): ThreeWay<To> {
-  return { base: map(base), earlier: map(earlier), later: map(later) };
+  return { base: map(base, 'base'), earlier: map(earlier, 'earlier'), later: map(later, 'later') };
 }
 
 export function otherSide(side: MergeSide): MergeSide {
@@ -98,4 +98,10 @@ export function withMergedEnding(
     return { ...clash, range, lost: clash.lost.replace(/\n$/, '') };
   });
   return { text, clashes };
+}
+
+/** The result if at most one side changed the text, or both did the same. Otherwise null. */
+export function trivialMerge(base: string, earlier: string, later: string): TextMergeResult | null {
+  if (earlier === later || earlier === base) return { text: later, clashes: [] };
+  return later === base ? { text: earlier, clashes: [] } : null;
 }

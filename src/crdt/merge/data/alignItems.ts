@@ -6,9 +6,9 @@
 import { internKey } from '../../../core/collections.js';
 import { commonSubsequencePairs } from '../common/bestPairs.js';
 import type { CollectionNode, DataItem } from './dataTree.js';
-import { identifyItems, type ItemIdentities } from './labelItems.js';
+import type { ItemIdentities } from './labelItems.js';
 import { ItemMatching } from './matchItems.js';
-import type { MergeSide, ThreeWay } from '../common/merged.js';
+import type { Clash, MergeSide, ThreeWay } from '../common/merged.js';
 
 /** One item in its three versions. Undefined in a version that lacks it. */
 export type AlignedItem = ThreeWay<DataItem | undefined>;
@@ -42,10 +42,27 @@ export interface MergedItemOrder {
   readonly earlierOrder: readonly AlignedItem[] | undefined;
 }
 
-/** Undefined if it is unclear which items correspond. */
-export function alignItems(versions: ThreeWay<CollectionNode>): MergedItemOrder | undefined {
-  const order = new Order(versions);
-  if (!order.isClear) return undefined;
+/** The items of a list or map can't be merged, so the whole is a conflict. */
+export type Unaligned = Pick<Clash, 'reason'>;
+
+/** `key` is the key whose value the list or map is. */
+export type ItemAligner = (
+  versions: ThreeWay<CollectionNode>,
+  key: string | undefined,
+) => MergedItemOrder | Unaligned;
+
+export function alignItems(
+  versions: ThreeWay<CollectionNode>,
+  labels: ItemIdentities,
+  Matching = ItemMatching,
+): MergedItemOrder | Unaligned {
+  const [earlier, later] = [versions.earlier, versions.later].map(
+    ({ items }) => new Matching(versions.base.items, items, labels),
+  ) as [ItemMatching, ItemMatching];
+  if (!earlier.isClear || !later.isClear)
+    return { reason: 'too many changed elements of this list have no id' };
+  const order = new Order(versions, labels, { earlier, later });
+  if (!order.isClear) return {};
   const units = order.wonBy('later');
   if (versions.base.kind === 'map' || !order.isContested) return { units, earlierOrder: undefined };
   const others = order.wonBy('earlier');
@@ -81,8 +98,6 @@ function inOneForm(unit: AlignedItem): AlignedItem | undefined {
 }
 
 class Order {
-  private readonly labels: ItemIdentities;
-  private readonly matches: Readonly<Record<MergeSide, ItemMatching>>;
   /** The items of the common version. */
   private readonly units: readonly AlignedItem[];
   /**
@@ -100,13 +115,13 @@ class Order {
   readonly isContested: boolean;
   readonly isClear: boolean;
 
-  constructor(private readonly versions: ThreeWay<CollectionNode>) {
+  constructor(
+    private readonly versions: ThreeWay<CollectionNode>,
+    private readonly labels: ItemIdentities,
+    private readonly matches: Readonly<Record<MergeSide, ItemMatching>>,
+  ) {
     const { base, earlier, later } = versions;
-    const labels = identifyItems([base, earlier, later]);
-    const one = new ItemMatching(base.items, earlier.items, labels);
-    const other = new ItemMatching(base.items, later.items, labels);
-    this.labels = labels;
-    this.matches = { earlier: one, later: other };
+    const { earlier: one, later: other } = matches;
     const units = base.items.map((item, at) =>
       inOneForm({
         base: item,
@@ -114,7 +129,7 @@ class Order {
         later: later.items[other.places[at]!],
       }),
     );
-    this.isClear = one.isClear && other.isClear && !units.includes(undefined);
+    this.isClear = !units.includes(undefined);
     this.units = units.filter((unit) => unit !== undefined);
     this.units.forEach((unit, at) => {
       const isMoved = one.moved.has(at) || other.moved.has(at);
@@ -224,7 +239,7 @@ class Order {
   }
 }
 
-function newUnit(side: MergeSide, item: DataItem): AlignedItem {
+export function newUnit(side: MergeSide, item: DataItem): AlignedItem {
   return { base: undefined, earlier: undefined, later: undefined, [side]: item };
 }
 

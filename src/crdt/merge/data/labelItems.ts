@@ -7,7 +7,7 @@ import { internKey } from '../../../core/collections.js';
 import type { CollectionNode, DataNode, DataItem } from './dataTree.js';
 
 /** Names of fields that usually identify objects. */
-const IDENTIFIER = /^_?(?:id|uuid|guid|key)$/i;
+export const IDENTIFIER = /^_?(?:id|uuid|guid|key)$/i;
 /** Numbers, booleans and null don't identify an object: many have the same value, or it changes. */
 const NO_NAME = /^(?:[-+.]?\d.*|true|false|null|~)?$/i;
 

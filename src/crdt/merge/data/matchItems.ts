@@ -3,7 +3,7 @@ import { positionsOfUniqueIds } from '../../diff/lines.js';
 import { commonSubsequencePairs, type IndexPair } from '../common/bestPairs.js';
 import type { DataNode, DataItem } from './dataTree.js';
 import type { ItemIdentities } from './labelItems.js';
-import { pairMovedValues, pairValuesEditedInPlace } from './similarity.js';
+import { pairValuesEditedInPlace } from './similarity.js';
 
 export class ItemMatching {
   /** For each item of the side, its index in the common version; -1 for a new item. */
@@ -47,7 +47,6 @@ export class ItemMatching {
       this.pairLikely(start, end, pairValuesEditedInPlace);
       start = [end[0] + 1, end[1] + 1];
     }
-    for (const from of this.pairLikely([0, 0], ends, pairMovedValues)) this.moved.add(from);
   }
 
   private add(from: number, to: number, isMoved = false): void {
@@ -59,7 +58,7 @@ export class ItemMatching {
   /**
    * Matches the remaining items between two positions. Returns their indices in the common version.
    */
-  private pairLikely(
+  protected pairLikely(
     start: IndexPair,
     end: IndexPair,
     find: typeof pairValuesEditedInPlace,

@@ -5,6 +5,7 @@
  */
 import {
   DATA_CHARS_MAX,
+  DATA_DEPTH_MAX,
   DATA_VALUES_MAX,
   DATA_YAML_CHARS_MAX,
   DATA_YAML_VALUES_MAX,
@@ -16,7 +17,14 @@ import {
   MalformedDataError,
   type DataDocument,
 } from './dataTree.js';
-import { applyTextReplacements, type TextMergeResult } from '../common/merged.js';
+import {
+  applyTextReplacements,
+  trivialMerge,
+  type TextMergeResult,
+  type ThreeWay,
+} from '../common/merged.js';
+import { alignCollection } from './alignCollection.js';
+import type { ItemAligner } from './alignItems.js';
 import { mergeDataTrees } from './mergeTrees.js';
 import { readJson } from './readJson.js';
 import { readToml } from './readToml.js';
@@ -54,6 +62,7 @@ export function mergeData(
   base: string,
   earlier: string,
   later: string,
+  align: ItemAligner = alignCollection,
 ): TextMergeResult | null {
   const format = formatOf(path, Math.max(base.length, earlier.length, later.length));
   if (format === undefined) return null;
@@ -63,9 +72,13 @@ export function mergeData(
     readOrNull(() => format.read(text, ids, files * format.valuesMax));
   const [from, one, other] = [base, earlier, later].map((text) => read(text, 1));
   if (from == null || one == null || other == null) return null;
-  if (earlier === later || earlier === base) return { text: later, clashes: [] };
-  if (later === base) return { text: earlier, clashes: [] };
-  const merged = mergeDataTrees({ base: from.root, earlier: one.root, later: other.root }, ids);
+  const trivial = trivialMerge(base, earlier, later);
+  if (trivial !== null) return trivial;
+  const merged = mergeDataTrees(
+    { base: from.root, earlier: one.root, later: other.root },
+    ids,
+    align,
+  );
   if (merged === null) return null;
   const isStrict = from.isStrict && one.isStrict && other.isStrict;
   const means = (text: string): boolean => {
@@ -102,6 +115,33 @@ export function isValidData(path: string, text: string): boolean {
 /** True for JSON, YAML and TOML files. */
 export function isDataFile(path: string): boolean {
   return FORMATS.some(({ names }) => names.test(path));
+}
+
+export function isJsonFile(path: string): boolean {
+  return formatOf(path, 0)?.read === readJson;
+}
+
+/** A name that gives the format of the texts: JSON is also known by its content. */
+export function dataNameOf(path: string, { earlier, later }: ThreeWay<string>): string {
+  const isJson = (text: string): boolean =>
+    JSON_START.test(text) &&
+    readOrNull(() => readJson(text, new ValueInterner(), DATA_VALUES_MAX)) !== null;
+  return !isDataFile(path) && isJson(earlier) && isJson(later) ? 'file.json' : path;
+}
+
+/** A bracket or a comment. */
+const JSON_START = /^\s*[[{/]/;
+
+/** Names the limit that keeps a text from merging by values, if there is one. */
+export function exceededDataLimit(path: string, text: string): string | undefined {
+  const format = formatOf(path, 0);
+  if (format === undefined) return undefined;
+  const { charsMax, valuesMax, read } = format;
+  if (text.length > charsMax)
+    return `a file of this format above ${charsMax / 1024} KiB merges by lines`;
+  const isReadable = readOrNull(() => read(text, new ValueInterner(), valuesMax)) !== null;
+  if (isReadable || !isValidData(path, text)) return undefined;
+  return `data with more than ${valuesMax} values, ${DATA_DEPTH_MAX} levels or unusual syntax merges by lines`;
 }
 
 /** Undefined for texts that aren't parsed here. */

@@ -17,7 +17,6 @@ import {
   type TextMergeResult,
   type TextReplacement,
 } from '../common/merged.js';
-import { mergeData } from './mergeData.js';
 import { readYaml } from './readYaml.js';
 
 /** Null if a version has no valid front matter. */
@@ -27,6 +26,7 @@ export function mergeFrontMatter(
   earlier: string,
   later: string,
   mergeBody: TextMerge,
+  mergeData: (...versions: Parameters<TextMerge>) => TextMergeResult | null,
 ): TextMergeResult | null {
   const [one, other] = [split(earlier), split(later)];
   if (one === null || other === null || one.isToml !== other.isToml) return null;

@@ -3,10 +3,11 @@
  * texts.
  */
 import {
-  alignItems,
   latestVersionOfItem,
   sideKeepingItem,
   type AlignedItem,
+  type ItemAligner,
+  type Unaligned,
 } from './alignItems.js';
 import type { CollectionNode, DataNode, KeyedValue, ValueInterner } from './dataTree.js';
 import { CollectionLayout } from './layout.js';
@@ -27,10 +28,11 @@ export interface DataMergeResult extends TextMergeResult {
 export function mergeDataTrees(
   versions: ThreeWay<CollectionNode>,
   ids: ValueInterner,
+  align: ItemAligner,
 ): DataMergeResult | null {
-  const writer = new TreeWriter('later', ids);
+  const writer = new TreeWriter('later', ids, align);
   const id = writer.writeRoot(versions);
-  return id === undefined ? null : { text: writer.text, clashes: writer.clashes, id };
+  return typeof id !== 'number' ? null : { text: writer.text, clashes: writer.clashes, id };
 }
 
 /** Writes the merged text as it would be if one side won every conflict. */
@@ -44,14 +46,15 @@ class TreeWriter {
   constructor(
     private readonly winner: MergeSide,
     private readonly ids: ValueInterner,
+    private readonly align: ItemAligner,
   ) {}
 
   get text(): string {
     return this.parts.join('');
   }
 
-  /** Returns the id of the merged value. Undefined if nothing was written. */
-  writeRoot(versions: ThreeWay<CollectionNode>): number | undefined {
+  /** Returns the id of the merged value. Writes nothing if the items are unaligned. */
+  writeRoot(versions: ThreeWay<CollectionNode>): number | Unaligned {
     const [base, earlier, later] = [versions.base, versions.earlier, versions.later].map(
       ({ items }) => (items.length === 1 ? items[0] : undefined),
     );
@@ -65,14 +68,15 @@ class TreeWriter {
   private writeCollection(
     versions: ThreeWay<CollectionNode>,
     outer?: CollectionLayout,
-  ): number | undefined {
-    const alignment = alignItems(versions);
-    if (alignment === undefined) return undefined;
+    key?: string,
+  ): number | Unaligned {
+    const alignment = this.align(versions, key);
+    if (!('units' in alignment)) return alignment;
     const { units, earlierOrder } = alignment;
     if (earlierOrder === undefined) return this.writeUnits(units, versions, outer);
     // Both sides moved an item to different positions, so the whole list is a conflict.
     const write = (winner: MergeSide, order: readonly AlignedItem[]) => {
-      const writer = new TreeWriter(winner, this.ids);
+      const writer = new TreeWriter(winner, this.ids, this.align);
       return { id: writer.writeUnits(order, versions, outer), text: writer.text };
     };
     const lost = write('earlier', earlierOrder);
@@ -153,14 +157,18 @@ class TreeWriter {
     this.write(layout.name(unit));
     if (earlier !== undefined && later !== undefined) {
       const values = { earlier: earlier.value, later: later.value };
-      return this.writeValue({ base: base?.value, ...values }, layout);
+      return this.writeValue({ base: base?.value, ...values }, layout, later.key);
     }
     const { value } = latestVersionOfItem(unit);
     this.write(layout.place(value.text, earlier === undefined ? 'later' : 'earlier'));
     return value.id;
   }
 
-  private writeValue(versions: ThreeWay<DataNode | undefined>, outer: CollectionLayout): number {
+  private writeValue(
+    versions: ThreeWay<DataNode | undefined>,
+    outer: CollectionLayout,
+    key: string | undefined,
+  ): number {
     const { base, earlier, later } = versions as ThreeWay<DataNode>;
     const keep = (side: MergeSide): number => {
       const { text, id } = side === 'later' ? later : earlier;
@@ -169,12 +177,14 @@ class TreeWriter {
     };
     if (earlier.text === later.text || earlier.text === base?.text) return keep('later');
     if (later.text === base?.text) return keep('earlier');
+    let unaligned: Unaligned = {};
     if (isCollection(earlier) && isCollection(later) && haveOneForm(earlier, later)) {
       const isOld = isCollection(base) && base.kind === later.kind;
       const id = isOld
-        ? this.writeCollection({ base, earlier, later }, outer)
+        ? this.writeCollection({ base, earlier, later }, outer, key)
         : this.writeUnited(earlier, later, outer);
-      if (id !== undefined) return id;
+      if (typeof id === 'number') return id;
+      unaligned = id;
     }
     if (earlier.id === later.id || earlier.id === base?.id) return keep('later');
     if (later.id === base?.id) return keep('earlier');
@@ -184,7 +194,7 @@ class TreeWriter {
     const space = /^ */.exec(kept)![0];
     const start = lost.startsWith(space) ? space.length : 0;
     this.write(kept.slice(0, start));
-    this.writeClash(kept.slice(start), lost.slice(start));
+    this.writeClash(kept.slice(start), lost.slice(start), unaligned);
     return this.winner === 'later' ? later.id : earlier.id;
   }
 
@@ -193,21 +203,25 @@ class TreeWriter {
     earlier: CollectionNode,
     later: CollectionNode,
     outer: CollectionLayout,
-  ): number | undefined {
-    if (later.kind === 'list') return undefined;
-    const writer = new TreeWriter(this.winner, this.ids);
+  ): number | Unaligned {
+    if (later.kind === 'list') return {};
+    const writer = new TreeWriter(this.winner, this.ids, this.align);
     const base: CollectionNode = { ...later, items: [], gap: undefined };
     const id = writer.writeCollection({ base, earlier, later }, outer);
-    if (writer.isContested) return undefined;
+    if (writer.isContested) return {};
     this.write(writer.text);
     return id;
   }
 
-  private writeClash(later: string, earlier: string): void {
+  private writeClash(later: string, earlier: string, cause: Unaligned = {}): void {
     if (later === earlier) return this.write(later);
     this.isContested = true;
     if (this.winner === 'earlier') return this.write(earlier);
-    this.clashes.push({ range: [this.length, this.length + later.length], lost: earlier });
+    this.clashes.push({
+      range: [this.length, this.length + later.length],
+      lost: earlier,
+      ...cause,
+    });
     this.write(later);
   }
 

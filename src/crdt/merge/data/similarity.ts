@@ -1,6 +1,6 @@
 /** Matches edited values of a list by their common content. */
 import { DATA_COMPARISONS_MAX } from '../../../core/limits.js';
-import { bestPairs, type PairSimilarity, type IndexPair } from '../common/bestPairs.js';
+import { bestPairs, type IndexPair } from '../common/bestPairs.js';
 import type { DataNode } from './dataTree.js';
 
 /** Values with a smaller share of common content don't match. */
@@ -19,14 +19,6 @@ export function pairValuesEditedInPlace(
     return before.map((_, at) => [at, at]);
   }
   return pairComparable(before, after, bestPairs);
-}
-
-/** Pairs of values that were edited and moved. Undefined if the comparison would take too long. */
-export function pairMovedValues(
-  before: readonly DataNode[],
-  after: readonly DataNode[],
-): readonly IndexPair[] | undefined {
-  return pairComparable(before, after, bestPairsInAnyOrder);
 }
 
 /** Checks whether a value may be the new state of the one that it replaced. */
@@ -50,7 +42,8 @@ function isComparable({ kind, text }: DataNode): boolean {
   return kind !== 'scalar' || /\S\s+\S/.test(text);
 }
 
-function pairComparable(
+/** Pairs the values that `find` selects. Undefined if the comparison would take too long. */
+export function pairComparable(
   before: readonly DataNode[],
   after: readonly DataNode[],
   find: typeof bestPairs,
@@ -67,22 +60,6 @@ function pairComparable(
     similarity(old[row]!, young[column]!),
   );
   return pairs.map(([row, column]) => [rows[row]!, columns[column]!]);
-}
-
-function bestPairsInAnyOrder(
-  rows: number,
-  columns: number,
-  likeness: PairSimilarity,
-): readonly IndexPair[] {
-  const free = new Set(Array(columns).keys());
-  return [...Array(rows).keys()].flatMap((row): readonly IndexPair[] => {
-    let [best, most] = [-1, 0];
-    for (const column of free) {
-      const alike = likeness(row, column);
-      if (alike > most) [best, most] = [column, alike];
-    }
-    return free.delete(best) ? [[row, best]] : [];
-  });
 }
 
 /** Number of characters for each key and word in a value. */

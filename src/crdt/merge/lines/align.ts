@@ -4,11 +4,11 @@
  */
 import { diffStringLists, type DiffEdit } from '../../diff/myers.js';
 import { bestPairs } from '../common/bestPairs.js';
-import { collapseWhitespace, wordSimilarity } from './units.js';
+import { collapseWhitespace, wordSimilarity } from '../common/units.js';
 
 const LIKE = 0.5;
 /** With more pairs to compare, a changed range counts as a single edit. */
-const PAIRS_MAX = 4_096;
+export const UNIT_PAIRS_MAX = 4_096;
 
 /** Edits in ascending order, each for a single unit if possible. */
 export function alignUnits(
@@ -26,7 +26,7 @@ function pairUp(
 ): readonly DiffEdit[] {
   const { aStart, aEnd, bStart, bEnd } = edit;
   const [rows, columns] = [aEnd - aStart, bEnd - bStart];
-  if (rows === 0 || columns === 0 || rows * columns > PAIRS_MAX) return [edit];
+  if (rows === 0 || columns === 0 || rows * columns > UNIT_PAIRS_MAX) return [edit];
   if (rows === 1 && columns === 1) return [edit];
   const pairs = bestPairs(rows, columns, (row, column) => {
     const alike = wordSimilarity(before[aStart + row]!, after[bStart + column]!);

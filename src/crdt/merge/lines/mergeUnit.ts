@@ -3,7 +3,7 @@
  * indentation, the bullet, the check box, or words that are far enough apart in a sentence.
  */
 import { diffStringLists } from '../../diff/myers.js';
-import { collapseWhitespace } from './units.js';
+import { collapseWhitespace } from '../common/units.js';
 
 /** Two edits of one sentence are independent if this many unchanged words are between them. */
 const WORDS_APART = 3;

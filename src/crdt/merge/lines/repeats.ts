@@ -13,7 +13,12 @@ import {
   type TextReplacement,
   type ThreeWay,
 } from '../common/merged.js';
-import { collapseWhitespace, isSentence, spaceAfter, splitIntoMergeUnits } from './units.js';
+import {
+  collapseWhitespace,
+  isSentence,
+  spaceAfter,
+  splitIntoMergeUnits,
+} from '../common/units.js';
 
 interface PlacedUnit {
   readonly unit: string;
@@ -25,7 +30,11 @@ interface PlacedUnit {
  * Removes further copies of each sentence that all three versions have exactly once. A copy outside
  * of conflicts stays, so that the sentence doesn't depend on how somebody decides them.
  */
-export function withoutRepeats(merged: TextMergeResult, texts: ThreeWay<string>): TextMergeResult {
+export function withoutRepeats(
+  merged: TextMergeResult,
+  texts: ThreeWay<string>,
+  canRemove: (sentence: string) => boolean,
+): TextMergeResult {
   const { text, clashes } = merged;
   const sentences = sentencesOf(text);
   const byKey = (units: readonly PlacedUnit[]) => groupBy(units, ({ key }) => key);
@@ -36,7 +45,7 @@ export function withoutRepeats(merged: TextMergeResult, texts: ThreeWay<string>)
   for (const { range } of clashes) inClash.fill(1, ...range);
   const staying = new Map<string, PlacedUnit>();
   for (const [key, all] of copies) {
-    if (versions.some((each) => each.get(key)?.length !== 1)) continue;
+    if (versions.some((each) => each.get(key)?.length !== 1) || !canRemove(key)) continue;
     staying.set(key, all.find(({ start }) => inClash[start] === 0) ?? all[0]!);
   }
   const cuts = cutsOf(

@@ -1,7 +1,7 @@
 /** What one side has made of each unit in a region of the common text. */
 import type { DiffEdit } from '../../diff/myers.js';
 import { alignUnits } from './align.js';
-import { isSentence, spaceAfter } from './units.js';
+import { isSentence, spaceAfter } from '../common/units.js';
 
 /** An insertion, split where it leaves the paragraph in which it begins. */
 interface Continuation {
@@ -23,9 +23,10 @@ export class Side {
   constructor(
     base: readonly string[],
     private readonly units: readonly string[],
+    edits = alignUnits(base, units),
   ) {
     let own = 0;
-    for (const edit of alignUnits(base, units)) {
+    for (const edit of edits) {
       while (this.changes.length < edit.aStart) this.changes.push(units[own++]!);
       if (edit.aStart === edit.aEnd) this.inserts.set(edit.aStart, edit);
       while (this.changes.length < edit.aEnd) this.changes.push(edit);
@@ -37,6 +38,11 @@ export class Side {
   insertedAt(at: number): readonly string[] {
     const edit = this.inserts.get(at);
     return edit === undefined ? [] : this.units.slice(edit.bStart, edit.bEnd);
+  }
+
+  /** Whether this side has edited or deleted a unit. */
+  hasChanged(at: number): boolean {
+    return typeof this.changes[at] === 'object';
   }
 
   /** Null unless this side has inserted something right after a sentence. */

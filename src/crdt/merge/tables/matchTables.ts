@@ -1,6 +1,6 @@
 /** Finds the columns and rows of a table's base in one side's version of it. */
-import { Pairing } from '../common/pairing.js';
-import { countShared } from '../lines/units.js';
+import { Pairing, type Likeness } from '../common/pairing.js';
+import { countShared } from '../common/units.js';
 import { valueAt, type Row, type Table } from './table.js';
 
 /** A column of one version. */
@@ -15,6 +15,14 @@ export interface TableMatch {
   readonly columnPairs: Pairing<TableColumn>;
   readonly rowPairs: Pairing<Row>;
 }
+
+/** Pairs further rows of a table in which no column identifies them. */
+export type RowMatcher = (
+  pairs: Pairing<Row>,
+  base: readonly Row[],
+  side: readonly Row[],
+  share: Likeness<Row>,
+) => void;
 
 /** A renamed column has kept at least this share of its values. */
 const RENAMED_SHARE_MIN = 0.7;
@@ -32,7 +40,11 @@ export function headingOf({ table, at }: TableColumn): string {
 }
 
 /** Null if the two have no column in common. */
-export function matchTables(baseColumns: readonly TableColumn[], side: Table): TableMatch | null {
+export function matchTables(
+  baseColumns: readonly TableColumn[],
+  side: Table,
+  pairKeylessRows?: RowMatcher,
+): TableMatch | null {
   const base = baseColumns[0]!.table;
   const columns = columnsOf(side);
   const isHeaded = base.isMarkdown || (hasHeadings(base, side) && hasHeadings(side, base));
@@ -43,7 +55,7 @@ export function matchTables(baseColumns: readonly TableColumn[], side: Table): T
   if (isHeaded) rowPairs.add(base.header, side.header);
   if (base.isMarkdown) rowPairs.add(base.rows[1]!, side.rows[1]!);
   const successors = shared.map((column) => columnPairs.successors.get(column)!);
-  pairRows(rowPairs, shared, successors);
+  pairRows(rowPairs, shared, successors, pairKeylessRows);
   return { columns, columnPairs, rowPairs };
 }
 
@@ -129,6 +141,7 @@ function pairRows(
   pairs: Pairing<Row>,
   base: readonly TableColumn[],
   side: readonly TableColumn[],
+  pairKeylessRows?: RowMatcher,
 ): void {
   const [before, after] = [base[0]!.table.rows, side[0]!.table.rows];
   const values = new Map<Row, readonly string[]>();
@@ -145,8 +158,7 @@ function pairRows(
     pairs.addUnique(before.filter(hasKey), after.filter(hasKey), keyOf);
   }
   pairs.addEditedInPlace(before, after, (a, b) => (share(a, b) >= 0.5 ? share(a, b) : 0));
-  // A row with another key at another place is another row, however equal the rest is.
-  if (key < 0) pairs.addSimilar(before, after, (a, b) => (share(a, b) > 0.5 ? share(a, b) : 0));
+  if (key < 0) pairKeylessRows?.(pairs, before, after, share);
 }
 
 function valuesIn(row: Row, columns: readonly TableColumn[]): readonly string[] {

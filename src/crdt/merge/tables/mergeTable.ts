@@ -14,17 +14,38 @@ import {
 } from '../common/merged.js';
 import { mergeOrder } from '../common/mergeOrder.js';
 import type { Pairing } from '../common/pairing.js';
-import { columnsOf, headingOf, matchTables, type TableColumn } from './matchTables.js';
+import {
+  columnsOf,
+  headingOf,
+  matchTables,
+  type RowMatcher,
+  type TableColumn,
+} from './matchTables.js';
+import { readCsv } from './readCsv.js';
 import { valueAt, type Row, type Table } from './table.js';
 import { RowWriter, type ColumnVersions, type RowVersions } from './writeRow.js';
 
 /** More clashing rows are listed as one conflict, which nobody could decide row by row. */
 const ROW_CLASHES_MAX = 200;
 
+/** Null if a version is no table. */
+export function mergeCsv(
+  texts: ThreeWay<string>,
+  pairKeylessRows?: RowMatcher,
+): TextMergeResult | null {
+  const { base, earlier, later } = mapVersions(texts, readCsv);
+  return base && earlier && later && mergeTable({ base, earlier, later }, pairKeylessRows);
+}
+
 /** Null if a side has kept none of the columns. */
-export function mergeTable(tables: ThreeWay<Table>): TextMergeResult | null {
+export function mergeTable(
+  tables: ThreeWay<Table>,
+  pairKeylessRows?: RowMatcher,
+): TextMergeResult | null {
   const baseColumns = columnsOf(tables.base);
-  const [one, other] = MERGE_SIDES.map((side) => matchTables(baseColumns, tables[side]));
+  const [one, other] = MERGE_SIDES.map((side) =>
+    matchTables(baseColumns, tables[side], pairKeylessRows),
+  );
   if (one == null || other == null) return null;
   const columns = align(
     { base: baseColumns, earlier: one.columns, later: other.columns },
@@ -46,8 +67,10 @@ export function mergeTable(tables: ThreeWay<Table>): TextMergeResult | null {
   }) as [string[], string[]];
   const text = kept.join('');
   const clashes = clashesBetween(kept, lost);
-  const isWhole = clashes.length > ROW_CLASHES_MAX || !keptColumns.every(isUncontested);
-  return { text, clashes: isWhole ? [{ range: [0, text.length], lost: lost.join('') }] : clashes };
+  const whole: Clash = { range: [0, text.length], lost: lost.join('') };
+  if (!keptColumns.every(isUncontested)) return { text, clashes: [whole] };
+  if (clashes.length <= ROW_CLASHES_MAX) return { text, clashes };
+  return { text, clashes: [{ ...whole, reason: `more than ${ROW_CLASHES_MAX} rows conflict` }] };
 }
 
 type Versions<Item> = ThreeWay<Item | undefined>;

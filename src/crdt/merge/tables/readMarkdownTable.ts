@@ -1,6 +1,6 @@
 /** Reads tables as GitHub's Markdown has them, also in quotes and list items. */
 import { linesOf } from '../../diff/lines.js';
-import { collapseWhitespace } from '../lines/units.js';
+import { collapseWhitespace } from '../common/units.js';
 import { rowOf, type Row, type Table } from './table.js';
 
 const PIPE = /(?<!\\)\|/;

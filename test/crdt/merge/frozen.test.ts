@@ -1,0 +1,21 @@
+import assert from 'node:assert/strict';
+import { mergeFile } from '../../../src/crdt/merge/mergeFile.js';
+import { hashOfMerges } from './frozenCorpus.js';
+
+/** Computed with the merge of the release d830cb9f. Another hash means that stored history changes. */
+const HASHES = [
+  [1, '6e933c289cb506c7'],
+  [2, 'cc5d47c4c1b95014'],
+  [3, 'c7cf3a94f94403de'],
+] as const;
+
+describe('the rules of old marks', () => {
+  for (const [mark, hash] of HASHES) {
+    it(`give the same texts and conflicts as ever for the mark ${mark}`, () => {
+      assert.equal(
+        hashOfMerges((...versions) => mergeFile(...versions, mark), 8),
+        hash,
+      );
+    });
+  }
+});
