@@ -33,6 +33,7 @@
  * | POST pairing                  | {rights}               | DevicesAndInvitations  |
  * | POST pairing/cancel           | {}                     | DevicesAndInvitations  |
  * | GET trouble                   |                        | Trouble                |
+ * | POST questions/KEY            | {answer}               | Trouble                |
  * | GET events (WebSocket or SSE) |                        | BoardEvent             |
  *
  * A failure has a status of 4xx or 5xx and an `ErrorResponse` as its body. Status 401 means that this

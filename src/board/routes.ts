@@ -30,7 +30,7 @@ import {
 } from './cards/work.js';
 import { cancelJob } from '../jobs/client/cancel.js';
 import { answerJob, retryJob } from '../jobs/client/control.js';
-import { trouble } from './cards/trouble.js';
+import { answerOnBoard, trouble } from './cards/trouble.js';
 import type { BoardSession } from './cards/session.js';
 import type * as api from './api.js';
 
@@ -94,7 +94,13 @@ const ROUTES: Readonly<Record<string, Route>> = {
   },
   'POST jobs/*/cancel': groupRoute(cancelJob, work),
   'POST jobs/*/retry': groupRoute(retryJob, work),
-  'GET trouble': ({ live }) => trouble(live),
+  'GET trouble': trouble,
+  'POST questions/*': async (session, { parts: [key = ''], body }) => {
+    const { answer } = expectObject(body);
+    if (answer !== 'keep' && answer !== 'other') throw malformed('answer');
+    await answerOnBoard(session, key, answer);
+    return trouble(session);
+  },
   'GET people': people,
   'POST people/*/revoke': async (session, { parts: [id = ''] }) => {
     const { live, repository, context } = session;
@@ -283,7 +289,7 @@ async function resolve(
   { parts: [id = ''], body }: RouteRequest,
 ): Promise<api.UndoableResult> {
   const { key, keep } = expectObject(body);
-  if (keep !== 'mine' && keep !== 'theirs') throw malformed('keep');
+  if (keep !== 'mine' && keep !== 'theirs' && keep !== 'both') throw malformed('keep');
   const options = { key: expectText(key, 'key'), keep } as const;
   return {
     commit: commitIdOrNull(await live.commit(() => resolveConflict(repository, id, options))),

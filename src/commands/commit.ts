@@ -19,6 +19,11 @@ import { pathsClashingInCommit } from '../tree/conflicts/textClashes.js';
 import { commitFlags } from '../cli/options/commitCommand.js';
 import { expectFlag } from '../cli/options/groupFlags.js';
 import { renderCommitted } from '../cli/render/committed.js';
+import type { CommittedSecret } from '../tree/scan/accidents.js';
+import { explainIgnored } from '../tree/scan/whyIgnored.js';
+import type { Repository } from '../app/workspace/repository.js';
+import type { SkippedPath } from '../tree/paths/names.js';
+import { statOf } from '../tree/write/onDisk.js';
 
 type CommitResult = CommitCommandResult | ClaimResult | ResumeResult;
 
@@ -29,11 +34,12 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
     'Commits all changes, or only those at the given paths. There is no staging area. If nothing ' +
     'changed, wn exits with 0, and commit is null in --json.\n\n' +
     'wn leaves out new files that are too large, look like a key, or have a colon in their name, ' +
-    'and lists them. Use --force to commit them. The limit is 100 MB for photos, PDFs, audio, video ' +
+    'and lists them. Name one with --force to commit it. The limit is 100 MB for photos, PDFs, audio, video ' +
     'and office files, and 1 MiB for others; wn config changes both. wn also leaves out changes ' +
     'that this device has no right to make.\n\n' +
     'wn ignores new files that .gitignore or .wnignore names. A committed file that .wnignore names ' +
-    'stops syncing, and stays on each device. In a Git checkout, the rules of parent ' +
+    'stops syncing, and stays on each device, unless you name it or its folder. ' +
+    'In a Git checkout, the rules of parent ' +
     'folders, .git/info/exclude, core.excludesFile and core.ignoreCase count, too. wn also ignores ' +
     'temporary files of programs: swap files, locks, downloads, .DS_Store, and backups like a.md~. To commit one ' +
     'of those, name it (wn commit a.md~) or add the line !*~ to .wnignore.\n\n' +
@@ -58,7 +64,11 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
     force: Flags.boolean({
       description:
         'Also commit refused new files, changes to most files, and files saved without received ' +
-        'edits.',
+        'edits. Names the secrets that it lets in.',
+    }),
+    'allow-mass-change': Flags.boolean({
+      description:
+        'Commit changes to most files, or by a switch of Git branches, without a terminal. Secrets and large files stay out.',
     }),
     'trust-clock': Flags.boolean({
       description: 'Take this clock as right, even if commits of several devices are later.',
@@ -68,7 +78,7 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
   static override readonly reports = true;
   static override readonly result =
     '{commit, hlc, ops, level, refused, unwritten?: [{path, why}], unsynced?, clashing?, ' +
-    'bound?: [{path, fields}], ' +
+    'bound?: [{path, fields}], ignored?: [{path, why}], secrets?: [{path, looksLike}], ' +
     'invalid?: [{path, code, why}], overridden?: [{path, kind, wanted, by, byName, hint}]}';
 
   protected async execute(): Promise<CommitResult | ResultWithExitCode<CommitCommandResult>> {
@@ -83,15 +93,16 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
     const remade = this.flags['trust-clock'] ? await restampFutureCommits(repository.own, true) : 0;
     const committer = await committerOf(this.context, repository, this.flags);
     const { message = null, force } = this.flags;
+    const secrets: CommittedSecret[] = [];
     const options = {
       message,
       ...(under && { under }),
       force,
-      unattended: !this.context.interactive,
+      named: true,
+      unattended: !this.context.interactive && !this.flags['allow-mass-change'],
+      onSecret: (secret: CommittedSecret) => void secrets.push(secret),
     };
-    const committed = await commitUnlessBranchSwitched(repository, options, () =>
-      committer.commit(options),
-    );
+    const committed = await commitUnlessBranchSwitched(repository, options, committer);
     const { commit } = committed;
     const clashing =
       commit === null
@@ -101,7 +112,12 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
     await refreshConflictsFile(repository);
     return commitCommandResult(
       { ...committed, ...(remade > 0 && { remade }) },
-      { clashing, overridden },
+      {
+        clashing,
+        overridden,
+        secrets,
+        ignored: under ? await ignoredAmong(repository, under) : [],
+      },
     );
   }
 
@@ -119,4 +135,15 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
       if (error.hint !== undefined) out.line`  ${error.hint}`;
     }
   }
+}
+
+/** The named paths that are in no commit, because a rule ignores them. */
+async function ignoredAmong(
+  { replica, work }: Repository,
+  named: readonly string[],
+): Promise<readonly SkippedPath[]> {
+  const left = named.filter(
+    (path) => path !== '' && replica.view.entry(path) === null && statOf(work.dir, path) !== null,
+  );
+  return left.length === 0 ? [] : explainIgnored(work.dir, await work.treeState(), left);
 }

@@ -63,7 +63,8 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     'fields, whole files, deletes, names and moves.\n\n' +
     'To resolve a conflict, edit that place and commit, or use --resolve. Use mine or ours to keep ' +
     'what this device wrote, theirs to keep the other version, and both to keep the two versions ' +
-    'of a text. Any other value replaces them; for a name conflict, it is the new name. For a ' +
+    'of a text, or of a whole file as two files. ' +
+    'Any other value replaces them; for a name conflict, it is the new name. For a ' +
     'field, ours and both are values, too. The conflict is then gone on every device.\n\n' +
     'If you typed on at the place while wn commits by itself, you may not have seen the other ' +
     'version. This command then lists it as typed over, until you dismiss it in WN-CONFLICTS.md.\n\n' +

@@ -49,6 +49,7 @@ import { renderBackground } from '../cli/render/background.js';
 import { ITEMS_PER_STEP } from '../core/progress.js';
 import { changesNeedingStrong } from '../tree/commit/boundFiles.js';
 import { OmittedFolders, WITHOUT } from '../repo/omittedFolders.js';
+import { CONFIRM_MASS_CHANGE } from '../tree/scan/massChange.js';
 
 interface StatusResult extends Omit<WorkDirStatus, 'files' | 'bytes'>, BackgroundStatus {
   readonly clean: boolean;
@@ -115,7 +116,10 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     'With --check, wn exits with 4 if there are uncommitted changes, open conflicts or missing ' +
     'contents, or if a remote isn’t up to date or the last sync with it failed.';
   static override readonly args = {
-    path: Args.string({ description: 'Only this path and everything below it.' }),
+    path: Args.string({
+      description:
+        'Only this path and everything below it. Names the rules that ignore files there.',
+    }),
   };
   static override readonly flags = {
     check: Flags.boolean({
@@ -132,7 +136,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     'wn status --check --max-lag 1d',
   ];
   static override readonly result =
-    '{clean, changes: [{path, change, from?}], mayCommit, mayCommitUntil, mayRead, mayReadUntil, refused, denied, ambiguous, invalid, skippedPatterns, unsynced?, waiting, incomplete, inUse?: [{path, why}], without?: [folder], incompleteCommits?, frontier, pending, early?: [text], held, heldBack?, needStrong?: [{path, why}], conflicts, overridden: [{path, kind, wanted, by, byName, hint}], group: {commit, voters, spare, rightless?: [device]}, unsettled, remotes: [{name, url, ahead, behind, lastOkAt, failure?: {at, code, message, hint?}}], up: off|running|stopped, devices: [{device, name, connected, way, rttMs, behind, ahead, lastSeenAt, lastCommitAt, error}], problems: [{kind, subject, message, hint?, since}], typedOver}';
+    '{clean, changes: [{path, change, from?}], mayCommit, mayCommitUntil, mayRead, mayReadUntil, refused, denied, ambiguous, invalid, skippedPatterns, unsynced?, ignored?: [{path, why}], waiting, incomplete, inUse?: [{path, why}], without?: [folder], incompleteCommits?, frontier, pending, early?: [text], held, heldBack?, needStrong?: [{path, why}], conflicts, overridden: [{path, kind, wanted, by, byName, hint}], group: {commit, voters, spare, rightless?: [device]}, unsettled, remotes: [{name, url, ahead, behind, lastOkAt, failure?: {at, code, message, hint?}}], up: off|running|stopped, devices: [{device, name, connected, way, rttMs, behind, ahead, lastSeenAt, lastCommitAt, error}], problems: [{kind, subject, message, hint?, since}], typedOver, staleSaves?: [path]}';
 
   protected async execute(): Promise<StatusResult | ResultWithExitCode<StatusResult>> {
     const repository = await this.repository();
@@ -236,14 +240,14 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
       out.line`${mark} ${what}${inside === 0 ? '' : style.dim(`  with ${inside} in it`)}`;
     }
     if (result.heldBack !== undefined)
-      out.line`${style.yellow('!')} wn doesn’t commit this by itself: ${result.heldBack}; if you meant it, run: wn commit --force`;
+      out.line`${style.yellow('!')} wn doesn’t commit this by itself: ${result.heldBack}; if you meant it, run: ${CONFIRM_MASS_CHANGE}`;
     this.renderRights(result, out);
     for (const { path, why } of [...result.refused, ...(result.needStrong ?? [])])
       out.line`${style.yellow('!')} ${path}: ${why}`;
     for (const path of result.ambiguous) {
       out.line`${style.yellow('?')} ${path}: could be any of several moved files, so wn takes it as new; wn mv moves a file for certain`;
     }
-    renderUnsyncedPaths(result.unsynced, out);
+    renderIgnored(result, out);
     if (result.without)
       out.line`this copy leaves out ${result.without.join(', ')}; see: wn config ${WITHOUT}`;
     renderInvalidFiles(result.invalid, out);
@@ -291,6 +295,14 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     renderRemotes(result, nowMs, out);
     renderBackground(result, nowMs, out);
   }
+}
+
+function renderIgnored({ ignored = [], unsynced }: StatusResult, out: TextOutput): void {
+  for (const { path, why } of ignored) out.line`${path}: ${why}`;
+  renderUnsyncedPaths(
+    unsynced?.filter((path) => !ignored.some((each) => each.path === path)),
+    out,
+  );
 }
 
 function renderRemotes({ remotes, problems }: StatusResult, nowMs: number, out: TextOutput): void {

@@ -153,9 +153,13 @@ const EXTENSION = /.(\.[A-Za-z0-9_-]{1,16})$/su;
  * the suffix if the result would be too long.
  */
 export function suffixedName(name: string, suffix: string): string {
+  return withTextBeforeExtension(name, `~${suffix}`);
+}
+
+export function withTextBeforeExtension(name: string, text: string): string {
   const extension = EXTENSION.exec(name)?.[1] ?? '';
   const stem = name.slice(0, name.length - extension.length);
-  const end = `~${suffix}${extension}`;
+  const end = text + extension;
   return cut(stem, NAME_BYTES_MAX - utf8(end).byteLength) + end;
 }
 

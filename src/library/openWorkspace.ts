@@ -99,14 +99,8 @@ class OpenedWorkspace implements api.Workspace {
   }: { message?: string | null; paths?: readonly string[] } = {}) {
     return this.#enqueue(async (repository) => {
       const under = repository.existing(paths);
-      const options = { message, ...(under && { under }), unattended: true };
-      return resultOf(
-        commitCommandResult(
-          await commitUnlessBranchSwitched(repository, options, () =>
-            repository.own.commit(options),
-          ),
-        ),
-      );
+      const options = { message, ...(under && { under }), named: true, unattended: true };
+      return resultOf(commitCommandResult(await commitUnlessBranchSwitched(repository, options)));
     });
   }
 

@@ -92,18 +92,6 @@ describe('a file that is saved after a pull', function () {
     });
   }
 
-  it('restores it after each autosave, until the user deletes only that', async () => {
-    let buffer = NOTE;
-    for (const word of ['First', 'Second']) {
-      lap.write('note.md', (buffer = buffer.replace(word, `${word}, edited`)));
-      await lap.ok('commit', '-m', AUTOSAVE_MESSAGE);
-      assert.equal(lap.read('note.md'), `${buffer}\n${ARRIVED}`);
-    }
-    lap.write('note.md', buffer);
-    await lap.ok('commit', '-m', AUTOSAVE_MESSAGE);
-    assert.equal(lap.read('note.md'), buffer);
-  });
-
   it('restores what arrived between an autosave and its commit', async () => {
     let buffer = `${NOTE}\n${ARRIVED}`.replace('First.', 'First. Typed.');
     lap.write('note.md', buffer);

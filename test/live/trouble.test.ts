@@ -135,7 +135,7 @@ describe('trouble of scheduled runs', () => {
     await run();
     await run();
     assert.equal(lap.notifications.length, 1);
-    assert.match(lap.notifications[0]!, /Your changes wait on this device.*--force/);
+    assert.match(lap.notifications[0]!, /Your changes wait on this device.*--allow-mass-change/);
   });
 
   it('names a remote that fails in wn status at once, and on the desktop after a day', async () => {
@@ -213,6 +213,21 @@ describe('trouble that the workspace can’t record', () => {
     assert.ok(
       text.length < 600_000 && text.startsWith('an old') && text.endsWith('\na new line\n'),
     );
+  });
+});
+
+describe('a box in the conflicts file', () => {
+  const count = (box: string, end = ''): number =>
+    tickedAnswers(`${box} Take it <!-- 0123456789ab other -->${end}\r\n`).size;
+
+  it('is ticked by any mark', () => {
+    for (const box of ['- [х]', '- [ｘ]', '* [✔️]', '- [ yes ]', '  - [/]', '1. [x]', '- \\[x\\]'])
+      assert.deepEqual([count(box), count(box, ' ✅ 2026-03-04')], [1, 1], box);
+  });
+
+  it('isn’t ticked by any space', () => {
+    for (const box of ['- []', '- [  ]', '- [\u00a0]', '- [\u3000]', '- \\[ \\]'])
+      assert.equal(count(box), 0, box);
   });
 });
 

@@ -61,8 +61,8 @@ describe('a hint on Git', () => {
       [
         '-C ../out commit',
         'mass_change',
-        /commit these changes for everybody: wn commit --force/,
-        '-C ../out commit --force',
+        /commit these changes for everybody: wn commit --allow-mass-change/,
+        '-C ../out commit --allow-mass-change',
       ],
     ]);
     assert.equal(fs.readFileSync(join(root, 'odd-in/own/a.md'), 'utf8'), 'one\n');

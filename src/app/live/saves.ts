@@ -35,6 +35,10 @@ const SAVE_PROBLEMS: ReadonlySet<LiveProblemKind> = new Set(['held_back', 'left_
 /** A save may close a conflict that nobody has seen, so the conflict must be recorded first. */
 interface ConflictRecorder {
   noteBeforeCommit(paths?: readonly string[]): Promise<void>;
+  /** Shows what a scan has held back, even if it made no commit. */
+  refresh(): void;
+  /** Called when a question is gone. Any process may have carried out its answer. */
+  onAnswered: () => void;
 }
 
 /**
@@ -91,6 +95,7 @@ class SaveCommitter {
       }
       return Promise.resolve(this.inUse.size > 0 ? IN_USE_RETRY_MS : undefined);
     });
+    this.conflicts.onAnswered = () => task.schedule(queue.note(''));
     // The user may have made the commit that was held back.
     const unsubscribe = live.subscribe(() => {
       if (this.failure?.code !== 'mass_change') return;
@@ -141,14 +146,13 @@ class SaveCommitter {
     const options = {
       message: AUTOSAVE_MESSAGE,
       unattended: true,
+      automatic: true,
       leavesAll: true,
       // If one of the files is missing by now, an editor is replacing it.
       ...(under && { under, undeleted: new Set(under) }),
     };
     await this.conflicts.noteBeforeCommit(under);
-    const outcome = await commitUnlessBranchSwitched(repository, options, () =>
-      repository.own.commit(options),
-    );
+    const outcome = await commitUnlessBranchSwitched(repository, options);
     logDebug(
       context,
       'exchange',
@@ -164,7 +168,10 @@ class SaveCommitter {
       if (!leftOut.has(path)) problems.set('left_out', path, null);
     for (const [path, why] of leftOut)
       problems.set('left_out', path, new WnError('failed', `left out ${path}: ${why}`));
-    if (under === undefined) this.setFailure(null);
+    if (under === undefined) {
+      this.setFailure(outcome.heldBack?.error ?? null);
+      this.conflicts.refresh();
+    } else if (outcome.heldBack !== undefined) this.queue.note('');
     return outcome;
   }
 
@@ -182,7 +189,9 @@ class SaveCommitter {
       const limitMs = this.failure === null ? SCAN_MS.shortest : SCAN_MS.first;
       this.scanIntervalMs = Math.min(this.scanIntervalMs, limitMs);
     }
-    this.nextScanMs = this.live.context.clock.monotonicMs() + this.scanIntervalMs;
+    // Only a full scan can hold a mass change back and commit the rest.
+    const waitMs = isHeldBack && this.failure === null ? 0 : this.scanIntervalMs;
+    this.nextScanMs = this.live.context.clock.monotonicMs() + waitMs;
     this.setFailure(error);
   }
 

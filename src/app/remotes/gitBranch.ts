@@ -7,44 +7,52 @@ import { utf8 } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import { readText } from '../../node/disk/readFile.js';
 import { gitOutputOrNull, gitFolder, gitWorkTreeRoot } from '../../node/workDir/gitCheckout.js';
-import type { CommitOutcome, CommitOptions } from '../../tree/commit/workCopy.js';
+import type { CommitOutcome, CommitOptions, WorkCopy } from '../../tree/commit/workCopy.js';
 import { notingHeldBackCommit } from '../workspace/heldBack.js';
 import type { Repository } from '../workspace/repository.js';
+import { matchesPathFilter, parentPath } from '../../tree/paths/names.js';
+import { CONFIRM_MASS_CHANGE } from '../../tree/scan/massChange.js';
+import type { UncommittedChange } from '../../tree/scan/uncommitted.js';
 
 /** The file that stores Git's HEAD as it was at the last `wn` commit of the whole workspace. */
 const NOTED = 'git-head';
 
+type Committer = Pick<WorkCopy, 'commit'>;
+
 /**
- * Runs `commit`. If the commit is unattended and a switch of Git branches has changed files, throws
- * `mass_change` instead. `wn status` then shows the reason, as for any commit that is held back.
+ * Commits. If the commit is unattended and a switch of Git branches has changed files, throws
+ * `mass_change` instead; an automatic commit leaves out only those files. `wn status` then shows
+ * the reason, as for any commit that is held back.
  */
 export function commitUnlessBranchSwitched(
   repository: Repository,
-  options: Pick<CommitOptions, 'unattended' | 'force' | 'under'>,
-  commit: () => Promise<CommitOutcome>,
+  options: CommitOptions,
+  by: Committer = repository.own,
 ): Promise<CommitOutcome> {
-  return notingHeldBackCommit(repository.replica, options.under === undefined, () =>
-    commitOnNotedBranch(repository, options, commit),
+  return notingHeldBackCommit(repository.replica, options, () =>
+    commitOnNotedBranch(repository, options, by),
   );
 }
 
 async function commitOnNotedBranch(
   repository: Repository,
-  { unattended, force, under }: Pick<CommitOptions, 'unattended' | 'force' | 'under'>,
-  commit: () => Promise<CommitOutcome>,
+  options: CommitOptions,
+  by: Committer,
 ): Promise<CommitOutcome> {
+  const { unattended, force, under } = options;
   const top = gitWorkTreeRoot(repository.location.root);
   const git = top === null ? null : gitFolder(top);
-  if (top === null || git === null) return commit();
+  if (top === null || git === null) return by.commit(options);
   const head = headOf(top, git);
   const { storage } = repository.replica.ports;
   const bytes = await storage.read(NOTED);
   const noted = bytes === null ? null : Buffer.from(bytes).toString('utf8');
   const isSame = noted === head;
   if (!isSame && noted !== null && unattended === true && force !== true) {
-    if (!wasRenamed(top, noted, head)) await refuseSwitched(repository, head);
+    const switched = wasRenamed(top, noted, head) ? null : await findSwitch(repository, head);
+    if (switched !== null) return commitBesideSwitch(switched, options, by);
   }
-  const committed = await commit();
+  const committed = await by.commit(options);
   if (!isSame && under === undefined) await storage.replace(NOTED, utf8(head));
   return committed;
 }
@@ -81,22 +89,54 @@ function wasRenamed(top: string, noted: string, head: string): boolean {
   return last?.startsWith('Branch: ') === true;
 }
 
+interface BranchSwitch {
+  readonly message: string;
+  readonly byGit: readonly string[];
+  readonly byUser: readonly string[];
+}
+
 /**
- * Refuses if Git may have made a change. Files that Git doesn't track were changed by the user.
+ * Null unless Git may have made a change. Files that Git doesn't track were changed by the user.
  * Deleted files could be either's. If Git can't be asked, any change could be Git's.
  */
-async function refuseSwitched({ work, location }: Repository, head: string): Promise<void> {
+async function findSwitch(
+  { work, location }: Repository,
+  head: string,
+): Promise<BranchSwitch | null> {
   const { changes } = await work.status();
-  if (changes.length === 0) return;
+  if (changes.length === 0) return null;
   const listed = gitOutputOrNull(location.root, ['ls-files', '-z']);
   const gits = listed === null ? null : new Set(listed.split('\0'));
-  const isGits = (path: string): boolean => gits === null || gits.has(path);
-  const first = changes.find(
-    ({ path, change }) => change === 'deleted' || (change !== 'added' && isGits(path)),
-  );
-  if (first === undefined) return;
+  const isGits = ({ path, change }: UncommittedChange): boolean =>
+    change === 'deleted' || gits === null || gits.has(path);
+  const first = changes.find((each) => each.change !== 'added' && isGits(each));
+  if (first === undefined) return null;
+  // A commit of a folder would take Git's files in it, too. A move may come from a file of Git's.
+  const folders = new Set(changes.map(({ path }) => parentPath(path)));
+  const files = changes.filter(({ path }) => !folders.has(path));
+  const waits = (each: UncommittedChange): boolean => isGits(each) || each.change === 'moved';
   const branch = head.replace(/^ref: refs\/heads\//, '');
-  throw new WnError('mass_change', `Git has switched to ${branch}, and ${first.path} changed`, {
-    hint: 'nothing was committed; switch back, or commit these changes for everybody: wn commit --force',
-  });
+  return {
+    message: `Git has switched to ${branch}, and ${first.path} changed`,
+    byGit: files.filter(waits).map(({ path }) => path),
+    byUser: files.filter((each) => !waits(each)).map(({ path }) => path),
+  };
+}
+
+async function commitBesideSwitch(
+  { message, byGit, byUser }: BranchSwitch,
+  options: CommitOptions,
+  by: Committer,
+): Promise<CommitOutcome> {
+  const errorAfter = (done: string): WnError =>
+    new WnError('mass_change', message, {
+      hint: `${done}; switch back, or commit these changes for everybody: ${CONFIRM_MASS_CHANGE}`,
+    });
+  if (options.automatic !== true) throw errorAfter('nothing was committed');
+  const under = byUser.filter((path) => matchesPathFilter(path, options.under));
+  const error = errorAfter('only your other changes were committed');
+  return {
+    ...(await by.commit({ ...options, under })),
+    heldBack: { cause: 'branch', error, paths: byGit },
+  };
 }

@@ -13,6 +13,7 @@ import type { SkippedPath } from '../../tree/paths/names.js';
 import type { NotUndonePart } from '../../tree/history/inverse.js';
 import type { UndoOutcome } from '../../tree/history/undo.js';
 import { fieldName, fieldValueForJson } from './operations.js';
+import type { CommittedSecret } from '../../tree/scan/accidents.js';
 
 export interface CommitCommandResult {
   /** Null if there was nothing to commit. */
@@ -35,6 +36,10 @@ export interface CommitCommandResult {
   readonly unwritten?: readonly SkippedPath[];
   /** Committed files that no longer sync, because `.wnignore` names them. */
   readonly unsynced?: readonly string[];
+  /** Named paths that a rule ignores, each with the rule. */
+  readonly ignored?: readonly SkippedPath[];
+  /** The new files that `--force` has let in although they look like secrets. */
+  readonly secrets?: readonly CommittedSecret[];
   /** Files with overlapping edits by somebody else. `wn conflicts` shows both versions. */
   readonly clashing?: readonly string[];
   /** Changed files that other devices have claimed. */
@@ -52,7 +57,7 @@ export interface CommitCommandResult {
 }
 
 /** Side effects that the result reports together with the commit. */
-type CommitNotices = Pick<CommitCommandResult, 'clashing' | 'overridden'>;
+type CommitNotices = Pick<CommitCommandResult, 'clashing' | 'overridden' | 'ignored' | 'secrets'>;
 
 /**
  * Builds the result of a command that commits. The exit code is 3 if paths were left out or can't
@@ -60,7 +65,7 @@ type CommitNotices = Pick<CommitCommandResult, 'clashing' | 'overridden'>;
  */
 export function commitCommandResult(
   committed: CommitOutcome,
-  { clashing = [], overridden = [] }: CommitNotices = {},
+  notices: CommitNotices = {},
 ): CommitCommandResult | ResultWithExitCode<CommitCommandResult> {
   const {
     commit,
@@ -84,9 +89,8 @@ export function commitCommandResult(
     ...(remade > 0 && { remade }),
     ...(unwritten.length > 0 && { unwritten }),
     ...(unsynced.length > 0 && { unsynced }),
-    ...(clashing.length > 0 && { clashing }),
     ...(claimed.length > 0 && { claimed }),
-    ...(overridden.length > 0 && { overridden }),
+    ...Object.fromEntries(Object.entries(notices).filter(([, list]) => list.length > 0)),
     ...(strong && strongPartResult(strong)),
   };
   const partly = skippedPathsMessage(refused, unwritten);

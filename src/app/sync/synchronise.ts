@@ -375,6 +375,7 @@ async function begin(context: Context, options: SynchroniseOptions): Promise<Syn
     else waits = waitingFor(error);
     return null;
   });
+  if (committed?.heldBack !== undefined) heldBack = committed.heldBack.error;
   const all = chosen(await currentRemotes(replica), options.remotes);
   const remotes = all.filter(({ url }) => !meansAllLanMembers(url));
   const lan = lanOptions(repository, options, all);
@@ -432,11 +433,10 @@ async function commitAll(
   repository: Repository,
   { message, token }: NonNullable<SynchroniseOptions['commit']>,
 ): Promise<CommitOutcome> {
-  const commitOptions = { message, unattended: !context.interactive, leavesAll: true };
+  const unattended = !context.interactive;
+  const commitOptions = { message, unattended, automatic: unattended, leavesAll: true };
   const committer = await committerOf(context, repository, { token });
-  return commitUnlessBranchSwitched(repository, commitOptions, () =>
-    committer.commit(commitOptions),
-  );
+  return commitUnlessBranchSwitched(repository, commitOptions, committer);
 }
 
 /**

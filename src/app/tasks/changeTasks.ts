@@ -93,9 +93,7 @@ export async function closeTask(
   const assignments = [parseAssignment(`${STATUS}=${flowText(status)}`)];
   replica.author.tokens = token === null ? [] : [token];
   const commit = { message: `work on ${path}`, unattended: !context.interactive };
-  const { refused } = await commitUnlessBranchSwitched(repository, commit, () =>
-    own.commit(commit),
-  );
+  const { refused } = await commitUnlessBranchSwitched(repository, commit, own);
   // An agent repeats the command after a failure or an unknown outcome.
   const note = options.note ?? '';
   await commitNote(repository, task, endsWithNote(replica.view.text(task.node), note) ? '' : note);

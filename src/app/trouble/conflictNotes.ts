@@ -4,9 +4,7 @@
  * other version. So the note of such a conflict stays until the user dismisses it.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { toHex, utf8 } from '../../core/bytes.js';
 import { stampedOps } from '../../core/model/commit.js';
-import { sha256 } from '../../core/model/crypto.js';
 import { showDevice, type NodeId } from '../../core/model/ids.js';
 import { containsWholeWords } from '../../crdt/text/clashes.js';
 import { nodeAffectedByOp } from '../../repo/fold/ops.js';
@@ -18,6 +16,7 @@ import { isDatabaseFile } from '../../tree/text/fileBytes.js';
 import { conflictCopyPath } from '../../tree/commit/databaseVersions.js';
 import { conflictResult, type ConflictResult, type LosingValue } from '../results/conflict.js';
 import type { Repository } from '../workspace/repository.js';
+import { keyOf } from './questions.js';
 
 export interface ConflictNote {
   /** Stays the same while the text around the conflict changes. */
@@ -26,6 +25,8 @@ export interface ConflictNote {
   readonly conflict: ConflictResult;
   /** True if an automatic commit has closed the conflict. */
   readonly isTypedOver?: true;
+  /** The files on this device that have the other versions. */
+  readonly copies?: readonly string[];
   /** Why the user's last answer had no effect. */
   readonly refusal?: string;
 }
@@ -33,13 +34,8 @@ export interface ConflictNote {
 export function noteOf(replica: Replica, each: Conflict): ConflictNote {
   const conflict = conflictResult(replica, each);
   const { id, kind, field, lost } = conflict;
-  const name = JSON.stringify([
-    id,
-    kind,
-    field,
-    lost.map(({ by, hlc, value }) => [by, hlc, value]),
-  ]);
-  return { key: toHex(sha256(utf8(name))).slice(0, 12), node: each.node, conflict };
+  const key = keyOf([id, kind, field, lost.map(({ by, hlc, value }) => [by, hlc, value])]);
+  return { key, node: each.node, conflict };
 }
 
 /** The answer of `wn conflicts --resolve` that leaves the file as it is, or else the other one. */

@@ -26,13 +26,18 @@ import {
   isConflictsText,
   tickedAnswers,
   type ConflictAnswer,
+  type QuestionNote,
 } from './conflictsText.js';
+import { isAboutSave, listQuestions } from './questions.js';
+import { removeVersionCopies, writeVersionCopies } from '../../tree/conflicts/versionCopies.js';
+import { groupBy } from '../../core/collections.js';
 
 const NOTES_PATH = 'conflict-notes.json';
 const LOCK_PATH = 'conflict-notes.lock';
 
 interface StoredNotes {
   readonly notes: readonly ConflictNote[];
+  readonly questions?: readonly QuestionNote[];
   /** The frontier at which they were made. */
   readonly frontier: readonly (readonly [log: string, seq: number])[];
 }
@@ -41,6 +46,9 @@ export interface ConflictsFileUpdate {
   readonly notes: readonly ConflictNote[];
   /** The notes that are new in this update. */
   readonly fresh: readonly ConflictNote[];
+  readonly questions: readonly QuestionNote[];
+  /** The files with a stale save of a kind that the file didn't show before. */
+  readonly freshSaves: readonly string[];
   /** True if an answer has made a commit. */
   readonly hasCommitted: boolean;
 }
@@ -51,12 +59,20 @@ export async function readTypedOverConflicts(storage: Storage): Promise<readonly
   return notes.filter(({ isTypedOver }) => isTypedOver).map(({ conflict }) => conflict);
 }
 
+export async function readListedStaleSaves(storage: Storage): Promise<readonly string[]> {
+  const questions = (await readJsonCache<StoredNotes>(storage, NOTES_PATH))?.questions ?? [];
+  return [...new Set(questions.filter(isAboutSave).map(({ title }) => title))];
+}
+
 /** Throws `busy` while another process does this, and errors of the disk. */
 export async function updateConflictsFile(repository: Repository): Promise<ConflictsFileUpdate> {
   const { replica } = repository;
   const { storage } = replica.ports;
-  if ((await storage.size(NOTES_PATH)) === null && listConflicts(replica).length === 0)
-    return { notes: [], fresh: [], hasCommitted: false };
+  if (
+    (await storage.size(NOTES_PATH)) === null &&
+    listConflicts(replica).length + listQuestions(repository).length === 0
+  )
+    return { notes: [], fresh: [], questions: [], freshSaves: [], hasCommitted: false };
   const release = await storage.lock(LOCK_PATH);
   if (release === null) throw new WnError('busy', `another wn is writing ${CONFLICTS_FILE}`);
   try {
@@ -82,16 +98,20 @@ async function update(repository: Repository): Promise<ConflictsFileUpdate> {
   const before = new Map(unpurged.map((note) => [note.key, note]));
   const text = readFile(repository);
   const answers = tickedAnswers(text ?? '');
+  const asked = stored?.questions ?? [];
   const refusals = new Map<string, string>();
   let hasCommitted = false;
-  for (const [key, answer] of answers) {
-    const note = before.get(key);
-    if (note === undefined || note.isTypedOver) continue;
+  for (const note of [...unpurged.filter(({ isTypedOver }) => !isTypedOver), ...asked]) {
+    const isDeleted = text === null && 'subject' in note && isAboutSave(note);
+    const answer = isDeleted ? 'keep' : answers.get(note.key);
+    if (answer === undefined) continue;
     const refusal = await carryOut(repository, note, answer);
     if (refusal === null) hasCommitted = true;
-    else refusals.set(key, refusal);
+    else refusals.set(note.key, refusal);
   }
-  const open = listConflicts(replica).map((conflict): ConflictNote => {
+  const questions = questionNotes(repository, asked, refusals);
+  const conflicts = listConflicts(replica);
+  const open = conflicts.map((conflict): ConflictNote => {
     const note = noteOf(replica, conflict);
     const refusal = refusals.get(note.key) ?? before.get(note.key)?.refusal;
     return { ...note, ...(refusal !== undefined && { refusal }) };
@@ -104,14 +124,64 @@ async function update(repository: Repository): Promise<ConflictsFileUpdate> {
     (note) =>
       !openKeys.has(note.key) && !isDismissed(note) && !isOutdatedDatabaseNote(repository, note),
   );
-  const notes = [...open, ...typedOverNotes(replica, closed, new Map(stored?.frontier))];
-  const isChanged = JSON.stringify(notes) !== JSON.stringify(stored?.notes);
-  if (isChanged || text === null || answers.size > 0) writeFile(repository, notes, text);
-  const next: StoredNotes = { notes, frontier: [...frontierNow(replica.history)] };
-  if (notes.length === 0) await storage.remove(NOTES_PATH);
+  const typedOver = typedOverNotes(replica, closed, new Map(stored?.frontier));
+  const notes = await withCopies(repository, conflicts, [...open, ...typedOver]);
+  const isChanged = JSON.stringify([notes, questions]) !== JSON.stringify([stored?.notes, asked]);
+  const next: StoredNotes = { notes, questions, frontier: [...frontierNow(replica.history)] };
+  if (isChanged || text === null || answers.size > 0) writeFile(repository, next, text);
+  if (notes.length + questions.length === 0) await storage.remove(NOTES_PATH);
   else if (isChanged || (open.length > 0 && String(next.frontier) !== String(stored?.frontier)))
     await storage.replace(NOTES_PATH, utf8(JSON.stringify(next)));
-  return { notes, fresh: open.filter(({ key }) => !before.has(key)), hasCommitted };
+  const fresh = notes.filter(({ key }) => !before.has(key));
+  return { notes, fresh, questions, freshSaves: freshSaves(asked, questions), hasCommitted };
+}
+
+/** A question whose files have changed gets a new key, and still has to say that it was refused. */
+function questionNotes(
+  repository: Repository,
+  asked: readonly QuestionNote[],
+  refusals: ReadonlyMap<string, string>,
+): readonly QuestionNote[] {
+  const earlier = new Map(
+    asked.map((note) => [topicOf(note), refusals.get(note.key) ?? note.refusal]),
+  );
+  return listQuestions(repository).map((question) => {
+    const refusal = refusals.get(question.key) ?? earlier.get(topicOf(question));
+    return { ...question, ...(refusal !== undefined && { refusal }) };
+  });
+}
+
+function topicOf({ subject }: QuestionNote): string {
+  if ('node' in subject) return `${subject.kind} ${subject.node}`;
+  return 'path' in subject ? `file ${subject.path}` : subject.guard;
+}
+
+function freshSaves(
+  asked: readonly QuestionNote[],
+  questions: readonly QuestionNote[],
+): readonly string[] {
+  const known = new Set(asked.map(topicOf));
+  const fresh = questions.filter((each) => isAboutSave(each) && !known.has(topicOf(each)));
+  return [...new Set(fresh.map(({ title }) => title))];
+}
+
+/** A scheduled run writes no copies, because a program that reads its folder may take each file. */
+async function withCopies(
+  { own }: Repository,
+  conflicts: readonly Conflict[],
+  notes: readonly ConflictNote[],
+): Promise<readonly ConflictNote[]> {
+  if (own.commitsEachSave) await writeVersionCopies(own, conflicts).catch(rethrowIfBug);
+  const isWhole = ({ conflict }: ConflictNote): boolean => conflict.kind === 'body';
+  const left = await removeVersionCopies(
+    own,
+    new Set(notes.filter(isWhole).map(({ node }) => node)),
+  );
+  const byNode = groupBy(left, ({ node }) => node);
+  return notes.map((note) => {
+    const copies = isWhole(note) ? byNode.get(note.node)?.map(({ path }) => path) : undefined;
+    return copies === undefined ? note : { ...note, copies };
+  });
 }
 
 function readFile({ work }: Repository): string | null {
@@ -122,7 +192,7 @@ function readFile({ work }: Repository): string | null {
 /** Leaves a file of the user's alone. Throws `busy` if the file no longer has the text `before`. */
 function writeFile(
   repository: Repository,
-  notes: readonly ConflictNote[],
+  { notes, questions = [] }: StoredNotes,
   before: string | null,
 ): void {
   const { replica, work } = repository;
@@ -130,27 +200,38 @@ function writeFile(
     return;
   if (readFile(repository) !== before)
     throw new WnError('busy', `${CONFLICTS_FILE} was just saved`);
-  const text = conflictsText(notes);
-  if (notes.length === 0) work.dir.remove(CONFLICTS_FILE);
+  const text = conflictsText(notes, questions);
+  if (notes.length + questions.length === 0) work.dir.remove(CONFLICTS_FILE);
   // The file quotes notes that other users of this machine may not be allowed to read.
   else if (text !== before) work.dir.write(CONFLICTS_FILE, utf8(text), { isPrivate: true });
 }
 
 /** Returns why it wasn't done, or null. Throws `busy`, so that the tick stays for another try. */
 async function carryOut(
-  { replica, work, own }: Repository,
-  { key, conflict }: ConflictNote,
+  repository: Repository,
+  note: ConflictNote | QuestionNote,
   answer: ConflictAnswer | null,
 ): Promise<string | null> {
   if (answer === null) return 'more than one box had an x';
-  const take = answer === 'both' ? answer : sideOf(conflict, answer === 'keep');
-  const matches = (each: Conflict): boolean => noteOf(replica, each).key === key;
-  const error = await resolveConflicts(
-    work,
-    { path: conflict.path, matches, choice: { take } },
-    own,
-  ).catch(rethrowIfBug);
+  const error = await decide(repository, note, answer).catch(rethrowIfBug);
   if (!(error instanceof WnError)) return null;
   if (error.code === 'busy') throw error;
   return [error.message, error.hint ?? []].flat().join('; ');
+}
+
+async function decide(
+  repository: Repository,
+  note: ConflictNote | QuestionNote,
+  answer: ConflictAnswer,
+): Promise<void> {
+  const { replica, work, own } = repository;
+  if ('conflict' in note) {
+    const take = answer === 'both' ? answer : sideOf(note.conflict, answer === 'keep');
+    const matches = (each: Conflict): boolean => noteOf(replica, each).key === note.key;
+    await resolveConflicts(work, { path: note.conflict.path, matches, choice: { take } }, own);
+  } else if (answer !== 'both') {
+    // Loaded late, because every commit and status loads this file.
+    const { answerQuestion } = await import('./answers.js');
+    await answerQuestion(repository, note.key, answer);
+  }
 }

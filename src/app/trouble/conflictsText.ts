@@ -9,21 +9,26 @@ import { deviceNameOrShortKey, shortTime } from '../results/authorship.js';
 import type { ConflictResult, LosingValue } from '../results/conflict.js';
 import { countWithNoun } from '../results/counted.js';
 import { sideOf, type ConflictNote } from './conflictNotes.js';
+import type { OpenQuestion } from './questions.js';
 
 const ANSWERS = ['keep', 'other', 'both'] as const;
 export type ConflictAnswer = (typeof ANSWERS)[number];
 
 /** Tells the file from one of the user's that has its name. */
 const MARK = '<!-- written by wn -->';
-const TICKED = new RegExp(
-  `^[-*+] \\[ ?[xX] ?\\] .*<!-- ([0-9a-f]{12}) (${ANSWERS.join('|')}) -->\\s*$`,
+/**
+ * Any mark counts, since keyboards differ. Editors also escape the brackets, renumber the list, and
+ * append a date. Quoted text is indented further than a box may be.
+ */
+const BOX = new RegExp(
+  String.raw`^ {0,3}(?:[-*+]|\d+[.)])\s*\\?\[([^\]]*?)\\?\].*<!-- ([0-9a-f]{12}) (${ANSWERS.join('|')}) -->`,
 );
 /** Editors get slow with longer files. */
 const NOTES_SHOWN_MAX = 200;
 
 const INTRODUCTION = [
   `# Conflicts ${MARK}`,
-  'Two devices changed the same thing. Your files have one version, and this page has the other. Nothing is lost.',
+  'wn needs your decision. Where two devices changed the same thing, your files have one version, and this page has the other. Nothing is lost.',
   'To decide, put an x into one box, like `[x]`, and save. The decision reaches all devices. This page is only on this device, and goes away when all is decided. wn rewrites it, so type nothing else here.',
 ];
 
@@ -35,17 +40,25 @@ export function isConflictsText(text: string): boolean {
 export function tickedAnswers(text: string): ReadonlyMap<string, ConflictAnswer | null> {
   const answers = new Map<string, ConflictAnswer | null>();
   for (const line of text.split('\n')) {
-    const [, key, answer] = TICKED.exec(line) ?? [];
-    if (key !== undefined) answers.set(key, answers.has(key) ? null : (answer as ConflictAnswer));
+    const [, mark = '', key, answer] = BOX.exec(line) ?? [];
+    if (key !== undefined && mark.trim() !== '')
+      answers.set(key, answers.has(key) ? null : (answer as ConflictAnswer));
   }
   return answers;
 }
 
-export function conflictsText(notes: readonly ConflictNote[]): string {
-  const more = notes.length - NOTES_SHOWN_MAX;
+export type QuestionNote = OpenQuestion & Pick<ConflictNote, 'refusal'>;
+
+export function conflictsText(
+  notes: readonly ConflictNote[],
+  questions: readonly QuestionNote[] = [],
+): string {
+  const hidden = ({ length }: readonly unknown[]): number => Math.max(0, length - NOTES_SHOWN_MAX);
+  const more = hidden(notes) + hidden(questions);
   const paragraphs = [
     ...INTRODUCTION,
-    ...notes.slice(0, NOTES_SHOWN_MAX).flatMap(section),
+    ...questions.slice(0, NOTES_SHOWN_MAX).flatMap(questionSection),
+    ...notes.slice(0, NOTES_SHOWN_MAX).flatMap(conflictSection),
     ...(more > 0 ? [`${more} more will show here when you have decided these.`] : []),
   ];
   return `${paragraphs.join('\n\n')}\n`;
@@ -62,14 +75,38 @@ interface Description {
   readonly choices: Partial<Record<ConflictAnswer, string>>;
 }
 
-function section({ key, conflict, isTypedOver, refusal }: ConflictNote): readonly string[] {
+function questionSection(question: QuestionNote): readonly string[] {
+  const { title, parts, choices } = question;
+  const paragraphs = parts.flatMap(({ text, quote }) =>
+    quote === undefined ? [text] : [text, block(quote)],
+  );
+  return section(question, title, { paragraphs, choices });
+}
+
+function conflictSection(note: ConflictNote): readonly string[] {
+  const { conflict, isTypedOver, copies = [] } = note;
   const { paragraphs, choices } = isTypedOver ? describeTypedOver(conflict) : describe(conflict);
+  const reason = conflict.reason === undefined ? [] : [`Why: ${conflict.reason}.`];
+  const opening = copies.map(
+    (path) =>
+      `To see the other version, open ${inline(path)}. That copy goes away with this entry, unless you keep, edit or rename it.`,
+  );
+  return section(note, placeText(conflict), {
+    paragraphs: [...reason, ...paragraphs, ...opening],
+    choices,
+  });
+}
+
+function section(
+  { key, refusal }: Pick<ConflictNote, 'key' | 'refusal'>,
+  title: string,
+  { paragraphs, choices }: Description,
+): readonly string[] {
   const boxes = Object.entries(choices).map(
     ([answer, label]) => `- [ ] ${label} <!-- ${key} ${answer} -->`,
   );
   return [
-    `## ${inline(placeText(conflict))}`,
-    ...(conflict.reason === undefined ? [] : [`Why: ${conflict.reason}.`]),
+    `## ${inline(title)}`,
     ...paragraphs,
     ...(refusal === undefined ? [] : ['Your answer had no effect:', block(refusal)]),
     boxes.join('\n'),
@@ -133,6 +170,7 @@ function describe(conflict: ConflictResult): Description {
           keep: 'Keep the file as it is',
           other: `Take the version by ${taken === undefined ? 'the other device' : author(taken)}`,
           ...(canJoin && { both: 'Keep both' }),
+          ...(kind === 'body' && { both: 'Keep both, as two files' }),
         },
       };
     }

@@ -42,7 +42,7 @@ export async function readRecordedProblems(
 export async function notifyOfConflicts(
   context: Context,
   repository: Repository,
-  { notes, fresh }: ConflictsFileUpdate,
+  { notes, fresh, freshSaves }: ConflictsFileUpdate,
 ): Promise<void> {
   const isFresh = new Set(fresh);
   const known = new Set(
@@ -57,6 +57,15 @@ export async function notifyOfConflicts(
     (place) =>
       `Two devices changed ${place}. To see both versions and decide, open ${CONFLICTS_FILE} in the folder.`,
   );
+  if (freshSaves.length > 0) {
+    const files =
+      freshSaves.length > AT_ONCE_MAX
+        ? countWithNoun(freshSaves.length, 'file')
+        : freshSaves.join(', ');
+    texts.push(
+      `You saved ${files} without changes of another device. To see them, open ${CONFLICTS_FILE} in the folder.`,
+    );
+  }
   for (const text of texts) await notify(context, repository, text);
 }
 
@@ -154,7 +163,8 @@ const LEADS: Partial<Record<LiveProblem['kind'], (subject: string) => string>> =
 };
 
 function notificationText({ kind, subject, message, hint }: LiveProblem): string {
-  return `${LEADS[kind]?.(subject)}: ${[message, hint ?? []].flat().join('; ')}`;
+  const page = kind === 'held_back' ? `or answer in ${CONFLICTS_FILE}` : [];
+  return `${LEADS[kind]?.(subject)}: ${[message, hint ?? [], page].flat().join('; ')}`;
 }
 
 export async function notify(

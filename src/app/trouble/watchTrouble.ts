@@ -10,6 +10,7 @@ import { checkWorkspaceIsThere } from '../workspace/location.js';
 import { noteOf } from './conflictNotes.js';
 import { updateConflictsFile } from './conflictsFile.js';
 import { notifyOfConflicts, notifyOfProblems, type RecordedProblem } from './notifications.js';
+import { isAboutSave } from './questions.js';
 
 /** The delay after a change, so that sending and writing it come first. */
 const CHANGE_DELAY_MS = 100;
@@ -25,6 +26,9 @@ const PROBLEM_POLL_MS = 60_000;
 
 /** Every process that commits saves has one, because a save may close a conflict unseen. */
 export class ConflictWatch {
+  /** Called when a question about a held change or file is gone. */
+  onAnswered = (): void => undefined;
+  private holdKeys: readonly string[] = [];
   private readonly task: BackgroundTask;
   private isStale = true;
   private seenFile = '';
@@ -33,11 +37,16 @@ export class ConflictWatch {
 
   constructor(private readonly live: LiveWorkspace) {
     this.task = live.start(() => this.updateIfDue());
-    const unsubscribe = live.subscribe(() => {
-      this.isStale = true;
-      this.task.schedule(CHANGE_DELAY_MS);
-    });
-    live.signal.addEventListener('abort', unsubscribe);
+    live.signal.addEventListener(
+      'abort',
+      live.subscribe(() => this.refresh()),
+    );
+    live.problems.listen(() => this.refresh());
+  }
+
+  refresh(): void {
+    this.isStale = true;
+    this.task.schedule(CHANGE_DELAY_MS);
   }
 
   /**
@@ -79,7 +88,9 @@ export class ConflictWatch {
     const update = await updateConflictsFile(repository);
     const tookMs = context.clock.monotonicMs() - beganMs;
     this.pausedUntilMs = beganMs + Math.min(RETRY_MS, PAUSE_FACTOR * tookMs);
-    this.notedKeys = new Set(update.notes.map(({ key }) => key));
+    this.notedKeys = new Set([...update.notes, ...update.questions].map(({ key }) => key));
+    if (this.holdKeys.some((key) => !this.notedKeys.has(key))) this.onAnswered();
+    this.holdKeys = update.questions.filter((each) => !isAboutSave(each)).map(({ key }) => key);
     if (update.hasCommitted) live.shared.announce();
     // The desktop may take seconds to answer.
     notifyOfConflicts(context, repository, update).catch((error: unknown) => live.fail(error));

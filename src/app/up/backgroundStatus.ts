@@ -13,7 +13,7 @@ import { deviceIdAndName } from '../results/authorship.js';
 import { lastWrites } from '../rights/devices.js';
 import type { Repository } from '../workspace/repository.js';
 import { readUpState, type PeerState } from './state.js';
-import { readTypedOverConflicts } from '../trouble/conflictsFile.js';
+import { readListedStaleSaves, readTypedOverConflicts } from '../trouble/conflictsFile.js';
 import { readRecordedProblems } from '../trouble/notifications.js';
 
 export interface DeviceStatus {
@@ -47,6 +47,8 @@ export interface BackgroundStatus {
   readonly problems: readonly ProblemStatus[];
   /** The conflicts that an automatic commit has closed, and that the conflicts file still shows. */
   readonly typedOver: number;
+  /** The files for which the conflicts file shows a save that lacked received changes. Absent if none. */
+  readonly staleSaves?: readonly string[];
 }
 
 const DISK_FULL: Omit<LiveProblem, 'sinceMs'> = {
@@ -65,6 +67,7 @@ export async function backgroundStatus({
   // The process can't record that, nor anything since.
   const isFull = state !== null && isDiskFull(location.data);
   const problems = isFull ? [{ ...DISK_FULL, sinceMs: replica.ports.clock.wallMs() }] : recorded;
+  const staleSaves = await readListedStaleSaves(replica.ports.storage);
   return {
     up: state === null ? 'off' : state.running ? 'running' : 'stopped',
     devices: state === null ? [] : deviceStatuses(replica, state.peers),
@@ -76,6 +79,7 @@ export async function backgroundStatus({
       since: showMs(sinceMs),
     })),
     typedOver: (await readTypedOverConflicts(replica.ports.storage)).length,
+    ...(staleSaves.length > 0 && { staleSaves }),
   };
 }
 

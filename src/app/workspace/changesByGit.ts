@@ -26,6 +26,7 @@ import type { TreeState } from '../../tree/snapshot/state.js';
 import { notesIn } from '../../tree/tasks/notes.js';
 import { readField } from '../../tree/text/readFields.js';
 import type { RepositoryLocation } from './location.js';
+import { forceCommand } from '../../tree/scan/forceCommand.js';
 
 interface Checkout {
   readonly location: RepositoryLocation;
@@ -73,7 +74,7 @@ function leftOut(path: string, what: string): SkippedPath {
   const restoring = `wn restore ${pathAsShellArgument(path)} --at @`;
   return {
     path,
-    why: `Git ${what}; to undo that: ${restoring}; to commit it: wn commit --force`,
+    why: `Git ${what}; to undo that: ${restoring}; to commit it: ${forceCommand(path)}`,
     outdated: true,
   };
 }

@@ -1,31 +1,91 @@
 /**
- * Remembers that a commit which nobody watched was held back, so that `wn status` can say why the
- * changes stay on this device.
+ * Remembers what the commits that nobody watched have left on this device, so that `wn status` can
+ * say why, and the conflicts file can ask.
  */
-import { utf8 } from '../../core/bytes.js';
+import { toHex, utf8 } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import type { Replica } from '../../repo/replica.js';
 import { rethrowIfBug } from './failure.js';
+import { sha256 } from '../../core/model/crypto.js';
+import type { CommitOptions, CommitOutcome } from '../../tree/commit/workCopy.js';
+import { matchesPathFilter, type NewFileGuard } from '../../tree/paths/names.js';
+import type { HeldChange } from '../../tree/scan/massChange.js';
+import { readJsonList, writeJsonList } from '../../tree/snapshot/jsonList.js';
 
 const HELD_BACK_PATH = 'held-back';
 const MESSAGE_BYTES_MAX = 8_192;
+const HOLDS_PATH = 'holds.json';
+const EXAMPLES_MAX = 10;
+/** Further files get their turn when these are decided. */
+const FILE_HOLDS_MAX = 50;
 
-/** Runs `commit`, and notes if it is held back. A commit of the whole workspace ends that. */
-export async function notingHeldBackCommit<T>(
+export interface ChangeHold {
+  readonly guard: HeldChange['cause'];
+  readonly message: string;
+  /** Of all paths, so that an answer counts only for the change that the user saw. */
+  readonly digest: string;
+  readonly examples: readonly string[];
+  readonly count: number;
+}
+
+export interface FileHold {
+  readonly guard: NewFileGuard;
+  readonly path: string;
+}
+
+/** Something that an automatic commit has left out, and that the user can let in. */
+export type Hold = ChangeHold | FileHold;
+
+export function readHolds({ ports }: Replica): readonly Hold[] {
+  return readJsonList(ports.storage, HOLDS_PATH);
+}
+
+export function holdOf({ cause, error, paths }: HeldChange): ChangeHold {
+  const digest = toHex(sha256(utf8([cause, ...paths].join('\n'))));
+  const examples = paths.slice(0, EXAMPLES_MAX);
+  return { guard: cause, message: error.message, digest, examples, count: paths.length };
+}
+
+/** Runs `commit`, and notes what is held back. A commit of the whole workspace replaces the notes. */
+export async function notingHeldBackCommit(
   replica: Replica,
-  isWhole: boolean,
-  commit: () => Promise<T>,
-): Promise<T> {
+  options: CommitOptions,
+  commit: () => Promise<CommitOutcome>,
+): Promise<CommitOutcome> {
   const { storage } = replica.ports;
+  const note = ({ message }: WnError) =>
+    storage.replace(HELD_BACK_PATH, utf8(message), false).catch(rethrowIfBug);
   try {
     const outcome = await commit();
-    if (isWhole && readHeldBackCommit(replica) !== null) await storage.remove(HELD_BACK_PATH);
+    const isWhole = options.under === undefined;
+    if (outcome.heldBack !== undefined) await note(outcome.heldBack.error);
+    else if (isWhole && readHeldBackCommit(replica) !== null) await storage.remove(HELD_BACK_PATH);
+    if (isWhole || outcome.refused.length > 0)
+      await noteHolds(replica, options, outcome).catch(rethrowIfBug);
     return outcome;
   } catch (error) {
-    if (error instanceof WnError && error.code === 'mass_change')
-      await storage.replace(HELD_BACK_PATH, utf8(error.message), false).catch(rethrowIfBug);
+    if (error instanceof WnError && error.code === 'mass_change') await note(error);
     throw error;
   }
+}
+
+async function noteHolds(
+  replica: Replica,
+  { under, automatic }: CommitOptions,
+  { heldBack, refused }: CommitOutcome,
+): Promise<void> {
+  const before = readHolds(replica);
+  if (automatic !== true && before.length === 0) return;
+  const others =
+    under === undefined
+      ? [heldBack ?? []].flat().map(holdOf)
+      : before.filter((hold) => !('path' in hold && matchesPathFilter(hold.path, under)));
+  const files = refused.flatMap(({ path, guard }) => (guard === undefined ? [] : { guard, path }));
+  await writeJsonList(
+    replica.ports.storage,
+    HOLDS_PATH,
+    [...others, ...files].slice(0, FILE_HOLDS_MAX),
+  );
 }
 
 /** The reason why the last such commit was held back. Null if none is. */

@@ -44,6 +44,10 @@ export class BoardSession {
     this.group = sharedConsensusClient(live);
   }
 
+  get isGuest(): boolean {
+    return this.pairing === null;
+  }
+
   /** Reads the newest commits first, so that a revocation counts at once. */
   async isStillAdmitted(): Promise<boolean> {
     await this.live.poll();

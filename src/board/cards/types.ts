@@ -5,7 +5,12 @@
  */
 
 export type Json =
-  null | boolean | number | string | readonly Json[] | { readonly [name: string]: Json };
+  | null
+  | boolean
+  | number
+  | string
+  | readonly Json[]
+  | { readonly [name: string]: Json };
 
 export interface Author {
   /** `did:key:…` */
@@ -41,7 +46,14 @@ export interface BoardPermissions {
 }
 
 export type FormFieldKind =
-  'register' | 'set' | 'counter' | 'date' | 'refs' | 'number' | 'boolean' | 'string';
+  | 'register'
+  | 'set'
+  | 'counter'
+  | 'date'
+  | 'refs'
+  | 'number'
+  | 'boolean'
+  | 'string';
 
 export interface FieldInfo {
   readonly name: string;
@@ -284,7 +296,7 @@ export interface CardConflictSide {
 
 export interface ResolveConflictRequest {
   readonly key: string;
-  readonly keep: CardConflictSide['keep'];
+  readonly keep: CardConflictSide['keep'] | 'both';
 }
 
 // Work
@@ -427,6 +439,17 @@ export interface Trouble {
   readonly total: number;
   /** The number of open conflicts. */
   readonly conflicts: number;
+  /** Empty for a guest, because they concern the folder of the device that runs the board. */
+  readonly questions: readonly FolderQuestion[];
+}
+
+/** A held change, a file that was left out, or a save that lacked received changes. */
+export interface FolderQuestion {
+  readonly key: string;
+  readonly title: string;
+  readonly parts: readonly { readonly text: string; readonly quote?: string }[];
+  /** The labels of the buttons, by the answer that each sends. */
+  readonly choices: { readonly keep?: string; readonly other?: string };
 }
 
 export interface TroubleItem {

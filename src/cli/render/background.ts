@@ -13,7 +13,7 @@ import type { TextOutput } from '../output.js';
 const SHOWN_ELSEWHERE: ReadonlySet<ProblemStatus['kind']> = new Set(['held_back', 'left_out']);
 
 export function renderBackground(
-  { up, devices, problems, typedOver }: BackgroundStatus,
+  { up, devices, problems, typedOver, staleSaves = [] }: BackgroundStatus,
   nowMs: number,
   out: TextOutput,
 ): void {
@@ -21,6 +21,8 @@ export function renderBackground(
   if (typedOver > 0) {
     out.line`${mark} ${countWithNoun(typedOver, 'conflict')} ended because somebody typed on; ${CONFLICTS_FILE} has the text that lost`;
   }
+  for (const path of staleSaves)
+    out.line`${mark} ${path} was saved without changes of another device; see ${CONFLICTS_FILE}`;
   for (const { kind, subject, message, hint } of problems) {
     if (SHOWN_ELSEWHERE.has(kind)) continue;
     const lead = kind === 'remote' ? `${subject}: ` : '';

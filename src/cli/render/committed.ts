@@ -29,6 +29,10 @@ export function renderCommitted(result: CommitCommandResult, out: TextOutput): v
   }
   renderStaleSaves(result.late, out);
   renderSkippedPaths(result.refused, out);
+  renderSkippedPaths(result.ignored ?? [], out);
+  for (const { path, looksLike } of result.secrets ?? []) {
+    out.line`${style.yellow('!')} committed ${path}, which looks like ${looksLike}; every member can read it after a sync; to erase it, see: wn purge --help`;
+  }
   renderUnwrittenPaths(result.unwritten, out);
   renderUnsyncedPaths(result.unsynced, out);
   renderInvalidFiles(result.invalid, out);

@@ -3,17 +3,18 @@
  * conflict. But a program that writes on hasn't chosen a version, and the other one has committed rows.
  */
 import type { NodeId } from '../../core/model/ids.js';
-import { ATTRIBUTE, BODY_FIELD_PATH } from '../../core/model/op.js';
+import { BODY_FIELD_PATH } from '../../core/model/op.js';
 import { stampLog } from '../../core/model/hlc.js';
 import { register } from '../../crdt/register.js';
 import { fieldState } from '../../crdt/registry.js';
 import type { Value } from '../../crdt/value.js';
 import type { OpSink } from '../../repo/draft.js';
 import type { Replica } from '../../repo/replica.js';
-import { makeFieldOp, registerWriteOp } from '../fields/fieldOps.js';
+import { makeFieldOp } from '../fields/fieldOps.js';
 import { baseName, whyUnsafeName } from '../paths/names.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { fileHashOfBodyValue } from '../write/upToDate.js';
+import { addFileBeside } from './fileBeside.js';
 
 interface Drafting {
   readonly replica: Replica;
@@ -61,8 +62,6 @@ function addCopy({ replica, draft }: Drafting, node: NodeId, value: Value | unde
   const name = baseName(copyPath);
   if (whyUnsafeName(name) !== null || !author.may(['create', 'write'], [placed.parent]))
     return false;
-  const copy = draft.create(placed.parent, name, 'file');
-  draft.add(registerWriteOp(replica, copy, BODY_FIELD_PATH, value, undefined));
-  draft.add(registerWriteOp(replica, copy, [ATTRIBUTE.format], 'whole', undefined));
+  addFileBeside(replica, draft, node, name, value);
   return true;
 }

@@ -9,6 +9,7 @@ import { forgetStrongSentFiles } from '../text/strongSentFiles.js';
 import { compareWithDisk, statOf } from '../write/onDisk.js';
 import type { WritePlanInput } from '../write/plan.js';
 import { unsyncedAfterWriting } from '../write/withheld.js';
+import { removeStaleSaveNotes } from '../text/staleSaveNotes.js';
 
 /** What the user of this copy must know about a purge. */
 export interface PurgedFiles {
@@ -66,6 +67,7 @@ export async function releasePurgedFiles(
   const removed = [...files, ...folders].map(({ path }) => path);
   if (removed.length > 0) await replica.flush(null, [state.record({ put: [], removed }, null)]);
   await forgetReplacedVersions(ports.storage, purges.scope.nodes);
+  await removeStaleSaveNotes(ports.storage, ({ node }) => purges.scope.nodes.has(node));
   await forgetStrongSentFiles(ports.storage, purges.scope.nodes);
 }
 

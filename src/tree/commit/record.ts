@@ -66,6 +66,7 @@ import type { Schema } from '../fields/schema.js';
 import type { TreeStateChanges, TreeState } from '../snapshot/state.js';
 import { markedIfLog, textOps, textOpsVia } from '../text/textOps.js';
 import { OmittedFolders } from '../../repo/omittedFolders.js';
+import type { NewFileConsent } from '../scan/accidents.js';
 
 export interface ScanToDraftInput {
   readonly replica: Replica;
@@ -76,8 +77,7 @@ export interface ScanToDraftInput {
   readonly nowMs: number;
   /** Whether to take files literally: text that they lack was deleted on purpose. */
   readonly literal: boolean;
-  /** Whether the user wants a new file committed even if it looks like a key. */
-  readonly mayBeSecret: (path: string) => boolean;
+  readonly consent: NewFileConsent;
   /** Whether an editor saved the files a moment ago. */
   readonly isJustSaved?: boolean;
   /** Fields whose edits stay uncommitted. */
@@ -195,7 +195,7 @@ function recordNew(recording: RecordState, item: ScannedItem): void | Promise<vo
   };
   if (item.isLeftToCommit !== true)
     return readScannedContent(recording, item, null).then((content) => create(item, content));
-  const file = readNewFile(recording, item, recording.mayBeSecret(path));
+  const file = readNewFile(recording, item, recording.consent);
   if (file === null) return;
   const content = contentOf(recording, path, file.bytes, null);
   if (content instanceof Promise) return content.then((whole) => create(file.item, whole));

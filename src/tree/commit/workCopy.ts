@@ -12,19 +12,15 @@ import type { WorkDir } from '../../core/ports.js';
 import { ITEMS_PER_STEP } from '../../core/progress.js';
 import type { Value } from '../../crdt/value.js';
 import type { Draft, OpSink } from '../../repo/draft.js';
-import { AUTOSAVE_MESSAGE } from '../../repo/history/autosave.js';
 import { finishPurges } from '../../repo/upkeep/erasePurged.js';
 import type { Replica } from '../../repo/replica.js';
 import type { BoundFile } from './boundFiles.js';
 import { claimedInDraft, type ClaimedFile } from './claimedFiles.js';
 import { restampFutureCommits } from './clockAhead.js';
 import { keepEditedFiles } from './keepEdited.js';
-import { withoutLargeOrSecret } from '../scan/accidents.js';
-import { withoutNewColons } from '../scan/colons.js';
-import { withoutLeftOutDeletes } from '../scan/leftOut.js';
 import { unmergedByGitTest } from '../scan/mergeAttributes.js';
-import { refuseMassChange } from '../scan/massChange.js';
-import { decodeText, decodeSettingsFile } from '../../core/text/textForm.js';
+import { withoutMassChange, type HeldChange, type Supervision } from '../scan/massChange.js';
+import { decodeSettingsFile } from '../../core/text/textForm.js';
 import { SCHEMA_PATH } from '../fields/committedSchema.js';
 import {
   filesWithInvalidFields,
@@ -40,9 +36,9 @@ import {
   withoutEarlierFailures,
   type MaterialiseResult,
 } from '../write/materialise.js';
-import { findMoves, type DetectedMoves } from '../scan/moves.js';
+import type { DetectedMoves } from '../scan/moves.js';
 import { forbiddenChanges, withoutForbiddenChanges } from './forbidden.js';
-import { withBasesAfterCommit, textOfEntry } from '../text/editedBase.js';
+import { withBasesAfterCommit } from '../text/editedBase.js';
 import { commitFormMerges } from './mergeForms.js';
 import { finishPurgedFiles, releasePurgedFiles, type PurgedFiles } from './purgedFiles.js';
 import { addScanToDraft, type ScanToDraftResult } from './record.js';
@@ -51,9 +47,7 @@ import { unmarkUnchangedFiles } from '../write/batches.js';
 import { recoverInterruptedWrites } from '../write/recover.js';
 import { reviveInDraft, type RestoredFiles } from './revival.js';
 import type { FieldOfNode } from './strongDraft.js';
-import { withoutCaseCollisions } from '../write/caseCollisions.js';
-import { scan, type ScanOptions, type ScanResult } from '../scan/scan.js';
-import { withoutUnsynced } from '../scan/unsynced.js';
+import type { ScanResult } from '../scan/scan.js';
 import type { Schema } from '../fields/schema.js';
 import { forgetReplacedVersions } from '../text/staleSave.js';
 import { noteStrongSentFiles } from '../text/strongSentFiles.js';
@@ -62,15 +56,14 @@ import { parseSchema } from '../fields/parseSchema.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { TreeState } from '../snapshot/state.js';
 import { matchesPathFilter, type SkippedPath } from '../paths/names.js';
-import { readForDecoding } from '../text/fileBytes.js';
 import { applyOmissions } from '../../repo/upkeep/applyOmissions.js';
-import { withoutOmitted } from '../scan/omitted.js';
+import { explainIgnored } from '../scan/whyIgnored.js';
+import { noteStaleSaves } from '../text/staleSaveNotes.js';
+import { findChanges } from './findChanges.js';
+import type { ChangeSelection } from '../scan/selection.js';
 
-export interface CommitOptions {
+export interface CommitOptions extends ChangeSelection, Supervision {
   readonly message: string | null;
-  /** Only these paths and what is below them; everything if left out. */
-  readonly under?: readonly string[];
-  readonly force?: boolean;
   readonly restored?: RestoredFiles;
   /** Missing files whose deletion stays uncommitted, unless others have changed one since. */
   readonly undeleted?: ReadonlySet<string>;
@@ -80,10 +73,6 @@ export interface CommitOptions {
   readonly leavesAll?: boolean;
   /** Called for each refused path. If it throws, nothing is committed. */
   readonly onRefused?: (refused: SkippedPath) => void;
-  /**
-   * True if no user watches this commit. It is then refused if a large part of the tree changed.
-   */
-  readonly unattended?: boolean;
 }
 
 /** The part of a commit that the consensus group decided. */
@@ -109,6 +98,7 @@ export interface CommitOutcome {
   readonly strong?: StrongCommitInfo;
   readonly ops: number;
   readonly refused: readonly SkippedPath[];
+  readonly heldBack?: HeldChange | undefined;
   /**
    * Files saved by an editor that hadn't loaded incoming changes. They have those changes again.
    */
@@ -294,9 +284,10 @@ export class WorkCopy {
   /** Lists the differences from the last commit. Takes no lock, writes nothing. */
   async status(under?: readonly string[], known?: TreeState): Promise<WorkDirStatus> {
     const state = known ?? (await this.treeStateForScan(under));
-    const { progress } = this.replica;
-    const { all, found, moves } = await progress.interruptible(() =>
-      this.look(state, { ...(under && { under }) }),
+    const { replica, dir } = this;
+    const { progress } = replica;
+    const { unsynced, found, moves } = await progress.interruptible(() =>
+      findChanges({ replica, dir, state }, { ...(under && { under }) }),
     );
     const limited = await this.guard(state, found, moves);
     const isLong = limited.added.length + limited.modified.length > ITEMS_PER_STEP;
@@ -304,6 +295,9 @@ export class WorkCopy {
     // If others have deleted a file, too, its delete is no change any more.
     const vanished = limited.vanished.filter(({ node }) => this.replica.view.record(node).shown);
     const files = limited.added.filter(({ type }) => type !== 'folder');
+    const ignored = under
+      ? explainIgnored(dir, state, [...under, ...unsynced, ...found.ignored])
+      : [];
     return {
       changes: uncommittedChangesOf({ ...limited, vanished }, moves),
       refused: limited.refused,
@@ -311,7 +305,8 @@ export class WorkCopy {
       ambiguous: moves.ambiguous,
       invalid: isLong ? await progress.interruptible(findInvalid) : findInvalid(),
       skippedPatterns: found.skippedPatterns,
-      ...(all.unsynced.length > 0 && { unsynced: all.unsynced }),
+      ...(unsynced.length > 0 && { unsynced }),
+      ...(ignored.length > 0 && { ignored }),
       files: files.length,
       bytes: files.reduce((sum, { stat }) => sum + stat.size, 0),
     };
@@ -336,55 +331,13 @@ export class WorkCopy {
     return [...broken, ...filesWithInvalidFields(this.dir, all.sort(), schema)];
   }
 
-  /** Scans the files. Unless it is forced, it refuses the new ones that look like accidents. */
-  private look(
-    state: TreeState,
-    { under, force = false, restored }: Omit<CommitOptions, 'message'>,
-    leavesNewUnread = false,
-  ) {
-    const all = this.scan(state, { ...(under && { under }), leavesNewUnread }, restored?.paths);
-    let taken = { found: all as ScanResult, moves: this.moves(state, all) };
-    if (!force) {
-      const { found, moves } = withoutNewColons(all, taken.moves, restored?.paths);
-      taken = { found: withoutLargeOrSecret(this, found, moves, restored?.paths), moves };
-    }
-    return { all, ...withoutLeftOutDeletes(this, taken, (found) => this.moves(state, found)) };
-  }
-
-  private scan(
-    state: TreeState,
-    limits: Pick<ScanOptions, 'under' | 'leavesNewUnread'>,
-    meant?: ReadonlySet<string>,
-  ): ReturnType<typeof withoutUnsynced> {
-    const { replica, dir } = this;
-    const progress = (files: number): void => replica.progress.show('looking', files);
-    const options = { nowMs: this.now(), ...limits, progress };
-    const found = withoutCaseCollisions({ replica, dir, state }, scan(dir, state, options));
-    return withoutUnsynced(dir, state, withoutOmitted(replica, found), meant);
-  }
-
-  private moves(state: TreeState, found: ScanResult): DetectedMoves {
-    if (found.added.length === 0 || found.vanished.length === 0) {
-      return { moved: new Map(), ambiguous: [] };
-    }
-    return findMoves(found, {
-      tracked: state.entries,
-      before: (entry) => textOfEntry(this.replica, entry),
-      now: (item) => {
-        const bytes = orNull(() => readForDecoding(this.dir, item.path));
-        const decoded = bytes === null ? null : decodeText(bytes);
-        return decoded?.ok === true ? decoded.text : null;
-      },
-    });
-  }
-
   /** Commits changes on disk; durable when resolved. */
   async commit(options: CommitOptions): Promise<CommitOutcome> {
     const remade = await restampFutureCommits(this);
     return this.transact(async (state) => {
       const { replica } = this;
       const draft = await replica.author.draft(options.message);
-      const { last, ops, refused, late, marked, records } = await this.commitScan(
+      const { last, late, marked, records, ...outcome } = await this.commitScan(
         state,
         draft,
         options,
@@ -393,15 +346,13 @@ export class WorkCopy {
       const materialised = await this.materialise(state);
       // Only now, because writing the restored file has noted the saved version as replaced.
       const restored = late.flatMap((path) => state.entries.get(path)?.node ?? []);
-      // Nobody reads an autosave's notice, and the editor may save again before it reloads.
-      if (options.message !== AUTOSAVE_MESSAGE)
-        await forgetReplacedVersions(replica.ports.storage, new Set(restored));
+      await forgetReplacedVersions(replica.ports.storage, new Set(restored));
       const notices = last && {
         late,
         claimed: claimedInDraft(replica, draft),
         invalid: filesWithInvalidFields(this.dir, marked, this.schemaOrNone()),
       };
-      return { commit: last, ops, refused, remade, materialised, ...notices };
+      return { commit: last, ...outcome, remade, materialised, ...notices };
     });
   }
 
@@ -412,17 +363,19 @@ export class WorkCopy {
   private async commitScan(state: TreeState, draft: Draft, options: CommitOptions) {
     const revived = reviveInDraft(draft, state, options.restored?.deleted ?? []);
     const recorded = await this.record(state, draft, options);
-    const { refused, late } = recorded;
+    const { refused, late, heldBack } = recorded;
     for (const each of refused) options.onRefused?.(each);
     const marked = recorded.put.flatMap(({ path, invalid }) => (invalid ? [path] : []));
     const { last, ops, changes } = await this.commitRecorded(draft, recorded);
+    const edits = { put: changes.put, late: options.automatic === true ? late : [] };
+    if (last !== null) await noteStaleSaves(this.replica, state, edits);
     // Records new stat signatures even without a commit, so that the next scan can skip those files.
     const isChanged = last !== null || changes.put.length + changes.removed.length > 0;
     const before = revived.length > 0 ? [{ put: revived, removed: [] }] : [];
     const records = (isChanged ? [...before, changes] : []).map((each) =>
       state.record(each, last?.id ?? null),
     );
-    return { last, ops, refused, late, marked, records };
+    return { last, ops, refused, heldBack, late, marked, records };
   }
 
   /** Returns the changes to the tree state with the bases that the commit gives the edited texts. */
@@ -448,11 +401,11 @@ export class WorkCopy {
     state: TreeState,
     draft: OpSink,
     options: CommitOptions,
-  ): Promise<ScanToDraftResult> {
+  ): Promise<ScanToDraftResult & Pick<CommitOutcome, 'heldBack'>> {
     const { replica, dir } = this;
-    const { force = false, restored, undeleted = NONE, unattended = false } = options;
+    const { force = false, restored, undeleted = NONE } = options;
     const { found, moves } = await replica.progress.interruptible(() =>
-      this.look(state, options, true),
+      findChanges({ replica, dir, state }, options, true),
     );
     const meant = force ? found : await this.guard(state, found, moves);
     // A restore must not fail because of files that it didn't write.
@@ -463,15 +416,19 @@ export class WorkCopy {
       hadSeenCurrentVersion({ replica, state }, entry) && !isElsewhere(replica, entry);
     const isCrossed = allowed.vanished.some((entry) => isLeft(entry) && !isAsLeft(entry));
     const vanished = allowed.vanished.filter((entry) => isCrossed || !isLeft(entry));
-    const limited = { ...allowed, vanished };
-    if (unattended && !force) refuseMassChange(state.entries, limited, moves);
+    const findings = { found: { ...allowed, vanished }, moves };
+    const taken = await withoutMassChange(replica.ports.storage, state.entries, findings, options);
     const literal = force || restored !== undefined;
     const schema = this.schemaOrNone();
     const { fieldsLeftOut = [] } = options;
     const input = { replica, dir, state, schema, draft, nowMs: this.now(), literal, fieldsLeftOut };
-    const mayBeSecret = (path: string): boolean => force || restored?.paths.has(path) === true;
     const isJustSaved = this.commitsEachSave;
-    return addScanToDraft({ ...input, mayBeSecret, isJustSaved }, limited, moves);
+    const recorded = await addScanToDraft(
+      { ...input, consent: options, isJustSaved },
+      taken.found,
+      taken.moves,
+    );
+    return { ...recorded, heldBack: taken.heldBack };
   }
 
   /** Adds a change, or the changes on disk, to the caller's draft; commits nothing. */

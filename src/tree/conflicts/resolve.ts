@@ -2,7 +2,7 @@
  * Settles conflicts. The operation for it has both sides in its past, so the conflict is gone on
  * every device. For fields and contents, `mine` keeps what this device wrote (`chooseSide.ts`). For
  * deletes, names and moves, it keeps what shows. `theirs` takes the other side, `both` keeps the
- * two versions of a text, and a value replaces them.
+ * two versions of a text or file, and a value replaces them.
  */
 import { groupBy } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
@@ -32,6 +32,8 @@ import { fieldsShown } from '../text/renderFile.js';
 import { resolveClashOps, chosenClashText } from './textClashes.js';
 import { parseValue } from '../fields/assignments.js';
 import type { CommitOutcome } from '../commit/workCopy.js';
+import { losingVersions } from './versionCopies.js';
+import { addFileBeside } from '../commit/fileBeside.js';
 
 export type ConflictChoice =
   | { readonly take: 'mine' | 'theirs' }
@@ -108,6 +110,8 @@ export async function resolveConflicts(
     for (const conflict of conflicts) {
       if (conflict.kind === 'edit')
         settleLostEdits(replica, draft, conflict.node, choice.take === 'theirs');
+      for (const copy of choice.take === 'both' ? losingVersions(work, conflict) : [])
+        addFileBeside(replica, draft, copy.node, baseName(copy.path), copy.value);
       const ops = resolutionOps(work, conflict, choice, path);
       addOpsUnlessOwned(draft, replica, ops, strongResolutionHint(conflict, choice));
     }
@@ -130,7 +134,8 @@ function conflictsForChoice(
   conflicts: readonly Conflict[],
 ): readonly Conflict[] {
   if (take === 'mine' || take === 'theirs') return conflicts;
-  const kinds = take === 'both' ? ['text', 'name'] : ['text', 'name', 'field', 'type', 'body'];
+  const kinds =
+    take === 'both' ? ['text', 'name', 'body'] : ['text', 'name', 'field', 'type', 'body'];
   const fitting = conflicts.filter(({ kind }) => kinds.includes(kind));
   return fitting.length > 0 ? fitting : conflicts;
 }
@@ -244,13 +249,17 @@ function fieldOps(
   choice: ConflictChoice,
 ): readonly Op[] {
   const { node, field } = conflict;
-  if (choice.take === 'both') throw noValue('a conflict of whole files');
+  const isContent = conflict.kind === 'body' && isFileWithoutStrongState(work.replica, node);
+  if (choice.take === 'both') {
+    if (!isContent) throw noValue('this conflict');
+    return resolveContentOps(work.replica, node, field.value);
+  }
   if (choice.take === 'value') {
     const [type, value] = typedValue(work, conflict, choice.text);
     return resolveFieldOps(work.replica, node, field.path, type, value);
   }
   const { type, value } = chooseSide(work.replica, node, [field, ...field.losers], choice.take);
-  if (conflict.kind === 'body' && isFileWithoutStrongState(work.replica, node)) {
+  if (isContent) {
     return resolveContentOps(work.replica, node, value);
   }
   return resolveFieldOps(work.replica, node, field.path, type, value);

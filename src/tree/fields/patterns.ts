@@ -14,6 +14,8 @@ export interface PathMatcher {
    * matches.
    */
   match(path: string, isFolder: boolean): boolean | null;
+  /** The pattern for which `match` gives true. */
+  patternFor(path: string, isFolder: boolean): string | undefined;
 }
 
 /** `lines` in the order of the file; those that `isPatternWithinLimits` refuses must be left out. */
@@ -34,6 +36,7 @@ export function compilePatterns(
       const { ignored, unignored } = rules.test(isFolder ? `${path}/` : path);
       return ignored ? true : unignored ? false : null;
     },
+    patternFor: (path, isFolder) => rules.test(isFolder ? `${path}/` : path).rule?.pattern,
   };
 }
 

@@ -48,6 +48,8 @@ export interface RestoreRequest {
   readonly message: string | null;
   /** Whether the consensus group makes the commit. */
   readonly strong: boolean;
+  /** If given, only these of the paths in the folder. */
+  readonly only?: ReadonlySet<string>;
 }
 
 /**
@@ -56,23 +58,31 @@ export interface RestoreRequest {
  */
 export async function restoreAt(
   work: WorkCopy,
-  { path, message, strong }: RestoreRequest,
+  { path, message, strong, only }: RestoreRequest,
   moment: Moment,
   by: Committer,
 ): Promise<CommitOutcome> {
   const { replica, dir } = work;
   const before = await stateAtMoment(replica, moment);
-  const wanted = entriesToRestore(replica, before, path);
-  for (const { node, path: at } of wanted)
-    await checkReadable(work, at, renderNode(before, node, at));
-  const under = path === '' ? {} : { under: [path] };
-  const unkept = await keepUncommitted(work, wanted, under);
-  const past = await stateAtMoment(replica, moment);
-  refuseLoss(
-    unkept.filter(
-      ({ entry }) => !isThere(dir, entry.path, renderNode(past, entry.node, entry.path)),
-    ),
+  const all = entriesToRestore(replica, before, path).filter(
+    (entry) => only?.has(entry.path) ?? true,
   );
+  for (const { node, path: at } of all) await checkReadable(work, at, renderNode(before, node, at));
+  const under = path === '' ? {} : { under: [path] };
+  const unkept = await keepUncommitted(work, all, under);
+  const past = await stateAtMoment(replica, moment);
+  const spared = new Map<ViewEntry, SkippedPath>();
+  for (const file of unkept) {
+    const { node, path: at } = file.entry;
+    if (isThere(dir, at, renderNode(past, node, at))) continue;
+    // A file that no longer syncs doesn't keep the rest of its folder from coming back.
+    if (!file.isIgnored || at === path) refuseLoss([file]);
+    spared.set(file.entry, {
+      path: at,
+      why: 'it is ignored, so this device keeps its own version',
+    });
+  }
+  const wanted = all.filter((entry) => !spared.has(entry));
   // The strong log can't revive worknodes, so an ordinary commit does that first.
   const revived = strong ? await reviveFirst(work, wanted, message) : null;
   const missing: SkippedPath[] = [];
@@ -85,7 +95,7 @@ export async function restoreAt(
   const committed = await commitRestored(by, replica, written, options);
   const isNothing = committed.commit === null && committed.strong === undefined;
   const done = isNothing && revived !== null ? revived : committed;
-  return { ...done, refused: [...missing, ...committed.refused] };
+  return { ...done, refused: [...missing, ...spared.values(), ...committed.refused] };
 }
 
 /** The blobs that a restore would write. Throws `not_found` if nothing was at the path. */
@@ -143,7 +153,7 @@ async function commitRestored(
   const paths = new Set(written.map(({ path }) => path));
   try {
     const restored = { paths, deleted: revivableEntries(replica, written) };
-    return await by.commit({ ...options, restored });
+    return await by.commit({ ...options, restored, allowed: paths });
   } catch (error) {
     const next = error instanceof WnError ? NEXT.get(error.code) : undefined;
     if (!(error instanceof WnError) || next === undefined) throw error;
@@ -207,8 +217,7 @@ async function keepUncommitted(
     // The refused path may be a folder above this one.
     const left = refused.find((each) => matchesPathFilter(path, [each.path]));
     if (left?.outdated === true) return [];
-    const why = entries.has(path) ? 'wn status tells why' : 'it is ignored';
-    return [{ entry, left: left ?? { path, why } }];
+    return [{ entry, left: left ?? { path, why: 'it is ignored' }, isIgnored: left === undefined }];
   });
 }
 
@@ -216,6 +225,7 @@ async function keepUncommitted(
 interface UncommittableFile {
   readonly entry: ViewEntry;
   readonly left: SkippedPath;
+  readonly isIgnored: boolean;
 }
 
 function isCommitted(dir: WorkDir, known: TreeEntry | undefined): boolean {

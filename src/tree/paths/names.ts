@@ -168,9 +168,13 @@ export function matchesPathFilter(path: string, under: readonly string[] | undef
   return under.some((top) => top === '' || path === top || path.startsWith(`${top}/`));
 }
 
+export type NewFileGuard = 'secret' | 'size' | 'colon';
+
 export interface SkippedPath {
   readonly path: string;
   readonly why: string;
   /** Present if Git has put back an old version of the file, which `wn restore` may replace. */
   readonly outdated?: true;
+  /** Present if the path is new, and the user can let it in. */
+  readonly guard?: NewFileGuard;
 }

@@ -10,46 +10,72 @@ import type { DetectedMoves } from './moves.js';
 import type { ScannedItem, ScanResult } from './scan.js';
 import { describeLikelySecret } from './secrets.js';
 import type { SkippedPath } from '../paths/names.js';
+import { forceCommand } from './forceCommand.js';
 
 interface GuardInput {
   readonly replica: Replica;
   readonly dir: WorkDir;
 }
 
-/**
- * Moves large or secret-looking new files of a scan to `refused`, except those in `meant`. Tracked
- * files are never refused.
- */
+/** What the user has said about new files that a guard would leave out. */
+export interface NewFileConsent {
+  /** Lifts every guard. */
+  readonly force?: boolean;
+  /** New paths that the user wants committed. */
+  readonly allowed?: ReadonlySet<string>;
+  /** Called for each file that is let in although it looks like a secret. */
+  readonly onSecret?: (secret: CommittedSecret) => void;
+}
+
+export interface CommittedSecret {
+  readonly path: string;
+  /** Such as `a private key`. */
+  readonly looksLike: string;
+}
+
+/** Moves large or secret-looking new files of a scan to `refused`. Tracked files are never refused. */
 export function withoutLargeOrSecret(
   input: GuardInput,
   found: ScanResult,
   { moved }: DetectedMoves,
-  meant: ReadonlySet<string> = new Set(),
+  consent: NewFileConsent,
 ): ScanResult {
   const refused: SkippedPath[] = [...found.refused];
   const added = found.added.filter((item) => {
-    const isMeant = moved.has(item.path) || meant.has(item.path);
-    const why = isMeant ? null : whyLargeOrSecret(input, item);
-    if (why !== null) refused.push({ path: item.path, why });
-    return why === null;
+    const refusal = moved.has(item.path) ? null : refusalOf(input, item, consent);
+    if (refusal !== null) refused.push(refusal);
+    return refusal === null;
   });
   return { ...found, added, refused };
 }
 
-function whyLargeOrSecret(
+function refusalOf(
   { replica, dir }: GuardInput,
   { path, type, stat, isLeftToCommit }: ScannedItem,
-): string | null {
+  consent: NewFileConsent,
+): SkippedPath | null {
   if (type !== 'file') return null;
-  const tooLarge = whyTooLarge(replica.config, path, stat.size);
-  if (tooLarge !== null || isLeftToCommit === true) return tooLarge;
-  const bytes = dir.read(path, SECRET_SCAN_BYTES);
-  return bytes && whySecret(path, bytes);
+  const why = isAllowed(path, consent) ? null : whyTooLarge(replica.config, path, stat.size);
+  if (why !== null) return { path, why, guard: 'size' };
+  const bytes = isLeftToCommit === true ? null : dir.read(path, SECRET_SCAN_BYTES);
+  return bytes && secretRefusal(path, bytes, consent);
 }
 
-export function whySecret(path: string, bytes: Uint8Array): string | null {
-  const secret = describeLikelySecret(path, bytes);
-  return secret === null
-    ? null
-    : `looks like ${secret}; wn commit --force takes it, .wnignore leaves it out for good`;
+export function secretRefusal(
+  path: string,
+  bytes: Uint8Array,
+  consent: NewFileConsent,
+): SkippedPath | null {
+  const looksLike = describeLikelySecret(path, bytes);
+  if (looksLike === null) return null;
+  if (isAllowed(path, consent)) {
+    consent.onSecret?.({ path, looksLike });
+    return null;
+  }
+  const why = `looks like ${looksLike}; ${forceCommand(path)} takes it, .wnignore leaves it out for good`;
+  return { path, why, guard: 'secret' };
+}
+
+function isAllowed(path: string, { force, allowed }: NewFileConsent): boolean {
+  return force === true || allowed?.has(path) === true;
 }

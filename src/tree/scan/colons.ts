@@ -5,10 +5,16 @@
 import { baseName, isBelowAnyFolder, type SkippedPath } from '../paths/names.js';
 import type { DetectedMoves } from './moves.js';
 import type { ScanResult } from './scan.js';
+import { forceCommand } from './forceCommand.js';
 
-const WHY =
-  'the name holds a colon, which Windows doesn’t allow; rename it, or wn commit --force takes it ' +
-  'for the other systems, or .wnignore leaves it out for good';
+/** A commit sees a rename only if it is given both paths. */
+function refusal(path: string, from: string | undefined): SkippedPath {
+  const command = from === undefined ? forceCommand(path) : forceCommand(from, path);
+  const why =
+    `the name holds a colon, which Windows doesn’t allow; rename it, or ${command} takes it ` +
+    'for the other systems, or .wnignore leaves it out for good';
+  return { path, why, guard: 'colon' };
+}
 
 export function withoutNewColons(
   found: ScanResult,
@@ -26,7 +32,7 @@ export function withoutNewColons(
   const isLeftOut = (path: string): boolean => named.has(path) || isBelowAnyFolder(path, named);
   const refused = [...named]
     .filter((path) => !isBelowAnyFolder(path, named))
-    .map((path): SkippedPath => ({ path, why: WHY }));
+    .map((path) => refusal(path, moves.moved.get(path)?.path));
   return {
     found: {
       ...found,

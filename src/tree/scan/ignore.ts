@@ -147,6 +147,13 @@ export class IgnoreRules {
     }
     return !named && isTemporaryName(name, isFolder);
   }
+
+  /** The line that ignores a path, and the folder from which it applies. Null if no line does. */
+  ruleFor(path: string, isFolder: boolean): { folder: string; pattern: string } | null {
+    const level = this.levels.findLast((each) => matchIn(each, path, isFolder) !== null);
+    const pattern = level?.patterns.patternFor(pathIn(level, path), isFolder);
+    return level === undefined || pattern === undefined ? null : { folder: level.folder, pattern };
+  }
 }
 
 function levelOf(
@@ -170,7 +177,12 @@ function pathIn({ folder, outside }: Level, path: string): string {
 
 /** The pattern that re-includes one folder. */
 function unignored(folder: string): string {
-  return `!/${folder.replace(/[\\*?[\] ]/g, '\\$&')}/`;
+  return `!${patternOfPath(folder)}/`;
+}
+
+/** The pattern that matches this path and no other. */
+export function patternOfPath(path: string): string {
+  return `/${path.replace(/[\\*?[\] ]/g, '\\$&')}`;
 }
 
 /**

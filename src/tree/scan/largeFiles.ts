@@ -5,6 +5,7 @@
 import { WORKDIR_FILE_BYTES_MAX } from '../../core/limits.js';
 import type { Config } from '../../repo/config/configFiles.js';
 import { settingOf } from '../../repo/config/setting.js';
+import { forceCommand } from './forceCommand.js';
 
 const MEDIA_ENDINGS = {
   pictures:
@@ -33,7 +34,7 @@ export function whyTooLarge(config: Settings, path: string, bytes: number): stri
   const [setting, bytesMax] = isMedia(path) ? [MEDIA, mediaMax] : [OTHER, otherMax];
   if (bytes <= bytesMax) return null;
   return (
-    `a new file of ${bytes} bytes, over ${bytesMax}; wn commit --force takes it, ` +
+    `a new file of ${bytes} bytes, over ${bytesMax}; ${forceCommand(path)} takes it, ` +
     `wn config ${setting} ${roomyLimitFor(bytes)} takes such files from now on, ` +
     '.wnignore leaves it out for good'
   );

@@ -20,7 +20,7 @@ import { hashOfFile } from '../text/fileBytes.js';
 import { IN_TRASH, type DetectedMoves } from './moves.js';
 import type { ScannedItem, ScanResult } from './scan.js';
 
-interface Findings {
+export interface Findings {
   readonly found: ScanResult;
   readonly moves: DetectedMoves;
 }
@@ -36,13 +36,12 @@ export function withoutLeftOutDeletes(
   { found, moves }: Findings,
   findMoves: (found: ScanResult) => DetectedMoves,
 ): Findings {
-  const movedTo = new Map([...moves.moved].map(([to, { path }]) => [path, to]));
+  const sources = new Set([...moves.moved.values()].map(({ path }) => path));
   const gone = found.vanished.filter(
-    ({ path, node }) => !movedTo.has(path) && replica.view.record(node).shown,
+    ({ path, node }) => !sources.has(path) && replica.view.record(node).shown,
   );
   if (gone.length === 0) return { found, moves };
-  const pathAfterMoves = (path: string): string =>
-    path && (movedTo.get(path) ?? joinPath(pathAfterMoves(parentPath(path)), baseName(path)));
+  const pathAfterMoves = pathsAfter(moves);
 
   const renamed = findUnderIgnoredNames(dir, found, gone);
   const added = refusedItems(dir, found.refused, gone);
@@ -58,17 +57,31 @@ export function withoutLeftOutDeletes(
     ...leftOut,
     ...[...renamed.keys()].map(({ path }) => pathAfterMoves(path)),
   ]);
-  const kept = new Set<string>();
-  for (const { path } of gone) {
-    if (!isWithin(pathAfterMoves(path), places)) continue;
-    // The delete of a folder above would take the file along.
-    for (let at = path; at !== ''; at = parentPath(at)) kept.add(at);
-  }
-  const staying = gone.filter(({ path }) => kept.has(path));
+  const staying = gone.filter(({ path }) => isWithin(pathAfterMoves(path), places));
   if (staying.length === 0) return { found, moves };
   const refused = withRenamesExplained(found.refused, renamed, pathAfterMoves);
-  // The next scan must see the ignored names again.
-  return keepEntries({ found: { ...found, refused, listed: [] }, moves }, staying, pathAfterMoves);
+  return withoutDeletes({ found: { ...found, refused }, moves }, gone, staying);
+}
+
+/** Keeps the `staying` part of the entries that are `gone`, and their folders, from being deleted. */
+export function withoutDeletes(
+  { found, moves }: Findings,
+  gone: readonly TreeEntry[],
+  staying: readonly TreeEntry[],
+): Findings {
+  const kept = new Set<string>();
+  for (const { path } of staying) for (let at = path; at !== ''; at = parentPath(at)) kept.add(at);
+  const entries = gone.filter(({ path }) => kept.has(path));
+  // The next scan must list the folders again, to find the same.
+  return keepEntries({ found: { ...found, listed: [] }, moves }, entries, pathsAfter(moves));
+}
+
+/** Returns a function that gives a recorded path's place after the moves. */
+export function pathsAfter({ moved }: DetectedMoves): (path: string) => string {
+  const movedTo = new Map([...moved].map(([to, { path }]) => [path, to]));
+  const pathAfterMoves = (path: string): string =>
+    path && (movedTo.get(path) ?? joinPath(pathAfterMoves(parentPath(path)), baseName(path)));
+  return pathAfterMoves;
 }
 
 function isWithin(path: string, places: ReadonlySet<string>): boolean {

@@ -14,7 +14,7 @@ import { classifyContent, CLASSIFY_HEAD_BYTES } from '../text/content.js';
 import { isInOtherEncoding } from '../../core/text/encodings.js';
 import { decodeText, type EolAndBom } from '../../core/text/textForm.js';
 import { fileHash } from '../text/renderFile.js';
-import { whySecret } from './accidents.js';
+import { secretRefusal, type NewFileConsent } from './accidents.js';
 import type { ScannedItem } from './scan.js';
 import type { Schema } from '../fields/schema.js';
 import { BODY_FIELD_PATH } from '../../core/model/op.js';
@@ -64,12 +64,15 @@ export async function readScannedContent(
 export function readNewFile(
   reading: Reading,
   item: ScannedItem,
-  mayBeSecret: boolean,
+  consent: NewFileConsent,
 ): { readonly item: ScannedItem; readonly bytes: Uint8Array } | null {
   const { path, type, stat } = item;
   const bytes = readUnchanged(reading, item);
-  const why = bytes === null || mayBeSecret ? null : whySecret(path, bytes);
-  if (why !== null) return refuse(reading, item, why);
+  const refusal = bytes && secretRefusal(path, bytes, consent);
+  if (refusal !== null) {
+    reading.refused.push(refusal);
+    return null;
+  }
   return bytes && { item: { path, type, stat, hash: fileHash(bytes) }, bytes };
 }
 

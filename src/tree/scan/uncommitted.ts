@@ -23,6 +23,8 @@ export interface WorkDirStatus {
   readonly skippedPatterns: readonly SkippedIgnorePatterns[];
   /** Committed files whose changes stay here, because `.wnignore` names them. Absent if none. */
   readonly unsynced?: readonly string[];
+  /** If paths were given: those that a rule keeps out, each with the rule. Absent if none. */
+  readonly ignored?: readonly SkippedPath[];
   /** The number of new files that a commit takes. */
   readonly files: number;
   readonly bytes: number;

@@ -54,17 +54,17 @@ export function unsyncedTest(
 
 /**
  * Takes the changes of such files out of a scan, and lists their paths. A file that vanished with a
- * folder that does sync is deleted with it, or the folder would return. `meant` are the paths
- * that `wn restore` has written, which are committed anyway.
+ * folder that does sync is deleted with it, or the folder would return. `isMeant` selects the
+ * paths that the user has named or restored, which are committed anyway.
  */
 export function withoutUnsynced(
   dir: WorkDir,
   { entries }: TreeState,
   found: ScanResult,
-  meant?: ReadonlySet<string>,
+  isMeant: (path: string) => boolean,
 ): ScanResult & { readonly unsynced: readonly string[] } {
   const isNamed = unsyncedTest(dir);
-  const isUnsynced: UnsyncedTest = (item) => meant?.has(item.path) !== true && isNamed(item);
+  const isUnsynced: UnsyncedTest = (item) => isNamed(item) && !isMeant(item.path);
   const deleted = new Set(
     found.vanished.filter((entry) => !isUnsynced(entry)).map(({ path }) => path),
   );

@@ -2,7 +2,7 @@
  * Recognises saves of an editor that was opened before a pull. Such a save lacks the changes that
  * arrived since, though nobody meant to delete them. So the versions that pulls replaced are
  * remembered for a day. The save is merged as an edit of the version that the editor had opened.
- * A user who then removes the restored changes, and nothing else, means it.
+ * If the next save lacks the restored changes again, it stands.
  */
 import { equalBytes, fromHex, toHex } from '../../core/bytes.js';
 import {
@@ -231,6 +231,14 @@ function lacksChange(before: string, after: string, saved: string): boolean {
     changed = true;
   }
   return changed;
+}
+
+/** The sentences and lines that `text` has more often than `other`. */
+export function sentencesMissingIn(other: string, text: string): readonly string[] {
+  const counts = sentencesIn(other);
+  return [...sentencesIn(text)].flatMap(([each, count]) =>
+    count > (counts.get(each) ?? 0) ? [each] : [],
+  );
 }
 
 /** Counts sentences, because a paragraph in which two people type is often one line. */

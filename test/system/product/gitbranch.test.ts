@@ -54,7 +54,10 @@ describe('in a Git work tree', function () {
       change();
       await expectStopped('commit');
       await expectStopped('sync', '--commit');
+      desk.write('trip/plan.md', 'Not in Git.\n');
       await expectStopped('schedule', 'run', '--commit');
+      await desk.ok('show', 'trip/plan.md');
+      assert.equal((await desk.ok('status')).changes.length, 1);
       await desk.ok('commit', '--force');
       desk.write('both.md', 'and on\n');
       await desk.ok('commit');

@@ -43,13 +43,19 @@ describe('trouble under wn up', function () {
       await lap.ok('commit', 'a.md');
       const { pid } = await up(lap, 'up', '--listen', '127.0.0.1:0');
       await says(/^desk {2}direct.* up to date$/m);
-      await until(() => lap.has(FILE) && desk.has(FILE) && shown().includes('large.txt'));
+      await until(
+        () =>
+          lap.has(FILE) &&
+          lap.read(FILE).includes('Keep both') &&
+          desk.has(FILE) &&
+          shown().includes('large.txt'),
+      );
 
       process.kill(pid, 'SIGKILL');
       await says(/should sync in the background, but doesn’t/);
       await says(/^desk {2}direct/m);
-      lap.write(FILE, lap.read(FILE).replace('[ ] Keep both', '[x] Keep both'));
-      await until(() => !lap.has(FILE) && !desk.has(FILE));
+      lap.write(FILE, lap.read(FILE).replace(/\[ \] (Keep both|Sync it)/g, '[x] $1'));
+      await until(() => !lap.has(FILE) && !desk.has(FILE) && desk.has('large.txt'));
       assert.equal(desk.read('a.md'), 'We meet at six.\nWe meet at nine.\n');
 
       await up(desk, 'down');

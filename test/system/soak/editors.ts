@@ -133,8 +133,12 @@ class Typing {
     });
   }
 
+  /** Without the entries that quote text which wn says is in the note. */
   private conflicts(): string {
-    return this.devices.map((device) => read(device, 'WN-CONFLICTS.md')).join('');
+    const entries = this.devices.flatMap((device) =>
+      read(device, 'WN-CONFLICTS.md').split('\n## '),
+    );
+    return entries.filter((entry) => !entry.includes('wn put this back')).join('');
   }
 
   /** Compares the lowest values, which don't depend on when the garbage was last collected. */

@@ -1,9 +1,9 @@
 /** Shows conflicts, each with a button for either side to keep: one at a time, or all in a list. */
 import type {
   CardConflict,
-  CardConflictSide,
   ConflictList,
   Json,
+  ResolveConflictRequest,
   UndoableResult,
 } from '../../api.js';
 import { notifyUndoable, postAndRefresh } from '../data/actions.js';
@@ -13,14 +13,19 @@ import { concernsFiles, useQuery } from '../data/query.js';
 import { askFirst } from '../data/questions.js';
 import { showTimeAgo, useNow } from '../parts/time.js';
 import { showAuthor, fieldLabel, pluralWithCount, showValue } from '../data/format.js';
+import { FolderQuestions } from './folderQuestions.js';
+import { useTrouble } from '../parts/troubleBar.js';
 
 export function ConflictsView({ isLocked }: { isLocked: boolean }) {
   const { data, refusal } = useQuery<ConflictList>('conflicts', concernsFiles);
+  const questions = useTrouble()?.questions ?? [];
   if (data === undefined) return <main class="page">{refusal?.message}</main>;
   const { items, total } = data;
   return (
     <main class="page">
-      <h1>{total === 0 ? 'No open conflicts' : pluralWithCount(total, 'open conflict')}</h1>
+      {questions.length > 0 && <FolderQuestions questions={questions} />}
+      {total > 0 && <h1>{pluralWithCount(total, 'open conflict')}</h1>}
+      {total + questions.length === 0 && <h1>No open conflicts</h1>}
       {items.map(({ id, path, isThere, conflict }) => (
         <section key={`${id} ${conflict.key}`} class="listed-conflict">
           <h2 dir="auto">{isThere ? <a {...linkTo({ card: id })}>{path}</a> : path}</h2>
@@ -42,7 +47,7 @@ interface ChoiceProps {
 async function resolve(
   file: string,
   { key, files = 1 }: CardConflict,
-  keep: CardConflictSide['keep'],
+  keep: ResolveConflictRequest['keep'],
 ): Promise<void> {
   const count = pluralWithCount(files, 'file');
   const question = {
@@ -85,6 +90,17 @@ export function ConflictChoice({ file, conflict, isLocked }: ChoiceProps) {
           </div>
         ))}
       </div>
+      {conflict.kind === 'body' && (
+        <p class="answers">
+          <button
+            type="button"
+            disabled={isLocked}
+            onClick={() => void resolve(file, conflict, 'both')}
+          >
+            Keep both, as two files
+          </button>
+        </p>
+      )}
     </div>
   );
 }

@@ -5,11 +5,15 @@ import { asSentence, pluralWithCount } from '../data/format.js';
 import { useQuery } from '../data/query.js';
 import { Icon } from './icons.js';
 
+export function useTrouble(): Trouble | undefined {
+  return useQuery<Trouble>('trouble', (event) => 'cards' in event || 'trouble' in event).data;
+}
+
 export function TroubleBar() {
-  const { data } = useQuery<Trouble>('trouble', (event) => 'cards' in event || 'trouble' in event);
+  const data = useTrouble();
   const [first] = data?.items ?? [];
   if (data === undefined || first === undefined) return null;
-  const { items, total, conflicts } = data;
+  const { items, total, conflicts, questions } = data;
   return (
     <div class="trouble" role="region" aria-label="Trouble">
       <Icon name="conflict" />
@@ -32,9 +36,11 @@ export function TroubleBar() {
           </ul>
         </details>
       )}
-      {conflicts > 0 && (
+      {conflicts + questions.length > 0 && (
         <a class="resolve" {...linkTo({ view: 'conflicts', card: '' })}>
-          Resolve {pluralWithCount(conflicts, 'conflict')}
+          {conflicts > 0
+            ? `Resolve ${pluralWithCount(conflicts, 'conflict')}`
+            : `Answer ${pluralWithCount(questions.length, 'question')}`}
         </a>
       )}
     </div>

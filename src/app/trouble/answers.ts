@@ -1,0 +1,114 @@
+/** Carries out the answer to one of `questions.ts`. No answer lifts a guard for other paths. */
+import { utf8 } from '../../core/bytes.js';
+import { WnError } from '../../core/errors.js';
+import { HLC_MAX } from '../../core/model/hlc.js';
+import { decodeSettingsFile } from '../../core/text/textForm.js';
+import { frontierNow } from '../../repo/history/frontier.js';
+import {
+  bytesAsSaved,
+  dismissStaleSaveNote,
+  removeStaleSaveNotes,
+  type RestoredNote,
+} from '../../tree/text/staleSaveNotes.js';
+import { restoreAt } from '../../tree/history/restore.js';
+import { patternOfPath } from '../../tree/scan/ignore.js';
+import { WN_IGNORE } from '../../tree/scan/unsynced.js';
+import { compareWithDisk } from '../../tree/write/onDisk.js';
+import { commitUnlessBranchSwitched } from '../remotes/gitBranch.js';
+import { holdOf, type ChangeHold, type FileHold } from '../workspace/heldBack.js';
+import type { Repository } from '../workspace/repository.js';
+import { keyOf, listQuestions, type QuestionAnswer } from './questions.js';
+
+const AUTOMATIC = { message: null, unattended: true, automatic: true, leavesAll: true } as const;
+
+/** Throws `not_found` if the question is no longer open, and the errors of a commit. */
+export async function answerQuestion(
+  repository: Repository,
+  key: string,
+  answer: QuestionAnswer,
+): Promise<void> {
+  const question = listQuestions(repository).find((each) => each.key === key);
+  if (question?.choices[answer] === undefined) throw outdated();
+  const { subject } = question;
+  if ('digest' in subject) return decideChange(repository, subject, answer);
+  if ('path' in subject) return decideFile(repository, subject, answer);
+  if (subject.kind === 'restored' && answer === 'other') return keepSave(repository, subject);
+  const { own, replica } = repository;
+  await own.transact(() =>
+    dismissStaleSaveNote(replica.ports.storage, (note) => keyOf(note) === key),
+  );
+}
+
+function outdated(): WnError {
+  return new WnError('not_found', 'the files have changed since wn asked', {
+    hint: 'if the question is still there, read it and answer again',
+  });
+}
+
+async function decideChange(
+  repository: Repository,
+  { digest }: ChangeHold,
+  answer: QuestionAnswer,
+): Promise<void> {
+  const { own, replica } = repository;
+  // Commits the other work, and shows whether more has happened than the user was asked about.
+  const { heldBack } = await commitUnlessBranchSwitched(repository, AUTOMATIC);
+  if (heldBack === undefined || holdOf(heldBack).digest !== digest) throw outdated();
+  if (answer === 'other') {
+    await commitUnlessBranchSwitched(repository, {
+      message: heldBack.error.message,
+      leavesAll: true,
+    });
+    return;
+  }
+  const request = {
+    path: '',
+    message: 'bring files back',
+    strong: false,
+    only: new Set(heldBack.paths),
+  };
+  const now = { frontier: frontierNow(replica.history), time: HLC_MAX, strong: null };
+  await restoreAt(own, request, now, own);
+  await commitUnlessBranchSwitched(repository, AUTOMATIC);
+}
+
+async function decideFile(
+  repository: Repository,
+  { path }: FileHold,
+  answer: QuestionAnswer,
+): Promise<void> {
+  const { dir } = repository.own;
+  if (answer === 'keep') {
+    const rules = decodeSettingsFile(dir.read(WN_IGNORE) ?? new Uint8Array());
+    const eol = rules.includes('\r\n') ? '\r\n' : '\n';
+    const gap = rules === '' || rules.endsWith('\n') ? '' : eol;
+    dir.write(WN_IGNORE, utf8(rules + gap + patternOfPath(path) + eol));
+  }
+  // Scans everything, because the path may be the new name of a tracked file.
+  const allowed = new Set(answer === 'other' ? [path] : []);
+  const { refused } = await commitUnlessBranchSwitched(repository, { ...AUTOMATIC, allowed });
+  const why = refused.find((each) => each.path === path)?.why;
+  if (why !== undefined) throw new WnError('failed', `left out ${path}: ${why}`);
+}
+
+async function keepSave(repository: Repository, note: RestoredNote): Promise<void> {
+  const { own, replica } = repository;
+  const path = replica.view.pathOf(note.node) ?? '';
+  const under = [path];
+  await commitUnlessBranchSwitched(repository, { ...AUTOMATIC, under, undeleted: new Set(under) });
+  await own.transact(async ({ entries }) => {
+    const [entry, over] = [entries.get(path), own.dir.stat(path)];
+    if (entry === undefined || compareWithDisk(own.dir, entry).is !== 'same') throw outdated();
+    const bytes = bytesAsSaved(replica, entry, note);
+    if (bytes === null) {
+      throw new WnError('conflict', `that place in ${path} has changed since`, {
+        hint: 'nothing was changed; edit the file instead',
+      });
+    }
+    const { made, failure } = await own.dir.writeAll([{ path, content: () => [bytes], over }]);
+    if (made[0] == null || typeof made[0] === 'string') throw failure ?? outdated();
+    await removeStaleSaveNotes(replica.ports.storage, (each) => keyOf(each) === keyOf(note));
+  });
+  // Forced, so that this version isn't taken for a stale save, too.
+  await own.commit({ message: `keep the save of ${path}`, under, force: true });
+}

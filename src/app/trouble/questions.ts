@@ -1,0 +1,117 @@
+/**
+ * The questions that automatic commits leave for this device's user: about held changes, files that
+ * were left out, and stale saves. The conflicts file and the board show them; `answers.ts` acts.
+ */
+import { toHex, utf8 } from '../../core/bytes.js';
+import { orNull } from '../../core/errors.js';
+import { SECRET_SCAN_BYTES } from '../../core/limits.js';
+import { sha256 } from '../../core/model/crypto.js';
+import { readStaleSaveNotes, type StaleSaveNote } from '../../tree/text/staleSaveNotes.js';
+import { describeLikelySecret } from '../../tree/scan/secrets.js';
+import { statOf } from '../../tree/write/onDisk.js';
+import { readHolds, type ChangeHold, type FileHold, type Hold } from '../workspace/heldBack.js';
+import type { Repository } from '../workspace/repository.js';
+
+/** `keep` leaves the synced files as they are. `other` syncs what the user did. */
+export type QuestionAnswer = 'keep' | 'other';
+
+export interface OpenQuestion {
+  readonly key: string;
+  readonly subject: Hold | StaleSaveNote;
+  /** A path, or the reason for a held change. */
+  readonly title: string;
+  /** Sentences of wn's own, each with the text from users that it introduces. */
+  readonly parts: readonly { readonly text: string; readonly quote?: string }[];
+  readonly choices: Partial<Record<QuestionAnswer, string>>;
+}
+
+export function listQuestions(repository: Repository): readonly OpenQuestion[] {
+  const { replica } = repository;
+  return [
+    ...readHolds(replica).flatMap((hold) =>
+      'path' in hold ? aboutFile(repository, hold) : aboutChange(hold),
+    ),
+    ...readStaleSaveNotes(replica.ports.storage).flatMap((note) => {
+      const path = replica.view.pathOf(note.node);
+      return path === null || 'isDismissed' in note ? [] : aboutSave(path, note);
+    }),
+  ];
+}
+
+export function isAboutSave({ subject }: OpenQuestion): boolean {
+  return 'node' in subject;
+}
+
+/** The key by which a tick in the conflicts file names its subject. */
+export function keyOf(subject: unknown): string {
+  return toHex(sha256(utf8(JSON.stringify(subject)))).slice(0, 12);
+}
+
+function aboutChange(subject: ChangeHold): OpenQuestion {
+  const { guard, message, digest, examples, count } = subject;
+  const more = count > examples.length ? [`… and ${count - examples.length} more`] : [];
+  return {
+    key: keyOf(digest),
+    subject,
+    title: message,
+    parts: [
+      {
+        text: 'This may be an accident, so the other devices keep these files as they were. Your other changes sync.',
+        quote: [...examples, ...more].join('\n'),
+      },
+    ],
+    choices: {
+      other: 'I meant it: change or delete them on all devices',
+      // Only Git can put its branch back.
+      ...(guard === 'mass' && { keep: 'Bring the files back as they were' }),
+    },
+  };
+}
+
+function aboutFile(
+  { replica, work: { dir } }: Repository,
+  subject: FileHold,
+): readonly OpenQuestion[] {
+  const { guard, path } = subject;
+  if (replica.view.entry(path) !== null || statOf(dir, path) === null) return [];
+  // The answer lets the file in, so the question must name a secret that another guard has held first.
+  const head = orNull(() => dir.read(path, SECRET_SCAN_BYTES));
+  const secret = head && describeLikelySecret(path, head);
+  const text = [
+    'It is only on this device.',
+    guard === 'size' ? 'It is over the size limit for new files.' : [],
+    guard === 'colon' ? 'Its name has a colon, which Windows doesn’t allow.' : [],
+    secret === null
+      ? []
+      : `It looks like ${secret}. If it syncs, every member can read it, and the history keeps it.`,
+  ]
+    .flat()
+    .join(' ');
+  const choices = {
+    keep: 'Leave it on this device, and add it to .wnignore',
+    other: secret === null ? 'Sync it' : 'Share this secret with every member',
+  };
+  return [{ key: keyOf([subject, secret]), subject, title: path, parts: [{ text }], choices }];
+}
+
+function aboutSave(title: string, subject: StaleSaveNote): OpenQuestion {
+  const quoting = (text: string, lines: readonly string[]): OpenQuestion['parts'] =>
+    lines.length === 0 ? [] : [{ text, quote: lines.join('\n') }];
+  const about = { key: keyOf(subject), subject, title };
+  if (subject.kind === 'dropped') {
+    const text =
+      'You saved it again without changes of another device, so your version stands. Copy from here what you still need:';
+    return { ...about, parts: quoting(text, subject.dropped), choices: { keep: 'I have seen it' } };
+  }
+  return {
+    ...about,
+    parts: [
+      {
+        text: 'Your save lacked changes of another device. Your editor may have shown an old version, so wn applied them again.',
+      },
+      ...quoting('wn put this back:', subject.added),
+      ...quoting('wn took this out:', subject.removed),
+    ],
+    choices: { other: 'Keep my save, without those changes', keep: 'Leave the file as it is now' },
+  };
+}

@@ -1,0 +1,63 @@
+/** Scans the working directory, pairs the moves, and takes out what a commit leaves on this device. */
+import { orNull } from '../../core/errors.js';
+import type { WorkDir } from '../../core/ports.js';
+import { decodeText } from '../../core/text/textForm.js';
+import type { Replica } from '../../repo/replica.js';
+import { withoutVersionCopies } from '../scan/recordedCopies.js';
+import type { TreeState } from '../snapshot/state.js';
+import { textOfEntry } from '../text/editedBase.js';
+import { readForDecoding } from '../text/fileBytes.js';
+import { withoutCaseCollisions } from '../write/caseCollisions.js';
+import { withoutLargeOrSecret } from '../scan/accidents.js';
+import { withoutNewColons } from '../scan/colons.js';
+import { withoutLeftOutDeletes, type Findings } from '../scan/leftOut.js';
+import { findMoves, type DetectedMoves } from '../scan/moves.js';
+import { scan, type ScanResult } from '../scan/scan.js';
+import { withoutUnsynced } from '../scan/unsynced.js';
+import { withoutOmitted } from '../scan/omitted.js';
+import { namedPathTest, type ChangeSelection } from '../scan/selection.js';
+
+interface Places {
+  readonly replica: Replica;
+  readonly dir: WorkDir;
+  readonly state: TreeState;
+}
+
+export function findChanges(
+  places: Places,
+  selection: ChangeSelection,
+  leavesNewUnread = false,
+): Findings & { readonly unsynced: readonly string[] } {
+  const { replica, dir, state } = places;
+  const { under, force = false, allowed } = selection;
+  const scanned = scan(dir, state, {
+    nowMs: replica.ports.clock.wallMs(),
+    ...(under && { under }),
+    leavesNewUnread,
+    progress: (files) => replica.progress.show('looking', files),
+  });
+  const isNamed = namedPathTest(selection);
+  const isMeant = (path: string): boolean => allowed?.has(path) === true || isNamed(path);
+  const own = withoutVersionCopies(replica, withoutCaseCollisions(places, scanned));
+  const all = withoutUnsynced(dir, state, withoutOmitted(replica, own), isMeant);
+  const paired = { found: all, moves: movesIn(places, all) };
+  const { found, moves } = force ? paired : withoutNewColons(all, paired.moves, allowed);
+  const taken = { found: withoutLargeOrSecret(places, found, moves, selection), moves };
+  const findings = withoutLeftOutDeletes(places, taken, (rest) => movesIn(places, rest));
+  return { ...findings, unsynced: all.unsynced };
+}
+
+function movesIn({ replica, dir, state }: Places, found: ScanResult): DetectedMoves {
+  if (found.added.length === 0 || found.vanished.length === 0) {
+    return { moved: new Map(), ambiguous: [] };
+  }
+  return findMoves(found, {
+    tracked: state.entries,
+    before: (entry) => textOfEntry(replica, entry),
+    now: (item) => {
+      const bytes = orNull(() => readForDecoding(dir, item.path));
+      const decoded = bytes === null ? null : decodeText(bytes);
+      return decoded?.ok === true ? decoded.text : null;
+    },
+  });
+}

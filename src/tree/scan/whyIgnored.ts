@@ -1,0 +1,97 @@
+/** Names the rule that keeps a path out, for a user who asks about that path. */
+import { orNull } from '../../core/errors.js';
+import type { WorkDir } from '../../core/ports.js';
+import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { decodeSettingsFile } from '../../core/text/textForm.js';
+import {
+  baseName,
+  isGitOrWnName,
+  joinPath,
+  parentPath,
+  splitPath,
+  whyUnsafeName,
+  type SkippedPath,
+} from '../paths/names.js';
+import type { TreeState } from '../snapshot/state.js';
+import { CONFLICTS_FILE, IgnoreRules, patternOfPath } from './ignore.js';
+import { IGNORE_FILES, rulesInFolder } from './scan.js';
+import { unsyncedTest, WN_IGNORE } from './unsynced.js';
+
+/** Each explanation reads the ignore files again. */
+const EXPLAINED_MAX = 100;
+
+/** Returns the first of these paths that a commit of the whole workspace passes over in silence. */
+export function explainIgnored(
+  dir: WorkDir,
+  state: TreeState,
+  paths: readonly string[],
+): readonly SkippedPath[] {
+  const isUnsynced = unsyncedTest(dir);
+  const asked = [...new Set(paths)].filter((path) => {
+    const entry = state.entries.get(path);
+    return entry === undefined ? !isGitOrWnName(path) : isUnsynced(entry);
+  });
+  return asked.slice(0, EXPLAINED_MAX).flatMap((path) => {
+    const why = orNull(() => whyIgnored(dir, state, path));
+    return why === null ? [] : [{ path, why }];
+  });
+}
+
+function whyIgnored(dir: WorkDir, { entries }: TreeState, path: string): string | null {
+  const byName = `to commit it anyway: wn commit ${pathAsShellArgument(path)}`;
+  const isTracked = entries.has(path);
+  const outer = isTracked ? [] : dir.outerRules();
+  let rules = IgnoreRules.root({ caseInsensitive: dir.rulesIgnoreCase() }, outer);
+  let at = '';
+  for (const name of splitPath(path)) {
+    // Only `.wnignore` applies to committed files.
+    rules = isTracked
+      ? rules.enter(at, undefined, textOf(dir, joinPath(at, WN_IGNORE)))
+      : rulesInFolder(dir, at, rules);
+    at = joinPath(at, name);
+    const isFolder = at !== path || dir.stat(at)?.kind === 'folder';
+    const rule = rules.ruleFor(at, isFolder);
+    if (rule !== null) {
+      const next = isTracked ? byName : includeHint(at);
+      return `ignored by the rule ${rule.pattern} in ${sourceOf(dir, rule)}; ${next}`;
+    }
+    if (entries.has(at)) continue;
+    const what = at === path ? 'it' : at;
+    if (isGitOrWnName(name) || at === CONFLICTS_FILE)
+      return `ignored, because each device has its own ${name}`;
+    if (rules.ignores(at, isFolder))
+      return `ignored, because ${what} has a name that programs use for temporary files; ${includeHint(at)}`;
+    // The scan reports the path itself, but not the folders above it.
+    const why = at === path ? null : whyFolderRefused(dir, at);
+    if (why !== null) return `left out, because ${why}`;
+  }
+  return null;
+}
+
+function whyFolderRefused(dir: WorkDir, folder: string): string | null {
+  const why = whyUnsafeName(baseName(folder));
+  if (why !== null) return `the name of ${folder} ${why}; rename it`;
+  const isRepository = ['.git', '.wn'].some((name) => dir.stat(joinPath(folder, name)) !== null);
+  return isRepository ? `${folder} holds a repository of its own` : null;
+}
+
+/** The last line of the nearest `.wnignore` overrides every other rule. */
+function includeHint(path: string): string {
+  const file = joinPath(parentPath(path), WN_IGNORE);
+  return `to sync it, add the line !${patternOfPath(baseName(path))} to ${file}`;
+}
+
+function sourceOf(dir: WorkDir, { folder, pattern }: { folder: string; pattern: string }): string {
+  const lineIn = (text: string): number => text.split(/\r?\n/).lastIndexOf(pattern) + 1;
+  for (const name of IGNORE_FILES.toReversed()) {
+    const file = joinPath(folder, name);
+    const line = lineIn(textOf(dir, file));
+    if (line > 0) return `${file}, line ${line}`;
+  }
+  const outer = dir.outerRules().findLast(({ text }) => lineIn(text) > 0);
+  return `the ignore rules of ${outer?.folder ?? (folder || 'the workspace')}`;
+}
+
+function textOf(dir: WorkDir, file: string): string {
+  return decodeSettingsFile(dir.read(file) ?? new Uint8Array());
+}

@@ -1,0 +1,152 @@
+/**
+ * Remembers where an automatic commit took a save for that of a stale editor (`./staleSave.ts`).
+ * That is a guess, so the user gets to see it, and can keep the save as it was. If the next save
+ * drops the restored text again, the note keeps that text instead.
+ */
+import { fromHex, toHex } from '../../core/bytes.js';
+import { groupBy } from '../../core/collections.js';
+import type { NodeId } from '../../core/model/ids.js';
+import type { Storage } from '../../core/ports.js';
+import { encodeText } from '../../core/text/textForm.js';
+import { mergeFile } from '../../crdt/merge/mergeFile.js';
+import type { Replica } from '../../repo/replica.js';
+import { packBase, type TreeEntry } from '../snapshot/entry.js';
+import { readJsonList, writeJsonList } from '../snapshot/jsonList.js';
+import type { TreeState } from '../snapshot/state.js';
+import { textOfEntry } from './editedBase.js';
+import { currentBase } from './renderFile.js';
+import { sentencesMissingIn } from './staleSave.js';
+
+const NOTES = 'tree/stale-saves.json';
+/** Two people who type in one file make stale saves all the time. */
+const RESTORED_NOTES_PER_FILE_MAX = 5;
+
+export interface RestoredNote {
+  readonly kind: 'restored';
+  readonly node: NodeId;
+  /** The sentences that wn put back into the saved text, and those that it took out. */
+  readonly added: readonly string[];
+  readonly removed: readonly string[];
+  /** Packed `BaseVersion`s in hex: the file as it was saved, and as wn then made it. */
+  readonly saved: string;
+  readonly merged: string;
+  /** A dismissed note stays until the next save, since the editor may still lack the text. */
+  readonly isDismissed?: true;
+}
+
+interface DroppedNote {
+  readonly kind: 'dropped';
+  readonly node: NodeId;
+  readonly dropped: readonly string[];
+}
+
+export type StaleSaveNote = RestoredNote | DroppedNote;
+
+export function readStaleSaveNotes(storage: Storage): readonly StaleSaveNote[] {
+  return readJsonList(storage, NOTES);
+}
+
+/** The caller holds the repository's lock. */
+export function removeStaleSaveNotes(
+  storage: Storage,
+  matches: (note: StaleSaveNote) => boolean,
+): Promise<void> {
+  return writeJsonList(
+    storage,
+    NOTES,
+    readStaleSaveNotes(storage).filter((note) => !matches(note)),
+  );
+}
+
+/** The caller holds the repository's lock. */
+export function dismissStaleSaveNote(
+  storage: Storage,
+  matches: (note: StaleSaveNote) => boolean,
+): Promise<void> {
+  const notes = readStaleSaveNotes(storage).flatMap((note): readonly StaleSaveNote[] => {
+    if (!matches(note)) return [note];
+    return note.kind === 'restored' ? [{ ...note, isDismissed: true }] : [];
+  });
+  return writeJsonList(storage, NOTES, notes);
+}
+
+/**
+ * Call this after a commit is folded, and before it is durable, so that no crash leaves a guess
+ * without its note. `state` is as before the commit, and `late` are the paths to note.
+ */
+export async function noteStaleSaves(
+  replica: Replica,
+  state: TreeState,
+  { put, late }: { readonly put: readonly TreeEntry[]; readonly late: readonly string[] },
+): Promise<void> {
+  const { storage } = replica.ports;
+  const stored = readStaleSaveNotes(storage);
+  if (stored.length + late.length === 0) return;
+  const notes = new Map<NodeId, readonly StaleSaveNote[]>(groupBy(stored, ({ node }) => node));
+  const isLate = new Set(late);
+  for (const entry of put) {
+    const { node, path, base } = entry;
+    if (base === null || !(notes.has(node) || isLate.has(path))) continue;
+    const before = state.entries.get(state.pathOf(node) ?? '');
+    if (before?.hash === entry.hash) continue;
+    const merged = packBase(currentBase(replica, node));
+    const now = textOfVersion(replica, entry, merged);
+    const was = (before && textOfEntry(replica, before)) ?? now;
+    const own = afterEdit(node, notes.get(node) ?? [], was, now);
+    const saved = isLate.has(path) ? textOfVersion(replica, entry, base) : now;
+    const [added, removed] = [sentencesMissingIn(saved, now), sentencesMissingIn(now, saved)];
+    if (added.length + removed.length > 0)
+      own.restored.push({
+        kind: 'restored',
+        node,
+        added,
+        removed,
+        saved: toHex(base),
+        merged: toHex(merged),
+      });
+    notes.set(node, [...own.dropped, ...own.restored.slice(-RESTORED_NOTES_PER_FILE_MAX)]);
+  }
+  await writeJsonList(storage, NOTES, [...notes.values()].flat());
+}
+
+/** One file's notes after its text has changed from `was` to `now`. */
+function afterEdit(
+  node: NodeId,
+  notes: readonly StaleSaveNote[],
+  was: string,
+  now: string,
+): { readonly restored: RestoredNote[]; readonly dropped: readonly DroppedNote[] } {
+  const deleted = new Set(sentencesMissingIn(now, was));
+  const typed = new Set(sentencesMissingIn(was, now));
+  const isRepeated = ({ added, removed }: RestoredNote): boolean =>
+    added.some((each) => deleted.has(each)) || removed.some((each) => typed.has(each));
+  const restored = notes.filter((note) => note.kind === 'restored');
+  const dropped = [
+    ...notes.flatMap((note) => (note.kind === 'dropped' ? note.dropped : [])),
+    ...(restored.some(isRepeated) ? deleted : []),
+  ].filter((each) => !typed.has(each));
+  return {
+    restored: restored.filter((note) => !note.isDismissed && !isRepeated(note)),
+    dropped: dropped.length === 0 ? [] : [{ kind: 'dropped', node, dropped }],
+  };
+}
+
+/**
+ * The file without what wn put back, but with all later edits. Null if those changed the same
+ * place, or the file is no text any more.
+ */
+export function bytesAsSaved(
+  replica: Replica,
+  entry: TreeEntry,
+  note: RestoredNote,
+): Uint8Array | null {
+  const now = textOfEntry(replica, entry);
+  if (now === null) return null;
+  const textOf = (version: string): string => textOfVersion(replica, entry, fromHex(version));
+  const { text, clashes } = mergeFile(entry.path, textOf(note.merged), now, textOf(note.saved));
+  return clashes.length > 0 ? null : encodeText(text, currentBase(replica, entry.node).form);
+}
+
+function textOfVersion(replica: Replica, entry: TreeEntry, base: Uint8Array): string {
+  return textOfEntry(replica, { ...entry, base }) ?? '';
+}
