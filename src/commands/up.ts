@@ -20,7 +20,7 @@ export default class Up extends WnCommand<typeof Up, UpResult> {
     'discovery.internet holds the answer, and WN_DHT names a private DHT. Where no direct ' +
     'connection is possible, wn uses the relay of the setting discovery.relay.\n\n' +
     'If most files vanish or hundreds change at once, wn holds that commit back and tells you. To ' +
-    'make it, run wn commit --force.';
+    'make it, tick its box in WN-CONFLICTS.md, or run wn commit --allow-mass-change.';
   static override readonly flags = {
     foreground: Flags.boolean({
       description: 'Run the process here until Ctrl-C, and install no service.',

@@ -368,7 +368,7 @@ export class WorkCopy {
     const marked = recorded.put.flatMap(({ path, invalid }) => (invalid ? [path] : []));
     const { last, ops, changes } = await this.commitRecorded(draft, recorded);
     const edits = { put: changes.put, late: options.automatic === true ? late : [] };
-    if (last !== null) await noteStaleSaves(this.replica, state, edits);
+    if (last !== null) await noteStaleSaves(this.replica, state, last.id, edits);
     // Records new stat signatures even without a commit, so that the next scan can skip those files.
     const isChanged = last !== null || changes.put.length + changes.removed.length > 0;
     const before = revived.length > 0 ? [{ put: revived, removed: [] }] : [];

@@ -76,7 +76,7 @@ export async function restoreAt(
     const { node, path: at } = file.entry;
     if (isThere(dir, at, renderNode(past, node, at))) continue;
     // A file that no longer syncs doesn't keep the rest of its folder from coming back.
-    if (!file.isIgnored || at === path) refuseLoss([file]);
+    if (!file.isUnsynced || at === path) refuseLoss([file]);
     spared.set(file.entry, {
       path: at,
       why: 'it is ignored, so this device keeps its own version',
@@ -217,7 +217,8 @@ async function keepUncommitted(
     // The refused path may be a folder above this one.
     const left = refused.find((each) => matchesPathFilter(path, [each.path]));
     if (left?.outdated === true) return [];
-    return [{ entry, left: left ?? { path, why: 'it is ignored' }, isIgnored: left === undefined }];
+    const isUnsynced = left === undefined && entries.has(path);
+    return [{ entry, left: left ?? { path, why: 'it is ignored' }, isUnsynced }];
   });
 }
 
@@ -225,7 +226,8 @@ async function keepUncommitted(
 interface UncommittableFile {
   readonly entry: ViewEntry;
   readonly left: SkippedPath;
-  readonly isIgnored: boolean;
+  /** True for a tracked file that `.wnignore` names. */
+  readonly isUnsynced: boolean;
 }
 
 function isCommitted(dir: WorkDir, known: TreeEntry | undefined): boolean {

@@ -5,7 +5,7 @@
  */
 import { fromHex, toHex } from '../../core/bytes.js';
 import { groupBy } from '../../core/collections.js';
-import type { NodeId } from '../../core/model/ids.js';
+import type { CommitId, NodeId } from '../../core/model/ids.js';
 import type { Storage } from '../../core/ports.js';
 import { encodeText } from '../../core/text/textForm.js';
 import { mergeFile } from '../../crdt/merge/mergeFile.js';
@@ -24,6 +24,8 @@ const RESTORED_NOTES_PER_FILE_MAX = 5;
 export interface RestoredNote {
   readonly kind: 'restored';
   readonly node: NodeId;
+  /** After a crash, the history may lack this commit, and so the versions below. */
+  readonly commit: CommitId;
   /** The sentences that wn put back into the saved text, and those that it took out. */
   readonly added: readonly string[];
   readonly removed: readonly string[];
@@ -42,7 +44,14 @@ interface DroppedNote {
 
 export type StaleSaveNote = RestoredNote | DroppedNote;
 
-export function readStaleSaveNotes(storage: Storage): readonly StaleSaveNote[] {
+/** The notes that the user should see. */
+export function openStaleSaveNotes({ ports, history }: Replica): readonly StaleSaveNote[] {
+  return readStaleSaveNotes(ports.storage).filter(
+    (note) => note.kind === 'dropped' || (!note.isDismissed && history.find(note.commit) !== null),
+  );
+}
+
+function readStaleSaveNotes(storage: Storage): readonly StaleSaveNote[] {
   return readJsonList(storage, NOTES);
 }
 
@@ -77,6 +86,7 @@ export function dismissStaleSaveNote(
 export async function noteStaleSaves(
   replica: Replica,
   state: TreeState,
+  commit: CommitId,
   { put, late }: { readonly put: readonly TreeEntry[]; readonly late: readonly string[] },
 ): Promise<void> {
   const { storage } = replica.ports;
@@ -99,6 +109,7 @@ export async function noteStaleSaves(
       own.restored.push({
         kind: 'restored',
         node,
+        commit,
         added,
         removed,
         saved: toHex(base),

@@ -293,6 +293,7 @@ describe('the whole workspace on the board', function () {
       [`changes/${commit}/undo`, {}],
       [`changes/${before.find(({ message }) => message === 'import')!.commit}/undo`, { files: 9 }],
       [`conflicts/${id}`, resolution],
+      ['questions/0123456789ab', { answer: 'other' }],
       ['cards', { title: 'Outside', folder: 'tasks', isNote: true }],
       ['cards', { title: 'Outside', folder: 'notes/../tasks' }],
       ['pairing', { rights: 'read' }],
