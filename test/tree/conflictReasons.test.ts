@@ -44,6 +44,12 @@ describe('the reason of a conflict', function () {
     assert.equal(reasons(ann), 'a file above 4 MiB doesn’t merge');
   });
 
+  it('names the number of rows above which a table is one conflict', async () => {
+    const table = (price: number): string =>
+      `item,shelf,price\n${Array.from({ length: 201 }, (_, at) => `item${at},s${at},${price}\n`).join('')}`;
+    assert.match(reasons(await afterMerge(table(1), table(2), table(3))), /200 rows/);
+  });
+
   it('names an older program whose merge the user edited before an upgrade', async () => {
     const row = (cells: string): string => `item,count,price\nnail,${cells}\n`;
     const ann = await afterMerge(row('1,10'), row('555,10'), row('1,999'));
