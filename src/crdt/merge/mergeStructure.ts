@@ -1,4 +1,5 @@
 /** Merges a text by its smallest units: cells, blocks and sentences, or else lines. */
+import type { DiffEdit } from '../diff/myers.js';
 import { keysOfAdditions, matchBlocks } from './blocks/matchBlocks.js';
 import { mergeDocument } from './blocks/mergeDocument.js';
 import { mergeFencedData, mergeMarkdownTables } from './blocks/mergeEmbedded.js';
@@ -25,6 +26,10 @@ import { LineComparison } from './outline/comparison.js';
 import { hasWords, isBlank, isIni, wordingOf } from './outline/syntax.js';
 import { mergeCsv } from './tables/mergeTable.js';
 import { isCsv } from './tables/readCsv.js';
+import { isLineOfDashes } from './tables/readMarkdownTable.js';
+
+/** The headings of a CSV file may be below a title. */
+const CSV_HEAD_LINES = 16;
 
 /** Checks that no changes touch, and that a plain merge by lines can't misplace or double a unit. */
 export function isPlainMerge(comparison: LineComparison): boolean {
@@ -61,10 +66,15 @@ function mergeByBlocks(texts: ThreeWay<string>, comparison: LineComparison): Tex
 }
 
 /**
- * Checks whether a side has moved a line, or changed a parent. A plain merge may then put the other
- * side's changes into the wrong place, even if it is clean.
+ * Checks whether a side has moved a line or changed columns, or has changed a parent while the sides'
+ * changes meet. A plain merge may then put a change into the wrong place, even if it is clean.
  */
-function isRearranged({ changes, versions: { base } }: LineComparison): boolean {
+function isRearranged(comparison: LineComparison): boolean {
+  const {
+    changes,
+    versions: { base },
+  } = comparison;
+  const areNear = haveNeighbouringChanges(comparison);
   return MERGE_SIDES.some((side) => {
     const { removed, added, side: own } = changes[side];
     const places = new Map(Array.from(added, ([at, edit]) => [wordingOf(own.lines[at]!), edit]));
@@ -73,13 +83,30 @@ function isRearranged({ changes, versions: { base } }: LineComparison): boolean 
       if (!hasWords(line)) return false;
       // If the other side changed the line too, it may have moved it as well.
       const isDisputed = edit.bStart === edit.bEnd && changes[otherSide(side)].removed.has(at);
+      const mayNameColumns = isCsv(comparison.path)
+        ? at < CSV_HEAD_LINES
+        : isLineOfDashes(base.lines[at + 1] ?? '');
       const isMoved = (places.get(wordingOf(line)) ?? edit) !== edit;
       const isParent =
         base.rankOf(at) < base.rankOf(at + (isBlank(base.lines[at + 1]) ? 2 : 1)) ||
         line.endsWith(':\n');
-      return isMoved || isParent || isDisputed;
+      return isMoved || (isParent && areNear) || isDisputed || mayNameColumns;
     });
   });
+}
+
+/** Checks for changes of the two sides with at most blank lines between them. */
+function haveNeighbouringChanges({ changes, versions: { base } }: LineComparison): boolean {
+  const reach = (edit: DiffEdit): DiffEdit => {
+    let { aEnd } = edit;
+    while (aEnd < base.lines.length && isBlank(base.lines[aEnd])) aEnd += 1;
+    return { ...edit, aEnd };
+  };
+  return MERGE_SIDES.some((side) =>
+    changes[side].edits
+      .map(reach)
+      .some(({ aStart, aEnd }) => changes[otherSide(side)].editsIn([aStart, aEnd]).length > 0),
+  );
 }
 
 /** The blocks of a long text are costly, and change nothing in mere additions or edits in place. */

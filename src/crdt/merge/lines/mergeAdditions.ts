@@ -18,6 +18,8 @@ export interface AdditionPlace {
   readonly isEarlierAttached: boolean;
 }
 
+const TABLE_DASHES = /^[ \t]*\|[ :]*-[-|: ]*$/m;
+
 /** Both additions consist of whole lines. */
 export function mergeAdditions(
   output: UnitMerger,
@@ -90,7 +92,7 @@ function gapBelow(text: string): string {
 
 /** A new table is a group of its own. So are items between blank lines, unless they begin a section. */
 function mayJoinList(text: string, { above, syntax }: AdditionPlace): boolean {
-  if (/^[ \t]*\|[ :]*-[-|: ]*$/m.test(text)) return false;
+  if (TABLE_DASHES.test(text)) return false;
   const isApart = hasGapAbove(text) || (isBlank(above.at(-1)) && gapBelow(text) !== '');
   return !isApart || syntax.heading.test(above.findLast((unit) => !isBlank(unit)) ?? '');
 }
