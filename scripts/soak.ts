@@ -47,8 +47,13 @@ import { buildRelease, FIRST_RELEASE, LAST_RELEASE } from '../test/support/relea
 import { traceNames } from '../test/support/traces.js';
 import { runPurgeKill } from '../test/world/purge/kills.js';
 import { runFleetFaults } from '../test/world/simulation/fleetFaults.js';
-import { COMMON_FAULTS, findFault, RARE_FAULTS } from '../test/world/simulation/plantedFaults.js';
-import { runApplication, shapeOf } from '../test/world/simulation/run.js';
+import {
+  COMMON_FAULTS,
+  findFault,
+  OPERATOR_FAULTS,
+  RARE_FAULTS,
+} from '../test/world/simulation/plantedFaults.js';
+import { operatedShapeOf, runApplication, shapeOf } from '../test/world/simulation/run.js';
 
 /** Stops after this many failures. */
 const FAILURES_MAX = 20;
@@ -77,7 +82,7 @@ function measuredTests(): string[] {
   return execFileSync('git', search, { encoding: 'utf8' }).trimEnd().split('\n');
 }
 
-const PLANTED = Object.entries({ ...COMMON_FAULTS, ...RARE_FAULTS });
+const PLANTED = Object.entries({ ...COMMON_FAULTS, ...RARE_FAULTS, ...OPERATOR_FAULTS });
 const kills = runKills();
 const withRelease = runWithRelease();
 const claims = runClaims();
@@ -114,6 +119,11 @@ const SOAKS: Readonly<Record<string, Soak>> = {
       const shape = { ...shapeOf(seed), anchors: 0, bucketDecides: true };
       await runApplication(seed, { steps: 40, shape });
     },
+  },
+  'application-operator': {
+    what: 'the same, while an operator changes anchors and storages, and devices join with old tickets',
+    n: 300,
+    run: async (seed) => void (await runApplication(seed, { shape: operatedShapeOf(seed) })),
   },
   'application-purge': {
     what: 'the same, while people write secrets and Ann purges them',

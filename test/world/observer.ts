@@ -3,14 +3,17 @@
  * open, so a look at an unchanged copy costs nearly nothing.
  */
 import type { ConflictResult } from '../../src/app/results/conflict.js';
+import { AnchorFolder } from '../../src/app/servers/anchorFolder.js';
 import { findRepository } from '../../src/app/workspace/location.js';
 import {
+  createDiskPorts,
   openCurrentRepository,
   openRepositoryAt,
   Repository,
 } from '../../src/app/workspace/repository.js';
 import { prepareCommand } from '../../src/cli/run.js';
 import { INDEX_VERSION, storedIndexVersion, Tables } from '../../src/repo/index/tables.js';
+import { Replica } from '../../src/repo/replica.js';
 import type { MemoryContext } from '../cli/memory.js';
 import type { Json } from '../commands/machine.js';
 import type { SimProcess } from './process.js';
@@ -27,6 +30,17 @@ export interface CopyState {
   readonly conflicts: readonly ConflictResult[];
   /** The hash of all that the copy shows. */
   readonly viewHash: string;
+}
+
+/** The entries and commits of an anchor's only workspace, and the chunks that it lacks. */
+export async function readAnchorState(context: MemoryContext, root: string): Promise<string> {
+  const folder = new AnchorFolder(root);
+  const ports = createDiskPorts(context, folder.locate(folder.hosted()[0]!));
+  const replica = await Replica.open(Object.assign(ports, { isBare: true }), 0);
+  const { strong, view, wanted } = replica;
+  const state = [strong.index, ...view.frontier(), ...wanted.list(Infinity)].join();
+  await replica.close();
+  return state;
 }
 
 export class CopyObserver {

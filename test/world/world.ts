@@ -14,13 +14,14 @@ import { printCommandOutcome } from '../../src/cli/present.js';
 import { prepareCommand } from '../../src/cli/run.js';
 import { LOCK_TIMEOUT_MS } from '../../src/core/limits.js';
 import { hasFlag } from '../../src/core/text/shellWords.js';
+import type { Remote } from '../../src/repo/config/configFiles.js';
 import { memoryContext, memorySink, type MemoryContext } from '../cli/memory.js';
 import { Machine, type Answer, type Server } from '../commands/machine.js';
 import { removeFolder, tempFolder } from '../conform/tempdir.js';
 import { settle, SimClock } from '../sim/clock.js';
 import { Seeded, SimRng } from '../sim/random.js';
 import { SimNetwork } from './network.js';
-import { CopyObserver, type CopyState } from './observer.js';
+import { CopyObserver, readAnchorState, type CopyState } from './observer.js';
 import { Kernel, SimProcess, stopFollowingProcesses } from './process.js';
 
 export interface WorldOptions {
@@ -122,6 +123,21 @@ export class SimMachine extends Machine {
       this.#observer = new CopyObserver(process, context);
     }
     return this.#observer.state();
+  }
+
+  /** What this machine's anchor holds, as a text that is equal for anchors that hold the same. */
+  observeAnchor(): Promise<string> {
+    const { process, context } = this.newProcess(new Seeded(0), { cwd: this.folder, env: {} });
+    return process.enter(() => readAnchorState(context, join(this.folder, 'root')));
+  }
+
+  get remotes(): readonly Remote[] {
+    return JSON.parse(this.read('.wn/config')).remotes;
+  }
+
+  emptyFolder(): void {
+    removeFolder(this.folder);
+    mkdirSync(this.folder);
   }
 
   /** Starts a command. It proceeds while the test lets time pass. */

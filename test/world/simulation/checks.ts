@@ -16,6 +16,8 @@ const EXPECTED_ERRORS = new Set(
 export function checkNoUnexpectedError(world: SimWorld, record: RunRecord): void {
   for (const { machine, argv, answer } of world.commands) {
     const failure = answer?.failure;
+    // A killed removal may have done its work.
+    if (failure?.code === 'not_found' && argv[1] === 'remove') continue;
     if (failure === undefined || EXPECTED_ERRORS.has(failure.code)) continue;
     // A request may fetch somebody's delete of the task.
     if (failure.code === 'not_found' && record.wasDeleted(argv[1])) continue;
@@ -81,6 +83,24 @@ export async function checkAllArrived(device: SimMachine, record: RunRecord): Pr
     Math.max(0, ...drawn) <= number && number <= possible,
     `property 2: the number is ${number} after the draws ${record.draws.join(', ')}`,
   );
+}
+
+/** True if all anchors have the same commits and entries, and lack the same chunks. */
+export async function anchorsAgree(anchors: readonly SimMachine[]): Promise<boolean> {
+  const held = new Set<string>();
+  for (const anchor of anchors) held.add(await anchor.observeAnchor());
+  return held.size === 1;
+}
+
+/** The old version has outlived the places that its author gave it to. */
+export async function checkOldVersion(
+  device: SimMachine,
+  { oldVersion }: RunRecord,
+): Promise<void> {
+  if (oldVersion === null) return;
+  const { path, commit, content } = oldVersion;
+  await device.run('restore', path, '--at', commit);
+  assert.ok(device.read(path) === content, `property 9: the old version of ${path} is lost`);
 }
 
 /** Every submitted job has ended, and one that succeeded really ran to its end. */

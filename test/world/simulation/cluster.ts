@@ -5,6 +5,8 @@
  */
 import assert from 'node:assert/strict';
 import type { SimCommand, SimMachine, SimWorld } from '../world.js';
+import type { Change } from './operator.js';
+import type { Script } from './script.js';
 
 export const NOTES = ['notes/a.md', 'notes/b.md'];
 /** Each has a text, the register `status`, the counter `count` and the set `tags`. */
@@ -17,7 +19,7 @@ export const NUMBERS = 'numbers.md';
 export const SECRETS = ['secrets/a.md', 'secrets/b.md', 'secrets/c.md'];
 export const BUCKET = 'bucket';
 
-const NAMES = ['ann', 'ben', 'cem', 'dana', 'emil', 'fay'];
+export const NAMES = ['ann', 'ben', 'cem', 'dana', 'emil', 'fay'];
 const SCHEMA = `types:
   task:
     match: tasks/*.md
@@ -43,16 +45,24 @@ export interface ClusterShape {
   /** Needs `anchors: 0`. Commits then travel through Ann's `wn serve`, too, but decisions don't. */
   readonly bucketDecides?: boolean;
   readonly hasPurges?: boolean;
+  /** See `operator.ts`. With `anchors: 0`, a storage decides at first. */
+  readonly hasOperator?: boolean;
+  /** What the operator does. By default, it follows from the seed. */
+  readonly changes?: readonly Change[];
 }
 
+/** Scripts may change the lists during a run. */
 export interface Cluster {
+  readonly shape: ClusterShape;
   readonly people: readonly SimMachine[];
-  readonly follower: SimMachine | undefined;
-  /** Every machine that has the files. */
-  readonly devices: readonly SimMachine[];
-  /** The anchors, or Ann's `wn serve`. Each is a remote of every other device. */
-  readonly servers: readonly Service[];
-  readonly services: readonly Service[];
+  readonly follower?: SimMachine | undefined;
+  /** Every machine that has the files, the founder first. */
+  readonly devices: SimMachine[];
+  /** The anchors, or Ann's `wn serve`. */
+  readonly servers: Service[];
+  /** The follower and the workers. */
+  readonly clients: Service[];
+  readonly scripts: Script[];
 }
 
 export async function startCluster(world: SimWorld, shape: ClusterShape): Promise<Cluster> {
@@ -88,19 +98,21 @@ export async function startCluster(world: SimWorld, shape: ClusterShape): Promis
     ...(follower === undefined ? [] : [follower.start('sync', '--follow')]),
     ...workers.map((one) => one.start(...WORKER)),
   ];
-  const services = [...running, ...clients.map((command) => new Service(command))];
-  return { people, follower, devices, servers: running, services };
+  const services = { servers: running, clients: clients.map((command) => new Service(command)) };
+  return { shape, people, follower, devices, ...services, scripts: [] };
 }
 
-async function createWorkspace(founder: SimMachine): Promise<void> {
+/** Returns the workspace's id. */
+export async function createWorkspace(founder: SimMachine): Promise<string> {
   founder.write('wn.yaml', SCHEMA);
   founder.write(NUMBERS, '---\nnumber: 0\n---\n');
   for (const path of NOTES) founder.write(path, '# Notes\n\n');
   for (const path of TASKS)
     founder.write(path, '---\nstatus: todo\ncount: 0\ntags: [first]\n---\n# Task\n\n');
   for (const path of LOCKS) founder.write(path, `# ${path}\n`);
-  await founder.ok('init', '--no-recovery-key');
+  const { workspace } = await founder.ok('init', '--no-recovery-key');
   await founder.ok('commit', '-m', 'import');
+  return workspace;
 }
 
 async function startServers(

@@ -2,12 +2,14 @@
 import assert from 'node:assert/strict';
 import type { PlantedFault } from '../load.js';
 import type { ClusterShape } from './cluster.js';
-import { runApplication } from './run.js';
+import type { Change } from './operator.js';
+import { operatedShapeOf, runApplication } from './run.js';
 
 export interface KnownFault extends PlantedFault {
   readonly symptom: RegExp;
   /** By default three people and one anchor, which is quick. */
   readonly shape?: ClusterShape;
+  readonly steps?: number;
 }
 
 const QUICK: ClusterShape = { people: 3, anchors: 1, hasWorkers: false };
@@ -138,9 +140,123 @@ export const RARE_FAULTS: Readonly<Record<string, KnownFault>> = {
   },
 };
 
+/** A short run, in which the operator makes only the changes that bring a fault to light. */
+function operated(anchors: number, ...changes: Change[]): Pick<KnownFault, 'shape' | 'steps'> {
+  return { shape: { ...operatedShapeOf(0), anchors, changes }, steps: 4 };
+}
+
+/** These undo the rules that let anchors and storages come and go. */
+export const OPERATOR_FAULTS: Readonly<Record<string, KnownFault>> = {
+  'anchors that don’t follow each other': {
+    file: 'app/servers/anchorPeers.ts',
+    pattern: 'follower.wake();',
+    replacement: '',
+    symptom: /property 9/,
+    ...operated(1, 'addAnchor'),
+  },
+  'a removal that leaves last copies behind': {
+    file: 'app/anchors/lastCopies.ts',
+    pattern: 'const { repository } = group;',
+    replacement: 'if (group) return null; $&',
+    symptom: /property 9: the old version/,
+    ...operated(3, 'replaceAnchor'),
+  },
+  'a join that tries only the ticket’s first address': {
+    file: 'app/copies/adopt.ts',
+    pattern: 'withLearnedRemotes([origin], urls)',
+    replacement: '[origin]',
+    symptom: /stuck at wn join/,
+    ...operated(2, 'replaceAnchor'),
+  },
+  'a copy that learns of no new anchor': {
+    file: 'app/remotes/learnedRemotes.ts',
+    pattern: 'anchors.length > 0 &&',
+    replacement: 'false &&',
+    symptom: /property 10/,
+    ...operated(1, 'replaceAnchor'),
+  },
+  'a new anchor that is refused at the old one’s address': {
+    file: 'app/remotes/successor.ts',
+    pattern: 'learned !== true ||',
+    replacement: 'true ||',
+    symptom: /property 10/,
+    ...operated(3, 'wipeEachAnchor'),
+  },
+  'a sync that needs every learned remote': {
+    file: 'app/remotes/exchangeAll.ts',
+    pattern: 'error === null || NEVER_COVERED',
+    replacement: 'true || NEVER_COVERED',
+    symptom: /property 10/,
+    ...operated(0, 'moveToStorage'),
+  },
+  'a ticket that names no anchor': {
+    file: 'app/rights/fetchAddresses.ts',
+    pattern: '...(await anchorAddresses(replica)), ',
+    replacement: '',
+    symptom: /a ticket doesn’t name/,
+    ...operated(1),
+  },
+  'a storage’s entries that are uploaded without their move': {
+    file: 'sync/storage/publish.ts',
+    pattern: 'if (unvouched !== undefined)',
+    replacement: 'if (false)',
+    symptom: /property 10/,
+    ...operated(0, 'moveToStorage'),
+  },
+  'a segment that came early and isn’t read again': {
+    file: 'sync/storage/exchangeFiles.ts',
+    pattern: 'wasEarly(header) ? heldBefore : held',
+    replacement: 'held',
+    symptom: /property 10/,
+    ...operated(0, 'moveToAnchor'),
+  },
+  'a recovery that ignores a storage’s new address': {
+    file: 'app/anchors/collectDecisions.ts',
+    pattern: 'inPlaceOf: strong.storage?.address',
+    replacement: 'inPlaceOf: undefined',
+    symptom: /property (2|10)/,
+    ...operated(0, 'recoverRenamed'),
+  },
+  'a storage that can’t get a new address': {
+    file: 'app/anchors/moveDecisions.ts',
+    pattern: 'return { ...remote, inPlaceOf: storage.address };',
+    replacement: 'return undefined;',
+    symptom: /stuck at wn anchors add/,
+    ...operated(0, 'renameStorage'),
+  },
+  'a claim that doesn’t look for a move': {
+    file: 'app/group/storage/storageDecider.ts',
+    pattern: '!(await this.lookForMove(timeoutMs))',
+    replacement: 'true',
+    symptom: /can claim/,
+    ...operated(0, 'renameStorage'),
+  },
+  'a copy that doesn’t learn of the deciding storage': {
+    file: 'app/remotes/learnedRemotes.ts',
+    pattern: '? learnAnchors : learnStorage',
+    replacement: '? learnAnchors : async () => undefined',
+    symptom: /property 10/,
+    ...operated(0, 'moveToStorage'),
+  },
+  'a join that doesn’t follow the moves since its ticket': {
+    file: 'app/copies/adopt.ts',
+    pattern: 'ticket ? await followMoves',
+    replacement: 'false ? await followMoves',
+    symptom: /property 10/,
+    ...operated(1, 'moveToStorage'),
+  },
+  'a former place that isn’t told of the move': {
+    file: 'app/anchors/moveDecisions.ts',
+    pattern: 'if (places.length === 0) return [];',
+    replacement: 'return [];',
+    symptom: /property 10/,
+    ...operated(1, 'moveToStorage'),
+  },
+};
+
 /** Tries seeds from 0 until one shows the fault, and returns the finding. */
 export async function findFault(fault: KnownFault, seeds: number): Promise<string> {
-  const options = { fault, steps: 40, shape: fault.shape ?? QUICK };
+  const options = { fault, steps: fault.steps ?? 40, shape: fault.shape ?? QUICK };
   for (let seed = 0; seed < seeds; seed++) {
     const failure = await runApplication(seed, options).then(
       () => null,

@@ -1,4 +1,5 @@
 /** What people did in a simulated run, what they had seen, and what `wn` answered. */
+import assert from 'node:assert/strict';
 import type { Answer, Json } from '../../commands/machine.js';
 import type { CopyState } from '../observer.js';
 
@@ -61,6 +62,23 @@ export class RunRecord {
   readonly bundles: string[] = [];
   /** The device that lost its rights. Its writes may become void. */
   revoked: string | null = null;
+  /** A version of a large file that its author has left to the remotes. */
+  oldVersion: Readonly<Record<'path' | 'commit' | 'content', string>> | null = null;
+  /** What happened besides commands, such as faults. */
+  readonly events: [atMs: number, text: string][] = [];
+
+  constructor(private readonly nowMs: () => number) {}
+
+  note(text: string): void {
+    this.events.push([this.nowMs(), text]);
+  }
+
+  noteDraw(answer: Answer | null): void {
+    const drawn = answer?.exit === 0 ? (answer.result.values.number as number) : fateOf(answer);
+    const isNew = typeof drawn !== 'number' || !this.draws.includes(drawn);
+    assert.ok(isNew, `property 2: ${drawn} was drawn twice`);
+    this.draws.push(drawn);
+  }
 
   /** The writes that a copy has and counts as valid, whether they show or not. */
   heldBy(state: CopyState): ReadonlySet<string> {

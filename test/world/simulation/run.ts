@@ -1,7 +1,11 @@
 /**
  * One seeded run of the whole application. First people type random commands while networks are cut,
- * processes die and clocks are wrong. After each step, every copy must have the eight properties. Then everything is repaired. `wn` must now recover by itself,
- * and have kept all that it promised. `npm run soak -- application` runs many seeds.
+ * processes die and clocks are wrong. After each step, every copy must have properties 1 to 8. Then
+ * the faults end. `wn` must now recover by itself (9 and 10), and have kept all that it promised.
+ * `npm run soak -- application` runs many seeds.
+ *
+ * To add a single command, give it a line in `Person`; for a sudden fault, one in `#addFault`. Work of
+ * several commands is a `Script` in `Cluster.scripts`, as in `operator.ts`.
  */
 import assert from 'node:assert/strict';
 import type { Json } from '../../commands/machine.js';
@@ -10,6 +14,7 @@ import type { CopyState } from '../observer.js';
 import type { SimCommand, SimMachine, SimWorld } from '../world.js';
 import * as checks from './checks.js';
 import { LOCKS, NOTES, startCluster, type Cluster, type ClusterShape } from './cluster.js';
+import { startOperatedCluster } from './operator.js';
 import { Properties } from './properties.js';
 import { RunRecord } from './record.js';
 import { guardedSleep, Person } from './workload.js';
@@ -20,6 +25,7 @@ const ANCHORS_BY_SEED = [1, 3, 1, 1];
 /** About as many as a command has that asks the group. */
 const EVENTS_MAX = 80;
 const COMMAND_MS_MAX = 60;
+const SCRIPT_COMMAND_MS_MAX = 400;
 const STEP_MS_MAX = 800;
 const FAULT_CHANCE = 0.2;
 /** Longer than the longest pause between two attempts to reconnect. */
@@ -41,14 +47,20 @@ export function shapeOf(seed: number): ClusterShape {
   return { people: PEOPLE_BY_SEED[seed % PEOPLE_BY_SEED.length] ?? 3, anchors, hasWorkers };
 }
 
+/** Two people and the operator, who begins with a storage, one anchor or three. */
+export function operatedShapeOf(seed: number): ClusterShape {
+  return { people: 2, anchors: [0, 1, 3][seed % 3] ?? 0, hasWorkers: false, hasOperator: true };
+}
+
 /** Returns the story of all commands and faults. If a property fails, the error's cause is the story. */
 export async function runApplication(seed: number, options: RunOptions = {}): Promise<string> {
   const world = (await loadWorld(options.fault))({ seed });
-  const faults: [atMs: number, text: string][] = [];
-  const story = (): string => storyOf(world, faults).replaceAll(world.root, '');
+  const record = new RunRecord(() => world.clock.monotonicMs());
+  const story = (): string => storyOf(world, record.events).replaceAll(world.root, '');
+  const { shape = shapeOf(seed) } = options;
   try {
-    const cluster = await startCluster(world, options.shape ?? shapeOf(seed));
-    const run = new Run(world, cluster, (text) => faults.push([world.clock.monotonicMs(), text]));
+    const start = shape.hasOperator === true ? startOperatedCluster : startCluster;
+    const run = new Run(world, await start(world, shape, record), record);
     for (let step = 0; step < (options.steps ?? 20); step++) await run.step();
     await run.repair();
     await run.checkRecovery();
@@ -70,8 +82,7 @@ function storyOf(world: SimWorld, faults: readonly [number, string][]): string {
 }
 
 class Run {
-  readonly #record = new RunRecord();
-  readonly #properties = new Properties(this.#record);
+  readonly #properties: Properties;
   /** The state of each copy at its last check. */
   readonly #checked = new Map<SimMachine, CopyState>();
   readonly #people: readonly Person[];
@@ -80,10 +91,11 @@ class Run {
   constructor(
     private readonly world: SimWorld,
     private readonly cluster: Cluster,
-    private readonly note: (fault: string) => void,
+    private readonly record: RunRecord,
   ) {
+    this.#properties = new Properties(record);
     this.#people = cluster.people.map(
-      (machine) => new Person(machine, cluster, this.#record, world.random.fork()),
+      (machine) => new Person(machine, cluster, this.record, world.random.fork()),
     );
   }
 
@@ -91,6 +103,11 @@ class Run {
     const { world } = this;
     const { random } = world;
     const typed: SimCommand[] = [];
+    // Scripts go first, because a person must know of other commands on the same copy.
+    for (const script of this.cluster.scripts) {
+      const command = await script.act();
+      if (command !== null && random.bool()) await this.#disturb(command);
+    }
     for (const person of this.#people) {
       const command = random.chance(person.holdsClaim ? 0.9 : 1.3 / this.#people.length)
         ? await person.act()
@@ -111,7 +128,7 @@ class Run {
 
   async #check(): Promise<void> {
     for (const person of this.#people) await person.poll();
-    checks.checkNoUnexpectedError(this.world, this.#record);
+    checks.checkNoUnexpectedError(this.world, this.record);
     checks.checkOneOwner(this.world);
     for (const device of this.cluster.devices) {
       const state = await device.observe();
@@ -127,21 +144,32 @@ class Run {
     }
   }
 
+  /** A script's commands are few and long, so the usual faults would seldom meet one half done. */
+  async #disturb(command: SimCommand): Promise<void> {
+    const { random } = this.world;
+    await this.world.advance(SCRIPT_COMMAND_MS_MAX ** random.float());
+    if (!command.isRunning) return;
+    if (random.bool()) return this.#addFault();
+    this.record.note(`kill ${command.machine.name}’s ${command.argv[0]}`);
+    await command.kill();
+  }
+
   /** The moment between a commit and its way to the group is too short for chance to hit. */
   async #killAfterCommit(command: SimCommand): Promise<void> {
     const { machine } = command;
     const held = async (): Promise<number> => (await machine.observe()).log.length;
     const before = await held();
     await this.#runUntil(command, async () => (await held()) > before);
-    this.note(`kill ${machine.name}’s ${command.argv[0]}`);
+    this.record.note(`kill ${machine.name}’s ${command.argv[0]}`);
     await command.kill();
   }
 
   async #addFault(): Promise<void> {
     const { random, network } = this.world;
-    const { devices, servers, services, people } = this.cluster;
+    const { devices, servers, clients, people, scripts } = this.cluster;
+    const services = [...servers, ...clients];
     const hosts = servers.map(({ command }) => command.machine);
-    const typed = this.#people.flatMap((person) => person.running);
+    const typed = [...this.#people, ...scripts].flatMap(({ running }) => running);
     const kill = async (command: SimCommand): Promise<string> => {
       await command.kill();
       return `kill ${command.machine.name}’s ${command.argv[0]}`;
@@ -162,9 +190,11 @@ class Run {
         return `cut ${from} from ${to}`;
       },
       loseFrames: () => `lose frames at a rate of ${(network.lossRate = 0.05)}`,
-      killService: () => kill(random.pick(services).command),
+      killService: () =>
+        services.length === 0 ? 'nothing to kill' : kill(random.pick(services).command),
       killCommand: () => (typed.length === 0 ? 'nothing to kill' : kill(random.pick(typed))),
       suspend: () => {
+        if (servers.length === 0) return 'nothing to suspend';
         const { command } = random.pick(servers);
         command.process.suspend();
         return `suspend ${command.machine.name}’s server`;
@@ -179,7 +209,7 @@ class Run {
       },
     };
     if (random.chance(0.3)) this.#endFaults();
-    else this.note(await random.pick(Object.values(faults))());
+    else this.record.note(await random.pick(Object.values(faults))());
   }
 
   #setClockError(machine: SimMachine, errorMs: number): void {
@@ -188,38 +218,55 @@ class Run {
   }
 
   #endFaults(): void {
-    this.note('heal the network, and restart all services');
+    this.record.note('heal the network, and restart all services');
     this.world.network.lossRate = 0;
     this.world.network.heal();
-    for (const service of this.cluster.services) {
+    for (const service of [...this.cluster.servers, ...this.cluster.clients]) {
       service.command.process.resume();
       service.restartIfEnded();
     }
   }
 
-  /** Ends all faults, and waits until the typed commands have ended. */
+  /** Ends all faults, and waits until the scripts and the typed commands have ended. */
   async repair(): Promise<void> {
     this.#endFaults();
     for (const machine of this.#clockErrorsMs.keys()) this.#setClockError(machine, 0);
+    await this.#finishScripts();
     await this.#eventually('all commands end', () =>
       this.#people.every((one) => one.running.length === 0),
     );
   }
 
+  async #finishScripts(): Promise<void> {
+    const { world } = this;
+    const { scripts } = this.cluster;
+    for (let ms = 0; scripts.some(({ isDone }) => !isDone); ms += STEP_MS_MAX) {
+      const { machine, argv } = world.commands.at(-1)!;
+      assert.ok(
+        ms < RECOVERY_MS_MAX,
+        `property 10: without faults, ${machine.name} is stuck at wn ${argv.join(' ')}`,
+      );
+      for (const script of scripts) await script.hurry();
+      await world.advance(STEP_MS_MAX);
+    }
+  }
+
   async checkRecovery(): Promise<void> {
-    const { follower, services, servers } = this.cluster;
-    const hasRights = ({ name }: SimMachine): boolean => name !== this.#record.revoked;
+    const { follower, clients, servers } = this.cluster;
+    const hasRights = ({ name }: SimMachine): boolean => name !== this.record.revoked;
     const people = this.cluster.people.filter(hasRights);
     const devices = this.cluster.devices.filter(hasRights);
     const [ann, ben] = people as [SimMachine, SimMachine];
-    for (const person of people) {
-      await this.#eventually(`${person.name} can sync`, () => succeeds(person, 'sync', '--commit'));
-    }
+    const hosts = servers.map(({ command }) => command.machine);
+    if (hosts.length > 1) await this.#checkAnchorsFollow(devices[0]!, hosts);
+    const unattended = clients.map(({ command }) => command.machine);
+    for (const member of devices.filter((device) => !unattended.includes(device)))
+      await this.#checkCanWork(member);
     if (follower !== undefined) await this.#checkUnattendedWork(ben, follower);
-    for (const { command } of services) {
+    for (const { command } of [...servers, ...clients]) {
       assert.ok(command.isRunning, `${command.machine.name}’s ${command.argv[0]} has ended`);
     }
-    for (const { command } of services.slice(servers.length)) await command.kill();
+    for (const { command } of clients) await command.kill();
     for (let round = 0; round < SYNC_ROUNDS_MAX; round++) {
       for (const device of devices) await device.ok('sync');
       await this.#check();
@@ -228,10 +275,35 @@ class Run {
       if (new Set(histories).size === 1 && (round > 0 || !ann.has('.wn/purges'))) break;
     }
     await checks.checkCopiesAgree(devices, this.world.random.pick(devices));
-    const hosts = servers.map(({ command }) => command.machine);
     checks.checkPurgedAreGone(ann, [...devices, ...hosts]);
-    await checks.checkAllArrived(ann, this.#record);
-    await checks.checkJobs(ann, this.#record);
+    await checks.checkAllArrived(ann, this.record);
+    await checks.checkJobs(ann, this.record);
+    await checks.checkOldVersion(devices[0]!, this.record);
+  }
+
+  /** Property 9, for what the faults have left, and for a new file that only one anchor gets. */
+  async #checkAnchorsFollow(founder: SimMachine, anchors: readonly SimMachine[]): Promise<void> {
+    const { random } = this.world;
+    const host = `@${random.pick(anchors).name}:`;
+    founder.write('photo', Buffer.concat([Buffer.alloc(1), random.bytes(70_000)]));
+    await this.#eventually('a file can be committed', () =>
+      succeeds(founder, 'commit', 'photo', '-m', 'photo'),
+    );
+    await founder.ok('push', founder.remotes.findLast(({ url }) => url.includes(host))!.name);
+    await this.#eventually('all anchors have the same (property 9)', () =>
+      checks.anchorsAgree(anchors),
+    );
+  }
+
+  /** Property 10. The claim comes first, so that it has to find out by itself who decides. */
+  async #checkCanWork(member: SimMachine): Promise<void> {
+    await this.#eventually(`${member.name} can claim (property 10)`, async () => {
+      const { exit, result } = await member.run('claim', NOTES[1]!, '--for', '5s');
+      return exit === 0 && succeeds(member, 'release', '--token', `${result.token}`);
+    });
+    await this.#eventually(`${member.name} can sync (property 10)`, () =>
+      succeeds(member, 'sync', '--commit'),
+    );
   }
 
   async #checkUnattendedWork(person: SimMachine, follower: SimMachine): Promise<void> {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { rounds, SEED } from '../../support/seed.js';
-import { runApplication } from './run.js';
+import { operatedShapeOf, runApplication } from './run.js';
 
 describe('the simulated application', function () {
   this.timeout(300_000);
@@ -19,6 +19,11 @@ describe('the simulated application', function () {
   it('keeps its guarantees if a bucket decides', async () => {
     const shape = { people: 3, anchors: 0, hasWorkers: false, bucketDecides: true };
     await runApplication(SEED, { steps: rounds(60), shape });
+  });
+
+  it('keeps its guarantees while an operator moves the decisions', async () => {
+    const shape = { ...operatedShapeOf(0), changes: ['renameStorage', 'moveToAnchor'] as const };
+    await runApplication(SEED, { steps: 10, shape });
   });
 
   it('repeats a run exactly', async () => {

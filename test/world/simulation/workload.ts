@@ -24,6 +24,13 @@ const KINDS = ['line', 'line', 'status', 'status', 'count', 'tag'] as const;
 const STALL_MS = 3_500;
 const LEASES = ['1s', '2s'];
 
+export const DRAW = ['set', NUMBERS, 'number++', '--strong'];
+
+/** Calls one of the functions, each with a chance in proportion to its weight. */
+export function pickWeighted<T>(random: Seeded, choices: readonly [number, () => T][]): T {
+  return random.pick(choices.flatMap(([weight, choice]) => Array<() => T>(weight).fill(choice)))();
+}
+
 function newest(commits: readonly Commit[]): Commit | undefined {
   return [...commits].sort((a, b) => Number(a.header.hlc - b.header.hlc)).at(-1);
 }
@@ -99,7 +106,8 @@ export class Person {
       return this.#write({ label, path: claim.path, kind, level: 'token' });
     }
     const secrets = SECRETS.filter((each) => machine.has(each));
-    const weighted: [number, () => Action][] = [
+    const { hasOperator = false } = this.cluster.shape;
+    return pickWeighted<Action>(random, [
       [10, () => this.#sync()],
       [10, () => this.#takeClaim(path)],
       [8, () => this.#write({ label, path, kind, level: 'ordinary' })],
@@ -107,13 +115,15 @@ export class Person {
       [2, () => this.#write({ label, path, kind: 'delete', level: 'ordinary' })],
       [2, () => this.#write({ label, path, kind: 'status', level: 'strong' })],
       [2, () => ({ argv: ['strong', 'release', path, 'status'] })],
-      [2, () => this.#draw()],
+      [
+        hasOperator ? 10 : 2,
+        () => ({ argv: DRAW, ended: (answer) => this.record.noteDraw(answer) }),
+      ],
       [this.record.bundles.length > 0 ? 20 : 3, () => this.#carry(label)],
       [this.#mayRevoke() ? 2 : 0, () => this.#revoke()],
       [this.cluster.follower ? 5 : 0, () => this.#submit(label)],
       [secrets.length > 0 ? 10 : 0, () => this.#writeOrPurge(random.pick(secrets), label)],
-    ];
-    return random.pick(weighted.flatMap(([weight, action]) => Array(weight).fill(action)))();
+    ]);
   }
 
   #write(plan: Plan): Action {
@@ -199,6 +209,8 @@ export class Person {
 
   #sync(): Action {
     const { machine, record } = this;
+    // The names of the remotes change under an operator.
+    if (this.cluster.shape.hasOperator === true) return { argv: ['sync'] };
     const servers = this.cluster.servers.map(({ command }) => command.machine.name);
     const remote = this.random.pick([BUCKET, ...servers.filter((name) => name !== machine.name)]);
     if (this.random.chance(0.2)) return { argv: [this.random.pick(['push', 'pull']), remote] };
@@ -235,19 +247,6 @@ export class Person {
     }
   }
 
-  #draw(): Action {
-    const { draws } = this.record;
-    const ended: Action['ended'] = (answer) => {
-      const drawn = answer?.exit === 0 ? (answer.result.values.number as number) : fateOf(answer);
-      assert.ok(
-        typeof drawn !== 'number' || !draws.includes(drawn),
-        `property 2: ${drawn} was drawn twice`,
-      );
-      draws.push(drawn);
-    };
-    return { argv: ['set', NUMBERS, 'number++', '--strong'], ended };
-  }
-
   /** Reads the bundle that somebody has left, or leaves one. Some lose a commit's content or their end. */
   #carry(label: string): Action {
     const { bundles } = this.record;
@@ -274,8 +273,8 @@ export class Person {
   }
 
   #mayRevoke(): boolean {
-    const { people } = this.cluster;
-    return this.machine === people[0] && people.length > 3 && this.record.revoked === null;
+    const { people, devices } = this.cluster;
+    return this.machine === devices[0] && people.length > 3 && this.record.revoked === null;
   }
 
   #revoke(): Action {
