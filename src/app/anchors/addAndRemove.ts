@@ -49,6 +49,7 @@ import { saveLastCopies } from './lastCopies.js';
 import {
   letRepositoryDecide,
   letStorageDecide,
+  placesInUse,
   takeDecisionsBack,
   tellFormerPlaces,
 } from './moveDecisions.js';
@@ -126,8 +127,8 @@ export async function addAnchor(
   if (isNew) await grant(repository, chain);
   const anchor = { device: address.device, seat, address: address.url };
   const remote = await push(context, repository, anchor.address);
-  const before = decidingRemoteOf(repository);
-  if (before !== null) {
+  const before = await placesInUse(group);
+  if (decidingRemoteOf(repository) !== null) {
     await takeDecisionsBack(group, timeoutMs);
     // Raft carries no move, so the anchor gets it by a sync.
     await push(context, repository, anchor.address);
@@ -139,7 +140,12 @@ export async function addAnchor(
   const wasFounderKept = moved && configuration.voters.length > 1;
   const joining = { anchor, chain, keepFounder: keepFounder || wasFounderKept, timeoutMs };
   const { voters } = await group.whileVoting(() => join(context, group, joining));
-  const notes = before === null ? [] : await tellFormerPlaces(context, repository, [before]);
+  // Anchors hear of a new one from each other, unless none of them was in the group any more.
+  const hadAnchors = configuration.voters.some(
+    (one) => one.address !== '' && one.device !== anchor.device,
+  );
+  const former = before.filter((one) => endpointOrNull(one, context.cwd)?.device !== anchor.device);
+  const notes = hadAnchors ? [] : await tellFormerPlaces(context, repository, former);
   const remotes = await currentRemotes(repository.replica);
   const founderLeft = !voters.some((member) => member.address === '');
   return {

@@ -24,6 +24,7 @@ import { voterRemotes } from '../group/contacts.js';
 import { refusalFor } from '../group/requests/refusals.js';
 import { entitledSigner } from '../group/requests/rights.js';
 import { noteDecided } from '../group/rollback.js';
+import { isWnUrl } from '../remotes/connect/address.js';
 import { openStorage } from '../remotes/connect/openStorage.js';
 import {
   decidingRemoteOf,
@@ -118,7 +119,7 @@ async function replaceAnchors(
 }
 
 /** Where members look for decisions. After an interrupted move, only the remotes name the anchors. */
-async function placesInUse(group: ConsensusClient): Promise<readonly Remote[]> {
+export async function placesInUse(group: ConsensusClient): Promise<readonly Remote[]> {
   const { repository } = group;
   const storage = decidingRemoteOf(repository);
   const { remotes, knownAnchors = [] } = repository.replica.config;
@@ -139,13 +140,15 @@ export async function tellFormerPlaces(
 ): Promise<readonly string[]> {
   if (places.length === 0) return [];
   const { ends } = await exchangeWithRemotes(context, repository, places, 'sync');
-  return ends.flatMap(({ name, error }) =>
-    error === null
-      ? []
-      : [
-          `${name} hasn’t got the move: ${error.message}; if members still use it, run wn sync once it answers`,
-        ],
-  );
+  return places.flatMap(({ name, url }, at) => {
+    const error = ends[at]?.error ?? null;
+    if (error === null) return [];
+    // A former anchor ceases to be a remote once others vote.
+    const next = isWnUrl(url)
+      ? `run this once it answers: wn remote add former ${url} && wn sync former && wn remote remove former`
+      : 'run wn sync once it answers';
+    return [`${name} hasn’t got the move: ${error.message}; if members still use it, ${next}`];
+  });
 }
 
 function renamedNote({ inPlaceOf = '' }: StorageRemote, address: string): string {
