@@ -12,7 +12,10 @@ export default class Up extends WnCommand<typeof Up, UpResult> {
   static override readonly description =
     'From now on, wn commits each file that you save, sends it to your other devices and remotes, ' +
     'and writes their changes to your files. Other commands work as before. If the folder is no ' +
-    'workspace yet, wn offers to make it one. wn down stops this.\n\n' +
+    'workspace yet, wn shows its size and what would stay behind, and offers to make it one. ' +
+    'wn down stops this.\n\n' +
+    'Unlike wn commit, wn up takes password databases, and files of any kind up to 2 GB, unless ' +
+    'you have set a limit with wn config.\n\n' +
     'One process syncs all workspaces of this device. wn installs it as a service, so that it ' +
     'also runs after a restart. Only members of the workspace get an answer.\n\n' +
     'wn finds other devices that run wn up in the local network. It asks once whether it may also ' +

@@ -65,6 +65,8 @@ export const SET_ELEMENTS_MAX = 20_000;
 export const FIELD_PATH_PARTS_MAX = 8;
 export const NEW_FILE_BYTES_MAX = 1 * MIB;
 export const NEW_MEDIA_BYTES_MAX = 100_000_000;
+/** Replaces both for automatic commits under the setting `up.allFiles`. */
+export const NEW_FILE_BYTES_MAX_WHEN_UP = 2_000_000_000;
 export const SIMILARITY_CANDIDATES_MAX = 1_000;
 /** Age and size limits for the backups of files that were overwritten with uncommitted edits. */
 export const OVERWRITTEN_FILES_KEPT_MS = 7 * 24 * 3_600_000;

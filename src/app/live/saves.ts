@@ -19,6 +19,7 @@ import type { LiveWorkspace } from './liveWorkspace.js';
 import type { LiveProblem, LiveProblemKind } from './problems.js';
 import { changeKindAt, foldersToWatch } from './savedPaths.js';
 import { SaveQueue } from './saveQueue.js';
+import { settingOf } from '../../repo/config/setting.js';
 
 /**
  * Full scans find what notifications have missed. Their interval doubles from the shortest to the
@@ -148,6 +149,7 @@ class SaveCommitter {
       unattended: true,
       automatic: true,
       leavesAll: true,
+      allFiles: settingOf(repository.replica.config, 'up.allFiles'),
       // If one of the files is missing by now, an editor is replacing it.
       ...(under && { under, undeleted: new Set(under) }),
     };

@@ -28,6 +28,7 @@ import {
   type InstalledService,
 } from './service.js';
 import { forgetUpState } from './state.js';
+import { previewFolder } from './allFiles.js';
 
 const LOOK_MS = 50;
 /** After a reboot, opening a large workspace includes rebuilding its index. */
@@ -61,7 +62,8 @@ export async function findOrOfferWorkspace(
 ): Promise<RepositoryLocation> {
   const { cwd, env, interactive, prompter } = context;
   const isOffered = interactive && !env['WN_DIR'] && findRepositoryOrNull(cwd, env) === null;
-  const text = `${cwd} is no workspace yet. Make it one, and sync all files in it`;
+  if (isOffered) for (const line of previewFolder(context)) await note(line);
+  const text = `${cwd} is no workspace yet. Make it one, and sync these files`;
   if (!isOffered || !(await prompter.confirm(context, { text, flag: 'wn init' })))
     return migrateOutOfWorktree(findRepository(cwd, env));
   const options = { folder: '.', noRecoveryKey: false, here: false };

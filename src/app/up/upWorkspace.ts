@@ -29,6 +29,7 @@ import { PeerTable } from './peers.js';
 import { UP_STATE_PATH, type UpState } from './state.js';
 import type { Ways } from './ways/way.js';
 import { openWays } from './ways/ways.js';
+import { allowAllFiles } from './allFiles.js';
 
 /** The state is written this long after a change, so that the write doesn't delay a save. */
 const STATE_DELAY_MS = 100;
@@ -73,6 +74,8 @@ export class UpWorkspace {
       const earlier = await readJsonCache<UpState>(storage, UP_STATE_PATH);
       const unlock = await lockWorkspace(context, repository);
       workspace = new UpWorkspace(context, repository, options, earlier, unlock);
+      // A workspace that is up already keeps its limits when wn is updated.
+      if (earlier === null) await allowAllFiles(repository.replica);
       await workspace.start();
       return workspace;
     } catch (error) {

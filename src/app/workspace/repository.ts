@@ -253,15 +253,26 @@ export async function withRepositoryAt<T>(
   }
 }
 
+/** A working directory with the ignore rules of this device. */
+export function openFolder(
+  { env }: Context,
+  root: string,
+  options?: Parameters<typeof openWorkDir>[1],
+): ReturnType<typeof openWorkDir> {
+  return openWorkDir(root, {
+    outerRules: () => outerIgnoreRules(root, env),
+    rulesIgnoreCase: (onDisk) => gitIgnoresCase(root, env, onDisk),
+    ...options,
+  });
+}
+
 export function repositoryFromReplica(
   context: Context,
   location: RepositoryLocation,
   replica: Replica,
 ): Repository {
-  const dir = openWorkDir(location.root, {
+  const dir = openFolder(context, location.root, {
     savedRoot: location.data,
-    outerRules: () => outerIgnoreRules(location.root, context.env),
-    rulesIgnoreCase: (onDisk) => gitIgnoresCase(location.root, context.env, onDisk),
     wasExecutable: (path) => work.wasExecutable(path),
   });
   const signer = deviceSigner(context, location);

@@ -131,6 +131,11 @@ export const SETTINGS = {
     'Whether wn serve lets unknown devices in.',
     oneOf('ask', 'yes', 'no'),
   ),
+  'up.allFiles': spec(
+    false,
+    'Autosaves take password databases, and any file up to 2 GB. wn up turns this on.',
+    boolean,
+  ),
 } satisfies Readonly<Record<string, SettingSpec<SettingValue>>>;
 
 export type SettingName = keyof typeof SETTINGS;

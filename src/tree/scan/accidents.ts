@@ -4,16 +4,16 @@
  */
 import { SECRET_SCAN_BYTES } from '../../core/limits.js';
 import type { WorkDir } from '../../core/ports.js';
-import type { Replica } from '../../repo/replica.js';
+import type { Config } from '../../repo/config/configFiles.js';
 import { whyTooLarge } from './largeFiles.js';
 import type { DetectedMoves } from './moves.js';
 import type { ScannedItem, ScanResult } from './scan.js';
-import { describeLikelySecret } from './secrets.js';
+import { describeLikelySecret, isPasswordDatabase } from './secrets.js';
 import type { SkippedPath } from '../paths/names.js';
 import { forceCommand } from './forceCommand.js';
 
 interface GuardInput {
-  readonly replica: Replica;
+  readonly replica: { readonly config: Pick<Config, 'settings'> };
   readonly dir: WorkDir;
 }
 
@@ -21,6 +21,8 @@ interface GuardInput {
 export interface NewFileConsent {
   /** Lifts every guard. */
   readonly force?: boolean;
+  /** Lets in password databases, and raises the size limits that aren't set. */
+  readonly allFiles?: boolean;
   /** New paths that the user wants committed. */
   readonly allowed?: ReadonlySet<string>;
   /** Called for each file that is let in although it looks like a secret. */
@@ -55,7 +57,9 @@ function refusalOf(
   consent: NewFileConsent,
 ): SkippedPath | null {
   if (type !== 'file') return null;
-  const why = isAllowed(path, consent) ? null : whyTooLarge(replica.config, path, stat.size);
+  const why = isAllowed(path, consent)
+    ? null
+    : whyTooLarge(replica.config, path, stat.size, consent.allFiles);
   if (why !== null) return { path, why, guard: 'size' };
   const bytes = isLeftToCommit === true ? null : dir.read(path, SECRET_SCAN_BYTES);
   return bytes && secretRefusal(path, bytes, consent);
@@ -66,6 +70,7 @@ export function secretRefusal(
   bytes: Uint8Array,
   consent: NewFileConsent,
 ): SkippedPath | null {
+  if (consent.allFiles === true && isPasswordDatabase(path)) return null;
   const looksLike = describeLikelySecret(path, bytes);
   if (looksLike === null) return null;
   if (isAllowed(path, consent)) {

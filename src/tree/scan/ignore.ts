@@ -1,7 +1,7 @@
 /**
  * Decides which new files the tree ignores. The rules come from `.gitignore` and `.wnignore`,
- * nested as in Git, and from Git's files outside the workspace. Temporary files of editors, `.wn`
- * and `.git` in any spelling are always left out. The scan asks only about new files.
+ * nested as in Git, from `.stignore`, and from Git's files outside the workspace. Programs' own files,
+ * `.wn` and `.git` in any spelling are always left out. The scan asks only about new files.
  * `unsynced.ts` applies `.wnignore` to committed ones.
  */
 import { utf8 } from '../../core/bytes.js';
@@ -11,6 +11,7 @@ import type { OuterIgnoreFile } from '../../core/ports.js';
 import { baseName, isGitOrWnName, splitPath } from '../paths/names.js';
 import { compilePatterns, isPatternWithinLimits, type PathMatcher } from '../fields/patterns.js';
 import { isTemporaryName } from './temporaryNames.js';
+import { compileStignore } from './stignore.js';
 
 /** Prefix of files that are being written; they are renamed when complete. */
 const TEMPORARY_PREFIX = '.wn-tmp-';
@@ -33,6 +34,8 @@ interface Level {
   readonly patterns: PathMatcher;
   /** Whether some lines (`!…`) re-include what others ignore. */
   readonly hasBack: boolean;
+  /** Set if the lines are those of a `.stignore`. */
+  readonly isSyncthing?: true;
 }
 
 export interface IgnoreOptions {
@@ -66,11 +69,17 @@ export class IgnoreRules {
   }
 
   /** The rules inside a folder that isn't ignored, given the text of its ignore files. */
-  enter(folder: string, gitignore?: string, wnignore?: string): IgnoreRules {
+  enter(
+    folder: string,
+    gitignore?: string,
+    wnignore?: string,
+    stignore: readonly string[] = [],
+  ): IgnoreRules {
     const lines = boundedLines([...linesOf(gitignore), ...linesOf(wnignore)], folder, this.options);
     const above = this.levelsInside(folder);
-    if (lines.length === 0 && above === this.levels) return this;
+    if (lines.length + stignore.length === 0 && above === this.levels) return this;
     const own = lines.length === 0 ? [] : [levelOf(folder, '', lines, this.options)];
+    if (stignore.length > 0) own.unshift(syncthingLevelOf(folder, stignore, this.options));
     return new IgnoreRules([...above, ...own], this.options);
   }
 
@@ -85,8 +94,9 @@ export class IgnoreRules {
     const verdicts = this.levels.map((level) => matchIn(level, folder, true));
     if (!verdicts.includes(true) || verdicts.findLast((each) => each !== null) === true)
       return this.levels;
-    return this.levels.map((level, at) => {
+    return this.levels.flatMap((level, at) => {
       if (verdicts[at] !== true) return level;
+      if (level.isSyncthing) return [];
       const back = unignored(pathIn(level, folder));
       return levelOf(level.folder, level.outside, [...level.lines, back], this.options);
     });
@@ -164,6 +174,12 @@ function levelOf(
 ): Level {
   const hasBack = lines.some((line) => line.startsWith('!'));
   return { folder, outside, lines, patterns: compilePatterns(lines, options), hasBack };
+}
+
+function syncthingLevelOf(folder: string, rules: readonly string[], options: IgnoreOptions): Level {
+  const lines = boundedLines(rules, folder, options);
+  const patterns = compileStignore(lines, options, (rule) => options.onSkipped?.(folder, rule));
+  return { folder, outside: '', lines, patterns, hasBack: false, isSyncthing: true };
 }
 
 function matchIn(level: Level, path: string, isFolder: boolean): boolean | null {

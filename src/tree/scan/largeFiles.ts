@@ -2,7 +2,7 @@
  * The size limits for new files. A large log or build result is usually in the folder by accident,
  * and history keeps it for ever. Photos and documents are there on purpose, so their limit is higher.
  */
-import { WORKDIR_FILE_BYTES_MAX } from '../../core/limits.js';
+import { WORKDIR_FILE_BYTES_MAX, NEW_FILE_BYTES_MAX_WHEN_UP } from '../../core/limits.js';
 import type { Config } from '../../repo/config/configFiles.js';
 import { settingOf } from '../../repo/config/setting.js';
 import { forceCommand } from './forceCommand.js';
@@ -24,9 +24,21 @@ const MB = 1_000_000;
 
 type Settings = Pick<Config, 'settings'>;
 
+export function hasOwnLimits({ settings }: Settings): boolean {
+  return Object.hasOwn(settings, OTHER) || Object.hasOwn(settings, MEDIA);
+}
+
 /** Why a new file is too large, with the ways to let it in. Null if it isn't. */
-export function whyTooLarge(config: Settings, path: string, bytes: number): string | null {
-  const otherMax = settingOf(config, OTHER);
+export function whyTooLarge(
+  config: Settings,
+  path: string,
+  bytes: number,
+  allFiles = false,
+): string | null {
+  const otherMax =
+    allFiles && !Object.hasOwn(config.settings, OTHER)
+      ? NEW_FILE_BYTES_MAX_WHEN_UP
+      : settingOf(config, OTHER);
   const mediaMax = Object.hasOwn(config.settings, MEDIA)
     ? settingOf(config, MEDIA)
     : Math.max(settingOf(config, MEDIA), otherMax);

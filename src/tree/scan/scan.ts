@@ -33,6 +33,7 @@ import { isOnlyInICloud, nameBehindPlaceholder, ONLY_IN_ICLOUD } from './placeho
 import { isSideFile, isVimProbe } from './temporaryNames.js';
 import type { TreeState } from '../snapshot/state.js';
 import { hashOfFile } from '../text/fileBytes.js';
+import { readStignore, ST_IGNORE } from './stignore.js';
 
 /** Something on disk that is new, or differs from its entry. */
 export interface ScannedItem {
@@ -77,14 +78,16 @@ export interface ScanOptions {
   readonly leavesNewUnread?: boolean;
 }
 
-export const IGNORE_FILES: readonly string[] = ['.gitignore', '.wnignore'];
+export const IGNORE_FILES: readonly string[] = ['.gitignore', '.wnignore', ST_IGNORE];
 
 /** For more paths than this, a listing of their folders is faster than a look at each. */
 const LOOKED_UP_PATHS_MAX = 64;
 
+export type TrackedPaths = Pick<TreeState, 'entries' | 'leftovers'>;
+
 type Walk = ReturnType<typeof begin>;
 
-function begin(dir: WorkDir, state: TreeState, options: ScanOptions) {
+function begin(dir: WorkDir, state: TrackedPaths, options: ScanOptions) {
   return {
     dir,
     state,
@@ -107,7 +110,7 @@ function begin(dir: WorkDir, state: TreeState, options: ScanOptions) {
 }
 
 /** Throws only if the root itself can't be read. */
-export function scan(dir: WorkDir, state: TreeState, options: ScanOptions): ScanResult {
+export function scan(dir: WorkDir, state: TrackedPaths, options: ScanOptions): ScanResult {
   const walk = begin(dir, state, options);
   try {
     enter(walk, '', ignoreRules(walk), 0);
@@ -154,11 +157,14 @@ export function rulesInFolder(
   folder: string,
   above: IgnoreRules,
   whereNow = (path: string): string => path,
+  holds: (name: string) => boolean = () => true,
 ): IgnoreRules {
-  const [gitignore, wnignore] = IGNORE_FILES.map((file) =>
-    readText(dir, whereNow(joinPath(folder, file))),
+  const read = (file: string) => readText(dir, whereNow(joinPath(folder, file)));
+  const [gitignore, wnignore] = ['.gitignore', '.wnignore'].map((file) =>
+    holds(file) ? read(file) : undefined,
   );
-  return above.enter(folder, gitignore, wnignore);
+  const stignore = holds(ST_IGNORE) ? readStignore((file) => orNull(() => read(file)) ?? '') : [];
+  return above.enter(folder, gitignore, wnignore, stignore);
 }
 
 function vanished({ dir, state, options, seen, inICloud }: Walk): readonly TreeEntry[] {
@@ -176,7 +182,10 @@ function vanished({ dir, state, options, seen, inICloud }: Walk): readonly TreeE
 }
 
 /** The numbers of the entries that `under` names. Null if it names a tracked folder, or everything. */
-function namedFiles({ entries }: TreeState, under?: readonly string[]): readonly number[] | null {
+function namedFiles(
+  { entries }: TrackedPaths,
+  under?: readonly string[],
+): readonly number[] | null {
   if (under === undefined || under.includes('')) return null;
   const numbers = [...new Set(under)].map((path) => entries.find(path)).filter((each) => each >= 0);
   if (numbers.some((number) => entries.typeAt(number) === 'folder')) return null;
@@ -274,11 +283,8 @@ function rulesIn(
   above: IgnoreRules,
   holds: (name: string) => boolean,
 ): IgnoreRules {
-  const [gitignore, wnignore] = IGNORE_FILES.map((name) =>
-    holds(name) ? readText(walk.dir, joinPath(folder, name)) : undefined,
-  );
   walk.skippedPatterns.delete(folder); // a second visit reports it again
-  return above.enter(folder, gitignore, wnignore);
+  return rulesInFolder(walk.dir, folder, above, undefined, holds);
 }
 
 /** Checks only tracked names if there can't be others; false if the folder must be listed. */

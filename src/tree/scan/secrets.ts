@@ -15,6 +15,11 @@ const NAMES: readonly SecretPattern[] = [
   [/\.(?:pfx|p12|keystore|jks|kdbx)$/i, 'a key store'],
 ];
 
+/** KeePass encrypts these, and people keep them in a synced folder on purpose. */
+export function isPasswordDatabase(path: string): boolean {
+  return /\.kdbx$/i.test(path);
+}
+
 /** Each pattern requires enough of a real secret that a mention in prose doesn't match. */
 const CONTENTS: readonly SecretPattern[] = [
   [

@@ -36,6 +36,18 @@ const FILES: readonly (readonly [program: string, pattern: RegExp])[] = [
   ['NFS, FUSE: a deleted file that is still open', /^\.(?:nfs[0-9a-f]{16,}|fuse_hidden[0-9a-f]+)$/],
   ['Unison: a file that is arriving', /^\.unison\..*\.unison\.tmp$/],
   ['Syncthing: a file that is arriving', /^\.syncthing\..*\.tmp$/],
+  ['Syncthing: the rules of this device', /^\.stignore$/],
+  ['Dropbox: marks of a folder', /^\.dropbox(?:\.attr|\.device)?$/],
+  ['Nextcloud, ownCloud: journal', /^\.(?:sync_[0-9a-f]+|csync_journal)\.db(?:[-.]\w+)?$/],
+  ['Nextcloud, ownCloud: logs', /^\.(?:own|next)cloud(?:sync|permissions)\.log(?:\.\d+)?$/],
+  ['Nextcloud, ownCloud: a file that is arriving', /^\..+\.~[0-9a-f]{1,8}$/],
+  ['OneDrive: mark of its folder', /^\.849C9593-D756-4E56-8D6E-42412F2A707B$/i],
+  ['Resilio Sync: a file that is arriving', /\.!sync$/i],
+  ['FreeFileSync: database, lock, a file that is arriving', /\.ffs_(?:db|lock|tmp)$/],
+  ['WinSCP: a file that is arriving', /\.filepart$/],
+  // Six random characters follow the name. A word, as in `.env.sample`, or a date is a person's.
+  ['rsync: a file that is arriving', /^\..+\.(?![A-Z]?[a-z]+\d*$|\d+$)[A-Za-z0-9]{6}$/],
+  ['rsync: the same for a name with an ending', /^\..+\.\w{1,4}\.(?![a-z]+$|\d+$)[A-Za-z0-9]{6}$/],
 ];
 
 const FOLDERS: readonly (readonly [program: string, pattern: RegExp])[] = [
@@ -45,6 +57,12 @@ const FOLDERS: readonly (readonly [program: string, pattern: RegExp])[] = [
   ['Linux', /^(?:\.Trash-\d+|lost\+found)$/],
   ['Jupyter: copies of saved files', /^\.ipynb_checkpoints$/],
   ['Syncthing', /^\.st(?:folder|versions)$/],
+  ['Dropbox', /^\.dropbox\.cache$/],
+  ['Google Drive', /^\.tmp\.drive(?:up|down)load$/],
+  ['Resilio Sync', /^\.(?:sync|SyncArchive)$/],
+  ['Synology Drive', /^(?:\.SynologyWorkingDirectory|@eaDir)$/],
+  ['Tresorit', /^\.tresorit$/],
+  ['rsync: files that are arriving', /^\.(?:~tmp~|rsync-partial)$/],
 ];
 
 /** Whether a new file or folder of this name belongs to a program. */

@@ -12,9 +12,8 @@ import {
   whyUnsafeName,
   type SkippedPath,
 } from '../paths/names.js';
-import type { TreeState } from '../snapshot/state.js';
 import { CONFLICTS_FILE, IgnoreRules, patternOfPath } from './ignore.js';
-import { IGNORE_FILES, rulesInFolder } from './scan.js';
+import { IGNORE_FILES, rulesInFolder, type TrackedPaths } from './scan.js';
 import { unsyncedTest, WN_IGNORE } from './unsynced.js';
 
 /** Each explanation reads the ignore files again. */
@@ -23,7 +22,7 @@ const EXPLAINED_MAX = 100;
 /** Returns the first of these paths that a commit of the whole workspace passes over in silence. */
 export function explainIgnored(
   dir: WorkDir,
-  state: TreeState,
+  state: TrackedPaths,
   paths: readonly string[],
 ): readonly SkippedPath[] {
   const isUnsynced = unsyncedTest(dir);
@@ -37,7 +36,7 @@ export function explainIgnored(
   });
 }
 
-function whyIgnored(dir: WorkDir, { entries }: TreeState, path: string): string | null {
+function whyIgnored(dir: WorkDir, { entries }: TrackedPaths, path: string): string | null {
   const byName = `to commit it anyway: wn commit ${pathAsShellArgument(path)}`;
   const isTracked = entries.has(path);
   const outer = isTracked ? [] : dir.outerRules();
@@ -60,7 +59,7 @@ function whyIgnored(dir: WorkDir, { entries }: TreeState, path: string): string 
     if (isGitOrWnName(name) || at === CONFLICTS_FILE)
       return `ignored, because each device has its own ${name}`;
     if (rules.ignores(at, isFolder))
-      return `ignored, because ${what} has a name that programs use for temporary files; ${includeHint(at)}`;
+      return `ignored, because ${what} has a name that programs use for their own files; ${includeHint(at)}`;
     // The scan reports the path itself, but not the folders above it.
     const why = at === path ? null : whyFolderRefused(dir, at);
     if (why !== null) return `left out, because ${why}`;
