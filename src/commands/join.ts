@@ -47,7 +47,9 @@ export default class Join extends WnCommand<typeof Join, Joined> {
     'Give the ticket as a file, or as - for standard input. The line itself works, too, but stays ' +
     'in your shell’s history.\n\n' +
     'If this device already has a copy, joining again renews its membership or adds rights. With a ' +
-    'ticket, wn then fetches nothing; run wn sync afterwards.';
+    'ticket, wn then fetches nothing; run wn sync afterwards.\n\n' +
+    'After a new installation without the old key, name the old folder. This device takes that ' +
+    'copy over, with its history, its unsent commits and your edits.';
   static override readonly args = {
     ticket: Args.string({
       description:

@@ -62,6 +62,7 @@ import { currentRemotes, withLearnedRemotes } from '../remotes/learnedRemotes.js
 import { decidingRemoteOf } from '../remotes/decidingStorage.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import { pullFromAnySource, type CopySource } from './firstPull.js';
+import { needsTakeOver, syncWithSources, takeOverCopy } from './takeOver.js';
 
 export interface JoinOrCloneOptions {
   /**
@@ -91,7 +92,8 @@ export async function joinWorkspace(
   const { ws, name } = ticket;
   const folder = safeFolderName(name);
   const copy = await findExistingCopy(context, ticket, dir, folder);
-  if (copy !== null) return renewMembership(context, copy, ticket, runnerName);
+  if (copy !== null && !(await needsTakeOver(context, copy)))
+    return renewMembership(context, copy, ticket, runnerName);
   const [address, ...others] = via === undefined ? ticket.addresses : [via];
   if (address === undefined) {
     throw new WnError('invalid_ticket', 'the ticket names no address to fetch from', {
@@ -102,7 +104,7 @@ export async function joinWorkspace(
   const origin: Remote = via === undefined ? { ...first, learned: true } : first;
   // A newer wn may know more kinds of addresses.
   const urls = others.flatMap((url) => orNull(() => normaliseAddress(url, context.cwd)) ?? []);
-  const root = targetFolder(context, dir, folder);
+  const root = copy?.root ?? targetFolder(context, dir, folder);
   const sources: CopySource[] = [];
   try {
     for (const remote of withLearnedRemotes([origin], urls)) {
@@ -110,6 +112,7 @@ export async function joinWorkspace(
       const served = { ...remote, ...(isSsh && checkServeCommand(serveCommand, remote.url)) };
       sources.push(await sourceOfTicket(context, served, ticket));
     }
+    if (copy !== null) return await joinWithCopy(context, copy, ticket, sources, runnerName);
     const hasStorage = sources.some(({ memory }) => memory !== undefined);
     const key = await deviceKey(context, null);
     const device = toHex(key.publicKey);
@@ -124,6 +127,25 @@ export async function joinWorkspace(
   } finally {
     for (const { openedStorage } of sources) await openedStorage?.closeUnlessTaken();
   }
+}
+
+/** Joins in a folder that was another device's copy. */
+async function joinWithCopy(
+  context: Context,
+  copy: RepositoryLocation,
+  ticket: Ticket,
+  sources: readonly CopySource[],
+  runnerName: string | undefined,
+): Promise<JoinResult> {
+  const note = await takeOverCopy(context, copy);
+  const { workspace, name, path, device } = await renewMembership(
+    context,
+    copy,
+    ticket,
+    runnerName,
+  );
+  const { notes, ...synced } = await syncWithSources(context, copy, sources);
+  return { workspace, name, path, device, ...synced, note: [...notes, note].join('; ') };
 }
 
 /** Gets the keys to a storage now, even if another source fills the copy: only the ticket opens them. */

@@ -11,7 +11,6 @@ import { toHex } from '../../core/bytes.js';
 import { assert, WnError } from '../../core/errors.js';
 import { hlcFromMs, showTime } from '../../core/model/hlc.js';
 import { showId } from '../../core/model/ids.js';
-import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import type { Replica } from '../../repo/replica.js';
 import {
   readConfig,
@@ -96,20 +95,8 @@ async function workspaceAt(context: Context, location: RepositoryLocation): Prom
 }
 
 /**
- * The user copied a whole folder, including its data, from another machine. The files are usable,
- * but the data belongs to the other device.
- */
-export function copiedWithData({ root, data }: RepositoryLocation): WnError {
-  return new WnError('exists', `${root} is another device’s copy of this workspace`, {
-    hint:
-      'nothing was changed; if somebody copied the folder here, move the old data away and join again: ' +
-      `mv ${shellQuoteIfNeeded(data)} ${shellQuoteIfNeeded(`${root}.old-wn`)} && wn join TICKET ${shellQuoteIfNeeded(root)}`,
-  });
-}
-
-/**
  * Works offline. `runnerName` is set for a runner, whose folder may be left from an earlier job. Throws
- * `exists` for another device's copy, `denied` for a forged ticket.
+ * `denied` for a forged ticket.
  */
 export async function renewMembership(
   context: Context,
@@ -121,7 +108,6 @@ export async function renewMembership(
   const device = toHex(key.publicKey);
   return withRepositoryAt(context, location, async (repository) => {
     const { replica } = repository;
-    if (replica.device !== device) throw copiedWithData(location);
     const caps = redeemTicket(
       ticket,
       device,

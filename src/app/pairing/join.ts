@@ -9,7 +9,6 @@ import { waitAtMost } from '../../core/retry.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import type { Connection } from '../../node/net/connection.js';
 import { Multiplexer } from '../../node/net/multiplexer.js';
-import { readConfig, type Remote } from '../../repo/config/configFiles.js';
 import type { Replica } from '../../repo/replica.js';
 import { checkPairingProof, signPairing } from '../../sync/pairing/handshake.js';
 import type { PairingMessageOf } from '../../sync/pairing/messages.js';
@@ -21,7 +20,7 @@ import {
   type JoinOrCloneOptions,
 } from '../copies/adopt.js';
 import { isNonEmptyFolder } from '../copies/create.js';
-import { copiedWithData, findExistingCopy, type JoinResult } from '../copies/renewal.js';
+import { findExistingCopy, type JoinResult } from '../copies/renewal.js';
 import {
   normaliseAddress,
   parseRelayLocation,
@@ -32,18 +31,14 @@ import {
 } from '../remotes/connect/address.js';
 import { knownRelays } from '../remotes/connect/discovery.js';
 import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
-import { deleteRemoteState, dropRemote } from '../remotes/remotes.js';
+import { deleteRemoteState, dropRemote, withRemote } from '../remotes/remotes.js';
 import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import { findRepository, repositoryLocationAt } from '../workspace/location.js';
-import {
-  createDiskPorts,
-  deviceKey,
-  withRepositoryAt,
-  type Repository,
-} from '../workspace/repository.js';
+import { deviceKey, withRepositoryAt, type Repository } from '../workspace/repository.js';
 import { withInviter, type InviterConnection } from './findInviter.js';
 import type { MeetingWay } from './meetingWays.js';
+import { needsTakeOver, takeOverCopy } from '../copies/takeOver.js';
 
 export interface PairedJoinResult extends JoinResult {
   readonly files: number;
@@ -90,8 +85,7 @@ async function acceptOffer(
   const signer = signerFromSeed(seed);
   const device = signer.publicKey;
   if (device === offer.device) throw sameDeviceError();
-  if (copy !== null && (await readConfig(createDiskPorts(context, copy).storage)).device !== device)
-    throw copiedWithData(copy);
+  const isTakeOver = copy !== null && (await needsTakeOver(context, copy));
   const proof = signPairing(signer, 'joiner', key);
   await channel.send({ type: 'request', device, deviceName, proof });
   // The inviter may have to wait for its repository's lock.
@@ -107,10 +101,18 @@ async function acceptOffer(
         },
       );
     }
+    const takenOver = isTakeOver && { note: await takeOverCopy(context, copy) };
     const commits = await withRepositoryAt(context, copy, (repository) =>
       syncOnce(context, repository, url, open()),
     );
-    return { workspace: showId(workspace), name, path: root, commits, device: deviceName };
+    return {
+      workspace: showId(workspace),
+      name,
+      path: root,
+      commits,
+      device: deviceName,
+      ...takenOver,
+    };
   });
   return withRepositoryAt(context, findRepository(root, {}), async (repository) => {
     await keepWays(context, repository, offer, way);
@@ -203,19 +205,10 @@ async function keepWays(
   await replica.transact(() =>
     replica.configure((config) => ({
       ...config,
-      remotes: urls.reduce(withRemote, config.remotes),
+      remotes: urls.reduce((all, url) => withRemote(all, { url }), config.remotes),
       settings: isLan ? { 'discovery.lan': true, ...config.settings } : config.settings,
     })),
   );
-}
-
-/** Adds an address that is missing, as `origin`, or as `origin2` and so on if that is taken. */
-function withRemote(remotes: readonly Remote[], url: string): readonly Remote[] {
-  if (remotes.some((remote) => remote.url === url)) return remotes;
-  for (let number = 1; ; number++) {
-    const name = number === 1 ? 'origin' : `origin${number}`;
-    if (remotes.every((remote) => remote.name !== name)) return [...remotes, { name, url }];
-  }
 }
 
 /** `wn pull` would need a device that listens, and `wn pair` has stopped. */

@@ -215,6 +215,18 @@ export function checkRemoteName(name: string): void {
   });
 }
 
+/** Adds an address that is missing, as `origin`, or as `origin2` and so on if that is taken. */
+export function withRemote(
+  remotes: readonly Remote[],
+  added: Omit<Remote, 'name'>,
+): readonly Remote[] {
+  if (remotes.some(({ url }) => url === added.url)) return remotes;
+  for (let number = 1; ; number++) {
+    const name = number === 1 ? 'origin' : `origin${number}`;
+    if (remotes.every((remote) => remote.name !== name)) return [...remotes, { ...added, name }];
+  }
+}
+
 /** Adds a remote, or changes the address of an existing one. */
 export async function putRemote(replica: Replica, remote: Remote): Promise<void> {
   const before = replica.config.remotes.find(({ name }) => name === remote.name);

@@ -52,6 +52,10 @@ export interface CopyIdentity {
    * True once this copy has taken the founder's seat in the consensus group, which works only once.
    */
   readonly seated?: boolean;
+  /** True if a clone may write to this log, too. The next commit begins another one. */
+  readonly left?: boolean;
+  /** Random digits that tell this copy from its clones, which have the same `mark`. */
+  readonly clone?: string;
 }
 
 /** The version in the file `format`. Null if the file names none. */
@@ -166,13 +170,20 @@ export async function writeConfig(storage: Storage, config: Config): Promise<voi
 /** Null if this copy has no log yet. */
 export async function readCopyIdentity(storage: Storage): Promise<CopyIdentity | null> {
   if ((await storage.size('place')) === null) return null;
-  const { epoch, mark, seated } = (await readJson(storage, 'place')) as Partial<CopyIdentity>;
+  const { epoch, mark, seated, left, clone } = (await readJson(
+    storage,
+    'place',
+  )) as Partial<CopyIdentity>;
   if (typeof epoch !== 'string' || typeof mark !== 'string') return null;
-  return seated === true ? { epoch, mark, seated } : { epoch, mark };
+  return { epoch, mark, ...(seated && { seated }), ...(left && { left }), ...(clone && { clone }) };
 }
 
 export async function writeCopyIdentity(storage: Storage, place: CopyIdentity): Promise<void> {
   await storage.replace('place', utf8(`${JSON.stringify(place)}\n`));
+}
+
+export function removeCopyIdentity(storage: Storage): Promise<void> {
+  return storage.remove('place');
 }
 
 /** The name and the capabilities with which a device joined. Its first commit publishes them. */

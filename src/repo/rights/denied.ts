@@ -10,7 +10,7 @@ export function checkSignerOwnsCopy(
 ): asserts signer is Signer {
   if (signer?.publicKey === copy) return;
   throw new WnError('denied', "this folder is another device's copy of the workspace", {
-    hint: 'nothing was written; ask a member for a ticket (wn invite), and make a copy for this device with it: wn join TICKET NEW-FOLDER',
+    hint: 'nothing was written; ask a member for a ticket (wn invite), and make a copy for this device with it: wn join TICKET NEW-FOLDER; after a new installation, name this folder instead',
   });
 }
 
