@@ -50,6 +50,7 @@ import { ITEMS_PER_STEP } from '../core/progress.js';
 import { changesNeedingStrong } from '../tree/commit/boundFiles.js';
 import { OmittedFolders, WITHOUT } from '../repo/omittedFolders.js';
 import { CONFIRM_MASS_CHANGE } from '../tree/scan/massChange.js';
+import { waitingMoveWarnings } from '../app/results/waitingMoves.js';
 
 interface StatusResult extends Omit<WorkDirStatus, 'files' | 'bytes'>, BackgroundStatus {
   readonly clean: boolean;
@@ -320,7 +321,11 @@ function waitingIn(replica: Replica): Pick<StatusResult, 'pending' | 'held' | 'e
   const { pending, held } = replica.view.waiting();
   if (pending === 0) return { pending, held };
   const { early, remade } = commitsWaitingForTime(replica);
-  const warnings = [...futureCommitWarnings(replica, early), ...entryWaitWarnings(replica)];
+  const warnings = [
+    ...futureCommitWarnings(replica, early),
+    ...entryWaitWarnings(replica),
+    ...waitingMoveWarnings(replica),
+  ];
   return { pending: pending - remade, held, ...(warnings.length > 0 && { early: warnings }) };
 }
 

@@ -72,7 +72,7 @@ export const register: FieldType<RegisterState, RegisterArg> = {
       ? [encodeStampRefs(replaces, own)]
       : [encodeStampRefs(replaces, own), value],
 
-  restamp: ({ replaces, value }, to) => ({ replaces: replaces.map(to), value }),
+  restamp: ({ replaces, value }, to) => ({ replaces: replaces.flatMap(to), value }),
 
   apply(state, { replaces, value }, at) {
     const replaced = join(state.replaced, stampsEarlierThan(at, replaces));

@@ -90,7 +90,7 @@ export const set: FieldType<SetState, SetArg, readonly Value[]> = {
 
   restamp: ({ adds, removes }, to) => ({
     adds,
-    removes: removes.map(({ value, tags }) => ({ value, tags: tags.map(to) })),
+    removes: removes.map(({ value, tags }) => ({ value, tags: tags.flatMap(to) })),
   }),
 
   apply(state, { adds, removes }, at) {

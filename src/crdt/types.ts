@@ -31,10 +31,10 @@ export interface FieldType<State, Arg, Shown extends Value = Value> {
   decode(arg: Canonical, own: LogId): Arg;
   encode(arg: Arg, own: LogId): Canonical;
   /**
-   * Maps the stamps in an argument through `to`. Needed when commits are recreated with new times,
-   * so that the op names the recreated ops.
+   * Maps the stamps in an argument through `to`. Needed when commits are recreated with new times
+   * or in another log, so that the op names the recreated ops.
    */
-  restamp(arg: Arg, to: (at: Stamp) => Stamp): Arg;
+  restamp(arg: Arg, to: (at: Stamp) => Stamp | readonly Stamp[]): Arg;
   apply(state: State, arg: Arg, at: Stamp): State;
   /** Undefined if the field was never written or is unset. */
   value(state: State): Shown | undefined;

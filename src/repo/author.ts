@@ -28,12 +28,14 @@ import type { ReplicaState } from './replicaState.js';
 import { takeFounderSeat } from './seat.js';
 import { refuseFutureGenesis } from './futureGenesis.js';
 import {
+  readCopyIdentity,
   readJoinCredentials,
   writeCopyIdentity,
   type JoinCredentials,
   type CopyIdentity,
 } from './config/configFiles.js';
 import { signAndBufferOwnCommits } from './writer.js';
+import { areAdjacent } from './history/movedLogs.js';
 
 /** The rights that a commit of files needs. */
 export const FILE_CHANGE_RIGHTS: readonly RightName[] = ['create', 'write', 'delete'];
@@ -56,6 +58,8 @@ export class CommitAuthor {
   private moved: Set<LogId> | null = null;
   /** The last commit that `noteWritten` recorded, so that it isn't recorded twice. */
   private noted = '';
+  /** True if another process may have changed `place`. */
+  private isPlaceStale = false;
   /**
    * The fencing tokens of the claims under which the present command works. Each commit names those
    * claims. Mutable, because each line of a batch may give its own token.
@@ -165,7 +169,13 @@ export class CommitAuthor {
     return log;
   }
 
+  /** Differs between copies, also between clones once they have noticed each other. */
+  get copyMark(): string {
+    return this.replica.ports.placeMark + (this.place?.clone ?? '');
+  }
+
   refresh(): void {
+    this.isPlaceStale = true;
     this.moved = null;
   }
 
@@ -411,14 +421,32 @@ export class CommitAuthor {
   /** Ensures that this copy has a log that no other copy writes. */
   async ownLog(): Promise<void> {
     const { ports } = this.replica;
+    await this.reloadPlace();
     if (this.place?.mark !== ports.placeMark) {
       this.place = { epoch: toHex(ports.rng.bytes(8)), mark: ports.placeMark };
       await this.keepPlace();
-    } else if (this.wasRolledBack(this.place)) {
+    } else if (this.place.left === true || this.wasRolledBack(this.place)) {
       await this.startNewLog();
       await this.keepPlace();
     }
     this.beginOwnLog();
+  }
+
+  /** Stops writing to this copy's log if it is one of these, which a clone may continue. */
+  async leaveLogIfAmong(logs: readonly LogId[]): Promise<void> {
+    const { storage, rng } = this.replica.ports;
+    await this.reloadPlace();
+    if (this.log === null || !logs.includes(this.log)) return;
+    // The file also says whether the founder's seat was taken.
+    const place = await readCopyIdentity(storage);
+    if (place === null || place.left === true) return;
+    this.place = { ...place, left: true, clone: toHex(rng.bytes(8)) };
+    await this.keepPlace();
+  }
+
+  private async reloadPlace(): Promise<void> {
+    if (this.isPlaceStale) this.place = await readCopyIdentity(this.replica.ports.storage);
+    this.isPlaceStale = false;
   }
 
   /**
@@ -452,7 +480,9 @@ export class CommitAuthor {
     // Takes the founder's seat in the consensus group first: the first epoch identifies the
     // founder.
     if (genesis !== null) await takeFounderSeat(ports, genesis.header.epoch);
-    this.place = { epoch: this.adjacentEpoch(this.writingLog()), mark: ports.placeMark };
+    const clone = this.place?.clone;
+    const epoch = this.adjacentEpoch(this.writingLog());
+    this.place = { epoch, mark: ports.placeMark, ...(clone && { clone }) };
     this.beginOwnLog();
   }
 
@@ -465,9 +495,7 @@ export class CommitAuthor {
     const others = history.allLogs().map((record) => history.logIdOf(record));
     for (;;) {
       const epoch = toHex(ports.rng.bytes(8));
-      const log = logId(device, epoch);
-      const [low, high] = log < old ? [log, old] : [old, log];
-      if (!others.some((other) => low < other && other < high)) return epoch;
+      if (areAdjacent(logId(device, epoch), old, others)) return epoch;
     }
   }
 

@@ -18,10 +18,11 @@ import { key } from './index/tables.js';
 import type { RecordPosition } from './log/segment.js';
 import { noteIfUnerased } from './purge/standIns.js';
 import type { ReplicaState } from './replicaState.js';
+import { originalOf } from './history/movedLogs.js';
 
 export type IntakeDecision =
   | { readonly do: 'fold'; readonly state: CommitState }
-  | { readonly do: 'hold'; readonly for: 'time' | 'past' | 'entry' }
+  | { readonly do: 'hold'; readonly for: 'time' | 'past' | 'entry' | 'move' }
   | { readonly do: 'refuse'; readonly why: string };
 
 export class CommitIntake {
@@ -47,6 +48,7 @@ export class CommitIntake {
     const latestMs = this.replica.ports.clock.wallMs() + CLOCK_AHEAD_MAX_MS;
     if (hlcMs(commit.header.hlc) > latestMs) return { do: 'hold', for: 'time' };
     if (!this.hasPast(commit)) return { do: 'hold', for: 'past' };
+    if (originalOf(this.replica.history, commit) !== null) return { do: 'hold', for: 'move' };
     const decision = this.judge(commit);
     const mustWait = stateOf(decision) === 'live' && this.entryWait.holds(commit);
     return mustWait ? { do: 'hold', for: 'entry' } : decision;

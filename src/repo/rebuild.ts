@@ -13,6 +13,7 @@ import { damage } from './log/records.js';
 import { installStagedSegments } from './log/rewrite.js';
 import { segmentPath, type LogKey } from './log/segment.js';
 import type { Replica } from './replica.js';
+import { rankOfEpoch } from './history/movedLogs.js';
 
 /** A log being read, with its next commit. */
 interface LogCursor {
@@ -113,13 +114,18 @@ async function* readLog(replica: Replica, log: LogKey): AsyncGenerator<CommitWit
 async function foldCursors(replica: Replica, lanes: LogCursor[]): Promise<void> {
   while (lanes.length > 0) {
     const lane = lanes.reduce((first, other) =>
-      other.next.commit.header.hlc < first.next.commit.header.hlc ? other : first,
+      comesBefore(other.next.commit, first.next.commit) ? other : first,
     );
     const following = foldStored(replica, lane.next) ? await lane.items.next() : null;
     if (following === null || following.done === true) lanes.splice(lanes.indexOf(lane), 1);
     else lane.next = following.value;
     if (replica.fold.isFull) await replica.savePart();
   }
+}
+
+/** A moved commit has the time of its original, and must find that original in the index. */
+function comesBefore({ header: a }: Commit, { header: b }: Commit): boolean {
+  return a.hlc === b.hlc ? rankOfEpoch(a.epoch) < rankOfEpoch(b.epoch) : a.hlc < b.hlc;
 }
 
 /**

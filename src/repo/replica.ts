@@ -43,6 +43,7 @@ import { ReplicaState, type ReplicaStatePorts } from './replicaState.js';
 import type { StrongRecordBatch, StrongLogUpdate } from './strongLog.js';
 import { applyTrustedConfigChange, withoutUntrustedCommands } from './trustedCommands.js';
 import { writeCommits } from './writer.js';
+import { ForkRepair } from './forkRepair.js';
 
 /**
  * The port through which a sync reads and stores records of the strong log. This layer doesn't
@@ -79,7 +80,10 @@ export class Replica extends ReplicaState {
    * most commands never load the consensus code.
    */
   ledgerStore: object | null = null;
+  /** Loads the user's key, for the repair of a fork. Null for a copy that only passes commits on. */
+  signer: (() => Promise<Signer>) | null = null;
   private readonly lock: InProcessSharedLock;
+  private forkRepair: ForkRepair | null = null;
   private grouped = false;
   private generation = '';
   /** True if the index has the mark of `savePart`. */
@@ -186,6 +190,7 @@ export class Replica extends ReplicaState {
       for (const [at] of [...tables.prefix(key.table(table))]) tables.remove(at);
     }
     tables.put(key.meta('version'), encodeSeq(INDEX_VERSION_REBUILDING));
+    tables.put(key.meta('renewed'), fromHex(this.generation));
     this.refresh();
     await rebuildIndexFromLogs(this);
     if (this.damage !== null) throw this.damage;
@@ -205,6 +210,16 @@ export class Replica extends ReplicaState {
       await this.tables.reopen(this.ports.openIndex, true);
       this.tables.mark(key.meta('version'), encodeSeq(INDEX_VERSION_REBUILDING));
     }).finally(() => (this.rewrites += 1));
+  }
+
+  /** Like `renew`, for a `change` that takes commits out of the logs. */
+  async renewAfterCut(change: () => Promise<void>): Promise<void> {
+    this.rewrites += 1;
+    await this.renew(change).finally(() => (this.rewrites += 1));
+  }
+
+  get forks(): ForkRepair {
+    return (this.forkRepair ??= new ForkRepair(this));
   }
 
   purgeLedger(): Promise<PurgeLedgerPort> {

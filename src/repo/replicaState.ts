@@ -23,6 +23,7 @@ import { View } from './view.js';
 import type { LogHighWaterMarks } from './log/highWaterMarks.js';
 import { NO_PROGRESS, type ProgressPort } from '../core/progress.js';
 import { omitsFolders, OmittedFolders } from './omittedFolders.js';
+import { toHex } from '../core/bytes.js';
 
 export interface ReplicaStatePorts extends CopyLocation {
   readonly storage: Storage;
@@ -60,13 +61,13 @@ export class ReplicaState {
   readonly purges: PurgeOrders;
   /** The reason why the index lacks a part of the logs. Null if all were readable. */
   damage: WnError | null = null;
-  /** Increases before and after a purge moves commits within their segments. */
+  /** Increases before and after a purge or the repair of a fork rewrites segments. */
   rewrites = 0;
   protected settings: Config;
   /** The genesis commit, cached because each decision of the consensus group needs it. */
   private first: Commit | null = null;
-  /** The number of incomplete commits at the last `refresh`. */
-  private incompleteBefore: number | null = null;
+  /** Identifies the last `Replica.renew` that `refresh` has seen. */
+  private renewed: string | null = null;
 
   constructor(
     readonly ports: ReplicaStatePorts,
@@ -142,10 +143,10 @@ export class ReplicaState {
 
   /** Clears all caches, because another process may have changed the index. */
   refresh(): void {
-    // Completing a commit rewrites its segment, so cached records may have moved.
-    const incomplete = [...this.tables.prefix(key.table('incomplete'))].length;
-    if (incomplete !== this.incompleteBefore) this.store.forgetRead();
-    this.incompleteBefore = incomplete;
+    // The index is renewed whenever segments are rewritten, so cached records may have moved.
+    const renewed = toHex(this.tables.get(key.meta('renewed')) ?? new Uint8Array());
+    if (renewed !== this.renewed) this.store.forgetRead();
+    this.renewed = renewed;
     const orders = this.purges.all;
     this.purges.refresh();
     if (this.purges.all !== orders) this.fold.groups.forget();

@@ -3,7 +3,7 @@
  * and judged by `authority`. `sync` handles frames, credit and connections.
  */
 import { checkCommit, verifyCommit, type Commit, type OpGroup } from '../core/model/commit.js';
-import { orNull, WnError } from '../core/errors.js';
+import { WnError } from '../core/errors.js';
 import { decodePayload, encodePayload, type FramePosition } from '../core/model/frame.js';
 import { logId, type CapId, type CommitId, type NodeId } from '../core/model/ids.js';
 import { LARGE_FILE_BYTES, SYNC_RUN_BYTES_TARGET } from '../core/limits.js';
@@ -20,13 +20,14 @@ import { headOfOrder, includesOrder, runOfOrder, takeOrdersFromRuns } from './pu
 import { checkLogCount, PendingCommitQuota } from './rights/quota.js';
 import type { Replica } from './replica.js';
 import type { ReplicaState } from './replicaState.js';
-import type {
-  AdvertisedLogHead,
-  IngestResult,
-  RejectedRange,
-  RejectedRun,
-  CommitRun,
-  RunWithEndTime,
+import {
+  FORK_REFUSAL,
+  type AdvertisedLogHead,
+  type IngestResult,
+  type RejectedRange,
+  type RejectedRun,
+  type CommitRun,
+  type RunWithEndTime,
 } from './history/transfer.js';
 import {
   blobOfBodyOp,
@@ -41,6 +42,9 @@ import { mergeSorted } from '../core/collections.js';
 import { hlcMs } from '../core/model/hlc.js';
 import { ATTRIBUTE } from '../core/model/op.js';
 import { liveOpsOnNode } from './nodeOps.js';
+import { continueMoves } from './moveBranch.js';
+import { rivalIn } from './forks/rival.js';
+import { isMovedEpoch, isSuperseded, movedLogs, waitingMovedLogs } from './history/movedLogs.js';
 
 /**
  * The newest commit of each log that this replica holds. It also holds all commits before these,
@@ -84,14 +88,19 @@ export function* runsMissingFromPeer(
   for (const runs of [
     orders.map((order) => runOfOrder(purges, order)),
     commitRunsBeyond(replica, theirs),
+    waitingMovesBeyond(replica, theirs),
   ]) {
     for (const run of runs) {
       yield run;
       // The peer may lack the new order, and the positions of the remaining commits have changed.
       if (replica.rewrites !== rewrites) {
-        throw new WnError('busy', 'a purge was carried out during the sync', {
-          hint: 'nothing is lost; run the command again',
-        });
+        throw new WnError(
+          'busy',
+          'a purge or the repair of a fork was carried out during the sync',
+          {
+            hint: 'nothing is lost; run the command again',
+          },
+        );
       }
     }
   }
@@ -102,7 +111,7 @@ function* commitRunsBeyond(
   theirs: readonly AdvertisedLogHead[],
 ): Iterable<RunWithEndTime> {
   const { history } = replica;
-  const known = frontierOfLogHeads(theirs);
+  const known = frontierOfLogHeads(theirs.filter((head) => !isOtherBranch(history, head)));
   const logs = offeredLogs(history).flatMap((record) => {
     const after = known.get(history.logIdOf(record)) ?? -1;
     return after < record.folded ? [signedRanges(history, record, after + 1)] : [];
@@ -119,6 +128,31 @@ function* commitRunsBeyond(
     }
   }
   if (run !== null) yield readRun(replica, run);
+}
+
+function isOtherBranch(history: History, { dev, epoch, seq, head }: AdvertisedLogHead): boolean {
+  const log = logId(dev, epoch);
+  const newest = history.log(log)?.stored;
+  const held = newest?.seq === seq ? newest : history.record({ log, seq });
+  return held !== null && !held.id.startsWith(head);
+}
+
+/**
+ * A move needs the signatures of other devices, so it travels while it waits. It comes last: a
+ * peer that got it before its originals would no longer take those.
+ */
+function* waitingMovesBeyond(
+  replica: ReplicaState,
+  theirs: readonly AdvertisedLogHead[],
+): Iterable<RunWithEndTime> {
+  const { history } = replica;
+  for (const record of waitingMovedLogs(history)) {
+    const after = frontierOfLogHeads(theirs).get(history.logIdOf(record)) ?? -1;
+    const times = history.allLogs().map(({ stored }) => stored.lastTime);
+    const lastTime = times.reduce((a, b) => (a > b ? a : b)) + 1n;
+    for (const unit of signedRanges(history, { ...record, folded: record.stored.seq }, after + 1))
+      yield readRun(replica, { ...unit, lastTime });
+  }
 }
 
 /** Yields the pending commits as runs, log by log. */
@@ -231,7 +265,9 @@ function* contentsSince(
   { history, fold }: ReplicaState,
   theirs: readonly AdvertisedLogHead[],
 ): Iterable<BlobRef> {
-  for (const ref of commitsBeyond(history, frontierNow(history), frontierOfLogHeads(theirs))) {
+  const sent = new Map(frontierNow(history));
+  for (const log of waitingMovedLogs(history)) sent.set(history.logIdOf(log), log.stored.seq);
+  for (const ref of commitsBeyond(history, sent, frontierOfLogHeads(theirs))) {
     const commit = history.commitOnce(ref);
     yield* blobRefsInOps(fold.groups.of(commit));
     fold.groups.release(commit);
@@ -244,6 +280,8 @@ function* contentsSince(
  */
 export async function foldReadyPendingCommits(replica: Replica): Promise<boolean> {
   try {
+    if (waitingMovedLogs(replica.history).length > 0)
+      await replica.transact(() => continueMoves(replica));
     return replica.intake.canSettle() && (await replica.transact(() => Promise.resolve(true)));
   } catch (error) {
     // If another process is writing, it folds them. If the disk is read-only or damaged, the other
@@ -270,23 +308,48 @@ export function ingestRuns(
     const counts = { added: orders + completed, pending: 0, forks: 0 };
     let quota = new PendingCommitQuota(history);
     await prepareArrivalsFile(replica);
+    let moved = movedLogs(history);
     for (const run of runs) {
+      if (isSuperseded(history, run, moved)) continue;
       // Entries come after all commits, so refusing commits here would keep the entries out, too.
       if (replica.intake.entryWait.isOn && !quota.hasRoom(run.dev, run.payloads)) {
         replica.intake.entryWait.giveUp();
         await flushAndSettle(replica);
         quota = new PendingCommitQuota(history);
       }
-      const decoded = decodeRun(replica, run, counts);
-      const fault = (await takeRun(replica, decoded.commits, counts, quota)) ?? decoded.fault;
+      const fault =
+        (await repairFork(replica, run)) ?? (await storeRun(replica, run, counts, quota));
       if (fault !== null) rejected.push(rejectionOf(history, run, fault));
+      if (fault?.why === FORK_REFUSAL) counts.forks += 1;
+      if (isMovedEpoch(run.epoch)) moved = movedLogs(history);
     }
     if (counts.added + counts.pending > 0) {
       noteArrivals(replica, new Set(runs.map(({ dev, epoch }) => logId(dev, epoch))));
     }
     await (counts.added > 0 ? flushAndSettle(replica) : replica.flush(null));
-    return { ...counts, rejected };
+    if (moved.length === 0 || (await continueMoves(replica)) === 0) return { ...counts, rejected };
+    const pending = Math.min(counts.pending, replica.view.waiting().pending);
+    return { ...counts, added: counts.added + counts.pending - pending, pending, rejected };
   });
+}
+
+/** Makes room for a run from the other branch of a fork. Returns the fault if the fork remains. */
+async function repairFork(replica: Replica, run: CommitRun): Promise<RunFault | null> {
+  const rival = rivalIn(replica.history, run);
+  if (rival === null || (await replica.forks.giveWayTo(rival))) return null;
+  return { seq: rival.commit.header.seq, id: rival.commit.id, why: FORK_REFUSAL };
+}
+
+async function storeRun(
+  replica: Replica,
+  run: CommitRun,
+  counts: Counts,
+  quota: PendingCommitQuota,
+): Promise<RunFault | null> {
+  const { commits, fault } = decodeRun(replica, run);
+  if (commits.length > 0 && run.dev === replica.device)
+    await replica.author.leaveLogIfAmong([logId(run.dev, run.epoch)]);
+  return (await takeRun(replica, commits, counts, quota)) ?? fault;
 }
 
 /** Pending commits are read from their logs, so they are written first. */
@@ -323,7 +386,7 @@ interface DecodedRun {
 interface RunFault extends Omit<RejectedRun, 'commits'>, Pick<RejectedRange, 'seq' | 'id'> {}
 
 /** Decodes the run's new commits up to the last valid signature before a fault. */
-function decodeRun(replica: ReplicaState, run: CommitRun, counts: Counts): DecodedRun {
+function decodeRun(replica: ReplicaState, run: CommitRun): DecodedRun {
   const { dev, epoch, firstSeq } = run;
   const held = replica.history.log(logId(dev, epoch));
   let prev: CommitId | null = null;
@@ -331,12 +394,7 @@ function decodeRun(replica: ReplicaState, run: CommitRun, counts: Counts): Decod
   const next = held === null ? firstSeq : held.stored.seq + 1;
   const gap: RunFault = { seq: firstSeq, id: null, why: GAP, followsGap: true };
   if (firstSeq > next) return { commits: [], fault: gap };
-  let isFork = false;
-  if (held !== null && held.stored.seq >= held.firstSeq) {
-    [prev, cap] = [held.stored.id, held.cap];
-    isFork = firstSeq < next && orNull(() => forked(replica, run, next)) === true;
-    if (isFork) counts.forks += 1;
-  }
+  if (held !== null && held.stored.seq >= held.firstSeq) [prev, cap] = [held.stored.id, held.cap];
   const decoded: Checked[] = [];
   let fault: RunFault | null = null;
   for (let seq = next; fault === null && seq < firstSeq + run.payloads.length; seq++) {
@@ -350,7 +408,7 @@ function decodeRun(replica: ReplicaState, run: CommitRun, counts: Counts): Decod
   }
   const commits = upToSignature(decoded);
   if (fault === null && commits.length < decoded.length) {
-    fault = { seq: next + commits.length, id: null, why: isFork ? FORK : BAD_SIGNATURE };
+    fault = { seq: next + commits.length, id: null, why: BAD_SIGNATURE };
   }
   // Without the commit before it, the middle of an unknown log can't be verified.
   const lacksStart = held === null && run.prev !== null && commits.length === 0;
@@ -358,7 +416,6 @@ function decodeRun(replica: ReplicaState, run: CommitRun, counts: Counts): Decod
 }
 
 const GAP = 'earlier commits of its log are missing';
-const FORK = 'it continues another history of its log than the one stored';
 const BAD_SIGNATURE = 'its signature doesn’t match its content';
 
 function checkPayload(
@@ -392,19 +449,6 @@ function upToSignature(commits: readonly Checked[]): readonly Checked[] {
 function unsigned(checked: Checked): Checked {
   const commit = { ...checked.commit, sig: null };
   return { ...checked, commit, payload: encodePayload(commit, checked.place) };
-}
-
-/** Checks whether an overlapping run has a signed commit that differs from the stored one. */
-function forked(replica: ReplicaState, run: CommitRun, next: number): boolean {
-  const log = logId(run.dev, run.epoch);
-  const last = Math.min(next, run.firstSeq + run.payloads.length) - 1;
-  for (let seq = run.firstSeq; seq <= last; seq++) {
-    const payload = run.payloads[seq - run.firstSeq] ?? new Uint8Array();
-    const commit = decodePayload(payload, replica.history.place({ log, seq }));
-    if (commit.id === replica.history.record({ log, seq })?.id) continue;
-    return verifyCommit(commit);
-  }
-  return false;
 }
 
 /** Stores commits up to the first that is refused. Returns the reason for that one. */
@@ -447,7 +491,8 @@ function rejectionOf(
   { seq, id, ...fault }: RunFault,
 ): RejectedRun {
   const { dev, epoch, firstSeq, payloads } = run;
-  const from = Math.max(firstSeq, (history.log(logId(dev, epoch))?.stored.seq ?? -1) + 1);
+  const next = (history.log(logId(dev, epoch))?.stored.seq ?? -1) + 1;
+  const from = Math.max(firstSeq, Math.min(next, seq));
   return { ...fault, commits: { dev, epoch, from, to: firstSeq + payloads.length - 1, seq, id } };
 }
 

@@ -82,7 +82,7 @@ export type BundleImportResult = Pick<
 
 export type BundleTarget = Pick<
   SyncStore,
-  'workspace' | 'headsAt' | 'ingest' | 'writeBlobs' | 'strong'
+  'workspace' | 'headsAt' | 'ingest' | 'writeBlobs' | 'strong' | 'forks'
 >;
 
 /**
@@ -228,7 +228,9 @@ class Reader {
   private checkBasis(page: HaveMessage): void {
     const vector = asDamage(() => this.haveReader.add(page));
     if (vector === null) return;
-    if (!compareWithStore(this.target, vector.delta).allHeld) {
+    const { forks, allHeld } = compareWithStore(this.target, vector.delta);
+    for (const log of forks) this.target.forks?.note(log);
+    if (!allHeld) {
       throw new WnError(
         'condition_not_met',
         'this bundle builds on commits that are missing here',

@@ -190,6 +190,10 @@ class Drive {
         return;
       case 'reportFork':
         this.forks.push(effect.evidence);
+        store.forks?.note(effect.evidence);
+        return;
+      case 'noteFork':
+        store.forks?.note(effect.log);
         return;
       case 'remember':
         store.remember(effect.peer, effect.checkpoint);

@@ -43,6 +43,7 @@ import type {
 import type { RunWithEndTime } from '../repo/history/transfer.js';
 import { repositoryFormat } from '../repo/config/configFiles.js';
 import { isAfterIncomplete } from '../repo/history/incomplete.js';
+import type { ForkRepair } from '../repo/forkRepair.js';
 
 /** About 9 MB. */
 const CHUNKS_PER_STEP = 64;
@@ -113,8 +114,12 @@ export class ReplicaStore implements SyncStore, BundleSource {
     return new PurgeFilter(replica, (work) => this.inTurn(() => replica.transact(work)));
   }
 
+  get forks(): ForkRepair {
+    return this.replica.forks;
+  }
+
   have(): readonly AdvertisedLogHead[] {
-    return advertisedLogHeads(this.replica.history);
+    return advertisedLogHeads(this.replica.history).filter((log) => !this.forks.wantsWhole(log));
   }
 
   headsAt(dev: DeviceId, epoch: Epoch, seq: number): readonly string[] {

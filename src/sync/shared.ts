@@ -14,6 +14,7 @@ import type { Chunk, IngestResult, CommitRun } from './session/store.js';
 import { ReadWriteLock } from './readWriteLock.js';
 import { overrideChannel } from '../core/channels.js';
 import { countCommitsInRuns } from './session/pack.js';
+import { isMovedEpoch } from '../repo/history/movedLogs.js';
 
 /** Followers get new commits at once, but at most once within this time. */
 const FORWARD_MS = 100;
@@ -126,7 +127,7 @@ export class SharedReplica {
 
   /** Returns the store for a session. Omit `checkpoints` if there is no peer, as with mail. */
   store(checkpoints?: CheckpointStore, limiter: RateLimiter = UNLIMITED): ReplicaStore {
-    return new SharedStore(this.replica, checkpoints, this.lock, limiter, () => this.chunkWrites++);
+    return new SharedStore(this.replica, checkpoints, this.lock, limiter, this);
   }
 
   /**
@@ -152,7 +153,7 @@ class SharedStore extends ReplicaStore {
     checkpoints: CheckpointStore | undefined,
     private readonly lock: ReadWriteLock,
     private readonly limiter: RateLimiter,
-    private readonly onChunks: () => void,
+    private readonly shared: Pick<SharedReplica, 'announce' | 'chunkWrites'>,
   ) {
     super(replica, checkpoints);
   }
@@ -169,6 +170,8 @@ class SharedStore extends ReplicaStore {
   override async ingest(runs: readonly CommitRun[]): Promise<IngestResult> {
     await this.limiter.signatures(runs.length);
     const taken = await this.lock.write(() => super.ingest(runs));
+    // The parts of a move are passed on although they are pending.
+    if (taken.forks > 0 || runs.some(({ epoch }) => isMovedEpoch(epoch))) this.shared.announce();
     // A run that fails verification has cost a check of each of its signatures.
     if (taken.rejected.length > 0) await this.limiter.signatures(countCommitsInRuns(runs));
     return taken;
@@ -179,6 +182,6 @@ class SharedStore extends ReplicaStore {
   }
 
   override writeBlobs(chunks: readonly Chunk[]): Promise<number> {
-    return this.lock.write(() => super.writeBlobs(chunks)).finally(this.onChunks);
+    return this.lock.write(() => super.writeBlobs(chunks)).finally(() => this.shared.chunkWrites++);
   }
 }

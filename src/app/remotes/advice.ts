@@ -15,8 +15,8 @@ export function sessionProblem(replica: Replica, report: SyncReport): string | n
 }
 
 export const TWO_HISTORIES_TEXT =
-  'a device has two histories: its machine was cloned, or it is forging commits; to go on with ' +
-  'a clone, move its .wn folder away, then: wn join TICKET FOLDER';
+  'a device has two histories: it was restored from a backup or cloned, or it is forging commits; ' +
+  'nothing is lost; to bring both together, run wn sync on that device, then on the others';
 
 /**
  * A warning if a session found a forked log, or a peer with fewer commits than before. Null

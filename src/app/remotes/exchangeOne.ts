@@ -26,6 +26,7 @@ import { explainDenial, isRefusedByRemote } from './refusals.js';
 import { saveRelayPeerVector, saveRefusedByRemote, saveRemoteState } from './remotes.js';
 import { updateSeedingState } from './seedingState.js';
 import { saveSyncFailure } from './syncFailure.js';
+import { exchangeAndRepairForks } from './forkRounds.js';
 
 export const EXCHANGE_RETRY_POLICY: RetryPolicy = {
   backOff: { firstMs: 500, maxMs: 30_000 },
@@ -142,7 +143,7 @@ export async function runSession(
 ): Promise<SyncReport> {
   const { remote, mailbox, checksRights } = endpoint;
   const { ports } = exchange.here.replica;
-  const report = await endpoint.exchange(exchange, mode);
+  const report = await exchangeAndRepairForks(exchange, endpoint, mode);
   const have = report.peerHave ?? [];
   await Promise.all([
     report.ok && saveRemoteState(ports, remote.name, have),

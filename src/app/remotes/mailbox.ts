@@ -9,7 +9,7 @@ import type { DeviceId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Remote } from '../../repo/config/configFiles.js';
 import type { SyncMode } from '../../sync/session/frames.js';
-import { vectorCovers, vectorOf } from '../../sync/session/have.js';
+import { logKey, vectorCovers, vectorOf } from '../../sync/session/have.js';
 import { isDeviceUnavailableError } from '../../sync/relay/client.js';
 import { importMailDeposits } from '../../sync/relay/collect.js';
 import {
@@ -38,7 +38,7 @@ import {
 } from './remotes.js';
 import { deviceKey } from '../workspace/repository.js';
 import { readJsonCache, writeJsonCache, remoteStatePath } from '../../sync/remoteFiles.js';
-import type { RejectedRun } from '../../repo/history/transfer.js';
+import { forkedRanges, type RejectedRun } from '../../repo/history/transfer.js';
 
 /** The most senders whose mail this device checks for. Each sender has its own mailbox. */
 const MAILBOX_SENDERS_MAX = 256;
@@ -125,8 +125,22 @@ export async function collectMail(
       importMailDeposits(store, end, ports.rng, rejected),
     );
     added += took ?? 0;
+    await forgetForkedLogs(shared.replica, from, rejected);
   }
   return { added, rejected };
+}
+
+/** Makes the next mail to a device carry the whole of its forked logs, so that it can repair them. */
+async function forgetForkedLogs(
+  { ports: { storage } }: Replica,
+  device: DeviceId,
+  rejected: readonly RejectedRun[],
+): Promise<void> {
+  const forked = new Set(forkedRanges(rejected).map(logKey));
+  if (forked.size === 0) return;
+  const known = (await loadRelayPeerVector(storage, device)) ?? [];
+  const others = known.filter((log) => !forked.has(logKey(log)));
+  await saveRelayPeerVector(storage, device, others);
 }
 
 /**

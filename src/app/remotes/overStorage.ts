@@ -63,7 +63,7 @@ export async function exchangeOverStorage(
         {
           ...{ storage, clock, rng, deflate, memory, seed },
           store: shared.store(),
-          mark: replica.ports.placeMark,
+          mark: replica.author.copyMark,
           name: () => replica.config.name,
           readers: () => devicesWithReadRight(replica),
           searchesAll: settings.searchesAll === true,

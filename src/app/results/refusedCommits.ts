@@ -5,7 +5,7 @@
 import { groupBy } from '../../core/collections.js';
 import { EXIT, WnError } from '../../core/errors.js';
 import { logId, showId } from '../../core/model/ids.js';
-import type { RejectedRun } from '../../repo/history/transfer.js';
+import { FORK_REFUSAL, type RejectedRun } from '../../repo/history/transfer.js';
 import { holdsWhole, incompleteCommits } from '../../repo/history/incomplete.js';
 import type { Replica } from '../../repo/replica.js';
 import { ResultWithExitCode } from '../workspace/outcome.js';
@@ -38,6 +38,7 @@ export const REFUSED_COMMITS_SHAPE =
   'refusedCommits?: [{from, by, commit, device, deviceName, seq, count, why, hint}]';
 
 const HERE = 'here';
+const FORK_HINT = 'run wn sync on the device that made it, then on the others';
 const SHOWN_MAX = 10;
 
 /** What this copy refused from a source. Leaves out commits that have arrived whole since. */
@@ -47,12 +48,13 @@ export function refusedHere(
   rejected: readonly RejectedRun[],
 ): readonly RefusedCommits[] {
   const lacking = rejected.filter(
-    ({ commits: at }) =>
+    ({ commits: at, why }) =>
       at === undefined ||
+      (why === FORK_REFUSAL && replica.history.find(at.id ?? '') === null) ||
       !holdsWhole(replica.history, { log: logId(at.dev, at.epoch), seq: at.seq }),
   );
   const hint = 'get it from its author or another copy: wn sync, or wn unbundle with a new bundle';
-  return byLog(replica, lacking).map((each) => ({ from, by: HERE, ...each, hint }));
+  return byLog(replica, lacking).map((each) => ({ from, by: HERE, hint, ...each }));
 }
 
 /** What either side refused in an exchange with a remote. */
@@ -64,7 +66,7 @@ export function refusedInExchange(
   const hint = 'it stays here; check this copy for damage: wn fsck --full';
   return [
     ...refusedHere(replica, remote, rejected),
-    ...byLog(replica, rejectedByPeer).map((each) => ({ from: HERE, by: remote, ...each, hint })),
+    ...byLog(replica, rejectedByPeer).map((each) => ({ from: HERE, by: remote, hint, ...each })),
   ];
 }
 
@@ -86,7 +88,9 @@ function byLog(
     const first = ranges.reduce((least, { from }) => Math.min(least, from), Infinity);
     const count = ranges.reduce((most, { to }) => Math.max(most, to), first) - first + 1;
     const commit = commits.id === null ? null : showId(commits.id);
-    return { commit, ...deviceIdAndName(replica, commits.dev), seq: commits.seq, count, why };
+    const author = deviceIdAndName(replica, commits.dev);
+    const advice = why === FORK_REFUSAL && { hint: FORK_HINT };
+    return { commit, ...author, seq: commits.seq, count, why, ...advice };
   });
 }
 

@@ -276,6 +276,7 @@ export function repositoryFromReplica(
     wasExecutable: (path) => work.wasExecutable(path),
   });
   const signer = deviceSigner(context, location);
+  replica.signer = signer;
   const work: WorkCopy = new WorkCopy(replica, dir, signer, context.lockTimeoutMs, context.inBatch);
   work.guard = async (state, found, moves) => {
     if (gitWorkTreeRoot(location.root) === null) return found;

@@ -20,6 +20,7 @@ export type HashTag =
   | 'wn/group/1'
   | 'wn/cap/1'
   | 'wn/log/1'
+  | 'wn/moved-log/1'
   | 'wn/node/1'
   | 'wn/name/1'
   | 'wn/root/1'

@@ -9,6 +9,7 @@ import type { LogId } from '../../core/model/ids.js';
 import type { CommitRef, History } from './history.js';
 import type { CommitRecord, LogRecord } from '../index/records.js';
 import { lowerBound, mergeSorted } from '../../core/collections.js';
+import { hasMovedFrom } from './movedLogs.js';
 
 export type Frontier = ReadonlyMap<LogId, number>;
 
@@ -44,7 +45,9 @@ export function includesAll(frontier: Frontier, other: Frontier): boolean {
 
 /** The logs of `frontier` whose commits aren't all stored here. Pending commits count as stored. */
 export function missingCommits(history: History, frontier: Frontier): Frontier {
-  return new Map([...frontier].filter(([log, seq]) => (history.log(log)?.stored.seq ?? -1) < seq));
+  const isMissing = ([log, seq]: readonly [LogId, number]): boolean =>
+    (history.log(log)?.stored.seq ?? -1) < seq && !hasMovedFrom(history, { log, seq });
+  return new Map([...frontier].filter(isMissing));
 }
 
 /**

@@ -59,6 +59,14 @@ export interface RejectedRun {
   readonly followsGap?: true;
 }
 
+/** The reason for refusing the other branch of a forked log. Peers recognise it by this text. */
+export const FORK_REFUSAL = 'it continues another history of its log than the one stored';
+
+/** The commits that were refused because their log is forked. */
+export function forkedRanges(rejected: readonly RejectedRun[]): readonly RejectedRange[] {
+  return rejected.flatMap(({ why, commits }) => (why === FORK_REFUSAL ? (commits ?? []) : []));
+}
+
 export interface IngestResult {
   /** New commits that were stored, and incomplete ones that got their content. */
   readonly added: number;

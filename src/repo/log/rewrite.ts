@@ -2,7 +2,7 @@
  * Replaces several segments as one step. The new streams are first written to a single file. Each
  * rebuild of the index begins by installing that file, so a crash leaves the old logs or the new ones.
  *
- *   new-segments = record(stream)…
+ *   new-segments = record(stream)…        a stream without commits removes its segment
  */
 import { concat } from '../../core/bytes.js';
 import { encodeRecord, readRecord } from '../../core/model/frame.js';
@@ -23,9 +23,12 @@ export async function installStagedSegments(storage: Storage): Promise<void> {
   if (staged === null) return;
   for (let at = 0; at < staged.byteLength;) {
     const record = readRecord(staged, at, SEGMENT_STREAM_BYTES_MAX);
-    const place = record.ok ? readSegmentHeader(record.payload)?.place : undefined;
-    if (!record.ok || place === undefined) throw damage(STAGED, at, 'a segment is damaged');
-    await storage.replace(segmentPath(place, place.seq, 'tail'), record.payload);
+    const header = record.ok ? readSegmentHeader(record.payload) : null;
+    if (!record.ok || header === null) throw damage(STAGED, at, 'a segment is damaged');
+    const { place, next } = header;
+    const tail = segmentPath(place, place.seq, 'tail');
+    if (next === record.payload.byteLength) await storage.remove(tail);
+    else await storage.replace(tail, record.payload);
     await storage.remove(segmentPath(place, place.seq, 'sealed'));
     at = record.next;
   }

@@ -55,6 +55,7 @@ export type SyncEffect =
       readonly records: readonly Uint8Array[];
       readonly isWithoutCommits: boolean;
     }
+  | { readonly do: 'noteFork'; readonly log: Pick<ForkEvidence, 'dev' | 'epoch'> }
   | { readonly do: 'reportFork'; readonly evidence: ForkEvidence }
   | { readonly do: 'remember'; readonly peer: DeviceId; readonly checkpoint: Checkpoint }
   /**

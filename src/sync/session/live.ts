@@ -21,6 +21,7 @@ import { refusalError } from './refusal.js';
 import type { AdvertisedLogHead, CommitRun, SyncStoreQueries } from './store.js';
 
 const RIGHT_ENDED = 'your right to this workspace has ended';
+const REPAIRING = 'a device was restored or cloned, so the sync begins again';
 
 export interface FollowPhaseConfig {
   readonly store: SyncStoreQueries;
@@ -29,6 +30,10 @@ export interface FollowPhaseConfig {
   readonly incoming: IncomingStream;
   /** The vector that both sides hold after the exchange. */
   readonly both: HeadsVector;
+  /** The keys of logs that are forked, or of which the peer has refused commits. */
+  readonly disputed: ReadonlySet<string>;
+  /** `ForkRepair.stage` when the session began. */
+  readonly repairStage: string | undefined;
 }
 
 interface Unconfirmed {
@@ -79,6 +84,7 @@ export class FollowPhase {
       if (before === undefined) held.delete(key);
       else held.set(key, before);
     }
+    for (const key of this.config.disputed) held.delete(key);
     return [...held.values()];
   }
 
@@ -171,6 +177,7 @@ export class FollowPhase {
     // Checks the peer's right before each send, so that a revoked peer gets no new commits. The
     // error may name the reason, since the peer was admitted before.
     if (!store.admit(device, credential).ok) throw refusalError('denied', RIGHT_ENDED);
+    if (store.forks?.stage !== this.config.repairStage) throw refusalError('later', REPAIRING);
     if (!out.drained) return false;
     this.hasNews = false;
     this.strongIndexes = { queued: store.strong?.index() ?? 0, sent: this.strongIndexes.queued };

@@ -62,6 +62,7 @@ import {
 } from './refusal.js';
 import type { AdvertisedLogHead, RejectedRun } from './store.js';
 import { StrongLogTransfer } from './strong.js';
+import { forkedRanges } from '../../repo/history/transfer.js';
 
 export interface SessionConfig extends HandshakeConfig {
   /** If false, chunks are fetched only when needed. */
@@ -100,8 +101,10 @@ export class SyncSession {
   private ending = false;
   private salvaging = false;
   private ended = false;
+  private readonly repairStage: string | undefined;
 
   constructor(private readonly config: SessionConfig) {
+    this.repairStage = config.store.forks?.stage;
     this.opening = new Handshake(config);
     this.strong = new StrongLogTransfer(config.withoutStrongLog ? undefined : config.store.strong);
   }
@@ -259,7 +262,7 @@ export class SyncSession {
       case 'refused':
         if (this.rejectedByPeer.length > 0) throw new WnError('invalid', 'a second REFUSED');
         this.rejectedByPeer = message.runs;
-        return [];
+        return forkedRanges(message.runs).map((log) => ({ do: 'noteFork', log }));
       case 'keeps':
         if (this.peerKeepsAll) throw new WnError('invalid', 'a second KEEPS');
         this.peerKeepsAll = true;
@@ -357,7 +360,14 @@ export class SyncSession {
     { ours, theirs }: VectorComparison,
   ): readonly SyncEffect[] {
     const both = mergeVectors(ours, theirs);
-    this.live = new FollowPhase({ store: this.config.store, peer, out: this.out, incoming, both });
+    const refused = this.rejectedByPeer.flatMap(({ commits }) => (commits ? logKey(commits) : []));
+    const disputed = new Set([...refused, ...this.forkedLogs()]);
+    const {
+      config: { store },
+      out,
+      repairStage,
+    } = this;
+    this.live = new FollowPhase({ store, peer, out, incoming, both, disputed, repairStage });
     return [this.live.settled(this.outcome(null)), ...this.live.effects()];
   }
 
@@ -439,7 +449,15 @@ export class SyncSession {
   ): readonly AdvertisedLogHead[] {
     if (this.live !== null) return this.live.peerHave;
     const took = error === null && this.opening.peer?.sending === true;
-    return vectorEntries(took ? this.heldByPeer(ours, theirs) : theirs);
+    const held = took ? this.heldByPeer(ours, theirs) : theirs;
+    return vectorEntries(withoutLogs(held, this.forkedLogs()));
+  }
+
+  /** The logs of which the two sides have different branches, so that their seqs say nothing. */
+  private forkedLogs(): ReadonlySet<string> {
+    const rejected = [...this.rejectedByPeer, ...(this.halves?.incoming.rejected ?? [])];
+    const forks = [...forkedRanges(rejected), ...(this.opening.compared?.forks ?? [])];
+    return new Set(forks.map(logKey));
   }
 
   /** What the peer holds after it has taken this side's commits, except those that it refused. */

@@ -12,6 +12,7 @@ import type {
   RejectedRun,
   CommitRun,
 } from '../../repo/history/transfer.js';
+import type { ForkRepair } from '../../repo/forkRepair.js';
 
 export type { StrongRecordBatch, Chunk, AdvertisedLogHead, IngestResult, RejectedRun, CommitRun };
 
@@ -65,6 +66,8 @@ export interface SyncStoreQueries {
   readonly device: DeviceId;
   /** True for an anchor, on which other copies may rely for old versions of large files. */
   readonly keepsAllVersions?: boolean;
+  /** Missing if the store can't repair forks. */
+  readonly forks?: ForkRepair;
   have(): readonly AdvertisedLogHead[];
   /**
    * Returns the commits held at one position: none if it is beyond the log's end, several if the

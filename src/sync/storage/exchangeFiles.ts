@@ -7,7 +7,7 @@ import { toHex } from '../../core/bytes.js';
 import type { WnError } from '../../core/errors.js';
 import { STORAGE_LISTINGS_MAX } from '../../core/limits.js';
 import type { StoredFile } from '../../core/ports.js';
-import { vectorHash, vectorOf } from '../session/have.js';
+import { logKey, vectorHash, vectorOf } from '../session/have.js';
 import type { AdvertisedLogHead } from '../session/store.js';
 import { eraseInStorage, noteOwnSegmentsErased } from './erase.js';
 import { Keyring } from './keyring.js';
@@ -22,6 +22,7 @@ import {
 import { uploadSegments } from './publish.js';
 import {
   importSegments,
+  runsInSegment,
   summaryOf,
   type SegmentFailure,
   type SegmentOrFailure,
@@ -35,6 +36,7 @@ import { vectorHeldByStorage, compareListing, isCoveredBy } from './survey.js';
 import type { StorageSyncReplica } from './writing.js';
 import { fetchWantedChunks } from './fetchChunks.js';
 import { eachChunkId, holdsChunkTest, likelyCatalogues, readCatalogue } from './storedChunks.js';
+import { forkedRanges } from '../../repo/history/transfer.js';
 
 export type { StorageSyncInputs };
 
@@ -171,6 +173,7 @@ class Exchange {
       (part) => slots.isInUse(part) || !session.isHopeless(session.nameOf(part), part.tag),
     );
     troubles.damaged = listed.length - good.length;
+    this.forgetMovedCommits();
     // An earlier version may have stored a segment's commits without their content.
     const known = session.memory.segments.map((each) =>
       (each.tried === undefined && !holdsCommits(store, each)) || slots.lacksEntriesOf(each)
@@ -184,9 +187,9 @@ class Exchange {
     session.memory = { ...session.memory, segments };
     if (found.gone.length > 0) await this.noteLostChunks(found.gone);
     const unread = await this.readCatalogues(found.unread, listed);
-    if (!isTaking) await this.readHeaders(unread);
+    const takes = isTaking || (await this.readHeaders(unread));
     // Repeats, because new commits may complete segments that couldn't be stored before.
-    for (let next = isTaking ? unread : []; next.length > 0;) {
+    for (let next = takes ? unread : []; next.length > 0;) {
       await this.take(next);
       const held = heldBy(store);
       const isReady = (part: ListedSegment): boolean =>
@@ -198,6 +201,20 @@ class Exchange {
     const waiting = session.memory.segments.filter(({ tried }) => Boolean(tried));
     troubles.late += waiting.length;
     if (found.gone.length > 0) troubles.gone = await this.forgetMerged(found.gone);
+  }
+
+  /** Marks the segments for another reading whose commits may have moved to another log since. */
+  private forgetMovedCommits(): void {
+    const { memory, given } = this.session;
+    const all = given.store.forks?.finishedMoves() ?? [];
+    const moves = all.filter(({ epoch }) => memory.movedLogs?.includes(epoch) !== true);
+    if (moves.length === 0) return;
+    const isAffected = ({ spans }: KnownSegment): boolean =>
+      spans.some(({ dev, to }) => moves.some((move) => move.dev === dev && move.firstSeq <= to));
+    const segments = memory.segments.map((each) =>
+      isAffected(each) ? { ...each, tried: '' } : each,
+    );
+    this.session.memory = { ...memory, segments, movedLogs: all.map(({ epoch }) => epoch) };
   }
 
   private async noteLostChunks(gone: readonly KnownSegment[]): Promise<void> {
@@ -250,16 +267,20 @@ class Exchange {
     // The entries before a segment's own may have arrived only after it was read.
     const wasEarly = ({ strong }: SegmentHeader): boolean =>
       strong !== null && indexBefore < strong.after && strong.after <= index && index < strong.upTo;
+    const forked = new Set(forkedRanges(this.intake.rejected).map(logKey));
+    const isStored = (header: SegmentHeader): boolean =>
+      holds(store, header) && !header.spans.some((span) => forked.has(logKey(span)));
     await this.note(read, (header) =>
-      holds(store, header) ? undefined : wasEarly(header) ? heldBefore : held,
+      isStored(header) ? undefined : wasEarly(header) ? heldBefore : held,
     );
     if (fault !== null) throw fault;
   }
 
   /**
    * Records which commits these segments hold, without storing them. A later pull reads them again.
+   * Returns true if they can't wait, because they use the seqs of the log that this copy writes.
    */
-  private async readHeaders(unread: readonly ListedSegment[]): Promise<void> {
+  private async readHeaders(unread: readonly ListedSegment[]): Promise<boolean> {
     const { session } = this;
     const fresh = unread.filter(
       (part) =>
@@ -267,9 +288,17 @@ class Exchange {
           (each) => isSameSegmentRange(each, part) && each.tag === part.tag,
         ),
     );
-    if (fresh.length === 0) return;
-    const read = fresh.map(async (part) => [part, summaryOf(await session.fetch(part))] as const);
+    if (fresh.length === 0) return false;
+    const { forks } = session.given.store;
+    let hasOtherWriter = false;
+    const read = fresh.map(async (part) => {
+      const opened = await session.fetch(part);
+      const runs = typeof opened === 'string' ? [] : runsInSegment(opened);
+      hasOtherWriter ||= runs.some((run) => forks?.isFromOtherWriter(run));
+      return [part, summaryOf(opened)] as const;
+    });
     await this.note(await Promise.all(read), () => '');
+    return hasOtherWriter;
   }
 
   /** Remembers what was read. `triedWith` gives `KnownSegment.tried`. */

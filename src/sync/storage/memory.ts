@@ -62,6 +62,8 @@ export interface KnownStorageState {
   readonly revocations?: number;
   /** Up to this entry, the storage has each move together with the entries that it vouches for. */
   readonly vouchedUpTo?: number;
+  /** The epochs of the moved logs that `segments` takes into account. */
+  readonly movedLogs?: readonly string[];
   readonly checked?: CheckedFiles;
   /** The number of purge orders that were carried out in the whole storage. */
   readonly erasedOrders?: number;

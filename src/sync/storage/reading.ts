@@ -33,32 +33,43 @@ export async function fetchSegment(
   name: string,
   keys: readonly Uint8Array[],
   deflate: Deflate,
+  isSuperseded: (run: CommitRun) => boolean = () => false,
 ): Promise<SegmentOrFailure> {
   try {
     const bytes = await storage.get(name);
     const opened = bytes === null ? 'missing' : unsealSegment(bytes, name, keys, deflate);
-    return typeof opened === 'string' ? opened : { ...opened, spans: spansWithContent(opened) };
+    return typeof opened === 'string'
+      ? opened
+      : { ...opened, spans: usableSpans(opened, isSuperseded) };
   } catch (error) {
     if (error instanceof WnError && error.code === 'too_large') return 'damaged';
     throw error;
   }
 }
 
-/**
- * Ends each span before its first run with a detached group. Otherwise the storage would seem to
- * hold that commit, and nobody would upload it with its content.
- */
-function spansWithContent({ spans, frames }: Segment): readonly CommitSpan[] {
+/** The runs in a segment's readable frames. */
+export function runsInSegment({ frames }: Segment): readonly CommitRun[] {
   const parts = new PartAssembler();
-  const detachedIn = ({ frame }: TimedFrame): readonly CommitRun[] => {
+  const runsIn = ({ frame }: TimedFrame): readonly CommitRun[] => {
     const message = chunkHashIn(frame) === null ? decodeMessage(frame) : null;
     if (message?.type !== 'runs' && message?.type !== 'part') return [];
-    const runs = message.type === 'runs' ? message.runs : (parts.add(message) ?? []);
-    return runs.filter(({ payloads }) => payloads.some(hasDetachedGroup));
+    return message.type === 'runs' ? message.runs : (parts.add(message) ?? []);
   };
-  const detached = frames.flatMap((frame) => orNull(() => detachedIn(frame)) ?? []);
-  const byLog = groupBy(detached, logKey);
-  return spans.flatMap((span) => {
+  return frames.flatMap((frame) => orNull(() => runsIn(frame)) ?? []);
+}
+
+/**
+ * Ends each span before its first run that has a detached group, or has moved to another log.
+ * Otherwise the storage would seem to hold the commits at those seqs, and nobody would upload them.
+ */
+function usableSpans(
+  segment: Segment,
+  isSuperseded: (run: CommitRun) => boolean,
+): readonly CommitSpan[] {
+  const isUnusable = (run: CommitRun): boolean =>
+    orNull(() => run.payloads.some(hasDetachedGroup) || isSuperseded(run)) === true;
+  const byLog = groupBy(runsInSegment(segment).filter(isUnusable), logKey);
+  return segment.spans.flatMap((span) => {
     const runs = byLog.get(logKey(span)) ?? [];
     const to = runs.reduce((last, { firstSeq }) => Math.min(last, firstSeq - 1), span.to);
     return to < span.from ? [] : [{ ...span, to }];

@@ -117,7 +117,14 @@ export class StorageSession {
         if (bytes !== null) onFile?.(bytes);
         return bytes;
       };
-      return fetchSegment({ get }, this.nameOf(part), this.keys(), this.given.deflate);
+      const { deflate, store } = this.given;
+      return fetchSegment(
+        { get },
+        this.nameOf(part),
+        this.keys(),
+        deflate,
+        (run) => store.forks?.isSuperseded(run) === true,
+      );
     });
   }
 

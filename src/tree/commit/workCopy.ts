@@ -61,6 +61,8 @@ import { explainIgnored } from '../scan/whyIgnored.js';
 import { noteStaleSaves } from '../text/staleSaveNotes.js';
 import { findChanges } from './findChanges.js';
 import type { ChangeSelection } from '../scan/selection.js';
+import { followMovedCommits } from './movedBases.js';
+import { isFormerId } from '../../repo/forks/movesFile.js';
 
 export interface CommitOptions extends ChangeSelection, Supervision {
   readonly message: string | null;
@@ -171,7 +173,7 @@ export class WorkCopy {
   }
 
   private readonly holds = (commit: CommitId): boolean =>
-    this.replica.history.find(commit) !== null;
+    this.replica.history.find(commit) !== null || isFormerId(this.replica.ports.storage, commit);
 
   wasExecutable(path: string): boolean {
     return this.state?.entries.get(path)?.stamp?.executable === true;
@@ -208,6 +210,7 @@ export class WorkCopy {
   ): Promise<T> {
     const state = await this.treeState();
     await state.cutTornEnd();
+    await followMovedCommits(this.replica, state);
     const schemaHash = hashOfSchema(state);
     await recoverInterruptedWrites(this.materialiseInput(state));
     await reconcileExistingFiles(this.materialiseInput(state));

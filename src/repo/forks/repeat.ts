@@ -1,0 +1,154 @@
+/**
+ * Computes the commits of moved logs. They differ from the originals only in how they name other
+ * moved commits. Every copy gets the same bytes, so it can check that a move changes nothing else.
+ */
+import { concat } from '../../core/bytes.js';
+import { orNull } from '../../core/errors.js';
+import { decodeGroup, encodeGroup, makeCommit, type Commit } from '../../core/model/commit.js';
+import { stamp, stampLog, stampTime, type Stamp } from '../../core/model/hlc.js';
+import { logId, type CommitId, type Epoch, type LogId } from '../../core/model/ids.js';
+import type { BaseRef, LogPosition, Op } from '../../core/model/op.js';
+import { fieldTypeByNumber } from '../../crdt/registry.js';
+import type { CommitRef, History } from '../history/history.js';
+import { newestOpRefsOfNode } from '../index/touches.js';
+
+/** The move of one log's commits, from `seq` on. */
+export interface LogMove extends CommitRef {
+  readonly epoch: Epoch;
+  readonly into: LogId;
+  /**
+   * The signature of the commit before `seq`; null if the whole log moves. The old log will end
+   * there, and copies keep only the last signature of what they receive together.
+   */
+  readonly endSignature: Uint8Array | null;
+}
+
+/** Groups without ops carry `endSignature` in their salts, after this byte. */
+const MOVE_MARK = 5;
+const BYTES_PER_MARK = 15;
+const MARKS = 5;
+const SIGNATURE_BYTES = 64;
+
+function moveMarks(signature: Uint8Array): Parameters<typeof makeCommit>[1] {
+  return Array.from({ length: MARKS }, (_, at) => {
+    const salt = new Uint8Array(1 + BYTES_PER_MARK).fill(MOVE_MARK, 0, 1);
+    salt.set(signature.subarray(at * BYTES_PER_MARK, (at + 1) * BYTES_PER_MARK), 1);
+    const bytes = encodeGroup({ salt, scope: null, msg: null, ops: [] });
+    return { bytes, ops: 0, form: 'control' };
+  });
+}
+
+/** The move that the first commit of a moved log declares. */
+export function declaredMove({ log, seq }: CommitRef, { header, groups }: Commit): LogMove {
+  const parts = groups.slice(-MARKS).flatMap((bytes) => {
+    const salt = bytes && decodeGroup(bytes).salt;
+    return salt?.[0] === MOVE_MARK ? [salt.subarray(1)] : [];
+  });
+  const endSignature = parts.length === MARKS ? concat(parts).subarray(0, SIGNATURE_BYTES) : null;
+  return { log, seq, epoch: header.epoch, into: logId(header.dev, header.epoch), endSignature };
+}
+
+type OpOf<Kind extends Op['op']> = Extract<Op, { op: Kind }>;
+
+export class CommitRepeater {
+  /** By the old log. */
+  readonly moves = new Map<LogId, LogMove>();
+  /** The new id of each repeated commit, by its old one. */
+  readonly ids = new Map<CommitId, CommitId>();
+  /** Log and worknode of each text that has an op in a moved log. */
+  private readonly edited = new Set<string>();
+
+  constructor(private readonly history: History) {}
+
+  /** Call it in causal order. The result is unsigned. */
+  repeat(commit: Commit, move: LogMove): Commit {
+    const { header } = commit;
+    this.moves.set(move.log, move);
+    const groups = header.groups.map(({ form, ops }, at) => {
+      const group = decodeGroup(commit.groups[at] ?? new Uint8Array());
+      const bytes = encodeGroup({ ...group, ops: group.ops.map((op) => this.op(op, move)) });
+      return { bytes, ops, form };
+    });
+    const endsOldLog = header.seq === move.seq && this.history.before(commit)?.log === move.log;
+    if (endsOldLog && move.endSignature !== null) groups.push(...moveMarks(move.endSignature));
+    const newId = (id: CommitId): CommitId => this.ids.get(id) ?? id;
+    const prev = header.prev === null ? null : newId(header.prev);
+    const deps = [...new Set([...header.deps.map(newId), ...this.oldEnds(commit)])].sort();
+    const repeated = makeCommit({ ...header, epoch: move.epoch, prev, deps }, groups);
+    this.ids.set(commit.id, repeated.id);
+    return repeated;
+  }
+
+  /** Deps name every log with news, and the news of one log may now be spread over two. */
+  private oldEnds(commit: Commit): readonly CommitId[] {
+    const { history } = this;
+    const before = history.before(commit);
+    return commit.header.deps.flatMap((id) => {
+      const dep = history.find(id);
+      const move = dep === null ? undefined : this.moveOf(dep);
+      if (move === undefined) return [];
+      const end = { log: move.log, seq: move.seq - 1 };
+      return before !== null && history.inPast(end, before) ? [] : (history.record(end)?.id ?? []);
+    });
+  }
+
+  private moveOf({ log, seq }: CommitRef): LogMove | undefined {
+    const move = this.moves.get(log);
+    return move !== undefined && seq >= move.seq ? move : undefined;
+  }
+
+  private op(op: Op, own: LogMove): Op {
+    if (op.op === 'text') return this.textOp(op, own);
+    if (op.op === 'field') return this.fieldOp(op, own);
+    if (op.op !== 'revoke' || op.cut === null) return op;
+    return { ...op, cut: op.cut.flatMap((at) => this.cutAt(at)) };
+  }
+
+  private textOp(op: OpOf<'text'>, own: LogMove): Op {
+    const renamed = ({ log: named, seq }: BaseRef): BaseRef => {
+      const old = named ?? own.log;
+      const log = this.moveOf({ log: old, seq })?.into ?? old;
+      return { log: log === own.into ? null : log, seq };
+    };
+    const base = op.base?.map(renamed) ?? this.impliedBase(op, own);
+    this.edited.add(own.log + op.node);
+    return { ...op, base, ...(op.instead && { instead: op.instead.map(renamed) }) };
+  }
+
+  /** A null base means the log's previous op on the text, which may stay in the old log. */
+  private impliedBase({ node }: OpOf<'text'>, own: LogMove): readonly BaseRef[] | null {
+    if (this.edited.has(own.log + node)) return null;
+    const { history } = this;
+    const number = history.log(own.log)?.number;
+    for (const { log, seq, isText } of newestOpRefsOfNode(history.tables, node))
+      if (isText && log === number && seq < own.seq) return [{ log: own.log, seq }];
+    return null;
+  }
+
+  /** Leaves an unreadable argument unchanged, since it names nothing. */
+  private fieldOp(op: OpOf<'field'>, own: LogMove): Op {
+    const type = fieldTypeByNumber(op.type);
+    if (type === undefined) return op;
+    const arg = orNull(() => {
+      const renamed = type.restamp(type.decode(op.arg, own.log), (at) => this.stampsFor(at));
+      return type.encode(renamed, own.into);
+    });
+    return { ...op, arg: arg ?? op.arg };
+  }
+
+  /** A stamp also covers the earlier writes of its log, of which some stay in the old log. */
+  private stampsFor(at: Stamp): readonly Stamp[] {
+    const move = this.moves.get(stampLog(at));
+    if (move === undefined) return [at];
+    const endTime = this.history.lastTimeOf({ log: move.log, seq: move.seq - 1 });
+    if (stampTime(at) <= endTime) return [at];
+    return [stamp(stampTime(at), move.into), ...(endTime > 0n ? [stamp(endTime, move.log)] : [])];
+  }
+
+  private cutAt(at: LogPosition): readonly LogPosition[] {
+    const move = this.moveOf(at);
+    if (move === undefined) return [at];
+    const end = move.seq > 0 ? [{ log: move.log, seq: move.seq - 1 }] : [];
+    return [...end, { log: move.into, seq: at.seq }];
+  }
+}
