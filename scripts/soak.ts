@@ -54,6 +54,9 @@ import {
   RARE_FAULTS,
 } from '../test/world/simulation/plantedFaults.js';
 import { operatedShapeOf, runApplication, shapeOf } from '../test/world/simulation/run.js';
+import { COMMON_FAULTS, findFault, RARE_FAULTS } from '../test/world/simulation/plantedFaults.js';
+import { runApplication, shapeOf } from '../test/world/simulation/run.js';
+import { runAccidents } from '../test/world/folders/accidents.js';
 
 /** Stops after this many failures. */
 const FAILURES_MAX = 20;
@@ -111,6 +114,11 @@ const SOAKS: Readonly<Record<string, Soak>> = {
     what: 'people, anchors, workers and a bucket under partitions, crashes and wrong clocks',
     n: 1000,
     run: async (seed) => void (await runApplication(seed)),
+  },
+  accidents: {
+    what: 'histories of a folder whose devices are rolled back and cloned',
+    n: 300,
+    run: (seed) => runAccidents(seed),
   },
   'application-storage': {
     what: 'the same, while the bucket decides',

@@ -22,6 +22,8 @@ export interface ChildRecord {
 
 /** What the processes of one world share. */
 export class Kernel {
+  /** For the data folder of a cloned machine, the folder whose place mark it has. */
+  readonly clones = new Map<string, string>();
   readonly children: ChildRecord[] = [];
   /** Delivers a signal to the child with this process id. */
   readonly signalHandlers = new Map<number, (signal: string | number) => void>();

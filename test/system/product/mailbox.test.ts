@@ -110,6 +110,27 @@ describe('the mailbox at a relay', function () {
     await eventually('it has come', () => isAtDesk('meanwhile.md'));
   });
 
+  it('repairs a device that was rolled back, although the two are never there together', async () => {
+    await desk.json(['remote', 'add', 'lap', await addressOf(lap)]);
+    const parts = [lap.root, lap.home];
+    for (const part of parts) fs.cpSync(part, `${part}.image`, { recursive: true });
+    await sync('week.md');
+    await served.stop('SIGTERM');
+    for (const part of parts) {
+      // The folders stay, so that the copy keeps its place mark.
+      for (const name of fs.readdirSync(part, { recursive: true, encoding: 'utf8' }))
+        if (fs.statSync(join(part, name)).isFile()) fs.rmSync(join(part, name));
+      fs.cpSync(`${part}.image`, part, { recursive: true });
+    }
+    await sync('today.md');
+    await sync('later.md');
+    assert.match((await desk.run(['--json', 'sync'])).stdout, /another history/);
+    await lap.json(['sync']);
+    await desk.json(['sync']);
+    assert.ok(isAtDesk('today.md') && isAtDesk('later.md'));
+    assert.ok(fs.existsSync(join(lap.root, 'week.md')));
+  });
+
   it('moves with the relay', async () => {
     await served.stop('SIGTERM');
     assert.ok(await sync('before.md'));

@@ -8,8 +8,8 @@ import { currentProcess } from '../process.js';
 export * from '../../../src/node/disk/copyIdentity.js';
 
 export function placeMark(root: string): string {
-  const { marks } = currentProcess().kernel;
-  const mark = real.placeMark(root);
+  const { marks, clones } = currentProcess().kernel;
+  const mark = real.placeMark(clones.get(root) ?? root);
   if (!marks.includes(mark)) marks.push(mark);
   return `${marks.indexOf(mark)}`.padStart(mark.length, '0');
 }
