@@ -1,7 +1,6 @@
 /** The board's JSON API. It calls the same functions as the commands. `api.ts` has the types. */
 import { WnError } from '../core/errors.js';
 import { sleep } from '../core/retry.js';
-import { loadStrongCommits } from '../app/results/strongCommit.js';
 import { schemaOrEmpty } from '../app/results/worknode.js';
 import { loadBoard } from './cards/board.js';
 import { toBoardAuthor } from './cards/cardClaims.js';
@@ -65,10 +64,8 @@ const ROUTES: Readonly<Record<string, Route>> = {
     const files = await catalog.current();
     return live.read(() => searchNotes(repository.replica, files, query.get('words') ?? ''));
   },
-  'GET changes': async ({ live, repository: { replica } }, { query }) => {
-    const strong = await loadStrongCommits(replica);
-    return live.read(() => loadHistory(replica, strong, null, query.get('after') ?? undefined));
-  },
+  'GET changes': ({ live, repository: { replica } }, { query }) =>
+    live.read(() => loadHistory(replica, null, query.get('after') ?? undefined)),
   'GET changes/*/files/*': async (
     { live, repository, context },
     { parts: [commit = '', id = ''] },
@@ -197,9 +194,8 @@ async function board(
   );
 }
 
-async function card({ live, repository, context }: BoardSession, id: string): Promise<api.Card> {
-  const strong = await loadStrongCommits(repository.replica);
-  return live.read(() => loadCard(repository, id, strong, context.clock.wallMs()));
+function card({ live, repository, context }: BoardSession, id: string): Promise<api.Card> {
+  return live.read(() => loadCard(repository, id, context.clock.wallMs()));
 }
 
 async function links(

@@ -68,7 +68,7 @@ export default class Diff extends WnCommand<typeof Diff, DiffResult> {
     const [before, after] = [await this.viewAt(replica, from), await this.viewAt(replica, to)];
     const { progress } = replica;
     const touched = await progress.interruptible(() =>
-      possiblyDifferingNodes(replica, before, after),
+      possiblyDifferingNodes(replica, before, after, under),
     );
     if (to !== undefined)
       return progress.interruptible(() => compareViews(before, after, touched, under));

@@ -9,14 +9,8 @@ import type { OutputCell } from '../cli/output.js';
 import { opText, type OpResult } from '../app/results/operations.js';
 import { type Page } from '../app/results/paging.js';
 import { resolveRevision } from '../app/results/revision.js';
-import {
-  loadStrongCommits,
-  strongCommitSummary,
-  StrongCommitMessages,
-  type StrongCommitSummary,
-} from '../app/results/strongCommit.js';
+import { strongCommitSummary, type StrongCommitSummary } from '../app/results/strongCommit.js';
 import { timeline, type TimelineCommit } from '../app/results/timeline.js';
-import type { StrongCommit } from '../app/results/strongCommits.js';
 import { showId } from '../core/model/ids.js';
 import { STRONG_LOG_ID } from '../repo/fold/strong.js';
 import type { Replica } from '../repo/replica.js';
@@ -80,8 +74,6 @@ export default class Log extends WnCommand<typeof Log, LogResult> {
     const { path } = this.args;
     if (path !== undefined) await repository.flush();
     const nowMs = this.context.clock.wallMs();
-    const strong = await loadStrongCommits(replica);
-    const messages = new StrongCommitMessages(replica, strong);
     const options = {
       path: path === undefined ? undefined : repository.path(path),
       since: since === undefined ? undefined : await resolveRevision(replica, since, nowMs),
@@ -90,9 +82,9 @@ export default class Log extends WnCommand<typeof Log, LogResult> {
       after,
       foldsRuns: !each && !graph && !this.context.json,
     };
-    const page = await replica.progress.interruptible(() => timeline(replica, messages, options));
+    const page = await replica.progress.interruptible(() => timeline(replica, options));
     const items = page.items.map((listed): LogItem => {
-      if ('at' in listed) return strongCommitSummary(replica, listed, messages);
+      if ('at' in listed) return strongCommitSummary(replica, listed);
       const line = commitSummary(replica, listed);
       const { autosaves } = listed;
       if (autosaves !== undefined) {
@@ -102,7 +94,7 @@ export default class Log extends WnCommand<typeof Log, LogResult> {
       return graph ? { ...line, deps: depsOf(replica, listed).map(showId) } : line;
     });
     const columns = graph
-      ? drawGraphRows(page.items.map((listed) => graphRow(replica, listed, strong.at(-1))))
+      ? drawGraphRows(page.items.map((listed) => graphRow(replica, listed)))
       : undefined;
     return { ...page, items, ...(columns && !this.context.json && { graph: columns }) };
   }
@@ -150,12 +142,11 @@ function isWriteTo({ path, field }: OpResult): (other: OpResult) => boolean {
 }
 
 /** A commit's row in `--graph`. Each log has a column, and so has the strong log. */
-function graphRow(
-  replica: Replica,
-  ref: TimelineCommit,
-  oldest: StrongCommit | undefined,
-): GraphRow {
-  if ('at' in ref) return { log: STRONG_LOG_ID, parents: [], first: ref === oldest };
+function graphRow(replica: Replica, ref: TimelineCommit): GraphRow {
+  if ('at' in ref) {
+    const [older] = replica.strong.history.commits({ before: ref.at });
+    return { log: STRONG_LOG_ID, parents: [], first: older === undefined };
+  }
   const { history } = replica;
   const record = history.log(ref.log);
   const first = record?.firstSeq === ref.seq;

@@ -7,11 +7,7 @@ import { opText } from '../app/results/operations.js';
 import type { Repository } from '../app/workspace/repository.js';
 import { quarantinedDiff, type QuarantinedDiff } from '../app/rights/quarantine.js';
 import { resolveRevision, findStrongCommitById } from '../app/results/revision.js';
-import {
-  StrongCommitMessages,
-  strongCommitDetails,
-  type StrongCommitDetails,
-} from '../app/results/strongCommit.js';
+import { strongCommitDetails, type StrongCommitDetails } from '../app/results/strongCommit.js';
 import { schemaOrEmpty, worknodeResult, type WorknodeResult } from '../app/results/worknode.js';
 import { timeoutFlag } from '../cli/options/groupFlags.js';
 import { ConsensusClient } from '../app/group/client.js';
@@ -94,9 +90,8 @@ export default class Show extends WnCommand<typeof Show, ShowResult> {
     if (node !== null) return worknodeResult(replica, folded, node, schema);
     const commit = what === undefined ? null : await this.commitNamed(repository, what);
     if (commit !== null) return this.showCommit(repository, commit);
-    const strong = what === undefined ? null : await findStrongCommitById(replica, what);
-    if (strong !== null)
-      return strongCommitDetails(replica, strong, new StrongCommitMessages(replica, [strong]));
+    const strong = what === undefined ? null : findStrongCommitById(replica, what);
+    if (strong !== null) return strongCommitDetails(replica, strong);
     const hidden = what === undefined ? null : await this.otherNode(repository, what);
     if (hidden !== null) return worknodeResult(replica, folded, hidden, schema);
     throw new WnError('not_found', `nothing at ${what ?? ''}, and no id here begins with it`, {

@@ -36,16 +36,20 @@ export function commitByPrefix(history: History, word: string): CommitRef | null
  * `invalid` if several match.
  */
 export function nodeByPrefix(tables: Tables, word: string): NodeId | null {
-  const hex = hexOf(word);
   const found: { readonly node: NodeId; readonly id: string }[] = [];
-  const keys = key.table('node') + hex.slice(0, hex.length - (hex.length % 2));
-  for (const [at] of tables.prefix(keys)) {
+  for (const [at] of tables.prefix(key.table('node') + keyPrefixOfId(word))) {
     const node = at.slice(2);
     const id = showId(node);
     if (id.startsWith(word)) found.push({ node, id });
     if (found.length >= ID_PREFIX_MATCHES_MAX) break;
   }
   return requireUnambiguousMatch(word, 'worknodes', found)?.node ?? null;
+}
+
+/** The whole bytes that the beginning of a printed id determines, in hex. */
+export function keyPrefixOfId(word: string): string {
+  const hex = hexOf(word);
+  return hex.slice(0, hex.length - (hex.length % 2));
 }
 
 /** Converts characters of a printed id to complete hex digits. */

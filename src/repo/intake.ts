@@ -13,6 +13,8 @@ import { EntryWait } from './entryWait.js';
 import { strongIndexDeclaredIn } from './fold/seen.js';
 import type { CommitRef } from './history/history.js';
 import { noteIfIncomplete } from './history/incomplete.js';
+import { addToHistoryTables } from './historyTables.js';
+import { forgetAutosave } from './index/autosaves.js';
 import { encodeSeq, type CommitState } from './index/records.js';
 import { key } from './index/tables.js';
 import type { RecordPosition } from './log/segment.js';
@@ -231,6 +233,7 @@ export class CommitIntake {
     const changed = authority.take(commit, groups, () => this.contradiction(commit) === null);
     wanted.note(blobWritesInOps(groups), hlcMs(commit.header.hlc));
     if (state !== 'held') fold.apply(commit, state === 'live');
+    addToHistoryTables(this.replica, commit, groups, state === 'live');
     if (changed.length > 0) this.rejudge(changed);
     this.entryWait.noteFolded(commit);
     this.onFold(commit.log);
@@ -252,6 +255,8 @@ export class CommitIntake {
       }
     }
     fold.setLive(verdicts);
+    for (const { log, seq } of verdicts)
+      forgetAutosave(history.tables, history.log(log)!.number, seq);
   }
 }
 

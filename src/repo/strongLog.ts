@@ -16,6 +16,7 @@ import { HandedInCommits } from './handedIn.js';
 import type { History } from './history/history.js';
 import { decodeSeq, encodeSeq } from './index/records.js';
 import { key, type Tables } from './index/tables.js';
+import { StrongHistory } from './strongHistory.js';
 
 /** The storage that decides in place of voters. */
 const DECIDING_STORAGE = record('storage', {
@@ -57,6 +58,7 @@ export class StrongLog {
   private folded: number | null = null;
   private orderPlaceholder: NodeId | undefined;
   readonly handedIn: HandedInCommits;
+  readonly history: StrongHistory;
   /** Set when a peer offers entries that only the deciding storage can confirm. */
   hasUnconfirmed = false;
 
@@ -64,9 +66,10 @@ export class StrongLog {
     private readonly tables: Tables,
     private readonly fold: Fold,
     private readonly wanted: MissingChunkTracker,
-    private readonly history: Pick<History, 'purges' | 'ws'>,
+    private readonly commits: Pick<History, 'purges' | 'ws'>,
   ) {
     this.handedIn = new HandedInCommits(tables);
+    this.history = new StrongHistory(tables);
   }
 
   /** The last folded entry; 0 if there is none. */
@@ -103,6 +106,7 @@ export class StrongLog {
     this.handedIn.take(changes, (node) => this.fold.node(node).strong?.claim?.owner);
     const tokens = assignFencingTokens(changes, successions, this.lastToken);
     this.fold.applyStrong(changes, tokens);
+    for (const change of changes) this.history.add(change);
     const latest = [...tokens.values()].at(-1);
     if (latest !== undefined) this.tables.put(key.meta('fencingToken'), encodeCanonical(latest));
     for (const change of changes) this.wanted.note(blobWritesInStrongChange(change), change.timeMs);
@@ -128,7 +132,7 @@ export class StrongLog {
   }
 
   private noteOrders(changes: readonly StrongChange[]): void {
-    const { purges, ws } = this.history;
+    const { purges, ws } = this.commits;
     const placeholder = (this.orderPlaceholder ??= purgePlaceholderId(rootNode(ws)));
     const orders = changes
       .filter(({ effects }) => effects.some(({ node }) => node === placeholder))
@@ -139,7 +143,7 @@ export class StrongLog {
 
   /** The ledger keeps purged values while a voter uses it, and until an order lists their entry. */
   private withoutPurged(changes: readonly StrongChange[]): readonly StrongChange[] {
-    const { isEmpty, scope } = this.history.purges;
+    const { isEmpty, scope } = this.commits.purges;
     if (isEmpty) return changes;
     return changes.map((change) => ({
       ...change,
@@ -149,5 +153,6 @@ export class StrongLog {
 
   refresh(): void {
     this.folded = null;
+    this.history.refresh();
   }
 }

@@ -47,6 +47,9 @@ export type NodeContent =
   | { readonly kind: 'link'; readonly target: string }
   | { readonly kind: 'folder' };
 
+/** Lets a view of the past put a folder's children in place, or only those with one name. */
+export type BeforeListing = (folder: NodeId, name?: string) => void;
+
 const NAMES_CACHED_MIN = 256;
 
 export class View {
@@ -62,6 +65,7 @@ export class View {
     private readonly fold: Fold,
     private readonly blobs: Blobs,
     private readonly ws: WorkspaceId,
+    private readonly beforeListing?: BeforeListing,
   ) {}
 
   get root(): NodeId {
@@ -99,6 +103,7 @@ export class View {
 
   /** The entries of a folder, which may unite several worknodes. */
   private list(united: readonly NodeId[]): readonly ShownSibling[] {
+    for (const folder of united) this.beforeListing?.(folder);
     this.forgetOld();
     const name = nameOf(united);
     const known = this.listed.get(name);
@@ -181,6 +186,7 @@ export class View {
   }
 
   private childrenNamed(folders: readonly NodeId[], name: string): readonly Child[] {
+    for (const folder of folders) this.beforeListing?.(folder, name);
     return folders.flatMap((folder) => childrenNamed(this.tables, folder, name));
   }
 

@@ -5,7 +5,7 @@ import {
   commitsNewestFirst,
   type Frontier,
 } from '../../src/repo/history/frontier.js';
-import { stateAtFrontier, nodesChangedBetween } from '../../src/repo/past.js';
+import { currentStateOf, possiblyDifferingNodes, stateAtFrontier } from '../../src/repo/past.js';
 import { settle } from '../simulation/agreement.js';
 import { takeStep } from '../simulation/converge.js';
 import type { Device } from '../simulation/device.js';
@@ -62,6 +62,25 @@ describe('repo/past', function () {
     });
   }
 
+  it('gives the same answer about one path or worknode as about the whole tree', async () => {
+    const { world, snapshots } = await liveThrough(11);
+    const { replica } = world.first;
+    const trees = snapshots.map(({ frontier }) => [
+      ...stateAtFrontier(replica, frontier).view.walk(),
+    ]);
+    const all = new Map(trees.flat().map((entry) => [entry.path + entry.node, entry]));
+    for (const [step, { frontier }] of snapshots.entries()) {
+      const [tree, fresh] = [trees[step]!, () => stateAtFrontier(replica, frontier).view];
+      for (const { path, node } of step % 4 === 0 ? all.values() : []) {
+        assert.deepEqual(fresh().entry(path), tree.find((one) => one.path === path) ?? null);
+        assert.deepEqual(
+          fresh().entryOf(node),
+          tree.find((one) => one.united.includes(node)) ?? null,
+        );
+      }
+    }
+  });
+
   it('leaves the present as it is', async () => {
     const { world, snapshots } = await liveThrough(7);
     const { replica } = world.first;
@@ -76,10 +95,9 @@ describe('repo/past', function () {
   it('differs from the present only in what was touched between', async () => {
     const { world, snapshots } = await liveThrough(8);
     const { replica } = world.first;
-    const now = frontierNow(replica.history);
     for (const { frontier } of snapshots) {
       const past = stateAtFrontier(replica, frontier);
-      const touched = nodesChangedBetween(replica, now, frontier);
+      const touched = possiblyDifferingNodes(replica, past, currentStateOf(replica));
       for (const { node, type } of replica.view.walk()) {
         if (touched.has(node) || type === 'folder') continue;
         assert.equal(past.view.text(node), replica.view.text(node));

@@ -17,7 +17,6 @@ import { fieldTypeByNumber, pathKey } from '../../src/crdt/registry.js';
 import { frontierNow, type Frontier } from '../../src/repo/history/frontier.js';
 import { stateAtFrontier } from '../../src/repo/past.js';
 import { Replica } from '../../src/repo/replica.js';
-import { strongStateAtIndex } from '../../src/repo/strongPast.js';
 import { listConflicts } from '../../src/tree/conflicts/conflicts.js';
 import { setFields } from '../../src/tree/commit/setFields.js';
 import { parseAssignment } from '../../src/tree/fields/assignments.js';
@@ -204,7 +203,7 @@ async function take({ entries, taken }: Run, device: Device, upTo: number): Prom
   return `${device.name} takes entries up to number ${upTo}`;
 }
 
-async function check({ world, entries, moments }: Run): Promise<void> {
+async function check({ world, moments }: Run): Promise<void> {
   for (const [a, b] of pairs(world.devices)) {
     const pair = `${a.name} and ${b.name}`;
     assert.deepEqual(a.replica.view.frontier(), b.replica.view.frontier(), `frontiers of ${pair}`);
@@ -220,11 +219,7 @@ async function check({ world, entries, moments }: Run): Promise<void> {
     await fresh.close();
     checkOwned(device);
     for (const [step, { by, frontier, index, hash }] of moments.entries()) {
-      const { view } = stateAtFrontier(
-        device.replica,
-        frontier,
-        strongStateAtIndex(entries, index),
-      );
+      const { view } = stateAtFrontier(device.replica, frontier, index);
       assert.equal(view.hash(), hash, `${device.name} on what ${by} saw after step ${step}`);
     }
   }

@@ -1,6 +1,5 @@
 /** Changes that are too large to fold or write at once, and so go through in parts. */
 import assert from 'node:assert/strict';
-import { StrongCommitMessages } from '../../src/app/results/strongCommit.js';
 import { timeline } from '../../src/app/results/timeline.js';
 import { commitsOfChange } from '../../src/repo/history/change.js';
 import { FILES_PER_BATCH } from '../../src/tree/write/batches.js';
@@ -42,8 +41,7 @@ describe('tree, with a change of many files', () => {
         assert.ok((ann.replica.view.record(node).touches.get(log) ?? 0) >= first, `step ${step}`);
       }
       for (const path of [undefined, 'tasks/0.md']) {
-        const messages = new StrongCommitMessages(ann.replica, []);
-        const { items } = timeline(ann.replica, messages, { path, limit: 0, foldsRuns: true });
+        const { items } = timeline(ann.replica, { path, limit: 0, foldsRuns: true });
         const listed = items.filter((item) => 'seq' in item && item.seq >= first);
         assert.deepEqual(listed, [{ log, seq: last }], `step ${step}`);
       }

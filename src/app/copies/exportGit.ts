@@ -14,8 +14,8 @@ import type { ViewEntry } from '../../repo/view.js';
 import { renderNode, type RenderedFile } from '../../tree/text/renderFile.js';
 import { deviceNameOrShortKey, authorOfLog, deviceIdAndName } from '../results/authorship.js';
 import { messageOf } from '../results/commit.js';
-import { loadStrongCommits, StrongCommitMessages } from '../results/strongCommit.js';
-import type { StrongCommit } from '../results/strongCommits.js';
+import { strongCommitMessage } from '../results/strongCommit.js';
+import type { StrongCommit } from '../../repo/strongHistory.js';
 import { timeline } from '../results/timeline.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
@@ -69,7 +69,7 @@ async function* commitsFor(
   replica: Replica,
   counted: { commits: number },
 ): AsyncGenerator<string | Uint8Array> {
-  const steps = squashToLimit(await listSteps(replica));
+  const steps = squashToLimit(listSteps(replica));
   const files = new Map<string, ExportedFile>();
   let before: StateAtMoment | null = null;
   for (const [index, step] of steps.entries()) {
@@ -106,13 +106,12 @@ function squashToLimit(steps: readonly ExportStep[]): readonly ExportStep[] {
   });
 }
 
-async function listSteps(replica: Replica): Promise<readonly ExportStep[]> {
-  const messages = new StrongCommitMessages(replica, await loadStrongCommits(replica));
-  const { items } = timeline(replica, messages, { limit: 0 });
+function listSteps(replica: Replica): readonly ExportStep[] {
+  const { items } = timeline(replica, { limit: 0 });
   const steps = items.flatMap((listed): ExportStep[] => {
     if ('at' in listed) {
       const { device, deviceName } = deviceIdAndName(replica, listed.author);
-      const message = messages.of(listed) ?? '';
+      const message = strongCommitMessage(replica, listed) ?? '';
       return [
         {
           time: listed.hlc,
@@ -176,7 +175,7 @@ function changesBetween(
 
 /** Whether only texts and fields have changed, so that the other files needn't be looked at. */
 function keepsPaths(replica: Replica, before: StateAtMoment, now: StateAtMoment): boolean {
-  if (before.strong.size > 0 || now.strong.size > 0) return false;
+  if (before.strongIndex !== now.strongIndex) return false;
   const commits = commitsBeyond(replica.history, now.frontier, before.frontier);
   for (const { op } of nodeOpsInCommits(replica, commits)) {
     if (op.op !== 'text' && op.op !== 'field') return false;

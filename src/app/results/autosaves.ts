@@ -1,10 +1,9 @@
 /** Folds each run of autosaves into one line of `wn log`. */
-import { showTime, type Hlc } from '../../core/model/hlc.js';
-import type { LogId, NodeId } from '../../core/model/ids.js';
-import { autosaveRunOf, isInRun, type AutosaveRun } from '../../tree/history/autosaveRuns.js';
+import { hlcFromMs, showTime, type Hlc } from '../../core/model/hlc.js';
+import type { NodeId } from '../../core/model/ids.js';
+import { autosaveRunOf } from '../../tree/history/autosaveRuns.js';
 import type { CommitRef } from '../../repo/history/history.js';
-import type { CommitRecord } from '../../repo/index/records.js';
-import { nodeOpsInCommits } from '../../repo/past.js';
+import type { Autosave } from '../../repo/index/autosaves.js';
 import type { Replica } from '../../repo/replica.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { shortTime } from './authorship.js';
@@ -15,6 +14,9 @@ export interface ListedAutosaves {
   /** Without the earlier parts of large saves. */
   readonly saves: number;
   readonly commits: number;
+  /** The seqs of the oldest and the newest. */
+  readonly first: number;
+  readonly last: number;
   readonly sinceHlc: Hlc;
   /** The changed worknodes, in the order of their first change. */
   readonly nodes: ReadonlySet<NodeId>;
@@ -27,42 +29,24 @@ export interface FoldedCommit extends CommitRef {
 
 const PATHS_SHOWN_MAX = 3;
 
-/** Leaves out all but the newest commit of each run. `commits` has the newest first. */
-export function* foldAutosaves(
+/** Sums up the listed commits of the run of `ref`, which is one of them. Null if it is no autosave. */
+export function listedAutosaves(
   replica: Replica,
-  commits: Iterable<CommitRef>,
-  isListed: (ref: CommitRef) => boolean,
-): Iterable<FoldedCommit> {
-  const runs = new Map<LogId, AutosaveRun>();
-  for (const ref of commits) {
-    const current = runs.get(ref.log);
-    if (current !== undefined && isInRun(current, ref)) continue;
-    const saves: Save[] = [];
-    const run = autosaveRunOf(replica, ref, (each) => {
-      if (isListed(each)) saves.push(saveOf(replica, each));
-    });
-    if (run !== null) runs.set(ref.log, run);
-    yield run === null ? ref : { ...ref, autosaves: summaryOf(saves) };
-  }
-}
-
-interface Save extends Pick<CommitRecord, 'hlc' | 'part'> {
-  readonly seq: number;
-  readonly nodes: readonly NodeId[];
-}
-
-function saveOf(replica: Replica, ref: CommitRef): Save {
-  const { hlc, part } = replica.history.record(ref)!;
-  const nodes = Array.from(nodeOpsInCommits(replica, [ref]), ({ node }) => node);
-  return { seq: ref.seq, hlc, part, nodes };
-}
-
-function summaryOf(saves: Save[]): ListedAutosaves {
-  saves.sort((a, b) => a.seq - b.seq);
+  ref: CommitRef,
+  isListed: (seq: number) => boolean,
+): ListedAutosaves | null {
+  const saves: Autosave[] = [];
+  autosaveRunOf(replica, ref, (save) => {
+    if (isListed(save.seq)) saves.push(save);
+  });
+  const [first] = saves.sort((a, b) => a.seq - b.seq);
+  if (first === undefined) return null;
   return {
     saves: saves.filter(({ part }) => !part).length,
     commits: saves.length,
-    sinceHlc: saves[0]?.hlc ?? 0n,
+    first: first.seq,
+    last: saves.at(-1)!.seq,
+    sinceHlc: hlcFromMs(first.timeMs),
     nodes: new Set(saves.flatMap(({ nodes }) => nodes)),
   };
 }

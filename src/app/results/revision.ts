@@ -9,9 +9,9 @@ import { frontierAtTime, frontierNow, commitsNewestFirst } from '../../repo/hist
 import type { CommitRef, History } from '../../repo/history/history.js';
 import { commitByPrefix, isIdPrefix } from '../../repo/idPrefix.js';
 import type { Replica } from '../../repo/replica.js';
-import type { Moment } from '../../repo/strongPast.js';
+import type { Moment } from '../../repo/past.js';
 import { parseDate, parseRelativeTimeMs } from '../../tree/fields/dates.js';
-import type { StrongCommit } from './strongCommits.js';
+import type { StrongCommit } from '../../repo/strongHistory.js';
 import { countWithNoun } from './counted.js';
 
 export interface Revision extends Moment {
@@ -50,21 +50,16 @@ export async function resolveRevision(
   if (!isIdPrefix(text)) throw new WnError('usage', `not a revision: ${text}`, { hint: HINT });
   const commit = commitByPrefix(history, text);
   if (commit !== null) return atCommit(history, commit);
-  const strong = await findStrongCommitById(replica, text);
+  const strong = findStrongCommitById(replica, text);
   if (strong !== null) return { ...atTime(history, strong.hlc), strong };
   throw new WnError('not_found', `no commit here begins with ${text}`, {
     hint: 'see wn log; to fetch commits made elsewhere, run: wn sync',
   });
 }
 
-/** Finds a strong commit by the id that `wn log` prints. Reads the strong log only if needed. */
-export async function findStrongCommitById(
-  replica: Replica,
-  word: string,
-): Promise<StrongCommit | null> {
-  if (replica.strong.index === 0 || !isIdPrefix(word)) return null;
-  const { strongCommitByPrefix, strongCommits } = await import('./strongCommits.js');
-  return strongCommitByPrefix(await strongCommits(replica), word);
+/** Finds a strong commit by the id that `wn log` prints. */
+export function findStrongCommitById({ strong }: Replica, word: string): StrongCommit | null {
+  return isIdPrefix(word) ? strong.history.commitByPrefix(word) : null;
 }
 
 function atTime(history: History, time: Hlc): Revision {

@@ -3,7 +3,7 @@
  * of one page and counts the rest from the frontiers. With a path, it looks up the commits that
  * touched it.
  */
-import { groupBy, mergeSorted } from '../../core/collections.js';
+import { groupBy, lowerBound, mergeSorted } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { stamp, stampLog, stampTime, type Stamp } from '../../core/model/hlc.js';
 import { showDevice, type DeviceId, type LogId, type NodeId } from '../../core/model/ids.js';
@@ -11,20 +11,19 @@ import {
   countCommitsBeyond,
   frontierNow,
   includes,
-  commitsNewestFirst,
   lastSeqAtTime,
   type Frontier,
 } from '../../repo/history/frontier.js';
-import { commitKey, type CommitRef, type History } from '../../repo/history/history.js';
-import { decodeNode } from '../../repo/fold/node.js';
+import { type CommitRef, type History } from '../../repo/history/history.js';
+import { declarationsFrom, strongIndexSeenAt } from '../../repo/fold/seen.js';
+import { nodesEverBelow } from '../../repo/index/places.js';
 import { key } from '../../repo/index/tables.js';
 import { opRefsOfNode } from '../../repo/index/touches.js';
 import type { Replica } from '../../repo/replica.js';
 import { FormerPaths } from '../../tree/history/formerPath.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
-import { foldAutosaves, type FoldedCommit } from './autosaves.js';
-import type { StrongCommitMessages } from './strongCommit.js';
-import type { StrongCommit } from './strongCommits.js';
+import type { StrongCommit, StrongCommitRef } from '../../repo/strongHistory.js';
+import { listedAutosaves, type FoldedCommit } from './autosaves.js';
 import { decodeCursor, encodeCursor, type Page } from './paging.js';
 import type { Revision } from './revision.js';
 
@@ -47,132 +46,168 @@ export type TimelineCommit = FoldedCommit | StrongCommit;
 const isStamp = (value: unknown): value is Stamp =>
   typeof value === 'string' && /^[0-9a-f]{48}$/.test(value);
 
+/** The commits that match the options, except for the cursor. */
+interface Selection {
+  readonly total: number;
+  /** The newest selected commit of a log at or before `seq`; -1 if there is none. */
+  floor(log: LogId, seq: number): number;
+  /** Newest first. */
+  strongBefore(cursor: Stamp | null): Iterable<StrongCommitRef>;
+}
+
+interface Scope {
+  /** The logs of the wanted authors. */
+  readonly now: Frontier;
+  readonly isBy: (device: DeviceId) => boolean;
+  readonly since: TimelineOptions['since'];
+  readonly foldsRuns: boolean;
+}
+
+/** A commit that is read only once it is the newest. Reading gives null if it isn't listed after all. */
+interface Candidate {
+  readonly at: Stamp;
+  read(): TimelineCommit | null;
+}
+
 /**
- * Returns one page of ordinary and strong commits, newest first. `messages` supplies the strong
- * commits. Throws `not_found` for an unknown author or path, `usage` for a bad cursor.
+ * Returns one page of ordinary and strong commits, newest first. Throws `not_found` for an unknown
+ * author or path, `usage` for a bad cursor.
  */
-export function timeline(
-  replica: Replica,
-  messages: StrongCommitMessages,
-  options: TimelineOptions,
-): Page<TimelineCommit> {
+export function timeline(replica: Replica, options: TimelineOptions): Page<TimelineCommit> {
   const { history } = replica;
-  const { path, limit, foldsRuns = false } = options;
-  const since: Frontier = options.since?.frontier ?? new Map<LogId, number>();
-  const isBy = authorFilter(replica, messages.commits, options.author);
+  const { path, limit, since, foldsRuns = false } = options;
+  const isBy = authorFilter(replica, options.author);
   const now = new Map(
     [...frontierNow(history)].filter(([log]) => isBy(history.log(log)?.dev ?? '')),
   );
   const after = options.after === undefined ? null : decodeCursor(options.after, isStamp);
-  const nodes = path === undefined ? null : nodesAt(replica, path);
-  const strong = strongOf(messages.commits, options, isBy, nodes);
-  const strongLeft = after === null ? strong : strong.filter(({ at }) => at < after);
-  const page = (commits: Iterable<CommitRef>, isListed: (ref: CommitRef) => boolean): Items => {
-    const items = foldsRuns
-      ? foldAutosaves(replica, withoutEarlierParts(history, now, commits), isListed)
-      : commits;
-    return takePage(history, merged(history, olderThan(history, after, items), strongLeft), limit);
+  const scope = { now, isBy, since, foldsRuns };
+  const selection =
+    path === undefined
+      ? selectAll(replica, scope)
+      : selectOn(replica, scope, nodesAt(replica, path));
+  const commits = newestFirst(replica, scope, selection, after);
+  return { ...takePage(history, commits, limit), total: selection.total };
+}
+
+function selectAll(replica: Replica, scope: Scope): Selection {
+  const { history, strong } = replica;
+  const since: Frontier = scope.since?.frontier ?? new Map<LogId, number>();
+  return {
+    total: countCommitsBeyond(history, scope.now, since) + strongMinusMessages(replica, scope),
+    floor: (log, seq) => (includes(since, { log, seq }) ? -1 : seq),
+    *strongBefore(before) {
+      if (!strong.history.authors().some(scope.isBy)) return;
+      for (const ref of strong.history.commits({ since: scope.since?.time, before }))
+        if (scope.isBy(ref.author)) yield ref;
+    },
   };
-  if (nodes === null) {
-    // Folding begins at the top, because a run on an earlier page can reach past the cursor.
-    const from = after === null || foldsRuns ? now : before(history, now, after);
-    const notes = [...messages.notes].filter((ref) => includes(now, ref) && !includes(since, ref));
-    const total = countCommitsBeyond(history, now, since) - notes.length + strong.length;
-    const commits = without(notes, commitsNewestFirst(history, from, since));
-    return { ...page(commits, (ref) => !includes(since, ref)), total };
+}
+
+/** The number of strong commits, less that of the ordinary commits that only hold their messages. */
+function strongMinusMessages(replica: Replica, { now, isBy, since }: Scope): number {
+  const { history: strong } = replica.strong;
+  if (since === undefined) {
+    const counts = strong
+      .authors()
+      .filter(isBy)
+      .map((author) => strong.countsOf(author));
+    return counts.reduce((sum, { commits, messages }) => sum + commits - messages, 0);
   }
-  const commits = touching(replica, nodes, now, since);
-  const shown = foldsRuns ? withLastParts(history, now, commits) : commits;
-  const listed = new Set(shown.map(commitKey));
-  const total = commits.length + strong.length;
-  return { ...page(newestFirst(history, shown), (ref) => listed.has(commitKey(ref))), total };
+  let count = [...strong.commits({ since: since.time })].filter(({ author }) =>
+    isBy(author),
+  ).length;
+  for (const log of now.keys()) {
+    const from = { log, seq: (since.frontier.get(log) ?? -1) + 1 };
+    for (const { seq, index } of declarationsFrom(replica.tables, replica.history, from))
+      if (isMessageOf(replica, { log, seq }, index)) count -= 1;
+  }
+  return count;
+}
+
+function isMessageOf({ strong }: Replica, { log, seq }: CommitRef, index: number): boolean {
+  const message = strong.history.messageCommit(index);
+  return message?.log === log && message.seq === seq;
+}
+
+function selectOn(replica: Replica, scope: Scope, nodes: readonly NodeId[]): Selection {
+  const { now, isBy, since, foldsRuns } = scope;
+  const commits = touching(replica, nodes, now, since?.frontier ?? new Map<LogId, number>());
+  const byLog = groupBy(commits, ({ log }) => log);
+  for (const refs of byLog.values()) refs.sort((a, b) => a.seq - b.seq);
+  const strong = nodes
+    .filter((node) => replica.view.record(node).strong !== null)
+    .flatMap((node) => [...replica.strong.history.commits({ node, since: since?.time })])
+    .filter(({ author }) => isBy(author))
+    .sort((a, b) => (a.at > b.at ? -1 : 1))
+    .filter(({ at }, place, all) => at !== all[place - 1]?.at);
+  return {
+    total: commits.length + strong.length,
+    floor(log, most) {
+      const refs = byLog.get(log) ?? [];
+      let seq = refs[lowerBound(refs.length, (at) => refs[at]!.seq <= most) - 1]?.seq ?? -1;
+      // The last commit of a change has its message, and stands for all parts.
+      while (
+        foldsRuns &&
+        seq >= 0 &&
+        seq < most &&
+        isEarlierPart(replica.history, now, { log, seq })
+      )
+        seq += 1;
+      return seq;
+    },
+    strongBefore: (cursor) => strong.filter(({ at }) => cursor === null || at < cursor),
+  };
+}
+
+function* newestFirst(
+  replica: Replica,
+  scope: Scope,
+  selection: Selection,
+  cursor: Stamp | null,
+): Iterable<TimelineCommit> {
+  function* strong(): Generator<Candidate> {
+    for (const { at, index } of selection.strongBefore(cursor))
+      yield { at, read: () => replica.strong.history.commit(index) };
+  }
+  const from = cursor === null ? scope.now : before(replica.history, scope.now, cursor);
+  const logs = [...from].map(([log, seq]) => candidatesOf(replica, scope, selection, { log, seq }));
+  for (const candidate of mergeSorted([...logs, strong()], (a, b) => a.at > b.at)) {
+    const commit = candidate.read();
+    if (commit !== null) yield commit;
+  }
+}
+
+/** The selected commits of a log, from `newest` backwards. Jumps over the rest of a run. */
+function* candidatesOf(
+  replica: Replica,
+  { now, foldsRuns }: Scope,
+  selection: Selection,
+  newest: CommitRef,
+): Generator<Candidate> {
+  const { history, tables, strong } = replica;
+  const { log } = newest;
+  let seq = selection.floor(log, newest.seq);
+  const read = (): FoldedCommit | null => {
+    const ref = { log, seq };
+    if (strong.index > 0 && isMessageOf(replica, ref, strongIndexSeenAt(tables, history, ref)))
+      return null;
+    if (!foldsRuns) return ref;
+    if (isEarlierPart(history, now, ref)) return null;
+    const autosaves = listedAutosaves(replica, ref, (one) => selection.floor(log, one) === one);
+    if (autosaves === null) return ref;
+    seq = autosaves.first;
+    // A run that reaches past the cursor was on an earlier page.
+    return autosaves.last > ref.seq ? null : { ...ref, autosaves };
+  };
+  const firstSeq = history.log(log)?.firstSeq ?? 0;
+  for (; seq >= firstSeq; seq = selection.floor(log, seq - 1))
+    yield { at: stampOf(history, { log, seq }), read };
 }
 
 /** True if the next commit is here, and continues the same change. */
 function isEarlierPart(history: History, now: Frontier, ref: CommitRef): boolean {
   return ref.seq < (now.get(ref.log) ?? -1) && history.record(ref)?.part === true;
-}
-
-function* withoutEarlierParts(
-  history: History,
-  now: Frontier,
-  commits: Iterable<CommitRef>,
-): Iterable<CommitRef> {
-  for (const ref of commits) if (!isEarlierPart(history, now, ref)) yield ref;
-}
-
-/** Adds the last commit of each change, which has its message. */
-function withLastParts(
-  history: History,
-  now: Frontier,
-  commits: readonly CommitRef[],
-): readonly CommitRef[] {
-  const passed = new Set(commits.map(commitKey));
-  const added: CommitRef[] = [];
-  for (let ref of commits) {
-    while (isEarlierPart(history, now, ref)) {
-      ref = { log: ref.log, seq: ref.seq + 1 };
-      if (passed.has(commitKey(ref))) break;
-      passed.add(commitKey(ref));
-      if (!isEarlierPart(history, now, ref)) added.push(ref);
-    }
-  }
-  return [...commits, ...added];
-}
-
-/** Reads a commit's time only when the commit is due, since a log's commits are in order of time. */
-function* newestFirst(history: History, commits: readonly CommitRef[]): Iterable<CommitRef> {
-  function* timed(refs: CommitRef[]): Generator<{ readonly ref: CommitRef; readonly at: Stamp }> {
-    for (const ref of refs.sort((a, b) => b.seq - a.seq)) yield { ref, at: stampOf(history, ref) };
-  }
-  const logs = [...groupBy(commits, ({ log }) => log).values()].map(timed);
-  for (const { ref } of mergeSorted(logs, (a, b) => a.at > b.at)) yield ref;
-}
-
-function* olderThan(
-  history: History,
-  cursor: Stamp | null,
-  commits: Iterable<FoldedCommit>,
-): Iterable<FoldedCommit> {
-  for (const ref of commits) if (cursor === null || stampOf(history, ref) < cursor) yield ref;
-}
-
-function strongOf(
-  strong: readonly StrongCommit[],
-  { since }: TimelineOptions,
-  isBy: (device: DeviceId) => boolean,
-  nodes: readonly NodeId[] | null,
-): readonly StrongCommit[] {
-  const wanted = nodes && new Set(nodes);
-  return strong.filter(
-    ({ author, hlc, writes }) =>
-      isBy(author) &&
-      hlc > (since?.time ?? -1n) &&
-      (wanted === null || writes.some(({ node }) => wanted.has(node))),
-  );
-}
-
-function* without(notes: readonly CommitRef[], commits: Iterable<CommitRef>): Iterable<CommitRef> {
-  const left = new Set(notes.map(({ log, seq }) => `${log}/${seq}`));
-  for (const ref of commits) if (!left.has(`${ref.log}/${ref.seq}`)) yield ref;
-}
-
-/** Merges two lists that are sorted newest first. Reads commits lazily. */
-function* merged(
-  history: History,
-  commits: Iterable<FoldedCommit>,
-  strong: readonly StrongCommit[],
-): Iterable<TimelineCommit> {
-  let next = 0;
-  for (const { log, seq, autosaves } of commits) {
-    const at = stampOf(history, { log, seq });
-    for (let newer = strong[next]; newer !== undefined && newer.at > at; newer = strong[next]) {
-      yield newer;
-      next += 1;
-    }
-    yield { log, seq, ...(autosaves && { autosaves }) };
-  }
-  yield* strong.slice(next);
 }
 
 type Items = Omit<Page<TimelineCommit>, 'total'>;
@@ -206,8 +241,7 @@ function before(history: History, frontier: Frontier, at: Stamp): Frontier {
 
 /** Throws `not_found` for an author without commits in this copy. */
 function authorFilter(
-  { history, authority }: Replica,
-  strong: readonly StrongCommit[],
+  { history, authority, strong }: Replica,
   author: string | undefined,
 ): (device: DeviceId) => boolean {
   if (author === undefined) return () => true;
@@ -218,7 +252,7 @@ function authorFilter(
     (author.startsWith('did:key:') && showDevice(device).startsWith(author));
   const devices = new Set([
     ...[...frontierNow(history).keys()].map((log) => history.log(log)?.dev ?? ''),
-    ...strong.map((commit) => commit.author),
+    ...strong.history.authors(),
   ]);
   if ([...devices].some(isBy)) return isBy;
   throw new WnError('not_found', `no device named ${author} has written here`, {
@@ -255,33 +289,32 @@ function touching(
 
 /**
  * Worknodes at a path or below it, including deleted ones by their last path. If there are none,
- * finds worknodes that have moved away from there. Costs one look-up for an existing file,
- * otherwise a scan of all worknodes.
+ * finds worknodes that have moved away from there. Scans all worknodes only for a path that
+ * no longer exists.
  */
 function nodesUnder(replica: Replica, path: string): readonly NodeId[] {
   const { tables, view } = replica;
   const entry = path === '' ? null : view.entry(path);
   if (entry !== null && entry.type !== 'folder') return entry.united;
-  const above = new Map<NodeId, NodeId | null>();
-  for (const [at, bytes] of tables.prefix(key.table('node'))) {
-    above.set(at.slice(2), decodeNode(bytes).placed?.parent ?? null);
-  }
-  const nodes = [...above.keys()];
   const below = (tops: readonly NodeId[]): readonly NodeId[] => {
     const top = new Set(tops);
-    return nodes.filter((node) => isBelow(node, top, above));
+    const ever = nodesEverBelow(tables, tops, (node) => view.typeOf(node) === 'folder');
+    return [...ever].filter((node) => isBelow(replica, node, top));
   };
   if (path === '') return below([view.root]);
   if (entry !== null) return below(entry.united);
+  const nodes = Array.from(tables.prefix(key.table('node')), ([at]) => at.slice(2));
   const gone = nodes.filter((node) => isPathOrBelow(lastKnownPath(view, node), path));
   return gone.length > 0 ? gone : below(new FormerPaths(replica).at(path));
 }
 
-type Above = ReadonlyMap<NodeId, NodeId | null>;
-
-function isBelow(node: NodeId, tops: ReadonlySet<NodeId>, above: Above): boolean {
+function isBelow({ view }: Replica, node: NodeId, tops: ReadonlySet<NodeId>): boolean {
   const passed = new Set<NodeId>();
-  for (let at: NodeId | null = node; at !== null && !passed.has(at); at = above.get(at) ?? null) {
+  for (
+    let at: NodeId | null = node;
+    at !== null && !passed.has(at);
+    at = view.record(at).placed?.parent ?? null
+  ) {
     if (tops.has(at)) return true;
     passed.add(at);
   }

@@ -80,10 +80,11 @@ export async function strongCommitsByDevicesSince(
   devices: ReadonlySet<DeviceId>,
   time: Hlc,
 ): Promise<readonly StrongCommitOfRevokedDevice[]> {
-  if (replica.strong.index === 0) return [];
-  const commits = await (await import('../results/strongCommits.js')).strongCommits(replica);
-  return commits
-    .filter(({ author, timeMs }) => devices.has(author) && timeMs > hlcMs(time))
+  const { history } = replica.strong;
+  return [...history.commits()]
+    .filter(({ author }) => devices.has(author))
+    .map(({ index }) => history.commit(index))
+    .filter(({ timeMs }) => timeMs > hlcMs(time))
     .map(({ request, hlc, writes }) => ({
       commit: showId(request),
       time: showTime(hlc),

@@ -8,7 +8,7 @@ import { commitKey, type CommitRef, type History } from '../../repo/history/hist
 import { key } from '../../repo/index/tables.js';
 import { liveOpLocationsOnNode } from '../../repo/nodeOps.js';
 import type { Replica } from '../../repo/replica.js';
-import { isWriteEffect } from '../results/strongCommits.js';
+import { isWriteEffect } from '../../repo/strongHistory.js';
 
 export interface LevelCounts {
   /** Commits that are concurrent with no other. */

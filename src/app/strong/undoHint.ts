@@ -14,7 +14,7 @@ import { fieldShown } from '../../tree/text/renderFile.js';
 import { newestUndoableChange } from '../../tree/history/undo.js';
 import { parseValue } from '../../tree/fields/assignments.js';
 import type { Repository } from '../workspace/repository.js';
-import { strongCommits, type StrongCommit, type WriteEffect } from '../results/strongCommits.js';
+import type { StrongCommit, WriteEffect } from '../../repo/strongHistory.js';
 
 const NAME_CHARS = 10;
 /** For more worknodes than this, the error explains how to look up the paths. */
@@ -23,11 +23,14 @@ const COMMANDS_MAX = 3;
 /** Throws `invalid` if this device's newest change is a strong commit. */
 export async function refuseUndoIfNewestIsStrong(repository: Repository): Promise<void> {
   const { replica } = repository;
-  const strong = (await strongCommits(replica)).find(({ author }) => author === replica.device);
+  const { history } = replica.strong;
   const ordinary = newestUndoableChange(replica);
-  if (strong === undefined || (ordinary !== null && ordinary.record.hlc > strong.hlc)) return;
   const older = ordinary === null ? '' : `; the change before it: wn undo ${name(ordinary.record)}`;
-  await refuseUndoOfStrongCommit(repository, strong, older);
+  const since = ordinary === null ? undefined : ordinary.record.hlc - 1n;
+  for (const { author, index } of history.commits({ since })) {
+    if (author === replica.device)
+      await refuseUndoOfStrongCommit(repository, history.commit(index), older);
+  }
 }
 
 /** Always throws `invalid`, with the commands that revert the strong commit as its hint, if there are any. */

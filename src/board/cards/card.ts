@@ -9,7 +9,6 @@ import { readFields } from '../../tree/text/readFields.js';
 import { bodyText, fileContentOf } from '../../tree/text/readFile.js';
 import { supportsFields } from '../../tree/text/renderFields.js';
 import { currentBase } from '../../tree/text/renderFile.js';
-import type { StrongCommit } from '../../app/results/strongCommits.js';
 import { schemaOrEmpty } from '../../app/results/worknode.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import { CardReader, isTask } from './board.js';
@@ -39,13 +38,8 @@ function fileIsGone(): WnError {
   });
 }
 
-/** Loads a card in full. `strong` lists the workspace's strong commits, for the card's history. */
-export function loadCard(
-  repository: Repository,
-  id: string,
-  strong: readonly StrongCommit[],
-  nowMs: number,
-): Card {
+/** Loads a card in full. */
+export function loadCard(repository: Repository, id: string, nowMs: number): Card {
   const { replica, work } = repository;
   const entry = cardFileById(repository, id);
   const { node, path } = entry;
@@ -64,7 +58,7 @@ export function loadCard(
     problem: text === null ? whyNoText : whyFrontMatterInvalid(path, text, schema),
     form: supportsFields(path) ? formFields(schema, path, readFields(replica, node, path)) : [],
     claim: claimOnCard(repository, entry),
-    history: loadHistory(replica, strong, entry).entries,
+    history: loadHistory(replica, entry).entries,
     conflicts: listConflicts(replica, [path]).map((found) => toCardConflict(replica, found)),
   };
 }

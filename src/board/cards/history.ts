@@ -19,8 +19,7 @@ import { matchesPathFilter } from '../../tree/paths/names.js';
 import { fileContentOf } from '../../tree/text/readFile.js';
 import { commitSummary } from '../../app/results/commit.js';
 import { opResult, opResults, type OpResult } from '../../app/results/operations.js';
-import { StrongCommitMessages, strongCommitDetails } from '../../app/results/strongCommit.js';
-import type { StrongCommit } from '../../app/results/strongCommits.js';
+import { strongCommitDetails } from '../../app/results/strongCommit.js';
 import { timeline, type TimelineCommit } from '../../app/results/timeline.js';
 import { summariseFile } from './fileSummary.js';
 import { describeFileOps, describeJobOps, describeWorkspaceOps } from './phrases.js';
@@ -34,16 +33,10 @@ const DIFF_LINES_MAX = 400;
 const DIFF_STRETCHES_MAX = 20;
 
 /** Lists the changes of `file`, or of the workspace if that is null. A run of autosaves is one. */
-export function loadHistory(
-  replica: Replica,
-  strong: readonly StrongCommit[],
-  file: ViewEntry | null,
-  after?: string,
-): HistoryPage {
-  const messages = new StrongCommitMessages(replica, strong);
+export function loadHistory(replica: Replica, file: ViewEntry | null, after?: string): HistoryPage {
   const options = { path: file?.path, limit: CHANGES_PER_PAGE, after, foldsRuns: true };
-  const { items, next } = timeline(replica, messages, options);
-  const entries = items.map((listed) => toHistoryEntry(replica, messages, listed, file));
+  const { items, next } = timeline(replica, options);
+  const entries = items.map((listed) => toHistoryEntry(replica, listed, file));
   return {
     entries: entries.filter(({ changed, event }) => changed.length > 0 || event !== null),
     next,
@@ -52,7 +45,6 @@ export function loadHistory(
 
 function toHistoryEntry(
   replica: Replica,
-  messages: StrongCommitMessages,
   listed: TimelineCommit,
   file: ViewEntry | null,
 ): HistoryEntry {
@@ -64,7 +56,7 @@ function toHistoryEntry(
       time,
       msg,
       ops,
-    } = strongCommitDetails(replica, listed, messages);
+    } = strongCommitDetails(replica, listed);
     const changed = changedFiles(replica, ops, file).map((one) => ({
       ...one,
       hasDifferences: false,

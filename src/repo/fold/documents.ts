@@ -22,7 +22,7 @@ import type { OpenClash } from '../../crdt/text/clashes.js';
 import type { History } from '../history/history.js';
 import { decodeClashes, encodeClashes } from '../index/records.js';
 import { key, type Tables } from '../index/tables.js';
-import { TextCheckpointTable } from '../index/textCheckpoints.js';
+import { TextCheckpointTable, type CheckpointExtent } from '../index/textCheckpoints.js';
 import { newestOpRefsOfNode, opRefsOfNode, type NodeOpRef } from '../index/touches.js';
 import type { DocumentHeads, NodeRecord } from './node.js';
 import { readOp, type OpGroupCache } from './ops.js';
@@ -277,10 +277,18 @@ export class TextDocumentStore {
 
   /** Newest first. A view of the past can't use the checkpoints that include later ops. */
   private checkpointsWithin(node: NodeId, known: DocumentHeads): readonly CheckpointReader[] {
+    let triedAge = 0;
+    // Each try replays all later ops. So the ages must grow by a factor, or the tries would add up.
+    const isWorthATry = ({ size }: CheckpointExtent): boolean => {
+      if (known.size - size < 1.5 * triedAge) return false;
+      triedAge = known.size - size;
+      return true;
+    };
     return this.checkpoints
       .of(node)
       .filter(({ last }) => last.every((op) => includesOp(known.last, op)))
       .toReversed()
+      .filter(isWorthATry)
       .map(({ size, last }) => () => {
         const before = new Map(last.map((op) => [op.log, op]));
         const later: StoredTextOp[] = [];
@@ -391,7 +399,8 @@ export class TextDocumentStore {
     for (const { time, log: number, seq, isText } of touches) {
       if (!isText) continue;
       const log = this.history.logOfNumber(number);
-      const record = this.history.record({ log, seq });
+      const isOutside = seq > (upTo.get(log)?.seq ?? -1) || seq < (after.get(log)?.seq ?? 0);
+      const record = isOutside ? null : this.history.record({ log, seq });
       if (record === null) continue;
       const head = { log, seq, index: Number(time - record.hlc) };
       if (!includesOp(upTo, head) || includesOp(after, head)) continue;

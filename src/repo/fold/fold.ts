@@ -94,7 +94,7 @@ export class Fold {
   private readonly touches: NodeOpIndexWriter;
   private readonly cached = new RecentCache<NodeId, NodeRecord>(NODES_CACHED_MIN);
   /** The records that `save` has yet to encode. */
-  private changed = new Map<NodeId, NodeRecord>();
+  protected changed = new Map<NodeId, NodeRecord>();
   /** Those of the last `save`, because a batch changes the same files again. */
   private saved = new Map<NodeId, NodeRecord>();
   /** Increases whenever a folder's visible children change. */
@@ -437,7 +437,7 @@ export class Fold {
   /**
    * Stores a worknode and updates everything that follows from it: its visibility and its folder.
    */
-  private put(id: NodeId, node: NodeRecord, before: NodeRecord = this.node(id)): void {
+  protected put(id: NodeId, node: NodeRecord, before: NodeRecord = this.node(id)): void {
     const isPurged = this.history.purges.scope.nodes.has(id);
     const shown = (!isPurged && this.isVisibleByItself(node)) || node.kids > 0;
     const conflict = !isPurged && this.hasConflict(id, node, shown);

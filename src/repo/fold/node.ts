@@ -27,6 +27,7 @@ import type { TextOpId } from '../../crdt/text/op.js';
 import type { Placement } from '../../crdt/tree.js';
 import type { CommitRef } from '../history/history.js';
 import { decodeNewFile, type NewFile } from '../index/newFiles.js';
+import { notePlace } from '../index/places.js';
 import { key, type Tables } from '../index/tables.js';
 import { keepOpsOfNewFile } from '../index/touches.js';
 import { decodeStrongNode, encodeStrongNode, type StrongNode } from './strong.js';
@@ -185,6 +186,8 @@ function isSamePlacement(a: Placement, b: Placement | null): boolean {
 /** Stores a folded record, which may replace the short record of a new file. */
 export function putNode(tables: Tables, id: NodeId, node: NodeRecord): void {
   keepOpsOfNewFile(tables, id);
+  if (node.created !== null && (!node.shown || node.moves.length > 0))
+    notePlace(tables, id, node.created);
   tables.put(key.node(id), encodeNode(node));
 }
 

@@ -4,10 +4,9 @@
  * count.
  */
 import type { OpGroup } from '../../core/model/commit.js';
-import type { DeviceId } from '../../core/model/ids.js';
 import type { CommitRef, History } from '../history/history.js';
 import { decodeSeq, encodeSeq } from '../index/records.js';
-import { key, type Tables } from '../index/tables.js';
+import { key, seqOfKey, type Tables } from '../index/tables.js';
 
 /** The last entry that a commit declares as seen. 0 if it declares none. */
 export function strongIndexDeclaredIn(groups: readonly (OpGroup | null)[]): number {
@@ -28,27 +27,15 @@ export function recordSeenStrongIndex(
   if (number !== undefined) tables.put(key.strongKnowledge(number, at.seq), encodeSeq(index));
 }
 
-/** A commit with nothing but a `seen` op. It carries the message of a strong commit. */
-export interface StrongMessageCommit {
-  readonly ref: CommitRef;
-  readonly device: DeviceId;
-  /** Index of the strong commit's entry. */
-  readonly index: number;
-}
-
-export function* strongMessageCommits(
+/** The commits of a log from `from` on that declare an entry as seen, with that entry. */
+export function* declarationsFrom(
   tables: Tables,
   history: History,
-): Generator<StrongMessageCommit> {
-  for (const log of history.allLogs()) {
-    const known = key.strongKnowledgeOf(log.number);
-    for (const [at, value] of tables.prefix(known)) {
-      const ref = { log: history.logIdOf(log), seq: parseInt(at.slice(known.length), 16) };
-      const record = history.record(ref);
-      if (record?.ops !== 1 || record.part) continue;
-      yield { ref, device: log.dev, index: decodeSeq(value) };
-    }
-  }
+  from: CommitRef,
+): Generator<{ readonly seq: number; readonly index: number }> {
+  const number = history.log(from.log)?.number ?? 0;
+  const rows = tables.from(key.strongKnowledgeOf(number), key.strongKnowledge(number, from.seq));
+  for (const [at, index] of rows) yield { seq: seqOfKey(at), index: decodeSeq(index) };
 }
 
 /**

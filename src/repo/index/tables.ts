@@ -59,6 +59,15 @@ const TABLE = {
   omitted: '2e',
   largeFile: '2f',
   summary: '30',
+  place: '31',
+  autosave: '32',
+  strongChange: '33',
+  strongTouch: '34',
+  strongTime: '35',
+  strongCommit: '36',
+  strongRequest: '37',
+  strongMessage: '38',
+  strongAuthor: '39',
 } as const;
 
 export type TableName = keyof typeof TABLE;
@@ -176,6 +185,25 @@ export const key = {
   incompleteIn: (log: LogNumber): Key => TABLE.incomplete + uint(log, 4),
   /** Followed by the hash of the text. */
   formerTexts: (node: NodeId): Key => TABLE.formerText + node,
+  placesIn: (parent: NodeId): Key => TABLE.place + parent,
+  /** Followed by a worknode that has had this place. */
+  placesNamed: (parent: NodeId, name: string): Key =>
+    `${TABLE.place}${parent}${toHex(utf8(name))}00`,
+  /** A block of autosaves, by its first seq. */
+  autosaves: (log: LogNumber, seq: number): Key =>
+    TABLE.autosave + uint(log, 4) + uint(seq, SEQ_BYTES),
+  strongChange: (index: number): Key => TABLE.strongChange + uint(index, SEQ_BYTES),
+  /** An entry with an effect on a worknode. */
+  strongTouch: (node: NodeId, index: number): Key =>
+    TABLE.strongTouch + node + uint(index, SEQ_BYTES),
+  strongTouchesOf: (node: NodeId): Key => TABLE.strongTouch + node,
+  /** An entry that was requested later than all entries before it. */
+  strongTime: (time: bigint): Key => TABLE.strongTime + hlcToHex(time),
+  /** Followed by the stamp of a strong commit on this worknode, or on any for null. */
+  strongCommits: (node: NodeId | null): Key => TABLE.strongCommit + (node ?? ZEROS + ZEROS),
+  strongRequest: (request: string): Key => TABLE.strongRequest + request,
+  strongMessage: (index: number): Key => TABLE.strongMessage + uint(index, SEQ_BYTES),
+  strongAuthor: (device: string): Key => TABLE.strongAuthor + device,
   table: (name: TableName): Key => TABLE[name],
 } as const;
 
@@ -315,6 +343,12 @@ export class Tables {
       if (pair[0] <= at) return pair;
     }
     return undefined;
+  }
+
+  /** Pairs before the key `end` within the prefix, in descending order. */
+  *before(prefix: Key, end: Key): Iterable<readonly [Key, Uint8Array]> {
+    for (const pair of this.merged(fromHex(prefix), fromHex(end), prefix, true))
+      if (pair[0] < end) yield pair;
   }
 
   /** Pairs from the key `from` on, within the prefix. */

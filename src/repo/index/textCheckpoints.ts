@@ -37,6 +37,8 @@ const EARLIER_TEXTS_MAX = REPLACED_VERSIONS_MAX + 2;
 const USED_DOCUMENTS_MAX = 16;
 /** The gap between two checkpoints may be this many times the age of the newer one. */
 const GAP_PER_AGE = 4;
+/** Bounds the ops that a view of the past replays. A large text has wider gaps, to bound the space. */
+const [GAP_OPS_MAX, BYTES_PER_OP_MAX] = [2_048, 64];
 
 export class TextCheckpointTable {
   private readonly listings = new Map<NodeId, Listing>();
@@ -57,8 +59,8 @@ export class TextCheckpointTable {
   }
 
   /**
-   * Also thins out the older checkpoints. Their number grows with the logarithm of the history, and
-   * an op that arrives late costs in proportion to how late it is.
+   * Also thins out the older checkpoints. The gaps grow with their age up to a limit, so an op
+   * that arrives late costs in proportion to how late it is.
    */
   put(
     node: NodeId,
@@ -71,15 +73,17 @@ export class TextCheckpointTable {
     checkpoint: TextCheckpoint,
   ): void {
     const listing = this.listing(node);
+    const bytes = utf8(encodeCheckpoint(checkpoint));
+    const gapMax = Math.max(GAP_OPS_MAX, bytes.byteLength / BYTES_PER_OP_MAX);
     const older = listing.checkpoints.filter((one) => one.size < size);
     const kept: CheckpointExtent[] = [{ size, last: [...last.values()], heads, whiteout }];
     for (let one = older.pop(); one !== undefined; one = older.pop()) {
       const newer = kept[0]!.size;
       const gap = newer - (older.at(-1)?.size ?? 0);
-      if (gap > GAP_PER_AGE * (size - newer)) kept.unshift(one);
+      if (gap > Math.min(gapMax, GAP_PER_AGE * (size - newer))) kept.unshift(one);
       else this.tables.remove(key.checkpoint(node, one.size));
     }
-    this.tables.put(key.checkpoint(node, size), utf8(encodeCheckpoint(checkpoint)));
+    this.tables.put(key.checkpoint(node, size), bytes);
     this.list(node, { ...listing, checkpoints: kept });
   }
 

@@ -55,6 +55,13 @@ export function* newestOpRefsOfNode(tables: Tables, node: NodeId): Iterable<Node
   yield* waiting.sort(compare).reverse();
 }
 
+export function oldestOpRefOfNode(tables: Tables, node: NodeId): NodeOpRef | undefined {
+  const [first] = opRefsOfNewFile(tables, node);
+  if (first !== undefined) return first;
+  const [run] = tables.prefix(key.touchesOf(node));
+  return run && decodeRun(...run)[0];
+}
+
 /** The ops of a worknode's short record (`newFiles.ts`). None if it has a folded record. */
 function opRefsOfNewFile(tables: Tables, node: NodeId): NodeOpRef[] {
   const file = decodeNewFile(tables.get(key.node(node)));

@@ -2,10 +2,10 @@
  * A *run* is a series of autosaves of one copy. Another commit of that copy or a pause ends it.
  * Commits of other devices don't, or two people who type at once would have no runs.
  */
-import { hlcMs } from '../../core/model/hlc.js';
 import type { LogId } from '../../core/model/ids.js';
 import type { ReplicaState } from '../../repo/replicaState.js';
-import { AUTOSAVE_MESSAGE } from '../../repo/history/autosave.js';
+import { autosaveOf, hasAutosaveMessage } from '../../repo/historyTables.js';
+import { autosavesNear, type Autosave } from '../../repo/index/autosaves.js';
 import { commitsOfChange } from '../../repo/history/change.js';
 import type { CommitRef } from '../../repo/history/history.js';
 
@@ -28,31 +28,45 @@ export function isAutosave({ history, fold }: Source, ref: CommitRef): boolean {
   // Only the last part has the message, and the others may be a whole import.
   const last = record.part ? (commitsOfChange(history, ref).at(-1) ?? ref) : ref;
   if (history.record(last) === null) return false;
-  return fold.groups.of(history.commit(last)).some((group) => group?.msg === AUTOSAVE_MESSAGE);
+  return hasAutosaveMessage(fold.groups.of(history.commit(last)));
 }
 
 /**
  * The run that a commit belongs to. Null if the commit isn't an autosave. Calls `visit` with each
- * commit of the run, while that commit is still in the caches.
+ * commit of the run, in no particular order.
  */
 export function autosaveRunOf(
   source: Source,
-  ref: CommitRef,
-  visit: (ref: CommitRef) => void = () => undefined,
+  { log, seq }: CommitRef,
+  visit?: (save: Autosave) => void,
 ): AutosaveRun | null {
-  if (!isAutosave(source, ref)) return null;
-  visit(ref);
-  const { log } = ref;
-  const msOf = (seq: number): number => hlcMs(source.history.record({ log, seq })?.hlc ?? 0n);
+  const read = autosaveReader(source, log);
+  const start = read(seq);
+  if (start === null) return null;
+  visit?.(start);
   const endOf = (step: 1 | -1): number => {
-    for (let seq = ref.seq; ; seq += step) {
-      const next = { log, seq: seq + step };
-      const isSoon = next.seq >= 0 && Math.abs(msOf(next.seq) - msOf(seq)) < RUN_PAUSE_MS;
-      if (!isSoon || !isAutosave(source, next)) return seq;
-      visit(next);
+    for (let save = start; ;) {
+      const next = read(save.seq + step);
+      if (next === null || Math.abs(next.timeMs - save.timeMs) >= RUN_PAUSE_MS) return save.seq;
+      visit?.(next);
+      save = next;
     }
   };
   return { log, first: endOf(-1), last: endOf(1) };
+}
+
+/** The returned function gives null for a commit that isn't an autosave. */
+function autosaveReader(source: Source, log: LogId): (seq: number) => Autosave | null {
+  const { history, fold } = source;
+  let near = new Map<number, Autosave>();
+  return (seq) => {
+    if (seq < 0) return null;
+    if (!near.has(seq)) near = autosavesNear(history.tables, history.log(log)?.number ?? 0, seq);
+    const indexed = near.get(seq);
+    if (indexed !== undefined || !isAutosave(source, { log, seq })) return indexed ?? null;
+    const commit = history.commit({ log, seq });
+    return autosaveOf(commit, fold.groups.of(commit));
+  };
 }
 
 export function isInRun({ log, first, last }: AutosaveRun, ref: CommitRef): boolean {

@@ -12,9 +12,8 @@ import { WnError } from '../../core/errors.js';
 import { forEachPiece, stepAfterPiece } from '../../core/progress.js';
 import type { WorkDir, WriteOptions } from '../../core/ports.js';
 import { pathAsShellArgument } from '../../core/text/shellQuote.js';
-import { stateAtMoment, type FoldedState } from '../../repo/past.js';
+import { stateAtMoment, type FoldedState, type Moment } from '../../repo/past.js';
 import type { Replica } from '../../repo/replica.js';
-import type { Moment } from '../../repo/strongPast.js';
 import type { ViewEntry } from '../../repo/view.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { savedCopyPath } from '../write/materialise.js';
@@ -64,9 +63,10 @@ export async function restoreAt(
 ): Promise<CommitOutcome> {
   const { replica, dir } = work;
   const before = await stateAtMoment(replica, moment);
-  const all = entriesToRestore(replica, before, path).filter(
-    (entry) => only?.has(entry.path) ?? true,
+  const entries = await replica.progress.interruptible(() =>
+    entriesToRestore(replica, before, path),
   );
+  const all = entries.filter((entry) => only?.has(entry.path) ?? true);
   for (const { node, path: at } of all) await checkReadable(work, at, renderNode(before, node, at));
   const under = path === '' ? {} : { under: [path] };
   const unkept = await keepUncommitted(work, all, under);

@@ -1,0 +1,42 @@
+/** Fills the tables of the index that only questions about the past read. */
+import { stampedOps, type Commit, type OpGroup } from '../core/model/commit.js';
+import { hlcMs } from '../core/model/hlc.js';
+import type { NodeId } from '../core/model/ids.js';
+import { nodeAffectedByOp } from './fold/ops.js';
+import { strongIndexDeclaredIn } from './fold/seen.js';
+import { AUTOSAVE_MESSAGE } from './history/autosave.js';
+import { putAutosave, type Autosave } from './index/autosaves.js';
+import { notePlacesOfMoves } from './index/places.js';
+import type { ReplicaState } from './replicaState.js';
+
+type Groups = readonly (OpGroup | null)[];
+
+export function addToHistoryTables(
+  { tables, history, strong }: ReplicaState,
+  commit: Commit,
+  groups: Groups,
+  isLive: boolean,
+): void {
+  const { log, header } = commit;
+  notePlacesOfMoves(tables, groups);
+  if (isLive && hasAutosaveMessage(groups))
+    putAutosave(tables, history.log(log)!.number, autosaveOf(commit, groups));
+  const index = strongIndexDeclaredIn(groups);
+  const ref = { log, seq: header.seq };
+  if (index > 0 && header.kind !== 'part' && history.record(ref)?.ops === 1)
+    strong.history.noteMessage(index, header.dev, ref);
+}
+
+export function hasAutosaveMessage(groups: Groups): boolean {
+  return groups.some((group) => group?.msg === AUTOSAVE_MESSAGE);
+}
+
+export function autosaveOf(commit: Commit, groups: Groups): Autosave {
+  const { seq, hlc, kind } = commit.header;
+  const nodes = new Set<NodeId>();
+  for (const stamped of stampedOps(commit, groups)) {
+    const node = nodeAffectedByOp(commit, stamped);
+    if (node !== null) nodes.add(node);
+  }
+  return { seq, timeMs: hlcMs(hlc), part: kind === 'part', nodes: [...nodes] };
+}

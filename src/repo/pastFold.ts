@@ -1,0 +1,193 @@
+/**
+ * Folds worknodes again with a history that ends earlier. It works in an overlay of the index, which
+ * is never written. `past.ts` makes views of it.
+ */
+import { toHex } from '../core/bytes.js';
+import { asArray, decodeCanonical } from '../core/encoding/canonical.js';
+import { assert } from '../core/errors.js';
+import type { Commit } from '../core/model/commit.js';
+import type { LogId, NodeId } from '../core/model/ids.js';
+import { includes, type Frontier } from './history/frontier.js';
+import { History, type CommitRef } from './history/history.js';
+import { nodesEverIn } from './index/places.js';
+import type { CommitRecord, LogRecord } from './index/records.js';
+import { key, parseFolderMoveKey, type Tables } from './index/tables.js';
+import { oldestOpRefOfNode } from './index/touches.js';
+import type { ReplicaState } from './replicaState.js';
+import { Fold } from './fold/fold.js';
+import { copyNodeWith, type NodeRecord } from './fold/node.js';
+
+/** Number of worknodes to fold before their texts are saved to the overlay. */
+const FOLDS_PER_SAVE = 256;
+
+/** The history without the commits after a frontier. */
+export class PastHistory extends History {
+  constructor(
+    tables: Tables,
+    private readonly present: History,
+    readonly frontier: Frontier,
+  ) {
+    super(
+      tables,
+      present.ws,
+      () => {
+        assert(
+          false,
+          'a past view must read commits through the present history, not from the disk',
+        );
+      },
+      present.purges,
+    );
+  }
+
+  override record(at: CommitRef): CommitRecord | null {
+    return includes(this.frontier, at) ? super.record(at) : null;
+  }
+
+  override commit(at: CommitRef): Commit {
+    return this.present.commit(at);
+  }
+
+  override allLogs(): readonly LogRecord[] {
+    return super.allLogs().map((record) => {
+      const seq = this.frontier.get(this.logIdOf(record)) ?? record.firstSeq - 1;
+      return { ...record, folded: Math.min(record.folded, seq) };
+    });
+  }
+
+  /** The last time used by the log's newest commit within the frontier; -1 if there is none. */
+  lastTime(log: LogId): bigint {
+    const newest = this.record({ log, seq: this.frontier.get(log) ?? -1 });
+    return newest === null ? -1n : newest.hlc + BigInt(Math.max(newest.ops, 1) - 1);
+  }
+}
+
+/** Shows the present, except for the worknodes that the caller folds again. */
+export class OverlayFold extends Fold {
+  /** Above 0 while records are half done. */
+  protected depth = 0;
+  private foldedSinceSave = 0;
+
+  constructor(
+    protected readonly replica: ReplicaState,
+    readonly past: PastHistory,
+  ) {
+    super(past.tables, past, replica.ports.diamondTypes);
+  }
+
+  renew(nodes: Iterable<NodeId>): void {
+    this.update(nodes, (node) => this.refoldFromCheckpoint(node));
+  }
+
+  /** `change` may read other worknodes, for which `PastFold` calls this method again. */
+  protected update(nodes: Iterable<NodeId>, change: (node: NodeId) => void): void {
+    const isOutermost = (this.depth += 1) === 1;
+    for (const node of nodes) {
+      change(node);
+      if ((this.foldedSinceSave += 1) < FOLDS_PER_SAVE || !isOutermost) continue;
+      this.foldedSinceSave = 0;
+      this.save();
+    }
+    if (isOutermost) this.recheckDeletes();
+    this.depth -= 1;
+  }
+}
+
+/** Shows a frontier and a part of the strong log. Rewinds each worknode when it is first read. */
+export class PastFold extends OverlayFold {
+  /** Null while the constructor folds them. */
+  private readonly movedFolders: ReadonlySet<NodeId> | null = null;
+  private readonly rewound = new Set<NodeId>();
+  /** Folders whose children are all in place. */
+  private readonly listed = new Set<NodeId>();
+  /** For each worknode that was read: whether the strong log has changed it since. */
+  private readonly hasLaterEntries = new Map<NodeId, boolean>();
+
+  constructor(
+    replica: ReplicaState,
+    past: PastHistory,
+    private readonly strongIndex: number,
+  ) {
+    super(replica, past);
+    const folders = forgetLaterMoves(past);
+    this.renew(folders);
+    this.movedFolders = folders;
+  }
+
+  override node(id: NodeId): NodeRecord {
+    if (this.movedFolders === null) return this.withEarlierStrongState(id);
+    if (!this.rewound.has(id)) this.rewind(id, this.movedFolders.has(id));
+    if (this.depth === 0 && id !== this.replica.root && dependsOnChildren(super.node(id)))
+      this.rewindChildren(id);
+    return super.node(id);
+  }
+
+  /** Call this before reading a folder's children from the overlay, or those with one name. */
+  rewindChildren(folder: NodeId, name?: string): void {
+    if (this.listed.has(folder)) return;
+    if (name === undefined) this.listed.add(folder);
+    for (const id of nodesEverIn(this.replica.tables, folder, name)) {
+      if (this.rewound.has(id) || this.mayHaveMoved(id)) this.node(id);
+    }
+  }
+
+  private rewind(id: NodeId, isFolded: boolean): void {
+    this.rewound.add(id);
+    const node = this.withEarlierStrongState(id);
+    const isChanged = this.hasLaterEntries.get(id) || hasOpsBeyond(node, this.past.frontier);
+    if (isChanged && !isFolded) this.renew([id]);
+    // Whether a delete takes effect also depends on the folders above.
+    else if (node.deletes.length > 0) this.update([id], () => this.put(id, node));
+  }
+
+  private withEarlierStrongState(id: NodeId): NodeRecord {
+    const node = super.node(id);
+    if (node.strong === null || this.hasLaterEntries.has(id)) return node;
+    const { history } = this.replica.strong;
+    const isChanged = history.touches(id, this.strongIndex);
+    this.hasLaterEntries.set(id, isChanged);
+    if (isChanged)
+      this.changed.set(id, copyNodeWith(node, { strong: history.nodeAt(id, this.strongIndex) }));
+    return super.node(id);
+  }
+
+  /** False if a worknode was visible at its present place. Listing it then needn't read its ops. */
+  private mayHaveMoved(id: NodeId): boolean {
+    const { moves, deletes, strong } = super.node(id);
+    if (moves.length + deletes.length > 0 || strong?.deleted === true) return true;
+    if (strong?.created != null) return strong.created.index > this.strongIndex;
+    const first = oldestOpRefOfNode(this.replica.tables, id);
+    const ref = first && { log: this.past.logOfNumber(first.log), seq: first.seq };
+    return ref === undefined || this.past.record(ref)?.state !== 'live';
+  }
+}
+
+/** Whether an op that has shaped a record is outside of a frontier. */
+export function hasOpsBeyond(node: NodeRecord, frontier: Frontier): boolean {
+  const touches = Array.from(node.touches, ([log, seq]) => ({ log, seq }));
+  const newest = [...touches, ...node.deletes, ...(node.document?.last.values() ?? [])];
+  return newest.some((ref) => !includes(frontier, ref));
+}
+
+/** True for a folder that may be visible only because one of its children is. */
+function dependsOnChildren({ created, kids, deletes, touches, strong }: NodeRecord): boolean {
+  if (kids === 0 && created?.type !== 'folder') return false;
+  if (deletes.length > 0 || strong?.deleted === true) return true;
+  return touches.size === 0 && strong?.created == null;
+}
+
+/**
+ * Removes folder moves after the frontier from the overlay. Returns every folder that was ever
+ * moved: removing one folder's move can change whether another folder's move forms a cycle.
+ */
+function forgetLaterMoves(history: PastHistory): ReadonlySet<NodeId> {
+  const { tables } = history;
+  const folders = new Set<NodeId>();
+  for (const [at, bytes] of [...tables.prefix(key.table('folderMove'))]) {
+    const { time, log } = parseFolderMoveKey(at);
+    const [node] = asArray(decodeCanonical(bytes), 'folder move', 4);
+    folders.add(toHex(node as Uint8Array));
+    if (time > history.lastTime(history.logOfNumber(log))) tables.remove(at);
+  }
+  return folders;
+}
