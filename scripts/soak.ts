@@ -54,8 +54,6 @@ import {
   RARE_FAULTS,
 } from '../test/world/simulation/plantedFaults.js';
 import { operatedShapeOf, runApplication, shapeOf } from '../test/world/simulation/run.js';
-import { COMMON_FAULTS, findFault, RARE_FAULTS } from '../test/world/simulation/plantedFaults.js';
-import { runApplication, shapeOf } from '../test/world/simulation/run.js';
 import { runAccidents } from '../test/world/folders/accidents.js';
 
 /** Stops after this many failures. */
