@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { discard, scratch, Device } from '../../support/device.js';
@@ -86,6 +86,22 @@ describe('pairing by four words', function () {
     const third = await pair([], {}, copy);
     await newDevice('third').json(['join', third.words]);
     assert.equal((await third.ended()).exit, 0);
+  });
+
+  it('takes the old folder in after a new installation', async () => {
+    const pad = newDevice('reinstalled');
+    const first = await pair([]);
+    await pad.json(['join', first.words, '.']);
+    await first.ended();
+    pad.write('unsent.md', 'unsent\n');
+    await pad.json(['commit']);
+    rmSync(pad.home, { recursive: true });
+    const second = await pair([]);
+    await pad.json(['join', second.words, '.']);
+    assert.equal((await second.ended()).exit, 0);
+    await desk.json(['show', 'unsent.md']);
+    await pad.json(['set', 'unsent.md', 'k=1']);
+    await desk.json(['rm', 'unsent.md']);
   });
 
   it('at a relay, outlasts a typing error, wrong words and a taken folder, and works once', async () => {
