@@ -8,6 +8,7 @@ import type { Replica } from '../../repo/replica.js';
 import { unpackBase, withHeads, type TreeEntry } from '../snapshot/entry.js';
 import type { TreeState } from '../snapshot/state.js';
 import { forgetReplacedVersions } from '../text/staleSave.js';
+import { renameVersionsInNotes } from '../text/staleSaveNotes.js';
 
 /** Call it under the lock, before any file is compared or written. */
 export async function followMovedCommits(replica: Replica, state: TreeState): Promise<void> {
@@ -26,6 +27,7 @@ export async function followMovedCommits(replica: Replica, state: TreeState): Pr
   }));
   const removals = [...state.removals];
   await forgetReplacedVersions(ports.storage, new Set(put.map(({ node }) => node)));
+  await renameVersionsInNotes(ports.storage, (base) => movedBase(base, moves) ?? base);
   // A record cancels the intents of an interrupted write, so they are announced again.
   const records = [state.record({ put, removed: [] }, null), state.intentRecord(intents, removals)];
   await replica.flush(null, records);
@@ -35,8 +37,12 @@ export async function followMovedCommits(replica: Replica, state: TreeState): Pr
 
 /** Null if the entry names no moved commit. */
 function withMovedBase(entry: TreeEntry, moves: readonly NotedMove[]): TreeEntry | null {
-  if (entry.base === null) return null;
-  const { heads } = unpackBase(entry.base);
+  const base = entry.base && movedBase(entry.base, moves);
+  return base && { ...entry, base };
+}
+
+function movedBase(base: Uint8Array, moves: readonly NotedMove[]): Uint8Array | null {
+  const { heads } = unpackBase(base);
   const moved = heads.map((head) =>
     moves.reduce(
       (at, { log, seq, into }) => (at.log === log && at.seq >= seq ? { ...at, log: into } : at),
@@ -44,5 +50,5 @@ function withMovedBase(entry: TreeEntry, moves: readonly NotedMove[]): TreeEntry
     ),
   );
   const isSame = moved.every((head, at) => head === heads[at]);
-  return isSame ? null : { ...entry, base: withHeads(entry.base, moved) };
+  return isSame ? null : withHeads(base, moved);
 }

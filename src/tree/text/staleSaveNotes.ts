@@ -16,6 +16,7 @@ import type { TreeState } from '../snapshot/state.js';
 import { textOfEntry } from './editedBase.js';
 import { currentBase } from './renderFile.js';
 import { sentencesMissingIn } from './staleSave.js';
+import { isFormerId } from '../../repo/forks/movesFile.js';
 
 const NOTES = 'tree/stale-saves.json';
 /** Two people who type in one file make stale saves all the time. */
@@ -46,9 +47,25 @@ export type StaleSaveNote = RestoredNote | DroppedNote;
 
 /** The notes that the user should see. */
 export function openStaleSaveNotes({ ports, history }: Replica): readonly StaleSaveNote[] {
+  const isStored = (id: CommitId): boolean =>
+    history.find(id) !== null || isFormerId(ports.storage, id);
   return readStaleSaveNotes(ports.storage).filter(
-    (note) => note.kind === 'dropped' || (!note.isDismissed && history.find(note.commit) !== null),
+    (note) => note.kind === 'dropped' || (!note.isDismissed && isStored(note.commit)),
   );
+}
+
+/** For commits that have moved to another log. The caller holds the repository's lock. */
+export function renameVersionsInNotes(
+  storage: Storage,
+  renamed: (base: Uint8Array) => Uint8Array,
+): Promise<void> {
+  const inHex = (version: string): string => toHex(renamed(fromHex(version)));
+  const notes = readStaleSaveNotes(storage).map((note) =>
+    note.kind === 'dropped'
+      ? note
+      : { ...note, saved: inHex(note.saved), merged: inHex(note.merged) },
+  );
+  return writeJsonList(storage, NOTES, notes);
 }
 
 function readStaleSaveNotes(storage: Storage): readonly StaleSaveNote[] {
